@@ -29,6 +29,7 @@ nav:
       - how-to/models.md
       - how-to/files.md
       - how-to/http.md
+      - how-to/cpp.md
       - how-to/monitor.md
       - how-to/secure.md
       - how-to/inject-faults.md

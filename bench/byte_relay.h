@@ -1,4 +1,4 @@
-// Counts what passes between a coordinator and a node.
+// Counts the traffic between a coordinator and a node.
 #pragma once
 
 #include <atomic>
@@ -10,8 +10,8 @@
 
 namespace gradmill::bench {
 
-/// Passes every connection on to a port of this host, and counts the bytes in both directions of
-/// those that are not for heartbeats. One thread a connection.
+/// A TCP proxy to a local port that counts the bytes in both directions, excluding heartbeat
+/// connections. Uses one thread per connection.
 class ByteRelay {
  public:
   explicit ByteRelay(std::uint16_t target);
@@ -23,12 +23,12 @@ class ByteRelay {
   [[nodiscard]] std::uint64_t bytes();
 
  private:
-  /// One connection. It is for heartbeats if its first bytes name the call.
+  /// A proxied connection. Its first bytes reveal whether it carries heartbeats.
   struct Connection {
     int near = -1;
     int far = -1;
     std::atomic<std::uint64_t> bytes{0};
-    std::string start;  // of what the coordinator sends
+    std::string start;  // The first bytes from the coordinator.
     std::atomic<bool> beats{false};
     std::thread thread;
   };

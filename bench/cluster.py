@@ -15,7 +15,7 @@ BIN = ROOT / "build" / "release" / "bin"
 
 
 class Training(NamedTuple):
-    """Seconds from the client's start: of each round with its error, and of the exit."""
+    """The (time, error) of each round and the total time, in seconds from the client's start."""
     course: list[tuple[float, float]]
     seconds: float
 
@@ -50,7 +50,7 @@ class Cluster:
         self.folder.cleanup()
 
     def _server(self, *command: str) -> tuple[str, str]:
-        """Starts a server; its log goes to a file, which is read until it says where it listens."""
+        """Starts a server and returns the address that it logs."""
         log = Path(self.folder.name, f"log-{len(self.servers)}")
         try:
             with log.open("w") as stream:
@@ -68,7 +68,7 @@ class Cluster:
         raise Failed(f"{command[0]} does not listen: {log.read_text()[-400:]}")
 
     def client(self, *words: str) -> str:
-        """What a verb of the client prints."""
+        """Runs a client command and returns its output."""
         return run([str(BIN / "client"), *words, "--coordinator", ":".join(self.address)]).stdout
 
     def train(self, *options: str, timeout: float = 120) -> Training:

@@ -1,4 +1,4 @@
-// What a whole cluster costs, in real processes over loopback: prints `key value` lines.
+// Benchmarks a cluster of real processes over loopback. Prints `key value` lines.
 // usage: cluster_bench [KEY...]; without keys, all of them.
 #include <algorithm>
 #include <chrono>
@@ -25,7 +25,7 @@ using system_test::Folder;
 
 constexpr int kRepeats = 5;
 constexpr int kShards = 11;
-// The hidden layers of a model of about 40,000 parameters, and how many it has exactly.
+// The hidden layers and the exact size of a model with about 40,000 parameters.
 constexpr const char* kHidden = "256,128";
 constexpr std::size_t kParameters = 16 * 256 + 256 + 256 * 128 + 128 + 128 * std::size_t{26} + 26;
 
@@ -47,7 +47,7 @@ double train(const Cluster& cluster, const std::vector<std::string>& words) {
   return std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count();
 }
 
-/// The sum over all tasks of the seconds that a node trained, from a --timing file.
+/// Returns the total compute time of the tasks in a --timing file.
 double compute_seconds(const std::string& path) {
   std::ifstream file(path);
   double sum = 0;
@@ -64,8 +64,8 @@ double compute_seconds(const std::string& path) {
   return sum;
 }
 
-/// Microseconds of a task beyond its training: shards of one row, one node. The difference of a
-/// long and a short job takes the client's start and end out of it.
+/// Measures the overhead per task with one-row shards on one node. Subtracting a short job from a
+/// long job excludes the client's start-up and exit.
 double task_overhead_us() {
   constexpr int kShort = 20;
   constexpr int kLong = 420;
@@ -91,9 +91,8 @@ double task_overhead_us() {
   return median(overheads);
 }
 
-/// Bytes between coordinator and nodes in a round, heartbeats left out, over the least that must
-/// pass: the weights to each node, a delta from each shard. The difference of a long and a short
-/// job leaves the first round out.
+/// Measures a round's traffic, without heartbeats, relative to the minimum: the weights to each
+/// node and one delta per shard. Subtracting a short job excludes the first round.
 double wire_bytes_ratio() {
   constexpr int kShort = 5;
   constexpr int kLong = 45;
@@ -118,7 +117,7 @@ double wire_bytes_ratio() {
         train(cluster, {GRADMILL_LETTERS, std::to_string(rounds), "1", kHidden, "0.0001"}));
     return total() - before;
   };
-  static_cast<void>(bytes_of(1));  // Brings the shards to both nodes.
+  static_cast<void>(bytes_of(1));  // Caches the shards on both nodes.
   const double once = bytes_of(kShort);
   const double round = (bytes_of(kLong) - once) / (kLong - kShort);
   return round / static_cast<double>(sizeof(float) * kParameters * (kNodes + kShards));
@@ -134,8 +133,8 @@ double wall_example_s() {
   return median(walls);
 }
 
-/// How much longer a job takes on one cluster than on the other: pairs of runs in turn, so that
-/// whatever else the machine does meets both.
+/// Measures the slowdown of one cluster relative to another. Runs are interleaved, so that
+/// background load affects both equally.
 double added_share(const Cluster& with,
                    const Cluster& without,
                    const std::vector<std::string>& words,

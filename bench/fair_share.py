@@ -1,4 +1,4 @@
-"""Two prediction jobs whose batches differ in cost, side by side: how equal their rates are."""
+"""Compares the throughput of two concurrent prediction jobs whose batches differ in cost."""
 from __future__ import annotations
 
 import json
@@ -20,13 +20,13 @@ Course = list[tuple[float, float]]
 
 
 class Sample(NamedTuple):
-    """Rows answered until then."""
+    """The rows predicted per model at one point in time."""
     seconds: float
     rows: dict[str, float]
 
 
 def _answered(cluster: Cluster, model: str) -> float:
-    """Rows of a running job whose batches have come back, whether or not they are saved yet."""
+    """Counts a running job's predicted rows, including rows that are not durable yet."""
     job = json.loads(cluster.client("job", "show", model, "--format", "json"))
     if job["state"] != "running":
         raise Failed(f"job {model} {job['state']} before the measurement ended")
@@ -53,7 +53,7 @@ def samples() -> list[Sample]:
 
 
 def rates(taken: list[Sample], model: str) -> Course:
-    """Rows a second over each whole window after the settling, at its end."""
+    """Returns the rows per second in a sliding window, after the warm-up."""
     course: Course = []
     for last in taken:
         first = next((s for s in reversed(taken) if last.seconds - s.seconds >= WINDOW), None)
@@ -64,7 +64,7 @@ def rates(taken: list[Sample], model: str) -> Course:
 
 
 def measure(say: Callable[[str], None]) -> tuple[dict[str, float], dict[str, Course]]:
-    """By how much the rates differ, in parts of the higher one, and their course."""
+    """Returns the relative difference of the rates, and their time series."""
     say(f"fair share, {SETTLING + SECONDS:g} s")
     taken = samples()
     courses = {model: rates(taken, model) for model in MODELS}

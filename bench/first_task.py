@@ -1,4 +1,4 @@
-"""How soon a new job's first task is at a node while another job holds every slot."""
+"""Measures the queueing time of a new job's first task while another job holds every slot."""
 from __future__ import annotations
 
 import json
@@ -29,8 +29,7 @@ def _tasks(cluster: Cluster, job: str) -> dict[str, Any]:
 
 
 def measure(say: Callable[[str], None]) -> dict[str, float]:
-    """Milliseconds from when the task could go until it went, over some jobs; and of a task of the
-    other job."""
+    """Returns the new jobs' queueing times and the other job's task duration, in milliseconds."""
     say(f"first tasks of {JOBS} jobs")
     with Cluster() as cluster:
         folder = Path(cluster.folder.name)

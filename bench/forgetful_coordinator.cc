@@ -1,6 +1,7 @@
-// The coordinator as it is, but with nothing kept on disk: what durability costs is the difference.
-// usage: forgetful_coordinator PORT POLICY, with compute_nodes.txt in the working folder; options
-// of the coordinator mean nothing here
+// A coordinator with an in-memory job store: the baseline for measuring the cost of durability.
+//
+// Usage: forgetful_coordinator PORT POLICY. Reads compute_nodes.txt from the working directory and
+// ignores further options.
 #include <memory>
 #include <optional>
 #include <string>
@@ -9,16 +10,16 @@
 
 #include "base/durable_file.h"
 #include "base/error.h"
+#include "base/formats/node_list.h"
+#include "base/program/process.h"
 #include "coordinator/adapter/coordinator_handler.h"
 #include "coordinator/adapter/thrift_node_link.h"
 #include "coordinator/service/coordinator.h"
 #include "coordinator/service/memory_accounts.h"
 #include "coordinator/service/memory_store.h"
-#include "coordinator/service/prediction/registered_models.h"
 #include "coordinator/service/temporary_file_store.h"
-#include "formats/node_list.h"
-#include "program/process.h"
-#include "rpc/server.h"
+#include "coordinator/serving/registered_models.h"
+#include "net/rpc/server.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -59,7 +60,7 @@ int serve(const std::vector<std::string>& words) {
                       std::move(state));
   models.emplace(*coordinator);
   predictor.emplace(PredictorOptions{}, links.for_predictions, *models);
-  coordinator->tell_of_nodes(*predictor);
+  coordinator->set_node_listener(*predictor);
   coordinator->start();
   server.start();
   program::announce_listening({options.address.host, server.port()});

@@ -1,4 +1,4 @@
-"""The kernel rows: ours and the peers' in turn, a row at a time."""
+"""Interleaved kernel benchmarks of gradmill and its peers."""
 from __future__ import annotations
 
 import functools
@@ -78,7 +78,7 @@ class Candidate:
 
 
 def candidates(stack: ExitStack, peer: str) -> list[Candidate]:
-    """All variants of a peer, each in a process that stays."""
+    """All variants of a peer, each in a persistent process."""
     environments = [("", {})]
     if peer == "torch" and has_avx512():
         environments.append((", AVX-512", AVX512))
@@ -98,7 +98,7 @@ def best_of(found: list[Candidate], row: str, plain: bool = False) -> Candidate:
 
 
 def measure(runs: int, say: Callable[[str], None]) -> tuple[dict[str, float], dict[str, str]]:
-    """The figures, and words on them: the variants that the peers run, and our instruction set."""
+    """Returns the metrics, and notes on the peers' variants and gradmill's instruction set."""
     ours = Ours()
     figures: dict[str, float] = {}
     about: dict[str, str] = {}

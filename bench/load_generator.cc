@@ -35,8 +35,8 @@ std::uint32_t number_at(const std::string& bytes, std::size_t at) {
   return ntohl(number);
 }
 
-/// Whether a frame is an answer that is no exception: version and type, name, sequence, and then
-/// the field `success`, which has the number 0.
+/// Returns whether a frame is a successful response. The version, type, name and sequence number
+/// precede the field `success`, whose ID is 0.
 bool is_success(const std::string& frame) {
   constexpr std::size_t kName = kHeaderBytes + 4;
   const std::size_t field = kName + 4 + number_at(frame, kName) + 4;
@@ -44,7 +44,8 @@ bool is_success(const std::string& frame) {
          frame.at(field + 2) == 0;
 }
 
-/// Of the answer that begins with `got` bytes; more than these while they do not tell.
+/// Returns the size of a response from its first `got` bytes, or more than `got` if it is not known
+/// yet.
 std::size_t bytes_of(const std::string& answer, std::size_t got) {
   constexpr std::string_view kLength = "Content-Length: ";
   if (got < kHeaderBytes || !answer.starts_with("HTTP")) {
@@ -60,7 +61,7 @@ std::size_t bytes_of(const std::string& answer, std::size_t got) {
 
 struct LoadGenerator::Connection {
   int fd = -1;
-  std::string answer;  // what came of it
+  std::string answer;  // Received so far.
   std::size_t got = 0;
   std::size_t unsent = 0;  // bytes of the call
   Clock::time_point due{};
@@ -70,7 +71,7 @@ struct LoadGenerator::Connection {
       const auto sent = ::send(fd, frame.data() + frame.size() - unsent, unsent, MSG_NOSIGNAL);
       if (sent < 0) {
         if (errno == EAGAIN) {
-          return;  // The rest once the server has read some.
+          return;  // Send the rest when the socket is writable.
         }
         fail("send");
       }
@@ -131,7 +132,7 @@ bool LoadGenerator::receive(Connection& connection) {
   if (answer.empty()) {
     answer.resize(std::size_t{64} << 10U);
   }
-  // Nothing is due before the first call: then this is hello, which may be waited for.
+  // No request is scheduled yet during the handshake, so it may block.
   const auto got = ::recv(connection.fd,
                           answer.data() + connection.got,
                           answer.size() - connection.got,

@@ -1,5 +1,4 @@
-// The same call, again and again, over many connections of one thread: as light as can be, so that
-// what is measured is the server.
+// A single-threaded load generator that repeats one request over many connections.
 #pragma once
 
 #include <chrono>
@@ -11,22 +10,22 @@
 
 namespace gradmill::bench {
 
-/// A call as it goes over the wire: its frame, made once.
+/// A request that is serialised once.
 struct Call {
-  std::string hello;  ///< The first frame of a connection; empty: the call is a request of HTTP.
+  std::string hello;  ///< The handshake frame; empty for HTTP.
   std::string frame;
 };
 
-/// What came of a load.
+/// The measurements of a load test.
 struct LoadResult {
-  std::vector<double> latencies_us;  ///< From when a call was to be sent to its answer, ascending.
+  std::vector<double> latencies_us;  ///< From scheduled send time to response, ascending.
   double seconds = 0;
   [[nodiscard]] double rate() const { return static_cast<double>(latencies_us.size()) / seconds; }
   [[nodiscard]] double percentile(double share) const;
 };
 
-/// Connections to one server. For one thread. Throws std::runtime_error for whatever goes wrong, an
-/// answer that is an exception among it.
+/// Generates load on one server. Throws std::runtime_error on any failure, including an error
+/// response. Not thread-safe.
 class LoadGenerator {
  public:
   LoadGenerator(std::uint16_t port, std::size_t connections, Call call);
@@ -34,10 +33,9 @@ class LoadGenerator {
   LoadGenerator& operator=(const LoadGenerator&) = delete;
   ~LoadGenerator();
 
-  /// Calls at a fixed rate, whatever becomes of them: one that finds no connection free waits, and
-  /// its time runs.
+  /// Open-loop load at a fixed rate. Waiting for a free connection counts as latency.
   [[nodiscard]] LoadResult at_rate(double calls_per_second, std::chrono::duration<double> duration);
-  /// The next call on each connection as soon as the last one is answered.
+  /// Closed-loop load: each connection sends a request as soon as it has a response.
   [[nodiscard]] LoadResult as_fast_as_possible(std::chrono::duration<double> duration);
 
  private:
@@ -45,7 +43,7 @@ class LoadGenerator {
   struct Connection;
 
   void send(Connection& connection, Clock::time_point due);
-  /// Whether the answer is whole now.
+  /// Returns whether the response is complete.
   bool receive(Connection& connection);
   [[nodiscard]] std::vector<Connection*> answered_within(Clock::duration wait);
 

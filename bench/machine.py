@@ -1,4 +1,4 @@
-"""What the figures depend on: processor, compiler, versions."""
+"""The benchmark environment: processor, compiler and versions."""
 from __future__ import annotations
 
 import os
@@ -48,7 +48,7 @@ def _version(package: str) -> str:
 
 
 def description() -> dict[str, str]:
-    """Words on this machine, in the order in which they are to be read."""
+    """Describes this machine, in display order."""
     blas = run([PYTHON, "-B", str(ROOT / "bench" / "peers" / "blas.py")]).stdout.strip()
     result = {
         "processor": f"{_cpu('model name')} (family {_cpu('cpu family')}, model {_cpu('model')})",

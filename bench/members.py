@@ -1,4 +1,4 @@
-"""The recipe on the letters' own split: its error and time, and what a second node brings."""
+"""The default recipe on the letters: error, time and the speed-up from a second node."""
 from __future__ import annotations
 
 from typing import Callable

@@ -1,4 +1,4 @@
-// What predictions cost, in real processes over loopback: prints `key value` lines.
+// Benchmarks predictions with real processes over loopback. Prints `key value` lines.
 // usage: predict_bench [KEY...]; without keys, all of them.
 //        predict_bench serve [PORT]: answers hello, by asking the server at PORT if there is one
 #include <algorithm>
@@ -20,11 +20,11 @@
 #include <wire/common_constants.h>
 
 #include "base/durable_file.h"
+#include "base/program/process.h"
 #include "load_generator.h"
 #include "ml/letters.h"
-#include "program/process.h"
-#include "rpc/connection.h"
-#include "rpc/server.h"
+#include "net/rpc/connection.h"
+#include "net/rpc/server.h"
 #include "system/cluster.h"
 
 namespace gradmill::bench {
@@ -46,7 +46,7 @@ constexpr std::size_t kBatchRows = 4096;
 constexpr std::size_t kFeatures = 16;
 constexpr const char* kRow = "2,8,3,5,1,8,13,0,6,6,10,8,0,8,0,8";
 
-/// The frame of what `send` calls.
+/// Returns the frame of the RPC that `send` makes.
 template <class Send>
 std::string frame_of(const Send& send) {
   const auto memory = std::make_shared<TMemoryBuffer>();
@@ -63,7 +63,7 @@ std::string hello_frame() {
   return frame_of([&](auto& client) { client.send_hello(request); });
 }
 
-/// The first rows of the letters, again and again.
+/// Returns a request that cycles through the letters' validation rows.
 Call prediction(std::size_t rows) {
   const std::string path = std::string(GRADMILL_LETTERS) + "/validate_letters.txt";
   const ml::Shard shard = ml::read_letters(path);
@@ -108,7 +108,7 @@ struct Serving {
   system_test::ReservedPort page;
   Cluster cluster{with_page(page.number())};
 
-  /// With a model of the letters that has one hidden layer of 24.
+  /// Trains a letters model with 24 hidden units.
   Serving() {
     const system_test::Ended trained = cluster.train({GRADMILL_LETTERS, "3", "75", "24", "0.0001"});
     if (trained.code != 0) {
@@ -129,7 +129,7 @@ struct Serving {
   }
 };
 
-/// Answers hello, and nothing else.
+/// Implements only the handshake.
 class HelloOnly : public wire::CoordinatorServiceNull {
  public:
   void hello(wire::HelloResponse& response, const wire::HelloRequest& request) override {
@@ -138,7 +138,7 @@ class HelloOnly : public wire::CoordinatorServiceNull {
   }
 };
 
-/// Asks another server before it answers.
+/// Forwards the handshake to another server.
 class Relay final : public HelloOnly {
  public:
   explicit Relay(std::uint16_t port) : upstream_({"127.0.0.1", port}) {}
@@ -175,7 +175,7 @@ int serve(std::uint16_t upstream) {
   return server.stop() ? 0 : 1;
 }
 
-/// Two servers, one behind the other, that do nothing: what the calls cost without the work.
+/// A chain of two empty servers, which measures the RPC overhead alone.
 struct BareHops {
   Process last{{"/proc/self/exe", "serve"}};
   std::uint16_t last_port = system_test::announced_port(last);
@@ -207,7 +207,7 @@ void single_rows(const Print& print) {
         serving.load(kConnections, 1)->as_fast_as_possible(kDuration).rate());
 }
 
-/// The protocols take turns, so that each is compared with the native one of the same seconds.
+/// Interleaves the protocols, so that each is compared with Thrift under the same background load.
 void by_http(const Print& print) {
   constexpr std::size_t kTurns = 7;
   constexpr std::chrono::milliseconds kTurn{500};
@@ -235,7 +235,7 @@ void by_http(const Print& print) {
   }
 }
 
-/// The same request, answered by a constant: what HTTP alone costs at best.
+/// Measures a constant response, as a lower bound for the cost of HTTP.
 void by_nginx(const Print& print) {
   const system_test::Folder folder;
   const system_test::ReservedPort port;
@@ -285,7 +285,7 @@ int run(const std::vector<std::string>& keys) {
       static_cast<void>(std::fflush(stdout));
     }
   };
-  // What each part prints.
+  // The metrics of each benchmark.
   const std::vector<std::pair<std::vector<std::string>, void (*)(const Print&)>> parts = {
       {{"bare_two_hop_p50_us_at_2000",
         "bare_two_hop_p99_us_at_2000",

@@ -1,4 +1,4 @@
-"""Starting, asking and ending of processes."""
+"""Child processes for the benchmarks."""
 from __future__ import annotations
 
 import contextlib
@@ -16,7 +16,7 @@ PYTHON = "/usr/bin/python3"  # the one that Debian's packages are for
 
 
 class Failed(Exception):
-    """A program that did not give what it should."""
+    """A program failed or produced unexpected output."""
 
 
 def _idle_ticks() -> dict[int, int]:
@@ -27,7 +27,7 @@ def _idle_ticks() -> dict[int, int]:
 
 @functools.cache
 def _quiet_core() -> int:
-    """The core that did least in half a second."""
+    """Returns the core that was idlest over half a second."""
     before = _idle_ticks()
     time.sleep(0.5)
     after = _idle_ticks()
@@ -35,7 +35,7 @@ def _quiet_core() -> int:
 
 
 def one_core() -> list[str]:
-    """The prefix of a command that is to run on one core, the same for all."""
+    """Returns a command prefix that pins every benchmark to the same core."""
     return ["taskset", "-c", str(_quiet_core())]
 
 
@@ -53,7 +53,7 @@ def values(lines: Iterable[str]) -> dict[str, float]:
 
 
 def run(command: Sequence[str], timeout: float = 300) -> subprocess.CompletedProcess[str]:
-    """Runs to the end; what fails says so with its own words."""
+    """Runs a command to completion. Raises Failed with its stderr if it fails."""
     try:
         done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, timeout=timeout)
     except (OSError, subprocess.TimeoutExpired) as error:
@@ -105,7 +105,7 @@ class Peer:
         self.process.stdout.close()
 
     def answers(self, line: str, timeout: float = 120) -> Iterator[str]:
-        """Asks, and gives the lines as they come; the caller knows which is the last."""
+        """Sends a request and yields response lines until the caller stops reading."""
         alarm = threading.Timer(timeout, self.process.kill)
         alarm.start()
         try:

@@ -1,4 +1,4 @@
-"""How PyTorch trains on the letters: the candidates of which the fastest to an error counts."""
+"""Candidate PyTorch recipes for the letters. The fastest to reach each error is reported."""
 from __future__ import annotations
 
 from typing import NamedTuple

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Measures everything, ours and the peers' in turn, and writes what came out; see scripts/bench."""
+"""Runs all benchmarks and writes the reports; see scripts/bench."""
 from __future__ import annotations
 
 import json
@@ -37,7 +37,7 @@ def say(text: str) -> None:
 
 
 class Session:
-    """The figures so far, and what could not be measured."""
+    """The metrics and failures so far."""
 
     def __init__(self) -> None:
         self.figures: dict[str, float] = {}
@@ -47,7 +47,7 @@ class Session:
         self.failures: list[str] = []
 
     def part(self, name: str, measure: Callable[[], None]) -> None:
-        """One that fails leaves the others to be measured."""
+        """Runs one benchmark. A failure does not stop the other benchmarks."""
         try:
             measure()
         except Failed as error:

@@ -1,4 +1,4 @@
-"""The figures that matter, in the order of the tables, each with what it has to reach."""
+"""The reported metrics and their targets, in table order."""
 from __future__ import annotations
 
 from typing import Callable, Mapping, NamedTuple, Optional
@@ -148,5 +148,5 @@ def goal_of(figure: Figure, figures: Figures) -> str:
 
 
 def number(value: float) -> str:
-    """Four digits, and thousands apart."""
+    """Formats a number with four significant digits or thousands separators."""
     return f"{value:,.0f}" if abs(value) >= 10000 else f"{value:.4g}"

@@ -29,7 +29,7 @@ class Contender(NamedTuple):
 
 
 class Torch:
-    """PyTorch's processes, one for each script and surroundings, kept between trainings."""
+    """Persistent PyTorch processes, one per script and environment."""
 
     def __init__(self, stack: ExitStack) -> None:
         self.stack = stack
@@ -79,19 +79,19 @@ ROUNDS_OF = {"fast": "62", "accurate": "160"}
 
 
 def client(preset: str, seed: int) -> Training:
-    """On fresh servers, which know no shard yet."""
+    """Trains on new servers with empty caches."""
     with Cluster() as cluster:
         return cluster.train("--preset", preset, "--rounds", ROUNDS_OF[preset], "--seed", str(seed))
 
 
 def finite(figures: dict[str, float]) -> dict[str, float]:
-    """Without what was never reached."""
+    """Omits the targets that were never reached."""
     return {name: value for name, value in figures.items() if math.isfinite(value) and value > 0}
 
 
 def compare(runs: int, say: Callable[[str], None]
             ) -> tuple[dict[str, float], dict[str, str], dict[str, Course]]:
-    """Ours and PyTorch's in turn, a seed a run: figures, words on them, and the first courses."""
+    """Interleaves gradmill and PyTorch, one seed per run. Returns metrics, notes and the first curves."""
     ours: list[Training] = []
     theirs: dict[tuple[str, str], list[float]] = {}
     courses: dict[str, Course] = {}

@@ -13,7 +13,7 @@ MODELS = {"costly": "4096,4096", "cheap": "24"}
 
 
 def train(cluster: Cluster, folder: Path) -> None:
-    """What the models know does not matter, so they are trained on next to nothing."""
+    """Accuracy is irrelevant here, so the models are trained on a few rows."""
     data = folder / "data"
     data.mkdir()
     _write_samples(LETTERS / "train_letters1.txt", data / "train_1.txt", 26)
@@ -24,7 +24,7 @@ def train(cluster: Cluster, folder: Path) -> None:
 
 
 def write_rows(path: Path, rows: int) -> None:
-    """So many rows of the letters, over and over."""
+    """Writes `rows` rows, cycling through the letters."""
     known = [line.rsplit(",", 1)[0] for line in (LETTERS / "validate_letters.txt").open()]
     with path.open("w") as stream:
         for row in itertools.islice(itertools.cycle(known), rows):

@@ -13,7 +13,7 @@ endif()
 # gradmill_options has the flags that affect code generation and applies to every target.
 # gradmill_warnings applies to hand-written sources only.
 add_library(gradmill_options INTERFACE)
-target_include_directories(gradmill_options INTERFACE "${PROJECT_SOURCE_DIR}/src")
+target_include_directories(gradmill_options INTERFACE "${PROJECT_SOURCE_DIR}/src" "${PROJECT_SOURCE_DIR}/include")
 # The kernels use fused multiply-add explicitly. Contraction by the compiler would change results.
 target_compile_options(gradmill_options INTERFACE -ffp-contract=off)
 target_compile_definitions(gradmill_options INTERFACE GRADMILL_VERSION="${PROJECT_VERSION}")

@@ -1,106 +1,108 @@
 #!/usr/bin/env bash
-# Fails on any include that points against the architecture. usage: tests/layering.sh SOURCE_DIR
+# Fails on any #include that violates the architecture. usage: tests/layering.sh SOURCE_DIR
 set -euo pipefail
-cd "$1/src"
+cd "$1"
 
-# box: the boxes that it may include, besides itself.
-declare -A may=(
+# Each layer, and the layers that it may include besides itself and base. A file belongs to the deepest
+# listed directory that contains it. `gradmill` is the public API in include/.
+models="base/formats ml model model/evaluation model/formats protocol table"
+c=coordinator
+declare -A allowed=(
+  [gradmill]=""
+  [examples]="gradmill"
   [base]=""
-  [blob]="base"
-  [ml]="base"
-  [formats]="base ml"
-  [table]="base formats"
-  [exchange]="base formats ml table"
-  [evaluation]="base formats ml protocol"
-  [engine]="base evaluation exchange formats ml protocol table"
-  [protocol]="base ml"
-  [faults]="base protocol wire"
-  [rpc]="base"
-  [http]="base rpc"
-  [wire]="base ml protocol table"
-  [program]="base"
-  [coordinator/core]="base ml protocol"
-  [coordinator/ports]="base protocol coordinator/core"
-  [coordinator/service]="base ml evaluation faults formats protocol wire coordinator/core coordinator/ports"
-  [coordinator/store]="base blob ml formats protocol coordinator/core coordinator/ports"
-  [coordinator/access]="base rpc wire coordinator/ports"
-  [coordinator/web]="base engine evaluation exchange formats http ml protocol rpc table wire coordinator/access coordinator/adapter coordinator/ports coordinator/service"
-  [coordinator/adapter]="base ml protocol rpc wire coordinator/access coordinator/core coordinator/ports coordinator/service"
-  [coordinator/command_line]="base ml program coordinator/core coordinator/service coordinator/store coordinator/web"
-  [coordinator/election]="base http program coordinator/store coordinator/web"
-  [coordinator]="base faults formats ml program protocol rpc coordinator/core coordinator/service coordinator/store coordinator/access coordinator/adapter coordinator/web coordinator/command_line coordinator/election"
-  [compute_node/worker]="base ml formats protocol compute_node/prediction"
-  [compute_node/membership]="base protocol"
-  [compute_node/prediction]="base ml formats protocol"
-  [compute_node/adapter]="base faults ml protocol rpc wire compute_node/worker compute_node/membership compute_node/prediction"
-  [compute_node/command_line]="base ml program compute_node/worker"
-  [compute_node]="base faults ml program protocol rpc compute_node/worker compute_node/membership compute_node/prediction compute_node/adapter compute_node/command_line"
-  [client/request]="base ml formats program protocol table engine"
-  [client/link]="base protocol rpc wire"
-  [client/files]="base protocol wire client/link"
-  [client/report]="base evaluation ml formats program protocol table exchange engine wire client/request"
-  [client/commands]="base evaluation ml formats program protocol table exchange engine client/request client/report client/files client/link rpc wire"
-  [client/adapter]="base protocol rpc wire client/link"
-  [client]="base program protocol client/request client/report client/commands client/link client/adapter"
+  [base/formats]=""
+  [base/program]=""
+  [blob]=""
+  [ml]=""
+  [table]="base/formats"
+  [protocol]="ml"
+  [model/formats]="base/formats ml"
+  [model/evaluation]="base/formats ml model/formats protocol"
+  [model/exchange]="ml model/formats table"
+  [model]="$models"
+  [job]="$models"
+  [engine]="$models job model/exchange"
+  [engine/api]="$models engine gradmill model/exchange"
+  [wire]="ml protocol table"
+  [net/rpc]=""
+  [net/http]="net/rpc"
+  [net/faults]="protocol wire"
+  # The registry is part of the scheduler's layer: the two share the record types.
+  [$c/scheduler]="job ml protocol $c/registry"
+  [$c/registry]="ml protocol $c/scheduler"
+  [$c/ports]="protocol $c/scheduler"
+  [$c/store]="blob job ml protocol $c/ports $c/scheduler"
+  [$c/service]="$models engine job net/faults wire $c/ports $c/registry $c/scheduler"
+  [$c/serving]="model protocol $c/ports $c/scheduler $c/service"
+  [$c/access]="net/rpc wire $c/ports"
+  [$c/adapter]="net/rpc protocol wire $c/access $c/ports $c/service $c/serving"
+  [$c/api]="$models engine model/exchange net/http net/rpc wire $c/access $c/adapter $c/ports $c/service $c/serving"
+  [$c/command_line]="base/program ml $c/api $c/scheduler $c/service $c/serving $c/store"
+  [$c/election]="base/program net/http $c/api $c/store"
+  [$c]="base/formats base/program ml net/faults net/rpc protocol $c/access $c/adapter $c/api $c/command_line
+        $c/election $c/service $c/serving $c/store"
+  [compute_node/worker]="job ml model protocol"
+  [compute_node/membership]="protocol"
+  [compute_node/adapter]="net/faults net/rpc protocol wire compute_node/membership compute_node/worker"
+  [compute_node/command_line]="base/program ml protocol compute_node/worker"
+  [compute_node]="base/program ml net/faults net/rpc compute_node/adapter compute_node/command_line
+                  compute_node/membership compute_node/worker"
+  [client/request]="$models base/program engine"
+  [client/link]="net/rpc protocol wire"
+  [client/files]="protocol wire client/link"
+  [client/report]="$models base/program engine model/exchange wire client/request"
+  [client/commands]="$models base/program engine model/exchange net/rpc wire client/files client/link
+                     client/report client/request"
+  [client/adapter]="net/rpc protocol wire client/link"
+  [client]="base/program protocol client/adapter client/commands client/link client/report client/request"
 )
 
-# Sets `box` to the box of file $1; without a process of its own, since there are thousands of includes.
-find_box() {
-  case "$1" in
-    coordinator/*/* | compute_node/*/* | client/*/*)
-      box=${1#*/}
-      box=${1%%/*}/${box%%/*}
-      ;;
-    *) box=${1%%/*} ;;
+# Sets `layer` to the layer of path $1. Avoids a subshell, because there are thousands of includes.
+find_layer() {
+  layer=${1%/*}
+  while [[ $layer == */* && -z ${allowed[$layer]+listed} ]]; do
+    layer=${layer%/*}
+  done
+}
+
+# Succeeds if file $1 may include the project header $2.
+may_include() {
+  find_layer "$1"
+  local from=$layer
+  find_layer "$2"
+  [[ -n ${allowed[$from]+listed} ]] || return 1
+  [[ $layer == "$from" || " ${allowed[$from]} " == *[[:space:]]"$layer"[[:space:]]* ||
+     ($layer == base && $from != @(gradmill|examples)) || $2 == gradmill/error.h ]]
+}
+
+# Succeeds if file $1 may include the third-party or generated header $2.
+may_use_library() {
+  case $2 in
+    thrift/* | wire/*)
+      [[ $1 == @(client|net/faults|net/rpc|wire|*/adapter|$c/access|$c/api|$c/election|$c/service)/* ||
+         $1 == @(*/composition.cc|$c/ports/node_link.h|$c/serving/remote_predictor.cc) ]] ;;
+    openssl/ssl.h) [[ $1 == net/rpc/* ]] ;;
+    sqlite3* | libpq*) [[ $1 == $c/store/sql/* ]] ;;
+    onnx/* | google/protobuf/*) [[ $1 == model/exchange/* ]] ;;
+    curl/* | pugixml*) [[ $1 == blob/* ]] ;;
+    zip.h) [[ $1 == base/formats/* ]] ;;
+    # Boost is slow to compile, so it stays in a few source files.
+    boost/program_options*) [[ $1 == base/program/*.cc ]] ;;
+    boost/histogram/*) [[ $1 == $c/service/statistics/duration_sketch.cc ]] ;;
+    boost/*) [[ $1 == @(net/http/connection.cc|$c/service/job_computations.cc) ]] ;;
   esac
 }
 
-failures=0
-while IFS=: read -r file include; do
-  find_box "$file"
-  from=$box
-  case "$include" in
-    \"*)
-      find_box "${include//\"/}"
-      to=$box
-      [ "$from" = "$to" ] && continue
-      if [[ -z ${may[$from]+known} || " ${may[$from]} " != *" $to "* ]]; then
-        echo "src/$file includes $include: $from may not use $to"
-        failures=1
-      fi
-      ;;
-    "<thrift/"* | "<wire/"*)
-      case "$file" in
-        rpc/* | wire/* | client/* | */composition.cc | *_handler.h | *_handler.cc | *_link.cc | coordinator/service/*) ;;
-        coordinator/adapter/checking_processor.h) ;;
-        coordinator/access/* | coordinator/web/* | coordinator/ports/node_link.h | faults/fault_injector.h) ;;
-        *) echo "src/$file includes $include: Thrift stays in the adapters"; failures=1 ;;
-      esac
-      ;;
-    "<sqlite3"* | "<libpq"*)
-      [ "$from" = coordinator/store ] ||
-        { echo "src/$file includes $include: SQL stays in coordinator/store"; failures=1; }
-      ;;
-    "<onnx/"* | "<google/protobuf/"*)
-      [ "$from" = exchange ] || { echo "src/$file includes $include: ONNX stays in exchange"; failures=1; }
-      ;;
-    "<curl/"* | "<pugixml"*)
-      [ "$from" = blob ] || { echo "src/$file includes $include: S3 stays in blob"; failures=1; }
-      ;;
-    "<zip.h>")
-      [ "$from" = formats ] || { echo "src/$file includes $include: files stay in formats"; failures=1; }
-      ;;
-    "<boost/program_options"*)
-      [ "$from" = program ] || { echo "src/$file includes $include: options stay in program"; failures=1; }
-      ;;
-    "<boost/asio/"* | "<boost/beast/"*)
-      [ "$file" = http/connection.cc ] || { echo "src/$file includes $include: Beast stays in one source"; failures=1; }
-      ;;
-    "<boost/"*)
-      [ "$file" = coordinator/service/statistics/duration_sketch.cc ] ||
-        { echo "src/$file includes $include: Boost stays in program and the sketch of durations"; failures=1; }
-      ;;
-  esac
-done < <(grep -rnoE --include='*.h' --include='*.cc' '^#include [<"][^>"]+[>"]' . |
-  sed -E 's,^\./,,; s/:[0-9]+:#include /:/')
-exit $failures
+status=0
+while IFS=: read -r path include; do
+  file=${path#src/}
+  check=may_use_library
+  [[ $include == \"* ]] && check=may_include
+  if ! $check "${file#include/}" "${include:1:-1}"; then
+    echo "$path may not include $include"
+    status=1
+  fi
+done < <(grep -roE --include='*.h' --include='*.cc' '^#include [<"][^>"]+[>"]' src include examples |
+  sed 's/:#include /:/')
+exit $status

@@ -5,7 +5,7 @@
 namespace cpp gradmill.wire
 
 /** The protocol version. Increment it for any change that an older peer would misinterpret. */
-const i32 PROTOCOL_VERSION = 9
+const i32 PROTOCOL_VERSION = 10
 
 /** The kind of program at one end of a connection. */
 enum Role { UNKNOWN = 0, CLIENT = 1, COORDINATOR = 2, NODE = 3 }
@@ -97,7 +97,8 @@ struct HelloResponse {
   5: i32 slots,                // Nodes only. Maximum number of concurrent tasks.
   7: double load_probability,  // Nodes only. Probability that simulated load affects a task
                                // attempt.
-  6: string incarnation        // Nodes only. A random ID that changes when the process restarts.
+  6: string incarnation,       // Nodes only. A random ID that changes when the process restarts.
+  8: string name               // Nodes only. The value of --name, which may be empty.
 }
 
 /**
@@ -172,6 +173,13 @@ struct TrainingRule {
   17: map<string, double> numbers  // Numeric hyperparameters by key, such as eta (the learning
                                    // rate). Omitted keys take their defaults; unknown keys are
                                    // rejected.
+}
+
+/** One point of a fit's learning curve. */
+struct EpochMetrics {
+  1: i32 epoch,               // Epoch number, starting at 1.
+  2: double training_loss,    // Mean loss per training row.
+  3: double validation_error  // Error rate on the validation rows, or the RMSE for regression.
 }
 
 /** Faults that a process injects into its own work to demonstrate or test fault tolerance. */

@@ -85,8 +85,10 @@ struct SubmitJobRequest {
                             // to it.
   7: list<files.FileRef> inputs,  // The stored files that the data came from, at most 1000. They
                                   // become the model's lineage and do not affect the result.
-  6: common.CallId call_id  // Idempotency key. A retry does not rerun the job, even if the job has
+  6: common.CallId call_id,  // Idempotency key. A retry does not rerun the job, even if the job has
                             // since been deleted.
+  8: list<string> nodes           // Names or addresses of the nodes that may do the work. Empty
+                                  // allows all nodes.
 }
 
 /** Confirms that the job is stored durably, or lists blobs that must be uploaded first. */
@@ -127,7 +129,17 @@ struct TaskReport {
   6: i32 epochs,       // Number of complete passes over the shard.
   7: double loss,      // Training loss summed over the last epoch, or the mean over all steps
                        // scaled to one epoch.
-  8: i32 offers        // Number of attempts at this task, across all nodes.
+  8: i32 offers,       // Number of attempts at this task, across all nodes.
+  9: list<common.EpochMetrics> curve  // The learning curve, if the task is a fit.
+}
+
+/** The progress of an ensemble member or a search trial. */
+struct FitStatus {
+  1: i32 fit,                         // Fit number, starting at 1.
+  2: string node,                     // The address of the fit's node, as host:port.
+  3: double fraction,                 // The completed fraction, from 0 to 1.
+  4: list<common.EpochMetrics> curve  // The learning curve. Holds only the latest point unless the
+                                      // job's details or tasks were requested.
 }
 
 /** Describes a round that has finished and is stored durably. */
@@ -203,8 +215,11 @@ struct JobStatus {
   24: list<NodeReport> nodes,
   25: list<RoundReport> finished,                // Reports of the rounds after `rounds_known`. May
                                                  // be truncated; poll again for the rest.
-  26: common.Digest job_digest                   // Digest of the inputs that determine the result.
+  26: common.Digest job_digest,                  // Digest of the inputs that determine the result.
                                                  // Distinguishes jobs that reuse an ID.
+  29: list<FitStatus> fits,                      // Fits that have started and are not in a round
+                                                 // report yet.
+  30: double progress                            // The completed fraction of the job, from 0 to 1.
 }
 
 /** A command that changes the state of a job. */
@@ -281,8 +296,10 @@ struct GetJobResponse {
   3: list<i64> shard_rows,  // Number of rows in each training shard.
   4: string model,          // The model name or reference given at submission.
   5: i32 priority,          // From -100 to 100. Free slots go to jobs with a higher priority first.
-  6: i32 weight             // Fair-share weight, from 1 to 1000. Slot time is divided in proportion
+  6: i32 weight,            // Fair-share weight, from 1 to 1000. Slot time is divided in proportion
                             // to it.
+  7: list<string> nodes     // Names or addresses of the nodes that may do the work. Empty allows
+                            // all nodes.
 }
 
 struct ExplainJobRequest {
@@ -297,7 +314,7 @@ struct NodeExplanation {
   4: i64 tasks,                    // Number of accepted task results.
   5: string reason,                // Why no attempt is in flight: failed, suspect, left,
                                    // not_running, set_aside, slots_taken, nothing_waits, no_room,
-                                   // refused, kept_for_suspect, other_jobs_node, diverged, policy
+                                   // refused, filtered, other_jobs_node, diverged, policy
                                    // or ended.
   6: string message,               // The node's activity or the reason, in human-readable form.
   7: optional double recent_share  // The job's fraction of the node's recent busy slot time. Unset
@@ -694,7 +711,12 @@ struct NodeStatus {
                                                // prediction.
   21: double load_probability,                 // Probability that simulated load affects a task
                                                // attempt.
-  20: list<NodeTask> doing                     // The tasks currently assigned to the node.
+  20: list<NodeTask> doing,                    // The tasks currently assigned to the node.
+  22: string name,                             // The node's --name, which may be empty.
+  23: double cpu_percent,                      // Recent CPU use of the process; 100 is one core.
+  24: i64 memory_bytes,                        // Resident set size of the process.
+  25: double bytes_per_second,                 // Recent traffic to and from the node.
+  26: list<string> models                      // The loaded models, as NAME@VERSION.
 }
 
 /** Registers a node with the coordinator. The node retries until the call is acknowledged. */
@@ -823,7 +845,9 @@ struct ServedModelResponse {
 /** Requests online predictions for a batch of rows. The call is read-only and safe to retry. */
 struct PredictRequest {
   1: string model,  // A model reference: NAME, NAME@VERSION or NAME@ALIAS.
-  2: common.Rows rows
+  2: common.Rows rows,
+  3: list<string> nodes  // Names or addresses of the nodes that may do the work. Empty allows all
+                         // nodes.
 }
 
 struct PredictResponse {

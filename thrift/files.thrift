@@ -30,11 +30,12 @@ struct FileExtent {
 
 /** Stores a chunk durably. A chunk that is not committed within a day may be deleted. */
 struct PutFileChunkRequest {
-  1: common.Digest digest,  // SHA-256 of `data`.
-  2: binary data            // From 1 byte to 4 MiB.
+  1: i64 checksum,  // The 64-bit XXH3 of `data`, which detects corruption in transit.
+  2: binary data    // From 1 byte to 4 MiB.
 }
 
 struct PutFileChunkResponse {
+  1: common.BlobRef chunk  // Identifies the chunk in a FileExtent.
 }
 
 struct GetFileChunkRequest {
@@ -42,7 +43,8 @@ struct GetFileChunkRequest {
 }
 
 struct GetFileChunkResponse {
-  1: binary data  // The whole chunk, which the coordinator has verified.
+  1: binary data,  // The whole chunk, whose SHA-256 the coordinator has verified.
+  2: i64 checksum  // The 64-bit XXH3 of `data`, which detects corruption in transit.
 }
 
 /** The name and content of a new file version. */

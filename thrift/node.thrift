@@ -15,8 +15,17 @@ struct TaskId {
 /** How the node's simulated load, with load probability p, affects a task attempt. */
 enum LoadRule {
   UNKNOWN = 0,
-  DELAY = 1,           // Delay the task with probability p.
-  REFUSE_OR_DELAY = 2  // Refuse with probability p; otherwise apply DELAY with an independent draw.
+  DELAY = 1,            // Delay the task with probability p.
+  REFUSE_OR_DELAY = 2,  // Refuse with probability p; otherwise DELAY, with an independent draw.
+  NONE = 3              // No effect. The attempt resumes a task that this node accepted before.
+}
+
+/** What a task computes. */
+enum Operation {
+  UNKNOWN = 0,
+  TRAIN_SHARD = 1,  // One shard's weight update for a round.
+  FIT = 2,          // An ensemble member or a search trial. Can yield and resume.
+  PREDICT = 3       // Predictions for a batch of rows.
 }
 
 enum TaskState {
@@ -29,13 +38,8 @@ enum TaskState {
   FAILED = 6,     // The node cannot run the task; `message` gives the reason.
   CANCELLED = 7,  // The task was cancelled, or the node is shutting down.
   NOT_FOUND = 8,  // The node has no record of this attempt.
-  DIVERGED = 9    // The loss became infinite or NaN.
-}
-
-/** The rows of a prediction task. */
-struct RowBatch {
-  1: i64 first_row,  // Zero-based index of the batch's first row within the shard.
-  2: common.Rows rows
+  DIVERGED = 9,   // The loss became infinite or NaN.
+  YIELDED = 10    // A fit stopped early. The fields of DONE are set, and `delta` is a checkpoint.
 }
 
 /**
@@ -56,14 +60,18 @@ struct RunTaskRequest {
   9: i32 wait_ms,                    // Maximum wait, at most 1000 ms.
   10: optional binary weights_data,  // The weights inline, if they are small and the node may not
                                      // have them.
-  11: optional RowBatch batch        // The rows of a prediction task. If set, `weights` refers to a
-                                     // model file, and `rule` and `rounds` are ignored.
+  11: optional common.Rows batch,    // The rows for PREDICT, where `weights` refers to a model file
+                                     // and `rule`, `rounds` and `shard` are ignored.
+  12: Operation operation,           // What to compute.
+  13: optional common.BlobRef checkpoint,  // The checkpoint from which a fit resumes.
+  14: optional binary checkpoint_data  // The checkpoint inline, if it is small.
 }
 
 struct PollTaskRequest {
   1: common.Fence fence,
   2: TaskId task,
-  3: i32 wait_ms  // Maximum wait, at most 1000 ms.
+  3: i32 wait_ms,  // Maximum wait, at most 1000 ms.
+  4: bool should_yield  // Asks a fit to stop with a checkpoint. Other tasks ignore it.
 }
 
 struct TaskResponse {
@@ -84,9 +92,10 @@ struct TaskResponse {
   10: double delay_seconds,        // If DONE, the delay caused by simulated load.
   11: string message,              // If FAILED, a one-line explanation.
   12: i64 delta_checksum,          // The 64-bit XXH3 checksum of `delta_data`, if that is set.
-  13: bool works_for_others,       // If BUSY, whether other coordinators hold the slots or memory.
-  14: bool too_large               // If FAILED, true when the node is healthy but the model exceeds
+  14: bool too_large,              // If FAILED, true when the node is healthy but the model exceeds
                                    // its size limit.
+  15: double fraction,             // The completed fraction of a fit, from 0 to 1.
+  16: list<common.EpochMetrics> curve  // A fit's learning curve so far.
 }
 
 struct CancelTaskRequest {
@@ -100,8 +109,7 @@ struct CancelTaskResponse {
 
 /** A liveness probe that the coordinator sends about once per second, independently of tasks. */
 struct HeartbeatRequest {
-  1: common.Fence fence,
-  2: list<string> live_jobs  // The active jobs. The node discards its data for jobs not listed.
+  1: common.Fence fence
 }
 
 struct HeartbeatResponse {
@@ -109,8 +117,9 @@ struct HeartbeatResponse {
   2: i32 running,         // Number of tasks that occupy a slot.
   3: bool leaving,        // True if the node is shutting down and accepts no new tasks.
   4: i64 uptime_ms,       // Time since the node process started.
-  5: i32 slots_of_others  // Slots used by or reserved for other coordinators. Always less than the
-                          // node's total.
+  6: double cpu_percent,  // Recent CPU use of the process; 100 is one core.
+  7: i64 memory_bytes,    // Resident set size of the process.
+  8: list<common.Digest> models  // Up to 64 loaded model files, most recently used first.
 }
 
 /** Replaces the node's fault injection settings. */
@@ -150,9 +159,7 @@ struct PredictRowsResponse {
                              // every class's probability; other classifiers return only that of the
                              // predicted class. A quiet NaN marks a row whose features are too
                              // large for the model.
-  4: i64 compute_ns,         // Computation time in the kernel.
-  5: optional bool not_kept  // Set if the node did not cache the model, so the next call must
-                             // upload it again.
+  4: i64 compute_ns          // Computation time in the kernel.
 }
 
 service NodeService {

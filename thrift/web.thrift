@@ -1,6 +1,6 @@
 // Request and response types of the HTTP API, in addition to those in coordinator.thrift.
 // /openapi.json is generated from these types, their comments and the routes in
-// src/coordinator/web/routes.
+// src/coordinator/api/routes.
 include "coordinator.thrift"
 
 namespace cpp gradmill.wire
@@ -152,8 +152,9 @@ struct TrainDataRequest {
   11: i32 priority,         // From -100 to 100. Jobs with a higher priority are scheduled first.
   12: i32 weight = 1,       // Fair-share weight, from 1 to 1000. Slot time is divided in proportion
                             // to it.
-  13: string call_id        // Idempotency key. A retry does not rerun the job, even if the job has
+  13: string call_id,       // Idempotency key. A retry does not rerun the job, even if the job has
                             // since been deleted.
+  14: optional list<string> nodes  // Run only on these nodes, given by name or host:port.
 }
 
 /** Starts a batch prediction job on an uploaded table. */
@@ -166,8 +167,20 @@ struct PredictDataRequest {
   5: i32 priority,    // From -100 to 100. Jobs with a higher priority are scheduled first.
   6: i32 weight = 1,  // Fair-share weight, from 1 to 1000. Slot time is divided in proportion to
                       // it.
-  7: string call_id   // Idempotency key. A retry does not rerun the job, even if the job has since
+  7: string call_id,  // Idempotency key. A retry does not rerun the job, even if the job has since
                       // been deleted.
+  8: optional list<string> nodes  // Run only on these nodes, given by name or host:port.
+}
+
+struct PredictModelRequest {
+  1: string model,  // A model reference: NAME, NAME@VERSION or NAME@ALIAS.
+  2: string node    // Predict only on these nodes: comma-separated names or host:port addresses.
+}
+
+struct PredictVersionRequest {
+  1: string model,
+  2: string version,  // A version number or an alias.
+  3: string node      // Predict only on these nodes: comma-separated names or host:port addresses.
 }
 
 /** Confirms that a job was submitted and stored durably. */
@@ -200,8 +213,10 @@ struct Residuals {
   2: list<double> predicted
 }
 
-/** The outcome of a task attempt. */
-enum OfferOutcome { UNKNOWN = 0, RUNNING = 1, DONE = 2, REFUSED = 3, FAILED = 4, CANCELLED = 5 }
+/** The outcome of a task attempt. A fit that has yielded continues from its checkpoint. */
+enum OfferOutcome {
+  UNKNOWN = 0, RUNNING = 1, DONE = 2, REFUSED = 3, FAILED = 4, CANCELLED = 5, YIELDED = 6
+}
 
 /** One task attempt on the timeline. Durations are in seconds. */
 struct TaskSpan {

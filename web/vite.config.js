@@ -1,4 +1,4 @@
-// File names have no content hash: src/coordinator/web embeds the files by name and serves ETags.
+// File names have no content hash: src/coordinator/api embeds the files by name and serves ETags.
 export default {
   esbuild: { legalComments: "inline" },
   build: {

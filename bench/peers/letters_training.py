@@ -1,4 +1,4 @@
-"""What trainings on the letters share: the data as tensors, options, and the clock."""
+"""Shared parts of the letters benchmarks: tensors, options and timing."""
 from __future__ import annotations
 
 import argparse
@@ -40,7 +40,7 @@ def letters() -> Letters:
 
 
 class Course:
-    """The clock of a training, which stands still during validation, and the targets it reached."""
+    """Times a training run, excluding validation, and records when it reaches each target."""
 
     def __init__(self, engine: Engine, letters: Letters) -> None:
         self.engine, self.letters = engine, letters
@@ -62,7 +62,7 @@ class Course:
                 self.reached[name] = (self.seconds, position)
 
     def report(self, unit: str) -> None:
-        """`name value` lines, then the course in lines `at SECONDS ERROR`, then `end 0`."""
+        """Prints `name value` lines, the learning curve as `at SECONDS ERROR` lines, and `end 0`."""
         for name, (seconds, position) in self.reached.items():
             print(f"time_to_{name}_s {seconds:.4f}\n{unit}_to_{name} {position:g}")
         print(f"last_error {self.error:.6f}\nseconds {self.seconds:.4f}")

@@ -26,7 +26,7 @@ def with_one(x: np.ndarray) -> np.ndarray:
 
 
 def rows_trainer(task: Task) -> rate.Trainer:
-    """A sample a row, as the formulas are mostly written."""
+    """One sample per row, as in most textbooks."""
     data = task.rows()
     x, labels, samples = with_one(data.x), data.labels, len(data.labels)
     inputs, hidden, classes = task.layers
@@ -57,7 +57,7 @@ def rows_trainer(task: Task) -> rate.Trainer:
 
 
 def columns_trainer(task: Task) -> rate.Trainer:
-    """A sample a column: everything about classes runs along vectors."""
+    """One sample per column, so that operations across classes vectorise."""
     data = task.rows()
     samples = len(data.labels)
     inputs, hidden, classes = task.layers

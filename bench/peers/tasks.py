@@ -1,4 +1,4 @@
-"""The kernel rows that ours and the peers run alike."""
+"""The kernel workloads that gradmill and its peers share."""
 from __future__ import annotations
 
 from typing import Callable, NamedTuple

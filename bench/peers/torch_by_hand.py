@@ -14,7 +14,7 @@ from tasks import Task
 
 
 class Memory(NamedTuple):
-    """All that a step reads and writes; lists have an entry a layer."""
+    """The buffers of a training step; lists have one entry per layer."""
     flat: Tensor             # the weights, one after the other
     w: List[Tensor]          # views of flat
     wt: List[Tensor]         # their transposes without the bias
@@ -100,7 +100,7 @@ def sgd_step(m: Memory, x: Tensor, labels: Tensor, eta: float, smoothing: float)
 
 
 def fill_gradient(m: Memory, x: Tensor, labels: Tensor, smoothing: float) -> None:
-    """Of the summed loss."""
+    """Computes the gradient of the summed loss."""
     forward(m, x, labels, smoothing)
     for i in range(len(m.w) - 1):
         k = len(m.w) - 1 - i

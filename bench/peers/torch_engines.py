@@ -15,13 +15,13 @@ class Engine(Protocol):
         """A step for each eta, on the next batch of the order."""
 
     def errors(self, x: Tensor, labels: Tensor) -> int:
-        """How many rows the weights of now get wrong."""
+        """Counts the rows that the current weights misclassify."""
 
     def parameters(self) -> Tensor:
         """All weights in one vector, to be read and written."""
 
     def restart(self) -> None:
-        """Forgets the optimiser's state."""
+        """Resets the optimiser's state."""
 
 
 class Modules:

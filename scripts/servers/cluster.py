@@ -71,4 +71,4 @@ class Cluster(ServerGroup):
     def client(self, *arguments):
         """Runs a gradmill command against the cluster and returns its JSON output."""
         return json.loads(run([self.programs / "gradmill", *map(str, arguments), "--coordinator", self.addresses,
-                               "--format", "json"], timeout=300))
+                               "--format", "json"], cwd=self.directory, timeout=300))

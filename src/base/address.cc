@@ -20,7 +20,7 @@ std::optional<Address> parse_address(std::string_view text) {
   }
   const std::string_view host = without_brackets(text.substr(0, colon));
   const auto port = parse_integer<std::uint16_t>(text.substr(colon + 1));
-  // An opening bracket that is left has no end before the port, as in [::1.
+  // A remaining bracket is unmatched, as in [::1.
   if (host.empty() || host.front() == '[' || !port || *port == 0) {
     return std::nullopt;
   }

@@ -9,7 +9,7 @@
 
 namespace gradmill {
 
-/// Where a server listens. `host` is a name, an IPv4 address, or an IPv6 address without brackets.
+/// A server's address. `host` is a name, an IPv4 address, or an IPv6 address without brackets.
 struct Address {
   std::string host;
   std::uint16_t port = 0;
@@ -19,16 +19,16 @@ struct Address {
   [[nodiscard]] std::string text() const;
 };
 
-/// The address in "host:port" or "[host]:port". What follows the last colon is the port, 1 to
-/// 65535; nothing if there is no host or no such port.
+/// Parses "host:port" or "[host]:port". Returns nullopt unless there is a host, and a port from 1
+/// to 65535 after the last colon.
 [[nodiscard]] std::optional<Address> parse_address(std::string_view text);
 
-/// `host` without the brackets that may be around an IPv6 address; other brackets stay.
+/// Removes the brackets around an IPv6 address, if there are any.
 [[nodiscard]] std::string_view without_brackets(std::string_view host);
 
-/// Whether only this machine can reach a server on `host`.
+/// Returns whether a server on `host` is reachable only from this machine.
 [[nodiscard]] bool is_loopback(const std::string& host);
-/// Whether `host` is an address of IPv4 or IPv6, and no name.
+/// Returns whether `host` is an IPv4 or IPv6 literal rather than a name.
 [[nodiscard]] bool is_ip_address(const std::string& host);
 
 }  // namespace gradmill

@@ -12,13 +12,13 @@ bool ByteBudget::take(Request request, Clock::time_point deadline) {
   }
   std::unique_lock lock(mutex_);
   const auto account = accounts_.try_emplace(request.caller).first;
-  const auto behind = request.goes_first ? line_.begin() : line_.end();
-  const auto place = line_.emplace(behind, std::move(request));
+  const auto position = request.goes_first ? queue_.begin() : queue_.end();
+  const auto waiter = queue_.emplace(position, std::move(request));
   ++account->second.waiters;
   serve_waiters();
-  place->called.wait_until(lock, deadline, [&] { return closed_ || place->is_served; });
-  const bool is_served = place->is_served;
-  line_.erase(place);
+  waiter->wakeup.wait_until(lock, deadline, [&] { return closed_ || waiter->is_served; });
+  const bool is_served = waiter->is_served;
+  queue_.erase(waiter);
   if (--account->second.waiters == 0 && account->second.bytes == 0) {
     accounts_.erase(account);
   }
@@ -28,23 +28,23 @@ bool ByteBudget::take(Request request, Clock::time_point deadline) {
   return is_served;
 }
 
-bool ByteBudget::is_beyond_threshold(const Request& request) const {
+bool ByteBudget::exceeds_threshold(const Request& request) const {
   const std::uint64_t own = accounts_.at(request.caller).bytes;
-  // A request that is its caller's only one may be of any size.
+  // The threshold does not apply to a caller's only request.
   return !request.caller.empty() && own > request.held &&
-         own + 2 * request.bytes > bytes_max_ - taken_;
+         own + (alpha_ + 1) * request.bytes > alpha_ * (bytes_max_ - taken_);
 }
 
 void ByteBudget::serve_waiters() noexcept {
   ++passes_;
-  for (Waiter& waiter : line_) {
+  for (Waiter& waiter : queue_) {
     const Request& request = waiter.request;
     Account& account = accounts_.find(request.caller)->second;
-    if (waiter.is_served || account.passed_over_in == passes_) {
+    if (waiter.is_served || account.skipped_in_pass == passes_) {
       continue;
     }
-    if (is_beyond_threshold(request)) {
-      account.passed_over_in = passes_;
+    if (exceeds_threshold(request)) {
+      account.skipped_in_pass = passes_;
       continue;
     }
     if (closed_ || request.bytes > bytes_max_ - taken_) {
@@ -53,8 +53,15 @@ void ByteBudget::serve_waiters() noexcept {
     taken_ += request.bytes;
     account.bytes += request.bytes;
     waiter.is_served = true;
-    waiter.called.notify_one();
+    waiter.wakeup.notify_one();
   }
+}
+
+std::shared_ptr<void> ByteBudget::try_take_one(const std::string& caller) {
+  if (!take(Request{.bytes = 1, .caller = caller}, {})) {
+    return nullptr;
+  }
+  return {this, [caller](ByteBudget* budget) { budget->give_back(1, caller); }};
 }
 
 void ByteBudget::give_back(std::uint64_t bytes, const std::string& caller) noexcept {
@@ -75,8 +82,8 @@ void ByteBudget::give_back(std::uint64_t bytes, const std::string& caller) noexc
 void ByteBudget::close() noexcept {
   const std::lock_guard lock(mutex_);
   closed_ = true;
-  for (Waiter& waiter : line_) {
-    waiter.called.notify_one();
+  for (Waiter& waiter : queue_) {
+    waiter.wakeup.notify_one();
   }
 }
 
@@ -87,22 +94,22 @@ std::uint64_t ByteBudget::taken() const {
 
 bool ByteBudget::is_wanted(const std::string& caller) const {
   const std::lock_guard lock(mutex_);
-  return std::any_of(line_.begin(), line_.end(), [&](const Waiter& waiter) {
+  return std::any_of(queue_.begin(), queue_.end(), [&](const Waiter& waiter) {
     return !waiter.is_served &&
-           (waiter.request.caller == caller || !is_beyond_threshold(waiter.request));
+           (waiter.request.caller == caller || !exceeds_threshold(waiter.request));
   });
 }
 
 bool ByteBudget::is_wanted_by_others(const std::string& caller) const {
   const std::lock_guard lock(mutex_);
-  return std::any_of(line_.begin(), line_.end(), [&](const Waiter& waiter) {
+  return std::any_of(queue_.begin(), queue_.end(), [&](const Waiter& waiter) {
     return !waiter.is_served && waiter.request.caller != caller &&
-           !is_beyond_threshold(waiter.request);
+           !exceeds_threshold(waiter.request);
   });
 }
 
 bool ByteShare::take(std::uint64_t bytes, Deadline deadline) {
-  return bytes_ == 0 ? ask({.bytes = bytes}, deadline) : take_first(bytes, deadline);
+  return bytes_ == 0 ? acquire({.bytes = bytes}, deadline) : take_first(bytes, deadline);
 }
 
 bool ByteShare::take_first(std::uint64_t bytes, Deadline deadline) {
@@ -111,10 +118,10 @@ bool ByteShare::take_first(std::uint64_t bytes, Deadline deadline) {
     return true;
   }
   give_back();
-  return ask({.bytes = held + bytes, .goes_first = true}, deadline);
+  return acquire({.bytes = held + bytes, .goes_first = true}, deadline);
 }
 
-bool ByteShare::ask(ByteBudget::Request request, Deadline deadline) {
+bool ByteShare::acquire(ByteBudget::Request request, Deadline deadline) {
   if (bytes_ == 0) {
     caller_ = next_caller_;
   }

@@ -1,4 +1,4 @@
-// A bound on bytes that many share.
+// A semaphore that counts bytes.
 #pragma once
 
 #include <chrono>
@@ -13,66 +13,77 @@
 
 namespace gradmill {
 
-/// Counts bytes that are in use together, and serves those who wait in their order. Thread-safe.
+/// The `alpha` of budgets that count connections: a single caller may use 7/8 of them.
+inline constexpr std::uint64_t kConnectionAlpha = 7;
+
+/// A FIFO byte semaphore with a per-caller cap. Thread-safe.
 ///
-/// A caller with a name and several requests may hold no more than he leaves free: alone half of
-/// all, and each of n a part in n + 1, so that something is left for whoever comes next. These are
-/// the dynamic thresholds of Choudhury and Hahne, IEEE/ACM Transactions on Networking 6(2), 1998.
-/// Who is beyond his threshold holds up nobody but himself.
+/// By default, a named caller with several requests may hold at most as much as remains free. Each
+/// of n callers thus gets 1 / (n + 1) of the budget, which leaves capacity for a newcomer. These
+/// are the dynamic thresholds of Choudhury and Hahne, IEEE/ACM Transactions on Networking 6(2),
+/// 1998. A caller that exceeds its threshold does not block the others.
 class ByteBudget {
  public:
   using Clock = std::chrono::steady_clock;
 
   struct Request {
     std::uint64_t bytes = 0;
-    std::uint64_t held = 0;  ///< By the same request already.
-    std::string caller{};    ///< Empty: he has no threshold.
+    std::uint64_t held = 0;  ///< The bytes that the same request already holds.
+    std::string caller{};    ///< If empty, no threshold applies.
     bool goes_first = false;
   };
 
-  explicit ByteBudget(std::uint64_t bytes_max) : bytes_max_(bytes_max) {}
+  /// A named caller may hold `alpha` times as much as remains free.
+  explicit ByteBudget(std::uint64_t bytes_max, std::uint64_t alpha = 1)
+      : bytes_max_(bytes_max), alpha_(alpha) {}
 
-  /// False if the bytes do not come before `deadline`, at once if they never can, or after close().
+  /// For budgets that count requests: takes one unit without waiting, or returns null. The unit is
+  /// released with the last copy of the result, which must not outlive the budget.
+  [[nodiscard]] std::shared_ptr<void> try_take_one(const std::string& caller);
+
+  /// Acquires bytes. Returns false at `deadline`, after close(), or at once if the request exceeds
+  /// the whole budget.
   [[nodiscard]] bool take(Request request, Clock::time_point deadline);
   [[nodiscard]] bool take(std::uint64_t bytes, Clock::time_point deadline) {
     return take(Request{.bytes = bytes}, deadline);
   }
   void give_back(std::uint64_t bytes, const std::string& caller = "") noexcept;
-  /// Ends all waits, also those to come.
+  /// Makes all current and future calls to take() fail.
   void close() noexcept;
   [[nodiscard]] std::uint64_t taken() const;
-  /// Whether somebody waits for what `caller` holds: he himself, or others.
+  /// Returns whether releasing the bytes of `caller` would help any waiting request.
   [[nodiscard]] bool is_wanted(const std::string& caller = "") const;
-  /// Whether another one than `caller` waits, who is within his threshold.
+  /// Returns whether another caller is waiting and is within its threshold.
   [[nodiscard]] bool is_wanted_by_others(const std::string& caller) const;
 
  private:
   struct Waiter {
-    explicit Waiter(Request asked) : request(std::move(asked)) {}
+    explicit Waiter(Request queued) : request(std::move(queued)) {}
     Request request;
     bool is_served = false;
-    std::condition_variable called;  // His own, so that a change does not wake a crowd.
+    std::condition_variable wakeup;  // One per waiter, to avoid a thundering herd.
   };
 
-  [[nodiscard]] bool is_beyond_threshold(const Request& request) const;
+  [[nodiscard]] bool exceeds_threshold(const Request& request) const;
   void serve_waiters() noexcept;
 
   const std::uint64_t bytes_max_;
-  mutable std::mutex mutex_;  // guards all below
+  const std::uint64_t alpha_;
+  mutable std::mutex mutex_;  // Guards all members below.
   std::uint64_t taken_ = 0;
   struct Account {
     std::uint64_t bytes = 0;
     int waiters = 0;
-    std::uint64_t passed_over_in = 0;  // The last pass over the line in which he had to wait.
+    std::uint64_t skipped_in_pass = 0;  // The last pass over the queue that skipped this caller.
   };
-  std::map<std::string, Account> accounts_;  // Of all who hold or wait.
+  std::map<std::string, Account> accounts_;  // The callers that hold bytes or are waiting.
   std::uint64_t passes_ = 0;
-  std::list<Waiter> line_;  // The next one first.
+  std::list<Waiter> queue_;
   bool closed_ = false;
 };
 
-/// What one request holds of a budget; goes back with it. Without a budget there is no bound. For
-/// one thread.
+/// The bytes that one request holds, released on destruction. A null budget is unlimited. Not
+/// thread-safe.
 class ByteShare {
  public:
   using Deadline = ByteBudget::Clock::time_point;
@@ -82,23 +93,24 @@ class ByteShare {
   ByteShare& operator=(const ByteShare&) = delete;
   ~ByteShare() { give_back(); }
 
-  /// Whose threshold counts, from the next time that it holds nothing.
+  /// Sets the caller whose threshold applies. Takes effect once the share is empty.
   void set_caller(std::string caller) { next_caller_ = std::move(caller); }
 
-  /// So many bytes more; false, and then it holds none, if they do not come before `deadline`.
-  /// Those who hold some and want more would wait for each other for ever. So such a one gives all
-  /// back, and waits for the sum ahead of those who have not begun.
+  /// Acquires more bytes. If `deadline` passes first, returns false and holds nothing.
+  ///
+  /// Waiting while holding bytes could deadlock, so a share that must wait releases its bytes and
+  /// requests the total at the front of the queue.
   [[nodiscard]] bool take(std::uint64_t bytes, Deadline deadline);
-  /// As take(), but ahead of those who have not begun even if it holds nothing here yet.
+  /// Like take(), but goes to the front of the queue even if the share is empty.
   [[nodiscard]] bool take_first(std::uint64_t bytes, Deadline deadline);
-  /// So many bytes more if they are free now; else it keeps what it has.
+  /// Acquires more bytes without waiting. On failure the share is unchanged.
   [[nodiscard]] bool try_take(std::uint64_t bytes) {
-    return ask({.bytes = bytes, .goes_first = bytes_ > 0}, {});
+    return acquire({.bytes = bytes, .goes_first = bytes_ > 0}, {});
   }
-  /// So many, or all that it holds.
+  /// Releases up to `bytes` bytes.
   void give_back(std::uint64_t bytes = UINT64_MAX) noexcept;
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
-  /// Whether somebody waits for what this one, among others, holds.
+  /// Returns whether releasing this share would help any waiting request.
   [[nodiscard]] bool is_wanted() const {
     return bytes_ > 0 && budget_ && budget_->is_wanted(caller_);
   }
@@ -107,11 +119,11 @@ class ByteShare {
   }
 
  private:
-  [[nodiscard]] bool ask(ByteBudget::Request request, Deadline deadline);
+  [[nodiscard]] bool acquire(ByteBudget::Request request, Deadline deadline);
 
   std::shared_ptr<ByteBudget> budget_;
   std::uint64_t bytes_ = 0;
-  std::string caller_;  // of those bytes
+  std::string caller_;  // The caller to which `bytes_` is charged.
   std::string next_caller_;
 };
 

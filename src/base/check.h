@@ -1,14 +1,14 @@
-// Assertions for bugs, on in every build.
+// Assertions that are enabled in every build.
 #pragma once
 
 namespace gradmill::internal {
 
-/// Prints one line that names the broken condition, and aborts.
+/// Prints the failed condition and aborts.
 [[noreturn]] void check_failed(const char* condition, const char* file, int line) noexcept;
 
 }  // namespace gradmill::internal
 
-/// Ends the process when `condition` does not hold: a bug in gradmill, never bad input.
+/// Aborts if `condition` is false. Use it for invariants, never for input validation.
 #define GRADMILL_CHECK(condition) \
   (static_cast<bool>(condition)   \
        ? static_cast<void>(0)     \

@@ -1,4 +1,4 @@
-// Checksums against accidents on the way.
+// Checksums that detect accidental corruption.
 #pragma once
 
 #include <cstdint>
@@ -6,8 +6,7 @@
 
 namespace gradmill {
 
-/// XXH3 of 64 bits (libxxhash): finds flipped bits at memory speed. No protection against malice,
-/// and no name for anything; those are digests.
+/// Returns the 64-bit XXH3 hash. It is not cryptographic; use a Digest to identify content.
 [[nodiscard]] std::uint64_t checksum(std::string_view data);
 
 }  // namespace gradmill

@@ -5,7 +5,7 @@ namespace gradmill {
 bool Conditions::await(std::unique_lock<std::mutex>& lock,
                        Clock::time_point deadline,
                        const std::function<bool()>& holds) {
-  // What was true when its waiter was called may be false again once he has the lock.
+  // The predicate may be false again by the time the waiter has the mutex.
   while (!holds()) {
     if (Clock::now() >= deadline) {
       return false;

@@ -1,4 +1,4 @@
-// Threads that wait for different things under one lock.
+// Conditional critical regions: waiting for different predicates under one mutex.
 #pragma once
 
 #include <chrono>
@@ -9,19 +9,19 @@
 
 namespace gradmill {
 
-/// Whoever changes what the lock guards looks at the condition of each who waits, and wakes only
-/// those whose has come true (Hoare, Towards a Theory of Parallel Programming, 1972). With one
-/// condition variable all would wake and take the lock at each change. All calls need that lock.
+/// Wakes only the threads whose predicates have become true (Hoare, Towards a Theory of Parallel
+/// Programming, 1972). A single condition variable would wake them all after every change. All
+/// calls require the mutex.
 class Conditions {
  public:
   using Clock = std::chrono::steady_clock;
 
-  /// Whether `holds` is true before `deadline`. Other threads call it, too; what it throws comes
-  /// out here.
+  /// Returns whether `holds` becomes true before `deadline`. Other threads also evaluate `holds`,
+  /// but its exceptions propagate only from this call.
   bool await(std::unique_lock<std::mutex>& lock,
              Clock::time_point deadline,
              const std::function<bool()>& holds);
-  /// Something has changed.
+  /// Evaluates the waiters' predicates. Call it after changing the guarded state.
   void check() noexcept;
 
  private:

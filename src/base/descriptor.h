@@ -1,4 +1,4 @@
-// Owner of a file descriptor.
+// RAII ownership of a file descriptor.
 #pragma once
 
 #include <fcntl.h>
@@ -8,7 +8,7 @@
 
 namespace gradmill {
 
-/// Closes its file descriptor at the end; negative numbers stand for none.
+/// Closes a file descriptor on destruction. A negative value means no descriptor.
 class Descriptor {
  public:
   explicit Descriptor(int fd = -1) noexcept : fd_(fd) {}
@@ -19,12 +19,13 @@ class Descriptor {
   }
   ~Descriptor() { close(); }
 
-  /// Whether all that was written got there, as far as the system tells; else errno says why not.
+  /// Closes the descriptor. Returns false and sets errno on failure, such as a deferred write
+  /// error.
   bool close() noexcept { return fd_ < 0 || ::close(std::exchange(fd_, -1)) == 0; }
   [[nodiscard]] int get() const noexcept { return fd_; }
-  /// Somebody else closes it.
+  /// Gives up ownership without closing the descriptor.
   void release() noexcept { fd_ = -1; }
-  /// Moves to the lowest number that is free, if that is lower.
+  /// Renumbers the descriptor to the lowest free number, if that is lower.
   void sink() noexcept {
     Descriptor lower(::fcntl(fd_, F_DUPFD_CLOEXEC, 0));
     if (lower.fd_ >= 0 && lower.fd_ < fd_) {

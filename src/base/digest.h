@@ -14,7 +14,7 @@
 
 namespace gradmill {
 
-/// A SHA-256 value. A plain value type; all zeros stands for "none".
+/// A SHA-256 digest. The all-zero value means "no digest".
 struct Digest {
   static constexpr std::size_t kBytes = 32;
   std::array<std::uint8_t, kBytes> bytes{};
@@ -24,12 +24,12 @@ struct Digest {
   [[nodiscard]] std::string hex() const;
 };
 
-/// SHA-256 in pieces (OpenSSL). Not thread-safe.
+/// Computes SHA-256 incrementally. Not thread-safe.
 class Sha256 {
  public:
   Sha256();
   Sha256& add(std::string_view data);
-  /// The digest of all that was added; call it once.
+  /// Returns the digest. Call it only once.
   [[nodiscard]] Digest finish();
 
  private:

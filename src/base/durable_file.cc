@@ -9,6 +9,7 @@
 #include <system_error>
 #include <utility>
 
+#include <fmt/core.h>
 #include <linux/limits.h>
 #include <linux/magic.h>
 #include <sys/stat.h>
@@ -25,18 +26,17 @@ namespace {
 constexpr unsigned kRandomDigits = 8;
 constexpr mode_t kReadAndWrite = 0666;
 constexpr mode_t kPermissions = 0777;
-// Who may use a file beyond what its mode can say.
+// The extended attribute that holds a file's POSIX ACL.
 constexpr const char* kAccessList = "system.posix_acl_access";
 
 std::string reason() { return std::generic_category().message(errno); }
 
-/// The failure that errno tells of. A disk that is full or broken is no mistake of who named
-/// `path`.
-Error failure_at(const std::string& path, const char* what) {
+/// Converts errno to an Error. A full or faulty disk is not an input error.
+Error error_from_errno(const std::string& path, const char* what) {
   const int number = errno;
   const bool is_of_disk = number == ENOSPC || number == EDQUOT || number == EFBIG || number == EIO;
   return {is_of_disk ? ErrorCode::kFailed : ErrorCode::kInvalidInput,
-          path + ": " + what + ": " + std::generic_category().message(number)};
+          fmt::format("{}: {}: {}", path, what, std::generic_category().message(number))};
 }
 
 bool write_all(int fd, std::string_view data) {
@@ -61,18 +61,17 @@ std::string folder_of(const std::string& path) {
   return slash == 0 ? "/" : path.substr(0, slash);
 }
 
-/// What has this name, be it a link; nothing if nothing has.
+/// Returns the result of lstat(), or nullopt on failure.
 std::optional<struct stat> status_of(const std::string& path) {
   struct stat status {};
   return ::lstat(path.c_str(), &status) == 0 ? std::optional(status) : std::nullopt;
 }
 
-/// A new file beside `path`, and its name in `name`: it starts as that of `path` does, and is no
-/// longer than names may be. The system takes from `mode` what the umask says: to ask for the umask
-/// is to change it, for all threads.
-int make_beside(const std::string& path, mode_t mode, std::string& name) {
+/// Creates a temporary file next to `path` and stores its path in `name`. The kernel applies the
+/// umask to `mode`; reading the umask here would not be thread-safe.
+int create_temporary(const std::string& path, mode_t mode, std::string& name) {
   constexpr int kAttempts = 100;
-  const std::size_t folder = path.rfind('/') + 1;  // 0 without one
+  const std::size_t folder = path.rfind('/') + 1;  // 0 if there is no directory.
   const std::string start = path.substr(0, folder + NAME_MAX - 1 - kRandomDigits);
   int fd = -1;
   for (int attempt = 0; attempt < kAttempts && fd < 0; ++attempt) {
@@ -85,17 +84,17 @@ int make_beside(const std::string& path, mode_t mode, std::string& name) {
   return fd;
 }
 
-/// Lets the new file `fd` be used by those who may use `path`, whose status is `old`. If not, errno
-/// says why.
-bool take_access(int fd, const std::string& path, const struct stat& old) {
+/// Copies the owner, mode and ACL of `path`, whose status is `old`, to `fd`. Returns false and sets
+/// errno on failure.
+bool copy_permissions(int fd, const std::string& path, const struct stat& old) {
   std::string list(XATTR_SIZE_MAX, '\0');
   const ssize_t bytes = ::getxattr(path.c_str(), kAccessList, list.data(), list.size());
   mode_t mode = old.st_mode & kPermissions;
-  // Only root gives files to others; everybody may give his own to a group that he is in.
+  // Only root can change the owner, but any member of the group can change the group.
   if (::fchown(fd, old.st_uid, old.st_gid) != 0 &&
       ::fchown(fd, static_cast<uid_t>(-1), old.st_gid) != 0) {
-    // The file changes its group: who was in the old one is now among the others, and the other way
-    // round. Both may do what both could; with a list, the mode does not tell what the group could.
+    // The group changes, which moves users between "group" and "other". Grant only the permissions
+    // that both had. With an ACL, the mode does not show the group's permissions.
     const mode_t both = bytes >= 0 ? 0 : (mode >> 3U) & mode & S_IRWXO;
     mode = (mode & S_IRWXU) | (both << 3U) | both;
   }
@@ -106,32 +105,30 @@ bool take_access(int fd, const std::string& path, const struct stat& old) {
   return is_same && ::fchmod(fd, mode) == 0;
 }
 
-/// Whether the name is in /proc, where /dev/stdout and /dev/fd lead. Such a link stands for a file
-/// that is open, perhaps to be appended to; to replace that would lose all that is in it, and all
-/// that comes.
-bool is_of_process(const std::string& path) {
+/// Returns whether `path` is in /proc, where /dev/stdout and /dev/fd lead. Such a link refers to an
+/// open file, and replacing that file would lose its past and future output.
+bool is_in_procfs(const std::string& path) {
   struct statfs system {};
   return ::statfs(folder_of(path).c_str(), &system) == 0 && system.f_type == PROC_SUPER_MAGIC;
 }
 
-/// Whether somebody else has put this name into a folder that all may write to, such as /tmp. Linux
-/// follows no such link and writes to no such file (fs.protected_symlinks, fs.protected_regular),
-/// but cannot know that we do, since we read links and rename files.
-/// `own` is the status by which the caller goes on: by another look the name may be gone.
-bool is_planted(const std::string& path, const struct stat& own) {
+/// Returns whether another user created `path` in a shared directory such as /tmp. This mirrors
+/// fs.protected_symlinks and fs.protected_regular, which readlink() and rename() bypass. The caller
+/// passes the status that it acts on, to avoid a race.
+bool is_untrusted(const std::string& path, const struct stat& own) {
   constexpr mode_t kShared = S_ISVTX | S_IWOTH;
   struct stat folder {};
   return ::stat(folder_of(path).c_str(), &folder) == 0 && (folder.st_mode & kShared) == kShared &&
          own.st_uid != ::geteuid() && own.st_uid != folder.st_uid;
 }
 
-/// What a link says; empty if `path` is no link, or one that the system would not follow, as on a
-/// mount with nosymfollow. Owner and text come from one descriptor, and so from the same link.
+/// Returns the target of a link, or an empty string if `path` is not a link that the kernel would
+/// follow. Reads the owner and the target through one descriptor, to avoid a race.
 std::string target_of(const std::string& path) {
   const Descriptor link(::open(path.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
   struct stat status {};
   if (link.get() < 0 || ::fstat(link.get(), &status) != 0 || !S_ISLNK(status.st_mode) ||
-      is_planted(path, status) || (::stat(path.c_str(), &status) != 0 && errno == ELOOP)) {
+      is_untrusted(path, status) || (::stat(path.c_str(), &status) != 0 && errno == ELOOP)) {
     return "";
   }
   std::string target(PATH_MAX, '\0');
@@ -140,32 +137,31 @@ std::string target_of(const std::string& path) {
   return target;
 }
 
-/// Why what is there, with the status `old`, is not to be replaced; empty if it may be.
-std::string fault_of_place(const std::string& path, const std::optional<struct stat>& old) {
-  if (old && is_planted(path, *old)) {
+/// Returns why the existing entry with status `old` must not be replaced, or an empty string.
+std::string destination_problem(const std::string& path, const std::optional<struct stat>& old) {
+  if (old && is_untrusted(path, *old)) {
     return "it belongs to another user and is in a world-writable directory";
   }
-  return is_of_process(path) || (old && !S_ISREG(old->st_mode)) ? "it is not a regular file" : "";
+  return is_in_procfs(path) || (old && !S_ISREG(old->st_mode)) ? "it is not a regular file" : "";
 }
 
-/// Why no other file can take the place of the regular file `path`; empty if one can.
-std::string fault_of_replacing(const std::string& path) {
+/// Returns why renaming over the regular file `path` would fail, or an empty string.
+std::string rename_problem(const std::string& path) {
   struct statx status {};
   if (::statx(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW, 0, &status) == 0 &&
       (status.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0) {
     return "it is a mount point";
   }
-  // Never removes a file: the system looks whether we may take the name away, as it does when
-  // another file gets it, and only then whether it is that of a folder.
+  // rmdir() never removes a file, but it makes the same permission checks as rename() first.
   return ::rmdir(path.c_str()) == 0 || errno == ENOTDIR ? "" : reason();
 }
 
 }  // namespace
 
 std::string without_links(const std::string& name) {
-  constexpr int kLinksMax = 40;  // As many as the system follows.
+  constexpr int kLinksMax = 40;  // The kernel's limit.
   std::filesystem::path path = name;
-  for (int links = 0; links < kLinksMax && !is_of_process(path); ++links) {
+  for (int links = 0; links < kLinksMax && !is_in_procfs(path); ++links) {
     const std::string target = target_of(path);
     if (target.empty()) {
       break;
@@ -178,33 +174,33 @@ std::string without_links(const std::string& name) {
 void write_file_durably(const std::string& name, std::span<const std::string_view> parts) {
   const std::string path = without_links(name);
   const std::optional<struct stat> old = status_of(path);
-  if (const std::string fault = fault_of_place(path, old); !fault.empty()) {
+  if (const std::string fault = destination_problem(path, old); !fault.empty()) {
     throw invalid_input(path + ": cannot be written: " + fault);
   }
   std::string temporary;
-  // One that takes the place of another is its owner's alone until it is as open as that.
-  Descriptor file(make_beside(path, old ? old->st_mode & S_IRWXU : kReadAndWrite, temporary));
+  // A replacement stays private until it has the permissions of the original.
+  Descriptor file(create_temporary(path, old ? old->st_mode & S_IRWXU : kReadAndWrite, temporary));
   if (file.get() < 0) {
-    throw failure_at(path, "cannot be written");
+    throw error_from_errno(path, "cannot be written");
   }
   const auto give_up = [&] {
     const int why = errno;
     static_cast<void>(::unlink(temporary.c_str()));
     errno = why;
-    throw failure_at(path, "cannot be written");
+    throw error_from_errno(path, "cannot be written");
   };
   for (const std::string_view part : parts) {
     if (!write_all(file.get(), part)) {
       give_up();
     }
   }
-  if ((old && !take_access(file.get(), path, *old)) || ::fsync(file.get()) != 0 || !file.close() ||
-      ::rename(temporary.c_str(), path.c_str()) != 0) {
+  if ((old && !copy_permissions(file.get(), path, *old)) || ::fsync(file.get()) != 0 ||
+      !file.close() || ::rename(temporary.c_str(), path.c_str()) != 0) {
     give_up();
   }
   const Descriptor folder(::open(folder_of(path).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (folder.get() < 0 || ::fsync(folder.get()) != 0) {
-    throw failure_at(path, "cannot sync its directory");
+    throw error_from_errno(path, "cannot sync its directory");
   }
 }
 
@@ -214,19 +210,19 @@ std::string fault_of_writing(const std::string& name) {
   if (!old && errno != ENOENT) {
     return reason();
   }
-  if (std::string fault = fault_of_place(path, old); !fault.empty()) {
+  if (std::string fault = destination_problem(path, old); !fault.empty()) {
     return fault;
   }
   std::string temporary;
-  const Descriptor file(make_beside(path, S_IRWXU, temporary));
+  const Descriptor file(create_temporary(path, S_IRWXU, temporary));
   if (file.get() < 0) {
     return reason();
   }
   const Descriptor folder(::open(folder_of(path).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  const bool is_fine = folder.get() >= 0 && (!old || take_access(file.get(), path, *old));
+  const bool is_fine = folder.get() >= 0 && (!old || copy_permissions(file.get(), path, *old));
   const std::string fault = is_fine ? "" : reason();
   static_cast<void>(::unlink(temporary.c_str()));
-  return fault.empty() && old ? fault_of_replacing(path) : fault;
+  return fault.empty() && old ? rename_problem(path) : fault;
 }
 
 std::string read_file(const std::string& path, std::size_t bytes_max) {
@@ -248,8 +244,8 @@ std::string read_file(const std::string& path,
   check(status);
   const auto size = static_cast<std::size_t>(status.st_size);
   if (size > bytes_max) {
-    throw invalid_input(path + ": has " + std::to_string(size) + " bytes; the limit is " +
-                        std::to_string(bytes_max) + " bytes");
+    throw invalid_input(
+        fmt::format("{}: has {} bytes; the limit is {} bytes", path, size, bytes_max));
   }
   std::string content(size, '\0');
   std::size_t filled = 0;

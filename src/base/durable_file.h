@@ -1,4 +1,4 @@
-// Files that appear whole or not at all.
+// Atomic file writes and bounded file reads.
 #pragma once
 
 #include <functional>
@@ -10,27 +10,26 @@
 
 namespace gradmill {
 
-/// What `name` stands for once its symbolic links are followed, though nothing need be there. Those
-/// in /proc are not: they stand for open files. Nor are those that the system would not follow,
-/// and those of other users in a folder such as /tmp.
+/// Resolves symbolic links; the target need not exist. Does not follow links in /proc, links that
+/// the kernel would not follow, or other users' links in shared directories such as /tmp.
 [[nodiscard]] std::string without_links(const std::string& name);
 
-/// Writes `parts`, one after the other, to the file `name`: temporary file in the same folder,
-/// fsync, rename, fsync of the folder. A symbolic link stays one. A new file is open to others as
-/// far as the umask lets it; one that was there keeps its mode and, as far as we may, its owner.
-/// When any step fails it leaves whatever was there as it was, and throws an Error that names the
-/// file: kFailed if the disk is full or broken, else kInvalidInput.
+/// Atomically writes the concatenation of `parts`: temporary file, fsync, rename, fsync of the
+/// directory. Follows symbolic links. A new file's mode respects the umask; a replaced file keeps
+/// its mode and, if permitted, its owner.
+///
+/// On failure the old file is unchanged. Throws Error(kFailed) for a full or faulty disk, and
+/// Error(kInvalidInput) otherwise.
 void write_file_durably(const std::string& name, std::span<const std::string_view> parts);
 
-/// Why write_file_durably() could not write to `name` now; empty if it could. Tries what it does,
-/// but for taking the name, and leaves nothing behind.
+/// Performs a dry run of write_file_durably(). Returns why it would fail, or an empty string.
 [[nodiscard]] std::string fault_of_writing(const std::string& name);
 
-/// The whole of a regular file of at most `bytes_max`. Throws Error(kInvalidInput)
-/// naming `path` if there is none, or it is no regular file, too large or unreadable.
+/// Reads a whole file. Throws Error(kInvalidInput) if it is missing, unreadable, not a regular file
+/// or larger than `bytes_max`.
 [[nodiscard]] std::string read_file(const std::string& path, std::size_t bytes_max);
 
-/// As read_file() without `check`, which may throw at what the opened file is.
+/// As above, but first calls `check`, which may reject the open file by throwing.
 [[nodiscard]] std::string read_file(const std::string& path,
                                     std::size_t bytes_max,
                                     const std::function<void(const struct stat&)>& check);

@@ -1,4 +1,4 @@
-// Errors that people or peers see.
+// Internal subclasses of Error, and helpers.
 #pragma once
 
 #include <memory>
@@ -6,41 +6,12 @@
 #include <stdexcept>
 #include <string>
 
+#include "gradmill/error.h"
+
 namespace gradmill {
 
-/// What an error means to whoever asked; programs map it to their exit code, handlers to the wire.
-enum class ErrorCode {
-  kInvalidInput,  ///< The input or usage is wrong; the message names the culprit.
-  kFailed,        ///< The work was tried and failed.
-  kCancelled,     ///< Somebody asked for an end.
-  kUnreachable,   ///< A peer could not be reached, or the connection to it broke.
-  kNotAllowed,    ///< The caller may not do this.
-  kNotFound,      ///< No such job, node, model or file.
-  kUnavailable,   ///< Not now; the same request may succeed later.
-};
-
-/// A failure with a one-line message for people. Servers send it to peers, so it names nothing of
-/// this machine that is none of theirs. Immutable, safe to copy across threads.
-class Error : public std::runtime_error {
- public:
-  Error(ErrorCode code, const std::string& message) : std::runtime_error(message), code_(code) {}
-  /// With a message of its own for the log of this process, which may have paths in it.
-  Error(ErrorCode code, const std::string& message, const std::string& log_message)
-      : std::runtime_error(message),
-        code_(code),
-        log_message_(std::make_shared<const std::string>(log_message)) {}
-  [[nodiscard]] ErrorCode code() const noexcept { return code_; }
-  [[nodiscard]] std::string log_message() const {
-    return log_message_ == nullptr ? what() : *log_message_;
-  }
-
- private:
-  ErrorCode code_;
-  std::shared_ptr<const std::string> log_message_;
-};
-
-/// Only in a catch block: what a peer may know of the current exception, which is the message of an
-/// Error and next to nothing of any other.
+/// Returns a description of the current exception that is safe to send to a peer. Call it only in a
+/// catch block.
 [[nodiscard]] inline std::string message_for_peers() {
   try {
     throw;
@@ -53,22 +24,22 @@ class Error : public std::runtime_error {
   }
 }
 
-/// A kUnreachable whose host answered that nobody listens at the port: the process is gone, rather
-/// than slow or behind a broken network.
+/// A kUnreachable because nothing listens on the port: the process is gone, not slow or
+/// partitioned.
 class ConnectionRefused final : public Error {
  public:
   explicit ConnectionRefused(const std::string& message)
       : Error(ErrorCode::kUnreachable, message) {}
 };
 
-/// A kUnavailable for want of memory or descriptors of this process: no fault of the peer.
+/// A kUnavailable because this process lacks memory or file descriptors. The peer is not at fault.
 class OutOfResources final : public Error {
  public:
   explicit OutOfResources(const std::string& message) : Error(ErrorCode::kUnavailable, message) {}
 };
 
-/// A kUnavailable of a peer that had no memory for a call. Unlike a want of room in a cache or a
-/// queue, this need not pass.
+/// A kUnavailable because the peer ran out of memory. Unlike a full cache or queue, this may be
+/// permanent.
 class PeerOutOfMemory final : public Error {
  public:
   explicit PeerOutOfMemory(const std::string& message) : Error(ErrorCode::kUnavailable, message) {}

@@ -6,6 +6,7 @@
 #include <ctime>
 #include <memory>
 
+#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/stdout_sinks.h>
@@ -37,12 +38,12 @@ spdlog::level::level_enum spdlog_level(LogLevel level) {
 
 std::string_view view_of(spdlog::string_view_t text) { return {text.data(), text.size()}; }
 
-// Of ASCII, so that a reader of lines cannot be misled.
+// Emits only ASCII, so that Unicode line separators cannot split a record.
 std::string json_text(const Json& value) {
   return value.dump(-1, ' ', /*ensure_ascii=*/true, Json::error_handler_t::replace);
 }
 
-// What is not plain is left to text_line().
+// text_line() does the escaping.
 std::string text_of(const std::string& value) {
   const bool bare = !value.empty() && std::all_of(value.begin(), value.end(), [](char c) {
     return c > ' ' && c <= '~' && c != '"' && c != '=' && c != '\\';
@@ -61,7 +62,7 @@ std::string text_of(Number value) {
   return fmt::format("{}", value);
 }
 
-/// Local, and a blank.
+/// Returns the local time followed by a space.
 std::string time_of_day(std::chrono::system_clock::time_point time) {
   const std::time_t seconds = std::chrono::system_clock::to_time_t(time);
   std::tm local{};
@@ -83,7 +84,7 @@ std::string render_text(const LogEvent& event) {
   return event.message.empty() ? line : line + ": " + event.message;
 }
 
-// The members that an event adds to those of each line.
+// Renders the JSON members that are specific to the event.
 std::string render_json(const LogEvent& event) {
   Json line;
   line["event"] = event.event.empty() ? "log" : event.event;
@@ -109,7 +110,7 @@ std::string time_text(std::chrono::system_clock::time_point time) {
                      since.count() % 1000);
 }
 
-/// Makes lines of messages, be they rendered by log_event() or by spdlog's own calls.
+/// Formats the messages of both log_event() and direct spdlog calls.
 class LineFormatter final : public spdlog::formatter {
  public:
   LineFormatter(std::string program, LogFormat format)
@@ -126,8 +127,10 @@ class LineFormatter final : public spdlog::formatter {
  private:
   [[nodiscard]] std::string text_line(const spdlog::details::log_msg& message) const {
     const bool untimed = format_ != LogFormat::kTimedText || message.source.filename == kRendered;
-    return program_ + ": " + (untimed ? "" : time_of_day(message.time)) +
-           plain_line(view_of(message.payload)) + '\n';
+    return fmt::format("{}: {}{}\n",
+                       program_,
+                       untimed ? "" : time_of_day(message.time),
+                       plain_line(view_of(message.payload)));
   }
 
   [[nodiscard]] std::string json_line(const spdlog::details::log_msg& message) const {

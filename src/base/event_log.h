@@ -1,4 +1,4 @@
-// The log of a process: events with fields, as text for people or JSON for programs.
+// Structured logging, as text or JSON.
 #pragma once
 
 #include <concepts>
@@ -16,12 +16,12 @@ enum class LogLevel { kInfo, kWarning, kError };
 
 enum class LogFormat {
   kText,       ///< `PROGRAM: LEVEL EVENT NAME=VALUE ...: MESSAGE`
-  kTimedText,  ///< As kText, with the local time of day, HH:MM:SS, behind PROGRAM: for servers.
-  kJson,       ///< An object a line: time (UTC), level, program, event, the fields, message.
+  kTimedText,  ///< Like kText, with the local time (HH:MM:SS) after PROGRAM. For servers.
+  kJson,       ///< One object per line: time (UTC), level, program, event, the fields, message.
 };
 
-/// A name and what it is in this event. Names are lower case with underscores; the common ones are
-/// job, round, shard, attempt, node and reason. time, level, program, event and message are taken.
+/// A key-value pair. Names are in snake_case; common ones are job, round, shard, attempt, node and
+/// reason. The names time, level, program, event and message are reserved.
 struct LogField {
   LogField(std::string_view of, std::string text) : name(of), value(std::move(text)) {}
   LogField(std::string_view of, double number) : name(of), value(number) {}
@@ -40,23 +40,22 @@ struct LogField {
   std::variant<std::string, std::int64_t, std::uint64_t, double, bool> value;
 };
 
-/// Something that happened. Without an `event` it is a line for people.
+/// A log record. If `event` is empty, it is only a human-readable message.
 struct LogEvent {
   LogLevel level = LogLevel::kInfo;
-  std::string event{};  ///< What, in lower case with underscores: task_failed, node_up, ...
+  std::string event{};  ///< In snake_case, such as task_failed or node_up.
   std::vector<LogField> fields{};
-  std::string message{};  ///< One line for people; may be empty.
-  bool plain = false;     ///< Text shows the message alone, without a time: it says it all.
+  std::string message{};  ///< One human-readable line; may be empty.
+  bool plain = false;     ///< Whether the text formats show only the message.
 };
 
-/// Writes one line to stderr, whatever the strings hold: what is not plain is written out, and in
-/// JSON other bytes than UTF-8 are replaced. Thread-safe; lines do not mix. spdlog's own calls come
-/// out between these lines, in JSON as events called `log`.
+/// Writes one line to stderr, escaping unprintable characters. JSON output replaces invalid UTF-8.
+/// Thread-safe. Direct spdlog calls go to the same log, as events named `log` in JSON.
 void log_event(const LogEvent& event);
 
-/// Makes the log of this process, as text; `program` starts each line. Before other threads log.
+/// Starts logging as text, with `program` as the line prefix. Call it before other threads log.
 void start_log(const std::string& program);
-/// Changes the format of all lines to come. Before other threads log.
+/// Sets the log format. Call it before other threads log.
 void set_log_format(LogFormat format);
 
 }  // namespace gradmill

@@ -1,12 +1,11 @@
-// Memory that is freed, and still counts as the process's.
+// Reduces the resident memory of the process.
 #pragma once
 
 #include <malloc.h>
 
 namespace gradmill {
 
-/// Gives freed pages back to the system. The allocator keeps them, also where nothing that comes
-/// later, in larger pieces or of another thread, can use them. May take milliseconds. Thread-safe.
+/// Returns the allocator's free pages to the operating system. May take milliseconds. Thread-safe.
 inline void give_back_freed_memory() { ::malloc_trim(0); }
 
 }  // namespace gradmill

@@ -1,12 +1,12 @@
-// Random numbers that depend on a key alone, never on the order in which they are drawn.
+// Stateless random numbers, which depend only on a key.
 #pragma once
 
 #include <string_view>
 
 namespace gradmill {
 
-/// A number in [0, 1) with 53 random bits, the same for the same key everywhere: the first eight
-/// bytes of the key's SHA-256. Callers separate the key's parts so that no two keys run together.
+/// Returns a uniform number in [0, 1) from 53 bits of the key's SHA-256. Callers must delimit the
+/// parts of a composite key.
 [[nodiscard]] double keyed_draw(std::string_view key);
 
 }  // namespace gradmill

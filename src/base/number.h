@@ -1,4 +1,4 @@
-// Numbers from text, strictly: the whole text or nothing.
+// Strict number parsing.
 #pragma once
 
 #include <charconv>
@@ -9,10 +9,10 @@
 
 namespace gradmill {
 
-/// Of ASCII, whatever the locale.
+/// Returns whether `byte` is an ASCII digit, regardless of the locale.
 [[nodiscard]] constexpr bool is_digit(char byte) { return byte >= '0' && byte <= '9'; }
 
-/// The integer that all of `text` spells in decimal; nothing for anything else, also out of range.
+/// Parses all of `text` as a decimal integer. Returns nullopt if it is invalid or out of range.
 template <std::integral T>
 [[nodiscard]] std::optional<T> parse_integer(std::string_view text) {
   T value{};
@@ -23,7 +23,7 @@ template <std::integral T>
   return value;
 }
 
-/// The finite number that all of `text` spells; nothing for anything else, also nan and inf.
+/// Parses all of `text` as a number. Returns nullopt if it is invalid or not finite.
 template <std::floating_point T>
 [[nodiscard]] std::optional<T> parse_real(std::string_view text) {
   T value{};

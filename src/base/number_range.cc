@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <sstream>
 
+#include <fmt/core.h>
+
 #include "base/number.h"
 
 namespace gradmill {
@@ -34,8 +36,7 @@ std::optional<double> NumberRange::parse(std::string_view text) const {
 
 std::string NumberRange::in_words() const {
   if (whole) {
-    return "an integer from " + std::to_string(std::llround(least)) + " to " +
-           std::to_string(std::llround(most));
+    return fmt::format("an integer from {} to {}", std::llround(least), std::llround(most));
   }
   if (std::isfinite(most) && !without_least && !without_most) {
     return "a number from " + in_digits(least) + " to " + in_digits(most);

@@ -1,4 +1,4 @@
-// Which numbers something may be, to check them and to say it, everywhere with the same words.
+// Valid ranges of numeric settings, with uniform descriptions for error messages.
 #pragma once
 
 #include <limits>
@@ -8,18 +8,18 @@
 
 namespace gradmill {
 
-/// A range of finite numbers. Both ends belong to it unless it says otherwise.
+/// A range of finite numbers. Both bounds are inclusive by default.
 struct NumberRange {
   double least = 0;
   double most = std::numeric_limits<double>::infinity();
   bool without_least = false;
   bool without_most = false;
-  bool whole = false;  ///< Integers alone; `most` is then finite.
+  bool whole = false;  ///< Whether only integers are valid. Requires a finite `most`.
 
   [[nodiscard]] bool contains(double value) const;
-  /// The number that all of `text` spells; nothing for anything else, or out of range.
+  /// Parses all of `text`. Returns nullopt if it is invalid or out of range.
   [[nodiscard]] std::optional<double> parse(std::string_view text) const;
-  /// As in "must be ..." and "is not ...": a number of at least 0 and below 1.
+  /// Returns a description such as "a number of at least 0 and below 1".
   [[nodiscard]] std::string in_words() const;
 };
 

@@ -1,4 +1,4 @@
-// Numbers as text that reads back.
+// Lossless number formatting.
 #pragma once
 
 #include <array>
@@ -8,7 +8,7 @@
 
 namespace gradmill {
 
-/// The shortest text that reads back as the same float or double.
+/// Returns the shortest text that round-trips to the same value.
 template <std::floating_point T>
 [[nodiscard]] std::string number_text(T value) {
   std::array<char, 32> text{};

@@ -3,7 +3,7 @@
 
 namespace gradmill {
 
-/// One callable out of several, for std::visit.
+/// Combines lambdas into an overload set for std::visit.
 template <class... F>
 struct Overload : F... {
   using F::operator()...;

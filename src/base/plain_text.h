@@ -1,9 +1,8 @@
-// Text from elsewhere, made fit for terminals, logs and messages.
+// Escapes untrusted text for terminals, logs and messages.
 //
-// Plain is what a reader sees as it is: UTF-8 without controls, without characters that turn the
-// direction of writing, and without invisible ones, except joiners where scripts and emoji have
-// them. All else is written out: \x1b for a control of ASCII and for a byte that is no UTF-8,
-// \u202e for others, in the spelling of JSON, so that a string of JSON stays one.
+// Plain text is valid UTF-8 without control, bidirectional or invisible characters, except for the
+// joiners that scripts and emoji need. ASCII controls and invalid bytes are escaped like \x1b, and
+// other characters like \u202e, so that escaped JSON remains valid JSON.
 #pragma once
 
 #include <cstddef>
@@ -14,34 +13,33 @@ namespace gradmill {
 
 [[nodiscard]] bool is_utf8(std::string_view text);
 
-/// Whether something in it is no UTF-8, ends a line, commands a terminal or turns the direction of
-/// writing. What is only invisible does not count.
+/// Returns whether `text` has invalid UTF-8, control characters, line separators, zero-width spaces
+/// or bidirectional controls. Other invisible characters, such as soft hyphens, do not count.
 [[nodiscard]] bool has_controls(std::string_view text);
 
-/// Whether all of it is plain, on one line.
+/// Returns whether `text` is a single line of plain text.
 [[nodiscard]] bool is_plain_text(std::string_view text);
 
-/// `text` on one line, what is not plain written out. Doing it twice changes nothing.
+/// Escapes everything that is not plain text, including newlines. Idempotent.
 [[nodiscard]] std::string plain_line(std::string_view text);
 
-/// As plain_line(), but the ends of lines stay.
+/// Like plain_line(), but keeps newlines.
 [[nodiscard]] std::string plain_lines(std::string_view text);
 
-/// As plain_line(), for a single value: different values stay different, since a backslash that
-/// would look like the beginning of a character written out is written out itself.
+/// Like plain_line(), but distinct values stay distinct: a backslash is escaped if it appears to
+/// start an escape sequence.
 [[nodiscard]] std::string plain_value(std::string_view value);
 
-/// `value` as plain_value() has it in single quotes, cut after `bytes_max` bytes or a little less.
+/// Returns plain_value() in single quotes, after truncating `value` to at most `bytes_max` bytes.
 [[nodiscard]] std::string quoted_value(std::string_view value, std::size_t bytes_max);
 
-/// A name as part of a command that people are advised to run: as plain_line() has it, and in
-/// quotes where a shell needs them.
+/// Returns plain_line(), quoted for a shell if necessary. Use it in suggested commands.
 [[nodiscard]] std::string as_argument(std::string_view name);
 
-/// The columns that plain text takes on a terminal: two for a wide character, none for an accent.
+/// Returns the display width of plain text: 2 per wide character and 0 per combining mark.
 [[nodiscard]] std::size_t columns_of(std::string_view text);
 
-/// As much of the beginning of plain text as fits in so many columns.
+/// Returns the longest prefix of plain text whose display width is at most `columns`.
 [[nodiscard]] std::string_view cut_to_columns(std::string_view text, std::size_t columns);
 
 }  // namespace gradmill

@@ -1,4 +1,4 @@
-// How much of its machine a process may use.
+// The CPU limits of this process.
 #pragma once
 
 #include <filesystem>
@@ -6,12 +6,11 @@
 
 namespace gradmill {
 
-/// Processors that this process may keep busy, at least 1: those of its affinity, and no more than
-/// the quota of its control groups allows.
+/// Returns the number of processors allowed by the CPU affinity and cgroup quotas; at least 1.
 [[nodiscard]] int usable_processors();
 
-/// The processors that the control group `group` below `root` and those above it allow, rounded up;
-/// nothing if they have no quota. Reads cpu.max, or cpu.cfs_quota_us of the first version.
+/// Returns the tightest CPU quota of the cgroup `root`/`group` and its ancestors, rounded up to
+/// whole processors, or nullopt if there is none. Supports cgroup v1 and v2.
 [[nodiscard]] std::optional<int> processor_quota(const std::filesystem::path& root,
                                                  std::filesystem::path group);
 

@@ -1,12 +1,12 @@
-// Names that nobody else has.
+// Unique identifiers.
 #pragma once
 
 #include <string>
 
 namespace gradmill {
 
-/// `digits` random hexadecimal digits from the system. For identities alone; nothing that decides
-/// results may come from here.
+/// Returns `digits` random hexadecimal digits. They are not reproducible, so results must never
+/// depend on them.
 [[nodiscard]] std::string random_id(unsigned digits);
 
 }  // namespace gradmill

@@ -1,4 +1,4 @@
-// Hashes for tables whose keys strangers choose.
+// A hash function for tables with untrusted keys.
 #pragma once
 
 #include <cstddef>
@@ -7,15 +7,15 @@
 
 namespace gradmill {
 
-/// With a random seed of this process, so that nobody can choose keys that all fall into a few
-/// slots (Crosby and Wallach, Denial of Service via Algorithmic Complexity Attacks, 2003). No
-/// result may depend on it, as by the order of a table. Thread-safe.
+/// Resists hash flooding with a random per-process seed (Crosby and Wallach, Denial of Service via
+/// Algorithmic Complexity Attacks, 2003). Results must not depend on hash values or iteration
+/// order. Thread-safe.
 class SecretHash {
  public:
   SecretHash();
 
   [[nodiscard]] std::size_t operator()(std::string_view bytes) const noexcept;
-  /// Both its highest and its lowest bits depend on all of `number`.
+  /// Both the high and the low bits of the hash depend on every bit of `number`.
   [[nodiscard, gnu::always_inline]] std::size_t operator()(std::uint64_t number) const noexcept {
     constexpr std::uint64_t kGoldenRatio = 0x9E37'79B9'7F4A'7C15;
     const std::uint64_t once = (number ^ (number >> 32U)) * seed_;
@@ -24,7 +24,7 @@ class SecretHash {
   }
 
  private:
-  std::uint64_t seed_;  // odd
+  std::uint64_t seed_;  // Always odd.
 };
 
 }  // namespace gradmill

@@ -11,7 +11,7 @@
 namespace gradmill {
 namespace {
 
-// The least that the kernel takes.
+// The kernel's minimum.
 constexpr unsigned long kSliceNanoseconds = 100'000;
 
 }  // namespace

@@ -1,11 +1,10 @@
-// Threads that answer beside threads that compute.
+// Low wake-up latency for threads that share processors with training.
 #pragma once
 
 namespace gradmill {
 
-/// Asks the scheduler to run the calling thread as soon as it wakes, in return for short slices of
-/// time: it is to answer while other threads, ours among them, compute for as long as they may.
-/// Without effect before Linux 6.12.
+/// Requests short time slices, which lets the calling thread preempt CPU-bound threads as soon as
+/// it wakes. Has no effect before Linux 6.12.
 void prefer_short_slices() noexcept;
 
 }  // namespace gradmill

@@ -1,4 +1,4 @@
-// Where bytes wait that would only fill the memory.
+// Temporary disk storage for data that would otherwise occupy memory.
 #pragma once
 
 #include <atomic>
@@ -15,13 +15,13 @@ namespace gradmill {
 /// Returns $TMPDIR, or else /var/tmp, because /tmp is often a memory file system.
 [[nodiscard]] std::string temporary_directory();
 
-/// A file without a name in temporary_directory(), which goes with the process however that ends.
+/// An anonymous file in temporary_directory(), which disappears even if the process crashes.
 /// Thread-safe.
 class SpillFile {
  public:
   SpillFile();
 
-  /// Where the bytes now lie; nothing if the disk does not take them, or is nearly full.
+  /// Returns the offset of the bytes, or nullopt if the write fails or the disk is nearly full.
   [[nodiscard]] std::optional<std::uint64_t> append(std::string_view bytes);
   /// Throws Error(kFailed).
   void read(std::uint64_t offset, std::span<char> to) const;
@@ -29,7 +29,7 @@ class SpillFile {
 
  private:
   Descriptor file_;
-  std::uint64_t bytes_max_ = 0;  // beyond which the process would get a signal
+  std::uint64_t bytes_max_ = 0;  // Exceeding this size would raise SIGXFSZ.
   std::atomic<std::uint64_t> end_ = 0;
 };
 

@@ -1,4 +1,4 @@
-// The files that a program proves its identity with.
+// The locations of TLS credentials.
 #pragma once
 
 #include <string>
@@ -7,12 +7,12 @@ namespace gradmill {
 
 /// Paths of PEM files.
 struct TlsFiles {
-  std::string cert;  ///< Our certificate, and any between it and the CA's.
+  std::string cert;  ///< The certificate, followed by any intermediate certificates.
   std::string key;   ///< Its private key, without a passphrase.
-  std::string ca;    ///< Certificates of the authorities that sign our peers', and ours.
+  std::string ca;    ///< The trusted certificate authorities, including the issuer of `cert`.
 };
 
-/// The option that says which names the certificates of coordinators may have.
+/// The option that lists the certificate names of trusted coordinators.
 inline constexpr const char* kCoordinatorsOption = "--tls-coordinators";
 
 }  // namespace gradmill

@@ -1,4 +1,4 @@
-// Times as RFC 3339 spells them in UTC: YYYY-MM-DDTHH:MM:SS.mmmZ.
+// RFC 3339 timestamps in UTC: YYYY-MM-DDTHH:MM:SS.mmmZ.
 #pragma once
 
 #include <cstdint>
@@ -7,13 +7,13 @@
 
 namespace gradmill {
 
-/// Of milliseconds since 1970; "?" for a year beyond what the calendar of the system has.
+/// Formats Unix time in milliseconds. Returns "?" if the year is out of range.
 [[nodiscard]] std::string utc_time_text(std::int64_t ms);
 
-/// Nothing if `text` is not spelled so. Milliseconds may be absent.
+/// Parses a timestamp, with optional milliseconds. Returns nullopt if it is invalid.
 [[nodiscard]] std::optional<std::int64_t> utc_time_from(const std::string& text);
 
-/// Milliseconds since 1970, by the clock on the wall.
+/// Returns the current Unix time in milliseconds.
 [[nodiscard]] std::int64_t wall_now_ms();
 
 }  // namespace gradmill

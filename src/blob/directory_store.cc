@@ -10,6 +10,7 @@
 #include <system_error>
 #include <utility>
 
+#include <fmt/core.h>
 #include <sys/stat.h>
 
 #include "base/descriptor.h"
@@ -34,7 +35,8 @@ bool is_temporary_file(const fs::path& path) {
 /// Throws the error for a failed system call. Only its log message contains the path.
 [[noreturn]] void throw_file_error(const char* action, const fs::path& path, int number = errno) {
   const std::string reason = std::generic_category().message(number);
-  std::string message = std::string("the blob store cannot ") + action + ": " + reason;
+  std::string message =
+      fmt::format("{}{}: {}", std::string("the blob store cannot "), action, reason);
   if (number == ENOSPC || number == EDQUOT || number == EFBIG) {
     message = "the blob store is out of disk space (" + reason + "): " +
               (number == EFBIG ? "raise the file size limit (ulimit -f)" : "free some space");

@@ -6,6 +6,7 @@
 #include <thread>
 #include <utility>
 
+#include <fmt/core.h>
 #include <pugixml.hpp>
 
 #include "base/plain_text.h"
@@ -69,8 +70,10 @@ std::string describe_failure(const Attempt& attempt) {
            "); check AWS_ENDPOINT_URL and " +
            (attempt.response.is_misconfigured ? "AWS_CA_BUNDLE" : "that the service is running");
   }
-  const std::string cause = " (HTTP " + std::to_string(status) + (code.empty() ? "" : " ") +
-                            plain_line(code.substr(0, kErrorCodeBytesMax)) + "); ";
+  const std::string cause = fmt::format(" (HTTP {}{}{}); ",
+                                        status,
+                                        code.empty() ? "" : " ",
+                                        plain_line(code.substr(0, kErrorCodeBytesMax)));
   if (attempt.is_transient()) {
     return "is unavailable" + cause + "check the service's health and free space";
   }
@@ -124,7 +127,9 @@ void S3Client::call_best_effort(const S3Request& request) {
 
 Error S3Client::error(ErrorCode code, const std::string& problem) const {
   const std::string subject = "the S3 bucket " + config_.bucket;
-  return {code, subject + " " + problem, subject + " at " + config_.bucket_url + " " + problem};
+  return {code,
+          subject + " " + problem,
+          fmt::format("{} at {} {}", subject, config_.bucket_url, problem)};
 }
 
 }  // namespace gradmill::blob

@@ -19,6 +19,11 @@
 
 #include "base/error.h"
 #include "base/plain_text.h"
+#include "base/program/completion.h"
+#include "base/program/exit_code.h"
+#include "base/program/plain_output.h"
+#include "base/program/process.h"
+#include "base/program/tls_options.h"
 #include "client/adapter/thrift_channel.h"
 #include "client/commands/commands.h"
 #include "client/commands/completion.h"
@@ -27,11 +32,6 @@
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
 #include "client/request/request.h"
-#include "program/completion.h"
-#include "program/exit_code.h"
-#include "program/plain_output.h"
-#include "program/process.h"
-#include "program/tls_options.h"
 
 namespace gradmill::client {
 namespace {

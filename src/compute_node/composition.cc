@@ -8,31 +8,31 @@
 #include <string_view>
 #include <thread>
 
+#include <fmt/format.h>
+
 #include "base/error.h"
 #include "base/event_log.h"
+#include "base/program/exit_code.h"
+#include "base/program/process.h"
 #include "compute_node/adapter/node_handler.h"
 #include "compute_node/adapter/thrift_join_link.h"
 #include "compute_node/command_line/command_line.h"
 #include "compute_node/membership/joiner.h"
-#include "compute_node/prediction/model_cache.h"
 #include "compute_node/worker/worker.h"
-#include "faults/fault_injector.h"
 #include "ml/kernel/kernels.h"
-#include "program/exit_code.h"
-#include "program/process.h"
-#include "rpc/server.h"
-#include "rpc/tls.h"
+#include "net/faults/fault_injector.h"
+#include "net/rpc/server.h"
+#include "net/rpc/tls.h"
 
 namespace gradmill::node {
 namespace {
 
-// A task that ends so soon after the signal need not be done again elsewhere.
+// Together with the timeouts of Server::stop(), these keep a shutdown within 5 s.
 constexpr std::chrono::milliseconds kLeaveGrace{1000};
-constexpr std::chrono::milliseconds kJoinerEnd{200};
-// Of calls in progress. With the bounds above and those of Server::stop() this is within 5 s.
-constexpr std::chrono::milliseconds kCallsEnd{1500};
+constexpr std::chrono::milliseconds kJoinerStopTimeout{200};
+constexpr std::chrono::milliseconds kCallDrainTimeout{1500};
 
-/// Says which kernel runs. Throws Error(kInvalidInput) if GRADMILL_KERNEL names another.
+/// Logs the kernel in use. Throws Error(kInvalidInput) if GRADMILL_KERNEL names another.
 void log_kernel() {
   const char* const wanted = std::getenv("GRADMILL_KERNEL");  // NOLINT(concurrency-mt-unsafe)
   if (wanted != nullptr && std::string_view(ml::kernels().name) != wanted) {
@@ -40,34 +40,34 @@ void log_kernel() {
     for (const ml::Kernels* const set : ml::runnable_kernels()) {
       names += (names.empty() ? "" : ", ") + std::string(set->name);
     }
-    throw invalid_input("GRADMILL_KERNEL: this machine cannot run '" + std::string(wanted) +
-                        "'; supported kernels: " + names);
+    throw invalid_input(fmt::format(
+        "GRADMILL_KERNEL: this machine cannot run '{}'; supported kernels: {}", wanted, names));
   }
   log_event({.event = "kernel_chosen",
              .fields = {{"kernel_id", ml::kernel_id()}, {"instructions", ml::kernels().name}},
-             .message = std::string("kernel ") + ml::kernel_id() + " for " + ml::kernels().name,
+             .message = fmt::format("kernel {} for {}", ml::kernel_id(), ml::kernels().name),
              .plain = true});
 }
 
-/// How connections are protected; nothing is set without TLS.
-struct Protection {
+/// The node's TLS configuration; empty without TLS.
+struct TlsSetup {
   std::shared_ptr<rpc::TlsContext> context;
   rpc::ClientTls to_coordinators;
   std::function<void()> on_hangup = program::ignore_hangup;
 };
 
-Protection protection_of(const ServeRequest& request) {
+TlsSetup set_up_tls(const ServeRequest& request) {
   if (!request.tls) {
     return {};
   }
-  Protection protection;
-  protection.context = std::make_shared<rpc::TlsContext>(*request.tls, rpc::TlsRole::kServer);
-  protection.to_coordinators = {
-      .context = protection.context,
+  TlsSetup tls;
+  tls.context = std::make_shared<rpc::TlsContext>(*request.tls, rpc::TlsRole::kServer);
+  tls.to_coordinators = {
+      .context = tls.context,
       .names = std::make_shared<rpc::AllowedNames>(rpc::AllowedNames{
           {request.coordinators.begin(), request.coordinators.end()}, kCoordinatorsOption})};
-  protection.on_hangup = [context = protection.context] { context->reload(); };
-  return protection;
+  tls.on_hangup = [context = tls.context] { context->reload(); };
+  return tls;
 }
 
 int serve(const std::vector<std::string>& words) {
@@ -81,17 +81,17 @@ int serve(const std::vector<std::string>& words) {
   program::raise_descriptor_limit();
   program::block_sighup();
 
-  // The draws of worker and faults depend on the address, which is known once the server listens;
-  // the server makes no handler before it is started.
+  // Random draws depend on the address, which is known only once the server listens. The server
+  // creates no handler before it is started.
   std::optional<faults::FaultInjector> injector;
   std::optional<Worker> worker;
   rpc::ServerOptions server_options;
   server_options.name = "compute_node";
   server_options.address = request->listen;
   server_options.clients_max = request->clients_max;
-  server_options.drain_timeout = kCallsEnd;
-  const Protection protection = protection_of(*request);
-  server_options.tls = protection.context;
+  server_options.drain_timeout = kCallDrainTimeout;
+  const TlsSetup tls = set_up_tls(*request);
+  server_options.tls = tls.context;
   if (request->fault_injection) {
     server_options.faults = {
         .admit = [&](auto method) { return !is_task_call(method) || injector->admit_call(); },
@@ -103,7 +103,7 @@ int serve(const std::vector<std::string>& words) {
   const auto parts = [&] { return NodeParts{*worker, injector ? &*injector : nullptr}; };
   rpc::Server server(
       server_options,
-      make_node_handlers(parts, protection.to_coordinators.names, request->same_account_only));
+      make_node_handlers(parts, tls.to_coordinators.names, request->same_account_only));
   const Address address{server_options.address.host, server.port()};
   if (request->fault_injection) {
     injector.emplace(request->seed, address.text());
@@ -122,14 +122,14 @@ int serve(const std::vector<std::string>& words) {
         .incarnation = worker->hello().incarnation};
     joiner.emplace(join.coordinators,
                    announcement,
-                   make_thrift_join_links(protection.to_coordinators),
+                   make_thrift_join_links(tls.to_coordinators),
                    [&](const std::string& coordinator) { return worker->last_heard(coordinator); });
   }
-  program::wait_for_stop_signal(protection.on_hangup);
+  program::wait_for_stop_signal(tls.on_hangup);
   if (injector) {
     injector->stop();
   }
-  const bool joiner_ended = !joiner || joiner->stop(kJoinerEnd);
+  const bool joiner_ended = !joiner || joiner->stop(kJoinerStopTimeout);
   worker->leave(kLeaveGrace);
   if (!server.stop() || !worker->drain(std::chrono::seconds(1)) || !joiner_ended) {
     program::exit_immediately(program::kSucceeded);

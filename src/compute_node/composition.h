@@ -1,9 +1,9 @@
-// The composition root: where the parts of the program are put together.
+// The composition root of compute_node.
 #pragma once
 
 namespace gradmill::node {
 
-/// All that main() does; returns the exit code. Once in a process.
+/// Runs the program and returns its exit code. Call it once per process.
 [[nodiscard]] int run_compute_node(int argc, char** argv);
 
 }  // namespace gradmill::node

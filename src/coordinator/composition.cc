@@ -11,8 +11,12 @@
 #include "base/durable_file.h"
 #include "base/error.h"
 #include "base/event_log.h"
+#include "base/formats/node_list.h"
+#include "base/program/exit_code.h"
+#include "base/program/process.h"
 #include "coordinator/adapter/coordinator_handler.h"
 #include "coordinator/adapter/thrift_node_link.h"
+#include "coordinator/api/site.h"
 #include "coordinator/command_line/backup_command.h"
 #include "coordinator/command_line/command_line.h"
 #include "coordinator/command_line/store_location.h"
@@ -22,17 +26,13 @@
 #include "coordinator/protection.h"
 #include "coordinator/service/coordinator.h"
 #include "coordinator/service/fault_relay.h"
-#include "coordinator/service/prediction/registered_models.h"
-#include "coordinator/service/prediction/remote_predictor.h"
+#include "coordinator/serving/registered_models.h"
+#include "coordinator/serving/remote_predictor.h"
 #include "coordinator/store/store.h"
-#include "coordinator/web/site.h"
-#include "faults/fault_injector.h"
-#include "formats/node_list.h"
 #include "ml/kernel/kernels.h"
-#include "program/exit_code.h"
-#include "program/process.h"
-#include "rpc/listener.h"
-#include "rpc/server.h"
+#include "net/faults/fault_injector.h"
+#include "net/rpc/listener.h"
+#include "net/rpc/server.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -86,6 +86,25 @@ CoordinatorOptions options_for(const ServeRequest& request, const StoredState& s
   return options;
 }
 
+/// Loads the stored state and applies --forget-joined.
+StoredState load_state(JobStore& store, const ServeRequest& request) {
+  StoredState state = store.load();
+  std::vector<Record> removals;
+  std::vector<StoredNode> kept;
+  for (const StoredNode& node : state.nodes) {
+    if (request.forget_joined && node.source == NodeSource::kJoined) {
+      removals.emplace_back(NodeRemoved{node.address});
+    } else {
+      kept.push_back(node);
+    }
+  }
+  if (!removals.empty()) {
+    store.commit(removals);
+  }
+  state.nodes = std::move(kept);
+  return state;
+}
+
 /// The components that only the leader runs, in dependency order.
 struct Services {
   /// Loads the state, which requires the lease. Moves the policy out of `request`.
@@ -95,7 +114,7 @@ struct Services {
            const Protection& protection,
            faults::FaultInjector* injector)
       : job_store(store.jobs(request.keep_jobs)),
-        state(job_store->load()),
+        state(load_state(*job_store, request)),
         account_store(store.accounts()),
         audit_store(store.audit()),
         file_store(store.files()),
@@ -110,14 +129,17 @@ struct Services {
                     *job_store,
                     std::move(state)),
         relay([this] { return coordinator.membership().members(); }, links.for_tasks, injector),
-        predictor(request.predictions, links.for_predictions, models) {
+        predictor(request.predictions,
+                  links.for_predictions,
+                  models,
+                  std::bind_front(&Coordinator::node_served, &coordinator)) {
     predictor.record_in(coordinator.models().recorders());
-    coordinator.tell_of_nodes(predictor);
+    coordinator.set_node_listener(predictor);
     if (request.http) {
       site = web::make_site(*request.http, protection.of_page, parts());
     }
   }
-  // NOLINTNEXTLINE(bugprone-exception-escape): as that of the coordinator
+  // NOLINTNEXTLINE(bugprone-exception-escape): see ~Coordinator()
   ~Services() { coordinator.stop(); }  // Before its listeners are destroyed.
 
   CoordinatorParts parts() { return {coordinator, relay, predictor, accounts, audit, *file_store}; }

@@ -1,9 +1,9 @@
-// The composition root: where the parts of the program are put together.
+// The composition root, which assembles the coordinator's components.
 #pragma once
 
 namespace gradmill::coordinator {
 
-/// All that main() does; returns the exit code. Once in a process.
+/// Runs the program and returns its exit code. Call it once per process.
 [[nodiscard]] int run_coordinator(int argc, char** argv);
 
 }  // namespace gradmill::coordinator

@@ -4,10 +4,10 @@
 #include <functional>
 #include <memory>
 
+#include "base/program/process.h"
 #include "coordinator/access/access_list.h"
 #include "coordinator/command_line/command_line.h"
-#include "program/process.h"
-#include "rpc/tls.h"
+#include "net/rpc/tls.h"
 
 namespace gradmill::coordinator {
 

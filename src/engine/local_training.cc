@@ -1,21 +1,23 @@
 #include "engine/local_training.h"
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
-#include <cmath>
 #include <cstddef>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <utility>
 #include <vector>
 
 #include "base/freed_memory.h"
-#include "evaluation/validation_rows.h"
-#include "formats/shard_blob.h"
+#include "engine/local_executor.h"
+#include "job/kinds.h"
+#include "job/task_output.h"
 #include "ml/ensemble.h"
-#include "ml/parallel.h"
 #include "ml/train_shard.h"
-#include "ml/trainer.h"
+#include "model/evaluation/validation_rows.h"
+#include "model/formats/shard_blob.h"
 
 namespace gradmill::engine {
 namespace {
@@ -23,190 +25,171 @@ namespace {
 /// Memory budget for rows cached in kernel layout; training and validation each have their own.
 constexpr std::uint64_t kSampleCacheBytes = std::uint64_t{1} << 30U;
 
+/// A job's training shards, each held either as a blob or in kernel layout. Nothing is evicted,
+/// because rounds scan the shards cyclically.
+class LocalShards {
+ public:
+  void add(const Blob& blob) { shards_[blob.ref].blob = blob; }
+
+  /// Thread-safe.
+  std::shared_ptr<const job::PreparedShard> prepared(const BlobRef& ref,
+                                                     const ml::TrainingRule& rule) {
+    Slot& slot = shards_.at(ref);
+    const std::lock_guard lock(slot.mutex);
+    if (slot.cached != nullptr) {
+      return slot.cached;
+    }
+    auto shard = job::prepare_shard(slot.blob, rule);
+    // The first shard is cached whatever its size, because all fits of an ensemble share it.
+    if (prepared_bytes_.fetch_add(shard->bytes) < kSampleCacheBytes) {
+      slot.cached = shard;
+      slot.blob = {};
+      give_back_freed_memory();
+    }
+    return shard;
+  }
+
+ private:
+  struct Slot {
+    std::mutex mutex;
+    Blob blob;
+    std::shared_ptr<const job::PreparedShard> cached;
+  };
+  std::map<BlobRef, Slot> shards_;
+  std::atomic<std::uint64_t> prepared_bytes_ = 0;
+};
+
+/// Returns a loader of only the shards that validation reads, so that the others can be freed.
+BlobLoader validation_loader(const JobSpecification& specification, const BlobLoader& load) {
+  std::vector<Blob> blobs;
+  for (const BlobRef& ref : specification.training().validation) {
+    blobs.push_back(load(ref));
+  }
+  if (specification.is_ensemble()) {
+    blobs.push_back(load(specification.shards.front()));  // For out-of-fold evaluation.
+  }
+  return loader_of(blobs);
+}
+
 class LocalTraining {
  public:
-  LocalTraining(TrainingJob job, const LocalOptions& options)
-      : specification_(std::make_shared<const JobSpecification>(std::move(job.specification))),
+  LocalTraining(TrainingJob training, const LocalOptions& options)
+      : specification_(std::make_shared<const JobSpecification>(std::move(training.specification))),
         plan_(specification_->training()),
         options_(options) {
-    const BlobLoader load = loader_of(job.blobs);
+    const BlobLoader load = loader_of(training.blobs);
+    job::Definition definition = {specification_, {}};
     for (const BlobRef& ref : specification_->shards) {
-      const Blob blob = load(ref);
-      shards_.push_back({blob, formats::view_shard(*blob.bytes).rows, std::nullopt});
-    }
-    // Only these shards stay loaded, so that the others can be freed once they are decoded.
-    std::vector<Blob> evaluated;
-    evaluated.reserve(plan_.validation.size() + 1);
-    for (const BlobRef& ref : plan_.validation) {
-      evaluated.push_back(load(ref));
-    }
-    if (plan_.is_ensemble()) {
-      evaluated.push_back(shards_.front().blob);  // Needed for out-of-fold evaluation.
+      const Blob shard = load(ref);
+      shards_.add(shard);
+      definition.shard_rows.push_back(formats::view_shard(*shard.bytes).rows);
     }
     validation_ = std::make_shared<evaluation::ValidationRows>(
-        specification_, loader_of(evaluated), cache_budget_);
-    weights_ = plan_.initial_weights ? std::string(*load(*plan_.initial_weights).bytes)
-                                     : ml::initial_parameter_bytes(plan_.rule);
+        specification_, validation_loader(*specification_, load), cache_budget_);
+    const Blob weights = plan_.initial_weights
+                             ? load(*plan_.initial_weights)
+                             : job::unhashed_blob(ml::initial_parameter_bytes(plan_.rule));
+    job::DurableState state;
+    state.apply(job::initial_commit(definition, weights));
+    kind_ = job::make_kind(
+        definition, state, job::make_validator(validation_), job::WeightDigests::kOmitted);
   }
 
   LocalResult run() {
-    plan_.is_ensemble() ? train_members() : train_rounds();
+    // Threads are more efficient across tasks than within a task.
+    const int workers = specification_->shards.size() == 1 ? 1 : std::max(1, options_.threads);
+    while (std::ssize(runners_) < workers) {
+      runners_.emplace_back(workers == 1 ? options_.threads : 1);
+    }
+    const std::optional<job::Outcome> outcome =
+        execute_locally(*kind_,
+                        {.workers = workers,
+                         .stop = options_.stop,
+                         .run_task = std::bind_front(&LocalTraining::run_task, this),
+                         .on_commit = std::bind_front(&LocalTraining::committed, this)});
+    result_.diverged = outcome && !outcome->succeeded;
     if (result_.outcome.round > 0) {
-      evaluation::Measurement measurement =
-          validation_->measurement(result_.outcome.round, result_.weights);
-      while (measurement.advance()) {
-      }
-      result_.outcome.metrics = measurement.scores().metrics();
-      result_.warning = evaluation::quality_warning(
-          plan_, measurement.scores(), result_.outcome.metrics, errors_);
-      result_.weights.ref = {sha256(*result_.weights.bytes), result_.weights.bytes->size()};
+      evaluate_result();
     }
     return std::move(result_);
   }
 
  private:
-  /// A training shard. Between rounds, either the blob or the prepared samples are held, not both.
-  struct LocalShard {
-    Blob blob;
-    std::uint32_t rows = 0;
-    std::optional<ml::Samples> samples;
-  };
-
-  [[nodiscard]] ml::Samples samples(std::size_t n) const {
-    return ml::prepare_samples(formats::borrow_shard(*shards_[n].blob.bytes), plan_.rule);
+  job::RunResult run_task(TaskKey key,
+                          const TaskInput& input,
+                          const std::stop_token& stop,
+                          int worker) {
+    job::TaskResources resources;
+    resources.shard = [&] { return shards_.prepared(input.shard, plan_.rule); };
+    job::TaskControl control = {.stop = stop};
+    if (options_.fit_progress) {
+      control.on_progress = [&](const ml::FitProgress& progress) {
+        const std::lock_guard lock(callback_mutex_);
+        options_.fit_progress(key.shard, progress);
+      };
+    }
+    job::RunResult task =
+        runners_[static_cast<std::size_t>(worker)].run(key, input, resources, control);
+    // A partly trained member would hurt an ensemble, but is better than no model at all.
+    if (task.state == TaskState::kCancelled && task.result.output.bytes != nullptr &&
+        ml::networks_after(plan_.rule, key.shard + 1) == 1) {
+      task.state = TaskState::kDone;
+    }
+    return task;
   }
 
-  void train_members() {
-    const ml::Samples all = samples(0);
-    while (rounds_ < plan_.rounds && !result_.diverged && !options_.stop.stop_requested()) {
-      train_rung(all);
-    }
-  }
-
-  void train_rung(const ml::Samples& all) {
-    const std::string start = weights_;
-    std::vector<ml::TrainingResult> results(ml::end_of_rung(plan_.rule, rounds_));
-    std::mutex mutex;  // Guards `results` and the state that finish_round() updates.
-    // Fits start in index order because they are added to the model in that order.
-    std::atomic<std::uint32_t> next = rounds_;
-    ml::coarse_parallel_for(
-        results.size() - rounds_, options_.threads, [&](std::size_t /*task*/, int /*worker*/) {
-          const std::uint32_t fit = next++;
-          ml::TrainingResult trained =
-              ml::train_shard(plan_.rule, all, start, {1, plan_.rounds, fit}, 1, options_.stop);
-          const std::lock_guard lock(mutex);
-          result_.diverged = result_.diverged || trained.diverged;
-          // A partly trained member would hurt an ensemble, but is better than no model at all.
-          if (!trained.diverged &&
-              (!trained.cancelled || ml::networks_after(plan_.rule, fit + 1) == 1)) {
-            results[fit] = std::move(trained);
-          }
-          while (rounds_ < results.size() && !results[rounds_].delta.empty()) {
-            const ml::TrainingResult joined = std::exchange(results[rounds_], {});
-            weights_.replace(ml::fit_result_range(plan_.rule, rounds_).offset,
-                             joined.delta.size(),
-                             joined.delta);
-            is_validated(plan_, rounds_ + 1)
-                ? finish_round()
-                : report_progress(
-                      {.round = ++rounds_, .validation_error = {}, .loss = joined.loss});
-          }
-        });
-  }
-
-  ml::TrainingResult train_task(std::size_t n, ml::Trainer& trainer) {
-    LocalShard& shard = shards_[n];
-    if (!shard.samples) {
-      shard.samples = samples(n);
-    }
-    const ml::TaskPosition position = {rounds_ + 1, plan_.rounds, static_cast<std::uint32_t>(n)};
-    ml::TrainingResult result =
-        trainer.train(plan_.rule, *shard.samples, weights_, position, options_.stop);
-    if ((n + 1) * shard.samples->bytes() > kSampleCacheBytes) {
-      shard.samples.reset();
-    } else if (shard.blob.bytes != nullptr) {
-      shard.blob = {};
-      give_back_freed_memory();
-    }
-    return result;
-  }
-
-  void train_rounds() {
-    const std::size_t shards = specification_->shards.size();
-    std::vector<ml::Trainer> trainers;
-    while (std::ssize(trainers) < options_.threads) {
-      trainers.emplace_back(shards == 1 ? options_.threads : 1);
-    }
-    std::vector<ml::TrainingResult> results(shards);
-    ml::ServerState server;
-    while (rounds_ < plan_.rounds && !result_.diverged &&
-           (plan_.early_stop == 0 || rounds_ - result_.outcome.round < plan_.early_stop)) {
-      ml::coarse_parallel_for(shards, options_.threads, [&](std::size_t n, int worker) {
-        results[n] = train_task(n, trainers[static_cast<std::size_t>(worker)]);
-      });
-      std::vector<ml::WeightedDelta> deltas;
-      for (std::size_t n = 0; n < shards; ++n) {
-        if (results[n].cancelled || results[n].diverged) {
-          result_.diverged = results[n].diverged;
-          return;
-        }
-        deltas.push_back({results[n].delta, shards_[n].rows});
-      }
-      weights_ = ml::server_step(
-          weights_, deltas, plan_.rule.precision, plan_.server, rounds_ + 1, server);
-      finish_round();
-    }
-  }
-
-  /// Validates the current weights and records them as the result, unless the plan keeps the best
-  /// round and an earlier round was better.
-  void finish_round() {
-    const Blob weights = {{}, share_bytes(weights_)};
-    evaluation::Validator validator(rounds_ + 1, weights, validation_);
-    while (validator.advance()) {
-    }
-    const ValidationResult found = validator.result();
-    if (!ml::all_finite(weights_, plan_.rule.precision) ||
-        !std::isfinite(found.error.value_or(0))) {
-      result_.diverged = true;
+  void committed(const job::Commit& commit) {
+    if (!commit.report) {
       return;
     }
-    ++rounds_;
-    if (found.error) {
-      errors_.push_back(*found.error);
+    const job::RoundReport& report = *commit.report;
+    if (report.validation_error) {
+      errors_.push_back(*report.validation_error);
     }
-    if (!plan_.takes_best_round() || !best_.error || (found.error && found.rank() < best_.rank())) {
-      best_ = found;
-      result_.outcome.round = rounds_;
-      result_.outcome.validation_error = found.error;
-      result_.weights = weights;
+    const bool is_trial = ml::networks_after(plan_.rule, report.round) == 0;
+    const std::uint32_t best = commit.summary.best_round;
+    if (!is_trial && (best == 0 || best == report.round)) {
+      result_.outcome.round = report.round;
+      result_.outcome.validation_error = report.validation_error;
+      result_.weights = commit.outputs.at(job::kWeightsOutput);
     }
-    report_progress({rounds_, found.error});
+    const TimePoint now = std::chrono::steady_clock::now();
+    const std::lock_guard lock(callback_mutex_);
+    options_.finished({.round = report.round,
+                       .validation_error = report.validation_error,
+                       .seconds = to_seconds(now - std::exchange(last_report_, now)),
+                       .loss = is_trial ? report.tasks.front().loss : 0});
   }
 
-  void report_progress(LocalRound round) {
-    const auto now = std::chrono::steady_clock::now();
-    round.seconds = std::chrono::duration<double>(now - std::exchange(last_round_, now)).count();
-    options_.finished(round);
+  void evaluate_result() {
+    evaluation::Measurement measurement =
+        validation_->measurement(result_.outcome.round, result_.weights);
+    while (measurement.advance()) {
+    }
+    result_.outcome.metrics = measurement.scores().metrics();
+    result_.warning =
+        evaluation::quality_warning(plan_, measurement.scores(), result_.outcome.metrics, errors_);
+    result_.weights.ref.digest = sha256(*result_.weights.bytes);
   }
 
   const std::shared_ptr<const JobSpecification> specification_;
   const TrainingPlan& plan_;
   const LocalOptions& options_;
-  std::vector<LocalShard> shards_;
+  LocalShards shards_;
   evaluation::ValidationCacheBudget cache_budget_{kSampleCacheBytes};
   std::shared_ptr<evaluation::ValidationRows> validation_;
-  std::string weights_;
-  std::uint32_t rounds_ = 0;  // Number of completed rounds.
-  std::chrono::steady_clock::time_point last_round_ = std::chrono::steady_clock::now();
+  std::unique_ptr<job::Kind> kind_;
+  std::vector<job::TaskRunner> runners_;  // One per worker.
+  std::mutex callback_mutex_;
+  TimePoint last_report_ = std::chrono::steady_clock::now();
   std::vector<double> errors_;
-  ValidationResult best_;
   LocalResult result_;
 };
 
 }  // namespace
 
 LocalResult train_locally(TrainingJob job, const LocalOptions& options) {
+  job.specification.training().quorum = 0;  // One process has no stragglers to leave out.
   LocalTraining training(std::move(job), options);
   return training.run();
 }

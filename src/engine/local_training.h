@@ -8,7 +8,8 @@
 #include <string>
 
 #include "engine/training_job.h"
-#include "evaluation/trained_model.h"
+#include "ml/fit_progress.h"
+#include "model/evaluation/trained_model.h"
 
 namespace gradmill::engine {
 
@@ -29,6 +30,9 @@ struct LocalOptions {
   /// Progress callback, invoked in order after each training round, search trial or ensemble
   /// member. Calls never overlap.
   std::function<void(const LocalRound&)> finished = [](const LocalRound&) {};
+  /// If set, receives the progress of the search trial or ensemble member with the zero-based index
+  /// `fit`, at least once per epoch. Calls overlap neither each other nor `finished`.
+  std::function<void(std::uint32_t fit, const ml::FitProgress&)> fit_progress{};
 };
 
 struct LocalResult {

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "formats/text.h"
+#include "base/formats/text.h"
 
 namespace gradmill::engine {
 namespace {
@@ -33,7 +33,7 @@ struct NumberSpan {
   }
 };
 
-NumberSpan span_of(const table::Column& column, const Rows& rows) {
+NumberSpan span_of(const table::Column& column, const model::Rows& rows) {
   NumberSpan span;
   for (const std::uint32_t row : rows) {
     if (const table::Cell cell = column.cells[row]; cell.is_number()) {
@@ -70,7 +70,7 @@ std::string describe_cell_location(const table::Column& column, std::uint32_t ro
 
 }  // namespace
 
-std::string dominant_weight_warning(const table::Column& weights, const Rows& rows) {
+std::string dominant_weight_warning(const table::Column& weights, const model::Rows& rows) {
   if (rows.size() < kMinRowsForOutliers) {
     return "";
   }
@@ -88,9 +88,9 @@ std::string dominant_weight_warning(const table::Column& weights, const Rows& ro
 }
 
 std::string exclude_validation_outliers(const table::Table& training,
-                                        const Rows& training_rows,
+                                        const model::Rows& training_rows,
                                         const table::Table& validation,
-                                        Rows& rows,
+                                        model::Rows& rows,
                                         const table::Encoder& encoder,
                                         const TrainingPlan& plan) {
   if (rows.empty() || training_rows.size() < kMinRowsForOutliers) {
@@ -99,7 +99,7 @@ std::string exclude_validation_outliers(const table::Table& training,
   const std::set<std::string_view> features = unclipped_columns(encoder);
   std::set<std::string_view> names = features;
   names.insert(encoder.header().targets.begin(), encoder.header().targets.end());
-  Rows ordered = training_rows;
+  model::Rows ordered = training_rows;
   std::sort(ordered.begin(), ordered.end());  // Sequential access avoids cache misses.
   std::map<std::string_view, NumberSpan> spans;
   for (const table::Column& column : training.columns) {

@@ -4,14 +4,15 @@
 
 #include <string>
 
-#include "engine/signature.h"
+#include "model/signature.h"
 #include "protocol/job_specification.h"
 
 namespace gradmill::engine {
 
 /// Returns a warning if one row's sample weight exceeds that of all other `rows` combined, and an
 /// empty string otherwise.
-[[nodiscard]] std::string dominant_weight_warning(const table::Column& weights, const Rows& rows);
+[[nodiscard]] std::string dominant_weight_warning(const table::Column& weights,
+                                                  const model::Rows& rows);
 
 /// Excludes the validation outliers that would dominate a regression's squared error. Returns a
 /// warning that describes them, or an empty string if there are none.
@@ -25,9 +26,9 @@ namespace gradmill::engine {
 ///   - More than a quarter of the rows would be erased.
 ///   - The job (`plan`) already skips the row because its target overflows a float.
 [[nodiscard]] std::string exclude_validation_outliers(const table::Table& training,
-                                                      const Rows& training_rows,
+                                                      const model::Rows& training_rows,
                                                       const table::Table& validation,
-                                                      Rows& rows,
+                                                      model::Rows& rows,
                                                       const table::Encoder& encoder,
                                                       const TrainingPlan& plan);
 

@@ -8,8 +8,10 @@
 #include <variant>
 #include <vector>
 
+#include <fmt/core.h>
+
 #include "base/error.h"
-#include "formats/shard_blob.h"
+#include "model/formats/shard_blob.h"
 #include "protocol/model_name.h"
 #include "protocol/row_mark.h"
 #include "protocol/specification_check.h"
@@ -23,9 +25,11 @@ constexpr std::uint32_t kBatchRows = 4096;
 std::uint32_t batch_rows_of(std::uint32_t asked, ElementType elements, const ServedModel& model) {
   const std::uint32_t most = batch_rows_max(elements, model);
   if (asked > most) {
-    throw invalid_input("--batch-size: " + std::to_string(asked) + " rows of " +
-                        std::to_string(model.features) + " features are too many; at most " +
-                        std::to_string(most) + " fit in a task");
+    throw invalid_input(
+        fmt::format("--batch-size: {} rows of {} features are too many; at most {} fit in a task",
+                    asked,
+                    model.features,
+                    most));
   }
   return asked > 0 ? asked : std::min(kBatchRows, most);
 }
@@ -56,9 +60,10 @@ std::uint16_t label_for(RowMark mark, std::size_t row, const ServedModel& model)
   const std::size_t label = label_of(mark, model.labels.size());
   if (label >= formats::kClassesMax) {
     throw invalid_input(
-        "row " + std::to_string(row + 1) +
-        " has a missing value, which prediction jobs do not support for a model with " +
-        std::to_string(model.labels.size()) + " classes");
+        fmt::format("row {} has a missing value, which prediction jobs do not support for a model "
+                    "with {} classes",
+                    row + 1,
+                    model.labels.size()));
   }
   return static_cast<std::uint16_t>(label);
 }
@@ -66,13 +71,15 @@ std::uint16_t label_for(RowMark mark, std::size_t row, const ServedModel& model)
 }  // namespace
 
 std::vector<std::string> label_warnings(const std::string& model,
-                                        const Signature& signature,
+                                        const model::Signature& signature,
                                         const table::Table& table,
-                                        const Rows& labelled) {
+                                        const model::Rows& labelled) {
   std::vector<std::string> lines;
   if (labelled.size() < table.rows()) {
-    lines.push_back("rows without a label: " + std::to_string(table.rows() - labelled.size()) +
-                    " of " + std::to_string(table.rows()) + "; they are excluded from the metrics");
+    lines.push_back(
+        fmt::format("rows without a label: {} of {}; they are excluded from the metrics",
+                    table.rows() - labelled.size(),
+                    table.rows()));
   }
   if (const std::string unknown = signature.unknown_labels(table, labelled); !unknown.empty()) {
     lines.push_back("rows with a label unknown to " + model + ": " + unknown);
@@ -81,11 +88,11 @@ std::vector<std::string> label_warnings(const std::string& model,
 }
 
 PredictionJob make_prediction_job(const table::Table& table,
-                                  const Rows& incomplete,
-                                  const Signature& signature,
+                                  const model::Rows& incomplete,
+                                  const model::Signature& signature,
                                   PredictionPlan plan) {
   const ServedModel& model = plan.model;
-  const Rows places = rows_from(0, table.rows());
+  const model::Rows places = model::rows_from(0, table.rows());
   ml::Shard all = signature.features(table, places);
   const bool is_bytes = std::holds_alternative<std::vector<std::uint8_t>>(all.values);
   plan.batch_rows =
@@ -96,7 +103,7 @@ PredictionJob make_prediction_job(const table::Table& table,
   specification.plan = plan;
   all.labels.resize(all.rows);
   if (plan.labelled) {
-    const Rows labelled = signature.labelled_rows(table);
+    const model::Rows labelled = signature.labelled_rows(table);
     all.labels = signature.ground_truth(table, places).labels;
     for (const std::uint32_t row : places) {
       if (!std::binary_search(labelled.begin(), labelled.end(), row)) {

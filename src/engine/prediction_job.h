@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/signature.h"
+#include "model/signature.h"
 #include "protocol/job_specification.h"
 
 namespace gradmill::engine {
@@ -21,15 +21,15 @@ struct PredictionJob {
 /// `table` and `incomplete` must come from Signature::prepare_table(). If `plan.batch_rows` is 0, a
 /// default batch size is chosen. Throws Error(kInvalidInput) if the job exceeds a limit.
 [[nodiscard]] PredictionJob make_prediction_job(const table::Table& table,
-                                                const Rows& incomplete,
-                                                const Signature& signature,
+                                                const model::Rows& incomplete,
+                                                const model::Signature& signature,
                                                 PredictionPlan plan);
 
 /// Returns warnings about rows whose label is missing or unknown to the model. `labelled` lists the
 /// rows that have a label; `model` is the model name to use in the messages.
 [[nodiscard]] std::vector<std::string> label_warnings(const std::string& model,
-                                                      const Signature& signature,
+                                                      const model::Signature& signature,
                                                       const table::Table& table,
-                                                      const Rows& labelled);
+                                                      const model::Rows& labelled);
 
 }  // namespace gradmill::engine

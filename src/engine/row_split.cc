@@ -5,11 +5,11 @@
 
 namespace gradmill::engine {
 
-Rows hold_out(Rows& rows) {
+model::Rows hold_out(model::Rows& rows) {
   constexpr std::size_t kEnough = 50'000;
   const std::size_t every = std::min(rows.size(), std::max<std::size_t>(5, rows.size() / kEnough));
-  Rows kept;
-  Rows held;
+  model::Rows kept;
+  model::Rows held;
   for (std::size_t n = 0; n < rows.size(); ++n) {
     (n % every == every / 2 ? held : kept).push_back(rows[n]);
   }
@@ -25,17 +25,17 @@ std::size_t shard_count(std::size_t rows, std::size_t features) {
                   1 + rows * features * sizeof(float) / kBytes);
 }
 
-std::vector<Rows> split_round_robin(const Rows& rows, std::size_t shards) {
-  std::vector<Rows> all(shards);
+std::vector<model::Rows> split_round_robin(const model::Rows& rows, std::size_t shards) {
+  std::vector<model::Rows> all(shards);
   for (std::size_t n = 0; n < rows.size(); ++n) {
     all[n % shards].push_back(rows[n]);
   }
   return all;
 }
 
-std::vector<Rows> split_by_file(Rows rows, const table::Table& table) {
+std::vector<model::Rows> split_by_file(model::Rows rows, const table::Table& table) {
   std::sort(rows.begin(), rows.end());
-  std::vector<Rows> all;
+  std::vector<model::Rows> all;
   auto first = rows.begin();
   for (const std::size_t end : table.file_ends) {
     const auto last = std::lower_bound(first, rows.end(), end);

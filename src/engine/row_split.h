@@ -5,21 +5,22 @@
 #include <cstddef>
 #include <vector>
 
-#include "engine/signature.h"
+#include "model/signature.h"
 
 namespace gradmill::engine {
 
 /// Removes a stratified validation set from `rows` and returns it: a fifth of the rows, or about
 /// 50,000 from a large table. Requires at least two rows.
-[[nodiscard]] Rows hold_out(Rows& rows);
+[[nodiscard]] model::Rows hold_out(model::Rows& rows);
 
 /// Returns how many shards to split a training set into, based on its size but not the cluster's.
 [[nodiscard]] std::size_t shard_count(std::size_t rows, std::size_t features);
 
 /// Distributes rows round-robin into `shards` stratified shards of nearly equal size.
-[[nodiscard]] std::vector<Rows> split_round_robin(const Rows& rows, std::size_t shards);
+[[nodiscard]] std::vector<model::Rows> split_round_robin(const model::Rows& rows,
+                                                         std::size_t shards);
 
 /// Groups rows by source file, in file order. Returns one list per file, which may be empty.
-[[nodiscard]] std::vector<Rows> split_by_file(Rows rows, const table::Table& table);
+[[nodiscard]] std::vector<model::Rows> split_by_file(model::Rows rows, const table::Table& table);
 
 }  // namespace gradmill::engine

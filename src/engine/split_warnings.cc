@@ -84,14 +84,14 @@ std::string duplicate_rows_warning(const RowKeys& rows) {
 }
 
 std::string class_skew_warning(const DataSet& data,
-                               const Signature& signature,
-                               const std::vector<Rows>& shards) {
+                               const model::Signature& signature,
+                               const std::vector<model::Rows>& shards) {
   if (signature.labels.empty()) {
     return "";
   }
   std::vector<double> class_totals(signature.labels.size());
   std::vector<std::vector<std::uint16_t>> labels;
-  for (const Rows& shard : shards) {
+  for (const model::Rows& shard : shards) {
     for (const std::uint16_t label :
          labels.emplace_back(signature.ground_truth(data.training, shard).labels)) {
       ++class_totals.at(label);

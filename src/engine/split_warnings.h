@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "engine/data_set.h"
-#include "engine/signature.h"
+#include "model/signature.h"
 
 namespace gradmill::engine {
 
@@ -30,7 +30,7 @@ using RowKeys = std::vector<std::uint64_t>;
 /// Returns a warning if a shard's class distribution differs strongly from the overall one.
 /// `shards` holds one list of rows per training file.
 [[nodiscard]] std::string class_skew_warning(const DataSet& data,
-                                             const Signature& signature,
-                                             const std::vector<Rows>& shards);
+                                             const model::Signature& signature,
+                                             const std::vector<model::Rows>& shards);
 
 }  // namespace gradmill::engine

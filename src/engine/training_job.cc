@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/formats/text.h"
 #include "base/freed_memory.h"
 #include "base/number.h"
 #include "base/number_text.h"
@@ -20,11 +21,10 @@
 #include "engine/row_split.h"
 #include "engine/split_warnings.h"
 #include "engine/warm_start.h"
-#include "evaluation/trained_model.h"
-#include "formats/shard_blob.h"
-#include "formats/text.h"
 #include "ml/ensemble.h"
 #include "ml/parameter_bytes.h"
+#include "model/evaluation/trained_model.h"
+#include "model/formats/shard_blob.h"
 #include "protocol/metric.h"
 #include "protocol/model_metadata.h"
 #include "protocol/specification_check.h"
@@ -59,7 +59,7 @@ std::vector<std::string> with_targets_last(const table::Header& header) {
 /// Rejects regression targets whose sum of squares could overflow or underflow. `truth` holds the
 /// targets of `rows`.
 void check_targets(const ml::Shard& truth,
-                   const Rows& rows,
+                   const model::Rows& rows,
                    const std::vector<std::string>& names) {
   for (std::size_t k = 0; k < truth.target_count; ++k) {
     const std::string column = "column " + formats::in_quotes(names[k]);
@@ -81,7 +81,7 @@ void check_targets(const ml::Shard& truth,
   }
 }
 
-RowKeys sorted_keys(const RowKeys& all, const Rows& rows) {
+RowKeys sorted_keys(const RowKeys& all, const model::Rows& rows) {
   RowKeys keys;
   keys.reserve(rows.size());
   for (const std::uint32_t row : rows) {
@@ -344,7 +344,7 @@ class TrainingJobBuilder {
     }
     std::vector<double> factors(sums.size(), 1);
     for (const auto& [label, factor] : options_.class_weights.by_label) {
-      factors[find_class_index(signature_.labels, label, "--class-weight")] = factor;
+      factors[model::find_class_index(signature_.labels, label, "--class-weight")] = factor;
     }
     for (std::size_t n = 0; n < rows_.size(); ++n) {
       weights_[rows_[n]] *=
@@ -356,7 +356,7 @@ class TrainingJobBuilder {
     if (options_.shards_by_file()) {
       shards_ = split_by_file(rows_, data_.training);
       warn(class_skew_warning(data_, signature_, shards_));
-      std::erase(shards_, Rows());
+      std::erase(shards_, model::Rows());
     } else {
       shards_ = split_round_robin(
           rows_,
@@ -378,14 +378,14 @@ class TrainingJobBuilder {
   }
 
   /// Prepares the validation table and returns its labelled rows.
-  [[nodiscard]] Rows validation_rows() {
+  [[nodiscard]] model::Rows validation_rows() {
     const std::string& name = data_.files.validation.front();
     signature_.prepare_table(*data_.validation, name);
     for (const std::string& line : data_.validation->notes) {
       note("validation data: " + line);
     }
     try {
-      Rows rows = signature_.labelled_rows(*data_.validation);
+      model::Rows rows = signature_.labelled_rows(*data_.validation);
       if (rows.empty()) {
         throw invalid_input("no row has a label");
       }
@@ -404,7 +404,7 @@ class TrainingJobBuilder {
   }
 
   /// Returns whether any of `rows` has a feature value that must be imputed.
-  [[nodiscard]] bool needs_imputation(const table::Table& table, const Rows& rows) const {
+  [[nodiscard]] bool needs_imputation(const table::Table& table, const model::Rows& rows) const {
     const std::vector<std::string>& targets = signature_.encoder.header().targets;
     return std::ranges::any_of(table.columns, [&](const table::Column& column) {
       return std::ranges::any_of(
@@ -414,7 +414,7 @@ class TrainingJobBuilder {
   }
 
   void choose_validation_shards() {
-    Rows rows = data_.validation ? validation_rows() : held_out_;
+    model::Rows rows = data_.validation ? validation_rows() : held_out_;
     const table::Table& table = data_.validation ? *data_.validation : data_.training;
     if (!has_classes()) {
       const std::size_t all = rows.size();
@@ -447,25 +447,25 @@ class TrainingJobBuilder {
         options_.shards_by_file()
             ? split_by_file(rows, table)
             : split_round_robin(rows, shard_count(rows.size(), signature_.encoder.features()));
-    std::erase(validation_shards_, Rows());
+    std::erase(validation_shards_, model::Rows());
   }
 
   /// Encodes `table` shard by shard, freeing each part so that only one shard is held twice.
-  void encode(table::Table table, std::vector<Rows> shards) {
+  void encode(table::Table table, std::vector<model::Rows> shards) {
     const std::vector<std::string> names = used_columns();
     const std::set<std::string> used(names.begin(), names.end());
     std::erase_if(table.columns,
                   [&](const table::Column& one) { return !used.contains(one.name); });
     for (table::Table& part : table::split_table(std::move(table), std::move(shards))) {
       give_back_freed_memory();
-      encoded_.push_back(signature_.shard(part, rows_from(0, part.rows())));
+      encoded_.push_back(signature_.shard(part, model::rows_from(0, part.rows())));
       part = {};
     }
   }
 
   /// Encodes the training and validation tables into shards, consuming both tables.
   void encode_tables() {
-    std::vector<Rows> of_training = shards_;
+    std::vector<model::Rows> of_training = shards_;
     if (!data_.validation) {
       of_training.insert(of_training.end(), validation_shards_.begin(), validation_shards_.end());
     }
@@ -565,14 +565,15 @@ class TrainingJobBuilder {
   DataSet data_;
   TrainingOptions options_;
   std::optional<WarmStart> warm_start_;
-  Signature signature_;
-  Rows rows_;                            // Training rows.
-  Rows held_out_;                        // Rows of the training table reserved for validation.
-  std::vector<Rows> shards_;             // Partition of rows_.
-  std::vector<Rows> validation_shards_;  // Partition of held_out_ or of the validation table.
-  std::vector<ml::Shard> encoded_;       // Training shards, then validation shards.
-  std::vector<double> weights_;          // Sample weight per table row; empty if unweighted.
-  std::size_t damped_ = 0;               // Number of columns that the encoder down-weights.
+  model::Signature signature_;
+  model::Rows rows_;                 // Training rows.
+  model::Rows held_out_;             // Rows of the training table reserved for validation.
+  std::vector<model::Rows> shards_;  // Partition of rows_.
+  std::vector<model::Rows>
+      validation_shards_;           // Partition of held_out_ or of the validation table.
+  std::vector<ml::Shard> encoded_;  // Training shards, then validation shards.
+  std::vector<double> weights_;     // Sample weight per table row; empty if unweighted.
+  std::size_t damped_ = 0;          // Number of columns that the encoder down-weights.
   TrainingJob job_;
 };
 

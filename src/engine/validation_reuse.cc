@@ -9,7 +9,7 @@
 #include <variant>
 
 #include "base/error.h"
-#include "formats/text.h"
+#include "base/formats/text.h"
 
 namespace gradmill::engine {
 namespace {

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "base/error.h"
-#include "exchange/model_format.h"
-#include "formats/model_tensors.h"
 #include "ml/parameter_bytes.h"
+#include "model/exchange/model_format.h"
+#include "model/formats/model_tensors.h"
 #include "protocol/model_metadata.h"
 #include "protocol/rule_names.h"
 
@@ -16,7 +16,7 @@ namespace gradmill::engine {
 WarmStart::WarmStart(TrainingOptions& options)
     : path_(options.init_from),
       model_(exchange::read_model_file(path_)),
-      signature_(Signature::of(model_, path_)) {
+      signature_(model::Signature::of(model_, path_)) {
   inherit_targets(options);
   inherit_architecture(options);
   if (options.rule.smooth_start > 0) {

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "base/blob.h"
-#include "engine/signature.h"
 #include "engine/training_options.h"
+#include "model/signature.h"
 
 namespace gradmill::engine {
 
@@ -18,7 +18,7 @@ class WarmStart {
   /// options.
   explicit WarmStart(TrainingOptions& options);
 
-  [[nodiscard]] const Signature& signature() const { return signature_; }
+  [[nodiscard]] const model::Signature& signature() const { return signature_; }
   [[nodiscard]] const ml::Standardization& standardization() const {
     return model_.standardization;
   }
@@ -35,7 +35,7 @@ class WarmStart {
 
   std::string path_;
   formats::ModelFile model_;
-  Signature signature_;
+  model::Signature signature_;
 };
 
 }  // namespace gradmill::engine

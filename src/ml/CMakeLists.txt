@@ -52,6 +52,6 @@ target_compile_options(gradmill_eigen PRIVATE
 gradmill_sources(gradmill_ml
   SOURCES batch_kernel.cc batch_trainer.cc block_kernel.cc evaluator.cc exact_math.cc dropout.cc eigen_kernel.cc gradient_kernel.cc
           gradient_reference.cc hyperparameters.cc initial_parameters.cc kernel/kernels.cc ensemble.cc member.cc nonzeros.cc optimizer.cc parallel.cc predictor.cc
-          row_order.cc sample_blocks.cc sample_rows.cc samples.cc schedule.cc search.cc
+          fit_checkpoint.cc fold_metrics.cc resumable_fit.cc row_order.cc sample_blocks.cc sample_rows.cc samples.cc schedule.cc search.cc
           team.cc topology.cc train_shard.cc trainer.cc
           $<TARGET_OBJECTS:gradmill_eigen>)

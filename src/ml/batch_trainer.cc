@@ -42,19 +42,22 @@ TrainingResult BatchTrainer<T>::train(const TrainingRule& rule,
                                       const SampleRows<T>& samples,
                                       std::string_view parameters,
                                       const TaskPosition& position,
-                                      const std::stop_token& stop,
-                                      const ValidationHooks& hooks) {
-  const std::vector<T> start = parameters_from<T>(parameters);
-  kernel_->import_parameters(start, block_.data());
-  kernel_->set_stop_token(stop);
+                                      const std::stop_token& stop) {
+  const std::vector<T> initial = parameters_from<T>(parameters);
+  start(rule, initial);
   TrainingResult result = rule.optimizer == Optimizer::kGd
                               ? train_full_batch(rule, samples, stop)
-                              : train_mini_batches(rule, samples, position, stop, hooks);
+                              : train_mini_batches(rule, samples, position, stop);
   result.cancelled = stop.stop_requested();  // The last step may have been cut short.
-  std::vector<T> end(start.size());
-  kernel_->export_parameters(block_.data(), end);
-  set_delta<T>(result, start, end);
+  std::vector<T> trained = flatten(block());
+  set_delta<T>(result, initial, trained);
   return result;
+}
+
+template <class T>
+void BatchTrainer<T>::start(const TrainingRule& rule, std::span<const T> parameters) {
+  kernel_->import_parameters(parameters, block_.data());
+  optimizer_.start(rule);
 }
 
 template <class T>
@@ -64,6 +67,7 @@ TrainingResult BatchTrainer<T>::train_full_batch(const TrainingRule& rule,
   std::vector<std::uint32_t> all(samples.rows());
   std::iota(all.begin(), all.end(), 0U);
   full_gradient_buffer();
+  kernel_->set_stop_token(stop);
   return full_batch_gradient_descent<T>(
       rule, samples.rows(), block_.span(), negative_gradient_.span(), stop, [&] {
         return kernel_->batch(
@@ -75,54 +79,103 @@ template <class T>
 TrainingResult BatchTrainer<T>::train_mini_batches(const TrainingRule& rule,
                                                    const SampleRows<T>& samples,
                                                    const TaskPosition& position,
-                                                   const std::stop_token& stop,
-                                                   const ValidationHooks& hooks) {
-  const auto rows =
-      static_cast<std::uint32_t>(hooks.rows.empty() ? samples.rows() : hooks.rows.size());
-  const std::uint32_t batch_size = std::min(rows, rule.batch_size);
-  const std::uint64_t steps_per_epoch = RowOrder::steps_per_epoch(rows, batch_size);
+                                                   const std::stop_token& stop) {
+  const auto rows = static_cast<std::uint32_t>(samples.rows());
+  const std::uint64_t steps_per_epoch = RowOrder::steps_per_epoch(rows, rule.batch_size);
   const std::uint64_t steps =
       rule.steps_per_round > 0 ? rule.steps_per_round : rule.epochs * steps_per_epoch;
-  const std::uint64_t steps_before = (position.round - 1) * steps;
-  RowOrder order(
-      rule.seed, position.shard, rows, batch_size, steps_before, {hooks.rows, samples.weights()});
-  optimizer_.start(rule);
-  const typename GradientKernel<T>::Step step =
+  TrainingResult result;
+  std::uint64_t seen = 0;
+  const auto after_step = [&](std::size_t batch_rows, double loss) {
+    result.loss += loss;
+    result.diverged = !std::isfinite(result.loss);
+    if (result.diverged) {
+      return false;
+    }
+    seen += batch_rows;
+    ++result.steps;
+    return true;
+  };
+  run_steps(rule, samples, {.position = position, .end = steps}, stop, after_step);
+  if (result.steps == steps) {
+    result.loss *= static_cast<double>(rows) / static_cast<double>(seen);
+    result.epochs = static_cast<std::uint32_t>(steps / steps_per_epoch);
+  }
+  return result;
+}
+
+template <class T>
+void BatchTrainer<T>::run_steps(const TrainingRule& rule,
+                                const SampleRows<T>& samples,
+                                const StepRange& range,
+                                const std::stop_token& stop,
+                                const AfterStep& after_step) {
+  const auto rows =
+      static_cast<std::uint32_t>(range.rows.empty() ? samples.rows() : range.rows.size());
+  const std::uint32_t batch_size = std::min(rows, rule.batch_size);
+  const std::uint32_t shard = range.position.shard;
+  const std::uint64_t steps_before = (range.position.round - 1) * range.end;
+  RowOrder order(rule.seed,
+                 shard,
+                 rows,
+                 batch_size,
+                 steps_before + range.first,
+                 {range.rows, samples.weights()});
+  const typename GradientKernel<T>::Step update =
       [&](const typename GradientKernel<T>::Chunk& chunk) {
         optimizer_.update_chunk(
             block_.data(), chunk.negative_gradient, chunk.offset, chunk.size, chunk.inputs);
       };
   T* const negative_gradient =
       batch_size > GradientKernel<T>::kMaxRowsPerPass ? full_gradient_buffer() : nullptr;
-  TrainingResult result;
-  std::uint64_t seen = 0;
-  bool keep_training = true;
-  for (; result.steps < steps && keep_training; ++result.steps) {
-    if (stop.stop_requested()) {
-      result.cancelled = true;
-      return result;
-    }
+  kernel_->set_stop_token(stop);
+  for (std::uint64_t step = range.first; step < range.end; ++step) {
     const std::span<const std::uint32_t> batch = order.next();
-    const double done = schedule_position(position, result.steps, steps);
+    const double done = schedule_position(range.position, step, range.end);
     optimizer_.begin_step(schedule_factor(rule.schedule, done), batch.size());
-    const Dropout dropout(
-        dropout_rate(rule, done), rule.seed, position.shard, steps_before + result.steps);
-    result.loss += kernel_->batch(samples, batch, block_.data(), negative_gradient, step, dropout);
-    seen += batch.size();
-    if (!std::isfinite(result.loss)) {
-      result.diverged = true;
-      return result;
-    }
-    if (hooks.after_epoch && (result.steps + 1) % steps_per_epoch == 0 && !stop.stop_requested()) {
-      keep_training =
-          hooks.after_epoch(static_cast<std::uint32_t>((result.steps + 1) / steps_per_epoch),
-                            *kernel_,
-                            block_.data());
+    const Dropout dropout(dropout_rate(rule, done), rule.seed, shard, steps_before + step);
+    const double loss =
+        kernel_->batch(samples, batch, block_.data(), negative_gradient, update, dropout);
+    if (stop.stop_requested() || !after_step(batch.size(), loss)) {
+      return;
     }
   }
-  result.loss *= static_cast<double>(rows) / static_cast<double>(seen);
-  result.epochs = static_cast<std::uint32_t>(steps / steps_per_epoch);
-  return result;
+}
+
+template <class T>
+std::vector<T> BatchTrainer<T>::flatten(std::span<const T> buffer) const {
+  if (buffer.empty()) {
+    return {};
+  }
+  std::vector<T> flat(parameter_count(rule_.topology));
+  kernel_->export_parameters(buffer.data(), flat);
+  return flat;
+}
+
+template <class T>
+TrainerSnapshot<T> BatchTrainer<T>::snapshot() const {
+  const auto& state = optimizer_.state();
+  return {.parameters = flatten(block()),
+          .first = flatten({state.first.data(), state.first.size()}),
+          .second = flatten({state.second.data(), state.second.size()}),
+          .beta1_power = state.beta1_power,
+          .beta2_power = state.beta2_power};
+}
+
+template <class T>
+bool BatchTrainer<T>::restore(const TrainerSnapshot<T>& snapshot) {
+  const auto load = [&](const std::vector<T>& flat, AlignedArray<T>& buffer) {
+    const bool fits = flat.size() == (buffer.size() == 0 ? 0 : parameter_count(rule_.topology));
+    if (fits && !flat.empty()) {
+      kernel_->import_parameters(flat, buffer.data());
+    }
+    return fits;
+  };
+  auto& state = optimizer_.state();
+  state.beta1_power = snapshot.beta1_power;
+  state.beta2_power = snapshot.beta2_power;
+  return load(snapshot.parameters, block_) && load(snapshot.first, state.first) &&
+         load(snapshot.second, state.second);
 }
 
 template class BatchTrainer<float>;

@@ -8,6 +8,7 @@
 #include <span>
 #include <stop_token>
 #include <string_view>
+#include <vector>
 
 #include "ml/aligned.h"
 #include "ml/gradient_kernel.h"
@@ -17,6 +18,28 @@
 #include "ml/training_rule.h"
 
 namespace gradmill::ml {
+
+/// A network and its optimiser between two steps. The vectors are in layer order, independent of
+/// the kernel; see BatchOptimizer::State.
+template <class T>
+struct TrainerSnapshot {
+  std::vector<T> parameters;
+  std::vector<T> first;
+  std::vector<T> second;
+  double beta1_power = 1;
+  double beta2_power = 1;
+};
+
+/// Selects the mini-batch steps [first, end) of a task that has `end` steps in all.
+struct StepRange {
+  TaskPosition position{};
+  std::span<const std::uint32_t> rows{};  ///< Indices of the training rows; empty means all rows.
+  std::uint64_t first = 0;
+  std::uint64_t end = 0;
+};
+
+/// Receives a step's row count and summed loss. Returning false stops training.
+using AfterStep = std::function<bool(std::size_t rows, double loss)>;
 
 /// Runs training tasks for one network architecture and optimiser, reusing its buffers between
 /// tasks. Not thread-safe.
@@ -29,25 +52,33 @@ class BatchTrainer {
   /// this trainer was built for.
   [[nodiscard]] bool is_compatible(const TrainingRule& rule) const;
 
-  /// Hooks for holding out validation rows and stopping early.
-  struct ValidationHooks {
-    std::span<const std::uint32_t> rows;  ///< Indices of the training rows; empty means all rows.
-    /// Called after each epoch (counted from 1) with the current parameters in the memory layout
-    /// that `kernel` uses. Returning false stops training.
-    std::function<bool(std::uint32_t epoch, GradientKernel<T>& kernel, const T* parameters)>
-        after_epoch;
-  };
-
   /// Trains a network on one data shard, starting from `parameters`, and returns the parameter
-  /// update (see train_shard()). Full-batch gradient descent ignores the early-stopping `hooks`.
+  /// update (see train_shard()).
   [[nodiscard]] TrainingResult train(const TrainingRule& rule,
                                      const SampleRows<T>& samples,
                                      std::string_view parameters,
                                      const TaskPosition& position,
-                                     const std::stop_token& stop,
-                                     const ValidationHooks& hooks = {});
+                                     const std::stop_token& stop);
 
-  [[nodiscard]] const GradientKernel<T>& kernel() const { return *kernel_; }
+  /// Loads `parameters` and resets the optimiser.
+  void start(const TrainingRule& rule, std::span<const T> parameters);
+  /// Takes mini-batch steps from the current state. `stop` may interrupt a step, which is then not
+  /// reported and leaves the state unspecified.
+  void run_steps(const TrainingRule& rule,
+                 const SampleRows<T>& samples,
+                 const StepRange& range,
+                 const std::stop_token& stop,
+                 const AfterStep& after_step);
+
+  [[nodiscard]] TrainerSnapshot<T> snapshot() const;
+  /// Continues from a snapshot; call it after start(). Returns false if the sizes do not match.
+  [[nodiscard]] bool restore(const TrainerSnapshot<T>& snapshot);
+
+  [[nodiscard]] GradientKernel<T>& kernel() { return *kernel_; }
+  /// Returns the current parameters in the kernel's layout.
+  [[nodiscard]] std::span<const T> block() const { return {block_.data(), block_.size()}; }
+  /// Converts a buffer from the kernel's layout to layer order. An empty buffer stays empty.
+  [[nodiscard]] std::vector<T> flatten(std::span<const T> buffer) const;
 
  private:
   TrainingResult train_full_batch(const TrainingRule& rule,
@@ -56,8 +87,7 @@ class BatchTrainer {
   TrainingResult train_mini_batches(const TrainingRule& rule,
                                     const SampleRows<T>& samples,
                                     const TaskPosition& position,
-                                    const std::stop_token& stop,
-                                    const ValidationHooks& hooks);
+                                    const std::stop_token& stop);
   T* full_gradient_buffer();
 
   TrainingRule rule_;  // only the fields that is_compatible() compares are used

@@ -19,4 +19,9 @@ std::unique_ptr<GradientKernel<T>> make_gradient_kernel(const TrainingRule& rule
 template std::unique_ptr<GradientKernel<float>> make_gradient_kernel(const TrainingRule&, int);
 template std::unique_ptr<GradientKernel<double>> make_gradient_kernel(const TrainingRule&, int);
 
+int training_team_size(int threads) {
+  // The Eigen kernel opens its own parallel regions, which would be serial inside a team.
+  return chosen_kernel() == KernelChoice::kEigen ? 1 : threads;
+}
+
 }  // namespace gradmill::ml

@@ -107,4 +107,7 @@ template <class T>
 [[nodiscard]] std::unique_ptr<GradientKernel<T>> make_gradient_kernel(const TrainingRule& rule,
                                                                       int threads);
 
+/// Returns the size of the team (see with_team()) in which to train with `threads` threads.
+[[nodiscard]] int training_team_size(int threads);
+
 }  // namespace gradmill::ml

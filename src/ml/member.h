@@ -2,30 +2,26 @@
 #pragma once
 
 #include <cstdint>
-#include <stop_token>
 #include <string_view>
 
-#include "ml/batch_trainer.h"
-#include "ml/training_result.h"
+#include "ml/fold_metrics.h"
+#include "ml/resumable_fit.h"
 #include "ml/training_rule.h"
 
 namespace gradmill::ml {
 
-/// A cross-validation fold: a row is held out if its index modulo `fold_count` equals `first`.
-struct Fold {
-  std::uint32_t first = 0;
-  std::uint32_t fold_count = 2;  ///< The number of folds.
-  /// The maximum number of training rows. Larger training sets are subsampled evenly.
-  std::uint32_t rows_max = UINT32_MAX;
+/// One call of run_fit().
+struct FitAttempt {
+  std::uint32_t fit = 0;
+  std::string_view checkpoint;  ///< Empty to start from the beginning.
+  FitControl control;
 };
 
 struct FoldResult {
-  /// The result of training with early stopping: the best epoch and its validation loss. Its
-  /// `delta` field holds that epoch's full parameters rather than an update.
-  TrainingResult training;
-  /// The validation score at the best epoch; lower is better. It is the Brier score for
-  /// classification, and the mean squared error of the standardised targets for regression.
-  double score = 0;
+  /// Describes the best epoch: `training.loss` is its validation loss, and `training.delta` holds
+  /// its full parameters rather than an update.
+  FitResult fit;
+  double score = 0;  ///< FoldMetrics::score at the best epoch.
 };
 
 /// Returns a copy of the training configuration `rule` with a distinct random seed for the given
@@ -38,13 +34,12 @@ struct FoldResult {
 /// (The error rate is too coarse for this, and the cross-entropy stops too early because a few
 /// confident mistakes dominate it.) Training stops after `rule.epochs / 3` epochs without
 /// improvement. If cancelled, it returns the best epoch so far, if any. There must be at least as
-/// many samples as folds.
+/// many samples as folds. Yields and resumes as described for run_fit().
 template <class T>
 [[nodiscard]] FoldResult train_member(const TrainingRule& rule,
                                       const SampleRows<T>& samples,
                                       std::string_view start,
                                       const Fold& fold,
-                                      int threads,
-                                      const std::stop_token& stop);
+                                      const FitAttempt& attempt);
 
 }  // namespace gradmill::ml

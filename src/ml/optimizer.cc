@@ -17,10 +17,10 @@ template <class T>
 BatchOptimizer<T>::BatchOptimizer(Optimizer optimizer, std::size_t size, const Kernels& set)
     : table_(set.table<T>()), optimizer_(optimizer) {
   if (optimizer_ == Optimizer::kMomentum || optimizer_ == Optimizer::kAdam) {
-    first_ = AlignedArray<T>(size);
+    state_.first = AlignedArray<T>(size);
   }
   if (optimizer_ == Optimizer::kAdam) {
-    second_ = AlignedArray<T>(size);
+    state_.second = AlignedArray<T>(size);
   }
 }
 
@@ -30,10 +30,10 @@ void BatchOptimizer<T>::start(const TrainingRule& rule) {
   learning_rate_fan_in_ = rule.learning_rate_fan_in;
   weight_decay_ = rule.weight_decay;
   momentum_ = static_cast<T>(rule.momentum);
-  std::fill_n(first_.data(), first_.size(), T(0));
-  std::fill_n(second_.data(), second_.size(), T(0));
-  beta1_power_ = 1;
-  beta2_power_ = 1;
+  std::fill_n(state_.first.data(), state_.first.size(), T(0));
+  std::fill_n(state_.second.data(), state_.second.size(), T(0));
+  state_.beta1_power = 1;
+  state_.beta2_power = 1;
 }
 
 template <class T>
@@ -43,10 +43,10 @@ void BatchOptimizer<T>::begin_step(double factor, std::size_t rows) {
   scheduled_rate_ = static_cast<T>(learning_rate);
   keep_ = static_cast<T>(1 - learning_rate * weight_decay_);
   scale_ = static_cast<T>(scale);
-  beta1_power_ *= kBeta1;
-  beta2_power_ *= kBeta2;
-  const double correction1 = 1 - beta1_power_;
-  const double correction2 = 1 - beta2_power_;
+  state_.beta1_power *= kBeta1;
+  state_.beta2_power *= kBeta2;
+  const double correction1 = 1 - state_.beta1_power;
+  const double correction2 = 1 - state_.beta2_power;
   adam_ = {.scale = scale_,
            .keep = keep_,
            .beta1 = static_cast<T>(kBeta1),
@@ -71,11 +71,15 @@ void BatchOptimizer<T>::update_chunk(T* parameters,
     AdamStep<T> adam = adam_;
     adam.keep = keep;
     adam.rate *= layer_scale;
-    table_.adam_step(
-        p, first_.data() + offset, second_.data() + offset, negative_gradient, size, adam);
+    table_.adam_step(p,
+                     state_.first.data() + offset,
+                     state_.second.data() + offset,
+                     negative_gradient,
+                     size,
+                     adam);
   } else if (optimizer_ == Optimizer::kMomentum) {
     table_.momentum_step(p,
-                         first_.data() + offset,
+                         state_.first.data() + offset,
                          negative_gradient,
                          size,
                          scale_,

@@ -35,6 +35,18 @@ class BatchOptimizer {
                     std::size_t size,
                     std::size_t inputs);
 
+  /// What the optimiser carries from one step to the next. The arrays have the layout of the
+  /// parameters, and are empty if the optimiser does not use them.
+  struct State {
+    AlignedArray<T> first;   ///< The velocity, or Adam's first moment.
+    AlignedArray<T> second;  ///< Adam's second moment.
+    double beta1_power = 1;
+    double beta2_power = 1;
+  };
+  /// Gives checkpoints access to the state between two steps.
+  [[nodiscard]] State& state() { return state_; }
+  [[nodiscard]] const State& state() const { return state_; }
+
  private:
   const KernelTable<T>& table_;
   Optimizer optimizer_;
@@ -42,10 +54,7 @@ class BatchOptimizer {
   double weight_decay_ = 0;
   double learning_rate_fan_in_ = 0;
   T momentum_ = 0;
-  AlignedArray<T> first_;   // velocity, or first moment
-  AlignedArray<T> second_;  // second moment
-  double beta1_power_ = 1;
-  double beta2_power_ = 1;
+  State state_;
   T scheduled_rate_ = 0;
   T keep_ = 1;
   T scale_ = 1;

@@ -12,7 +12,7 @@
 namespace gradmill::ml {
 
 /// Trains on one shard, starting from `parameters` (weight_bytes() bytes, little endian), and
-/// returns the parameter update. For ensembles, see train_fit().
+/// returns the parameter update. For ensembles, see run_fit().
 ///
 /// Full-batch gradient descent takes one step per epoch along the summed gradient, and stops early
 /// when the loss converges. The other optimisers use the mean gradient of each mini-batch; their

@@ -6,9 +6,7 @@
 #include "ml/batch_trainer.h"
 #include "ml/block_kernel.h"
 #include "ml/delta.h"
-#include "ml/ensemble.h"
 #include "ml/full_batch.h"
-#include "ml/kernel/kernels.h"
 #include "ml/parallel.h"
 #include "ml/parameter_bytes.h"
 
@@ -43,10 +41,6 @@ class Trainer::Impl {
                                      std::string_view bytes,
                                      const TaskPosition& position,
                                      const std::stop_token& stop) {
-    if (rule.members > 0) {
-      return train_fit(
-          rule, samples, bytes, fit_at(position.round, position.shard), threads_, stop);
-    }
     return batches<T>(rule).train(rule, samples, bytes, position, stop);
   }
 
@@ -74,10 +68,8 @@ TrainingResult Trainer::train(const TrainingRule& rule,
                               std::string_view parameters,
                               const TaskPosition& position,
                               const std::stop_token& stop) {
-  // The Eigen kernel opens its own parallel regions, which would be serial inside a team.
-  const int team_size = chosen_kernel() == KernelChoice::kEigen ? 1 : impl_->threads();
   TrainingResult result;
-  with_team(team_size, [&] {
+  with_team(training_team_size(impl_->threads()), [&] {
     result = std::visit(
         [&](const auto& layout) { return impl_->train(rule, layout, parameters, position, stop); },
         samples.layout);

@@ -1,5 +1,7 @@
 #include "protocol/fault_settings.h"
 
+#include <fmt/core.h>
+
 #include "base/error.h"
 
 namespace gradmill {
@@ -19,8 +21,8 @@ void check_faults(const FaultSettings& faults) {
   check_share(faults.drop_replies, "dropped replies");
   check_share(faults.corrupt, "corrupted results");
   if (faults.delay.count() < 0 || faults.delay > kFaultDelayMax) {
-    throw invalid_input("the request delay must be from 0 to " +
-                        std::to_string(kFaultDelayMax.count()) + " ms");
+    throw invalid_input(
+        fmt::format("the request delay must be from 0 to {} ms", kFaultDelayMax.count()));
   }
   if (!(faults.slow >= 1 && faults.slow <= kFaultSlowMax)) {
     throw invalid_input("the slowdown factor must be from 1 to 1000");

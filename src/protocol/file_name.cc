@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <fmt/core.h>
+
 #include "base/error.h"
 #include "base/number.h"
 #include "base/plain_text.h"
@@ -27,8 +29,8 @@ void check_file_name(std::string_view name) {
     return invalid_input("invalid file name " + quoted_value(name, 100) + ": " + rule);
   };
   if (name.empty() || name.size() > kFileNameBytesMax || has_controls(name)) {
-    throw invalid("use 1 to " + std::to_string(kFileNameBytesMax) +
-                  " bytes of UTF-8 without control characters");
+    throw invalid(
+        fmt::format("use 1 to {} bytes of UTF-8 without control characters", kFileNameBytesMax));
   }
   const std::string path = '/' + std::string(name) + '/';
   for (const char* const component : {"//", "/./", "/../"}) {

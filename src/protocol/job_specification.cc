@@ -6,6 +6,8 @@
 #include <type_traits>
 #include <variant>
 
+#include <fmt/core.h>
+
 #include "base/number_text.h"
 #include "ml/ensemble.h"
 #include "ml/hyperparameters.h"
@@ -33,7 +35,7 @@ void add_optimizer(Hyperparameters& all, const ml::TrainingRule& rule) {
   }
 }
 
-/// A line of the canonical text.
+/// Appends a line to the canonical text.
 void add(std::string& text, std::string_view field, std::string_view value) {
   text.append(field).append(" ").append(value).append("\n");
 }
@@ -52,7 +54,7 @@ void add_list(std::string& text, const char* field, const std::vector<Number>& v
   text += '\n';
 }
 
-/// The size of the batches decides no bit.
+/// Omits the batch size, which does not affect results.
 Digest prediction_digest(const JobSpecification& specification) {
   const PredictionPlan& plan = *specification.prediction();
   std::string text = "gradmill prediction 1\n";
@@ -105,7 +107,7 @@ std::vector<std::pair<std::string, std::string>> hyperparameters(const TrainingP
   }
   all.emplace_back("rounds", std::to_string(plan.rounds));
   all.emplace_back("early-stop", std::to_string(plan.early_stop));
-  // Named only where they are asked for, so that all other jobs keep their digests.
+  // Default values are omitted, so that adding a field does not change existing digests.
   if (plan.keep_best) {
     all.emplace_back("best-of-every", std::to_string(plan.validate_every));
   }
@@ -124,7 +126,7 @@ Digest job_digest(const JobSpecification& specification) {
   const ml::TrainingRule& rule = plan.rule;
   std::string text = "gradmill job 2\n";
   add_list(text, "units", rule.topology.units);
-  if (rule.objective != ml::Objective::kCrossEntropy) {  // Which had no name at first.
+  if (rule.objective != ml::Objective::kCrossEntropy) {  // The default is omitted.
     add(text, "objective", name_of(rule.objective));
   }
   add(text, "activation", name_of(rule.activation));
@@ -150,7 +152,7 @@ Digest job_digest(const JobSpecification& specification) {
     add(text, "encoder", plan.table.encoder);
   }
   for (const std::string& label : plan.table.labels) {
-    add(text, "label", std::to_string(label.size()) + ' ' + label);
+    add(text, "label", fmt::format("{} {}", label.size(), label));
   }
   return sha256(text);
 }

@@ -1,4 +1,4 @@
-// The states of jobs, and what is asked about them.
+// Job states, queries and commands.
 #pragma once
 
 #include <chrono>
@@ -8,23 +8,23 @@
 
 namespace gradmill {
 
-/// States of a job, as users see them in lower case.
+/// Users see these names in lower case.
 enum class JobState { kPending, kRunning, kRecovering, kPaused, kSucceeded, kFailed, kCancelled };
 
 [[nodiscard]] std::string_view name_of(JobState state);
 [[nodiscard]] constexpr bool has_ended(JobState state) { return state >= JobState::kSucceeded; }
 
-/// What a follower wants to hear.
+/// A long poll for a job's status.
 struct JobQuery {
   std::string job;
-  std::uint64_t version = 0;       ///< Of the last answer.
+  std::uint64_t version = 0;       ///< The version in the previous response.
   std::uint32_t rounds_known = 0;  ///< Reports of later rounds are sent.
-  bool with_tasks = false;         ///< Also the timing of each task.
-  /// Unless the job has ended or this is the first query, gather news for so long.
+  bool with_tasks = false;         ///< Whether to include per-task timings.
+  /// How long to coalesce updates, unless the job has ended or this is the first query.
   std::chrono::milliseconds gather{0};
 };
 
-/// What is to become of a job.
+/// A state change that a user requests.
 enum class JobCommand { kCancel, kPause, kResume };
 
 }  // namespace gradmill

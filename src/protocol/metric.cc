@@ -1,5 +1,7 @@
 #include "protocol/metric.h"
 
+#include <fmt/core.h>
+
 #include "base/error.h"
 #include "protocol/model_name.h"
 
@@ -16,10 +18,11 @@ const Metric& metric_called(std::string_view name, ml::Objective objective) {
     }
     known += (known.empty() ? "" : ", ") + std::string(metric.name);
   }
-  throw invalid_input("the metric " + quoted_name(name) + " is not available for " +
-                      (ml::has_classes(objective) ? "classification; choose one of: "
-                                                  : "regression; choose one of: ") +
-                      known);
+  throw invalid_input(fmt::format("the metric {} is not available for {}{}",
+                                  quoted_name(name),
+                                  ml::has_classes(objective) ? "classification; choose one of: "
+                                                             : "regression; choose one of: ",
+                                  known));
 }
 
 std::optional<double> value_of(const Metric& metric, const Metrics& metrics) {

@@ -1,4 +1,4 @@
-// How good a model is, by the names that scikit-learn has for it.
+// Evaluation metrics, named as in scikit-learn.
 #pragma once
 
 #include <array>
@@ -12,25 +12,25 @@
 
 namespace gradmill {
 
-/// Values by name, all finite. The F1 score of a class is called kF1Of and its label.
+/// Finite values by name. A class's F1 score is named kF1Of followed by its label.
 using Metrics = std::map<std::string, double>;
 inline constexpr std::string_view kF1Of = "f1 of ";
-/// Of more classes, none has a score of its own.
+/// Models with more classes than this have no per-class scores.
 inline constexpr std::size_t kClassesNamed = 1000;
 
-/// One that can decide which round or version is the better.
+/// A metric that can rank rounds and model versions.
 struct Metric {
   std::string_view name;
   ml::Objective objective;
   bool higher_is_better = false;
 
-  /// The lower, the better.
+  /// Converts a value to a cost, for which lower is better.
   [[nodiscard]] constexpr double cost(double value) const {
     return higher_is_better ? -value : value;
   }
 };
 
-/// The first of each objective is what is called the validation error.
+/// The first metric of each objective is its validation error.
 inline constexpr std::array<Metric, 9> kMetrics = {{
     {"error", ml::Objective::kCrossEntropy},
     {"accuracy", ml::Objective::kCrossEntropy, true},
@@ -43,11 +43,11 @@ inline constexpr std::array<Metric, 9> kMetrics = {{
     {"r2", ml::Objective::kSquaredError, true},
 }};
 
-/// The one of this name, or without a name the validation error. Throws Error(kInvalidInput) that
-/// lists those of the objective if it has no such.
+/// Looks up a metric; an empty name selects the validation error. Throws Error(kInvalidInput),
+/// listing the valid names, if the objective has no such metric.
 [[nodiscard]] const Metric& metric_called(std::string_view name, ml::Objective objective);
 
-/// Nothing if it is not among them.
+/// Returns the metric's value, or nullopt if it was not measured.
 [[nodiscard]] std::optional<double> value_of(const Metric& metric, const Metrics& metrics);
 
 }  // namespace gradmill

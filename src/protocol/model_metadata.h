@@ -1,4 +1,4 @@
-// How models and reports name the data and the shape of a training.
+// Descriptions of training data and network shapes, for models and reports.
 #pragma once
 
 #include <string>
@@ -11,7 +11,7 @@ namespace gradmill {
 /// Identity of a job's training data: the SHA-256 of the shards' digests, in order.
 [[nodiscard]] Digest data_digest(const JobSpecification& specification);
 
-/// 16-24-26
+/// Formats the layer sizes, such as 16-24-26.
 [[nodiscard]] std::string topology_text(const ml::Topology& topology);
 
 }  // namespace gradmill

@@ -4,6 +4,8 @@
 #include <charconv>
 #include <cstddef>
 
+#include <fmt/core.h>
+
 #include "base/error.h"
 
 namespace gradmill {
@@ -13,14 +15,13 @@ constexpr std::size_t kNameBytesMax = 255;
 constexpr std::size_t kAliasBytesMax = 64;
 constexpr std::size_t kQuotedBytesMax = 64;
 
-/// What is wrong with a name; empty: nothing.
-std::string fault_of_name(std::string_view name) {
+/// Returns why a name is invalid, or an empty string.
+std::string model_name_problem(std::string_view name) {
   if (name.empty()) {
     return "is empty";
   }
   if (name.size() > kNameBytesMax) {
-    return "has " + std::to_string(name.size()) + " bytes; at most " +
-           std::to_string(kNameBytesMax) + " are allowed";
+    return fmt::format("has {} bytes; at most {} are allowed", name.size(), kNameBytesMax);
   }
   if (name == "." || name == "..") {
     return "is reserved for directories";
@@ -47,7 +48,7 @@ bool is_number(std::string_view text) {
 std::string quoted_name(std::string_view name) { return quoted_value(name, kQuotedBytesMax); }
 
 void check_model_name(std::string_view name) {
-  if (const std::string fault = fault_of_name(name); !fault.empty()) {
+  if (const std::string fault = model_name_problem(name); !fault.empty()) {
     throw invalid_input("the model name " + quoted_name(name) + " " + fault);
   }
 }

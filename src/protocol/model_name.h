@@ -1,4 +1,4 @@
-// What models, their aliases and references to their versions are called.
+// Model names, aliases and version references.
 #pragma once
 
 #include <cstdint>
@@ -9,32 +9,31 @@
 
 namespace gradmill {
 
-/// The alias that a model's name alone means.
+/// The default alias.
 inline constexpr std::string_view kChampion = "champion";
 
-/// NAME, NAME@VERSION or NAME@ALIAS, taken apart.
+/// A parsed NAME, NAME@VERSION or NAME@ALIAS.
 struct ModelReference {
   std::string model;
-  std::uint32_t version = 0;  ///< 0: that of `alias`.
-  std::string alias;          ///< "champion" if the reference is a name alone; else may be empty.
+  std::uint32_t version = 0;  ///< If 0, `alias` selects the version.
+  std::string alias;          ///< kChampion for a bare name; empty for NAME@VERSION.
 };
 
-/// 1 to 255 bytes of UTF-8 without '/', '@' and control characters; not '.' or '..', and not
-/// beginning with '-'. Throws Error(kInvalidInput) with one line that names the name.
+/// Throws Error(kInvalidInput) unless the name has 1 to 255 bytes of UTF-8 without '/', '@' or
+/// control characters, is not '.' or '..', and does not start with '-'.
 void check_model_name(std::string_view name);
 
-/// 1 to 64 letters, digits, '-', '_' and '.', no number, and not beginning with '-' or '.'. Throws
-/// as check_model_name().
+/// Throws Error(kInvalidInput) unless the alias has 1 to 64 characters of [A-Za-z0-9._-], is not a
+/// number, and does not start with '-' or '.'.
 void check_model_alias(std::string_view alias);
 
-/// Throws as check_model_name().
+/// Throws Error(kInvalidInput) if the reference is invalid.
 [[nodiscard]] ModelReference parse_model_reference(std::string_view text);
 
-/// NAME@VERSION, as parse_model_reference() reads it.
+/// Formats NAME@VERSION.
 [[nodiscard]] std::string version_reference(const std::string& model, std::int64_t version);
 
-/// A name for messages, safe whatever its bytes are: in single quotes, cut, and written out where
-/// it is not plain.
+/// Quotes, truncates and escapes an untrusted name for a message.
 [[nodiscard]] std::string quoted_name(std::string_view name);
 
 }  // namespace gradmill

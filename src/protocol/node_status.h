@@ -1,4 +1,4 @@
-// What the coordinator knows nodes by.
+// Node states and cluster membership.
 #pragma once
 
 #include <chrono>
@@ -9,27 +9,27 @@
 
 namespace gradmill {
 
-/// States of a node, as users see them in lower case.
+/// Users see these names in lower case.
 enum class NodeState { kAlive, kSuspect, kFailed, kLeft };
 
-/// Who told the coordinator of a node: its node list, the node itself, or a client.
+/// How a node became a member: through the node list, by joining, or by a user's request.
 enum class NodeSource { kListed, kJoined, kAdded };
 
 [[nodiscard]] std::string_view name_of(NodeState state);
 [[nodiscard]] std::string_view name_of(NodeSource source);
 
-/// What tells a member from others, which may be the same process by another name.
+/// Identifies a member. Two addresses with the same incarnation are the same process.
 struct NodeMember {
   Address address;
-  std::string incarnation;  ///< Of its process; empty: never heard of.
+  std::string incarnation;  ///< A random id of the process; empty until it responds.
   NodeState state = NodeState::kFailed;
 };
 
-/// What a node that announced itself is told.
+/// The response to a node's join request.
 struct JoinAnswer {
   bool accepted = false;
-  std::string message;      ///< Why not, for people.
-  std::string coordinator;  ///< Whose heartbeats will come.
+  std::string message;      ///< The reason for a refusal.
+  std::string coordinator;  ///< The cluster id that heartbeats will carry.
   std::chrono::milliseconds heartbeat_interval{1000};
 };
 

@@ -1,4 +1,4 @@
-// The answer to a change that is made, but that a crash could still undo.
+// The error for a change that was accepted but is not yet durable.
 #pragma once
 
 #include <string>
@@ -7,9 +7,8 @@
 
 namespace gradmill {
 
-/// The change is made, and will be durable once the state folder can take it; if the coordinator
-/// ends before, it is lost. Whoever asked for it makes the same call again, which waits on, or
-/// makes the change anew where it was lost.
+/// The change becomes durable when the store recovers, and is lost if the coordinator stops first.
+/// The caller should retry with the same idempotency key, which is safe in both cases.
 class NotDurableYet final : public Error {
  public:
   explicit NotDurableYet(const std::string& message) : Error(ErrorCode::kUnavailable, message) {}

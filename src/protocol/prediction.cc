@@ -2,11 +2,12 @@
 
 #include <algorithm>
 #include <bit>
-#include <chrono>
 #include <cmath>
 #include <cstddef>
 #include <cstring>
 #include <stdexcept>
+
+#include <fmt/core.h>
 
 #include "base/error.h"
 #include "ml/topology.h"
@@ -16,14 +17,13 @@ namespace {
 
 constexpr std::uint32_t kInfinityBits = 0x7F800000;
 constexpr std::uint32_t kOneBits = 0x3F800000;
-// A NaN that no arithmetic makes: as a float, and twice as a double.
+// A NaN that arithmetic never produces. Repeated twice, it is also a NaN as a double.
 constexpr std::uint32_t kIncompleteBits = 0x7FF80001;
 constexpr std::size_t kLabelBytesMax = 1000;
 constexpr std::size_t kLabelsBytesMax = std::size_t{3} << 20U;
 
-/// Whether these bits of a probability say that there is no prediction: the NaN that arithmetic
-/// makes, whose sign depends on the processor, or that of an incomplete row.
-constexpr bool is_mark_of_none(std::uint32_t bits) {
+/// Returns whether a probability marks an error. The sign of a computed NaN depends on the CPU.
+constexpr bool is_error_mark(std::uint32_t bits) {
   constexpr std::uint32_t kSign = 0x80000000;
   constexpr std::uint32_t kQuietNan = 0x7FC00000;
   return (bits & ~kSign) == kQuietNan || bits == kIncompleteBits;
@@ -39,7 +39,7 @@ T element_at(std::string_view bytes, std::size_t index) {
   return element;
 }
 
-/// Whether all floats are finite: their exponent bits are not all set.
+/// Returns whether all floats are finite, in a loop that can be vectorised.
 bool is_finite(const char* floats, std::size_t count) {
   std::uint32_t bad = 0;
   for (std::size_t k = 0; k < count; ++k) {
@@ -55,10 +55,12 @@ bool is_finite(const char* floats, std::size_t count) {
 void check_call(const RawRows& rows, const PredictionLayout& layout) {
   if (const std::uint64_t bytes = call_bytes(rows, layout); bytes > kCallBytesMax) {
     throw invalid_input(
-        std::to_string(rows.rows) + " rows of " + std::to_string(rows.features) +
-        " features are too many for one request: the rows or their predictions need " +
-        std::to_string(bytes) + " bytes, and the limit is " + std::to_string(kCallBytesMax) +
-        "; send smaller batches");
+        fmt::format("{} rows of {} features are too many for one request: the rows or their "
+                    "predictions need {} bytes, and the limit is {}; send smaller batches",
+                    rows.rows,
+                    rows.features,
+                    bytes,
+                    kCallBytesMax));
   }
 }
 
@@ -68,12 +70,13 @@ void check_rows(const RawRows& rows) {
   if (rows.rows == 0 || rows.features == 0) {
     throw invalid_input("there are no rows to predict");
   }
-  // The product of two numbers of 32 bits fits, and its quadruple need not.
+  // Divide the size, because multiplying the count could overflow.
   const std::uint64_t count = std::uint64_t{rows.rows} * rows.features;
   if (rows.values.size() % element != 0 || rows.values.size() / element != count) {
-    throw invalid_input(std::to_string(rows.rows) + " rows of " + std::to_string(rows.features) +
-                        " features were declared, but " + std::to_string(rows.values.size()) +
-                        " bytes were sent");
+    throw invalid_input(fmt::format("{} rows of {} features were declared, but {} bytes were sent",
+                                    rows.rows,
+                                    rows.features,
+                                    rows.values.size()));
   }
   check_call(rows, {});
   if (rows.elements == ElementType::kByte) {
@@ -82,11 +85,10 @@ void check_rows(const RawRows& rows) {
   if (is_finite(rows.values.data(), count)) {
     return;
   }
-  const std::size_t bytes_of_row = rows.features * sizeof(float);
+  const std::size_t row_bytes = rows.features * sizeof(float);
   for (std::size_t row = 0; row < rows.rows; ++row) {
-    if (!is_finite(rows.values.data() + row * bytes_of_row, rows.features)) {
-      throw invalid_input("row " + std::to_string(row + 1) +
-                          " has a feature that is not a finite number");
+    if (!is_finite(rows.values.data() + row * row_bytes, rows.features)) {
+      throw invalid_input(fmt::format("row {} has a feature that is not a finite number", row + 1));
     }
   }
 }
@@ -111,12 +113,13 @@ std::optional<RowPrediction> PredictionsView::at(std::size_t row) const {
     }
     return std::isnan(prediction.amounts.front()) ? std::nullopt : std::optional(prediction);
   }
-  if (is_mark_of_none(element_at<std::uint32_t>(own, 0))) {
+  if (is_error_mark(element_at<std::uint32_t>(own, 0))) {
     return std::nullopt;
   }
   prediction.index = element_at<std::uint16_t>(classes, row);
+  prediction.probabilities.resize(layout.probabilities);
   for (std::size_t k = 0; k < layout.probabilities; ++k) {
-    prediction.probabilities.push_back(element_at<float>(own, k));
+    prediction.probabilities[k] = element_at<float>(own, k);
   }
   prediction.probability = element_at<float>(own, layout.probabilities == 0 ? 0 : prediction.index);
   return prediction;
@@ -138,31 +141,6 @@ PredictionLayout layout_of(const ml::Network& network) {
           network.returns_all_probabilities && amounts == 0 ? network.topology.classes() : 0};
 }
 
-Predictions predict(ml::Predictor& predictor, const RawRows& rows, const PredictionLayout& layout) {
-  Predictions result;
-  result.classes.resize(rows.rows * layout.class_bytes());
-  result.values.resize(rows.rows * layout.value_bytes());
-  auto* const classes = reinterpret_cast<std::uint16_t*>(result.classes.data());
-  auto* const probabilities = reinterpret_cast<float*>(result.values.data());
-  const auto start = std::chrono::steady_clock::now();
-  if (layout.amounts > 0) {
-    predictor.predict_outputs(view_of(rows), reinterpret_cast<double*>(result.values.data()));
-  } else if (layout.probabilities == 0) {
-    predictor.predict(view_of(rows), classes, probabilities);
-  } else {
-    std::vector<double> all(std::size_t{rows.rows} * layout.probabilities);
-    predictor.predict_outputs(view_of(rows), all.data());
-    std::copy(all.begin(), all.end(), probabilities);
-    for (std::size_t row = 0; row < rows.rows; ++row) {
-      const double* const first = &all[row * layout.probabilities];
-      classes[row] =
-          static_cast<std::uint16_t>(std::max_element(first, first + layout.probabilities) - first);
-    }
-  }
-  result.compute_ns = std::chrono::nanoseconds(std::chrono::steady_clock::now() - start).count();
-  return result;
-}
-
 void mark_incomplete(Predictions& predictions, const PredictionLayout& layout, std::size_t row) {
   char* const values = &predictions.values[row * layout.value_bytes()];
   for (std::size_t at = 0; at < layout.value_bytes(); at += sizeof kIncompleteBits) {
@@ -180,24 +158,24 @@ namespace {
 
 void check_classes(const PredictionsView& predictions, std::uint32_t rows, std::size_t classes) {
   std::uint32_t largest = 0;
-  std::uint32_t unsound = 0;
+  std::uint32_t invalid = 0;
   for (std::size_t row = 0; row < rows; ++row) {
     const std::uint32_t index = element_at<std::uint16_t>(predictions.classes, row);
     largest = index > largest ? index : largest;
-    // Floats from 0 on are in the order of their bits, and all others are above them.
+    // Non-negative floats are ordered like their bits, and all other floats have larger bits.
     const auto bits = element_at<std::uint32_t>(predictions.values, row);
-    unsound |= bits <= kOneBits || is_mark_of_none(bits) ? 0U : 1U;
+    invalid |= bits <= kOneBits || is_error_mark(bits) ? 0U : 1U;
   }
   const std::size_t width = predictions.layout.probabilities;
   for (std::size_t n = 0; n < rows * width; ++n) {
-    const bool has_none =
-        is_mark_of_none(element_at<std::uint32_t>(predictions.values, n - n % width));
-    unsound |= has_none || element_at<std::uint32_t>(predictions.values, n) <= kOneBits ? 0U : 1U;
+    const bool has_error =
+        is_error_mark(element_at<std::uint32_t>(predictions.values, n - n % width));
+    invalid |= has_error || element_at<std::uint32_t>(predictions.values, n) <= kOneBits ? 0U : 1U;
   }
   if (largest >= classes) {
     throw invalid_input("a predicted class is out of range");
   }
-  if (unsound != 0) {
+  if (invalid != 0) {
     throw invalid_input("a probability is not between 0 and 1");
   }
 }
@@ -231,25 +209,25 @@ std::string packed(const Predictions& predictions) {
 }
 
 PredictionsView unpacked(std::string_view bytes, const PredictionLayout& layout) {
-  const std::size_t of_classes = bytes.size() / layout.row_bytes() * layout.class_bytes();
-  return {bytes.substr(0, of_classes), bytes.substr(of_classes), layout};
+  const std::size_t class_bytes = bytes.size() / layout.row_bytes() * layout.class_bytes();
+  return {bytes.substr(0, class_bytes), bytes.substr(class_bytes), layout};
 }
 
 std::uint32_t rows_at_once(const ServedModel& model) {
   // Each row is multiplied with all of the model's weights, which are most of its file.
   constexpr std::uint64_t kWeightBytes = 10'000'000'000;
   constexpr std::uint64_t kRowsMax = 65'536;
-  const std::uint64_t of_answer = kCallBytesMax / model.layout.row_bytes();
+  const std::uint64_t response_size = kCallBytesMax / model.layout.row_bytes();
   return static_cast<std::uint32_t>(
       std::clamp<std::uint64_t>(kWeightBytes / std::max<std::uint64_t>(1, model.file.bytes),
                                 1,
-                                std::min(kRowsMax, of_answer)));
+                                std::min(kRowsMax, response_size)));
 }
 
 std::uint32_t rows_of_part(const ServedModel& model) {
-  constexpr std::uint64_t kBytesOfPart = 1U << 20U;
+  constexpr std::uint64_t kRequestBytes = 1U << 20U;
   return static_cast<std::uint32_t>(std::clamp<std::uint64_t>(
-      kBytesOfPart / (model.features * sizeof(float)), 1, rows_at_once(model)));
+      kRequestBytes / (model.features * sizeof(float)), 1, rows_at_once(model)));
 }
 
 void check_served_model(const ServedModel& model) {
@@ -262,8 +240,8 @@ void check_served_model(const ServedModel& model) {
   }
   if (model.features > ml::kUnitsMax || model.labels.size() > ml::kUnitsMax ||
       amounts > ml::kUnitsMax) {
-    throw invalid_input("a model can have at most " + std::to_string(ml::kUnitsMax) +
-                        " features, classes and regression targets");
+    throw invalid_input(fmt::format(
+        "a model can have at most {} features, classes and regression targets", ml::kUnitsMax));
   }
 }
 
@@ -271,16 +249,18 @@ void check_length_of(const std::vector<std::string>& labels) {
   std::size_t bytes = 0;
   for (const std::string& label : labels) {
     if (label.size() > kLabelBytesMax) {
-      throw invalid_input("the model has a class label of " + std::to_string(label.size()) +
-                          " bytes; at most " + std::to_string(kLabelBytesMax) +
-                          " are allowed, so use a shorter label");
+      throw invalid_input(fmt::format(
+          "the model has a class label of {} bytes; at most {} are allowed, so use a shorter label",
+          label.size(),
+          kLabelBytesMax));
     }
     bytes += label.size();
   }
   if (bytes > kLabelsBytesMax) {
-    throw invalid_input("the model's class labels total " + std::to_string(bytes) +
-                        " bytes; at most " + std::to_string(kLabelsBytesMax) +
-                        " are allowed, so use shorter labels");
+    throw invalid_input(fmt::format(
+        "the model's class labels total {} bytes; at most {} are allowed, so use shorter labels",
+        bytes,
+        kLabelsBytesMax));
   }
 }
 

@@ -1,4 +1,4 @@
-// Rows on their way to a model, and what it says of them.
+// The encoded inputs and the outputs of a model, as they travel between processes.
 #pragma once
 
 #include <cstddef>
@@ -13,31 +13,28 @@
 
 namespace gradmill {
 
-/// How a feature travels.
+/// The storage type of a feature.
 enum class ElementType { kByte, kFloat };
 
-/// Raw features of rows, row by row, that somebody else owns.
+/// A non-owning view of encoded features, row-major [rows, features].
 struct RawRows {
   ElementType elements = ElementType::kByte;
   std::uint32_t rows = 0;      ///< >= 1.
   std::uint32_t features = 0;  ///< >= 1.
-  std::string_view values;     ///< Bytes, or floats in little endian, aligned as such.
+  std::string_view values;     ///< Bytes, or aligned little-endian floats.
 };
 
-/// Throws Error(kInvalidInput) unless the values are as many as there should be, finite, and no
-/// more than one call takes; one that is not finite is named by its row, from 1.
+/// Throws Error(kInvalidInput) unless the values match the shape, are finite, and fit in one call.
 void check_rows(const RawRows& rows);
-/// The rows as the kernels take them.
+/// Returns the view that the kernels use.
 [[nodiscard]] ml::RowsView view_of(const RawRows& rows);
 
-/// How the predictions of rows lie in bytes, in little endian: the classes of all rows, 16 bits
-/// each, if they have any, then the values of all rows: probabilities as floats, or amounts as
-/// doubles. Calls carry the two parts beside each other; results of tasks and stored ranges are one
-/// string.
+/// The little-endian binary layout of predictions. A classifier has a 16-bit class index and float
+/// probabilities per row; a regressor has only doubles. Classes and values are separate arrays.
 struct PredictionLayout {
-  /// That each row has; 0: it has a class, and the probability of that as its value.
+  /// The number of regression targets, or 0 for a classifier.
   std::uint32_t amounts = 0;
-  /// Values of a row that has a class: the probability of each class; 0: of its own alone.
+  /// The number of class probabilities, or 0 if only the predicted class has one.
   std::uint32_t probabilities = 0;
 
   [[nodiscard]] constexpr std::uint64_t class_bytes() const {
@@ -46,7 +43,7 @@ struct PredictionLayout {
   [[nodiscard]] constexpr std::uint64_t value_bytes() const {
     return output_bytes() == 0 ? sizeof(float) : output_bytes();
   }
-  /// Of the values of a row, if these are all outputs of the model; else 0.
+  /// Returns the size of a row's outputs, or 0 if only the top probability is included.
   [[nodiscard]] constexpr std::uint64_t output_bytes() const {
     return amounts * sizeof(double) + probabilities * sizeof(float);
   }
@@ -57,118 +54,110 @@ struct PredictionLayout {
 
 [[nodiscard]] PredictionLayout layout_of(const ml::Network& network);
 
-/// What a model says of one row.
+/// The prediction for one row.
 struct RowPrediction {
-  std::uint16_t index = 0;             ///< Of the class, from 0.
-  float probability = 0;               ///< Of this class, from 0 to 1.
-  std::vector<double> amounts;         ///< Instead, if the model tells these.
+  std::uint16_t index = 0;             ///< The zero-based class index.
+  float probability = 0;               ///< The probability of that class.
+  std::vector<double> amounts;         ///< For regression: the predicted values.
   std::vector<float> probabilities{};  ///< Of all classes, if the layout has them.
 };
 
-/// What a model says of rows, in their order; somebody else owns the bytes. A row whose features
-/// are too large for the model's arithmetic has no prediction: its values are the NaN of
-/// ml::Predictor, and its class means nothing.
+/// A non-owning view of predictions in row order. A row with an error has NaN values, whose payload
+/// distinguishes numeric overflow from incomplete input.
 struct PredictionsView {
   std::string_view classes;
   std::string_view values;
   PredictionLayout layout{};
 
-  /// Of row `row`; nothing if it has none.
+  [[nodiscard]] std::size_t rows() const { return values.size() / layout.value_bytes(); }
+  /// Returns a row's prediction, or nullopt if the row has an error.
   [[nodiscard]] std::optional<RowPrediction> at(std::size_t row) const;
-  /// Whether it has none because of mark_incomplete().
+  /// Returns whether the row's error was set by mark_incomplete().
   [[nodiscard]] bool is_incomplete(std::size_t row) const;
-  /// Of `rows` rows from `first` on.
+  /// Returns `rows` consecutive rows, starting at `first`.
   [[nodiscard]] PredictionsView part(std::size_t first, std::size_t rows) const;
 };
 
-/// What a model says of rows, as in PredictionsView, with its bytes.
+/// Predictions that own their bytes; see PredictionsView.
 struct Predictions {
   std::string classes;
   std::string values;
-  std::int64_t compute_ns = 0;  ///< In the kernel.
-  bool model_kept = true;       ///< Of a node: whether it has the model for later calls, too.
+  std::int64_t compute_ns = 0;  ///< The time spent in the kernel.
 
   [[nodiscard]] PredictionsView view(const PredictionLayout& layout) const {
     return {classes, values, layout};
   }
 };
-/// What `predictor` says of rows that suit it.
-[[nodiscard]] Predictions predict(ml::Predictor& predictor,
-                                  const RawRows& rows,
-                                  const PredictionLayout& layout);
 
-/// Takes the prediction of a row away that lacks a feature: what stood in for that says nothing.
+/// Replaces the prediction of a row that lacks a required value with an error.
 void mark_incomplete(Predictions& predictions, const PredictionLayout& layout, std::size_t row);
 
 [[nodiscard]] Predictions copy_of(const PredictionsView& predictions);
 
-/// Predictions as one string, and back.
+/// Converts predictions to and from one string, with the classes before the values.
 [[nodiscard]] std::string packed(const Predictions& predictions);
 [[nodiscard]] PredictionsView unpacked(std::string_view bytes, const PredictionLayout& layout);
 
-/// Most bytes of rows, and most of their predictions, in one call: what a message has room for
-/// besides names and numbers.
+/// The maximum size of the rows in a request, and of the predictions in a response.
 inline constexpr std::uint64_t kCallBytesMax = (std::uint64_t{8} << 20U) - 4096;
-/// Bytes of the larger one of two messages: that with these rows, and that with their predictions.
+/// Returns the size of the rows or of their predictions, whichever is larger.
 [[nodiscard]] constexpr std::uint64_t call_bytes(const RawRows& rows,
                                                  const PredictionLayout& layout) {
-  const std::uint64_t of_answer = rows.rows * layout.row_bytes();
-  return of_answer > rows.values.size() ? of_answer : rows.values.size();
+  const std::uint64_t response_size = rows.rows * layout.row_bytes();
+  return response_size > rows.values.size() ? response_size : rows.values.size();
 }
 
-/// Throws Error(kInvalidInput) unless the rows fit in a call, and their predictions in its answer.
+/// Throws Error(kInvalidInput) if the rows or their predictions exceed kCallBytesMax.
 void check_call(const RawRows& rows, const PredictionLayout& layout);
 
-/// Predictions of a prediction job, in the order of its rows.
+/// A range of a batch prediction job's output.
 struct JobPredictions {
-  std::uint64_t first_row = 0;  ///< From 0.
-  std::uint32_t rows = 0;       ///< 0: the job has ended, or none of these are known in time.
+  std::uint64_t first_row = 0;  ///< Zero-based.
+  std::uint32_t rows = 0;       ///< 0 if no further rows are available.
   Predictions predictions;
-  bool ended = false;             ///< The job has, and none follow these.
-  std::int64_t submitted_ms = 0;  ///< As in JobStatus: another job may have the same id later.
+  bool ended = false;             ///< Whether the job has ended and no rows follow.
+  std::int64_t submitted_ms = 0;  ///< Distinguishes jobs that reuse an id.
 };
 
-/// Most rows whose predictions one call asks for.
+/// The maximum number of a job's predictions per response.
 inline constexpr std::uint32_t kPredictionRowsMax = 65'536;
 
-/// A version of a model, as far as predictions go.
+/// The metadata of a model version that serving needs.
 struct ServedModel {
   std::string model;
   std::uint32_t version = 0;
   BlobRef file;                     ///< The whole model file.
-  std::uint32_t features = 0;       ///< Of a row.
-  std::vector<std::string> labels;  ///< The original one of each class.
-  PredictionLayout layout{};        ///< Of what it says of rows.
-  bool has_encoder = false;         ///< Features are what the encoder in its file makes of a table.
-  bool is_stand_in = false;         ///< It was asked for by a name that has no champion.
+  std::uint32_t features = 0;       ///< The width of an encoded row.
+  std::vector<std::string> labels;  ///< By class index; empty for regression.
+  PredictionLayout layout{};
+  bool has_encoder = false;  ///< Whether the file has a feature encoder.
+  bool is_stand_in = false;  ///< Whether it substitutes for a missing champion.
 };
 
-/// Throws Error(kInvalidInput) unless there is a prediction of the model, or the mark of none, for
-/// each of `rows` rows.
+/// Throws Error(kInvalidInput) unless each of `rows` rows has a valid prediction or an error.
 void check_predictions(const PredictionsView& predictions,
                        std::uint32_t rows,
                        const ServedModel& model);
 
-/// How many rows, >= 1, a node is asked about at a time: few enough that their predictions fit in a
-/// call, and that of a large model a slow node answers within some seconds.
+/// Returns the maximum rows per call to a node, at least 1. Their predictions fit in a response,
+/// and a slow node computes them within seconds.
 [[nodiscard]] std::uint32_t rows_at_once(const ServedModel& model);
-/// How many rows of floats whoever has many asks for in one call: few enough bytes that a crowd on
-/// a slow network all get their answers in time.
+/// Returns the chunk size for predicting a large table. It is at most rows_at_once(), and small
+/// enough for concurrent requests on a slow network.
 [[nodiscard]] std::uint32_t rows_of_part(const ServedModel& model);
 
-/// Throws Error(kInvalidInput) unless features and labels are within the caps of models.
+/// Throws Error(kInvalidInput) if the model's dimensions are inconsistent or too large.
 void check_served_model(const ServedModel& model);
-/// Throws Error(kInvalidInput) if a label is longer than people read, or all together than messages
-/// have room for beside the thousands of shards of a job.
+/// Throws Error(kInvalidInput) if one label, or all labels together, exceed the size limit.
 void check_length_of(const std::vector<std::string>& labels);
 
-/// Predictions, and whose they are.
+/// Predictions and the model version that made them.
 struct ModelPredictions {
   std::string model;
   std::uint32_t version = 0;
   Predictions rows;
-  std::int64_t queue_ns = 0;  ///< Waited for a node, perhaps together with other requests.
-  Digest file{};              ///< Of the model file: another model may have the same name later.
+  std::int64_t queue_ns = 0;  ///< The time spent waiting for a node.
+  Digest file{};              ///< Distinguishes models that reuse a name.
 };
 
 }  // namespace gradmill

@@ -1,4 +1,4 @@
-// What coordinator and client both ask of a version that is to take an alias from another.
+// The rule for moving an alias to a better version, shared by the coordinator and the client.
 #pragma once
 
 #include <string>
@@ -7,15 +7,15 @@
 
 namespace gradmill {
 
-/// A version, and its value of some metric.
+/// A model version and its value of a metric.
 struct VersionScore {
   std::string version;  ///< NAME@VERSION
   double value = 0;
 };
 
-/// Throws Error(kInvalidInput) if `challenger` is worse than `holder`, which has `alias`, by the
-/// holder's metric. Without this rule each of two versions with different metrics could replace the
-/// other. It is not for a holder with a doubt, which may owe its figure to guessing.
+/// Throws Error(kInvalidInput) if `challenger` is worse than `holder`, the target of `alias`, by
+/// the holder's metric. Otherwise two versions with different metrics could each replace the other.
+/// Skip this check if the holder has a quality warning, because its score may be due to guessing.
 void check_is_no_worse(const Metric& of_holder,
                        const VersionScore& challenger,
                        const VersionScore& holder,

@@ -1,4 +1,4 @@
-// Which jobs the coordinator forgets.
+// The retention policy for finished jobs.
 #pragma once
 
 #include <chrono>
@@ -6,7 +6,7 @@
 
 namespace gradmill {
 
-/// Which ended jobs stay: about `jobs` of them, and those younger than `age`.
+/// Keeps about `jobs` finished jobs, plus those younger than `age`.
 struct Retention {
   std::uint32_t jobs = 200;
   std::chrono::milliseconds age{0};

@@ -1,4 +1,4 @@
-// What the rows of a prediction job have in the place of a class.
+// Special labels for the rows of a prediction job.
 #pragma once
 
 #include <cstddef>
@@ -8,13 +8,13 @@ namespace gradmill {
 
 enum class RowMark : std::uint8_t {
   kUnknownLabel,       ///< The row counts as wrong.
-  kNoLabel,            ///< It counts neither as right nor as wrong.
-  kIncomplete,         ///< It lacks a feature, gets no prediction, and counts as wrong.
-  kIncompleteNoLabel,  ///< Both of these.
+  kNoLabel,            ///< The row is not scored.
+  kIncomplete,         ///< A feature is missing: the row has no prediction and counts as wrong.
+  kIncompleteNoLabel,  ///< The row has no prediction and is not scored.
   kEnd,
 };
 
-/// The label that stands for the mark in a shard: they follow the classes of the model.
+/// Returns the label that encodes a mark. Marks are numbered after the model's classes.
 [[nodiscard]] constexpr std::size_t label_of(RowMark mark, std::size_t classes) {
   return classes + static_cast<std::size_t>(mark);
 }

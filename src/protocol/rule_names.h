@@ -1,4 +1,4 @@
-// The names of a rule's choices, as users write them and digests and models hold them.
+// The names of enumerated training options, as used by the CLI, job digests and model files.
 #pragma once
 
 #include <algorithm>
@@ -18,7 +18,7 @@ using ml::kActivationNames;
 using ml::kObjectiveNames;
 using ml::name_of;
 
-// Each in the order of its enumeration.
+// Each array is indexed by its enumeration.
 inline constexpr std::array<std::string_view, 2> kPrecisionNames = {"float", "double"};
 inline constexpr std::array<std::string_view, 4> kOptimizerNames = {
     "gd", "sgd", "momentum", "adam"};
@@ -40,7 +40,7 @@ inline constexpr std::array<std::string_view, 3> kServerOptimizerNames = {
   return kServerOptimizerNames[static_cast<std::size_t>(optimizer)];
 }
 
-/// The value of enumeration E whose name is `name`, which is one of `names`.
+/// Returns the value of E named `name`, which must be in `names`.
 template <class E>
 [[nodiscard]] E named(std::string_view name, std::span<const std::string_view> names) {
   const auto found = std::find(names.begin(), names.end(), name);

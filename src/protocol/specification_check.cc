@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include <fmt/core.h>
+
 #include "base/error.h"
 #include "base/number_range.h"
 #include "base/plain_text.h"
@@ -28,12 +30,13 @@ void require(bool kept, const std::string& message) {
 
 void check_topology(const ml::TrainingRule& rule) {
   require(ml::parameter_count(rule.topology) > 0,
-          "the topology is outside the limits: " + std::to_string(ml::kLayersMax) + " layers, " +
-              std::to_string(ml::kUnitsMax) + " units per layer, " +
-              std::to_string(ml::kParametersMax) + " parameters");
-  require(
-      ml::columns_of(rule.objective, rule.topology) <= ml::kUnitsMax,
-      "there can be at most " + std::to_string(ml::kUnitsMax) + " features and targets in total");
+          fmt::format(
+              "the topology is outside the limits: {} layers, {} units per layer, {} parameters",
+              ml::kLayersMax,
+              ml::kUnitsMax,
+              ml::kParametersMax));
+  require(ml::columns_of(rule.objective, rule.topology) <= ml::kUnitsMax,
+          fmt::format("there can be at most {} features and targets in total", ml::kUnitsMax));
   require(rule.activation != ml::Activation::kMlPy || rule.topology.layers() == 2,
           "activation ml-py requires exactly one hidden layer");
 }
@@ -47,7 +50,7 @@ void check_numbers(const ml::TrainingRule& rule) {
       continue;
     }
     one.check(value);
-    // What is not 0 from the start stands in every rule, and says nothing where it is not used.
+    // A hyperparameter with a non-zero default is present even in rules that do not use it.
     require(is_used || one.get(untouched) != 0,
             std::string(one.name) + " cannot be used with optimizer " +
                 std::string(name_of(rule.optimizer)));
@@ -87,10 +90,10 @@ void check_standardization(const ml::TrainingRule& rule) {
 
 void check_number_of(const std::vector<BlobRef>& shards, const std::string& kind) {
   require(!shards.empty() && shards.size() <= kShardsMax,
-          "a job must have 1 to " + std::to_string(kShardsMax) + ' ' + kind + " shards");
+          fmt::format("a job must have 1 to {} {} shards", kShardsMax, kind));
 }
 
-/// A round may go without shards, once it is late and has enough of them.
+/// Validates the quorum and the round deadline.
 void check_quorum(const TrainingPlan& plan, std::size_t shards) {
   const bool deadline = plan.round_deadline.count() != 0;
   require(plan.quorum == 0 || deadline, "quorum requires round-deadline");
@@ -141,9 +144,8 @@ void check_rule(const ml::TrainingRule& rule) {
   }
   require(rule.members == 0 || rule.epochs > 0,
           "ensemble members require epochs, not steps-per-round");
-  require(
-      ml::network_count(rule) * ml::parameter_count(rule.topology) <= ml::kParametersMax,
-      "the members have more than " + std::to_string(ml::kParametersMax) + " parameters in total");
+  require(ml::network_count(rule) * ml::parameter_count(rule.topology) <= ml::kParametersMax,
+          fmt::format("the members have more than {} parameters in total", ml::kParametersMax));
   require(rule.optimizer != ml::Optimizer::kGd || rule.schedule == ml::Schedule::kConstant,
           "schedule " + std::string(name_of(rule.schedule)) + " cannot be used with optimizer gd");
   check_standardization(rule);
@@ -165,10 +167,10 @@ void check_prediction_plan(const PredictionPlan& plan) {
   require(plan.model.file.bytes >= 1, "the model file is empty");
   check_served_model(plan.model);
   check_length_of(plan.model.labels);
-  // One more number stands for labels that the model does not know.
-  require(!plan.labelled || plan.model.labels.size() < ml::kUnitsMax,
-          "labelled rows are not supported for a model with " + std::to_string(ml::kUnitsMax) +
-              " classes");
+  // One extra index is needed for unknown labels.
+  require(
+      !plan.labelled || plan.model.labels.size() < ml::kUnitsMax,
+      fmt::format("labelled rows are not supported for a model with {} classes", ml::kUnitsMax));
   require(!plan.labelled || plan.model.layout.amounts == 0,
           "a prediction job can only evaluate classifiers; for regression, use gradmill predict "
           "--labelled");
@@ -189,7 +191,7 @@ void check_specification(const JobSpecification& specification) {
   if (const PredictionPlan* const plan = specification.prediction()) {
     check_prediction_plan(*plan);
     require(!specification.shards.empty() && specification.shards.size() <= kShardsMax,
-            "a prediction job must have 1 to " + std::to_string(kShardsMax) + " shards");
+            fmt::format("a prediction job must have 1 to {} shards", kShardsMax));
     return;
   }
   const TrainingPlan& plan = specification.training();

@@ -1,4 +1,4 @@
-// What a job's specification must keep, for everyone who makes or takes one.
+// Validation of job specifications, shared by all programs.
 #pragma once
 
 #include <string>
@@ -7,22 +7,20 @@
 
 namespace gradmill {
 
-/// Checks caps, ranges and which fields go together. Throws Error(kInvalidInput) with one line that
-/// names the field.
+/// Checks limits, ranges and combinations of fields. Throws Error(kInvalidInput) naming the field.
 void check_rule(const ml::TrainingRule& rule);
 void check_server_rule(const ml::ServerRule& rule);
 
-/// As check_rule(), but not the size of the batches in bytes, which the rows decide.
+/// Like check_rule(). Does not check the batch size in bytes, which depends on the rows.
 void check_prediction_plan(const PredictionPlan& plan);
 
 /// The largest number of rows that a batch may have.
 [[nodiscard]] std::uint32_t batch_rows_max(ElementType elements, const ServedModel& model);
 
-/// As check_rule(), of the whole specification: everything that does not need the blobs.
+/// Like check_rule(), for everything that can be checked without reading the blobs.
 void check_specification(const JobSpecification& specification);
 
-/// Checks what a user calls a job; `latest` and `all` name jobs already. Throws
-/// Error(kInvalidInput).
+/// Throws Error(kInvalidInput) for an invalid job id. `latest` and `all` are reserved.
 void check_job_id(const std::string& id);
 
 }  // namespace gradmill

@@ -1,4 +1,4 @@
-// What is asked for beside a job's specification. It changes no bits of the result.
+// Submission options that do not affect a job's result.
 #pragma once
 
 #include <string>
@@ -6,13 +6,15 @@
 
 #include "protocol/file_name.h"
 #include "protocol/job_priority.h"
+#include "protocol/node_filter.h"
 
 namespace gradmill {
 
 struct SubmitOptions {
-  std::string model{};  ///< As in SubmitJobRequest of the IDL.
+  std::string model{};  ///< See SubmitJobRequest in the IDL.
   JobPriority priority{};
   std::vector<FileRef> inputs{};  ///< The stored files that the data came from.
+  NodeFilter nodes{};
 };
 
 }  // namespace gradmill

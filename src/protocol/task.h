@@ -1,32 +1,79 @@
-// Tasks as coordinator and nodes speak of them.
+// The messages between the coordinator and compute nodes.
 #pragma once
 
+#include <chrono>
+#include <compare>
+#include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/blob.h"
+#include "base/time.h"
+#include "ml/fit_progress.h"
+#include "ml/training_rule.h"
+#include "protocol/prediction.h"
 
 namespace gradmill {
 
-/// One offer of one task. The content of a task is named by (job, round, shard) alone.
-struct TaskId {
-  std::string job;          ///< The job's id at the coordinator.
-  std::uint32_t round = 0;  ///< From 1.
-  std::uint32_t shard = 0;  ///< Index in the job's list, from 0.
-  std::uint64_t offer = 0;  ///< From 1; new with every offer of this task to any node.
+/// Identifies a task within its job. A fit is {1, fit index}; a batch is {1, sequence number}.
+struct TaskKey {
+  std::uint32_t round = 0;  ///< One-based.
+  std::uint32_t shard = 0;  ///< Zero-based.
 
+  friend auto operator<=>(const TaskKey&, const TaskKey&) = default;
+};
+
+/// Identifies one attempt at a task.
+struct TaskId {
+  std::string job;
+  std::uint32_t round = 0;
+  std::uint32_t shard = 0;
+  std::uint64_t attempt = 0;  ///< Positive; not reused for this task after a pause or a restart.
+
+  [[nodiscard]] TaskKey key() const { return {round, shard}; }
   friend auto operator<=>(const TaskId&, const TaskId&) = default;
 };
 
-/// What a node's simulated load does to an offer.
-enum class LoadRule {
-  kDelay,          ///< With the load probability, wait before the work.
-  kRefuseOrDelay,  ///< With the load probability refuse; if not, kDelay by an independent draw.
+enum class Operation {
+  kTrainShard,  ///< Computes one shard's weight update for a round.
+  kFit,         ///< Trains an ensemble member or a search trial. Resumable.
+  kPredict,     ///< Predicts a batch of rows; the output is packed() predictions.
 };
 
-/// How an offer stands at a node; the wire protocol says what each means.
+/// The input of a task. Together with the task's key, it determines the output. A blob without
+/// bytes is fetched by its digest when it is needed. Cheap to copy.
+struct TaskInput {
+  Operation operation = Operation::kTrainShard;
+  std::shared_ptr<const ml::TrainingRule> rule{};  ///< Null for kPredict.
+  std::uint32_t rounds = 1;          ///< The job's total, for the learning rate schedule.
+  Blob weights{};                    ///< The starting weights or, for kPredict, the model file.
+  BlobRef shard{};                   ///< Not needed by nodes for kPredict, which uses `batch`.
+  std::optional<Blob> checkpoint{};  ///< Where a fit resumes.
+  std::optional<RawRows> batch{};    ///< The rows for kPredict: a view into `batch_owner`.
+  SharedBytes batch_owner{};
+
+  [[nodiscard]] bool is_resumable() const { return operation == Operation::kFit; }
+};
+
+/// How a node's simulated load, with probability p, affects an attempt.
+enum class LoadRule {
+  kDelay,          ///< Delay it with probability p.
+  kRefuseOrDelay,  ///< Refuse it with probability p; otherwise kDelay, with an independent draw.
+  kNone,           ///< No effect: the attempt continues a task that this node has already accepted.
+};
+
+/// Asks a node to run one attempt.
+struct TaskRequest {
+  TaskId id;
+  Digest job_digest{};  ///< Keys the draws of the simulated load.
+  LoadRule load_rule = LoadRule::kDelay;
+  TaskInput input{};
+};
+
+/// The state of an attempt on a node; see thrift/node.thrift.
 enum class TaskState {
   kRunning,
   kDone,
@@ -37,44 +84,70 @@ enum class TaskState {
   kCancelled,
   kNotFound,
   kDiverged,
+  kYielded,
 };
 
-/// Weights and deltas up to this size travel in the calls about a task, larger ones as blobs.
+/// Weights and outputs up to this size travel inside task calls; larger ones travel as blobs.
 inline constexpr std::uint64_t kInlineBytesMax = std::uint64_t{1} << 20U;
 
-/// A node's answer about an offer.
-struct TaskAnswer {
+/// What an attempt produced.
+struct TaskResult {
+  /// The task's output, or its checkpoint if it yielded. The size is always set. The digest is zero
+  /// until somebody needs it, because hashing would slow down short rounds.
+  Blob output{};
+  double loss = 0;  ///< See ml::TrainingResult.
+  std::uint32_t epochs = 0;
+  double compute_seconds = 0;
+  double delay_seconds = 0;    ///< Caused by simulated load.
+  ml::FitProgress progress{};  ///< Fits only.
+};
+
+/// A node's response about an attempt.
+struct TaskResponse {
   TaskId task;
   TaskState state = TaskState::kNotFound;
-  std::vector<Digest> missing;  ///< kMissing: blobs the node lacks.
-  Digest weights;               ///< kDone: what the delta starts from.
-  /// kDone: new weights minus old. Up to kInlineBytesMax the answer itself carries the bytes, with
-  /// a checksum and no digest; larger ones are fetched by their digest.
-  BlobRef delta;
-  std::uint64_t delta_checksum = 0;  ///< kDone: of the bytes, if they are inline.
-  /// kDone: the bytes of the delta; absent over the wire where it is too large to be inline.
-  SharedBytes delta_bytes;
-  double loss = 0;                ///< kDone: summed cross-entropy; see ml::TrainingResult.
-  std::uint32_t epochs = 0;       ///< kDone: whole passes over the shard.
-  double compute_seconds = 0;     ///< kDone
-  double delay_seconds = 0;       ///< kDone: simulated load.
-  std::string message;            ///< kFailed: why, for people.
-  bool works_for_others = false;  ///< kBusy: its slots or room are for other coordinators.
-  bool too_large = false;         ///< kFailed: the node is sound, and keeps no model of this size.
+  std::vector<Digest> missing{};  ///< For kMissing: the blobs to upload.
+  Digest weights{};  ///< For kDone and kYielded: echoes the digest of the input weights.
+  /// For kDone and kYielded; for kRunning, only `progress`. An output above kInlineBytesMax arrives
+  /// with a digest instead of bytes.
+  TaskResult result{};
+  std::uint64_t output_checksum = 0;  ///< The checksum of an inline output.
+  std::string message{};              ///< For kFailed: the reason.
+  bool too_large = false;  ///< For kFailed: the node is healthy, but too small for this job.
 };
 
-/// Which start of which coordinator sends a request. Nodes refuse lower epochs of the same id.
+/// A fencing token. Nodes reject requests from earlier epochs of their cluster.
 struct Fence {
-  std::string coordinator;  ///< Random; lasts as long as the coordinator's state.
-  std::uint64_t epoch = 0;  ///< Rises with each start of the coordinator.
+  std::string coordinator;  ///< The cluster's random id.
+  std::uint64_t epoch = 0;  ///< Increases whenever a coordinator becomes the leader.
 };
 
-/// What a node says of itself on each new connection.
+/// How a node describes itself on each new connection.
 struct NodeHello {
-  std::string incarnation;      ///< Random, new with each start of the process.
-  std::string kernel_id;        ///< Kernels with equal ids give equal bits.
-  std::uint32_t slots = 1;      ///< Tasks it trains at a time.
-  double load_probability = 0;  ///< Only shown: policies go by what they see of a node.
+  std::string incarnation;      ///< A random id of the process.
+  std::string kernel_id;        ///< Kernels with equal ids give bit-identical results.
+  std::uint32_t slots = 1;      ///< The number of tasks that it runs at once.
+  double load_probability = 0;  ///< For display only.
+  std::string name{};           ///< From --name; may be empty and need not be unique.
+};
+
+/// The maximum number of loaded models that a node reports.
+inline constexpr std::size_t kReportedModelsMax = 64;
+
+/// The resource use of a node's process.
+struct NodeUsage {
+  double cpu_percent = 0;          ///< Over about the last second; 100 is one core.
+  std::uint64_t memory_bytes = 0;  ///< The resident set size.
+  std::vector<Digest> models{};    ///< Its loaded model files, most recently used first.
+};
+
+/// A node's response to a heartbeat.
+struct Heartbeat {
+  NodeHello hello;
+  bool leaving = false;  ///< The node is shutting down and accepts no new tasks.
+  std::chrono::milliseconds uptime{0};
+  Duration took{};  ///< The round-trip time.
+  NodeUsage usage{};
 };
 
 }  // namespace gradmill

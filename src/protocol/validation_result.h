@@ -1,4 +1,4 @@
-// What validating a round gave.
+// The result of validating a round.
 #pragma once
 
 #include <cstdint>
@@ -7,16 +7,15 @@
 
 namespace gradmill {
 
-/// No error if the round's job does without. One that is not finite says that the training
-/// diverged.
+/// `error` is empty if the round was not validated, and not finite if training diverged.
 struct ValidationResult {
   std::optional<double> error;
   double seconds = 0;
-  std::uint64_t rows_left_out = 0;  ///< Whose amounts, said or true, are too large for the model.
-  std::optional<double> cost{};     ///< By the job's metric, if it names one; see Metric::cost().
+  std::uint64_t rows_left_out = 0;  ///< Rows whose target or prediction is too large for the model.
+  std::optional<double> cost{};     ///< Metric::cost() of the job's metric, if it has one.
 
-  /// The lower, the better the round, which must have an error. The rows that are left out are the
-  /// hardest, so that a round that leaves out more of them is never better.
+  /// Orders validated rounds; lower is better. Skipped rows are the hardest ones, so a round that
+  /// skips more of them never ranks better.
   [[nodiscard]] std::pair<std::uint64_t, double> rank() const {
     return {rows_left_out, cost.value_or(*error)};
   }

@@ -1,4 +1,7 @@
-gradmill_sources(gradmill_engine
+find_path(FAST_FLOAT_INCLUDE_DIR fast_float/fast_float.h REQUIRED)
+target_include_directories(gradmill_model SYSTEM PUBLIC "$<BUILD_INTERFACE:${FAST_FLOAT_INCLUDE_DIR}>")
+
+gradmill_sources(gradmill_model
   SOURCES array_columns.cc array_table.cc byte_input.cc cell_text.cc cells.cc column_summary.cc date_text.cc
           decimal_vote.cc dialect.cc encoder.cc encoder_fit.cc encoder_text.cc join_files.cc names.cc
           preamble.cc quoted_lines.cc read_table.cc relevance.cc row_order.cc schema.cc diagnostics.cc table.cc

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/formats/text.h"
 #include "base/number.h"
-#include "formats/text.h"
 #include "table/cell_text.h"
 #include "table/names.h"
 #include "table/text_input.h"

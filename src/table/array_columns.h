@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "formats/npy_array.h"
+#include "base/formats/npy_array.h"
 #include "table/table.h"
 
 namespace gradmill::table {

@@ -5,11 +5,13 @@
 #include <filesystem>
 #include <utility>
 
+#include <fmt/core.h>
+
 #include "base/error.h"
-#include "formats/idx_array.h"
-#include "formats/npy_array.h"
-#include "formats/text.h"
-#include "formats/zip_archive.h"
+#include "base/formats/idx_array.h"
+#include "base/formats/npy_array.h"
+#include "base/formats/text.h"
+#include "base/formats/zip_archive.h"
 #include "table/array_columns.h"
 #include "table/names.h"
 #include "table/text_input.h"
@@ -78,8 +80,7 @@ std::optional<Cells> one_hot_classes(const std::vector<Column>& columns) {
 void append_labels(Table& table, std::vector<Column> labels, const std::string& what) {
   const std::size_t rows = labels.front().cells.size();
   if (rows != table.rows()) {
-    throw invalid_input(what + " has " + std::to_string(rows) + " labels for " +
-                        std::to_string(table.rows()) + " rows");
+    throw invalid_input(fmt::format("{} has {} labels for {} rows", what, rows, table.rows()));
   }
   if (auto classes = labels.size() > 1 ? one_hot_classes(labels) : std::nullopt) {
     labels.resize(1);
@@ -152,8 +153,10 @@ class NpzReader {
       return read_vectors();  // Here x and y are coordinates.
     }
     if (names_.size() > 2) {
-      table.notes.push_back(what(x) + " and " + formats::in_quotes(names_[y]) +
-                            " were selected from " + std::to_string(names_.size()) + " arrays");
+      table.notes.push_back(fmt::format("{} and {} were selected from {} arrays",
+                                        what(x),
+                                        formats::in_quotes(names_[y]),
+                                        names_.size()));
     }
     append_labels(table, columns(y), what(y));
     return table;

@@ -8,6 +8,8 @@
 #include <system_error>
 #include <utility>
 
+#include <fmt/core.h>
+
 #include "base/error.h"
 #include "base/plain_text.h"
 #include "base/spill_file.h"
@@ -91,8 +93,8 @@ bool ByteInput::read(std::string& bytes) {
   bytes.append(chunk->data(), count);
   bytes_read_ += count;
   if (bytes_read_ > bytes_max_) {
-    throw invalid_input(name_ + ": exceeds the limit of " + std::to_string(bytes_max_) +
-                        " bytes after decompression");
+    throw invalid_input(
+        fmt::format("{}: exceeds the limit of {} bytes after decompression", name_, bytes_max_));
   }
   return count > 0;
 }

@@ -8,10 +8,10 @@
 #include <optional>
 #include <string>
 
+#include "base/formats/number_field.h"
+#include "base/formats/text.h"
 #include "base/number.h"
 #include "base/plain_text.h"
-#include "formats/number_field.h"
-#include "formats/text.h"
 #include "table/text_input.h"
 
 namespace gradmill::table {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <fmt/core.h>
+
 #include "table/cell_text.h"
 
 namespace gradmill::table {
@@ -132,10 +134,14 @@ std::string decimal_separator_warning(std::span<const Votes> columns,
   const auto by_few = [&](std::int64_t ambiguous, const std::string& reading) {
     return ambiguous <= (may_be_one_row ? kAmbiguousPerBadRow : kAmbiguousPerTypo) * certain
                ? ""
-               : std::to_string(ambiguous) + " numbers such as " + reading + " because " +
-                     std::to_string(certain) + (certain == 1 ? " value implies" : " values imply") +
-                     " a decimal " + (decimal == ',' ? "comma" : "point") +
-                     "; if that is a typo, correct it";
+               : fmt::format(
+                     "{} numbers such as {} because {}{} a decimal {}; if that is a typo, correct "
+                     "it",
+                     ambiguous,
+                     reading,
+                     certain,
+                     certain == 1 ? " value implies" : " values imply",
+                     decimal == ',' ? "comma" : "point");
   };
   if (decimal == ',' && delimiter != ';' && all.ambiguous_commas > all.ambiguous_points) {
     return by_few(all.ambiguous_commas, "1,234 are read as 1.234");

@@ -8,10 +8,12 @@
 #include <string>
 #include <unordered_map>
 
+#include <fmt/core.h>
+
 #include "base/error.h"
+#include "base/formats/text.h"
 #include "base/plain_text.h"
 #include "base/secret_hash.h"
-#include "formats/text.h"
 
 namespace gradmill::table {
 namespace {
@@ -22,17 +24,21 @@ constexpr const char* kLabelHint = "; use --label NAME if the label is in anothe
 void warn_about_classes(const Column& label, const ValueCounts& counts, Schema& schema) {
   const std::uint64_t rows = schema.rows - counts.missing;
   if (schema.classes.size() <= 1) {
-    schema.warnings.push_back(
-        schema.classes.empty() ? std::string("no row has a label") + kLabelHint
-                               : "all " + std::to_string(rows) + " rows have the label " +
-                                     formats::in_quotes(schema.classes.front().value) + kLabelHint);
+    schema.warnings.push_back(schema.classes.empty()
+                                  ? std::string("no row has a label") + kLabelHint
+                                  : fmt::format("all {} rows have the label {}{}",
+                                                rows,
+                                                formats::in_quotes(schema.classes.front().value),
+                                                kLabelHint));
     return;
   }
   if (2 * schema.classes.size() > rows) {
-    schema.warnings.push_back("the label " + formats::in_quotes(label.name) + " has " +
-                              std::to_string(schema.classes.size()) + " distinct values in " +
-                              std::to_string(rows) + " rows, too many for classification" +
-                              kLabelHint);
+    schema.warnings.push_back(
+        fmt::format("the label {} has {} distinct values in {} rows, too many for classification{}",
+                    formats::in_quotes(label.name),
+                    schema.classes.size(),
+                    rows,
+                    kLabelHint));
     return;
   }
   std::uint64_t rare = 0;
@@ -44,11 +50,14 @@ void warn_about_classes(const Column& label, const ValueCounts& counts, Schema& 
     }
   }
   if (rare > 0) {
-    schema.warnings.push_back(std::to_string(rare) + (rare == 1 ? " class has" : " classes have") +
-                              " fewer than " + std::to_string(kMinClassRows) + " rows (" +
-                              formats::in_quotes(first->value) + " has " +
-                              std::to_string(first->rows) +
-                              ") and will rarely be predicted; add rows or merge rare classes");
+    schema.warnings.push_back(
+        fmt::format("{}{} fewer than {} rows ({} has {}) and will rarely be predicted; add rows or "
+                    "merge rare classes",
+                    rare,
+                    rare == 1 ? " class has" : " classes have",
+                    kMinClassRows,
+                    formats::in_quotes(first->value),
+                    first->rows));
   }
 }
 
@@ -152,14 +161,15 @@ void warn_about_invalid_values(const ValueStats& stats,
                                const ColumnSummary& summary,
                                Schema& schema) {
   if (summary.missing > stats.missing) {
-    schema.warnings.push_back("column " + formats::in_quotes(summary.name) +
-                              (summary.type == ColumnType::kDate
-                                   ? " has invalid dates, such as "
-                                   : " has non-numeric values, such as ") +
-                              formats::in_quotes(summary.invalid_example) + ", in " +
-                              std::to_string(summary.missing - stats.missing) +
-                              " of its rows; they are treated as missing; to keep them, use --as " +
-                              as_argument(summary.name) + "=category");
+    schema.warnings.push_back(
+        fmt::format("column {}{}{}, in {} of its rows; they are treated as missing; to keep them, "
+                    "use --as {}=category",
+                    formats::in_quotes(summary.name),
+                    summary.type == ColumnType::kDate ? " has invalid dates, such as "
+                                                      : " has non-numeric values, such as ",
+                    formats::in_quotes(summary.invalid_example),
+                    summary.missing - stats.missing,
+                    as_argument(summary.name)));
   }
 }
 
@@ -205,9 +215,11 @@ void warn_about_target_outlier(const Column& label, const ValueCounts& counts, S
 
 void warn_about_degenerate_target(const ColumnSummary& label, Schema& schema) {
   if (label.values <= 1 || label.type == ColumnType::kIdentifier) {
-    schema.warnings.push_back("the label " + formats::in_quotes(label.name) +
-                              (label.values <= 1 ? " is constant" : " looks like a row number") +
-                              kLabelHint);
+    schema.warnings.push_back(
+        fmt::format("the label {}{}{}",
+                    formats::in_quotes(label.name),
+                    label.values <= 1 ? " is constant" : " looks like a row number",
+                    kLabelHint));
   }
 }
 
@@ -216,17 +228,18 @@ void warn_about_degenerate_target(const ColumnSummary& label, Schema& schema) {
 void check_categories(const Schema& schema) {
   constexpr std::uint64_t kTooMany = 100'000;
   if (schema.classes.size() >= kTooMany) {
-    throw invalid_input("the label " +
-                        formats::in_quotes(schema.columns[schema.targets.front()].name) + " has " +
-                        std::to_string(schema.classes.size()) +
-                        " classes, too many for classification" + kLabelHint);
+    throw invalid_input(fmt::format("the label {} has {} classes, too many for classification{}",
+                                    formats::in_quotes(schema.columns[schema.targets.front()].name),
+                                    schema.classes.size(),
+                                    kLabelHint));
   }
   for (const ColumnSummary& column : schema.columns) {
     if (column.is_used && column.type == ColumnType::kCategory && column.values >= kTooMany) {
-      throw invalid_input("column " + formats::in_quotes(column.name) + " has " +
-                          std::to_string(column.values) +
-                          " categories, too many to encode; use --ignore " +
-                          as_argument(column.name) + " to exclude it");
+      throw invalid_input(fmt::format(
+          "column {} has {} categories, too many to encode; use --ignore {} to exclude it",
+          formats::in_quotes(column.name),
+          column.values,
+          as_argument(column.name)));
     }
   }
 }
@@ -253,9 +266,11 @@ void add_data_warnings(const Table& table,
     unlabelled += std::any_of(schema.targets.begin(), schema.targets.end(), is_missing) ? 1 : 0;
   }
   if (unlabelled > 0) {
-    schema.warnings.push_back(
-        "skipping " + std::to_string(unlabelled) + " of " + std::to_string(schema.rows) +
-        (has_classes ? " rows with a missing label" : " rows with a missing or non-numeric label"));
+    schema.warnings.push_back(fmt::format(
+        "skipping {} of {}{}",
+        unlabelled,
+        schema.rows,
+        has_classes ? " rows with a missing label" : " rows with a missing or non-numeric label"));
   }
   if (has_classes && schema.classes.size() < 2) {
     return;
@@ -290,10 +305,11 @@ void warn_about_feature_outliers(const Table& table,
     if (!outlier.is_missing() && schema.is_feature(n) &&
         schema.columns[n].type == ColumnType::kNumber) {
       schema.warnings.push_back(
-          "column " + formats::in_quotes(column.name) + " has " + column.format_cell(outlier) +
-          " in row " +
-          std::to_string(std::find(column.cells.begin(), column.cells.end(), outlier).row() + 1) +
-          ", an extreme outlier; if it is a missing-value code, leave the cell empty");
+          fmt::format("column {} has {} in row {}, an extreme outlier; if it is a missing-value "
+                      "code, leave the cell empty",
+                      formats::in_quotes(column.name),
+                      column.format_cell(outlier),
+                      std::find(column.cells.begin(), column.cells.end(), outlier).row() + 1));
       return;
     }
   }

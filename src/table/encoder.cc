@@ -8,8 +8,10 @@
 #include <set>
 #include <utility>
 
+#include <fmt/core.h>
+
 #include "base/error.h"
-#include "formats/text.h"
+#include "base/formats/text.h"
 #include "table/date_text.h"
 #include "table/names.h"
 
@@ -86,10 +88,12 @@ Error encoding_error(const CellSource& column,
                      Cell cell,
                      std::uint32_t row,
                      const std::string& expected) {
-  return invalid_input(
-      "column " + formats::in_quotes(column.name) + " has " +
-      (cell.is_missing() ? "no value" : formats::in_quotes(column.texts.format_cell(cell))) +
-      " in row " + std::to_string(row + 1) + "; the model expects " + expected);
+  return invalid_input(fmt::format(
+      "column {} has {} in row {}; the model expects {}",
+      formats::in_quotes(column.name),
+      cell.is_missing() ? "no value" : formats::in_quotes(column.texts.format_cell(cell)),
+      row + 1,
+      expected));
 }
 
 /// Slow path of value_for() for dates, text, missing values and out-of-range numbers.
@@ -158,7 +162,7 @@ Cell decode_value(const CategoricalInput& input, const float* features, TextPool
 std::vector<std::string> Header::target_names(const std::string& unnamed) const {
   std::vector<std::string> all = targets;
   for (std::size_t k = 0; !has_header && k < all.size(); ++k) {
-    all[k] = all.size() == 1 ? unnamed : unnamed + ' ' + std::to_string(k + 1);
+    all[k] = all.size() == 1 ? unnamed : fmt::format("{} {}", unnamed, k + 1);
   }
   return all;
 }
@@ -238,12 +242,14 @@ void Encoder::name_columns(Table& table) const {
     std::erase_if(names, [&](const std::string& name) { return targets.contains(name); });
   }
   if (width != names.size()) {
-    throw invalid_input("has " + columns_text(width) + "; the model expects " +
-                        std::to_string(names.size()) + ", or " +
-                        std::to_string(header_.names.size()) + " with the label" +
-                        (header_.has_header ? ", or a header row with column names such as " +
-                                                  formats::in_quotes(columns_.front().name)
-                                            : ""));
+    throw invalid_input(fmt::format("has {}; the model expects {}, or {} with the label{}",
+                                    columns_text(width),
+                                    names.size(),
+                                    header_.names.size(),
+                                    header_.has_header
+                                        ? ", or a header row with column names such as " +
+                                              formats::in_quotes(columns_.front().name)
+                                        : ""));
   }
   for (std::size_t n = 0; n < width; ++n) {
     table.columns[n].name = names[n];

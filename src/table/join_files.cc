@@ -5,8 +5,10 @@
 #include <set>
 #include <utility>
 
+#include <fmt/core.h>
+
 #include "base/error.h"
-#include "formats/text.h"
+#include "base/formats/text.h"
 #include "table/cell_text.h"
 #include "table/names.h"
 
@@ -116,19 +118,24 @@ void align_columns(FileTable& file, const FileTable& first) {
     for (const Column& column : expected) {
       auto found = by_name.extract(column.name);
       if (!found) {
-        throw invalid_input(file.name + ": has no column " + formats::in_quotes(column.name) +
-                            ", which is present in " + first.name);
+        throw invalid_input(fmt::format("{}: has no column {}, which is present in {}",
+                                        file.name,
+                                        formats::in_quotes(column.name),
+                                        first.name));
       }
       columns.push_back(std::move(found.mapped()));
     }
     if (!by_name.empty()) {
-      throw invalid_input(file.name + ": has an extra column " +
-                          formats::in_quotes(by_name.begin()->first) + ", which is not in " +
-                          first.name);
+      throw invalid_input(fmt::format("{}: has an extra column {}, which is not in {}",
+                                      file.name,
+                                      formats::in_quotes(by_name.begin()->first),
+                                      first.name));
     }
   } else if (columns.size() != expected.size()) {
-    throw invalid_input(file.name + ": has " + columns_text(columns.size()) +
-                        "; the preceding files have " + std::to_string(expected.size()));
+    throw invalid_input(fmt::format("{}: has {}; the preceding files have {}",
+                                    file.name,
+                                    columns_text(columns.size()),
+                                    expected.size()));
   } else if (file.table.has_header) {
     throw invalid_input(file.name + ": has a header row, but " + first.name + " does not");
   }

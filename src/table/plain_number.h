@@ -2,14 +2,15 @@
 // the time to read a large table.
 #pragma once
 
-#include <algorithm>
 #include <array>
 #include <bit>
-#include <charconv>
+#include <cmath>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
 #include <limits>
+
+#include <fast_float/fast_float.h>
 
 #include "base/number.h"
 
@@ -24,24 +25,12 @@ struct PlainNumber {
   unsigned sign = 0;
 };
 
-/// Parses a number with many digits or a large exponent to the nearest double. This fallback uses
-/// std::from_chars, which is based on fast_float since GCC 12.
+/// Parses any number to the nearest double. This is the fallback of read_plain_number().
 inline PlainNumber read_long_number(const char* at, const char* end, char decimal) {
-  std::array<char, 32> copy{};
-  const char* from = at;
-  if (decimal == ',') {
-    const std::ptrdiff_t size = std::min(end - at, std::ssize(copy));
-    std::copy_n(at, size, copy.data());
-    // With a decimal comma, a point is a thousands separator and ends the plain number.
-    char* const sign = std::find_if(
-        copy.data(), &copy.back(), [](char byte) { return byte == ',' || byte == '.'; });
-    *sign = *sign == ',' ? '.' : '\0';
-    from = copy.data();
-    end = from + size;
-  }
   double value = 0;
-  const auto result = std::from_chars(from, end, value);
-  return {result.ec == std::errc{} ? at + (result.ptr - from) : nullptr, value + 0.0};
+  const auto result = fast_float::from_chars_advanced(
+      at, end, value, fast_float::parse_options(fast_float::chars_format::general, decimal));
+  return {result.ec == std::errc{} && std::isfinite(value) ? result.ptr : nullptr, value + 0.0};
 }
 
 /// Parses up to eight leading digits without branches, using SWAR (SIMD within a register). Eight
@@ -73,24 +62,19 @@ class EightBytes {
   std::uint64_t values_ = 0;
 };
 
-/// The powers of ten that a double represents exactly.
-inline constexpr auto kPowersOfTen =
-    std::to_array<double>({1,    1e1,  1e2,  1e3,  1e4,  1e5,  1e6,  1e7,  1e8,  1e9,  1e10, 1e11,
-                           1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22});
+inline constexpr auto kPowersOfTen = std::to_array<double>(
+    {1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15});
 
 /// Returns the double nearest to `digits` / 10^`places`, or 0 if the caller must use the fallback
-/// parser. Both operands are exact in x87 extended precision, so double rounding can only be wrong
-/// when the extended quotient lies exactly halfway between two doubles.
+/// parser. Calls fast_float's Eisel-Lemire conversion directly, to avoid scanning the digits twice.
 [[gnu::always_inline]] inline double long_quotient(std::uint64_t digits, std::ptrdiff_t places) {
-  if (std::numeric_limits<long double>::digits != 64 || places < 0 ||
-      places >= std::ssize(kPowersOfTen)) {
-    return 0;
+  const auto rounded =
+      fast_float::compute_float<fast_float::binary_format<double>>(-places, digits);
+  double value = 0;
+  if (rounded.power2 >= 0) {
+    fast_float::to_float(/*negative=*/false, rounded, value);
   }
-  const long double quotient =
-      static_cast<long double>(digits) / kPowersOfTen[static_cast<std::size_t>(places)];
-  std::uint64_t significand = 0;
-  std::memcpy(&significand, &quotient, sizeof(significand));
-  return significand % 2048 == 1024 ? 0 : static_cast<double>(quotient);
+  return value;
 }
 
 /// Parses a printf-style exponent with a sign and two digits ("e+05") and advances `at` past it.

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <fmt/core.h>
+
 namespace gradmill::table {
 namespace {
 
@@ -78,10 +80,11 @@ std::optional<std::string> QuotedLines::warning() const {
   if (suspects.like_rows == 0) {
     return std::nullopt;
   }
-  return std::to_string(suspects.like_rows) +
-         " lines that look like rows were merged by a quote on line " +
-         std::to_string(suspects.first_line) +
-         "; if they are separate rows, quote that field and double the quotes inside it";
+  return fmt::format(
+      "{} lines that look like rows were merged by a quote on line {}; if they are separate rows, "
+      "quote that field and double the quotes inside it",
+      suspects.like_rows,
+      suspects.first_line);
 }
 
 }  // namespace gradmill::table

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/formats/natural_order.h"
 #include "base/plain_text.h"
-#include "formats/natural_order.h"
 #include "table/array_table.h"
 #include "table/byte_input.h"
 #include "table/join_files.h"

@@ -5,10 +5,12 @@
 #include <string>
 #include <utility>
 
+#include <fmt/core.h>
+
 #include "base/error.h"
+#include "base/formats/text.h"
 #include "base/number.h"
 #include "base/plain_text.h"
-#include "formats/text.h"
 #include "table/date_text.h"
 #include "table/diagnostics.h"
 #include "table/text_input.h"
@@ -23,7 +25,7 @@ std::string format_column_names(const Table& table) {
   for (std::size_t n = 0; n < std::min(all, kNamed); ++n) {
     text += (n == 0 ? "" : ", ") + formats::in_quotes(table.columns[n].name);
   }
-  return text + (all > kNamed ? ", and " + std::to_string(all - kNamed) + " more" : "");
+  return text + (all > kNamed ? fmt::format(", and {} more", all - kNamed) : "");
 }
 
 /// Looks up a column by name, then by 1-based position. The error message starts with `option`.
@@ -37,9 +39,10 @@ std::size_t find_column(const Table& table, const std::string& name, const char*
   if (number && *number >= 1 && *number <= table.columns.size()) {
     return *number - 1;
   }
-  throw invalid_input(std::string(option) + ": the table has no column " +
-                      formats::in_quotes(name) +
-                      "; available columns: " + format_column_names(table));
+  throw invalid_input(fmt::format("{}: the table has no column {}; available columns: {}",
+                                  option,
+                                  formats::in_quotes(name),
+                                  format_column_names(table)));
 }
 
 std::vector<std::string> split_at_commas(const std::string& list) {
@@ -196,10 +199,11 @@ class SchemaInference {
       return !cell.is_number() || cell.number() < 0;
     });
     if (wrong != cells.end()) {
-      throw invalid_input("--weight: column " + formats::in_quotes(options_.weight) + " has " +
-                          formats::in_quotes(table_.columns[n].format_cell(*wrong)) + " in row " +
-                          std::to_string(wrong.row() + 1) +
-                          "; weights must be non-negative numbers");
+      throw invalid_input(
+          fmt::format("--weight: column {} has {} in row {}; weights must be non-negative numbers",
+                      formats::in_quotes(options_.weight),
+                      formats::in_quotes(table_.columns[n].format_cell(*wrong)),
+                      wrong.row() + 1));
     }
     schema_.weight = n;
     schema_.notes.push_back("rows are weighted by column " +

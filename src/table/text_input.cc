@@ -9,6 +9,8 @@
 #include <string_view>
 #include <utility>
 
+#include <fmt/core.h>
+
 #include "base/error.h"
 #include "base/plain_text.h"
 
@@ -168,7 +170,7 @@ TextInput::TextInput(ByteInput& bytes) : bytes_(bytes) {
   }
   for (const UnsupportedFormat& format : kUnsupportedFormats) {
     if (start.starts_with(format.start)) {
-      throw invalid_input(bytes_.name() + ": is " + format.what + "; " + format.advice);
+      throw invalid_input(fmt::format("{}: is {}; {}", bytes_.name(), format.what, format.advice));
     }
   }
   const Encoding encoding = detect_encoding(start);

@@ -6,8 +6,10 @@
 #include <memory>
 #include <utility>
 
+#include <fmt/core.h>
+
 #include "base/error.h"
-#include "formats/text.h"
+#include "base/formats/text.h"
 #include "table/cell_text.h"
 #include "table/decimal_vote.h"
 #include "table/names.h"
@@ -43,8 +45,7 @@ class RaggedRows {
   void add(std::uint64_t line, std::size_t fields) {
     constexpr std::uint64_t kNamed = 3;
     if (count_ < kNamed) {
-      named_ += (count_ == 0 ? "line " : ", line ") + std::to_string(line) + " has " +
-                std::to_string(fields);
+      named_ += fmt::format("{}{} has {}", count_ == 0 ? "line " : ", line ", line, fields);
     }
     ++count_;
   }
@@ -52,10 +53,15 @@ class RaggedRows {
   /// Throws if any row was recorded. `which` names the rows that define the expected width.
   void check(const std::string& file, std::size_t columns, const char* which) const {
     if (count_ > 0) {
-      throw invalid_input(file + ": expected " + columns_text(columns) + " as in " + which +
-                          ", but " + std::to_string(count_) +
-                          (count_ == 1 ? " row differs: " : " rows differ: ") + named_ +
-                          "; include empty fields and quote fields that contain the delimiter");
+      throw invalid_input(
+          fmt::format("{}: expected {} as in {}, but {}{}{}; include empty fields and quote fields "
+                      "that contain the delimiter",
+                      file,
+                      columns_text(columns),
+                      which,
+                      count_,
+                      count_ == 1 ? " row differs: " : " rows differ: ",
+                      named_));
     }
   }
 
@@ -101,16 +107,18 @@ class TextReader {
     }
     // Report skipped lines, because predictions pasted next to this file would be misaligned.
     if (has_skipped_before_row_) {
-      file_.table.notes.push_back(file_.name + ": skipped blank or comment lines, first at line " +
-                                  std::to_string(first_skipped_));
+      file_.table.notes.push_back(fmt::format(
+          "{}: skipped blank or comment lines, first at line {}", file_.name, first_skipped_));
     }
     if (const std::optional<std::string> warning = multiline_rows_.warning()) {
       file_.table.notes.push_back(file_.name + ": " + *warning);
     }
     if (long_comment_ > 0) {
-      file_.table.notes.push_back(file_.name + ": line " + std::to_string(long_comment_) +
-                                  " looks like a comment but opens a quote that spans later lines; "
-                                  "if those lines are separate rows, remove the quote");
+      file_.table.notes.push_back(
+          fmt::format("{}: line {} looks like a comment but opens a quote that spans later lines; "
+                      "if those lines are separate rows, remove the quote",
+                      file_.name,
+                      long_comment_));
     }
     flush_tile();
     if (is_guessing_ && !settle_decimal()) {
@@ -177,8 +185,10 @@ class TextReader {
     }
     if (const std::size_t zero = text_.find('\0', before); zero != std::string::npos) {
       skip(zero);
-      throw invalid_input(file_.name + ": line " + std::to_string(line_) +
-                          " contains a NUL byte; remove it, or check whether the file is corrupt");
+      throw invalid_input(fmt::format(
+          "{}: line {} contains a NUL byte; remove it, or check whether the file is corrupt",
+          file_.name,
+          line_));
     }
     return text_.size() > before;
   }
@@ -221,9 +231,11 @@ class TextReader {
     file_.comment_names = std::move(preamble.names);
     file_.empty_rows = preamble.empty_rows;
     if (!preamble.title.empty()) {
-      file_.table.notes.push_back(file_.name + ": skipped the title " +
-                                  formats::in_quotes(preamble.title) +
-                                  "; the table starts at line " + std::to_string(line_));
+      file_.table.notes.push_back(
+          fmt::format("{}: skipped the title {}; the table starts at line {}",
+                      file_.name,
+                      formats::in_quotes(preamble.title),
+                      line_));
     }
   }
 
@@ -335,8 +347,10 @@ class TextReader {
     const auto read_once = bytes_done_ + static_cast<std::uint64_t>(row.data() - text_.data());
     bytes_read_again_ += row.size();
     if (bytes_read_again_ > 4 * (kRowBytesMax + read_once)) {
-      throw invalid_input(file_.name + ": line " + std::to_string(line_) +
-                          " is one of too many comments with an unclosed quote; remove the quotes");
+      throw invalid_input(fmt::format(
+          "{}: line {} is one of too many comments with an unclosed quote; remove the quotes",
+          file_.name,
+          line_));
     }
   }
 
@@ -498,18 +512,23 @@ class TextReader {
 
   /// Builds the error for a multi-line quoted field that continues after its closing quote.
   [[nodiscard]] Error stray_quote() const {
-    return invalid_input(file_.name + ": line " + std::to_string(stray_.opens) +
-                         " opens a quote that closes mid-field on line " +
-                         std::to_string(stray_.ends) +
-                         "; quote the whole field and double the quotes inside it");
+    return invalid_input(
+        fmt::format("{}: line {} opens a quote that closes mid-field on line {}; quote the whole "
+                    "field and double the quotes inside it",
+                    file_.name,
+                    stray_.opens,
+                    stray_.ends));
   }
 
   /// Builds the error for a buffered row that has no terminator.
   [[nodiscard]] Error unfinished_row() const {
     const bool is_quoted = count_line_endings(text_) > 0 && text_.find('"') != std::string::npos;
-    return invalid_input(file_.name + ": line " + std::to_string(line_) +
-                         (is_quoted ? " has an unclosed quote"
-                                    : " is longer than 16 MiB; put each row on its own line"));
+    return invalid_input(fmt::format("{}: line {}{}",
+                                     file_.name,
+                                     line_,
+                                     is_quoted
+                                         ? " has an unclosed quote"
+                                         : " is longer than 16 MiB; put each row on its own line"));
   }
 
   TextInput input_;

@@ -1,4 +1,4 @@
-// How much of a list fits in one answer.
+// Truncates lists to the size limit of a response.
 #pragma once
 
 #include <algorithm>
@@ -13,16 +13,15 @@
 
 namespace gradmill::wire {
 
-/// Bytes that the lists of an answer may have together. All else in it, which has no lists of such
-/// kind, is far smaller than the rest of a message.
+/// The total size of the lists in a response. It leaves ample space for the other fields.
 inline constexpr std::uint32_t kListBytesMax = 7 << 20;
-/// Elements that one list may have; peers refuse longer ones.
+/// The maximum length of a list; peers reject longer lists.
 inline constexpr std::size_t kListElementsMax = 60'000;
 
-/// Counts the bytes of an answer's parts as they are on the wire. For one answer.
+/// Tracks the remaining serialised size of one response.
 class AnswerRoom {
  public:
-  /// Takes room for a generated struct; false, and none is taken, if there is too little.
+  /// Reserves space for a generated struct. Returns false if it does not fit.
   template <class Part>
   [[nodiscard]] bool take(const Part& part) {
     return take_bytes(part.write(&nowhere_));
@@ -45,8 +44,7 @@ class AnswerRoom {
   std::uint32_t left_ = kListBytesMax;
 };
 
-/// Appends what `convert` makes of `items`, from number `first` on, for as long as there is room.
-/// Returns whether all of them are there now.
+/// Converts and appends `items`, starting at `first`, while they fit. Returns whether all did.
 template <class Part, class Item, class Convert>
 [[nodiscard]] bool fill(std::vector<Part>& to,
                         AnswerRoom& room,
@@ -63,7 +61,7 @@ template <class Part, class Item, class Convert>
   return true;
 }
 
-/// As fill() with `convert`, for parts that are on the wire as they are.
+/// Like fill() above, for items that need no conversion.
 template <class Part>
 [[nodiscard]] bool fill(std::vector<Part>& to,
                         AnswerRoom& room,
@@ -72,7 +70,7 @@ template <class Part>
   return fill(to, room, items, first, [](const Part& part) { return part; });
 }
 
-/// Removes those of `parts` for which there is no room, from the end. Returns how many they were.
+/// Removes the trailing parts that do not fit, and returns their number.
 template <class Part>
 std::int64_t shorten(std::vector<Part>& parts, AnswerRoom& room) {
   std::size_t kept = 0;

@@ -1,4 +1,4 @@
-// What the IDL says of its structs, at run time: names, types and how JSON spells them.
+// Run-time reflection on the IDL: names, types and JSON representations.
 #pragma once
 
 #include <cstdint>
@@ -12,23 +12,23 @@ namespace gradmill::wire {
 
 struct StructDescription;
 
-/// An enumeration's values and their words: as word_from() has them, unless the IDL names another
-/// separator than the hyphen. 0, which stands for none, is left out.
+/// Maps an enumeration's nonzero values to their names, formatted by word_from(). An IDL annotation
+/// can replace the hyphen with another separator.
 using Words = std::map<std::int32_t, std::string>;
 
 /// The type of a field or of an element of a list.
 struct TypeDescription {
   enum class Kind {
     kBool,
-    kInteger,  ///< Of any size.
+    kInteger,  ///< Of any width.
     kDouble,
     kText,
-    kBytes,  ///< Spelled in hexadecimal digits.
-    kTime,   ///< An integer, milliseconds since 1970, spelled as RFC 3339 has it; 0: none.
-    kWord,   ///< An enumeration; 0: none.
+    kBytes,  ///< Hexadecimal in JSON.
+    kTime,   ///< Unix time in milliseconds, or 0 if unset; RFC 3339 in JSON.
+    kWord,   ///< An enumeration; 0 means unset.
     kStruct,
     kList,
-    kMap  ///< From texts.
+    kMap  ///< With string keys.
   };
   Kind kind = Kind::kText;
   std::uint8_t bits = 64;                          ///< Of an integer.
@@ -39,33 +39,33 @@ struct TypeDescription {
 
 struct FieldDescription {
   std::int16_t id = 0;
-  std::string name;  ///< The IDL may give one that Thrift keeps for itself in an annotation.
+  std::string name;  ///< An annotation can set a name that is a Thrift keyword.
   bool is_optional = false;
   TypeDescription type;
   std::string comment;
 };
 
-/// Fields in the order of the IDL.
+/// A struct, with its fields in declaration order.
 struct StructDescription {
   std::string name;
   std::vector<FieldDescription> fields;
   std::string comment;
 
-  /// Null if there is none.
+  /// Returns a field, or null.
   [[nodiscard]] const FieldDescription* find(std::int16_t id) const;
   [[nodiscard]] const FieldDescription* find(std::string_view field) const;
 };
 
-/// The IDL must have what is named. From any thread.
+/// Looks up a struct or an enumeration, which must exist. Thread-safe.
 [[nodiscard]] const StructDescription& describe(std::string_view name);
 [[nodiscard]] const Words& words_of(std::string_view enumeration);
 /// The names of CoordinatorService's calls.
 [[nodiscard]] const std::vector<std::string>& calls();
 
-/// How users write the value of an enumeration that has this name: ONE_CYCLE is one-cycle.
+/// Converts an enumerator to its user-facing form: ONE_CYCLE becomes one-cycle.
 [[nodiscard]] std::string word_from(std::string name);
 
-/// The word for a value of a generated enumeration.
+/// Returns the user-facing name of a generated enumerator.
 template <class Enumeration>
 [[nodiscard]] std::string word_of(Enumeration value) {
   return word_from(to_string(value));

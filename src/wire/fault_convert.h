@@ -1,4 +1,5 @@
-// Injected faults between the generated Thrift types and our own.
+// Converts fault settings to and from Thrift. Decoding throws Error(kInvalidInput) naming the
+// field.
 #pragma once
 
 #include <wire/coordinator_types.h>
@@ -7,16 +8,15 @@
 
 namespace gradmill::wire {
 
-/// The from_ functions throw Error(kInvalidInput) that names the field.
 [[nodiscard]] FaultSettings to_wire(const gradmill::FaultSettings& faults);
 [[nodiscard]] gradmill::FaultSettings faults_from(const FaultSettings& faults);
 
-/// Throws as they do, for what a node says of its faults.
+/// Validates the fault state that a node reports.
 void check_fault_state(const FaultState& state);
 
 [[nodiscard]] SetFaultsRequest to_wire(const gradmill::FaultTarget& target,
                                        const gradmill::FaultSettings& faults);
-/// Whose faults the request is about.
+/// Returns the servers that the request applies to.
 [[nodiscard]] gradmill::FaultTarget fault_target_from(const SetFaultsRequest& request);
 
 }  // namespace gradmill::wire

@@ -1,4 +1,4 @@
-// The retention rule between the generated Thrift types and our own.
+// Converts retention rules to and from Thrift.
 #pragma once
 
 #include <optional>
@@ -9,11 +9,10 @@
 
 namespace gradmill::wire {
 
-/// Nothing: the coordinator's own rule.
+/// Without a rule, the coordinator applies its own.
 [[nodiscard]] CollectGarbageRequest to_wire(bool dry_run,
                                             const std::optional<gradmill::Retention>& rule);
-/// The from_ functions throw Error(kInvalidInput) that names the field. A rule has both of its
-/// parts or none: half of one would say nothing of what the other half keeps.
+/// Throws Error(kInvalidInput) naming an invalid field. A rule must have both limits or neither.
 [[nodiscard]] std::optional<gradmill::Retention> retention_from(
     const CollectGarbageRequest& request);
 

@@ -7,7 +7,7 @@
 namespace gradmill::wire {
 namespace {
 
-/// Empty for what is no server.
+/// Returns an empty string unless the role is a server.
 std::string kind_of(Role::type role) {
   return role == Role::COORDINATOR ? "coordinator" : role == Role::NODE ? "compute node" : "";
 }

@@ -1,4 +1,4 @@
-// The first call on a connection.
+// The handshake that starts each connection.
 #pragma once
 
 #include <string>
@@ -7,18 +7,18 @@
 
 namespace gradmill::wire {
 
-/// What a caller says, who is a `role`. The end of a line in it makes servers of other protocols
-/// that read lines, as those of HTTP, answer at once instead of waiting for more.
+/// Creates a handshake. It contains line breaks, so that a line-based server such as an HTTP server
+/// rejects it at once instead of waiting for more input.
 [[nodiscard]] HelloRequest hello_request(Role::type role);
 
-/// What answered, for people, if it is no `wanted`: "is a coordinator, not a compute node". Else
-/// nothing.
+/// Describes a peer with the wrong role, as in "is a coordinator, not a compute node". Returns an
+/// empty string if the peer has the role `wanted`.
 [[nodiscard]] std::string other_kind(const HelloResponse& response, Role::type wanted);
 
-/// Whether the other side of one connection has said hello. One a connection, so for one thread.
+/// Enforces the handshake on one server connection. Not thread-safe.
 class HelloGate {
  public:
-  /// Checks the version and fills in ours; `role` is what this server is. Throws InvalidRequest.
+  /// Checks the caller's version and responds as a `role`. Throws InvalidRequest.
   void open(HelloResponse& response, const HelloRequest& request, Role::type role);
   /// Throws InvalidRequest unless hello came first.
   void check() const;

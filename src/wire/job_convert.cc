@@ -134,6 +134,7 @@ SubmitJobRequest to_wire(const std::string& id,
   to.specification = to_wire(specification);
   to.model = options.model;
   to.inputs = to_wire(options.inputs);
+  to.nodes = options.nodes;
   to.priority = options.priority.level;
   to.weight = static_cast<std::int32_t>(options.priority.weight);
   return to;
@@ -143,7 +144,8 @@ gradmill::SubmitOptions submit_options_from(const SubmitJobRequest& request) {
   return {.model = request.model,
           .priority = {.level = request.priority,
                        .weight = unsigned_from<std::uint32_t>(request.weight, "the weight")},
-          .inputs = file_refs_from(request.inputs)};
+          .inputs = file_refs_from(request.inputs),
+          .nodes = request.nodes};
 }
 
 }  // namespace gradmill::wire

@@ -34,7 +34,7 @@ std::string hex_of(const std::string& bytes) {
   return text;
 }
 
-/// How Thrift marks a value of this type.
+/// Returns the Thrift type tag.
 TType mark_of(const TypeDescription& type) {
   using namespace apache::thrift::protocol;  // NOLINT(google-build-using-namespace)
   switch (type.kind) {
@@ -61,7 +61,7 @@ TType mark_of(const TypeDescription& type) {
   return T_STOP;
 }
 
-/// Reads what a struct has written of itself, so that all of it is as the IDL says.
+/// Converts a serialised struct to JSON. The input is trusted to match the IDL.
 class Writer {
  public:
   explicit Writer(TProtocol& from) : from_(from) {}
@@ -182,7 +182,7 @@ class Writer {
   const FieldDescription* field_ = nullptr;  // For messages.
 };
 
-/// Writes what JSON says. `path` leads to the value, for messages.
+/// Serialises JSON as a struct. `path` locates a value in error messages.
 class Reader {
  public:
   explicit Reader(TProtocol& to) : to_(to) {}

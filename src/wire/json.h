@@ -1,4 +1,4 @@
-// Any struct of the IDL as JSON, and back, by the names that the IDL has.
+// Converts any IDL struct to and from JSON.
 #pragma once
 
 #include <cstdint>
@@ -13,13 +13,13 @@
 
 namespace gradmill::wire {
 
-/// A struct in memory as Thrift writes it, with the name that the IDL gives it.
+/// A buffer that holds a serialised struct and records its IDL name.
 class StructBytes final
     : public apache::thrift::protocol::TVirtualProtocol<StructBytes,
                                                         apache::thrift::protocol::TBinaryProtocol> {
  public:
   StructBytes();
-  /// Of the struct that was written first.
+  /// Returns the name of the outermost struct.
   [[nodiscard]] const std::string& name() const { return name_; }
   std::uint32_t writeStructBegin(const char* name);  // NOLINT(readability-identifier-naming)
 
@@ -27,19 +27,18 @@ class StructBytes final
   std::string name_;
 };
 
-/// The members of a struct in the order of the IDL: an object, with null for absent fields. Throws
-/// Error(kUnreachable) naming the field if an enumeration has a value that the IDL lacks, or if a
-/// number is not finite: then the peer does not speak as it should.
+/// Converts a struct to an object, in declaration order and with null for absent fields. Throws
+/// Error(kUnreachable) naming a field with an unknown enumerator or a non-finite number, because
+/// only a faulty peer sends those.
 [[nodiscard]] nlohmann::ordered_json json_of(StructBytes& bytes,
                                              const StructDescription& structure);
-/// Writes what `json` says of a struct. What is absent keeps its default. Throws
-/// Error(kInvalidInput) that names the culprit by its path, as in `jobs[2].weight`: a field that
-/// the IDL lacks, a value of another type or out of range, bytes or a time that are spelled wrong.
+/// Serialises `json` as a struct; absent fields keep their defaults. Throws Error(kInvalidInput)
+/// with the path of an unknown field or an invalid value, such as `jobs[2].weight`.
 void write_struct(const nlohmann::ordered_json& json,
                   const StructDescription& structure,
                   StructBytes& bytes);
 
-/// `value`, a generated struct, as json_of() has it.
+/// Converts a generated struct; see json_of().
 template <class Struct>
 [[nodiscard]] nlohmann::ordered_json to_json(const Struct& value) {
   StructBytes bytes;
@@ -47,7 +46,7 @@ template <class Struct>
   return json_of(bytes, describe(bytes.name()));
 }
 
-/// What the IDL says of a generated struct.
+/// Returns the description of a generated struct.
 template <class Struct>
 [[nodiscard]] const StructDescription& describe() {
   StructBytes named;
@@ -55,7 +54,7 @@ template <class Struct>
   return describe(named.name());
 }
 
-/// The struct that `json` describes; throws as write_struct().
+/// Parses a generated struct. Throws like write_struct().
 template <class Struct>
 [[nodiscard]] Struct from_json(const nlohmann::ordered_json& json) {
   Struct value;

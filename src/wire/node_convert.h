@@ -1,4 +1,4 @@
-// Nodes, as the coordinator sees them, between the generated Thrift types and our own.
+// Converts membership to and from Thrift. Decoding throws Error(kInvalidInput) naming the field.
 #pragma once
 
 #include <string>
@@ -12,11 +12,10 @@ namespace gradmill::wire {
 [[nodiscard]] NodeState::type to_wire(gradmill::NodeState state);
 [[nodiscard]] NodeSource::type to_wire(gradmill::NodeSource source);
 
-/// The from_ functions throw Error(kInvalidInput) that names the field.
 [[nodiscard]] JoinResponse to_wire(const gradmill::JoinAnswer& answer);
 [[nodiscard]] gradmill::JoinAnswer join_answer_from(const JoinResponse& response);
 
-/// The incarnation that a node says it has.
+/// Validates the incarnation that a node reports.
 [[nodiscard]] std::string incarnation_from(const std::string& incarnation);
 
 }  // namespace gradmill::wire

@@ -57,17 +57,13 @@ PredictRowsResponse to_wire(Predictions&& predictions) {
   to.classes = std::move(predictions.classes);
   to.values = std::move(predictions.values);
   to.compute_ns = predictions.compute_ns;
-  if (!predictions.model_kept) {
-    to.__set_not_kept(true);
-  }
   return to;
 }
 
 Predictions predictions_from(PredictRowsResponse&& response) {
   return {.classes = std::move(response.classes),
           .values = std::move(response.values),
-          .compute_ns = nanoseconds_from(response.compute_ns, "the compute time"),
-          .model_kept = !response.not_kept};
+          .compute_ns = nanoseconds_from(response.compute_ns, "the compute time")};
 }
 
 PredictResponse to_wire(ModelPredictions&& predictions) {

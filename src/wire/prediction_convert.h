@@ -1,4 +1,4 @@
-// Predictions between the generated Thrift types and our own.
+// Converts predictions to and from Thrift. Decoding throws Error(kInvalidInput) naming the field.
 #pragma once
 
 #include <cstdint>
@@ -14,13 +14,11 @@
 
 namespace gradmill::wire {
 
-/// Writes rows of one kind, part after part, to `to`, whose memory is used again.
+/// Concatenates `parts`, which have one element type and width, reusing the memory of `to`.
 void fill_rows(Rows& to, std::span<const RawRows> parts);
-/// The rows in `rows`, which must stay; sizes and values are as check_rows() wants them. As all
-/// from_ functions it throws Error(kInvalidInput) that names the field.
+/// Returns a view into `rows` that has passed check_rows().
 [[nodiscard]] RawRows rows_from(const Rows& rows);
 
-/// Of a node that has the model.
 [[nodiscard]] PredictRowsResponse to_wire(Predictions&& predictions);
 [[nodiscard]] Predictions predictions_from(PredictRowsResponse&& response);
 
@@ -31,18 +29,18 @@ void fill_rows(Rows& to, std::span<const RawRows> parts);
 [[nodiscard]] ServedModel served_model_from(ServedModelResponse&& response);
 
 [[nodiscard]] PredictionPlan to_wire(const gradmill::PredictionPlan& plan);
-/// As check_prediction_plan() wants it.
+/// The result has passed check_prediction_plan().
 [[nodiscard]] gradmill::PredictionPlan plan_from(const PredictionPlan& plan);
 
-/// NAME@VERSION that `job` predicts with, if it was asked for by `reference`. A submission that is
-/// made again means this version, whichever has the alias by now.
+/// Returns the NAME@VERSION that `job` uses if it was submitted with `reference`. A resubmission
+/// refers to that version even if the alias has moved.
 [[nodiscard]] std::optional<std::string> version_meant_by(const std::string& reference,
                                                           const GetJobResponse& job);
 
-/// How many predictions a request wants, at most kPredictionRowsMax.
+/// Decodes a page size and caps it at kPredictionRowsMax.
 [[nodiscard]] std::uint32_t rows_max_from(std::int32_t rows_max);
 [[nodiscard]] JobPredictionsResponse to_wire(JobPredictions&& predictions);
-/// The answer to `request` of a job by `model`; see check_predictions().
+/// Decodes a response and checks it against its request and model; see check_predictions().
 [[nodiscard]] JobPredictions job_predictions_from(JobPredictionsResponse&& response,
                                                   const JobPredictionsRequest& request,
                                                   const gradmill::ServedModel& model);

@@ -1,4 +1,4 @@
-// How jobs share the nodes, between the generated Thrift types and our own.
+// Converts the scheduling mode to and from Thrift.
 #pragma once
 
 #include <wire/coordinator_types.h>

@@ -1,4 +1,4 @@
-// What is understood of tables, and what users say of them, as the IDL has it.
+// Converts table schemas and schema options to and from Thrift.
 #pragma once
 
 #include <wire/web_types.h>

@@ -1,4 +1,4 @@
-// What may become of jobs, between the generated Thrift types and our own.
+// Converts job states and commands to and from Thrift.
 #pragma once
 
 #include <wire/coordinator_types.h>

@@ -1,8 +1,12 @@
 #include "wire/task_convert.h"
 
+#include <cmath>
 #include <memory>
 #include <utility>
 
+#include <fmt/format.h>
+
+#include "wire/prediction_convert.h"
 #include "wire/wire_convert.h"
 
 namespace gradmill::wire {
@@ -11,7 +15,7 @@ namespace {
 constexpr std::size_t kJobIdMax = 64;
 constexpr std::size_t kMessageMax = 500;
 
-constexpr EnumTable<gradmill::TaskState, TaskState::type, 9> kTaskStates = {{
+constexpr EnumTable<gradmill::TaskState, TaskState::type, 10> kTaskStates = {{
     {gradmill::TaskState::kRunning, TaskState::RUNNING},
     {gradmill::TaskState::kDone, TaskState::DONE},
     {gradmill::TaskState::kRefused, TaskState::REFUSED},
@@ -21,7 +25,55 @@ constexpr EnumTable<gradmill::TaskState, TaskState::type, 9> kTaskStates = {{
     {gradmill::TaskState::kCancelled, TaskState::CANCELLED},
     {gradmill::TaskState::kNotFound, TaskState::NOT_FOUND},
     {gradmill::TaskState::kDiverged, TaskState::DIVERGED},
+    {gradmill::TaskState::kYielded, TaskState::YIELDED},
 }};
+
+constexpr EnumTable<gradmill::LoadRule, LoadRule::type, 3> kLoadRules = {{
+    {gradmill::LoadRule::kDelay, LoadRule::DELAY},
+    {gradmill::LoadRule::kRefuseOrDelay, LoadRule::REFUSE_OR_DELAY},
+    {gradmill::LoadRule::kNone, LoadRule::NONE},
+}};
+
+constexpr EnumTable<gradmill::Operation, Operation::type, 3> kOperations = {{
+    {gradmill::Operation::kTrainShard, Operation::TRAIN_SHARD},
+    {gradmill::Operation::kFit, Operation::FIT},
+    {gradmill::Operation::kPredict, Operation::PREDICT},
+}};
+
+/// Copies a small blob's bytes to `field`, and returns whether it did.
+bool write_inline(const Blob& blob, std::string& field) {
+  const bool fits = blob.bytes != nullptr && blob.bytes->size() <= kInlineBytesMax;
+  if (fits) {
+    field = *blob.bytes;
+  }
+  return fits;
+}
+
+Blob input_from(const BlobRef& ref, bool is_inline, const std::string& data, const char* field) {
+  const gradmill::BlobRef expected = blob_from(ref, field);
+  Blob blob = is_inline ? make_blob(data) : Blob{expected, nullptr};
+  if (blob.ref != expected) {
+    throw invalid_input(fmt::format("the bytes of {} do not match their digest", field));
+  }
+  return blob;
+}
+
+ml::FitProgress progress_from(const TaskResponse& response) {
+  if (!(response.fraction >= 0 && response.fraction <= 1) ||
+      response.curve.size() > ml::kCurvePointsMax) {
+    throw invalid_input("the task's progress is out of range");
+  }
+  ml::FitProgress progress{.fraction = response.fraction};
+  for (const EpochMetrics& point : response.curve) {
+    if (!std::isfinite(point.training_loss) || !std::isfinite(point.validation_error)) {
+      throw invalid_input("the learning curve is not finite");
+    }
+    progress.curve.push_back({unsigned_from<std::uint32_t>(point.epoch, "the epoch"),
+                              point.training_loss,
+                              point.validation_error});
+  }
+  return progress;
+}
 
 }  // namespace
 
@@ -30,7 +82,7 @@ TaskId to_wire(const gradmill::TaskId& task) {
   to.job_id = task.job;
   to.round = static_cast<std::int32_t>(task.round);
   to.shard = static_cast<std::int32_t>(task.shard);
-  to.offer = static_cast<std::int64_t>(task.offer);
+  to.offer = static_cast<std::int64_t>(task.attempt);
   return to;
 }
 
@@ -41,75 +93,149 @@ gradmill::TaskId task_from(const TaskId& task) {
   return {.job = task.job_id,
           .round = unsigned_from<std::uint32_t>(task.round, "the round"),
           .shard = unsigned_from<std::uint32_t>(task.shard, "the shard"),
-          .offer = unsigned_from<std::uint64_t>(task.offer, "the task attempt")};
+          .attempt = unsigned_from<std::uint64_t>(task.offer, "the task attempt")};
 }
 
-std::uint32_t rounds_from(const RunTaskRequest& request) {
-  const auto rounds = unsigned_from<std::uint32_t>(request.rounds, "the number of rounds");
-  if (request.task.round < 1 || request.task.round > request.rounds) {
+EpochMetrics to_wire(const ml::EpochMetrics& point) {
+  EpochMetrics to;
+  to.epoch = static_cast<std::int32_t>(point.epoch);
+  to.training_loss = point.training_loss;
+  to.validation_error = point.validation_error;
+  return to;
+}
+
+RunTaskRequest to_wire(const TaskRequest& request) {
+  const TaskInput& input = request.input;
+  RunTaskRequest to;
+  to.task = to_wire(request.id);
+  to.job_digest = to_wire(request.job_digest);
+  to.load_rule = to_wire(request.load_rule, kLoadRules);
+  to.operation = to_wire(input.operation, kOperations);
+  if (input.rule != nullptr) {
+    to.rule = to_wire(*input.rule);
+  }
+  to.rounds = static_cast<std::int32_t>(input.rounds);
+  to.shard = to_wire(input.shard);
+  to.weights = to_wire(input.weights.ref);
+  to.__isset.weights_data = write_inline(input.weights, to.weights_data);
+  if (input.checkpoint) {
+    to.__set_checkpoint(to_wire(input.checkpoint->ref));
+    to.__isset.checkpoint_data = write_inline(*input.checkpoint, to.checkpoint_data);
+  }
+  if (input.batch) {
+    to.__isset.batch = true;
+    fill_rows(to.batch, {&*input.batch, 1});
+  }
+  return to;
+}
+
+TaskRequest request_from(const RunTaskRequest& request) {
+  TaskRequest to = {.id = task_from(request.task),
+                    .job_digest = digest_from(request.job_digest, "the job's digest"),
+                    .load_rule = enum_from(request.load_rule, kLoadRules, "the load rule")};
+  TaskInput& input = to.input;
+  input.operation = enum_from(request.operation, kOperations, "the operation");
+  input.weights = input_from(
+      request.weights, request.__isset.weights_data, request.weights_data, "the weights");
+  if (input.operation == gradmill::Operation::kPredict) {
+    input.batch = rows_from(request.batch);
+    input.batch_owner = share_bytes(request.batch.values);
+    input.batch->values = *input.batch_owner;
+    return to;
+  }
+  input.rule = std::make_shared<const ml::TrainingRule>(rule_from(request.rule));
+  input.rounds = unsigned_from<std::uint32_t>(request.rounds, "the number of rounds");
+  if (to.id.round < 1 || to.id.round > input.rounds) {
     throw invalid_input("the task's round is out of range");
   }
-  return rounds;
-}
-
-LoadRule::type to_wire(gradmill::LoadRule rule) {
-  return rule == gradmill::LoadRule::kDelay ? LoadRule::DELAY : LoadRule::REFUSE_OR_DELAY;
-}
-
-gradmill::LoadRule load_rule_from(LoadRule::type rule) {
-  if (rule != LoadRule::DELAY && rule != LoadRule::REFUSE_OR_DELAY) {
-    throw invalid_input("the load rule is unknown");
+  input.shard = blob_from(request.shard, "the shard");
+  if (request.__isset.checkpoint) {
+    input.checkpoint = input_from(request.checkpoint,
+                                  request.__isset.checkpoint_data,
+                                  request.checkpoint_data,
+                                  "the checkpoint");
   }
-  return rule == LoadRule::DELAY ? gradmill::LoadRule::kDelay : gradmill::LoadRule::kRefuseOrDelay;
+  return to;
 }
 
-TaskResponse to_wire(const gradmill::TaskAnswer& answer) {
-  TaskResponse response;
-  response.task = to_wire(answer.task);
-  response.state = to_wire(answer.state, kTaskStates);
-  for (const gradmill::Digest& digest : answer.missing) {
-    response.missing.push_back(to_wire(digest));
+TaskResponse to_wire(const gradmill::TaskResponse& response) {
+  const TaskResult& result = response.result;
+  TaskResponse to;
+  to.task = to_wire(response.task);
+  to.state = to_wire(response.state, kTaskStates);
+  for (const gradmill::Digest& digest : response.missing) {
+    to.missing.push_back(to_wire(digest));
   }
-  response.weights = to_wire(answer.weights);
-  response.delta = to_wire(answer.delta);
-  if (answer.delta_bytes != nullptr && answer.delta_bytes->size() <= kInlineBytesMax) {
-    response.delta_data = *answer.delta_bytes;
-    response.__isset.delta_data = true;
-    response.delta_checksum = static_cast<std::int64_t>(answer.delta_checksum);
+  to.weights = to_wire(response.weights);
+  to.delta = to_wire(result.output.ref);
+  to.__isset.delta_data = write_inline(result.output, to.delta_data);
+  to.delta_checksum = static_cast<std::int64_t>(response.output_checksum);
+  to.loss = result.loss;
+  to.epochs = static_cast<std::int32_t>(result.epochs);
+  to.compute_seconds = result.compute_seconds;
+  to.delay_seconds = result.delay_seconds;
+  to.fraction = result.progress.fraction;
+  for (const ml::EpochMetrics& point : result.progress.curve) {
+    to.curve.push_back(to_wire(point));
   }
-  response.loss = answer.loss;
-  response.epochs = static_cast<std::int32_t>(answer.epochs);
-  response.compute_seconds = answer.compute_seconds;
-  response.delay_seconds = answer.delay_seconds;
-  response.message = answer.message.substr(0, kMessageMax);
-  response.works_for_others = answer.works_for_others;
-  response.too_large = answer.too_large;
-  return response;
+  to.message = response.message.substr(0, kMessageMax);
+  to.too_large = response.too_large;
+  return to;
 }
 
-gradmill::TaskAnswer answer_from(TaskResponse&& response) {
-  gradmill::TaskAnswer answer;
-  answer.task = task_from(response.task);
-  answer.state = enum_from(response.state, kTaskStates, "the state of the task");
+gradmill::TaskResponse response_from(TaskResponse&& response) {
+  gradmill::TaskResponse to;
+  to.task = task_from(response.task);
+  to.state = enum_from(response.state, kTaskStates, "the state of the task");
   for (const std::string& digest : response.missing) {
-    answer.missing.push_back(digest_from(digest, "a missing blob"));
+    to.missing.push_back(digest_from(digest, "a missing blob"));
   }
-  if (answer.state == gradmill::TaskState::kDone) {
-    answer.weights = digest_from(response.weights, "the weights");
-    answer.delta = blob_from(response.delta, "the delta");
+  TaskResult& result = to.result;
+  result.progress = progress_from(response);
+  if (to.state == gradmill::TaskState::kDone || to.state == gradmill::TaskState::kYielded) {
+    to.weights = digest_from(response.weights, "the weights");
+    result.output.ref = blob_from(response.delta, "the delta");
     if (response.__isset.delta_data) {
-      answer.delta_bytes = share_bytes(std::move(response.delta_data));
-      answer.delta_checksum = static_cast<std::uint64_t>(response.delta_checksum);
+      result.output.bytes = share_bytes(std::move(response.delta_data));
+      to.output_checksum = static_cast<std::uint64_t>(response.delta_checksum);
     }
-    answer.loss = response.loss;
-    answer.epochs = unsigned_from<std::uint32_t>(response.epochs, "the number of epochs");
-    answer.compute_seconds = response.compute_seconds;
-    answer.delay_seconds = response.delay_seconds;
+    result.loss = response.loss;
+    result.epochs = unsigned_from<std::uint32_t>(response.epochs, "the number of epochs");
+    result.compute_seconds = response.compute_seconds;
+    result.delay_seconds = response.delay_seconds;
   }
-  answer.message = message_from(response.message).substr(0, kMessageMax);
-  answer.works_for_others = response.works_for_others;
-  answer.too_large = response.too_large;
-  return answer;
+  to.message = message_from(response.message).substr(0, kMessageMax);
+  to.too_large = response.too_large;
+  return to;
+}
+
+HeartbeatResponse to_wire(const Heartbeat& beat) {
+  HeartbeatResponse to;
+  to.incarnation = beat.hello.incarnation;
+  to.leaving = beat.leaving;
+  to.uptime_ms = beat.uptime.count();
+  to.cpu_percent = beat.usage.cpu_percent;
+  to.memory_bytes = static_cast<std::int64_t>(beat.usage.memory_bytes);
+  for (const gradmill::Digest& file : beat.usage.models) {
+    to.models.push_back(to_wire(file));
+  }
+  return to;
+}
+
+NodeUsage usage_from(const HeartbeatResponse& response) {
+  if (!std::isfinite(response.cpu_percent) || response.cpu_percent < 0) {
+    throw invalid_input("the CPU use is out of range");
+  }
+  if (response.models.size() > kReportedModelsMax) {
+    throw invalid_input("the list of loaded models is too long");
+  }
+  NodeUsage to = {
+      .cpu_percent = response.cpu_percent,
+      .memory_bytes = unsigned_from<std::uint64_t>(response.memory_bytes, "the memory use")};
+  for (const std::string& file : response.models) {
+    to.models.push_back(digest_from(file, "a loaded model"));
+  }
+  return to;
 }
 
 }  // namespace gradmill::wire

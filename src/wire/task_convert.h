@@ -1,7 +1,5 @@
-// Tasks between the generated Thrift types and our own.
+// Converts task messages to and from Thrift. Decoding throws Error(kInvalidInput) naming the field.
 #pragma once
-
-#include <cstdint>
 
 #include <wire/node_types.h>
 
@@ -9,18 +7,23 @@
 
 namespace gradmill::wire {
 
-/// The from_ functions throw Error(kInvalidInput) that names the field.
 [[nodiscard]] TaskId to_wire(const gradmill::TaskId& task);
 [[nodiscard]] gradmill::TaskId task_from(const TaskId& task);
 
-/// The rounds of the task's job; the task's round is one of them.
-[[nodiscard]] std::uint32_t rounds_from(const RunTaskRequest& request);
+[[nodiscard]] EpochMetrics to_wire(const ml::EpochMetrics& point);
 
-[[nodiscard]] LoadRule::type to_wire(gradmill::LoadRule rule);
-[[nodiscard]] gradmill::LoadRule load_rule_from(LoadRule::type rule);
+/// Inlines the weights and the checkpoint if they have at most kInlineBytesMax bytes in memory. The
+/// caller sets the fence and the wait.
+[[nodiscard]] RunTaskRequest to_wire(const TaskRequest& request);
+/// Verifies the digests of inline blobs. The result owns its data.
+[[nodiscard]] TaskRequest request_from(const RunTaskRequest& request);
 
-/// Deltas of up to 1 MiB go inline.
-[[nodiscard]] TaskResponse to_wire(const gradmill::TaskAnswer& answer);
-[[nodiscard]] gradmill::TaskAnswer answer_from(TaskResponse&& response);
+/// Inlines an output of at most kInlineBytesMax bytes.
+[[nodiscard]] TaskResponse to_wire(const gradmill::TaskResponse& response);
+[[nodiscard]] gradmill::TaskResponse response_from(TaskResponse&& response);
+
+/// The caller sets the number of running tasks.
+[[nodiscard]] HeartbeatResponse to_wire(const Heartbeat& beat);
+[[nodiscard]] NodeUsage usage_from(const HeartbeatResponse& response);
 
 }  // namespace gradmill::wire

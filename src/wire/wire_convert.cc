@@ -6,6 +6,7 @@
 #include <map>
 #include <string>
 
+#include <fmt/format.h>
 #include <wire/common_constants.h>
 
 #include "base/plain_text.h"
@@ -46,7 +47,7 @@ constexpr EnumTable<ml::Schedule, Schedule::type, 3> kSchedules = {{
     {ml::Schedule::kOneCycle, Schedule::ONE_CYCLE},
 }};
 
-/// Those that differ from what a rule starts with, so that a peer without one does all jobs that do
+/// Omits default values, so that a peer that lacks a hyperparameter can still run the jobs that do
 /// not use it.
 std::map<std::string, double> numbers_to_wire(const ml::TrainingRule& rule) {
   static const ml::TrainingRule untouched;
@@ -62,8 +63,8 @@ std::map<std::string, double> numbers_to_wire(const ml::TrainingRule& rule) {
 const ml::Hyperparameter& hyperparameter_from(const std::string& name) {
   const ml::Hyperparameter* const found = ml::find_hyperparameter(name);
   if (found == nullptr) {
-    throw invalid_input("unknown hyperparameter " + quoted_name(name) +
-                        "; use the same release on both sides");
+    throw invalid_input(fmt::format("unknown hyperparameter {}; use the same release on both sides",
+                                    quoted_name(name)));
   }
   return *found;
 }
@@ -169,7 +170,7 @@ std::int64_t time_from(std::int64_t value, const char* field) {
 }
 
 Address address_from(const std::string& host, std::int32_t port) {
-  constexpr std::size_t kHostMax = 253;  // of a name in DNS
+  constexpr std::size_t kHostMax = 253;  // The limit of a DNS name.
   const bool printable = std::all_of(host.begin(), host.end(), [](char c) {
     return static_cast<unsigned char>(c) > 0x20 && static_cast<unsigned char>(c) < 0x7F;
   });
@@ -199,7 +200,7 @@ std::string message_from(const std::string& message) {
 }
 
 void fill_piece(GetBlobResponse& response, const GetBlobRequest& request, const Blob& blob) {
-  constexpr std::int32_t kPieceMax = 4 << 20;
+  constexpr std::int32_t kChunkMax = 4 << 20;
   const auto offset = unsigned_from<std::uint64_t>(request.offset, "the offset");
   if (offset > blob.ref.bytes || request.bytes_max < 1) {
     throw invalid_input("the requested chunk is outside the blob");
@@ -207,15 +208,18 @@ void fill_piece(GetBlobResponse& response, const GetBlobRequest& request, const 
   response.digest = request.blob.digest;
   response.offset = request.offset;
   response.data =
-      blob.bytes->substr(offset, static_cast<std::size_t>(std::min(request.bytes_max, kPieceMax)));
+      blob.bytes->substr(offset, static_cast<std::size_t>(std::min(request.bytes_max, kChunkMax)));
 }
 
 void check_version(std::int32_t theirs, const std::string& peer) {
   const std::int32_t ours = g_common_constants.PROTOCOL_VERSION;
   if (theirs != ours) {
-    throw invalid_input(peer + " uses protocol version " + std::to_string(theirs) +
-                        ", but this program uses version " + std::to_string(ours) +
-                        "; use the same release on both sides");
+    throw invalid_input(
+        fmt::format("{} uses protocol version {}, but this program uses version {}; use the same "
+                    "release on both sides",
+                    peer,
+                    theirs,
+                    ours));
   }
 }
 

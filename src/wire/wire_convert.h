@@ -1,4 +1,5 @@
-// Between the generated Thrift types and our own. Every field that comes from a peer is checked.
+// Converts common types and errors to and from Thrift. Decoding validates every field, and throws
+// Error(kInvalidInput) naming an invalid one.
 #pragma once
 
 #include <array>
@@ -23,10 +24,9 @@
 
 namespace gradmill::wire {
 
-/// The from_ functions throw Error(kInvalidInput) that names the field.
 [[nodiscard]] std::string to_wire(const gradmill::Digest& digest);
 [[nodiscard]] gradmill::Digest digest_from(const std::string& bytes, const char* field);
-/// As digest_from(), but zeros if `bytes` is empty, as earlier programs of this protocol send it.
+/// Like digest_from(), but returns a zero digest if `bytes` is empty.
 [[nodiscard]] gradmill::Digest digest_or_none(const std::string& bytes, const char* field);
 
 [[nodiscard]] BlobRef to_wire(const gradmill::BlobRef& blob);
@@ -38,11 +38,10 @@ namespace gradmill::wire {
 [[nodiscard]] Fence to_wire(const gradmill::Fence& fence);
 [[nodiscard]] gradmill::Fence fence_from(const Fence& fence);
 
-/// What a client calls a change that it asks for.
+/// Validates an idempotency key.
 [[nodiscard]] const std::string& call_from(const std::string& call_id);
 
-/// An integer of the wire as an unsigned one. Throws Error(kInvalidInput) naming `field` if it is
-/// negative or too large.
+/// Converts a Thrift integer, which must be in the range of `To`.
 template <class To, class From>
 [[nodiscard]] To unsigned_from(From value, const char* field) {
   if (value < 0 ||
@@ -52,27 +51,26 @@ template <class To, class From>
   return static_cast<To>(value);
 }
 
-/// A duration of the wire. Throws Error(kInvalidInput) naming `field` if it is negative or beyond
-/// kMillisecondsMax.
+/// Decodes a duration from 0 to kMillisecondsMax.
 [[nodiscard]] std::chrono::milliseconds milliseconds_from(std::int64_t value, const char* field);
 
-/// A point in time, in milliseconds since 1970. Throws as milliseconds_from().
+/// Decodes a Unix time in milliseconds, from 0 to kMillisecondsMax.
 [[nodiscard]] std::int64_t time_from(std::int64_t value, const char* field);
 
-/// Some 30,000 years: sums of such numbers stay in range.
+/// About 30,000 years, so that sums of times do not overflow.
 inline constexpr std::int64_t kMillisecondsMax = 1'000'000'000'000'000;
 
-/// A validation error, if one was `given`. Throws Error(kInvalidInput) if it is no share of rows.
+/// Decodes an optional validation error, which must be finite and non-negative.
 [[nodiscard]] std::optional<double> error_from(bool given, double value);
 
-/// Where a server listens. Throws Error(kInvalidInput) naming what is wrong.
+/// Decodes a node's address.
 [[nodiscard]] Address address_from(const std::string& host, std::int32_t port);
 
-/// Pairs of an enumeration of ours and one of the wire.
+/// Maps a C++ enumeration to a Thrift enumeration.
 template <class Ours, class Theirs, std::size_t kSize>
 using EnumTable = std::array<std::pair<Ours, Theirs>, kSize>;
 
-/// The wire's name of `value`; UNKNOWN if `table` lacks it.
+/// Encodes `value`, as UNKNOWN if `table` lacks it.
 template <class Ours, class Theirs, std::size_t kSize>
 [[nodiscard]] Theirs to_wire(Ours value, const EnumTable<Ours, Theirs, kSize>& table) {
   for (const auto& [ours, theirs] : table) {
@@ -83,7 +81,7 @@ template <class Ours, class Theirs, std::size_t kSize>
   return Theirs{};
 }
 
-/// Our name of `value`. Throws Error(kInvalidInput) naming `field` if `table` lacks it.
+/// Decodes `value`, which must be in `table`.
 template <class Ours, class Theirs, std::size_t kSize>
 [[nodiscard]] Ours enum_from(Theirs value,
                              const EnumTable<Ours, Theirs, kSize>& table,
@@ -98,15 +96,13 @@ template <class Ours, class Theirs, std::size_t kSize>
   throw invalid_input(std::string(field) + " is unknown");
 }
 
-/// Answers getBlob with the piece of `blob` that was asked for. Throws Error(kInvalidInput) if it
-/// lies outside.
+/// Fills a getBlob response with the requested chunk, which must start within `blob`.
 void fill_piece(GetBlobResponse& response, const GetBlobRequest& request, const Blob& blob);
 
-/// Checks the first call of a connection, on either side: `peer` is what the other one is called.
-/// Throws Error(kInvalidInput) that names both versions.
+/// Throws Error(kInvalidInput) if the protocol version of `peer` differs from this program's.
 void check_version(std::int32_t theirs, const std::string& peer);
 
-/// An exception of the IDL with its message.
+/// Creates an IDL exception.
 template <class Exception>
 [[nodiscard]] Exception with_message(const std::string& message) {
   Exception exception;
@@ -114,21 +110,21 @@ template <class Exception>
   return exception;
 }
 
-/// What was asked for is accepted, and not durable yet.
+/// Creates the exception for a change that is accepted but not yet durable.
 [[nodiscard]] inline Unavailable not_durable_yet(const std::string& message) {
   auto exception = with_message<Unavailable>(message);
   exception.accepted = true;
   return exception;
 }
 
-/// The answer to a call for which this process has no memory.
+/// Creates the exception for a call that ran out of memory.
 [[nodiscard]] inline Unavailable out_of_memory() {
   auto exception = with_message<Unavailable>("out of memory; try again later");
   exception.lacks_memory = true;
   return exception;
 }
 
-/// Runs a handler's work and turns Error and want of memory into the exceptions of the IDL.
+/// Runs a request handler, converting Error and std::bad_alloc to IDL exceptions.
 template <class Work>
 auto translate(const Work& work) {
   try {
@@ -154,11 +150,10 @@ auto translate(const Work& work) {
   }
 }
 
-/// What a peer says, fit for a line of a log or a message: cut, and written out where it is not
-/// plain.
+/// Truncates a peer's message and escapes its control characters.
 [[nodiscard]] std::string message_from(const std::string& message);
 
-/// Runs a call to a peer and turns the exceptions of the IDL into Error; `peer` starts the message.
+/// Runs a remote call, converting IDL exceptions to Error with `peer` as the message prefix.
 template <class Call>
 auto untranslate(const std::string& peer, const Call& call) {
   try {

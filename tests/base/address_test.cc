@@ -5,13 +5,13 @@
 namespace gradmill {
 namespace {
 
-TEST(Address, HasBracketsAroundAnIpv6HostAlone) {
+TEST(Address, FormatsIpv6WithBrackets) {
   EXPECT_EQ((Address{"box.example", 9000}.text()), "box.example:9000");
   EXPECT_EQ((Address{"10.0.0.7", 9000}.text()), "10.0.0.7:9000");
   EXPECT_EQ((Address{"::1", 38389}.text()), "[::1]:38389");
 }
 
-TEST(Address, IsReadAsItIsWritten) {
+TEST(Address, RoundTripsThroughText) {
   for (const Address& address :
        {Address{"a", 1}, {"10.0.0.7", 65535}, {"::1", 38389}, {"fe80::1%lo", 2}}) {
     EXPECT_EQ(parse_address(address.text()), address);

@@ -13,7 +13,7 @@ using std::chrono::milliseconds;
 
 ByteBudget::Clock::time_point in(milliseconds time) { return ByteBudget::Clock::now() + time; }
 
-/// Asks on a thread of its own, and returns once it waits.
+/// Makes a request on another thread, and returns once that thread is waiting.
 std::future<bool> waits_for(ByteBudget& budget, std::uint64_t bytes) {
   std::future<bool> taken = std::async(
       std::launch::async, [&, bytes] { return budget.take(bytes, in(milliseconds(60'000))); });
@@ -23,7 +23,7 @@ std::future<bool> waits_for(ByteBudget& budget, std::uint64_t bytes) {
   return taken;
 }
 
-TEST(ByteBudget, ServesThoseWhoWaitInTheirOrder) {
+TEST(ByteBudget, ServesWaitersInFifoOrder) {
   ByteBudget budget(10);
   ASSERT_TRUE(budget.take(6, in({})));
   EXPECT_FALSE(budget.is_wanted());
@@ -35,7 +35,7 @@ TEST(ByteBudget, ServesThoseWhoWaitInTheirOrder) {
   EXPECT_FALSE(budget.is_wanted());
 }
 
-TEST(ByteBudget, LetsThoseWhoHoldSomeFinishFirst) {
+TEST(ByteBudget, PrefersRequestsThatAlreadyHoldBytes) {
   const auto budget = std::make_shared<ByteBudget>(10);
   ByteShare share(budget);
   ASSERT_TRUE(share.take(6, in({})));
@@ -49,7 +49,7 @@ TEST(ByteBudget, LetsThoseWhoHoldSomeFinishFirst) {
   EXPECT_TRUE(other.get());
 }
 
-/// Takes parts of 10 for as long as they come at once.
+/// Takes 10 bytes at a time until a request would block.
 std::uint64_t all_that_comes(ByteBudget& budget, const std::string& caller) {
   std::uint64_t bytes = 0;
   while (budget.take({.bytes = 10, .caller = caller}, in({}))) {
@@ -58,7 +58,7 @@ std::uint64_t all_that_comes(ByteBudget& budget, const std::string& caller) {
   return bytes;
 }
 
-TEST(ByteBudget, LeavesRoomForTheNextCallerHoweverMuchOthersWant) {
+TEST(ByteBudget, AlwaysLeavesCapacityForANewCaller) {
   ByteBudget budget(320);
   EXPECT_EQ(all_that_comes(budget, "ann"), 160U);
   EXPECT_EQ(all_that_comes(budget, "bob"), 80U);
@@ -68,7 +68,7 @@ TEST(ByteBudget, LeavesRoomForTheNextCallerHoweverMuchOthersWant) {
   EXPECT_EQ(all_that_comes(budget, "bob"), 40U);
 }
 
-TEST(ByteBudget, LetsACallerBeyondHisThresholdHoldUpOnlyHimself) {
+TEST(ByteBudget, ACallerOverItsThresholdDoesNotBlockOthers) {
   ByteBudget budget(100);
   ASSERT_TRUE(budget.take({.bytes = 30, .caller = "ann"}, in({})));
   std::future<bool> more = std::async(std::launch::async, [&] {
@@ -84,7 +84,7 @@ TEST(ByteBudget, LetsACallerBeyondHisThresholdHoldUpOnlyHimself) {
   EXPECT_TRUE(more.get());
 }
 
-TEST(ByteBudget, DoesNotLetAnybodyWaitForWhatCanNeverBe) {
+TEST(ByteBudget, RejectsImpossibleRequestsWithoutWaiting) {
   ByteBudget budget(10);
   EXPECT_FALSE(budget.take(11, ByteBudget::Clock::time_point::max()));
   budget.close();

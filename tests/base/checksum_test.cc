@@ -7,7 +7,7 @@
 namespace gradmill {
 namespace {
 
-// Values of the algorithm's specification, so that nodes of different builds agree.
+// Reference vectors, which ensure that different builds agree.
 TEST(Checksum, IsXxh3) {
   EXPECT_EQ(checksum(""), 0x2D06800538D394C2U);
   EXPECT_EQ(checksum("gradmill"), 0x8AFC1C8E8A64F907U);

@@ -11,7 +11,7 @@ namespace {
 
 class ConditionsTest : public testing::Test {
  protected:
-  /// Returns once a thread waits for the value to be 1000, which throws if it is negative.
+  /// Starts a thread that waits for the value 1000. Its predicate throws for a negative value.
   std::future<bool> start_waiter() {
     std::future<bool> waiter = std::async(std::launch::async, [this] {
       const std::thread::id own = std::this_thread::get_id();
@@ -26,7 +26,7 @@ class ConditionsTest : public testing::Test {
     }
     return waiter;
   }
-  /// Returns how often the waiter has looked himself.
+  /// Returns how often the waiting thread itself evaluated the predicate.
   int set(int value) {
     const std::lock_guard lock(mutex_);
     value_ = value;
@@ -40,7 +40,7 @@ class ConditionsTest : public testing::Test {
   int own_looks_ = 0;
 };
 
-TEST_F(ConditionsTest, WakeNobodyForWhatHeDoesNotWaitFor) {
+TEST_F(ConditionsTest, WakeOnlyWaitersWhosePredicateHolds) {
   std::future<bool> waiter = start_waiter();
   for (int value = 1; value < 1000; ++value) {
     ASSERT_EQ(set(value), 1);

@@ -20,11 +20,11 @@ TEST(Digest, HashesKnownVectors) {
             "cdc76e5c9914fb9281a1c7e284d73e67f1809a48a497200e046d39ccc7112cd0");
 }
 
-TEST(Digest, IsTheSameInPieces) {
+TEST(Digest, HashesIncrementally) {
   EXPECT_EQ(Sha256().add("a").add("").add("bc").finish(), sha256("abc"));
 }
 
-TEST(Digest, OfNothingSaidIsAllZeros) { EXPECT_EQ(Digest{}.hex(), std::string(64, '0')); }
+TEST(Digest, DefaultsToZero) { EXPECT_EQ(Digest{}.hex(), std::string(64, '0')); }
 
 TEST(Blob, IsNamedByDigestAndLength) {
   const Blob blob = make_blob("abc");

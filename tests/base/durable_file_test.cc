@@ -35,7 +35,7 @@ namespace {
 using std::filesystem::path;
 using testing::StartsWith;
 
-/// A new folder for each test, removed after it.
+/// Gives each test a temporary directory.
 class DurableFile : public testing::Test {
  protected:
   DurableFile() {
@@ -96,7 +96,7 @@ TEST_F(DurableFile, ReplacesTheOldFileWhole) {
   EXPECT_EQ(files(), 1);
 }
 
-TEST_F(DurableFile, IsWhatALinkStandsFor) {
+TEST_F(DurableFile, FollowsSymlinks) {
   put(at("model"), "old");
   std::filesystem::create_symlink("model", at("link"));
   write(at("link"), "new");
@@ -104,7 +104,7 @@ TEST_F(DurableFile, IsWhatALinkStandsFor) {
   EXPECT_EQ(content(at("model")), "new");
 }
 
-TEST_F(DurableFile, IsWhatALinkToNothingYetStandsFor) {
+TEST_F(DurableFile, FollowsDanglingSymlinks) {
   std::filesystem::create_symlink("next", at("link"));
   std::filesystem::create_symlink("model", at("next"));
   write(at("link"), "new");
@@ -113,7 +113,7 @@ TEST_F(DurableFile, IsWhatALinkToNothingYetStandsFor) {
   EXPECT_EQ(content(at("model")), "new");
 }
 
-TEST_F(DurableFile, GoesNowhereThatAnotherUserHasChosenInAFolderOfAll) {
+TEST_F(DurableFile, RejectsOtherUsersEntriesInSharedDirectories) {
   constexpr uid_t kNobody = 65534;
   write(at("thesis"), "old");
   write(at("file"), "his");
@@ -132,7 +132,7 @@ TEST_F(DurableFile, GoesNowhereThatAnotherUserHasChosenInAFolderOfAll) {
   EXPECT_EQ(files(), 4);
 }
 
-TEST_F(DurableFile, FollowsNoLinkOfAnotherUserThatComesAndGoes) {
+TEST_F(DurableFile, ResistsSymlinkRaces) {
   constexpr uid_t kNobody = 65534;
   std::filesystem::create_symlink("thesis", at("aside"));
   ASSERT_EQ(::chmod(at("").c_str(), 01777), 0);
@@ -150,7 +150,7 @@ TEST_F(DurableFile, FollowsNoLinkOfAnotherUserThatComesAndGoes) {
   }
 }
 
-TEST_F(DurableFile, TakesThePlaceOfFilesAlone) {
+TEST_F(DurableFile, ReplacesOnlyRegularFiles) {
   ASSERT_EQ(::mkfifo(at("fifo").c_str(), 0600), 0);
   std::filesystem::create_symlink("loop", at("loop"));
   for (const std::string& name : {at("fifo"), at("loop"), std::string("/dev/null")}) {
@@ -161,7 +161,7 @@ TEST_F(DurableFile, TakesThePlaceOfFilesAlone) {
   EXPECT_EQ(files(), 2);
 }
 
-/// What new files are not open to, for as long as it lives.
+/// Sets the umask for its lifetime.
 class Umask {
  public:
   explicit Umask(mode_t mask) : before_(::umask(mask)) {}
@@ -180,7 +180,7 @@ struct stat status_of(const std::string& file) {
 }
 mode_t mode_of(const std::string& file) { return status_of(file).st_mode & 07777U; }
 
-TEST_F(DurableFile, IsAsOpenAsTheUmaskLetsIt) {
+TEST_F(DurableFile, RespectsTheUmask) {
   for (const mode_t mask : {0022U, 0077U, 0027U, 0002U, 0U}) {
     const Umask umask(mask);
     const std::string file = at(std::to_string(mask));
@@ -189,7 +189,7 @@ TEST_F(DurableFile, IsAsOpenAsTheUmaskLetsIt) {
   }
 }
 
-TEST_F(DurableFile, KeepsTheModeOfTheOldOne) {
+TEST_F(DurableFile, PreservesTheMode) {
   put(at("model"), "old");
   for (const mode_t mask : {0022U, 0077U, 0U}) {
     const Umask umask(mask);
@@ -201,7 +201,7 @@ TEST_F(DurableFile, KeepsTheModeOfTheOldOne) {
   }
 }
 
-TEST_F(DurableFile, KeepsTheOwnerOfTheOldOneWhereWeMayGiveFilesAway) {
+TEST_F(DurableFile, PreservesTheOwnerIfPermitted) {
   constexpr uid_t kNobody = 65534;
   if (::geteuid() != 0) {
     GTEST_SKIP() << "only root has files of others";
@@ -213,7 +213,7 @@ TEST_F(DurableFile, KeepsTheOwnerOfTheOldOneWhereWeMayGiveFilesAway) {
   EXPECT_EQ(status_of(at("model")).st_gid, kNobody);
 }
 
-/// An access list as the system keeps it: its version, then tag, permissions and id of each entry.
+/// Returns an ACL in the kernel's format: a version, then each entry's tag, permissions and id.
 std::string access_list(std::uint16_t for_nobody, std::uint16_t for_others = 0) {
   constexpr std::uint32_t kNone = 0xFFFFFFFF;
   struct Entry {
@@ -221,7 +221,7 @@ std::string access_list(std::uint16_t for_nobody, std::uint16_t for_others = 0) 
     std::uint16_t permissions;
     std::uint32_t id;
   };
-  // Owner, the user nobody, group, the most that these two have, others.
+  // Owner, the user "nobody", group, mask, others.
   const std::array<Entry, 5> entries = {{{1, 6, kNone},
                                          {2, for_nobody, 65534},
                                          {4, 0, kNone},
@@ -232,7 +232,7 @@ std::string access_list(std::uint16_t for_nobody, std::uint16_t for_others = 0) 
   return list;
 }
 
-TEST_F(DurableFile, KeepsTheAccessListOfTheOldOneAlone) {
+TEST_F(DurableFile, PreservesTheAcl) {
   const std::string old = access_list(4);
   const std::string of_new_files = access_list(6);
   put(at("model"), "old");
@@ -255,7 +255,7 @@ TEST_F(DurableFile, KeepsTheAccessListOfTheOldOneAlone) {
   EXPECT_EQ(mode_of(at("plain")), 0640U);
 }
 
-TEST_F(DurableFile, GivesOthersNothingThatAnAccessListDeniesALostGroup) {
+TEST_F(DurableFile, GrantsNoNewAccessWhenTheGroupChanges) {
   constexpr uid_t kNobody = 65534;
   if (::geteuid() != 0) {
     GTEST_SKIP() << "only root has files of others";
@@ -281,7 +281,7 @@ TEST_F(DurableFile, GivesOthersNothingThatAnAccessListDeniesALostGroup) {
   EXPECT_EQ(mode_of(at("model")), 0600U);
 }
 
-TEST_F(DurableFile, WantOfRoomIsAFailureAndNoBadInput) {
+TEST_F(DurableFile, AFullDiskIsNotAnInputError) {
   put(at("model"), "old");
   const FileLimit limit(10);
   try {
@@ -293,7 +293,7 @@ TEST_F(DurableFile, WantOfRoomIsAFailureAndNoBadInput) {
   EXPECT_EQ(read_file(at("model"), 100), "old");
 }
 
-/// Writes more than a process may, which is killed for it in the middle.
+/// Exceeds the file size limit, which kills the process in the middle of the write.
 void die_writing(const std::string& file) {
   const pid_t child = ::fork();
   if (child == 0) {
@@ -311,7 +311,7 @@ void die_writing(const std::string& file) {
   ASSERT_TRUE(WIFSIGNALED(status));
 }
 
-TEST_F(DurableFile, IsAtNoMomentMoreOpenThanInTheEnd) {
+TEST_F(DurableFile, TheTemporaryFileHasNoExtraPermissions) {
   const Umask umask(0027);
   put(at("secret"), "old");
   ASSERT_EQ(::chmod(at("secret").c_str(), 0400), 0);
@@ -326,7 +326,7 @@ TEST_F(DurableFile, IsAtNoMomentMoreOpenThanInTheEnd) {
   }
 }
 
-TEST_F(DurableFile, IsWrittenInTheCurrentFolderToo) {
+TEST_F(DurableFile, AcceptsARelativePath) {
   const path before = std::filesystem::current_path();
   std::filesystem::current_path(folder_);
   write("model", "new");
@@ -334,7 +334,7 @@ TEST_F(DurableFile, IsWrittenInTheCurrentFolderToo) {
   EXPECT_EQ(content(at("model")), "new");
 }
 
-TEST_F(DurableFile, LeavesNothingWhereThereIsNoFolder) {
+TEST_F(DurableFile, FailsCleanlyInAMissingDirectory) {
   const auto error = error_of([&] { write(at("missing/model"), "new"); });
   ASSERT_TRUE(error);
   EXPECT_EQ(error->code(), ErrorCode::kInvalidInput);
@@ -342,7 +342,7 @@ TEST_F(DurableFile, LeavesNothingWhereThereIsNoFolder) {
   EXPECT_EQ(files(), 0);
 }
 
-TEST_F(DurableFile, LeavesAFolderOfItsNameAsItWas) {
+TEST_F(DurableFile, DoesNotReplaceADirectory) {
   std::filesystem::create_directory(at("model"));
   put(at("model/inside"), "kept");
   const auto error = error_of([&] { write(at("model"), "new"); });
@@ -353,13 +353,13 @@ TEST_F(DurableFile, LeavesAFolderOfItsNameAsItWas) {
   EXPECT_EQ(files(), 1);
 }
 
-TEST_F(DurableFile, LeavesNothingInAFolderGivenAsItsName) {
+TEST_F(DurableFile, LeavesNoTemporaryFileInATargetDirectory) {
   std::filesystem::create_directory(at("model"));
   EXPECT_TRUE(error_of([&] { write(at("model/"), "new"); }));
   EXPECT_TRUE(std::filesystem::is_empty(at("model")));
 }
 
-TEST_F(DurableFile, ReplacesNoFileByWayOfItsDescriptor) {
+TEST_F(DurableFile, DoesNotFollowDescriptorLinks) {
   const std::string_view text = "before";
   write_file_durably(at("log"), {&text, 1});
   const Descriptor log(::open(at("log").c_str(), O_WRONLY | O_APPEND | O_CLOEXEC));

@@ -15,7 +15,7 @@ namespace {
 
 using Json = nlohmann::json;
 
-// What `act` writes to stderr in this format.
+// Returns what `act` writes to stderr in this format.
 template <class F>
 std::string logged(LogFormat format, const F& act) {
   start_log("coordinator");
@@ -31,7 +31,7 @@ std::string as_text(const LogEvent& event) {
   return logged(LogFormat::kText, [&] { log_event(event); });
 }
 
-// Parses strictly, and sees that it was one line.
+// Parses JSON and checks that it is a single line.
 Json as_json(const LogEvent& event) {
   const std::string line = logged(LogFormat::kJson, [&] { log_event(event); });
   EXPECT_EQ(line.find('\n'), line.size() - 1);
@@ -58,7 +58,7 @@ TEST(EventLog, TextNamesTheEventAndItsFields) {
             "coordinator: info node_up seconds=0.25 again=true\n");
 }
 
-TEST(EventLog, TextOfALineForPeopleIsTheMessageAlone) {
+TEST(EventLog, PlainTextShowsOnlyTheMessage) {
   EXPECT_EQ(as_text({.message = "ready"}), "coordinator: ready\n");
   EXPECT_EQ(as_text({.level = LogLevel::kError,
                      .event = "listening",

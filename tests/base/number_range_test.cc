@@ -7,7 +7,7 @@
 namespace gradmill {
 namespace {
 
-TEST(NumberRange, HasItsEndsUnlessItSaysOtherwise) {
+TEST(NumberRange, IsInclusiveByDefault) {
   constexpr NumberRange kShare = {.least = 0, .most = 1};
   EXPECT_TRUE(kShare.contains(0));
   EXPECT_TRUE(kShare.contains(1));
@@ -25,7 +25,7 @@ TEST(NumberRange, HasNoInfinityAndNoNan) {
   }
 }
 
-TEST(NumberRange, ReadsWholeNumbersAsSuch) {
+TEST(NumberRange, ParsesIntegers) {
   constexpr NumberRange kCount = {.least = 1, .most = 1e9, .whole = true};
   EXPECT_FALSE(kCount.contains(1.5));
   EXPECT_EQ(kCount.parse("1000000000"), 1e9);
@@ -36,7 +36,7 @@ TEST(NumberRange, ReadsWholeNumbersAsSuch) {
   EXPECT_EQ(kFraction.parse("1"), std::nullopt);
 }
 
-TEST(NumberRange, SaysWhatItHas) {
+TEST(NumberRange, DescribesItself) {
   EXPECT_EQ(NumberRange{}.in_words(), "a number of at least 0");
   EXPECT_EQ(kAboveZero.in_words(), "a number above 0");
   EXPECT_EQ(kFraction.in_words(), "a number of at least 0 and below 1");

@@ -7,7 +7,7 @@
 namespace gradmill {
 namespace {
 
-TEST(ParseInteger, TakesTheWholeTextOrNothing) {
+TEST(ParseInteger, RequiresTheWholeTextToMatch) {
   EXPECT_EQ(parse_integer<int>("42"), 42);
   EXPECT_EQ(parse_integer<int>("-42"), -42);
   EXPECT_EQ(parse_integer<int>("007"), 7);
@@ -25,7 +25,7 @@ TEST(ParseInteger, KeepsTheRangeOfItsType) {
   EXPECT_EQ(parse_integer<std::int64_t>("-9223372036854775808"), INT64_MIN);
 }
 
-TEST(ParseReal, TakesTheWholeTextOrNothing) {
+TEST(ParseReal, RequiresTheWholeTextToMatch) {
   EXPECT_EQ(parse_real<double>("0.25"), 0.25);
   EXPECT_EQ(parse_real<double>("-1e-3"), -1e-3);
   EXPECT_EQ(parse_real<double>(".5"), 0.5);

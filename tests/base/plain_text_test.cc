@@ -11,7 +11,7 @@ namespace {
 
 using namespace std::string_literals;
 
-// What commands a terminal, hides or misleads, and how it is written out.
+// Unsafe strings and their escaped forms.
 const std::map<std::string, std::string>& unseen() {
   static const std::map<std::string, std::string> all = {
       {"\x1b[2J", R"(\x1b[2J)"},
@@ -33,9 +33,10 @@ const std::map<std::string, std::string>& unseen() {
   return all;
 }
 
-TEST(PlainText, OfAnyScriptStaysAsItIs) {
+TEST(PlainText, LeavesPrintableTextUnchanged) {
   for (const std::string text : {"",
                                  "a b~",
+                                 "\u2192\uFE0F",
                                  R"(C:\new "x" \d)",
                                  "Grüße, Ελλάδα, Москва",
                                  "数字 かな 한국어",
@@ -50,7 +51,7 @@ TEST(PlainText, OfAnyScriptStaysAsItIs) {
   }
 }
 
-TEST(PlainText, HasAllElseWrittenOut) {
+TEST(PlainText, EscapesUnsafeCharacters) {
   for (const auto& [text, plain] : unseen()) {
     EXPECT_FALSE(is_plain_text(text)) << plain;
     EXPECT_EQ(plain_line(text), plain);
@@ -86,7 +87,7 @@ TEST(PlainText, IsQuotedInWholeCharacters) {
   EXPECT_EQ(quoted_value("", 3), "''");
 }
 
-TEST(PlainText, TakesColumnsNotBytes) {
+TEST(PlainText, MeasuresDisplayWidth) {
   EXPECT_EQ(columns_of("Grüße"), 5U);
   EXPECT_EQ(columns_of("u\u0308"), 1U);
   EXPECT_EQ(columns_of("数字"), 4U);

@@ -14,7 +14,7 @@
 namespace gradmill {
 namespace {
 
-TEST(Processors, AreThoseOfTheAffinity) {
+TEST(Processors, RespectTheAffinityMask) {
   std::jthread([] {
     cpu_set_t one;
     CPU_ZERO(&one);
@@ -24,7 +24,7 @@ TEST(Processors, AreThoseOfTheAffinity) {
   }).join();
 }
 
-TEST(Processors, GoByTheLeastQuotaOfAGroupAndThoseAboveIt) {
+TEST(Processors, RespectTheTightestCgroupQuota) {
   const auto root =
       std::filesystem::temp_directory_path() / ("gradmill-groups-" + std::to_string(::getpid()));
   std::filesystem::create_directories(root / "a/b");

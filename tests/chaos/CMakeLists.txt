@@ -1,6 +1,6 @@
 gradmill_optimise_tests()
 
-# Chaos: real processes under seeded faults. What judges and draws is a library, for its tests.
+# Chaos: real processes under seeded faults. The logic is a library, so that it can be tested.
 gradmill_test_library(gradmill_chaos_core SOURCES
   frame_filter.cc injector.cc jobs.cc lane.cc measures.cc network_namespace.cc observer.cc plan.cc
   proxy.cc report.cc stage.cc
@@ -14,7 +14,7 @@ gradmill_test(chaos_unit_test unit
 add_executable(gradmill_chaos main.cc)
 target_link_libraries(gradmill_chaos PRIVATE gradmill_chaos_core gradmill_options gradmill_warnings)
 
-# Each fault once: this seed needs the least time for that.
+# This seed covers every fault in the shortest time.
 if(configuration STREQUAL "release")
   add_test(NAME release.chaos.short COMMAND gradmill_chaos --minutes 0.4 --seed 925)
   set_tests_properties(release.chaos.short PROPERTIES LABELS chaos PROCESSORS 2 COST 100 TIMEOUT 600)

@@ -1,4 +1,4 @@
-// Finds the messages in a stream of bytes, to lose some of them whole.
+// Drops whole messages from a byte stream.
 #pragma once
 
 #include <cstddef>
@@ -9,17 +9,17 @@
 
 namespace gradmill::chaos {
 
-/// One direction of a connection with framed messages: four bytes of length, highest first, and so
-/// many bytes. Bytes come in pieces of any size.
+/// Filters one direction of a connection. A frame is a four-byte big-endian length followed by that
+/// many bytes. Input arrives in chunks of any size.
 class FrameFilter {
  public:
-  /// What of `bytes` passes. `is_lost` is asked once a frame, at its first byte.
+  /// Returns the bytes that pass. Calls `is_lost` once per frame, at its first byte.
   [[nodiscard]] std::string pass(std::string_view bytes, const std::function<bool()>& is_lost);
 
  private:
-  std::size_t header_ = 0;  // bytes of the length that have come
+  std::size_t header_ = 0;  // The bytes of the length that have arrived.
   std::uint32_t length_ = 0;
-  std::uint64_t left_ = 0;  // of the frame's content
+  std::uint64_t left_ = 0;  // The remaining bytes of the payload.
   bool lost_ = false;
 };
 

@@ -39,7 +39,7 @@ bool asks_to_leave(Fault fault) {
   return fault == Fault::kRestartNode || fault == Fault::kRestartCoordinator;
 }
 
-/// Words of `client fault set` behind the target, none for other faults.
+/// Returns the fault's arguments for `client fault set`, if it uses that command.
 std::vector<std::string> order_of(Fault fault) {
   switch (fault) {
     case Fault::kPresetLow:
@@ -102,7 +102,7 @@ void end_process_fault(Fault fault, Place place, Stage& stage) {
   stage.start(place);
 }
 
-/// Whether it took place.
+/// Returns whether the fault was injected.
 bool begin(Fault fault, Place place, Stage& stage) {
   if (is_process_fault(fault)) {
     begin_process_fault(fault, place, stage);
@@ -121,7 +121,7 @@ bool begin(Fault fault, Place place, Stage& stage) {
   return true;
 }
 
-/// Whether it has ended; if not, it is to be tried again.
+/// Returns whether the fault was healed. If not, the caller retries.
 bool end(Fault fault, Place place, Stage& stage) {
   if (is_process_fault(fault)) {
     end_process_fault(fault, place, stage);
@@ -130,7 +130,8 @@ bool end(Fault fault, Place place, Stage& stage) {
       stage.set_interface(true);
     }
   } else if (!order_of(fault).empty()) {
-    // The coordinator, which passes it on, may be away. A fault that seemed not to be set may be.
+    // The coordinator relays the command and may be down. A command that failed may still have
+    // taken effect.
     return !stage.has_fault_injection() || stage.order_fault("clear", place, {});
   } else {
     stage.set_link(place, {});
@@ -149,14 +150,14 @@ bool sleep_until(std::chrono::steady_clock::time_point time, const std::atomic<b
 
 }  // namespace
 
-std::vector<MadeStrike> inject(const Plan& plan,
-                               Stage& stage,
-                               const RunClock& clock,
-                               const std::atomic<bool>& interrupted) {
-  std::vector<MadeStrike> made;
-  for (const Strike& strike : plan.strikes) {
-    made.push_back({.fault = strike.fault, .places = strike.places, .nodes = {}});
-    for (const Place place : strike.places) {
+std::vector<MadeInjection> inject(const Plan& plan,
+                                  Stage& stage,
+                                  const RunClock& clock,
+                                  const std::atomic<bool>& interrupted) {
+  std::vector<MadeInjection> made;
+  for (const Injection& injection : plan.injections) {
+    made.push_back({.fault = injection.fault, .places = injection.places, .nodes = {}});
+    for (const Place place : injection.places) {
       if (static_cast<std::size_t>(place) < kNodes) {
         made.back().nodes.push_back(stage.address(place));
       }
@@ -172,17 +173,17 @@ std::vector<MadeStrike> inject(const Plan& plan,
     if (!sleep_until(start + at, interrupted)) {
       break;
     }
-    MadeStrike& strike = made[step.strike];
+    MadeInjection& injection = made[step.injection];
     const Seconds now = clock.now();
     if (step.act == Act::kBegin) {
-      strike.began = strike.took_place ? strike.began : now;
-      strike.took_place = begin(strike.fault, step.place, stage);
+      injection.began = injection.took_place ? injection.began : now;
+      injection.took_place = begin(injection.fault, step.place, stage);
       continue;
     }
-    // A process is back when it starts to start.
-    strike.ended = now;
-    if (!end(strike.fault, step.place, stage)) {
-      // Behind all that is due: that may bring the coordinator back.
+    // The start-up of a process counts towards its recovery time.
+    injection.ended = now;
+    if (!end(injection.fault, step.place, stage)) {
+      // Retry after the other due steps, which may restart the coordinator.
       const auto elapsed =
           std::chrono::ceil<milliseconds>(std::chrono::steady_clock::now() - start);
       steps.emplace(std::max(at, elapsed) + kLookEvery, step);

@@ -4,7 +4,7 @@
 #include <stdexcept>
 #include <utility>
 
-#include "program/exit_code.h"
+#include "base/program/exit_code.h"
 #include "system/cluster.h"
 #include "system/process.h"
 
@@ -18,7 +18,7 @@ using system_test::Process;
 
 constexpr milliseconds kGlance{200};
 constexpr milliseconds kPause{200};
-/// A client that shows nothing for so long has lost its way; another one follows the job then.
+/// A client that is silent for this long is replaced.
 constexpr seconds kPatience{120};
 
 std::vector<std::string> client_words(const JobKind& kind,
@@ -184,7 +184,7 @@ bool JobRunner::try_once(const JobKind& kind, std::uint16_t port, JobRun& run) {
     }
   }
   if (code == program::kUnreachable) {
-    run.why = "the last client said: " + client.err();
+    run.why = "the last client reported: " + client.err();
     return false;
   }
   if (code != 0) {

@@ -1,4 +1,4 @@
-// The jobs of a run: submitted and followed through everything, their results compared.
+// Submits the jobs of a run, follows them through faults and compares their results.
 #pragma once
 
 #include <atomic>
@@ -16,41 +16,38 @@ namespace gradmill::chaos {
 /// A specification of a job.
 struct JobKind {
   std::string name;
-  std::vector<std::string> words;  ///< Of the client, after host and port.
+  std::vector<std::string> words;  ///< The client's arguments after host and port.
   std::string hash;                ///< `parameters_sha256` of a run without faults.
-  std::string table{};  ///< The one file that it learns from; empty: all shards of the letters.
+  std::string table{};             ///< The training file; empty for the letters dataset.
 };
 
-/// All of a second or two on two processors, each with another way of training.
+/// Returns jobs with different training methods. Each takes a second or two on two processors.
 [[nodiscard]] std::vector<JobKind> job_kinds();
 
-/// Trains each kind once, one after the other, with the client connecting to `port`, and notes the
-/// hashes. Throws if one fails.
+/// Trains each kind once through `port`, and records the hashes. Throws if a job fails.
 void note_hashes(std::vector<JobKind>& kinds, std::uint16_t port);
 
 enum class Outcome {
   kSame,     ///< The hash of the run without faults.
-  kWrong,    ///< Another one.
-  kFailed,   ///< The job ended without a result, or the client gave up for another reason than
-             ///< that the coordinator did not answer.
-  kUnended,  ///< Not in time.
+  kWrong,    ///< A different hash.
+  kFailed,   ///< The job failed, or the client reported an error other than a lost connection.
+  kUnended,  ///< The job timed out.
 };
 
 struct JobRun {
   std::string id;
   std::string kind;
   Outcome outcome = Outcome::kUnended;
-  std::string why;  ///< Unless it is kSame.
+  std::string why;  ///< Explains any outcome except kSame.
   Seconds began = 0;
   Seconds ended = 0;
-  int clients = 0;  ///< That were needed: each submits with the same id.
+  int clients = 0;  ///< The clients that were started, all with the same job id.
 };
 
-/// Keeps jobs in the coordinator's queue, each by a thread that runs one client at a time.
+/// Keeps the coordinator supplied with jobs. Each thread runs one client at a time.
 class JobRunner {
  public:
-  /// A thread for each of `ports`, to which its clients connect; ids begin with `prefix`. `clock`
-  /// must outlive it.
+  /// Starts one thread per port. Job ids begin with `prefix`. `clock` must outlive this object.
   JobRunner(std::vector<JobKind> kinds,
             const std::vector<std::uint16_t>& ports,
             std::string prefix,
@@ -66,15 +63,15 @@ class JobRunner {
  private:
   void work(std::uint16_t port);
   [[nodiscard]] JobRun next_job();
-  /// True once it knows the outcome.
+  /// Returns true once the outcome is known.
   [[nodiscard]] bool try_once(const JobKind& kind, std::uint16_t port, JobRun& run);
   [[nodiscard]] const JobKind& kind_of(const JobRun& run) const;
 
   const std::vector<JobKind> kinds_;
   const std::string prefix_;
   const RunClock& clock_;
-  std::atomic<bool> closing_ = false;   // no further jobs
-  std::atomic<bool> stopping_ = false;  // at once
+  std::atomic<bool> closing_ = false;   // Start no further jobs.
+  std::atomic<bool> stopping_ = false;  // Abandon the running jobs.
   std::mutex mutex_;
   std::condition_variable idle_;
   std::size_t working_ = 0;  // guarded by mutex_, like those below

@@ -10,12 +10,12 @@ namespace {
 constexpr std::size_t kRoom = 256 * 1024;
 /// Heartbeats queue behind other bytes: half a second of 64 kbit/s.
 constexpr std::size_t kRoomOfSlowLink = 4 * 1024;
-/// So that a limited rate is one, and not bursts.
+/// Small chunks keep a limited rate smooth.
 constexpr std::size_t kPiece = 512;
 
-milliseconds jitter_of(const LaneConditions& conditions, simulation::Dice& dice) {
+milliseconds jitter_of(const LaneConditions& conditions, simulation::Random& random) {
   const auto width = static_cast<std::uint32_t>(2 * conditions.jitter.count());
-  return milliseconds(dice.between(0U, width)) - conditions.jitter;
+  return milliseconds(random.between(0U, width)) - conditions.jitter;
 }
 
 }  // namespace
@@ -24,13 +24,13 @@ void Lane::take(std::string_view bytes,
                 const LaneConditions& conditions,
                 Clock::time_point now,
                 LinkTime& link_free,
-                simulation::Dice& dice) {
+                simulation::Random& random) {
   silent_ = silent_ || conditions.loses_all;
-  std::string passed = frames_.pass(bytes, [&] { return dice.chance(conditions.lost_frames); });
+  std::string passed = frames_.pass(bytes, [&] { return random.chance(conditions.lost_frames); });
   if (silent_) {
     return;
   }
-  const Clock::time_point delayed = now + conditions.delay + jitter_of(conditions, dice);
+  const Clock::time_point delayed = now + conditions.delay + jitter_of(conditions, random);
   while (!passed.empty()) {
     const std::size_t size =
         conditions.bytes_per_second > 0 ? std::min(kPiece, passed.size()) : passed.size();

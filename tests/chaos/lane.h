@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "chaos/frame_filter.h"
-#include "simulation/dice.h"
+#include "simulation/random.h"
 
 namespace gradmill::chaos {
 
@@ -25,9 +25,9 @@ struct LaneConditions {
   std::size_t bytes_per_second = 0;  ///< 0: no limit.
 };
 
-/// Bytes on their way, in order. What is lost is lost for good: from then on all of it is, as with
-/// a firewall that has forgotten the connection, since TCP never skips bytes. A lost frame is left
-/// out alone: as if the one that sent it had never done so. Single-threaded; knows no sockets.
+/// An ordered queue of bytes in transit. TCP never skips bytes, so after a loss all later bytes are
+/// lost too, as behind a firewall that has dropped the connection. A lost frame does not affect
+/// later frames. Not thread-safe.
 class Lane {
  public:
   /// When the link is free again, for all its lanes of one direction.
@@ -38,8 +38,8 @@ class Lane {
             const LaneConditions& conditions,
             Clock::time_point now,
             LinkTime& link_free,
-            simulation::Dice& dice);
-  /// The sender has closed. That, too, may be lost.
+            simulation::Random& random);
+  /// Records that the sender has closed the connection. The close may be lost.
   void close(const LaneConditions& conditions) {
     closed_ = true;
     silent_ = silent_ || conditions.loses_all;
@@ -47,13 +47,13 @@ class Lane {
 
   /// The bytes that are due, empty if none are.
   [[nodiscard]] std::string_view due(Clock::time_point now) const;
-  /// So many of them were passed on.
+  /// Removes bytes that have been delivered.
   void passed_on(std::size_t size);
   /// When the next bytes are due.
   [[nodiscard]] std::optional<Clock::time_point> next() const;
-  /// Whether it has no room for more: a slow link fills up, and its sender has to wait.
+  /// Returns whether the buffer is full, which applies backpressure to the sender.
   [[nodiscard]] bool full(const LaneConditions& conditions) const;
-  /// The receiver is to be told that no more comes.
+  /// Returns whether the close should now be delivered to the receiver.
   [[nodiscard]] bool ended() const { return closed_ && chunks_.empty() && !silent_; }
   [[nodiscard]] bool silent() const { return silent_; }
 

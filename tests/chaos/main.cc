@@ -1,4 +1,4 @@
-// Chaos. See scripts/chaos.
+// The chaos test. See scripts/chaos.
 #include <signal.h>
 
 #include <atomic>
@@ -30,7 +30,7 @@ using namespace gradmill;
 using namespace gradmill::chaos;
 
 constexpr std::chrono::seconds kLastJobs{300};
-/// In which jobs are still submitted, so that recoveries show.
+/// Jobs are submitted for this long after the last fault, so that recovery is observable.
 constexpr std::chrono::seconds kAftermath{5};
 /// Idle connections are closed by the other end within 30 s.
 constexpr std::chrono::seconds kQuiet{60};
@@ -53,7 +53,7 @@ bool read_number(std::string_view text, Number& number) {
   return error == std::errc{} && end == text.data() + text.size();
 }
 
-/// False if the value is none of that option, or the option none of ours.
+/// Returns false for an unknown option or an invalid value.
 bool read_option(const std::string& name, const std::string& value, Options& options) {
   if (name == "--minutes") {
     return read_number(value, options.minutes) && options.minutes > 0 && options.minutes <= 10'000;
@@ -69,7 +69,7 @@ bool read_option(const std::string& name, const std::string& value, Options& opt
   return name == "--format" && (options.json || value == "text");
 }
 
-/// Nothing if an option is wrong, which is named on stderr then.
+/// Prints an error and returns nullopt if an option is invalid.
 std::optional<Options> read_options(std::span<char*> arguments) {
   Options options;
   for (std::size_t n = 0; n < arguments.size(); ++n) {
@@ -80,8 +80,8 @@ std::optional<Options> read_options(std::span<char*> arguments) {
     }
     const std::string value = n + 1 < arguments.size() ? arguments[n + 1] : "";
     if (++n == arguments.size() || !read_option(name, value, options)) {
-      static_cast<void>(
-          std::fprintf(stderr, "chaos: '%s %s' is no option\n", name.c_str(), value.c_str()));
+      static_cast<void>(std::fprintf(
+          stderr, "chaos: '%s %s' is not a valid option\n", name.c_str(), value.c_str()));
       return std::nullopt;
     }
   }
@@ -96,9 +96,9 @@ void list_faults() {
   }
 }
 
-void tell(const std::string& what) { std::cerr << "chaos: " << what << "\n"; }
+void print_status(const std::string& what) { std::cerr << "chaos: " << what << "\n"; }
 
-/// Of all processes, once no job is there and connections have had time to go.
+/// Samples all processes after the jobs have ended and idle connections have closed.
 std::vector<ResourceSample> quiet_resources(const Stage& stage,
                                             const RunClock& clock,
                                             const std::vector<ResourceSample>& base) {
@@ -120,25 +120,26 @@ Record run(const Options& options) {
       options.seed, std::chrono::milliseconds(static_cast<std::int64_t>(options.minutes * 60'000)));
   Stage stage({.seed = options.seed,
                .coordinator_started = [&](const auto& process) { log.follow(process); }});
-  tell("seed " + std::to_string(options.seed) + ", " + std::to_string(plan.strikes.size()) +
-       " faults; first " + std::to_string(kinds.size()) + " jobs without any");
+  print_status("seed " + std::to_string(options.seed) + ", " +
+               std::to_string(plan.injections.size()) + " faults; first " +
+               std::to_string(kinds.size()) + " jobs without faults");
   note_hashes(kinds, stage.coordinator_port());
 
   Record record{.seed = options.seed};
   record.base = quiet_resources(stage, clock, {});
   Observer observer(stage, log, clock);
-  // Some clients have no bad link, so that nodes have work while others are cut off.
+  // Some clients bypass the proxy, so that nodes have work while other clients are cut off.
   const std::uint16_t bad = stage.client_port();
   const std::uint16_t good = stage.coordinator_port();
   JobRunner jobs(kinds, {bad, good, bad, good}, "chaos-", clock);
-  tell("faults from second " + std::to_string(static_cast<int>(clock.now())) + " on");
+  print_status("faults from second " + std::to_string(static_cast<int>(clock.now())) + " on");
   const Seconds begin = clock.now();
-  record.strikes = inject(plan, stage, clock, interrupted);
+  record.injections = inject(plan, stage, clock, interrupted);
   record.minutes = (clock.now() - begin) / 60;
   if (interrupted) {
     return record;
   }
-  tell("no faults any more; waiting for the last jobs");
+  print_status("all faults have ended; waiting for the last jobs");
   static_cast<void>(system_test::eventually([] { return interrupted.load(); }, kAftermath));
   record.jobs = jobs.finish(kLastJobs);
   record.after = quiet_resources(stage, clock, record.base);
@@ -165,7 +166,7 @@ int run_and_report(const Options& options) {
     std::ofstream file(options.timeline);
     write_timeline(record, file);
     if (!file.flush()) {
-      tell(options.timeline + ": cannot be written");
+      print_status(options.timeline + ": cannot be written");
       return kUsage;
     }
   }
@@ -190,7 +191,7 @@ int main(int argc, char** argv) {
   try {
     return run_and_report(*options);
   } catch (const std::exception& error) {
-    tell(error.what());
+    print_status(error.what());
     return interrupted ? kInterrupted : kViolated;
   }
 }

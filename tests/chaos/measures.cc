@@ -11,7 +11,7 @@ namespace gradmill::chaos {
 
 namespace {
 
-/// What is noticed later than this after a strike has ended has other reasons.
+/// A problem that is logged this long after a fault has ended is not attributed to it.
 constexpr Seconds kNotice = 2;
 /// The log's times are cut to milliseconds.
 constexpr Seconds kResolution = 0.001;
@@ -60,16 +60,17 @@ std::optional<Seconds> next_round(Seconds after, std::span<const LogEntry> log) 
   return std::nullopt;
 }
 
-/// The longest time between `from` and `to` in which neither `node` nor the coordinator was struck.
+/// Returns the longest interval in [from, to] without a fault in `node` or the coordinator.
 Seconds longest_calm(Seconds from,
                      Seconds to,
                      const std::string& node,
-                     std::span<const MadeStrike> all) {
+                     std::span<const MadeInjection> all) {
   std::multimap<Seconds, Seconds> ends_by_begin;
-  for (const MadeStrike& strike : all) {
-    if (strike.took_place && strike.began < to &&
-        (has(strike.places, Place::kCoordinator) || std::ranges::count(strike.nodes, node) > 0)) {
-      ends_by_begin.emplace(strike.began, strike.ended);
+  for (const MadeInjection& injection : all) {
+    if (injection.took_place && injection.began < to &&
+        (has(injection.places, Place::kCoordinator) ||
+         std::ranges::count(injection.nodes, node) > 0)) {
+      ends_by_begin.emplace(injection.began, injection.ended);
     }
   }
   Seconds longest = 0;
@@ -95,43 +96,43 @@ std::optional<LogEntry> parse_log_line(const std::string& line, double start) {
       *time - start, object.value("event", ""), object.value("node", ""), object.value("job", "")};
 }
 
-bool is_noticeable(const MadeStrike& strike) {
-  return !strike.nodes.empty() && !has(strike.places, Place::kCoordinator);
+bool is_noticeable(const MadeInjection& injection) {
+  return !injection.nodes.empty() && !has(injection.places, Place::kCoordinator);
 }
 
-bool is_recoverable(const MadeStrike& strike) {
-  return !strike.nodes.empty() || has(strike.places, Place::kCoordinator);
+bool is_recoverable(const MadeInjection& injection) {
+  return !injection.nodes.empty() || has(injection.places, Place::kCoordinator);
 }
 
-std::optional<Seconds> detection(const MadeStrike& strike, std::span<const LogEntry> log) {
-  if (!is_noticeable(strike)) {
+std::optional<Seconds> detection(const MadeInjection& injection, std::span<const LogEntry> log) {
+  if (!is_noticeable(injection)) {
     return std::nullopt;
   }
   for (const LogEntry& entry : log) {
-    if (entry.at + kResolution >= strike.began && entry.at <= strike.ended + kNotice &&
+    if (entry.at + kResolution >= injection.began && entry.at <= injection.ended + kNotice &&
         tells_of_trouble(entry.event) &&
-        std::count(strike.nodes.begin(), strike.nodes.end(), entry.node) > 0) {
-      return std::max(0.0, entry.at - strike.began);
+        std::count(injection.nodes.begin(), injection.nodes.end(), entry.node) > 0) {
+      return std::max(0.0, entry.at - injection.began);
     }
   }
   return std::nullopt;
 }
 
-std::optional<Seconds> recovery(const MadeStrike& strike,
+std::optional<Seconds> recovery(const MadeInjection& injection,
                                 std::span<const LogEntry> log,
                                 std::span<const ResultCount> results,
-                                std::span<const MadeStrike> all) {
-  if (has(strike.places, Place::kCoordinator)) {
-    const std::optional<Seconds> next = next_round(strike.ended, log);
-    return next ? std::optional(longest_calm(strike.ended, *next, "", all)) : std::nullopt;
+                                std::span<const MadeInjection> all) {
+  if (has(injection.places, Place::kCoordinator)) {
+    const std::optional<Seconds> next = next_round(injection.ended, log);
+    return next ? std::optional(longest_calm(injection.ended, *next, "", all)) : std::nullopt;
   }
   std::optional<Seconds> longest;
-  for (const std::string& node : strike.nodes) {
-    const std::optional<Seconds> next = next_result(node, strike.ended, results);
+  for (const std::string& node : injection.nodes) {
+    const std::optional<Seconds> next = next_result(node, injection.ended, results);
     if (!next) {
       return std::nullopt;
     }
-    longest = std::max(longest.value_or(0), longest_calm(strike.ended, *next, node, all));
+    longest = std::max(longest.value_or(0), longest_calm(injection.ended, *next, node, all));
   }
   return longest;
 }

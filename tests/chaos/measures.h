@@ -1,4 +1,4 @@
-// What a run has seen, and what follows from it. No threads, no clock.
+// The observations of a run, and pure functions that derive metrics from them.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@
 
 namespace gradmill::chaos {
 
-/// Seconds since the run began, by the system's clock, which logs have, too.
+/// Seconds since the run began, by the system clock that the logs use.
 using Seconds = double;
 
 inline constexpr double kMebibyte = 1024.0 * 1024.0;
@@ -21,52 +21,49 @@ inline constexpr double kMebibyte = 1024.0 * 1024.0;
 struct LogEntry {
   Seconds at = 0;
   std::string event;
-  std::string node;  ///< Empty if it is about none; so is `job`.
+  std::string node;  ///< Empty if not applicable, like `job`.
   std::string job;
 };
 
-/// The entry that a JSON line of the log holds, nothing for other lines. `start` is the run's
-/// first moment, in seconds since 1970.
+/// Parses a JSON log line; returns nullopt for other lines. `start` is the run's Unix start time.
 [[nodiscard]] std::optional<LogEntry> parse_log_line(const std::string& line, double start);
 
-/// How many results a node had given when it was asked.
+/// A sample of a node's count of finished tasks.
 struct ResultCount {
   Seconds at = 0;
   std::string node;
   std::uint64_t results = 0;
 };
 
-/// A strike that was made.
-struct MadeStrike {
+/// The record of an injection.
+struct MadeInjection {
   Fault fault = Fault::kKillNode;
   std::vector<Place> places;
-  std::vector<std::string> nodes;  ///< The addresses of those among the places.
+  std::vector<std::string> nodes;  ///< The addresses of the affected nodes.
   Seconds began = 0;
   Seconds ended = 0;
-  bool took_place = false;  ///< False: not possible here, or not obeyed.
+  bool took_place = false;  ///< False if the fault was unsupported or rejected.
 };
 
-/// Whether the coordinator could notice it: it strikes nodes, and not the coordinator itself.
-[[nodiscard]] bool is_noticeable(const MadeStrike& strike);
-/// Whether work can be seen to go on after it: it strikes nodes or the coordinator.
-[[nodiscard]] bool is_recoverable(const MadeStrike& strike);
+/// Returns whether the fault affects nodes but not the coordinator, which can thus detect it.
+[[nodiscard]] bool is_noticeable(const MadeInjection& injection);
+/// Returns whether the fault affects nodes or the coordinator, so that recovery is observable.
+[[nodiscard]] bool is_recoverable(const MadeInjection& injection);
 
-/// From the beginning of a strike on nodes to the first note in the log that one of them is
-/// suspect, failed or leaving, or that a task failed there; nothing if there is none, as with
-/// faults that are short or mild.
-[[nodiscard]] std::optional<Seconds> detection(const MadeStrike& strike,
+/// Returns the time from the start of a fault until the log reports a problem with an affected
+/// node. Returns nullopt if it never does, as with short or mild faults.
+[[nodiscard]] std::optional<Seconds> detection(const MadeInjection& injection,
                                                std::span<const LogEntry> log);
 
-/// From the end of a strike to the next result of each node that was struck; of the coordinator, to
-/// the next round that finished. Nothing if it was not seen, or only a client's link was struck.
-/// Where others of `all` strike the same node or the coordinator meanwhile, it is the longest part
-/// of that time without any.
-[[nodiscard]] std::optional<Seconds> recovery(const MadeStrike& strike,
+/// Returns the time from the end of a fault until each affected node's next result or, for the
+/// coordinator, until the next finished round. If other faults in `all` interfere, only the longest
+/// undisturbed interval counts. Returns nullopt if no recovery was observed.
+[[nodiscard]] std::optional<Seconds> recovery(const MadeInjection& injection,
                                               std::span<const LogEntry> log,
                                               std::span<const ResultCount> results,
-                                              std::span<const MadeStrike> all = {});
+                                              std::span<const MadeInjection> all = {});
 
-/// Of a process at a moment.
+/// A sample of a process's resource use.
 struct ResourceSample {
   Seconds at = 0;
   Place place = Place::kCoordinator;
@@ -76,18 +73,18 @@ struct ResourceSample {
   std::uint64_t memory_bytes = 0;  ///< Resident.
 };
 
-/// Which samples show whether memory grows for good.
+/// Selects the samples that are used to detect memory leaks.
 struct SlopeRule {
-  Seconds warm_up = 0;   ///< At the beginning of each life, which do not count.
-  Seconds span_min = 0;  ///< That the rest of all lives has to make up together.
+  Seconds warm_up = 0;   ///< The time to ignore after each process starts.
+  Seconds span_min = 0;  ///< The minimum total time that the other samples must cover.
 };
 
-/// By least squares within the lives of the place's processes, in MiB a minute; nothing where the
-/// rule says that it would say nothing.
+/// Returns the least-squares memory growth within process lifetimes, in MiB per minute, or nullopt
+/// if there are too few samples.
 [[nodiscard]] std::optional<double> memory_slope(std::span<const ResourceSample> samples,
                                                  Place place,
                                                  const SlopeRule& rule);
-/// The most that a process of the place had at any time.
+/// Returns the peak memory use of the processes at a place.
 [[nodiscard]] std::uint64_t memory_maximum(std::span<const ResourceSample> samples, Place place);
 
 struct Spread {

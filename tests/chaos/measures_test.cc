@@ -5,7 +5,7 @@
 namespace gradmill::chaos {
 namespace {
 
-MadeStrike strike_on(std::vector<Place> places, std::vector<std::string> nodes) {
+MadeInjection injection_on(std::vector<Place> places, std::vector<std::string> nodes) {
   return {.fault = Fault::kStopNode,
           .places = std::move(places),
           .nodes = std::move(nodes),
@@ -32,35 +32,35 @@ TEST(ChaosMeasures, DetectionIsTheFirstTroubleOfThatNode) {
                                      {10.6, "node_alive", "a:1", ""},
                                      {11, "node_suspect", "a:1", ""},
                                      {12, "node_failed", "a:1", ""}};
-  const auto seen = detection(strike_on({Place::kDirectNode}, {"a:1"}), log);
+  const auto seen = detection(injection_on({Place::kDirectNode}, {"a:1"}), log);
   ASSERT_TRUE(seen);
   EXPECT_DOUBLE_EQ(*seen, 1);
-  EXPECT_FALSE(detection(strike_on({Place::kDirectNode}, {"c:1"}), log));
-  EXPECT_FALSE(detection(strike_on({Place::kClient}, {}), log));
+  EXPECT_FALSE(detection(injection_on({Place::kDirectNode}, {"c:1"}), log));
+  EXPECT_FALSE(detection(injection_on({Place::kClient}, {}), log));
 }
 
 TEST(ChaosMeasures, ANodeHasRecoveredWithItsNextResult) {
   const std::vector<ResultCount> results = {
       {13, "a:1", 7}, {14.5, "a:1", 9}, {15, "a:1", 9}, {15, "b:1", 3}, {15.5, "a:1", 10}};
-  const auto again = recovery(strike_on({Place::kDirectNode}, {"a:1"}), {}, results);
+  const auto again = recovery(injection_on({Place::kDirectNode}, {"a:1"}), {}, results);
   ASSERT_TRUE(again);
   EXPECT_DOUBLE_EQ(*again, 1.5);
-  EXPECT_FALSE(
-      recovery(strike_on({Place::kDirectNode, Place::kProxiedNode}, {"a:1", "b:1"}), {}, results));
+  EXPECT_FALSE(recovery(
+      injection_on({Place::kDirectNode, Place::kProxiedNode}, {"a:1", "b:1"}), {}, results));
 }
 
-TEST(ChaosMeasures, TheTimeOfOtherStrikesOnTheNodeIsNoRecovery) {
+TEST(ChaosMeasures, RecoveryTimeExcludesOverlappingFaults) {
   const std::vector<ResultCount> results = {{14.5, "a:1", 9}, {24, "a:1", 10}};
-  const auto lasting = [](MadeStrike strike, Seconds began, Seconds ended) {
-    strike.began = began;
-    strike.ended = ended;
-    strike.took_place = true;
-    return strike;
+  const auto lasting = [](MadeInjection injection, Seconds began, Seconds ended) {
+    injection.began = began;
+    injection.ended = ended;
+    injection.took_place = true;
+    return injection;
   };
-  const MadeStrike first = strike_on({Place::kDirectNode}, {"a:1"});
-  const std::vector all = {lasting(strike_on({Place::kCoordinator}, {}), 22, 23),
+  const MadeInjection first = injection_on({Place::kDirectNode}, {"a:1"});
+  const std::vector all = {lasting(injection_on({Place::kCoordinator}, {}), 22, 23),
                            lasting(first, 15, 19),
-                           lasting(strike_on({Place::kProxiedNode}, {"b:1"}), 19, 22)};
+                           lasting(injection_on({Place::kProxiedNode}, {"b:1"}), 19, 22)};
   EXPECT_EQ(recovery(first, {}, results), 10);
   EXPECT_EQ(recovery(first, {}, results, all), 3);
 }
@@ -69,12 +69,12 @@ TEST(ChaosMeasures, TheCoordinatorHasRecoveredWithItsNextRound) {
   const std::vector<LogEntry> log = {{13, "round_finished", "", "x"},
                                      {14.2, "listening", "", ""},
                                      {15, "round_finished", "", "x"}};
-  const auto again = recovery(strike_on({Place::kCoordinator}, {}), log, {});
+  const auto again = recovery(injection_on({Place::kCoordinator}, {}), log, {});
   ASSERT_TRUE(again);
   EXPECT_DOUBLE_EQ(*again, 1);
 }
 
-TEST(ChaosMeasures, MemorySlopeIsThatWithinLives) {
+TEST(ChaosMeasures, MemorySlopeIgnoresRestarts) {
   // Two processes that grow by 1 MiB a minute; the second one starts much smaller.
   std::vector<ResourceSample> samples;
   for (int life = 0; life < 2; ++life) {

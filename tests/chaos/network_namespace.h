@@ -1,4 +1,4 @@
-// A network of one's own for a process, behind a link that can go down.
+// Isolates a process behind a network link that can go down.
 #pragma once
 
 #include <string>
@@ -6,8 +6,8 @@
 
 namespace gradmill::chaos {
 
-/// A network namespace `gradmill-chaos-PID` and a pair of interfaces to it from ours, gone with the
-/// object. One at a time. Needs root and iproute2; throws std::runtime_error without.
+/// Owns the network namespace `gradmill-chaos-PID` and a veth pair to it. Only one instance may
+/// exist at a time. Throws std::runtime_error without root privileges and iproute2.
 class NetworkNamespace {
  public:
   NetworkNamespace();
@@ -15,18 +15,18 @@ class NetworkNamespace {
   NetworkNamespace& operator=(const NetworkNamespace&) = delete;
   ~NetworkNamespace();
 
-  /// Whether there can be one here. Removes what processes that died have left behind.
+  /// Returns whether namespaces can be created. Removes those that dead processes have left.
   [[nodiscard]] static bool possible();
 
   /// The IPv4 address inside, reachable from outside.
   [[nodiscard]] const std::string& address() const { return address_; }
-  /// `command` so that it runs inside.
+  /// Wraps `command` to run in the namespace.
   [[nodiscard]] std::vector<std::string> inside(const std::vector<std::string>& command) const;
   void set_link(bool up) const;
 
  private:
   std::string name_;
-  std::string interface_;  // the outer one
+  std::string interface_;  // The host's end of the veth pair.
   std::string address_;
 };
 

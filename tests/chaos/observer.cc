@@ -60,7 +60,7 @@ std::vector<ResourceSample> sample_resources(const Stage& stage, Seconds now) {
   std::vector<ResourceSample> samples;
   for (const Stage::Running& process : stage.running()) {
     const std::string folder = "/proc/" + std::to_string(process.pid);
-    // This way a process that ends meanwhile is no exception, but text without numbers.
+    // If the process exits meanwhile, this yields empty text instead of an exception.
     std::ostringstream text;
     text << std::ifstream(folder + "/status").rdbuf();
     const std::string status = text.str();
@@ -122,7 +122,7 @@ void Observer::run() {
 void Observer::count_results() {
   const system_test::Ended answer = stage_.ask({"node", "stats", "--format", "json"});
   const Seconds now = clock_.now();
-  // While the coordinator is away there is none.
+  // There is no response while the coordinator is down.
   const nlohmann::json nodes = nlohmann::json::parse(answer.out, nullptr, false);
   if (answer.code != 0 || !nodes.is_array()) {
     return;

@@ -1,4 +1,4 @@
-// Watches a cluster from the side: the coordinator's log, results of nodes, resources.
+// Monitors a cluster: the coordinator's log, the nodes' results and resource use.
 #pragma once
 
 #include <condition_variable>
@@ -15,14 +15,14 @@
 
 namespace gradmill::chaos {
 
-/// Reads the log of one process of the coordinator after the other. Thread-safe.
+/// Reads the logs of successive coordinator processes. Thread-safe.
 class CoordinatorLog {
  public:
   explicit CoordinatorLog(const RunClock& clock) : clock_(clock) {}
 
-  /// From now on the log is that of `coordinator`; what the one before has said is read first.
+  /// Finishes reading the previous process's log, and switches to that of `coordinator`.
   void follow(std::shared_ptr<system_test::Process> coordinator);
-  /// Reads what is new.
+  /// Reads any new lines.
   void read();
   [[nodiscard]] std::vector<LogEntry> entries() const;
 
@@ -36,10 +36,10 @@ class CoordinatorLog {
   std::vector<LogEntry> entries_;
 };
 
-/// Resources of all processes that run, now.
+/// Samples the resource use of all running processes.
 [[nodiscard]] std::vector<ResourceSample> sample_resources(const Stage& stage, Seconds now);
 
-/// Asks, in a thread of its own, for results of nodes and for resources several times a second.
+/// Samples task counts and resource use several times a second, on its own thread.
 class Observer {
  public:
   struct Observations {
@@ -47,13 +47,13 @@ class Observer {
     std::vector<ResourceSample> resources;
   };
 
-  /// All must outlive it.
+  /// The arguments must outlive the observer.
   Observer(const Stage& stage, CoordinatorLog& log, const RunClock& clock);
   Observer(const Observer&) = delete;
   Observer& operator=(const Observer&) = delete;
   ~Observer();
 
-  /// Ends the watch.
+  /// Stops sampling.
   [[nodiscard]] Observations stop();
 
  private:

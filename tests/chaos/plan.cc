@@ -5,13 +5,13 @@
 #include <span>
 #include <utility>
 
-#include "simulation/dice.h"
+#include "simulation/random.h"
 
 namespace gradmill::chaos {
 
 namespace {
 
-using simulation::Dice;
+using simulation::Random;
 
 struct FaultText {
   std::string_view name;
@@ -38,7 +38,7 @@ constexpr std::array<FaultText, kFaults> kTexts = {{
     {"preset-low", "`client fault set ... low` on a node or the coordinator for up to 4 s"},
     {"preset-mid", "the same with preset mid"},
     {"preset-high", "the same with preset high"},
-    {"corrupt", "a node spoils every second result for up to 4 s"},
+    {"corrupt", "a node corrupts every second result for up to 4 s"},
     {"slow-node", "a node's tasks take ten times as long for up to 4 s"},
 }};
 
@@ -65,7 +65,7 @@ constexpr std::array kTheSpared = {Place::kSparedNode};
 constexpr std::array kAllThatDies = {
     Place::kCoordinator, Place::kDirectNode, Place::kProxiedNode, Place::kJoinedNode};
 
-/// The places of which one is struck, or all.
+/// The possible targets of a fault.
 struct Reach {
   std::span<const Place> places;
   bool all = false;
@@ -111,37 +111,38 @@ Reach reach_of(Fault fault) {
 }
 
 template <class Values>
-void shuffle(Values& values, Dice& dice) {
+void shuffle(Values& values, Random& random) {
   for (std::size_t n = values.size(); n > 1; --n) {
-    std::swap(values[n - 1], values[dice.below(n)]);
+    std::swap(values[n - 1], values[random.below(n)]);
   }
 }
 
 class Planner {
  public:
-  explicit Planner(std::uint64_t seed) : dice_(seed) {}
+  explicit Planner(std::uint64_t seed) : random_(seed) {}
 
   void add(Fault fault) {
     const Reach reach = reach_of(fault);
-    Strike strike{.fault = fault, .begins = {}, .ends = {}, .places = {}};
+    Injection injection{.fault = fault, .begins = {}, .ends = {}, .places = {}};
     if (reach.all) {
-      strike.places.assign(reach.places.begin(), reach.places.end());
+      injection.places.assign(reach.places.begin(), reach.places.end());
     } else {
-      strike.places.push_back(reach.places[dice_.below(reach.places.size())]);
+      injection.places.push_back(reach.places[random_.below(reach.places.size())]);
     }
-    strike.begins = latest_ + milliseconds(dice_.between(300, 1200));
-    for (const Place place : strike.places) {
-      strike.begins = std::max(strike.begins, free_[static_cast<std::size_t>(place)]);
+    injection.begins = latest_ + milliseconds(random_.between(300, 1200));
+    for (const Place place : injection.places) {
+      injection.begins = std::max(injection.begins, free_[static_cast<std::size_t>(place)]);
     }
-    latest_ = strike.begins;
-    strike.ends = strike.begins + milliseconds(dice_.between(reach.shortest_ms, reach.longest_ms));
-    add_steps(strike);
-    // A rest, in which it is seen that the place is used again.
-    const auto rest = milliseconds(dice_.between(1000, 3000));
-    for (const Place place : strike.places) {
-      free_[static_cast<std::size_t>(place)] = strike.ends + rest;
+    latest_ = injection.begins;
+    injection.ends =
+        injection.begins + milliseconds(random_.between(reach.shortest_ms, reach.longest_ms));
+    add_steps(injection);
+    // Leave time to observe the recovery.
+    const auto rest = milliseconds(random_.between(1000, 3000));
+    for (const Place place : injection.places) {
+      free_[static_cast<std::size_t>(place)] = injection.ends + rest;
     }
-    plan_.strikes.push_back(std::move(strike));
+    plan_.injections.push_back(std::move(injection));
   }
 
   [[nodiscard]] milliseconds latest() const { return latest_; }
@@ -154,28 +155,28 @@ class Planner {
   }
 
  private:
-  void add_steps(const Strike& strike) {
-    std::vector<Place> order = strike.places;
-    const bool spread = strike.fault == Fault::kSwizzle;
+  void add_steps(const Injection& injection) {
+    std::vector<Place> order = injection.places;
+    const bool spread = injection.fault == Fault::kSwizzle;
     const milliseconds part =
-        spread ? (strike.ends - strike.begins) / (2 * static_cast<int>(order.size()))
+        spread ? (injection.ends - injection.begins) / (2 * static_cast<int>(order.size()))
                : milliseconds(0);
     for (const Act act : {Act::kBegin, Act::kEnd}) {
       if (spread) {
-        shuffle(order, dice_);
+        shuffle(order, random_);
       }
       // The last place is healed at the very end.
       milliseconds at = act == Act::kBegin
-                            ? strike.begins
-                            : strike.ends - part * (static_cast<int>(order.size()) - 1);
+                            ? injection.begins
+                            : injection.ends - part * (static_cast<int>(order.size()) - 1);
       for (const Place place : order) {
-        plan_.steps.push_back({at, act, place, plan_.strikes.size()});
+        plan_.steps.push_back({at, act, place, plan_.injections.size()});
         at += part;
       }
     }
   }
 
-  Dice dice_;
+  Random random_;
   Plan plan_;
   milliseconds latest_{};
   std::array<milliseconds, kPlaces> free_{};
@@ -201,7 +202,7 @@ std::string_view name_of(Place place) { return kPlaceNames[static_cast<std::size
 
 Plan make_plan(std::uint64_t seed, milliseconds length) {
   Planner planner(seed);
-  Dice order(simulation::mixed(seed));
+  Random order(simulation::mixed(seed));
   std::vector<Fault> faults = all_faults();
   for (bool first = true; first || planner.latest() < length; first = false) {
     shuffle(faults, order);

@@ -1,4 +1,4 @@
-// What a run of chaos does to its cluster, drawn from its seed.
+// The schedule of faults in a chaos run, generated from its seed.
 #pragma once
 
 #include <chrono>
@@ -15,35 +15,35 @@ using std::chrono::milliseconds;
 enum class Fault {
   kKillNode,         ///< SIGKILL, and a start later.
   kStopNode,         ///< SIGSTOP, and SIGCONT later.
-  kRestartNode,      ///< SIGTERM: the planned leave; and a start later.
-  kKillCoordinator,  ///< As of nodes, on the same state folder.
+  kRestartNode,      ///< SIGTERM, and a start later.
+  kKillCoordinator,  ///< It restarts with the same state directory.
   kStopCoordinator,
   kRestartCoordinator,
   kPowerCut,      ///< SIGKILL for the coordinator and all nodes that may die, at once.
   kPartition,     ///< A link loses everything in both directions.
-  kRequestsLost,  ///< A link loses everything towards the one that is called.
-  kAnswersLost,   ///< The other way round.
+  kRequestsLost,  ///< A link loses everything towards the server.
+  kAnswersLost,   ///< A link loses everything from the server.
   kSwizzle,       ///< All links are partitioned one by one, and healed in another order.
   kLostCalls,     ///< A link loses one frame in five, each way.
-  kDelay,         ///< A link takes 75 ms, 50 ms more or less, each way.
+  kDelay,         ///< A link adds 25 to 125 ms each way.
   kReset,         ///< A link resets each connection in the middle of what it next carries.
   kSlowLink,      ///< A link carries 64 kbit/s each way.
   kLinkDown,      ///< A network interface goes down between two namespaces.
   kPresetLow,     ///< A node or the coordinator drops calls itself: `client fault set`.
   kPresetMid,
   kPresetHigh,
-  kCorrupt,   ///< By the same verb: a node spoils every second result,
-  kSlowNode,  ///< or takes ten times as long for a task.
+  kCorrupt,   ///< A node corrupts every second result.
+  kSlowNode,  ///< A node takes ten times as long per task.
 };
 inline constexpr std::size_t kFaults = 21;
 
 /// Lower case with hyphens: kill-node, ...
 [[nodiscard]] std::string_view name_of(Fault fault);
-/// A line for people.
+/// Returns a one-line description.
 [[nodiscard]] std::string_view description_of(Fault fault);
 [[nodiscard]] std::vector<Fault> all_faults();
 
-/// Where a fault strikes: a process, or a link to it.
+/// The target of a fault: a process, or a link to it.
 enum class Place {
   kDirectNode,   ///< Listed, and reached without a proxy: a dead one refuses connections.
   kProxiedNode,  ///< Listed with the port of a proxy.
@@ -51,7 +51,7 @@ enum class Place {
   kSparedNode,   ///< In a network namespace, if there is one; never killed, so that leaks show.
   kCoordinator,
   kClient,    ///< Only its link, through which jobs are submitted and followed.
-  kJoinLink,  ///< That by which kJoinedNode announces itself.
+  kJoinLink,  ///< The link through which kJoinedNode announces itself.
 };
 inline constexpr std::size_t kPlaces = 7;
 inline constexpr std::size_t kNodes = 4;  ///< The first places.
@@ -61,31 +61,31 @@ inline constexpr std::size_t kNodes = 4;  ///< The first places.
 
 enum class Act { kBegin, kEnd };
 
-/// One half of what a fault does to one place.
+/// The start or end of a fault at one place.
 struct Step {
-  milliseconds at{};  ///< From the first moment of chaos on.
+  milliseconds at{};  ///< Since the start of the plan.
   Act act = Act::kBegin;
   Place place = Place::kDirectNode;
-  std::size_t strike = 0;  ///< Index in Plan::strikes.
+  std::size_t injection = 0;  ///< Index in Plan::injections.
   friend bool operator==(const Step&, const Step&) = default;
 };
 
-/// One fault. No place has two at a time.
-struct Strike {
+/// One injection of a fault. Injections at the same place never overlap.
+struct Injection {
   Fault fault = Fault::kKillNode;
   milliseconds begins{};
   milliseconds ends{};  ///< When its last step is made.
   std::vector<Place> places;
-  friend bool operator==(const Strike&, const Strike&) = default;
+  friend bool operator==(const Injection&, const Injection&) = default;
 };
 
 struct Plan {
-  std::vector<Strike> strikes;  ///< In the order of their beginnings.
-  std::vector<Step> steps;      ///< In order of time.
+  std::vector<Injection> injections;  ///< In order of start time.
+  std::vector<Step> steps;            ///< In order of time.
 };
 
-/// The plan of a seed: the same everywhere. Strikes begin until `length` is over, but each fault
-/// strikes at least once, also if that takes longer.
+/// Generates the same plan on every platform. Faults start until `length` has passed and every kind
+/// of fault has occurred.
 [[nodiscard]] Plan make_plan(std::uint64_t seed, milliseconds length);
 
 }  // namespace gradmill::chaos

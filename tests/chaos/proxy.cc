@@ -45,7 +45,7 @@ void reset(Descriptor& end) {
   end.close();
 }
 
-/// Rounded up, so that what is due then is.
+/// Rounds up, so that the proxy does not wake too early.
 int milliseconds_until(Clock::time_point time, Clock::time_point now) {
   return static_cast<int>(
       std::chrono::ceil<milliseconds>(std::max(time - now, Clock::duration::zero())).count());
@@ -57,7 +57,7 @@ const LaneConditions& lane_conditions(const LinkConditions& conditions, std::siz
 
 }  // namespace
 
-Proxy::Proxy(std::uint64_t seed) : dice_(seed), wake_(::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)) {}
+Proxy::Proxy(std::uint64_t seed) : random_(seed), wake_(::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)) {}
 
 Proxy::~Proxy() {
   stopping_ = true;
@@ -199,7 +199,7 @@ void Proxy::read(Connection& connection, std::size_t end, const LinkConditions& 
       bytes = bytes.substr(0, bytes.size() / 2);
     }
     lane.take(
-        bytes, lane_conditions(conditions, end), Clock::now(), connection.link->free[end], dice_);
+        bytes, lane_conditions(conditions, end), Clock::now(), connection.link->free[end], random_);
   } else if (got == 0) {
     connection.ends[end].close();
     lane.close(lane_conditions(conditions, end));

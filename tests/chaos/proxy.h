@@ -1,4 +1,4 @@
-// A TCP proxy between processes, whose links can be made bad.
+// A TCP proxy that injects network faults.
 #pragma once
 
 #include <array>
@@ -13,20 +13,20 @@
 
 #include "base/descriptor.h"
 #include "chaos/lane.h"
-#include "simulation/dice.h"
+#include "simulation/random.h"
 
 namespace gradmill::chaos {
 
-/// What a link does at present. All connections of the link share a limited rate.
+/// The current faults of a link. All its connections share the rate limit.
 struct LinkConditions {
-  LaneConditions requests{};  ///< From the one that connected.
+  LaneConditions requests{};  ///< From the client to the server.
   LaneConditions answers{};
   /// Each connection is reset (RST to both ends) in the middle of what it next carries.
   bool resets = false;
 };
 
-/// Passes connections to links' ports on to servers on loopback, in one thread of its own. A
-/// connection to a server that refuses is reset. Thread-safe, but for add_link.
+/// Forwards connections to servers on loopback, on its own thread. If the server refuses a
+/// connection, the proxy resets it. Thread-safe, except for add_link().
 class Proxy {
  public:
   /// `seed` draws lost frames and jitter.
@@ -35,13 +35,13 @@ class Proxy {
   Proxy& operator=(const Proxy&) = delete;
   ~Proxy();
 
-  /// A link on a free port of loopback to `target`, which may be set later (0: none yet, and
-  /// connections are reset). Its number, from 0. Before start().
+  /// Adds a link from a free loopback port to `target`, and returns its index. Connections are
+  /// reset while the target is 0. Call before start().
   std::size_t add_link();
   void start();
   void set_target(std::size_t link, std::uint16_t port);
   [[nodiscard]] std::uint16_t port(std::size_t link) const { return links_.at(link)->port; }
-  /// For all connections, also those that are open.
+  /// Applies to both existing and new connections.
   void set(std::size_t link, const LinkConditions& conditions);
   /// Open connections of all links.
   [[nodiscard]] std::size_t connections() const { return connections_; }
@@ -54,7 +54,7 @@ class Proxy {
     LinkConditions conditions;  // guarded by mutex_
     std::array<Lane::LinkTime, 2> free{};
   };
-  /// Ends and lanes: 0 is the one that connected and what it sends, 1 the server.
+  /// Index 0 is the client and the data that it sends; index 1 is the server.
   struct Connection {
     Link* link = nullptr;
     std::array<Descriptor, 2> ends;
@@ -71,7 +71,7 @@ class Proxy {
   [[nodiscard]] LinkConditions conditions_of(const Link& link) const;
   void wake() const;
 
-  simulation::Dice dice_;
+  simulation::Random random_;
   mutable std::mutex mutex_;
   std::vector<std::unique_ptr<Link>> links_;
   std::list<Connection> open_;

@@ -26,7 +26,7 @@ std::string frame(const std::string& content) {
   return bytes + content;
 }
 
-/// What a read brought: bytes, "" for nothing in time, or "end" or "reset".
+/// A read returns the bytes, "" on a timeout, "end" or "reset".
 class Peer {
  public:
   explicit Peer(Descriptor fd) : fd_(std::move(fd)) {}
@@ -109,7 +109,7 @@ class ChaosProxy : public testing::Test {
   std::unique_ptr<Peer> server_;
 };
 
-TEST_F(ChaosProxy, PassesBytesAndEndsOn) {
+TEST_F(ChaosProxy, ForwardsDataAndCloses) {
   const std::string many(1'000'000, 'x');
   std::thread sender([&] { client_->send(many); });
   EXPECT_EQ(server_->receive(many.size(), kSoon), many);

@@ -8,11 +8,10 @@ namespace gradmill::chaos {
 
 namespace {
 
-/// A connection each for heartbeats and tasks, whose successor is there before the end of the old
-/// one is noticed. All others are gone once everything is quiet.
+/// The heartbeat and task connections may each be replaced before their close is noticed.
 constexpr std::uint64_t kSlack = 2;
-/// A process fills its caches in its first minute. What else grows by that much is a leak: one of
-/// 20 KiB a job shows, and a single buffer of the largest size, kept late, does not.
+/// Caches fill during the first minute. The limit on later growth detects a leak of 20 KiB per job,
+/// but tolerates one late allocation of the largest buffer.
 constexpr SlopeRule kSlopeRule{.warm_up = 60, .span_min = 300};
 constexpr double kSlopeMax = 3;  // MiB a minute
 
@@ -26,21 +25,21 @@ FaultRow row_of(Fault fault, const Record& record) {
   FaultRow row{.fault = fault};
   std::vector<double> detections;
   std::vector<double> recoveries;
-  for (const MadeStrike& strike : record.strikes) {
-    if (strike.fault != fault) {
+  for (const MadeInjection& injection : record.injections) {
+    if (injection.fault != fault) {
       continue;
     }
-    if (!strike.took_place) {
+    if (!injection.took_place) {
       ++row.left_out;
       continue;
     }
     ++row.made;
-    row.noticeable += is_noticeable(strike) ? 1 : 0;
-    row.recoverable += is_recoverable(strike) ? 1 : 0;
-    if (const auto seen = detection(strike, record.log)) {
+    row.noticeable += is_noticeable(injection) ? 1 : 0;
+    row.recoverable += is_recoverable(injection) ? 1 : 0;
+    if (const auto seen = detection(injection, record.log)) {
       detections.push_back(*seen);
     }
-    if (const auto again = recovery(strike, record.log, record.results, record.strikes)) {
+    if (const auto again = recovery(injection, record.log, record.results, record.injections)) {
       recoveries.push_back(*again);
     }
   }
@@ -101,7 +100,7 @@ void judge_memory(Report& report) {
       report.violations.push_back("the memory of " + std::string(name_of(row.place)) +
                                   " grows by " + format("%.2f", *row.memory_slope) +
                                   " MiB a minute; at most " + format("%.0f", kSlopeMax) +
-                                  " are no leak");
+                                  " is allowed");
     }
   }
 }
@@ -161,8 +160,8 @@ Report make_report(const Record& record) {
   for (const ResourceSample& before : record.base) {
     const ResourceSample* const now = sample_of(record.after, before.place);
     const ResourceSample after = now != nullptr ? *now : ResourceSample{};
-    // The others die too often; and connections that come and go spread over all arenas of the
-    // allocator, which keep what they had at most. This one has a single arena.
+    // Only this node lives long enough and has a single malloc arena. Multiple arenas each retain
+    // their peak, which looks like growth.
     const bool is_judged = before.place == Place::kSparedNode;
     report.processes.push_back(
         {.place = before.place,
@@ -182,7 +181,7 @@ Report make_report(const Record& record) {
   }
   if (!back_to_base(record.base, record.after)) {
     report.violations.emplace_back(
-        "descriptors or threads of a process did not come back to where they were");
+        "descriptors or threads of a process did not return to the baseline");
   }
   return report;
 }
@@ -201,7 +200,7 @@ void print(const Report& report, std::ostream& out) {
   for (const std::string& violation : report.violations) {
     out << "violated: " << violation << "\n";
   }
-  out << (report.violations.empty() ? "all is well\n" : "");
+  out << (report.violations.empty() ? "all checks passed\n" : "");
 }
 
 nlohmann::ordered_json to_json(const Report& report) {
@@ -241,11 +240,11 @@ nlohmann::ordered_json to_json(const Report& report) {
 
 void write_timeline(const Record& record, std::ostream& out) {
   out << "kind,what,where,begin,end,value\n";
-  for (const MadeStrike& strike : record.strikes) {
-    for (const Place place : strike.places) {
-      if (strike.took_place) {
-        out << "fault," << name_of(strike.fault) << ',' << name_of(place) << ',' << strike.began
-            << ',' << strike.ended << ",0\n";
+  for (const MadeInjection& injection : record.injections) {
+    for (const Place place : injection.places) {
+      if (injection.took_place) {
+        out << "fault," << name_of(injection.fault) << ',' << name_of(place) << ','
+            << injection.began << ',' << injection.ended << ",0\n";
       }
     }
   }

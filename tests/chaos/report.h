@@ -1,4 +1,4 @@
-// What a run says at its end.
+// The final report of a run.
 #pragma once
 
 #include <array>
@@ -15,16 +15,16 @@
 
 namespace gradmill::chaos {
 
-/// All that a run has seen.
+/// All observations of a run.
 struct Record {
   std::uint64_t seed = 1;
-  double minutes = 0;  ///< That faults were made for.
-  std::vector<MadeStrike> strikes{};
+  double minutes = 0;  ///< How long faults were injected.
+  std::vector<MadeInjection> injections{};
   std::vector<LogEntry> log{};
   std::vector<ResultCount> results{};
   std::vector<ResourceSample> resources{};
-  std::vector<ResourceSample> base{};   ///< Of each process before the first fault,
-  std::vector<ResourceSample> after{};  ///< and when all was over.
+  std::vector<ResourceSample> base{};   ///< Per process, before the first fault.
+  std::vector<ResourceSample> after{};  ///< Per process, after the run.
   std::vector<JobRun> jobs{};
 };
 
@@ -32,8 +32,8 @@ struct FaultRow {
   Fault fault = Fault::kKillNode;
   std::size_t made = 0;
   std::size_t left_out = 0;
-  std::size_t noticeable = 0;   ///< Of those made: on nodes, which a coordinator watches.
-  std::size_t recoverable = 0;  ///< Of those made: on nodes or the coordinator.
+  std::size_t noticeable = 0;   ///< The injections that the coordinator could detect.
+  std::size_t recoverable = 0;  ///< The injections into nodes or the coordinator.
   Spread detection{};
   Spread recovery{};
 };
@@ -44,9 +44,8 @@ struct ProcessRow {
   std::uint64_t descriptors_after = 0;
   std::uint64_t threads_before = 0;
   std::uint64_t threads_after = 0;
-  double memory_max = 0;  ///< MiB.
-  std::optional<double>
-      memory_slope;  ///< MiB a minute; only of the node that nothing kills, in long runs.
+  double memory_max = 0;               ///< MiB.
+  std::optional<double> memory_slope;  ///< MiB per minute; only for the spared node, in long runs.
 };
 
 struct Report {
@@ -59,10 +58,10 @@ struct Report {
   std::size_t wrong = 0;
   std::size_t failed = 0;
   std::size_t unended = 0;
-  std::vector<std::string> violations{};  ///< A line each; none if all is well.
+  std::vector<std::string> violations{};  ///< Empty if the run passed.
 };
 
-/// Whether descriptors and threads of each process are what they were, but for a few.
+/// Returns whether each process has about as many descriptors and threads as before.
 [[nodiscard]] bool back_to_base(const std::vector<ResourceSample>& base,
                                 const std::vector<ResourceSample>& after);
 

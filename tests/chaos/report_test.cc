@@ -1,4 +1,4 @@
-// What a run is judged by, with records that are made up.
+// Tests the verdict on synthetic runs.
 #include "chaos/report.h"
 
 #include <sstream>
@@ -25,7 +25,7 @@ JobRun job_with(Outcome outcome, const std::string& why = "") {
           .clients = 1};
 }
 
-/// A run in which all is well.
+/// Returns a run that passes.
 Record good() {
   Record record;
   record.jobs = {job_with(Outcome::kSame)};
@@ -35,13 +35,13 @@ Record good() {
   return record;
 }
 
-/// What people read of it, once it is sure that its exit code says the same.
+/// Returns the text report, after checking that it agrees with the exit code.
 std::string judged(const Record& record) {
   const Report report = make_report(record);
   std::ostringstream text;
   print(report, text);
   EXPECT_EQ(exit_code_of(report), text.str().find("violated: ") == std::string::npos ? 0 : 1);
-  EXPECT_EQ(report.violations.empty(), text.str().find("all is well") != std::string::npos);
+  EXPECT_EQ(report.violations.empty(), text.str().find("all checks passed") != std::string::npos);
   EXPECT_EQ(to_json(report).at("violations").size(), report.violations.size());
   return text.str();
 }
@@ -68,28 +68,27 @@ TEST(ChaosReport, EachJobThatDidNotEndRightIsAViolation) {
   EXPECT_EQ(make_report(record).unended, 1U);
 }
 
-TEST(ChaosReport, ARunWithoutJobsShowsNothing) {
+TEST(ChaosReport, ARunWithoutJobsFails) {
   Record record = good();
   record.jobs.clear();
   EXPECT_THAT(make_report(record).violations, ElementsAre("no job was run"));
   EXPECT_THAT(judged(record), HasSubstr("violated: no job was run"));
 }
 
-TEST(ChaosReport, DescriptorsAndThreadsComeBackButForTwo) {
+TEST(ChaosReport, ToleratesTwoExtraDescriptorsOrThreads) {
   for (const auto member : {&ResourceSample::descriptors, &ResourceSample::threads}) {
     Record record = good();
     record.after[0].*member += 2;
     EXPECT_THAT(make_report(record).violations, IsEmpty());
     record.after[0].*member += 1;
-    EXPECT_THAT(judged(record), HasSubstr("did not come back to where they were"));
+    EXPECT_THAT(judged(record), HasSubstr("did not return to the baseline"));
   }
   Record gone = good();
   gone.after.pop_back();
-  EXPECT_THAT(judged(gone), HasSubstr("did not come back to where they were"));
+  EXPECT_THAT(judged(gone), HasSubstr("did not return to the baseline"));
 }
 
-/// Ten minutes of a process: it fills what it keeps for one, and then grows by so many MiB a
-/// minute.
+/// Ten minutes of samples: one minute of warm-up, then growth at the given MiB per minute.
 Record growing(double slope, Place place = Place::kSparedNode) {
   Record record = good();
   for (int second = 0; second <= 600; ++second) {
@@ -110,7 +109,7 @@ TEST(ChaosReport, MemoryThatGrowsOnAfterTheFirstMinuteIsAViolation) {
               HasSubstr("violated: the memory of spared-node grows by 5.00 MiB a minute"));
 }
 
-TEST(ChaosReport, MemoryOfShortLivesIsShownAndNotJudged) {
+TEST(ChaosReport, DoesNotCheckShortLivedProcessesForLeaks) {
   Record record = growing(50);
   record.resources.resize(360);
   const Report report = make_report(record);

@@ -7,7 +7,7 @@
 
 namespace gradmill::chaos {
 
-/// Seconds since it was made, on the system's clock: the coordinator's log has no other.
+/// Measures seconds since its creation. It uses the system clock, like the coordinator's log.
 class RunClock {
  public:
   RunClock() : start_(since_1970()) {}

@@ -29,12 +29,12 @@ std::size_t link_of(Place place) {
       return n;
     }
   }
-  throw std::logic_error("no proxy is there: " + std::string(name_of(place)));
+  throw std::logic_error("no proxy for " + std::string(name_of(place)));
 }
 
 std::string loopback(std::uint16_t port) { return "127.0.0.1:" + std::to_string(port); }
 
-/// The option, if the program knows it.
+/// Returns the option if the program supports it.
 std::vector<std::string> if_known(const std::string& program, const std::string& option) {
   const bool known = system_test::run(program, {"--help"}).out.find(option) != std::string::npos;
   return known ? std::vector<std::string>{option} : std::vector<std::string>{};
@@ -102,7 +102,7 @@ std::uint16_t Stage::client_port() const { return proxy_.port(link_of(Place::kCl
 
 std::vector<std::string> Stage::command_of(Place place) const {
   if (place == Place::kCoordinator) {
-    // Quicker to judge than by default, so that a short run sees much.
+    // Short timeouts let a short run cover many detections.
     const std::vector<std::string> words = {std::to_string(coordinator_port_),
                                             "load-balancing",
                                             "--state-dir",
@@ -142,7 +142,7 @@ std::vector<std::string> Stage::command_of_spared(std::vector<std::string> words
     words = system_test::with(words, insecure_option_);
   }
   words = system_test::command("compute_node", words);
-  // Without the noise of the allocator's many arenas a leak shows.
+  // A single malloc arena makes leaks visible.
   words = system_test::with({"/usr/bin/env", "MALLOC_ARENA_MAX=1"}, words);
   return namespace_ ? namespace_->inside(words) : words;
 }
@@ -167,7 +167,7 @@ void Stage::start(Place place) {
   if (port != 0) {
     return;
   }
-  // From now on others read it, and it stays.
+  // Other threads read the port from now on, so it must not change.
   port = system_test::announced_port(*process);
   if (place == Place::kProxiedNode || place == Place::kJoinedNode) {
     proxy_.set_target(link_of(place), port);

@@ -1,4 +1,4 @@
-// The cluster that chaos strikes: processes, proxies between them, and a network namespace.
+// The cluster under test: processes, the proxies between them and a network namespace.
 #pragma once
 
 #include <array>
@@ -18,19 +18,19 @@
 
 namespace gradmill::chaos {
 
-/// A node at each node's place, and a coordinator. Processes are started and signalled by one
-/// thread, which must outlive them; the rest is thread-safe. Throws if a process does not start.
+/// Runs the nodes and a coordinator. One thread, which must outlive them, starts and signals the
+/// processes; the other methods are thread-safe. Throws if a process does not start.
 class Stage {
  public:
   using CoordinatorStarted = std::function<void(const std::shared_ptr<system_test::Process>&)>;
 
   struct Options {
     std::uint64_t seed = 1;
-    /// Called with each process of the coordinator once it runs: then the one before is gone.
+    /// Called after each start of the coordinator, when the previous process has exited.
     CoordinatorStarted coordinator_started;
   };
 
-  /// A process that runs, or stands still.
+  /// A running or suspended process.
   struct Running {
     Place place = Place::kCoordinator;
     int pid = -1;
@@ -39,32 +39,32 @@ class Stage {
   explicit Stage(Options options);
   Stage(const Stage&) = delete;
   Stage& operator=(const Stage&) = delete;
-  /// Kills all processes, also those that others still hold.
+  /// Kills all processes, even if they are still referenced.
   ~Stage();
 
   /// Whether the spared node is behind a link that can go down.
   [[nodiscard]] bool has_namespace() const { return namespace_.has_value(); }
-  /// Whether processes obey `client fault`.
+  /// Returns whether the processes accept `client fault`.
   [[nodiscard]] bool has_fault_injection() const { return !fault_option_.empty(); }
 
-  /// Of a process that runs.
+  /// Signals a running process.
   void signal(Place place, int number);
-  /// Waits until the process is gone; throws if it stays.
+  /// Waits for the process to exit, and throws on a timeout.
   void await_end(Place place);
   void start(Place place);
   void set_link(Place place, const LinkConditions& conditions);
   void set_interface(bool up) const { namespace_->set_link(up); }
-  /// Runs `client fault VERB` for a node or the coordinator with `words`; whether it was obeyed.
+  /// Runs `client fault VERB` with the arguments `words`, and returns whether it succeeded.
   [[nodiscard]] bool order_fault(const std::string& verb,
                                  Place place,
                                  const std::vector<std::string>& words) const;
 
   /// The node's address as the coordinator knows it.
   [[nodiscard]] std::string address(Place node) const;
-  /// Through the proxy, as jobs go, and directly.
+  /// The coordinator's proxied port and its direct port.
   [[nodiscard]] std::uint16_t client_port() const;
   [[nodiscard]] std::uint16_t coordinator_port() const { return coordinator_port_; }
-  /// Runs a verb of the client on the direct way, with one try: its words without --coordinator.
+  /// Runs a client command once, bypassing the proxy. Adds --coordinator.
   [[nodiscard]] system_test::Ended ask(std::vector<std::string> words) const;
   [[nodiscard]] std::vector<Running> running() const;
 
@@ -74,8 +74,8 @@ class Stage {
   void write_node_list() const;
 
   Options options_;
-  std::vector<std::string> fault_option_;     // of all servers
-  std::vector<std::string> insecure_option_;  // of servers on other addresses than loopback
+  std::vector<std::string> fault_option_;     // For all servers.
+  std::vector<std::string> insecure_option_;  // For servers that are not on loopback.
   system_test::Folder folder_;
   Proxy proxy_;
   std::optional<NetworkNamespace> namespace_;

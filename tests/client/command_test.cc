@@ -9,10 +9,10 @@
 #include <gtest/gtest.h>
 
 #include "base/error.h"
+#include "base/program/arguments.h"
 #include "client/commands/query_commands.h"
 #include "client/parse_error.h"
 #include "client/request/job_request.h"
-#include "program/arguments.h"
 
 namespace gradmill::client {
 namespace {

@@ -12,8 +12,8 @@
 
 #include "base/error.h"
 #include "client/fake_timer.h"
-#include "rpc/closed_by_server.h"
-#include "rpc/deadline_exceeded.h"
+#include "net/rpc/closed_by_server.h"
+#include "net/rpc/deadline_exceeded.h"
 
 namespace gradmill::client {
 namespace {

@@ -7,8 +7,8 @@
 #include <gtest/gtest.h>
 
 #include "base/error.h"
+#include "base/program/arguments.h"
 #include "client/parse_error.h"
-#include "program/arguments.h"
 
 namespace gradmill::client {
 namespace {

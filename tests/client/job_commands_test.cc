@@ -14,7 +14,7 @@
 #include "base/durable_file.h"
 #include "client/commands/commands.h"
 #include "client/fake_coordinator.h"
-#include "formats/model_file.h"
+#include "model/formats/model_file.h"
 
 namespace gradmill::client {
 namespace {

@@ -12,8 +12,8 @@
 #include "base/durable_file.h"
 #include "base/error.h"
 #include "engine/warm_start.h"
-#include "exchange/model_format.h"
-#include "formats/model_file.h"
+#include "model/exchange/model_format.h"
+#include "model/formats/model_file.h"
 
 namespace gradmill::client {
 namespace {

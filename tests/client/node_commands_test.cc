@@ -26,6 +26,11 @@ wire::NodeStatus healthy() {
   node.__set_heard_seconds_ago(0.23);
   node.uptime_seconds = 5400;
   node.tasks = 17;
+  node.name = "ada";
+  node.cpu_percent = 99.6;
+  node.memory_bytes = 25'000'000;
+  node.bytes_per_second = 1200;
+  node.models = {"a@1", "b@2"};
   node.refused = 3;
   node.failed = 2;
   node.copies = 1;
@@ -87,9 +92,12 @@ class NodeCommandsTest : public testing::Test {
 TEST_F(NodeCommandsTest, ListsNodeStates) {
   EXPECT_EQ(run({"node", "list"}), 0);
   EXPECT_EQ(out_.str(),
-            "NODE           STATE   SOURCE  SLOTS  RUNNING  LAST SEEN  PROBLEM\n"
-            "10.0.0.1:9001  alive   joined      2        1  0.2 s ago  -\n"
-            "h:1            failed  listed      1        0      never  connection refused\n");
+            "NODE           NAME  STATE   SOURCE  SLOTS  RUNNING    CPU   MEMORY   TRAFFIC  LAST "
+            "SEEN  MODELS   PROBLEM\n"
+            "10.0.0.1:9001  ada   alive   joined      2        1  100 %  25.0 MB  1.2 kB/s  0.2 s "
+            "ago  a@1,b@2  -\n"
+            "h:1            -     failed  listed      1        0      -        -         -      "
+            "never  -        connection refused\n");
   EXPECT_EQ(run({"node", "ls", "--format", "json"}), 0);
   expect_has(json()[0],
              (nlohmann::json{{"node", "10.0.0.1:9001"},
@@ -178,7 +186,7 @@ TEST_F(NodeCommandsTest, JoinShowsTheNode) {
   request.node = {"h", 1};
   EXPECT_EQ(run(request), 0);
   EXPECT_EQ(link_.calls, std::vector<std::string>{"add h:1"});
-  EXPECT_NE(out_.str().find("h:1   failed"), std::string::npos) << out_.str();
+  EXPECT_NE(out_.str().find("h:1   -     failed"), std::string::npos) << out_.str();
   request.format = Format::kJson;
   EXPECT_EQ(run(request), 0);
   EXPECT_EQ(json().at("node"), "h:1");

@@ -17,10 +17,10 @@
 #include <nlohmann/json.hpp>
 
 #include "base/durable_file.h"
+#include "base/program/exit_code.h"
 #include "client/commands/commands.h"
 #include "client/fake_coordinator.h"
-#include "formats/shard_blob.h"
-#include "program/exit_code.h"
+#include "model/formats/shard_blob.h"
 
 namespace gradmill::client {
 namespace {

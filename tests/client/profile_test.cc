@@ -9,6 +9,7 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
+#include "client/report/ensemble_profile.h"
 #include "client/report/profile_plot.h"
 #include "client/report/profile_table.h"
 
@@ -53,6 +54,23 @@ wire::GetJobResponse job_of(std::vector<std::int64_t> shard_rows) {
   job.status.job_id = "j";
   job.shard_rows = std::move(shard_rows);
   return job;
+}
+
+TEST(Profile, OverlappingFitsAddUpToSlotTimeWithoutQueueing) {
+  std::vector<wire::RoundReport> fits = {round_of(1, 10, {task(0, "a:1", 9, 1)}),
+                                         round_of(2, 0, {task(1, "b:1", 9, 1)}),
+                                         round_of(3, 10, {task(2, "a:1", 10, 0)})};
+  fits[2].tasks[0].wait = 10;
+  std::ostringstream text;
+  write_ensemble_profile(text, "j", fits, Format::kText);
+  EXPECT_THAT(text.str(),
+              HasSubstr("  3  a:1        2  10.000   10.000     0.000\n"
+                        "all  a:1        -       -   19.000     1.000\n"));
+  EXPECT_THAT(
+      text.str(),
+      HasSubstr("28.00 s of compute + 2.00 s of transfer = 20.00 s elapsed x 1.50 busy slots"));
+  EXPECT_THAT(plot_script(compute_ensemble_profile(fits), "j"),
+              HasSubstr("\n3 10000.000000 0.000000 0.000000\n"));
 }
 
 TEST(Profile, BreaksDownTotalNodeTime) {

@@ -51,6 +51,43 @@ TEST(Progress, LogsOneLinePerRoundWithoutTerminal) {
   EXPECT_EQ(err.str(), "job j: pending, 3 ahead\nround 1/2: validation error 0.500000 (0.25 s)\n");
 }
 
+/// Returns the output for an ensemble that advances by 2 % and one epoch per second, for 12 s.
+std::string ensemble_output(unsigned columns) {
+  std::ostringstream err;
+  TimePoint now;
+  Progress progress(err, columns, [&] { return now; });
+  FollowedJob job;
+  job.status.kind = "ensemble";
+  job.status.state = wire::JobState::RUNNING;
+  job.status.rounds = 2;
+  progress.show(job);
+  wire::FitStatus& fit = job.status.fits.emplace_back();
+  fit.fit = 1;
+  for (int epoch = 1; epoch <= 12; ++epoch) {
+    now += std::chrono::seconds(1);
+    job.status.progress = fit.fraction = 0.02 * epoch;
+    wire::EpochMetrics& point = fit.curve.emplace_back();
+    point.epoch = epoch;
+    point.training_loss = 0.5;
+    point.validation_error = 0.125;
+    progress.show(job);
+  }
+  return err.str();
+}
+
+TEST(Progress, BarShowsTimeLeftBeforeTheFirstMemberFinishes) {
+  const std::string text = ensemble_output(80);
+  EXPECT_NE(text.find("member 1/2 [###.............], 38 s left, epoch 12, loss 0.5, error 0.125"),
+            std::string::npos)
+      << text;
+}
+
+TEST(Progress, LogsALongFitAfterOneSecondAndThenEveryTenSeconds) {
+  EXPECT_EQ(ensemble_output(0),
+            "progress 2 %, 49 s left (member 1, epoch 1, loss 0.5, error 0.125)\n"
+            "progress 22 %, 39 s left (member 1, epoch 11, loss 0.5, error 0.125)\n");
+}
+
 TEST(Progress, LogsEveryTenPercentOfPredictionJob) {
   std::ostringstream err;
   Progress progress(err, 0);

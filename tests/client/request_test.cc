@@ -7,11 +7,11 @@
 #include <gtest/gtest.h>
 
 #include "base/error.h"
+#include "base/program/arguments.h"
+#include "base/program/scoped_variable.h"
 #include "client/parse_error.h"
 #include "client/request/preset.h"
 #include "ml/other_value.h"
-#include "program/arguments.h"
-#include "program/scoped_variable.h"
 #include "protocol/rule_names.h"
 
 namespace gradmill::client {

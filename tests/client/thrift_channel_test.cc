@@ -16,8 +16,8 @@
 
 #include "base/error.h"
 #include "client/link/lookups.h"
-#include "rpc/deadline_exceeded.h"
-#include "rpc/server.h"
+#include "net/rpc/deadline_exceeded.h"
+#include "net/rpc/server.h"
 #include "wire/hello.h"
 
 namespace gradmill::client {

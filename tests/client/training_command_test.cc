@@ -17,10 +17,10 @@
 
 #include "base/durable_file.h"
 #include "base/error.h"
+#include "base/program/exit_code.h"
 #include "client/commands/job_following.h"
 #include "client/fake_coordinator.h"
-#include "formats/model_file.h"
-#include "program/exit_code.h"
+#include "model/formats/model_file.h"
 
 namespace gradmill::client {
 namespace {

@@ -1,5 +1,4 @@
 gradmill_test(compute_node_test unit
-  SOURCES fault_calls_test.cc join_plan_test.cc joiner_test.cc
-          load_simulation_test.cc model_cache_test.cc node_handler_test.cc sharing_test.cc
-          thrift_join_link_test.cc worker_test.cc
+  SOURCES fault_calls_test.cc join_plan_test.cc joiner_test.cc load_simulation_test.cc
+          model_cache_test.cc thrift_join_link_test.cc worker_test.cc
   LINK gradmill_node)

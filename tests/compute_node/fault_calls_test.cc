@@ -1,4 +1,4 @@
-// What of a node may go wrong on purpose, and what never does.
+// Which calls injected faults apply to.
 #include <gtest/gtest.h>
 
 #include "compute_node/adapter/node_handler.h"
@@ -6,7 +6,7 @@
 namespace gradmill::node {
 namespace {
 
-TEST(FaultCalls, AreThoseThatMoveWorkOn) {
+TEST(FaultCalls, AreTaskAndPredictionCalls) {
   for (const char* const method :
        {"runTask", "pollTask", "putBlob", "getBlob", "predictRows", "putModel"}) {
     EXPECT_TRUE(is_task_call(method)) << method;

@@ -12,7 +12,7 @@ const Address kSelf{"node", 5000};
 const Address kA{"a", 1};
 const Address kB{"b", 2};
 
-/// A plan under a clock that only moves when it is told to.
+/// A plan with a manual clock.
 class PlanTest : public testing::Test {
  protected:
   PlanTest() : PlanTest({kA}) {}
@@ -23,7 +23,7 @@ class PlanTest : public testing::Test {
     note(step.news);
     return step;
   }
-  /// Lets time pass until something is to be announced; whom to, or nothing within `limit`.
+  /// Advances to the next announcement within `limit`, and returns its coordinator.
   std::optional<std::size_t> announced(milliseconds limit = seconds(60)) {
     const auto end = now_ + limit;
     while (now_ <= end) {
@@ -132,7 +132,7 @@ TEST_F(PlanTest, ANodeThatDidNotRunAnnouncesAgainAndBlamesNoCoordinator) {
   EXPECT_EQ(told_, std::vector<std::string>{"joined a:1"});
 }
 
-TEST_F(PlanTest, SaysOnceThatAnAcknowledgementWasNotFollowedByHeartbeats) {
+TEST_F(PlanTest, LogsOnceThatAnAcknowledgementWasNotFollowedByHeartbeats) {
   for (int n = 0; n < 10; ++n) {
     ASSERT_EQ(announced(), 0U);
     accept("c");
@@ -151,7 +151,7 @@ TEST_F(PlanTest, AHeartbeatFromBeforeTheAcknowledgementIsNoProof) {
   EXPECT_TRUE(told_.empty());
 }
 
-TEST_F(PlanTest, ARefusalIsSaidOnceAndAskedAboutEvery30Seconds) {
+TEST_F(PlanTest, LogsARefusalOnceAndRetriesEvery30Seconds) {
   ASSERT_EQ(announced(), 0U);
   for (int n = 0; n < 3; ++n) {
     refuse();
@@ -166,14 +166,14 @@ TEST_F(PlanTest, ARefusalIsSaidOnceAndAskedAboutEvery30Seconds) {
   EXPECT_EQ(told_.back(), "joined a:1");
 }
 
-TEST_F(PlanTest, NewsNameTheCoordinatorOnce) {
+TEST_F(PlanTest, LogEventsNameTheCoordinatorOnce) {
   ASSERT_EQ(announced(), 0U);
   const auto news = plan_.failed(Error(ErrorCode::kUnreachable, "a:1: closed"), now_);
   ASSERT_TRUE(news);
   EXPECT_EQ(news->message, "closed");
 }
 
-TEST_F(PlanTest, AnErrorThatWillNotPassIsARefusal) {
+TEST_F(PlanTest, APermanentErrorIsARefusal) {
   ASSERT_EQ(announced(), 0U);
   fail(ErrorCode::kInvalidInput);
   const auto before = now_;

@@ -9,7 +9,9 @@ namespace {
 
 constexpr std::uint64_t kDraws = 20'000;
 
-TaskId offer(std::uint64_t number) { return {.job = "j", .round = 1, .shard = 2, .offer = number}; }
+TaskId attempt(std::uint64_t number) {
+  return {.job = "j", .round = 1, .shard = 2, .attempt = number};
+}
 
 TEST(LoadSimulation, RepeatsBySeedAndDiffersWithEachPartOfTheKey) {
   const LoadSimulation a(0.5, 7, "h:1");
@@ -21,12 +23,12 @@ TEST(LoadSimulation, RepeatsBySeedAndDiffersWithEachPartOfTheKey) {
   int by_job = 0;
   int by_stream = 0;
   for (std::uint64_t n = 1; n <= 200; ++n) {
-    const bool refuses = a.refuses({}, offer(n), LoadRule::kRefuseOrDelay);
-    EXPECT_EQ(refuses, same.refuses({}, offer(n), LoadRule::kRefuseOrDelay));
-    by_seed += refuses != seed.refuses({}, offer(n), LoadRule::kRefuseOrDelay) ? 1 : 0;
-    by_address += refuses != address.refuses({}, offer(n), LoadRule::kRefuseOrDelay) ? 1 : 0;
-    by_job += refuses != a.refuses(sha256("x"), offer(n), LoadRule::kRefuseOrDelay) ? 1 : 0;
-    by_stream += refuses != a.delays({}, offer(n)) ? 1 : 0;
+    const bool refuses = a.refuses({}, attempt(n), LoadRule::kRefuseOrDelay);
+    EXPECT_EQ(refuses, same.refuses({}, attempt(n), LoadRule::kRefuseOrDelay));
+    by_seed += refuses != seed.refuses({}, attempt(n), LoadRule::kRefuseOrDelay) ? 1 : 0;
+    by_address += refuses != address.refuses({}, attempt(n), LoadRule::kRefuseOrDelay) ? 1 : 0;
+    by_job += refuses != a.refuses(sha256("x"), attempt(n), LoadRule::kRefuseOrDelay) ? 1 : 0;
+    by_stream += refuses != a.delays({}, attempt(n)) ? 1 : 0;
   }
   for (const int differences : {by_seed, by_address, by_job, by_stream}) {
     EXPECT_GT(differences, 50);
@@ -36,9 +38,9 @@ TEST(LoadSimulation, RepeatsBySeedAndDiffersWithEachPartOfTheKey) {
 TEST(LoadSimulation, DoesNotDependOnTheJobsId) {
   const LoadSimulation load(0.5, 1, "h:1");
   for (std::uint64_t n = 1; n <= 50; ++n) {
-    TaskId other = offer(n);
+    TaskId other = attempt(n);
     other.job = "another";
-    EXPECT_EQ(load.delays({}, offer(n)), load.delays({}, other));
+    EXPECT_EQ(load.delays({}, attempt(n)), load.delays({}, other));
   }
 }
 
@@ -48,8 +50,8 @@ TEST(LoadSimulation, ShareIsWithinSixSigmaOfTheProbability) {
     double refused = 0;
     double delayed = 0;
     for (std::uint64_t n = 1; n <= kDraws; ++n) {
-      refused += load.refuses({}, offer(n), LoadRule::kRefuseOrDelay) ? 1 : 0;
-      delayed += load.delays({}, offer(n)) ? 1 : 0;
+      refused += load.refuses({}, attempt(n), LoadRule::kRefuseOrDelay) ? 1 : 0;
+      delayed += load.delays({}, attempt(n)) ? 1 : 0;
     }
     const double bound = 6 * std::sqrt(p * (1 - p) / kDraws);
     EXPECT_NEAR(refused / kDraws, p, bound);
@@ -61,10 +63,10 @@ TEST(LoadSimulation, ExtremesAreCertain) {
   const LoadSimulation never(0, 1, "h:1");
   const LoadSimulation always(1, 1, "h:1");
   for (std::uint64_t n = 1; n <= 100; ++n) {
-    EXPECT_FALSE(never.delays({}, offer(n)));
-    EXPECT_TRUE(always.delays({}, offer(n)));
-    EXPECT_TRUE(always.refuses({}, offer(n), LoadRule::kRefuseOrDelay));
-    EXPECT_FALSE(always.refuses({}, offer(n), LoadRule::kDelay));
+    EXPECT_FALSE(never.delays({}, attempt(n)));
+    EXPECT_TRUE(always.delays({}, attempt(n)));
+    EXPECT_TRUE(always.refuses({}, attempt(n), LoadRule::kRefuseOrDelay));
+    EXPECT_FALSE(always.refuses({}, attempt(n), LoadRule::kDelay));
   }
 }
 

@@ -6,7 +6,7 @@
 #include <wire/common_constants.h>
 
 #include "base/error.h"
-#include "rpc/server.h"
+#include "net/rpc/server.h"
 
 namespace gradmill::node {
 namespace {

@@ -1,22 +1,26 @@
-// A worker's surroundings: a shard, weights and a model, and requests for them.
+// Task requests and a manual clock for tests of the worker.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <gtest/gtest.h>
 
 #include "compute_node/worker/worker.h"
-#include "formats/model_file.h"
-#include "formats/shard_blob.h"
 #include "ml/train_shard.h"
+#include "model/formats/model_file.h"
+#include "model/formats/shard_blob.h"
 
 namespace gradmill::node {
 
 inline const Fence kFence{"coordinator", 3};
-inline const Fence kLater{"coordinator", 4};
+inline const Fence kNextEpoch{"coordinator", 4};
+/// Bounds waits that only a failing test exhausts.
+inline constexpr std::chrono::seconds kPatience{20};
 
 class WorkerTest : public testing::Test {
  protected:
@@ -43,57 +47,63 @@ class WorkerTest : public testing::Test {
     model_ = make_blob(formats::encode_model_header(model) + std::string(*weights_.bytes));
   }
 
-  TaskRequest request(std::uint64_t offer, std::uint32_t round = 1) const {
-    TaskRequest request;
-    request.task = {.job = "j", .round = round, .shard = 0, .offer = offer};
-    request.rule = rule_;
-    request.weights = weights_.ref;
-    request.shard = shard_.ref;
-    request.weights_blob = weights_;
-    return request;
+  /// Creates the worker, whose clock only advance() moves.
+  Worker& start(WorkerOptions options = {}, double load_probability = 0) {
+    options.now = [this] { return now_.load(); };
+    worker_ =
+        std::make_unique<Worker>(std::move(options), LoadSimulation(load_probability, 1, "h:1"));
+    return *worker_;
   }
-  /// Rows of a prediction task; its model does not come along.
-  TaskRequest batch(std::uint64_t offer, std::uint64_t first_row, std::uint32_t rows) const {
-    TaskRequest request;
-    request.task = {.job = "p", .round = 1, .shard = 0, .offer = offer};
-    request.weights = model_.ref;
-    request.shard = shard_.ref;
-    RowBatch& batch = request.batch.emplace();
-    batch.first_row = first_row;
-    batch.values = std::make_shared<const std::string>(std::size_t{2} * rows, '\3');
-    batch.rows = {ElementType::kByte, rows, 2, *batch.values};
-    return request;
+  void advance(Duration duration) {
+    now_ = now_.load() + duration;
+    worker_->tick();
   }
-  TaskRequest endless(std::uint64_t offer) const {
-    TaskRequest long_one = request(offer);
-    long_one.rule.epochs = 1'000'000'000;
-    long_one.rule.min_loss_change = 0;
-    return long_one;
+
+  /// Returns a training task under the current `rule_`, with inline weights.
+  [[nodiscard]] TaskRequest request(std::uint64_t attempt) const {
+    return {.id = {"job", 1, 0, attempt},
+            .input = {.operation = rule_.members > 0 ? Operation::kFit : Operation::kTrainShard,
+                      .rule = std::make_shared<const ml::TrainingRule>(rule_),
+                      .weights = weights_,
+                      .shard = shard_.ref}};
   }
-  TaskAnswer run(Worker& worker, const TaskRequest& request) const {
-    TaskAnswer answer = worker.run(kFence, request, std::chrono::seconds(10));
-    if (answer.state == TaskState::kMissing) {
-      worker.put_blob(kFence, shard_);
-      answer = worker.run(kFence, request, std::chrono::seconds(10));
+  [[nodiscard]] TaskRequest endless(std::uint64_t attempt) const {
+    ml::TrainingRule rule = rule_;
+    rule.epochs = 1'000'000'000;
+    rule.min_loss_change = 0;
+    TaskRequest task = request(attempt);
+    task.input.rule = std::make_shared<const ml::TrainingRule>(rule);
+    return task;
+  }
+  /// Returns a prediction task whose model is not inline.
+  [[nodiscard]] TaskRequest batch(std::uint64_t attempt, std::uint32_t rows) const {
+    const SharedBytes values = share_bytes(std::string(std::size_t{2} * rows, '\3'));
+    return {.id = {"job", 1, 0, attempt},
+            .input = {.operation = Operation::kPredict,
+                      .weights = {model_.ref, nullptr},
+                      .batch = RawRows{ElementType::kByte, rows, 2, *values},
+                      .batch_owner = values}};
+  }
+
+  /// Runs an attempt, uploading the shard if the worker asks for it.
+  TaskResponse run(const TaskRequest& task, Duration wait = kPatience) {
+    TaskResponse response = worker_->run(kFence, task, wait);
+    if (response.state == TaskState::kMissing) {
+      worker_->put_blob(kFence, shard_);
+      response = worker_->run(kFence, task, wait);
     }
-    return answer;
+    return response;
   }
-  // The same, offered again while a task that was told to end still holds the slot.
-  static TaskAnswer run_until_free(Worker& worker, const Fence& fence, TaskRequest request) {
-    for (;;) {
-      TaskAnswer answer = worker.run(fence, request, std::chrono::seconds(10));
-      if (answer.state != TaskState::kBusy) {
-        return answer;
-      }
-      static_cast<void>(worker.drain(std::chrono::milliseconds(1)));
-    }
+  TaskState state_of(std::uint64_t attempt, const Fence& fence = kFence) {
+    return worker_->poll(fence, request(attempt).id, false, {}).state;
   }
-  static LoadSimulation load(double p) { return {p, 1, "h:1"}; }
 
   Blob shard_;
   Blob weights_;
   Blob model_;
   ml::TrainingRule rule_;
+  std::atomic<TimePoint> now_{TimePoint(std::chrono::hours(1))};
+  std::unique_ptr<Worker> worker_;
 };
 
 }  // namespace gradmill::node

@@ -14,7 +14,7 @@
 #include "base/error.h"
 #include "base/number_text.h"
 #include "engine/test_tables.h"
-#include "formats/npz_file.h"
+#include "model/formats/npz_file.h"
 #include "sweep.h"
 
 namespace gradmill::engine {
@@ -155,6 +155,41 @@ TEST(LocalTraining, StoppingKeepsTheCompletedMembers) {
   EXPECT_TRUE(model_of(job).parameters.starts_with(model.parameters));
 }
 
+TEST(LocalTraining, StoppingWithinTheFirstMemberKeepsItsBestEpoch) {
+  std::stop_source stop;
+  LocalOptions options = {.stop = stop.get_token()};
+  std::size_t epochs = 0;
+  options.fit_progress = [&](std::uint32_t fit, const ml::FitProgress& progress) {
+    EXPECT_EQ(fit, 0U);
+    epochs = progress.curve.size();
+    if (epochs == 3) {
+      stop.request_stop();
+    }
+  };
+  EXPECT_EQ(train_locally(job_of({text_of(tree_rows(60))}), options).outcome.round, 1U);
+  EXPECT_EQ(epochs, 3U);
+}
+
+TEST(LocalTraining, TheCurveAgreesWithCrossValidation) {
+  TrainingOptions regression = small_recipe();
+  regression.columns.label = "size";
+  for (TrainingOptions recipe : {small_recipe(), regression}) {
+    recipe.rule.epochs = 1;
+    std::vector<double> from_curves;
+    std::vector<double> validated;
+    LocalOptions options;
+    options.fit_progress = [&](std::uint32_t /*fit*/, const ml::FitProgress& progress) {
+      from_curves.push_back(progress.curve.at(0).validation_error);
+    };
+    options.finished = [&](const LocalRound& round) {
+      validated.push_back(round.validation_error.value());
+    };
+    ASSERT_FALSE(train_locally(job_of({text_of(tree_rows(90))}, recipe), options).diverged);
+    EXPECT_GT(validated.at(0), 0);
+    EXPECT_NEAR(from_curves.at(0), validated.at(0), 1e-4);
+  }
+}
+
 /// Generates columns that are constant, huge, tiny, sparse, categorical or often missing. The label
 /// is derived from the first column.
 std::string pathological_table(std::mt19937& random, int rows, int columns) {
@@ -263,22 +298,24 @@ TEST(LocalTraining, PredictsAllRowsOfAColumnWithSubnormalValues) {
     const std::string p = n % 5 == 1 ? "1e-320" : n % 5 == 0 ? number_text(n * 0.1) : "0";
     return number_text(n * 0.37) + ',' + p + ',' + (n % 5 == 0 ? "high" : "low");
   });
-  const LocalModel model(model_of(job_of({text}, small_recipe())), "model");
+  const auto loaded = model::load_model(
+      model_of(job_of({text}, small_recipe())), "model", model::Probabilities::kAll);
   const table::Table table = table::table_of(text);
-  const Rows rows = rows_from(0, table.rows());
-  const Predictions said = model.predict(table, rows, 2);
+  const model::Rows rows = model::rows_from(0, table.rows());
+  const Predictions said = loaded->predict(model::TableRows{&table, rows}, {.threads = 2});
   EXPECT_TRUE(std::ranges::all_of(
-      rows, [&](std::uint32_t row) { return said.view(model.layout()).at(row).has_value(); }));
+      rows, [&](std::uint32_t row) { return said.view(loaded->layout()).at(row).has_value(); }));
 }
 
 TEST(LocalTraining, FloatOverflowAffectsOnlyItsOwnRow) {
   std::vector<std::string> rows = tree_rows(30);
-  const LocalModel model(model_of(job_of({text_of(rows)}, small_rounds())), "model");
+  const auto loaded = model::load_model(
+      model_of(job_of({text_of(rows)}, small_rounds())), "model", model::Probabilities::kAll);
   rows[7] = "1e39,red,1,elm";
   table::Table table = table::table_of(text_of(rows));
-  Rows incomplete;
-  model.signature().prepare_table(table, "table", &incomplete);
-  EXPECT_EQ(incomplete, Rows{7});
+  model::Rows incomplete;
+  loaded->signature().prepare_table(table, "table", &incomplete);
+  EXPECT_EQ(incomplete, model::Rows{7});
   EXPECT_THAT(job_of({text_of(tree_rows(60))}, small_rounds(), text_of(rows)).schema.notes,
               testing::Contains(HasSubstr("in row 8; they are treated as missing")));
 }

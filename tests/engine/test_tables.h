@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "engine/local_prediction.h"
 #include "engine/local_training.h"
+#include "model/scoring.h"
 #include "table/table_file.h"
 
 namespace gradmill::engine {
@@ -81,10 +81,10 @@ inline formats::ModelFile model_of(const TrainingJob& job, const LocalOptions& o
 }
 
 inline Metrics metrics_on(const formats::ModelFile& file, const std::string& text) {
-  const LocalModel model(file, "model");
+  const auto loaded = model::load_model(file, "model", model::Probabilities::kAll);
   table::Table table = table::table_of(text);
-  model.signature().prepare_table(table, "table");
-  return model.measure(table, 1);
+  loaded->signature().prepare_table(table, "table");
+  return model::measure(*loaded, table, {});
 }
 
 }  // namespace gradmill::engine

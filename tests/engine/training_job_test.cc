@@ -12,7 +12,7 @@
 #include "engine/recipe.h"
 #include "engine/row_split.h"
 #include "engine/test_tables.h"
-#include "formats/shard_blob.h"
+#include "model/formats/shard_blob.h"
 #include "table/peak_memory.h"
 
 namespace gradmill::engine {
@@ -129,8 +129,8 @@ TEST(TrainingJob, EncodedRowsDecodeToTheOriginalValues) {
   const table::Table table = table::table_of(text_of(tree_rows(60)));
   const TrainingJob job = job_of({text_of(tree_rows(60))});
   const TableOrigin& origin = job.specification.training().table;
-  const Signature signature = {table::Encoder::from_text(origin.encoder), origin.labels};
-  const ml::Shard shard = signature.shard(table, rows_from(0, 60));
+  const model::Signature signature = {table::Encoder::from_text(origin.encoder), origin.labels};
+  const ml::Shard shard = signature.shard(table, model::rows_from(0, 60));
   const table::Table again = signature.decode_shards({&shard, 1});
   EXPECT_EQ(table::column_strings(again, 1), table::column_strings(table, 1));
   EXPECT_EQ(table::column_strings(again, 3), table::column_strings(table, 3));

@@ -8,6 +8,9 @@ function(gradmill_fuzz name)
   target_include_directories(${name}_fuzz PRIVATE "${PROJECT_SOURCE_DIR}/tests")
   target_link_libraries(${name}_fuzz PRIVATE ${ARG_LINK} gradmill_options gradmill_warnings)
   target_link_options(${name}_fuzz PRIVATE -fsanitize=fuzzer)
+  if(NOT GRADMILL_SANITIZE MATCHES fuzzer)
+    return()
+  endif()
   add_test(NAME fuzz.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run_target.sh
            $<TARGET_FILE:${name}_fuzz> ${CMAKE_CURRENT_SOURCE_DIR}/seeds/${name}
            ${CMAKE_CURRENT_BINARY_DIR}/ctest/${name} 7)

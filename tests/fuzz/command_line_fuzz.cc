@@ -1,14 +1,14 @@
-// The input is a byte, which chooses a program, and a word a line.
+// The first byte selects a program. Each following line is an argument.
 #include <iostream>
 #include <string>
 #include <vector>
 
 #include "base/error.h"
+#include "base/program/completion.h"
 #include "client/commands/commands.h"
 #include "compute_node/command_line/command_line.h"
 #include "coordinator/command_line/command_line.h"
 #include "fuzz/target.h"
-#include "program/completion.h"
 
 namespace gradmill::fuzz {
 namespace {
@@ -45,7 +45,7 @@ void parse(std::uint8_t program, const std::vector<std::string>& words) {
 }  // namespace gradmill::fuzz
 
 int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  std::cout.setstate(std::ios::failbit);  // Help is of no interest.
+  std::cout.setstate(std::ios::failbit);  // Suppresses help output.
   std::string_view input = gradmill::fuzz::text_of(data, size);
   const std::uint8_t program = gradmill::fuzz::take_byte(input);
   gradmill::fuzz::parse(program, gradmill::fuzz::words_of(input));

@@ -16,10 +16,10 @@
 
 #include "base/descriptor.h"
 #include "fuzz/target.h"
-#include "rpc/framed_transport.h"
-#include "rpc/guarded_processor.h"
-#include "rpc/protocol.h"
-#include "rpc/socket.h"
+#include "net/rpc/framed_transport.h"
+#include "net/rpc/guarded_processor.h"
+#include "net/rpc/protocol.h"
+#include "net/rpc/socket.h"
 
 namespace gradmill::fuzz {
 namespace {
@@ -71,7 +71,7 @@ void cut_field(std::string& stream, char id) {
   }
 }
 
-/// Calls may ask to wait for a second, in which a thousand others can be tried.
+/// Shortens long polls, which would slow down fuzzing.
 void cut_waits(std::string& stream) {
   struct Wait {
     std::string_view method;
@@ -91,7 +91,7 @@ void cut_waits(std::string& stream) {
   }
 }
 
-/// What comes over the connection.
+/// Returns the byte stream that an input stands for.
 std::string stream_of(std::string_view input) {
   static const std::string greeting = hello();
   const std::uint8_t choice = take_byte(input);
@@ -113,7 +113,7 @@ std::string stream_of(std::string_view input) {
   return stream;
 }
 
-/// All that has come so far.
+/// Reads the bytes that are available.
 void receive(const Descriptor& client, std::string& bytes) {
   std::array<char, 4096> piece{};
   for (;;) {
@@ -125,7 +125,7 @@ void receive(const Descriptor& client, std::string& bytes) {
   }
 }
 
-/// Reads a struct and tells whether it has the field 0, which holds what a call returned.
+/// Reads a struct and returns whether it has field 0, the return value of a call.
 bool read_result(TBinaryProtocol& protocol) {
   bool is_success = false;
   std::string name;
@@ -142,7 +142,7 @@ bool read_result(TBinaryProtocol& protocol) {
   }
 }
 
-/// The answers in `bytes`, which are frames and nothing else.
+/// Parses `bytes`, which must consist of complete response frames.
 std::vector<Answer> read_answers(std::string_view bytes) {
   std::vector<Answer> answers;
   while (!bytes.empty()) {
@@ -157,7 +157,7 @@ std::vector<Answer> read_answers(std::string_view bytes) {
     bytes.remove_prefix(length);
     const auto buffer = std::make_shared<TMemoryBuffer>(
         reinterpret_cast<std::uint8_t*>(message.data()), length, TMemoryBuffer::OBSERVE);
-    TBinaryProtocol protocol(buffer);  // Ours refuses answers to calls that it has not made.
+    TBinaryProtocol protocol(buffer);  // gradmill's protocol rejects unsolicited responses.
     Answer& answer = answers.emplace_back();
     TMessageType type{};
     std::int32_t sequence = 0;

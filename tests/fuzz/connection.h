@@ -1,5 +1,4 @@
-// A connection to one of our servers, without the server and the network: the input comes out of
-// a socket, and what handles it is what handles it in the programs.
+// Feeds an input to a server's real request processor through a socket pair.
 #pragma once
 
 #include <string>
@@ -10,7 +9,7 @@
 
 namespace gradmill::fuzz {
 
-/// What stands between the messages of an input.
+/// Separates the messages of an input.
 inline constexpr std::string_view kBetweenMessages = "\n--\n";
 
 /// How a call was answered.
@@ -19,9 +18,9 @@ struct Answer {
   bool is_success = false;  ///< As opposed to an exception.
 };
 
-/// Serves `input` to the end: a byte, and messages without their frames, or with the byte's bit 1
-/// all that comes over the connection. Unless its bit 0 is set, a hello goes before. Aborts on an
-/// answer that is none. Calls wait for 1 ms at most.
+/// Serves `input`: a byte of flags, followed by unframed messages or, if bit 1 is set, by the raw
+/// stream. A hello is sent first unless bit 0 is set. Aborts on a malformed response. Calls wait
+/// for at most 1 ms.
 [[nodiscard]] std::vector<Answer> serve(apache::thrift::TProcessorFactory& handlers,
                                         std::string_view input);
 

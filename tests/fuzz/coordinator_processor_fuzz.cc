@@ -13,24 +13,25 @@
 #include "coordinator/service/memory_accounts.h"
 #include "coordinator/service/memory_store.h"
 #include "coordinator/service/temporary_file_store.h"
-#include "faults/fault_injector.h"
 #include "fuzz/connection.h"
 #include "fuzz/jobs.h"
 #include "fuzz/target.h"
+#include "net/faults/fault_injector.h"
 
 namespace gradmill::coordinator {
 namespace {
 
-/// Nobody listens there.
+/// A link whose connections are always refused.
 class DeadLink final : public NodeLink {
  public:
-  Heartbeat heartbeat(std::span<const std::string> /*live*/) override { refuse(); }
-  TaskAnswer run_task(const TaskOffer& /*offer*/,
-                      const Enclosure& /*enclosed*/,
-                      std::chrono::milliseconds /*wait*/) override {
+  Heartbeat heartbeat() override { refuse(); }
+  TaskResponse run_task(const TaskRequest& /*request*/,
+                        std::chrono::milliseconds /*wait*/) override {
     refuse();
   }
-  TaskAnswer poll_task(const TaskId& /*task*/, std::chrono::milliseconds /*wait*/) override {
+  TaskResponse poll_task(const TaskId& /*task*/,
+                         bool /*yield*/,
+                         std::chrono::milliseconds /*wait*/) override {
     refuse();
   }
   void cancel_task(const TaskId& /*task*/) override { refuse(); }
@@ -51,7 +52,7 @@ class DeadLink final : public NodeLink {
   [[noreturn]] static void refuse() { throw ConnectionRefused("connection refused"); }
 };
 
-/// There are none.
+/// An empty model registry.
 class NoModels final : public ModelSource {
  public:
   std::shared_ptr<const ServedModel> resolve(const std::string& /*reference*/) override {
@@ -64,6 +65,7 @@ class NoModels final : public ModelSource {
 class World {
  public:
   World() {
+    const BlobPin pin = store_.put_blobs(std::vector{fuzz::shard()});
     store_.commit(fuzz::finished_job());
     coordinator_.emplace(CoordinatorOptions{},
                          make_policy("round-robin", 1),
@@ -86,14 +88,14 @@ class World {
   MemoryStore store_;
   MemoryAccounts users_;
   std::optional<Coordinator> coordinator_;
-  faults::FaultInjector injector_{1, "fuzz"};  // Told what to do, and never asked.
+  faults::FaultInjector injector_{1, "fuzz"};  // Configurable, but never applied.
   NoModels models_;
   RemotePredictor predictor_{{}, make_link, models_};
   const FaultRelay relay_{[] { return std::vector<NodeMember>{}; }, make_link, &injector_};
 };
 
-/// Whether the coordinator is as before, so that it can go on with the next input.
-bool leaves_all_as_it_was(const fuzz::Answer& answer) {
+/// Returns whether the call left the coordinator unchanged, so that it can be reused.
+bool is_read_only(const fuzz::Answer& answer) {
   if (!answer.is_success) {
     return true;
   }
@@ -109,7 +111,7 @@ void check_input(std::string_view input) {
     world = std::make_unique<World>();
   }
   const std::vector<fuzz::Answer> answers = fuzz::serve(*handlers, input);
-  if (!std::all_of(answers.begin(), answers.end(), leaves_all_as_it_was)) {
+  if (!std::all_of(answers.begin(), answers.end(), is_read_only)) {
     world.reset();
   }
 }

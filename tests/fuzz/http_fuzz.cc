@@ -1,12 +1,11 @@
-// The input is a byte that says in what pieces the rest comes, and all that a client sends on a
-// connection. Whoever answers sees no end of a line in what he could echo, and no body beyond his
-// bound.
+// The first byte selects a chunk size, and the rest is a client's byte stream. Handlers must never
+// see a line break in a value that they might echo, or a body above their limit.
 #include <algorithm>
 #include <cstring>
 
 #include "fuzz/target.h"
-#include "http/connection.h"
-#include "rpc/framed_transport.h"
+#include "net/http/connection.h"
+#include "net/rpc/framed_transport.h"
 
 namespace gradmill::http {
 namespace {
@@ -25,7 +24,7 @@ class GivenBytes final : public rpc::Stream {
   rpc::StreamStep write(const std::uint8_t* /*buffer*/, std::uint32_t bytes) override {
     return {.bytes = bytes};
   }
-  /// Once behind each piece, so that frames of a WebSocket are cut anywhere.
+  /// Reads stop after each chunk, so that WebSocket frames are split at any position.
   bool is_idle() const noexcept override { return std::exchange(is_quiet_, false); }
   rpc::StreamStep handshake() override { return {}; }
   void close() noexcept override {}

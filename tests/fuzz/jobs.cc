@@ -3,8 +3,8 @@
 #include <cstdint>
 #include <string>
 
-#include "formats/shard_blob.h"
 #include "ml/topology.h"
+#include "model/formats/shard_blob.h"
 
 namespace gradmill::fuzz {
 namespace {
@@ -45,27 +45,21 @@ coordinator::RoundReport report() {
   report.round = kRounds;
   report.validation_error = 0.5;
   report.seconds = 0.25;
-  report.tasks = {{.shard = 0, .node = "node:1", .epochs = 1, .loss = 1.5, .offers = 1}};
+  report.tasks = {{.shard = 0, .node = "node:1", .epochs = 1, .loss = 1.5, .attempts = 1}};
   return report;
 }
 
 std::vector<coordinator::Record> finished_job() {
   using namespace coordinator;
   const std::string name = "done";
-  std::vector<Record> records = {JobAdded{.job = name,
-                                          .specification = specification(),
-                                          .shard_rows = {2},
-                                          .weights = weights(),
-                                          .blobs = {shard()},
-                                          .submitted_ms = kSubmittedMs}};
+  const job::Definition definition = {specification(), {2}};
+  job::Commit commit = job::initial_commit(definition, weights());
+  std::vector<Record> records = {JobAdded{
+      .job = name, .definition = definition, .initial = commit, .submitted_ms = kSubmittedMs}};
   for (std::uint32_t round = 1; round <= kRounds; ++round) {
-    RoundFinished finished{.job = name, .report = report()};
-    finished.report.round = round;
-    finished.checkpoint.round = round;
-    finished.checkpoint.weights = weights();
-    finished.checkpoint.server = std::make_shared<const ml::ServerState>();
-    finished.tallies["node:1"].tasks = round;
-    records.push_back(std::move(finished));
+    commit.report = report();
+    commit.report->round = commit.summary.round = round;
+    records.push_back(JobCommitted{name, commit, {{"node:1", {.tasks = round}}}});
   }
   records.push_back(JobLogged{
       .job = name,

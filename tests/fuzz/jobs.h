@@ -1,24 +1,24 @@
-// A small job, for the seeds and for a coordinator that is to have one.
+// A small job for the seed corpus and for the fuzzed coordinator.
 #pragma once
 
 #include <memory>
 #include <vector>
 
 #include "base/blob.h"
-#include "coordinator/core/record.h"
+#include "coordinator/scheduler/record.h"
 #include "protocol/job_specification.h"
 
 namespace gradmill::fuzz {
 
 /// Two rows of one feature.
 [[nodiscard]] Blob shard();
-/// Of the job below, before its first round.
+/// The job's initial weights.
 [[nodiscard]] Blob weights();
 /// A job on that shard: two rounds of one epoch, and six parameters.
 [[nodiscard]] std::shared_ptr<const JobSpecification> specification();
-/// Its last round.
+/// The report of the job's last round.
 [[nodiscard]] coordinator::RoundReport report();
-/// What a store has of it under the name "done", once it has succeeded.
+/// The records of a successful run of the job, with the id "done".
 [[nodiscard]] std::vector<coordinator::Record> finished_job();
 
 }  // namespace gradmill::fuzz

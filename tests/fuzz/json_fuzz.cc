@@ -1,14 +1,13 @@
-// The input is the body of a request: a training, rows, or tensors with their binary data behind
-// the first line. A struct that is accepted is the same once it is written and read again, and
-// features are finite.
+// The input is a request body: a training job, rows, or tensors with binary data after the first
+// line. An accepted struct must survive a round trip, and features must be finite.
 #include <cmath>
 
 #include <wire/web_types.h>
 
 #include "base/error.h"
-#include "coordinator/web/json_body.h"
-#include "coordinator/web/json_rows.h"
-#include "coordinator/web/tensor_rows.h"
+#include "coordinator/api/json_body.h"
+#include "coordinator/api/json_rows.h"
+#include "coordinator/api/tensor_rows.h"
 #include "fuzz/target.h"
 #include "wire/json.h"
 
@@ -41,8 +40,9 @@ void check_body(std::string_view input) {
                              input.substr(std::min(input.size(), line.size() + 1)),
                              encoder,
                              exchange::graph_inputs(encoder));
-    std::vector<std::uint32_t> odd;
-    return body.contains("outputs") ? tensors.sound_cells(odd) : tensors.cells();
+    std::vector<std::uint32_t> invalid_rows;
+    return body.contains("outputs") ? tensors.cells_with_placeholders(invalid_rows)
+                                    : tensors.cells();
   };
   const table::CellRows rows =
       body.contains("rows") ? rows_in(body["rows"], encoder) : in_tensors();

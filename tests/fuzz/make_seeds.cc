@@ -14,14 +14,14 @@
 #include <wire/CoordinatorService.h>
 #include <wire/NodeService.h>
 
+#include "base/formats/zip_archive.h"
 #include "coordinator/store/codec.h"
 #include "coordinator/store/records.h"
-#include "formats/model_file.h"
-#include "formats/npz_file.h"
-#include "formats/shard_blob.h"
-#include "formats/zip_archive.h"
 #include "fuzz/connection.h"
 #include "fuzz/jobs.h"
+#include "model/formats/model_file.h"
+#include "model/formats/npz_file.h"
+#include "model/formats/shard_blob.h"
 #include "wire/job_convert.h"
 #include "wire/wire_convert.h"
 
@@ -62,7 +62,7 @@ std::string messages(const std::vector<std::string>& calls) {
   return input;
 }
 
-/// The weights of a job in double.
+/// Double-precision weights.
 Blob full_weights() { return make_blob(std::string(*weights().bytes).append(*weights().bytes)); }
 
 wire::BlobRef ref_of(const Blob& blob) {
@@ -86,7 +86,7 @@ wire::GetBlobRequest get_blob(const Blob& blob) {
   return request;
 }
 
-/// A job with all that a job can have.
+/// A job that uses many non-default options.
 JobSpecification full_specification() {
   JobSpecification job = *specification();
   job.training().rule.precision = ml::Precision::kDouble;
@@ -115,7 +115,7 @@ Request about_job(const std::string& job) {
   return request;
 }
 
-/// Each of them a little.
+/// Enables several faults at once.
 wire::FaultSettings faults() {
   wire::FaultSettings faults;
   faults.drop_requests = 0.5;
@@ -253,6 +253,32 @@ void write_fault_calls_to_the_node() {
                   call<Client>([](Client& c) { c.send_getFaults({}); })}));
 }
 
+/// Seeds that start a fit and ask it to yield. `run` has the weights of two float networks.
+void write_fit_calls(const wire::PutBlobRequest& put,
+                     wire::RunTaskRequest run,
+                     wire::PollTaskRequest poll) {
+  using Client = wire::NodeServiceClient;
+  JobSpecification ensemble = *specification();
+  ml::TrainingRule& rule = ensemble.training().rule;
+  rule.members = 2;
+  rule.optimizer = ml::Optimizer::kAdam;
+  rule.batch_size = 1;
+  run.operation = wire::Operation::FIT;
+  run.rule = wire::to_wire(ensemble).training.rule;
+  poll.should_yield = true;
+  const auto seed = [&](const std::string& name) {
+    write("node_processor",
+          name,
+          messages({call<Client>([&](Client& c) { c.send_putBlob(put); }),
+                    call<Client>([&](Client& c) { c.send_runTask(run); }),
+                    call<Client>([&](Client& c) { c.send_pollTask(poll); })}));
+  };
+  seed("fit");
+  run.__set_checkpoint(ref_of(weights()));
+  run.__set_checkpoint_data(std::string(*weights().bytes));
+  seed("fit_with_invalid_checkpoint");
+}
+
 void write_node_calls() {
   using Client = wire::NodeServiceClient;
   const std::string target = "node_processor";
@@ -268,6 +294,7 @@ void write_node_calls() {
   wire::RunTaskRequest run;
   run.fence = fence;
   run.task = task;
+  run.operation = wire::Operation::TRAIN_SHARD;
   run.job_digest = wire::to_wire(job_digest(*specification()));
   run.rule = wire::to_wire(*specification()).training.rule;
   run.rounds = static_cast<std::int32_t>(specification()->training().rounds);
@@ -288,7 +315,6 @@ void write_node_calls() {
   get.fence = fence;
   wire::HeartbeatRequest beat;
   beat.fence = fence;
-  beat.live_jobs = {"new"};
   write(target, "lacking", messages({lacking}));
   write(target,
         "train",
@@ -306,6 +332,7 @@ void write_node_calls() {
         messages({call<Client>([&](Client& c) { c.send_putBlob(put); }),
                   call<Client>([&](Client& c) { c.send_runTask(run); }),
                   call<Client>([&](Client& c) { c.send_pollTask(poll); })}));
+  write_fit_calls(put, run, poll);
   write(target,
         "heartbeat",
         messages({call<Client>([&](Client& c) { c.send_heartbeat(beat); }),
@@ -317,18 +344,18 @@ void write_state_files() {
   const auto seed = [](const std::string& name, const auto& value) {
     write("state_files", name, storage::serialize(value));
   };
-  const coordinator::RoundFinished round = storage::finished("fuzz", 2);
+  const coordinator::JobCommitted round = storage::finished("fuzz", 2);
   storage::JobProgress progress;
-  progress.checkpoint = round.checkpoint;
+  progress.summary = round.commit.summary;
   progress.tallies = round.tallies;
   progress.statistics = storage::statistics();
   seed("progress", progress);
-  seed("report", round.report);
-  seed("tasks", round.report.tasks);
+  seed("report", *round.commit.report);
+  seed("tasks", round.commit.report->tasks);
   seed("training_job", storage::added("fuzz"));
   seed("prediction_job", storage::predicting("fuzz"));
-  seed("range", storage::predicted("fuzz", 2, 3).range);
-  seed("fit", storage::fitted("fuzz", 1).fit);
+  seed("output", weights().ref);
+  seed("entry", *round.commit.entries.at(0));
   seed("event", storage::logged("fuzz", 1).event);
   seed("model", storage::registered("fuzz", 1).version);
   seed("aliases", storage::aliased("fuzz", 1));

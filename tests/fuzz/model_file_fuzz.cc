@@ -1,7 +1,7 @@
-// The input is a model file. What is accepted is the same after writing and reading it.
+// The input is a model file. An accepted model must survive a round trip.
 #include "base/error.h"
-#include "formats/model_file.h"
 #include "fuzz/target.h"
+#include "model/formats/model_file.h"
 
 int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace gradmill;

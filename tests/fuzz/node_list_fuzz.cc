@@ -2,7 +2,7 @@
 #include <string>
 
 #include "base/error.h"
-#include "formats/node_list.h"
+#include "base/formats/node_list.h"
 #include "fuzz/target.h"
 
 int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

@@ -6,9 +6,9 @@
 
 #include "compute_node/adapter/node_handler.h"
 #include "compute_node/worker/worker.h"
-#include "faults/fault_injector.h"
 #include "fuzz/connection.h"
 #include "fuzz/target.h"
+#include "net/faults/fault_injector.h"
 
 namespace gradmill::node {
 namespace {
@@ -27,7 +27,7 @@ void check_input(std::string_view input) {
     worker = std::make_unique<Worker>(options, LoadSimulation(0, 1, "fuzz"));
   }
   const std::vector<fuzz::Answer> answers = fuzz::serve(*handlers, input);
-  // All others make themselves known, or leave something behind.
+  // Every other successful call changes the worker's state.
   const bool is_as_before = std::all_of(answers.begin(), answers.end(), [](const auto& answer) {
     return !answer.is_success || answer.method == "hello";
   });

@@ -1,15 +1,15 @@
-// The first byte chooses: the rest is a .npz file, or arrays for one, each a byte for its name, two
-// for its size, and its bytes. Of a file alone, checksums would hide the arrays.
-// What is accepted is the same after writing and reading it.
+// The first byte selects whether the rest is a .npz file or a list of arrays, each with a one-byte
+// name and a two-byte size. The list lets mutations get past the ZIP checksums. An accepted model
+// must survive a round trip.
 #include <algorithm>
 #include <array>
 #include <string>
 #include <vector>
 
 #include "base/error.h"
-#include "formats/npz_file.h"
-#include "formats/zip_archive.h"
+#include "base/formats/zip_archive.h"
 #include "fuzz/target.h"
+#include "model/formats/npz_file.h"
 
 namespace gradmill::fuzz {
 namespace {

@@ -1,7 +1,7 @@
-// The input is a shard blob. One that is accepted is as we write it, byte by byte.
+// The input is a shard blob. An accepted shard must encode to the same bytes.
 #include "base/error.h"
-#include "formats/shard_blob.h"
 #include "fuzz/target.h"
+#include "model/formats/shard_blob.h"
 
 int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace gradmill;

@@ -20,13 +20,13 @@ void check_round_trip(std::string_view text) {
 }
 
 void check_input(std::string_view text) {
-  check_round_trip<FinishedFit>(text);
+  check_round_trip<job::Entry>(text);
   check_round_trip<JobAdded>(text);
   check_round_trip<JobEvent>(text);
   check_round_trip<JobProgress>(text);
   check_round_trip<ModelAliases>(text);
   check_round_trip<ModelVersion>(text);
-  check_round_trip<PredictedRange>(text);
+  check_round_trip<BlobRef>(text);
   check_round_trip<RoundReport>(text);
   check_round_trip<StoredNode>(text);
   check_round_trip<FileVersion>(text);

@@ -1,5 +1,5 @@
-// The input is the file of a table. What is read of it has as many cells in each column, is
-// described without a fault, and reads the same from CSV that is written of it.
+// The input is a table file. An accepted table must have columns of equal length, be describable,
+// and survive a round trip through CSV.
 #include <unistd.h>
 
 #include <array>
@@ -33,7 +33,7 @@ class MemoryFile {
 };
 
 table::Table table_of(std::string_view content) {
-  if (!content.starts_with("\x1F\x8B")) {  // Files alone are unpacked.
+  if (!content.starts_with("\x1F\x8B")) {  // Only files are decompressed.
     return table::parse_table(content, "input");
   }
   const MemoryFile file(content);
@@ -49,7 +49,7 @@ std::string in_quotes(const std::string& text) {
   return quoted + '"';
 }
 
-/// With a first row of names that no other row can have.
+/// Writes CSV with a header that cannot be mistaken for data.
 std::string csv_of(const table::Table& table) {
   std::string text = "sep=,\n";
   for (std::size_t n = 0; n < table.columns.size(); ++n) {
@@ -72,7 +72,7 @@ void check(const table::Table& table) {
     GRADMILL_CHECK(column.cells.size() == table.rows());
   }
   if (table.columns.size() < 2) {
-    return;  // A row that is a gap alone is a blank line.
+    return;  // A row with only a missing value would be a blank line.
   }
   const table::Table again =
       table::parse_table(csv_of(table), "again", std::array{std::string("name of column 0")});

@@ -1,4 +1,4 @@
-// What the fuzz targets share. A target throws nothing, and aborts on what must not be.
+// Helpers for fuzz targets. A target never throws, and aborts if a property is violated.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +17,7 @@ namespace gradmill::fuzz {
   return {reinterpret_cast<const char*>(data), size};
 }
 
-/// Takes a byte off the front of the input, 0 if it is empty: a choice among few things.
+/// Removes and returns the first byte of the input, or returns 0 if it is empty.
 [[nodiscard]] inline std::uint8_t take_byte(std::string_view& input) {
   if (input.empty()) {
     return 0;
@@ -27,7 +27,7 @@ namespace gradmill::fuzz {
   return byte;
 }
 
-/// Aborts unless `message` is fit for people: one line that no byte of the input can garble.
+/// Aborts unless `message` is one printable line.
 inline void check_message(std::string_view message) {
   GRADMILL_CHECK(!message.empty());
   for (const char c : message) {

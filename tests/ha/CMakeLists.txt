@@ -1,4 +1,4 @@
-# Standby coordinators, files, backup and restore, with real processes and PostgreSQL.
+# Standby coordinators, scheduling, files, backup and restore, with real processes and PostgreSQL.
 function(gradmill_ha_test name)
   add_test(NAME ${configuration}.ha.${name} COMMAND ${python} -B ${ARGN}
            WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
@@ -9,6 +9,7 @@ endfunction()
 gradmill_ha_test(cache -m unittest --buffer cache_test)
 gradmill_ha_test(failover -m unittest --buffer failover_test)
 gradmill_ha_test(files -m unittest --buffer files_test)
+gradmill_ha_test(scheduling -m unittest --buffer scheduling_test)
 if(NOT GRADMILL_TESTS STREQUAL "threads")
   gradmill_ha_test(store -m unittest --buffer backup_test bad_input_test)
 endif()

@@ -1,4 +1,4 @@
-"""Clusters and jobs for the failover tests, the failover chaos run and the store benchmark."""
+"""Clusters and jobs for the failover tests, the failover chaos run and the benchmarks."""
 
 import json
 import os
@@ -73,11 +73,11 @@ class Deployment(ServerGroup):
         name = "test_" + secrets.token_hex(4)
         return ["--database", postgresql.create_database(name), "--blobs", str(self.directory / name)]
 
-    def add_coordinator(self, *options, any_port=False):
+    def add_coordinator(self, *options, any_port=False, policy="round-robin"):
         port, http_port = (0, 0) if any_port else (self.reserve_port(), self.reserve_port())
         server = self.add_server(
             f"coordinator-{len(self.coordinators)}", port,
-            [self.programs / "coordinator", port, "round-robin", "--http", http_port, *options],
+            [self.programs / "coordinator", port, policy, "--http", http_port, *options],
             is_listening, env=self.environment)
         self.coordinators.append(server)
         server.start()
@@ -95,15 +95,19 @@ class Deployment(ServerGroup):
             self.leader()
         return self.coordinators
 
-    def add_node(self, task_delay="40ms", slots=2, options=()):
-        """The delay makes jobs last without using the CPU."""
+    def add_node(self, task_delay="40ms", slots=2, options=(), wait=True):
+        """The delay makes jobs last without using the CPU. Without `wait`, call wait_for_nodes() afterwards."""
         port = self.reserve_port()
         load = [1, "--load-delay", task_delay] if task_delay else [0]
         self.nodes.append(self.add_server(
             f"node-{len(self.nodes)}", port,
             [self.programs / "compute_node", port, *load, "--slots", slots, "--join", self.addresses, *options],
-            lambda server: "joined" in server.log()))
+            (lambda server: "joined" in server.log()) if wait else is_listening))
         self.nodes[-1].start()
+
+    def wait_for_nodes(self):
+        expected = ["alive"] * len(self.nodes)
+        wait_until(lambda: [node["state"] for node in self.client("node", "list")] == expected, "live nodes")
 
     def leader(self, other_than=None):
         """Waits until a coordinator is ready, and returns it."""

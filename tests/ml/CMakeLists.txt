@@ -15,8 +15,8 @@ gradmill_test(ml_test unit
     optimizer_reference_test.cc predictor_test.cc rounds_test.cc row_order_test.cc sample_blocks_test.cc
     sample_rows_test.cc sample_tiles_test.cc samples_test.cc schedule_test.cc squared_error_test.cc server_optimizer_test.cc
     softmax_limits_test.cc standardization_test.cc tile_loops_test.cc topology_test.cc
-    train_batches_test.cc train_shard_test.cc trainer_test.cc unit_tiles_test.cc
-  LINK gradmill_ml gradmill_common)
+    resumable_fit_test.cc train_batches_test.cc train_shard_test.cc trainer_test.cc unit_tiles_test.cc
+  LINK gradmill_ml gradmill_model)
 target_compile_definitions(ml_test PRIVATE GRADMILL_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 # Some tests instantiate kernel templates directly; use this machine's widest SIMD registers.
 target_compile_options(ml_test PRIVATE -march=native)

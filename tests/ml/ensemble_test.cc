@@ -40,8 +40,8 @@ TEST(Ensemble, MemberEqualsASingleNetworkTrainedWithoutItsFold) {
   const TrainingRule rule = rule_of_ensemble();
   const Shard all = random_shard(30, rule.topology, 1);
   const std::vector<double> member = parameters_from<double>(
-      train_shard(rule, prepare_samples(all, rule), initial_parameter_bytes(rule), {2, 4, 1}, 1, {})
-          .delta);
+      run_fit(rule, prepare_samples(all, rule), initial_parameter_bytes(rule), 2, "", {})
+          .training.delta);
 
   TrainingRule plain = member_rule(rule, 2);
   plain.members = 0;
@@ -74,7 +74,7 @@ TEST(Ensemble, SmoothStartEnlargesOnlyNonBinWeights) {
   const std::string bytes = initial_parameter_bytes(rule);
   const std::vector<double> start = parameters_from<double>(bytes);
   const std::vector<double> member = parameters_from<double>(
-      train_shard(rule, prepare_samples(shard, rule), bytes, {1, 4, 0}, 1, {}).delta);
+      run_fit(rule, prepare_samples(shard, rule), bytes, 0, "", {}).training.delta);
   ASSERT_EQ(member.size(), parameter_count(rule.topology));
   for (std::size_t k = 0; k < member.size(); ++k) {
     ASSERT_NEAR(member[k], start[k] * (k < 5 * 16 && !is_bin(k) ? 2 * std::sqrt(2.5) : 1), 1e-9)

@@ -58,7 +58,7 @@ TEST(FaultSettings, NamesWhatIsOutOfRange) {
   }
 }
 
-TEST(FaultSettings, ACoordinatorHasNoResultsAndNoTasks) {
+TEST(FaultSettings, RejectsNodeFaultsForACoordinator) {
   EXPECT_NO_THROW(check_coordinator_faults({.drop_requests = 1, .crash_after = 1}));
   for (const FaultChange& change : {FaultChange([](auto& faults) { faults.corrupt = 0.5; }),
                                     FaultChange([](auto& faults) { faults.slow = 2; })}) {

@@ -55,9 +55,9 @@ std::string repeated(const std::string& word) {
   return text;
 }
 
-// Draws, seeds and the comparison of runs hang on these bytes: another value here means that every
-// job becomes another job. sha256 of the text that the test below spells out.
-TEST(JobDigest, IsTheSameForEver) {
+// The digest seeds every random draw, so changing it changes every job's result. The next test
+// spells out the hashed text.
+TEST(JobDigest, MatchesTheGoldenValue) {
   EXPECT_EQ(job_digest(letters()).hex(),
             "d7872df99b200d5a812aabb2b1466e0b62179b0ebcb899c0a59e0cd8f97c2202");
   EXPECT_EQ(job_digest(letters_by_batches()).hex(),
@@ -137,7 +137,7 @@ TEST(JobDigest, ChangesWithEachField) {
   }
 }
 
-TEST(JobDigest, ChangesWithEachFieldOfARuleByBatches) {
+TEST(JobDigest, ChangesWithEachMiniBatchSetting) {
   const Changes changes = {
       {"sgd", [](auto& job) { job.training().rule.optimizer = ml::Optimizer::kSgd; }},
       {"adam", [](auto& job) { job.training().rule.optimizer = ml::Optimizer::kAdam; }},
@@ -175,7 +175,7 @@ TEST(JobDigest, ChangesWithEachHyperparameterThatItsOptimizerHas) {
   }
 }
 
-TEST(JobDigest, LeavesOutWhatCannotChangeTheBits) {
+TEST(JobDigest, IgnoresSettingsThatDoNotAffectResults) {
   JobSpecification gd = letters();
   gd.training().rule.momentum = 0.5;
   EXPECT_EQ(job_digest(gd), job_digest(letters()));
@@ -190,7 +190,7 @@ TEST(JobDigest, LeavesOutWhatCannotChangeTheBits) {
 }
 
 TEST(JobDigest, DependsOnTheContentAlone) {
-  // Ids, paths, nodes and lengths are no part of it: two specifications made apart are one job.
+  // Ids, paths, nodes and blob sizes are excluded.
   JobSpecification job = letters();
   job.shards[0].bytes += 1;
   EXPECT_EQ(job_digest(job), job_digest(letters()));
@@ -218,7 +218,7 @@ TEST(IsValidated, EveryNthAndTheLastRound) {
   EXPECT_EQ(validated, (std::vector<std::uint32_t>{3, 6, 7}));
 }
 
-TEST(IsValidated, EveryRoundWhereTheErrorsDecide) {
+TEST(IsValidated, EveryRoundWithEarlyStopping) {
   JobSpecification job = letters();
   job.training().rounds = 7;
   job.training().validate_every = 3;
@@ -227,7 +227,7 @@ TEST(IsValidated, EveryRoundWhereTheErrorsDecide) {
   EXPECT_TRUE(is_validated(job.training(), 2));
 }
 
-// It changes no bit of the result, so the draws of simulated load stay as well.
+// The interval does not affect the result, so it must not affect simulated load either.
 TEST(JobDigest, DoesNotChangeWithTheRoundsBetweenValidations) {
   JobSpecification job = letters();
   job.training().validate_every = 3;
@@ -249,7 +249,7 @@ TEST(JobDigest, HasAQuorumOnlyWhereThereIsOne) {
   EXPECT_NE(job_digest(job), digest);
 }
 
-TEST(JobDigest, OfAPredictionJobIsOfItsModelAndRows) {
+TEST(JobDigest, CoversAPredictionJobsModelAndRows) {
   JobSpecification job;
   job.plan = PredictionPlan{.model = {.model = "m",
                                       .version = 1,

@@ -15,7 +15,7 @@ TEST(JobState, HasTheNamesThatUsersSee) {
   EXPECT_EQ(name_of(JobState::kCancelled), "cancelled");
 }
 
-TEST(JobState, HasEndedOnlyWhereNothingFollows) {
+TEST(JobState, HasEndedOnlyInTerminalStates) {
   for (const JobState state :
        {JobState::kPending, JobState::kRunning, JobState::kRecovering, JobState::kPaused}) {
     EXPECT_FALSE(has_ended(state)) << name_of(state);

@@ -51,7 +51,7 @@ TEST(ModelNameTest, NamesWhatIsWrong) {
             std::string::npos);
 }
 
-TEST(ModelNameTest, TakesReferencesApart) {
+TEST(ModelNameTest, ParsesReferences) {
   EXPECT_EQ(parse_model_reference("letters").alias, "champion");
   EXPECT_EQ(parse_model_reference("letters@7").version, 7U);
   EXPECT_EQ(parse_model_reference("letters@7").model, "letters");
@@ -59,7 +59,7 @@ TEST(ModelNameTest, TakesReferencesApart) {
   EXPECT_EQ(parse_model_reference("letters@canary").version, 0U);
 }
 
-TEST(ModelNameTest, RefusesReferencesToNothing) {
+TEST(ModelNameTest, RejectsInvalidReferences) {
   for (const char* text : {"",
                            "@1",
                            "letters@",
@@ -74,7 +74,7 @@ TEST(ModelNameTest, RefusesReferencesToNothing) {
   }
 }
 
-TEST(ModelNameTest, AnAliasIsNoNumber) {
+TEST(ModelNameTest, RejectsNumericAliases) {
   EXPECT_EQ(refusal([] { check_model_alias("canary-1.b_c"); }), "");
   for (const char* alias : {"", "12", "-a", "a b", "ä", "a@b", ".", "..", ".a"}) {
     EXPECT_NE(refusal([&] { check_model_alias(alias); }), "") << alias;

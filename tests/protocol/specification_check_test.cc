@@ -57,7 +57,7 @@ std::string refusal(const JobSpecification& sound, const Change& change) {
   return "accepted";
 }
 
-TEST(SpecificationCheck, TakesWhatIsSound) {
+TEST(SpecificationCheck, AcceptsValidSpecifications) {
   const std::vector<Change> changes = {
       [](auto& /*job*/) {},
       [](auto& job) {
@@ -83,7 +83,7 @@ TEST(SpecificationCheck, TakesWhatIsSound) {
             "accepted");
 }
 
-TEST(SpecificationCheck, NamesWhatBreaksACapOrARange) {
+TEST(SpecificationCheck, NamesTheInvalidField) {
   const std::vector<std::pair<Change, std::string>> wrong = {
       {[](auto& job) { job.training().rule.topology.units.assign(66, 2); },
        "the topology is outside the limits: "},
@@ -166,7 +166,7 @@ TEST(SpecificationCheck, NamesWhatBreaksACapOrARange) {
   }
 }
 
-TEST(SpecificationCheck, GradientDescentTakesNothingOfBatches) {
+TEST(SpecificationCheck, GradientDescentRejectsMiniBatchSettings) {
   const std::vector<std::pair<Change, std::string>> wrong = {
       {[](auto& job) { job.training().rule.steps_per_round = 1; }, "steps-per-round"},
       {[](auto& job) { job.training().rule.batch_size = 1; }, "batch-size"},
@@ -179,7 +179,7 @@ TEST(SpecificationCheck, GradientDescentTakesNothingOfBatches) {
   }
 }
 
-TEST(SpecificationCheck, AQuorumGoesWithADeadline) {
+TEST(SpecificationCheck, AQuorumRequiresADeadline) {
   const auto set = [](std::uint32_t quorum, std::int64_t deadline_ms) -> Change {
     return [=](auto& job) {
       job.training().quorum = quorum;
@@ -198,7 +198,7 @@ TEST(SpecificationCheck, AQuorumGoesWithADeadline) {
   }
 }
 
-TEST(JobId, IsAWordThatNamesNoOtherJobs) {
+TEST(JobId, RejectsInvalidAndReservedIds) {
   for (const char* const id : {"j", "latest-1", "All", "a.b_c-9"}) {
     EXPECT_NO_THROW(check_job_id(id)) << id;
   }
@@ -207,7 +207,7 @@ TEST(JobId, IsAWordThatNamesNoOtherJobs) {
   }
 }
 
-TEST(SpecificationCheck, APredictionJobHasItsPlanAndRowsAlone) {
+TEST(SpecificationCheck, ValidatesPredictionJobs) {
   JobSpecification sound;
   sound.plan = PredictionPlan{.model = {.model = "m",
                                         .version = 1,

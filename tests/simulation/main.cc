@@ -1,121 +1,97 @@
-// The simulator of the coordinator's core. See scripts/simulate.
+// Deterministic simulation of the scheduler and the job kinds. See scripts/simulate.
 #include <unistd.h>
 
-#include <algorithm>
 #include <charconv>
-#include <cstdint>
+#include <csignal>
 #include <cstdio>
+#include <exception>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
-#include <thread>
 
-#include "simulation/scale.h"
-#include "simulation/search.h"
+#include "simulation/scenarios.h"
 
+namespace gradmill::simulation {
 namespace {
 
-using namespace gradmill::simulation;
-
-struct Options {
-  std::uint64_t histories = 100'000;
+struct Search {
   std::uint64_t first_seed = 1;
-  unsigned processes = std::clamp(std::thread::hardware_concurrency(), 1U, 64U);
-  std::optional<std::uint64_t> seed;
-  bool scale = false;
+  std::uint64_t histories = 10'000;
+  bool tracing = false;
 };
 
-bool read_number(std::string_view text, std::uint64_t& number) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc{} && end == text.data() + text.size();
-}
-
-/// Nothing if an option is wrong, which is named on stderr then.
-std::optional<Options> read_options(std::span<char*> arguments) {
-  Options options;
-  for (std::size_t n = 0; n < arguments.size(); ++n) {
-    const std::string option = arguments[n];
-    if (option == "--scale") {
-      options.scale = true;
-      continue;
-    }
+std::optional<Search> parse_search(std::span<char*> arguments) {
+  Search search;
+  for (; arguments.size() >= 2; arguments = arguments.subspan(2)) {
+    const std::string_view option = arguments[0];
+    const std::string_view text = arguments[1];
     std::uint64_t value = 0;
-    const bool known = option == "--seed" || option == "--histories" || option == "--first-seed" ||
-                       option == "--processes";
-    if (!known || ++n == arguments.size() || !read_number(arguments[n], value)) {
-      static_cast<void>(std::fprintf(
-          stderr,
-          known ? "simulation: '%s' needs a number\n" : "simulation: '%s' is no option\n",
-          option.c_str()));
+    const auto [end, error] = std::from_chars(text.begin(), text.end(), value);
+    if (error != std::errc{} || end != text.end()) {
       return std::nullopt;
     }
     if (option == "--seed") {
-      options.seed = value;
-    } else if (option == "--histories") {
-      options.histories = value;
+      search = {value, 1, true};
     } else if (option == "--first-seed") {
-      options.first_seed = value;
+      search.first_seed = value;
+    } else if (option == "--histories") {
+      search.histories = value;
     } else {
-      options.processes = static_cast<unsigned>(std::clamp<std::uint64_t>(value, 1, 64));
+      return std::nullopt;
     }
   }
-  return options;
+  return arguments.empty() ? std::optional(search) : std::nullopt;
 }
 
-void print(std::string_view name, std::uint64_t count) {
-  std::printf("  %-24.*s %12llu\n",
-              static_cast<int>(name.size()),
-              name.data(),
-              static_cast<unsigned long long>(count));
+// Prepared before each history, because a signal handler cannot format text.
+std::string crash_report;
+
+void report_crash(int /*signal*/) {
+  [[maybe_unused]] const auto written =
+      ::write(STDOUT_FILENO, crash_report.data(), crash_report.size());
+  ::_exit(1);
 }
 
-void print(const SearchResult& result) {
-  const Counts& counts = result.counts;
-  std::printf("faults\n");
-  for (std::size_t n = 0; n < kFaults; ++n) {
-    print(kFaultNames[n], counts.faults[n]);
+int run_search(const Search& search) {
+  constexpr unsigned kHangSeconds = 120;  // A history takes milliseconds.
+  for (const int signal : {SIGABRT, SIGSEGV, SIGALRM}) {
+    static_cast<void>(std::signal(signal, report_crash));
   }
-  std::printf("crashes of the coordinator\n");
-  for (std::size_t n = 0; n < kCrashPoints; ++n) {
-    print(kCrashPointNames[n], counts.crashes[n]);
+  for (std::uint64_t seed = search.first_seed; seed < search.first_seed + search.histories;
+       ++seed) {
+    crash_report = fmt::format("invariant no_crash_or_hang violated (seed {})\n", seed);
+    ::alarm(kHangSeconds);
+    try {
+      Cluster cluster(seed, search.tracing);
+      if (seed % 4 == 0) {
+        run_rule_scenario(cluster);
+      } else {
+        run_fault_scenario(cluster);
+      }
+    } catch (const std::exception& error) {
+      fmt::print("{} (seed {})\n", error.what(), seed);
+      return 1;
+    }
   }
-  std::printf("in all\n");
-  for (std::size_t n = 0; n < kTallies; ++n) {
-    print(kTallyNames[n], counts.tallies[n]);
-  }
-  const auto histories = static_cast<double>(counts.of(Tally::kHistories));
-  std::printf("%.0f histories, %.1f faults each, %.1f s, %.0f events/s\n",
-              histories,
-              static_cast<double>(counts.all_faults()) / std::max(histories, 1.0),
-              result.seconds,
-              static_cast<double>(counts.of(Tally::kEvents)) / result.seconds);
-}
-
-int run(const Options& options) {
-  if (options.scale) {
-    return report_scale() ? 0 : 1;
-  }
-  if (options.seed) {
-    return replay(*options.seed, true) ? 0 : 1;
-  }
-  const SearchResult result = search(options.first_seed, options.histories, options.processes);
-  if (result.failing_seed) {
-    static_cast<void>(replay(*result.failing_seed, false));
-    std::printf("found after %llu histories, %.1f s; seed %llu\n",
-                static_cast<unsigned long long>(*result.failing_seed - options.first_seed + 1),
-                result.seconds,
-                static_cast<unsigned long long>(*result.failing_seed));
-    return 1;
-  }
-  print(result);
+  fmt::print("histories passed: {}\n", search.histories);
   return 0;
 }
 
 }  // namespace
+}  // namespace gradmill::simulation
 
 int main(int argc, char** argv) {
-  const std::optional<Options> options =
-      read_options(std::span(argv, static_cast<std::size_t>(argc)).subspan(1));
-  return options ? run(*options) : 2;
+  using namespace gradmill::simulation;
+  static_cast<void>(std::setvbuf(stdout, nullptr, _IOLBF, 0));  // Keeps the trace after a crash.
+  const auto arguments = std::span(argv, static_cast<std::size_t>(argc)).subspan(1);
+  if (arguments.size() == 1 && std::string_view(arguments[0]) == "--scale") {
+    report_scale();
+    return 0;
+  }
+  if (const auto search = parse_search(arguments)) {
+    return run_search(*search);
+  }
+  fmt::print(stderr, "usage: simulation [--histories N] [--first-seed N] | --seed N | --scale\n");
+  return 2;
 }

@@ -1,234 +1,170 @@
 #include "simulation/node.h"
 
-#include <algorithm>
-#include <chrono>
+#include <utility>
 
+#include "base/error.h"
 #include "ml/kernel/kernels.h"
 
 namespace gradmill::simulation {
+
+using coordinator::AttemptOutcome;
+using coordinator::AttemptStatus;
+
 namespace {
 
-using namespace std::chrono_literals;
-using coordinator::TaskOffer;
-
-constexpr Duration kPollMax = 1s;
-constexpr int kSlowness = 30;
-// A member takes as long as several rounds, so that as many faults meet its job.
-constexpr int kMemberLength = 3;
-constexpr unsigned kBeatsUnlistedMax = 2;
-
-Part part_in(const TaskOffer& offer) { return part_of(*offer.job, offer.id.round, offer.id.shard); }
-
-Blob result_of(const TaskOffer& offer) {
-  if (!offer.rows) {
-    return delta_of(*offer.job, offer.job_digest, part_in(offer), offer.weights);
-  }
-  const std::vector<BlobRef>& shards = offer.job->shards;
-  const auto shard = std::find(shards.begin(), shards.end(), offer.shard);
-  return predictions_of(
-      offer.job_digest, static_cast<std::uint32_t>(shard - shards.begin()), *offer.rows);
+std::string checkpoint_prefix(const TaskId& task) {
+  return fmt::format("{} {} ", task.job, task.shard);
 }
 
-/// A valid result with other bits.
-Blob spoiled(const Blob& result) {
-  std::string bytes(*result.bytes);
-  bytes.front() = static_cast<char>(bytes.front() ^ 1);
-  return named(std::move(bytes));
+Duration work_in_checkpoint(const TaskRequest& request) {
+  if (!request.input.checkpoint) {
+    return {};
+  }
+  const std::string text(*request.input.checkpoint->bytes);
+  const std::string prefix = checkpoint_prefix(request.id);
+  require(text.starts_with(prefix), "own_checkpoint", describe(request.id));
+  return Duration(std::stoll(text.substr(prefix.size())));
 }
 
 }  // namespace
 
-void Node::crash() {
-  up_ = false;
-  for (const Key& key : said_begun_) {
-    ++deaths_[key];
-  }
-  said_begun_.clear();
-  paused_until_ = {};
-  works_.clear();
-  turned_away_.clear();
-  shards_.clear();
-}
+Node::Node(World& world, Monitor& monitor, std::string name, std::uint32_t slots)
+    : world_(world),
+      monitor_(monitor),
+      hello_{.incarnation = name,
+             .kernel_id = std::string(ml::kernel_id()),
+             .slots = slots,
+             .name = std::move(name)} {}
 
-void Node::start() {
-  up_ = true;
-  leaving_ = false;
-  epoch_ = 0;
-  ++incarnation_;
-  started_at_ = around_.queue.now();
-}
-
-std::ptrdiff_t Node::deaths(const std::string& job,
-                            const JobSpecification& specification,
-                            std::uint32_t shard) const {
-  std::ptrdiff_t sum = 0;
-  for (const auto& [key, deaths] : deaths_) {
-    const auto& [id, round, task] = key;
-    sum += id == job && part_of(specification, round, task).shard == shard ? deaths : 0;
-  }
-  return sum;
-}
-
-bool Node::admits(std::uint64_t epoch) {
-  epoch_ = std::max(epoch_, epoch);
-  return epoch == epoch_;
-}
-
-Duration Node::until_end(const Work& work) const {
-  return std::min(std::max(work.ends_at - around_.queue.now(), Duration{}), kPollMax);
-}
-
-std::optional<Duration> Node::offer(const TaskOffer& offer, std::uint64_t epoch) {
-  if (!admits(epoch)) {
-    return std::nullopt;
-  }
-  const auto known = works_.find(key_of(offer.id));
-  if (known != works_.end()) {
-    Work& work = known->second;
-    const bool same = work.offer.job_digest == offer.job_digest &&
-                      work.offer.weights.ref == offer.weights.ref &&
-                      work.offer.shard == offer.shard && work.offer.rows == offer.rows;
-    const bool failed = work.fails && work.ends_at <= around_.queue.now();
-    if (same && (!failed || work.offer.id == offer.id)) {
-      if (work.offer.id != offer.id) {
-        around_.counts.add(Tally::kTakeOvers);
-      }
-      work.offer.id = offer.id;
-      return offer.prompt ? Duration{} : until_end(work);
-    }
-    works_.erase(known);
-  }
-  if (const std::optional<TaskState> state = turns_away(offer)) {
-    turned_away_[offer.id] = *state;
-    return Duration{};
-  }
-  begin(offer);
-  return offer.prompt ? Duration{} : until_end(works_.at(key_of(offer.id)));
-}
-
-std::optional<TaskState> Node::turns_away(const TaskOffer& offer) {
-  const auto busy = std::count_if(works_.begin(), works_.end(), [&](const auto& work) {
-    return work.second.ends_at > around_.queue.now();
-  });
-  if (leaving_ || busy >= traits_.slots || around_.faults.strikes(Fault::kBusy)) {
-    return TaskState::kBusy;
-  }
-  if (around_.faults.strikes(Fault::kRefusal)) {
-    return TaskState::kRefused;
-  }
-  if (!traits_.has_shards && !shards_.contains({offer.id.job, offer.id.shard})) {
-    return TaskState::kMissing;
-  }
-  return std::nullopt;
-}
-
-void Node::begin(const TaskOffer& offer) {
-  std::erase_if(works_, [&](const auto& known) {
-    const TaskId& id = known.second.offer.id;
-    return id.job == offer.id.job && id.round < offer.id.round;
-  });
-  Duration needs = traits_.task_time / 2 + around_.dice.between(Duration{}, traits_.task_time);
-  if (offer.job->is_ensemble()) {
-    needs *= kMemberLength;
-  }
-  if (slow_until_ > around_.queue.now()) {
-    needs *= kSlowness;
-  }
-  Work& work = works_[key_of(offer.id)];
-  work.offer = offer;
-  work.ends_at = around_.queue.now() + needs;
-  work.fails = around_.faults.strikes(Fault::kNodeError);
-  const auto poison = poisons_.find({offer.id.job, part_in(offer).shard});
-  if (poison != poisons_.end()) {
-    work.ends_at = TimePoint::max();
-    const Duration lives = around_.dice.between(Duration{1ms}, Duration{400ms});
-    around_.queue.after(lives, [this, poison, key = key_of(offer.id), process = incarnation_] {
-      if (up_ && incarnation_ == process && works_.contains(key)) {
-        around_.counts.add(Fault::kPoisonShard);
-        poison->second();
-      }
-    });
-  }
-}
-
-std::optional<Duration> Node::poll(const TaskId& task, std::uint64_t epoch) {
-  if (!admits(epoch)) {
-    return std::nullopt;
-  }
-  const auto known = works_.find(key_of(task));
-  return known == works_.end() ? Duration{} : until_end(known->second);
-}
-
-bool Node::diverges(const TaskOffer& offer) const {
-  const Part part = part_in(offer);
-  const auto found = divergences_.find(offer.id.job);
-  return found != divergences_.end() && found->second.round == part.round &&
-         found->second.shard == part.shard;
-}
-
-Answer Node::answer(const TaskId& task) {
-  Answer answer;
-  answer.task = task;
-  if (const auto turned = turned_away_.find(task); turned != turned_away_.end()) {
-    answer.state = turned->second;
-    turned_away_.erase(turned);
-    return answer;
-  }
-  const auto known = works_.find(key_of(task));
-  if (known == works_.end() || known->second.offer.id.offer != task.offer) {
-    return answer;
-  }
-  const Work& work = known->second;
-  if (work.ends_at > around_.queue.now()) {
-    answer.state = TaskState::kRunning;
-    said_begun_.insert(key_of(task));
-  } else if (work.fails) {
-    answer.state = TaskState::kFailed;
-  } else if (diverges(work.offer)) {
-    answer.state = TaskState::kDiverged;
-  } else {
-    answer.state = TaskState::kDone;
-    answer.weights = work.offer.weights.ref.digest;
-    answer.delta = result_of(work.offer);
-    answer.corrupted = around_.faults.strikes(Fault::kCorruptedResult);
-    if (traits_.broken) {
-      answer.delta = spoiled(answer.delta);
-      around_.counts.add(Fault::kBrokenNode);
+Duration Node::slot_time(const std::string& job) const {
+  Duration total = slot_time_.contains(job) ? slot_time_.at(job) : Duration{};
+  for (const auto& [task, attempt] : running_) {
+    if (task.job == job) {
+      total += world_.now() - attempt.started_at;
     }
   }
-  return answer;
+  return total;
 }
 
-void Node::cancel(const TaskId& task, std::uint64_t epoch) {
-  const auto known = works_.find(key_of(task));
-  if (admits(epoch) && known != works_.end() && known->second.offer.id == task) {
-    works_.erase(known);
-  }
-}
-
-bool Node::heartbeat(const std::vector<std::string>& live_jobs, std::uint64_t epoch) {
-  if (!admits(epoch)) {
+bool Node::admit(std::uint64_t epoch) {
+  if (!is_up()) {
     return false;
   }
-  heard_at_ = around_.queue.now();
-  for (auto& [key, work] : works_) {
-    const bool live =
-        std::find(live_jobs.begin(), live_jobs.end(), work.offer.id.job) != live_jobs.end();
-    work.beats_unlisted = live ? 0 : work.beats_unlisted + 1;
+  try {
+    if (fence_.admit({"simulated", epoch}, world_.now())) {
+      end_all(AttemptStatus::kCancelled);
+    }
+  } catch (const Error&) {
+    return false;
   }
-  std::erase_if(works_,
-                [](const auto& known) { return known.second.beats_unlisted >= kBeatsUnlistedMax; });
+  monitor_.admitted(hello_.incarnation, epoch, world_.now());
   return true;
 }
 
-coordinator::Heartbeat Node::beat() const {
-  coordinator::Heartbeat beat;
-  beat.hello = {.incarnation = incarnation_text(),
-                .kernel_id = traits_.other_kernel ? "another" : ml::kernel_id(),
-                .slots = traits_.slots};
-  beat.leaving = leaving_;
-  beat.uptime = std::chrono::ceil<std::chrono::milliseconds>(around_.queue.now() - started_at_);
-  return beat;
+std::optional<Heartbeat> Node::heartbeat(std::uint64_t epoch) {
+  if (!admit(epoch)) {
+    return std::nullopt;
+  }
+  return Heartbeat{
+      hello_, leaving_, std::chrono::floor<std::chrono::milliseconds>(world_.now() - started_at_)};
+}
+
+void Node::run(std::uint64_t epoch,
+               const Workload& job,
+               const coordinator::StartAttempt& start,
+               Reply reply) {
+  const TaskRequest& request = start.request;
+  ++attempts_received_;
+  if (!admit(epoch)) {
+    return reply(AttemptOutcome{AttemptStatus::kConnectionLost});
+  }
+  if (leaving_ || running_.size() == hello_.slots) {
+    return reply(AttemptOutcome{AttemptStatus::kBusy});
+  }
+  if (request.load_rule == LoadRule::kRefuseOrDelay &&
+      world_.random.chance(conditions.load_probability)) {
+    return reply(AttemptOutcome{AttemptStatus::kRefused});
+  }
+  if (start.confirm_start) {
+    reply(std::nullopt);
+  }
+  const Duration done = work_in_checkpoint(request);
+  running_[request.id] = {
+      &job, request.input, std::move(reply), world_.now(), done, conditions.slowdown};
+  if (job.poison == request.id.key()) {
+    return crash(500ms);
+  }
+  const AttemptStatus status =
+      job.diverges == request.id.key() ? AttemptStatus::kDiverged : AttemptStatus::kDone;
+  world_.after((job.task_time - done) * conditions.slowdown,
+               [this, task = request.id, status] { end(task, status); });
+  report_progress(request.id, request.input.is_resumable() ? 200ms : 1s);
+}
+
+void Node::report_progress(const TaskId& task, Duration interval) {
+  world_.after(interval, [this, task, interval] {
+    if (running_.contains(task)) {
+      running_.at(task).reply(std::nullopt);
+      report_progress(task, interval);
+    }
+  });
+}
+
+void Node::end(const TaskId& task, AttemptStatus status) {
+  const auto found = running_.extract(task);
+  if (!found) {
+    return;
+  }
+  const Attempt& attempt = found.mapped();
+  slot_time_[task.job] += world_.now() - attempt.started_at;
+  if (status != AttemptStatus::kDone && status != AttemptStatus::kYielded) {
+    attempt.reply(AttemptOutcome{status});
+  } else if (world_.random.chance(conditions.fault_probability)) {
+    attempt.reply(AttemptOutcome{conditions.fault, "injected fault"});
+  } else {
+    attempt.reply(
+        AttemptOutcome{status, "", result_of(task, attempt, status == AttemptStatus::kYielded)});
+  }
+}
+
+TaskResult Node::result_of(const TaskId& task, const Attempt& attempt, bool yielded) const {
+  const Duration elapsed = world_.now() - attempt.started_at;
+  std::string output;
+  if (yielded) {
+    require(attempt.input.is_resumable(), "only_fits_yield", describe(task));
+    const Duration done = attempt.resumed_from + elapsed / attempt.slowdown;
+    output = checkpoint_prefix(task) + std::to_string(done.count());
+  } else if (attempt.input.batch) {
+    output = prediction_output(attempt.input.batch->values);
+  } else {
+    output = training_output(*attempt.job, task.key(), *attempt.input.weights.bytes);
+  }
+  return {.output = make_blob(std::move(output)), .compute_seconds = to_seconds(elapsed)};
+}
+
+void Node::end_all(AttemptStatus status) {
+  while (!running_.empty()) {
+    end(running_.begin()->first, status);
+  }
+}
+
+void Node::crash(Duration downtime) {
+  world_.trace("{} exits for {:.3f} s", hello_.name, to_seconds(downtime));
+  monitor_.node_crashed();
+  end_all(AttemptStatus::kConnectionLost);
+  started_at_ = world_.now() + downtime;
+  hello_.incarnation += '+';
+  leaving_ = false;
+  fence_ = {};
+}
+
+void Node::shut_down(Duration downtime) {
+  leaving_ = true;
+  while (!running_.empty()) {
+    const auto& [task, attempt] = *running_.begin();
+    end(task, attempt.input.is_resumable() ? AttemptStatus::kYielded : AttemptStatus::kCancelled);
+  }
+  world_.after(1s, [this, downtime] { crash(downtime); });
 }
 
 }  // namespace gradmill::simulation

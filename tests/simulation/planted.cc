@@ -1,9 +1,9 @@
-#include "coordinator/core/planted.h"
+#include "job/planted.h"
 
 #include <cstdlib>
 #include <string>
 
-namespace gradmill::coordinator {
+namespace gradmill {
 
 bool planted(std::string_view defect) {
   static const std::string kChosen = [] {
@@ -13,4 +13,4 @@ bool planted(std::string_view defect) {
   return defect == kChosen;
 }
 
-}  // namespace gradmill::coordinator
+}  // namespace gradmill

@@ -50,7 +50,7 @@ TEST(BadInput, ClientNumbers) {
   for (const std::size_t index : {1U, 3U, 4U, 5U, 6U}) {
     for (const char* const value : {"abc", "-1", "0", "1e99", "", "nan"}) {
       if (index == 6 && std::string(value) == "1e99") {
-        continue;  // A step size like any other.
+        continue;  // A valid learning rate.
       }
       expect_refused("client", client_words(index, value), names[index]);
     }
@@ -134,7 +134,7 @@ TEST(BadInput, CoordinatorUnreachable) {
   EXPECT_LT(std::chrono::steady_clock::now() - start, seconds(5));
 }
 
-/// A server that answers the first line that it gets as one of HTTP does.
+/// A server that responds to its first line like an HTTP server.
 class HttpServer {
  public:
   HttpServer() : fd_(::socket(AF_INET, SOCK_STREAM, 0)) {
@@ -157,7 +157,7 @@ class HttpServer {
   HttpServer(const HttpServer&) = delete;
   HttpServer& operator=(const HttpServer&) = delete;
   ~HttpServer() {
-    ::shutdown(fd_, SHUT_RDWR);  // If nobody came.
+    ::shutdown(fd_, SHUT_RDWR);  // In case no client connected.
     thread_.join();
     ::close(fd_);
   }
@@ -181,7 +181,7 @@ TEST(WrongPeer, IsNamedInOneLine) {
   expect_refused("client", list_at(http.port()), ": is an HTTP server", ".", 4);
 }
 
-TEST(BadInput, WhatIsShownOfItCannotCommandTheTerminal) {
+TEST(BadInput, TerminalEscapesAreSanitized) {
   for (const char* const word : {"a\x1b[2J\n", "a\u009b2J", "a\x9b", "a\u202eb"}) {
     const Ended result = run("client", {"job", "submit", "train", word}, seconds(30));
     EXPECT_EQ(result.code, 2);
@@ -191,7 +191,7 @@ TEST(BadInput, WhatIsShownOfItCannotCommandTheTerminal) {
   }
 }
 
-TEST(BadInput, AnOutputThatCannotBeWrittenIsNoSuccess) {
+TEST(BadInput, UnwritableOutputFails) {
   const std::string client = command("client", {}).front();
   Process full({"/bin/sh", "-c", "exec \"$0\" --help > /dev/full", client});
   EXPECT_EQ(full.wait(seconds(10)), 1);
@@ -228,7 +228,7 @@ TEST(BadInput, ServerArguments) {
   expect_refused("coordinator", {"0", "4"}, "'4'");
 }
 
-TEST(BadInput, KernelsThatDoNotRunHere) {
+TEST(BadInput, UnsupportedKernels) {
   Process node(
       with({"/usr/bin/env", "GRADMILL_KERNEL=abacus"}, command("compute_node", {"0", "0"})));
   EXPECT_EQ(node.wait(seconds(10)), 2);
@@ -267,7 +267,7 @@ TEST(BadInput, NodeLists) {
                  folder.path());
 }
 
-TEST(BadInput, DataFolders) {
+TEST(BadInput, DataDirectories) {
   const auto refused = [](const std::vector<std::pair<std::string, std::string>>& files,
                           const std::string& culprit) {
     const Folder folder;
@@ -293,7 +293,7 @@ TEST(BadInput, DataFolders) {
           "column '2' has 'x' in row 2");
 }
 
-TEST(BadInput, DataThatIsNoRegularFile) {
+TEST(BadInput, DataIsNotARegularFile) {
   const Folder folder;
   folder.write("validate_1.txt", "1,2,0\n");
   const std::string train = folder.path("train_1.txt");
@@ -308,7 +308,7 @@ TEST(BadInput, DataThatIsNoRegularFile) {
   expect_refused("client", words, "train_1.txt");
 }
 
-TEST(BadInput, DataThatMayNotBeRead) {
+TEST(BadInput, UnreadableData) {
   const Folder folder;
   folder.write("train_1.txt", "1,2,0\n");
   folder.write("validate_1.txt", "1,2,0\n");
@@ -318,6 +318,17 @@ TEST(BadInput, DataThatMayNotBeRead) {
   EXPECT_EQ(result.code, 2);
   EXPECT_NE(result.err.find("train_1.txt"), std::string::npos) << result.err;
   EXPECT_EQ(std::count(result.err.begin(), result.err.end(), '\n'), 1) << result.err;
+}
+
+TEST(Help, HasAShortOption) {
+  for (const char* const program : {"client", "gradmill", "coordinator", "compute_node"}) {
+    const Ended help = run(program, {"-h"});
+    EXPECT_EQ(help.code, 0) << help.err;
+    EXPECT_EQ(help.out, run(program, {"--help"}).out);
+  }
+  EXPECT_TRUE(run("gradmill", {"job", "-h"}).out.starts_with("usage: gradmill job "));
+  EXPECT_TRUE(run("gradmill", {"train", "a.csv", "-h"}).out.starts_with("usage: gradmill train "));
+  EXPECT_EQ(run("gradmill", {"train", "a.csv", "--target", "-h"}).code, 2) << "a value, not help";
 }
 
 TEST(Help, NamesEveryProgramAndVersion) {
@@ -354,7 +365,7 @@ std::size_t resident_bytes(int pid) {
   return resident * static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
 }
 
-TEST(HostileBytes, CostTheServersNothing) {
+TEST(HostileBytes, DoNotHarmTheServers) {
   Cluster cluster;
   const std::string before = hash_of(cluster.train(short_job()));
   const std::string hello("\x80\x01\x00\x01\x00\x00\x00\x05hello\x00\x00\x00\x00\x00", 18);

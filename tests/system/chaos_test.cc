@@ -24,7 +24,7 @@ std::vector<std::string> job_under_fire() {
   return with(words, {"--server-optimizer", "adam", "--server-eta", "0.01"});
 }
 
-/// What it gives if nothing disturbs it.
+/// The hash of a run without faults.
 #ifdef __SANITIZE_ADDRESS__
 constexpr const char* kHashUnderFire =
     "dbe1a47528ab95930dc3d2358d7d60a4f9faa5e6b5430d467d7d9c7d36ba50af";
@@ -78,7 +78,7 @@ void strike(Cluster& cluster, std::mt19937_64& random) {
   }
 }
 
-TEST(Chaos, EndsWithTheSameBits) {
+TEST(Chaos, ResultIsBitIdentical) {
   for (std::uint64_t seed = 1; seed <= 2; seed += sweep_stride()) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     std::mt19937_64 random(seed);
@@ -97,7 +97,7 @@ TEST(Chaos, EndsWithTheSameBits) {
   }
 }
 
-TEST(Chaos, ACoordinatorThatHangsForAWhileGoesOn) {
+TEST(Chaos, CoordinatorRecoversFromAHang) {
   Cluster::Options options = quick_to_judge();
   options.load = {"0", "0"};
   Cluster cluster(options);

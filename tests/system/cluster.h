@@ -15,7 +15,7 @@
 
 namespace gradmill::system_test {
 
-/// A folder that goes with the test.
+/// A temporary directory.
 class Folder {
  public:
   Folder();
@@ -29,23 +29,23 @@ class Folder {
   std::filesystem::path path_;
 };
 
-/// The rows that validate letter recognition.
+/// The validation set of the letters.
 inline const std::string kValidation = std::string(GRADMILL_LETTERS) + "/validate_letters.txt";
-/// What a coordinator logs of a job that it found in its state folder.
+/// The log message for a job that was restored from the store.
 inline constexpr const char* kTakenUp = "resuming after round ";
 
 /// The content of a file; empty if there is none.
 [[nodiscard]] std::string bytes_in(const std::string& path);
 
-/// A command that runs in a shell after `limits`, if there are any: `ulimit -n 64`, say.
+/// Wraps a command in a shell that first runs `limits`, such as `ulimit -n 64`.
 [[nodiscard]] std::vector<std::string> limited(const std::string& limits,
                                                const std::vector<std::string>& words);
 
 /// The port that a server announced, 0 if it did not.
 [[nodiscard]] std::uint16_t announced_port(Process& server);
 
-/// A port of 127.0.0.1 that is a test's own while this lives. Whoever asks the system for any free
-/// port gets another one, and calls to it are refused unless a server was given its number.
+/// Reserves a loopback port, so that the system does not assign it to another process. Connections
+/// are refused until a server is started on it.
 class ReservedPort {
  public:
   ReservedPort();
@@ -58,11 +58,11 @@ class ReservedPort {
   [[nodiscard]] std::uint16_t number() const { return number_; }
 
  private:
-  int socket_;  ///< Bound, and never listens: a server that reuses addresses can listen beside it.
+  int socket_;  ///< Bound but not listening, so a server with SO_REUSEADDR can share it.
   std::uint16_t number_ = 0;
 };
 
-/// Nodes with these load probabilities and one coordinator. Throws if one of them does not start.
+/// A coordinator and one node per load probability. Throws if a server does not start.
 class Cluster {
  public:
   struct Options {
@@ -72,11 +72,11 @@ class Cluster {
     std::vector<std::string> node_options = {"--load-delay", "5ms"};
     std::vector<std::string> coordinator_options;
     std::vector<std::string> client_options;
-    /// Shell commands before the programs start: `ulimit -n 64`, say.
+    /// Shell commands to run before each program, such as `ulimit -n 64`.
     std::string node_limits;
     std::string coordinator_limits;
     std::vector<std::uint16_t> other_ports;  ///< More entries of the node list.
-    /// The port that the node list has for a node that listens on the one given.
+    /// Maps a node's real port to its port in the node list.
     std::function<std::uint16_t(std::uint16_t)> listed_port = [](std::uint16_t port) {
       return port;
     };
@@ -90,32 +90,32 @@ class Cluster {
   [[nodiscard]] std::uint16_t node_port(std::size_t n) const { return node_ports_.at(n).number(); }
   /// Starts node n again on its port.
   void restart_node(std::size_t n);
-  /// Starts one more node, which announces itself to the coordinator; its number.
+  /// Starts a node with --join and returns its index.
   std::size_t start_joining_node();
   [[nodiscard]] std::string node_address(std::size_t n) const;
 
-  /// Where the coordinator keeps its jobs.
+  /// Returns the coordinator's state directory.
   [[nodiscard]] std::string state_folder() const;
-  /// By SIGKILL, and waits until it is gone.
+  /// Sends SIGKILL and waits for the exit.
   void kill_coordinator();
-  /// Kills the coordinator, if it still runs, and starts it on its port and folder. Lines of
-  /// `environment` are NAME=VALUE, for this start alone.
+  /// Kills the coordinator and restarts it with the same port and state. `environment` has
+  /// NAME=VALUE entries for this start only.
   void restart_coordinator(const std::vector<std::string>& environment = {});
-  /// The same, but it need not come up: the process alone.
+  /// Like restart_coordinator(), but does not wait for the coordinator to listen.
   void relaunch_coordinator(const std::vector<std::string>& environment = {});
-  /// Changes where the coordinator keeps its jobs from its next start on.
+  /// Sets the state directory for later restarts.
   void use_state_folder(const std::string& path) { state_folder_ = path; }
 
-  /// Runs a verb of the client: its words without --coordinator.
+  /// Runs a client command against this cluster.
   [[nodiscard]] Ended client(std::vector<std::string> words) const;
-  /// The JSON that a verb of the client writes; throws unless it exits with 0.
+  /// Returns the JSON output of a client command. Throws if the command fails.
   [[nodiscard]] nlohmann::json ask(std::vector<std::string> words) const;
-  /// What `client node list` and `client node stats` say of node n; empty if it is no member.
+  /// Return node n's entry in `node list` or `node stats`, which is empty for a non-member.
   [[nodiscard]] nlohmann::json standing(std::size_t n) const;
   [[nodiscard]] nlohmann::json stats(std::size_t n) const;
-  /// Submits a job that outlasts any test: there are tasks however late a test looks for them.
+  /// Submits a job that outlasts any test.
   void submit_endless_job(const std::string& id) const;
-  /// Words of a client that trains here.
+  /// Returns the positional client's arguments for this cluster.
   [[nodiscard]] std::vector<std::string> train_words(std::vector<std::string> arguments) const;
   /// Trains to the end with --format json.
   [[nodiscard]] Ended train(std::vector<std::string> arguments) const;
@@ -132,7 +132,7 @@ class Cluster {
   ReservedPort port_;
 };
 
-/// Asks again and again until the answer is yes; whether it was so in time.
+/// Polls a condition. Returns false on timeout.
 [[nodiscard]] bool eventually(const std::function<bool()>& is_so,
                               std::chrono::milliseconds timeout = std::chrono::seconds(20));
 
@@ -142,7 +142,7 @@ class Cluster {
 [[nodiscard]] std::vector<std::string> long_job();
 /// A job of many short rounds: a second or two on two nodes.
 [[nodiscard]] std::vector<std::string> many_rounds();
-// What these two give if nothing disturbs them. To train them for that would double many a test.
+// The hashes of these two jobs without faults. Computing them would double the time of many tests.
 #ifdef __SANITIZE_ADDRESS__
 inline const std::string kHashOfLongJob =
     "48c47245f80c1ca21b2fb5ebbd0758839df994a908b7eeecb108cb03969f12ee";
@@ -154,14 +154,14 @@ inline const std::string kHashOfLongJob =
 inline const std::string kHashOfManyRounds =
     "d518dfa18946fd4d5184d911825e200180f3906114d5e9eb6d4f2653b0a20f0b";
 #endif
-/// `words` and `more`.
+/// Concatenates two argument lists.
 [[nodiscard]] std::vector<std::string> with(std::vector<std::string> words,
                                             const std::vector<std::string>& more);
-/// Waits for a client that follows a job: its hash, or what went wrong.
+/// Waits for a client to exit. Returns its job's hash, or an error message.
 [[nodiscard]] std::string finish(Process& client);
 /// The highest round that the client has shown.
 [[nodiscard]] int last_round_shown(Process& client);
-/// `parameters_sha256` of a result, or what went wrong.
+/// Returns the `parameters_sha256` of a result, or an error message.
 [[nodiscard]] std::string hash_of(const Ended& result);
 
 }  // namespace gradmill::system_test

@@ -15,7 +15,7 @@ namespace {
 
 using std::chrono::seconds;
 
-/// Submits a job of short rounds that goes on until it is cancelled.
+/// Submits a job of short rounds that runs until it is cancelled.
 void submit_endless_job(const Cluster& cluster,
                         const std::string& id,
                         const std::string& weight = "1") {
@@ -35,7 +35,7 @@ void submit_endless_job(const Cluster& cluster,
   ASSERT_EQ(submitted.code, 0) << submitted.err;
 }
 
-/// Results of node `n` that counted for the job.
+/// Returns the number of the job's tasks that node `n` completed.
 std::uint64_t tasks_of(const Cluster& cluster, const std::string& job, std::size_t n) {
   const nlohmann::json shown = cluster.ask({"job", "show", job});
   for (const nlohmann::json& node : shown.at("nodes")) {
@@ -56,7 +56,7 @@ testing::AssertionResult both_go_on(const Cluster& cluster, std::size_t n) {
   return go_on ? testing::AssertionSuccess() : testing::AssertionFailure() << "on node " << n;
 }
 
-TEST(ConcurrentJobs, AShortOneEndsWhileALongOneRunsWithTheSameBitsAsAlone) {
+TEST(ConcurrentJobs, ShortJobFinishesBesideALongJobWithTheSameHash) {
   const Cluster cluster;
   const std::string alone = hash_of(cluster.train(short_job()));
   ASSERT_NO_FATAL_FAILURE(submit_endless_job(cluster, "long"));
@@ -97,7 +97,7 @@ void write_few_rows(const Folder& folder) {
   folder.write("validate_1.txt", rows);
 }
 
-TEST(ConcurrentJobs, ALargeModelGetsOnBesideAJobOfShortTasks) {
+TEST(ConcurrentJobs, LargeModelProgressesBesideShortTasks) {
   Cluster::Options options;
   options.load = {"0"};
   options.node_options = {"--slots", "2"};
@@ -155,7 +155,7 @@ TEST(ConcurrentJobs, ShareTheSlotsByWeight) {
   }
 }
 
-TEST(ConcurrentJobs, BothGoOnAfterANodesDeathAndShareItAgainOnceItIsBack) {
+TEST(ConcurrentJobs, BothSurviveANodeCrashAndShareTheRestartedNode) {
   Cluster cluster;
   for (const char* id : {"one", "two"}) {
     ASSERT_NO_FATAL_FAILURE(submit_endless_job(cluster, id));

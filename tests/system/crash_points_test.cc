@@ -1,4 +1,4 @@
-// The coordinator dies at each point of its writing: no round that anybody saw is lost.
+// Crashes the coordinator at each write. No acknowledged round may be lost.
 
 #include <csignal>
 
@@ -15,7 +15,7 @@ using std::chrono::seconds;
 
 constexpr int kRounds = 4;
 
-/// The coordinator died of its own hand: at its start, during the job, at its exit, or not at all.
+/// The injected crash can happen at start-up, during the job, at exit, or never.
 struct Death {
   bool came = false;
   int rounds_seen = 0;
@@ -25,7 +25,7 @@ class CrashPoints : public testing::TestWithParam<const char*> {
  protected:
   void SetUp() override { ASSERT_EQ(undisturbed_.size(), 64U) << undisturbed_; }
 
-  /// A new job on a new state folder, whose coordinator dies at the point.
+  /// Runs a job on a new state directory, with a crash at the injection point.
   Death die_and_go_on(Cluster& cluster, const std::string& folder, int occurrence) {
     cluster.use_state_folder(folder);
     cluster.relaunch_coordinator(
@@ -70,14 +70,14 @@ class CrashPoints : public testing::TestWithParam<const char*> {
   const std::string undisturbed_ = hash_of(Cluster().train(job_));
 };
 
-TEST_P(CrashPoints, LoseNoRoundThatWasSeen) {
+TEST_P(CrashPoints, LoseNoAcknowledgedRound) {
   const Folder folder;
   Cluster cluster(with_paced_rounds());
   int deaths = 0;
   for (int occurrence = 1; !HasFailure(); occurrence += strike_step(GetParam())) {
     SCOPED_TRACE(GetParam() + (":" + std::to_string(occurrence)));
     if (!die_and_go_on(cluster, folder.path(std::to_string(occurrence)), occurrence).came) {
-      break;  // The point is not reached as often.
+      break;  // The injection point is reached fewer times.
     }
     ++deaths;
   }

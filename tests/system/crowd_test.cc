@@ -1,4 +1,4 @@
-// Many clients, and many jobs: each is served, and nothing of them stays.
+// Many clients and jobs are served without leaking resources.
 #include <memory>
 #include <string>
 #include <vector>
@@ -13,13 +13,13 @@ namespace {
 
 using std::chrono::seconds;
 
-// Each is a process, and those of the sanitizers are large.
+// Sanitized client processes need much memory.
 constexpr int kClients = kSanitized ? 20 : 100;
 
-TEST(Crowd, OfClientsAtOnceGetsItsResults) {
+TEST(Crowd, ConcurrentClientsGetTheirResults) {
   const std::vector<std::string> job = {GRADMILL_LETTERS, "2", "1", "24", "0.0001"};
-  // glibc does not give back what is free at the top of its further arenas, and how much that is
-  // depends on which threads met. With one arena, what stays is what the coordinator holds.
+  // glibc retains a varying amount of free memory in secondary arenas. With one arena, the resident
+  // size reflects the coordinator's live data.
   Cluster::Options options;
   options.coordinator_limits = "export MALLOC_ARENA_MAX=1";
   Cluster cluster(options);
@@ -45,14 +45,14 @@ TEST(Crowd, OfClientsAtOnceGetsItsResults) {
   node.expect();
 }
 
-#ifndef __SANITIZE_ADDRESS__  // Which keeps what is freed.
+#ifndef __SANITIZE_ADDRESS__  // The sanitizer quarantines freed memory.
 
 TEST(Memory, DoesNotGrowWithJobs) {
   const Folder data;
   data.write("train_1.txt", "1,2,0\n3,4,1\n");
   data.write("train_2.txt", "5,2,0\n3,9,1\n");
   data.write("validate_1.txt", "1,2,0\n");
-  // 500 kB of weights: one copy that stays with each job shows.
+  // The weights are 500 kB, so one leaked copy per job is measurable.
   const std::vector<std::string> job = {data.path(), "2", "1", "25000", "0.0001"};
   Cluster cluster;
   const auto train = [&](int jobs) {

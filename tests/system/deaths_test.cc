@@ -1,4 +1,4 @@
-// Processes of nodes that end, by themselves or all at once, and a shard that they die of.
+// Node crashes, including simultaneous crashes and crashes caused by a shard.
 #include <signal.h>
 
 #include <filesystem>
@@ -22,7 +22,7 @@ void kill_node(Cluster& cluster, std::size_t n) {
   ASSERT_EQ(cluster.node(n).wait(seconds(10)), 128 + SIGKILL);
 }
 
-TEST(AllNodes, DieTogetherAndComeBackAndTheBitsAreTheSame) {
+TEST(AllNodes, CrashAndRestartWithoutChangingTheResult) {
   Cluster cluster;
   const std::string undisturbed = hash_of(cluster.train(long_job()));
   ASSERT_EQ(undisturbed.size(), 64U) << undisturbed;
@@ -40,7 +40,7 @@ TEST(AllNodes, DieTogetherAndComeBackAndTheBitsAreTheSame) {
   EXPECT_EQ(finish(client), undisturbed);
 }
 
-/// The node that has a task, or none within a while.
+/// Waits for a node to run a task and returns that node, or nothing on timeout.
 std::optional<std::size_t> busy_node(const Cluster& cluster) {
   std::optional<std::size_t> busy;
   static_cast<void>(eventually(
@@ -56,12 +56,12 @@ std::optional<std::size_t> busy_node(const Cluster& cluster) {
   return busy;
 }
 
-TEST(PoisonShard, ThatEndsItsNodesFailsTheJobByItsName) {
+TEST(PoisonShard, FailsTheJobAndIsNamed) {
   const Folder data;
   data.write("train_1.txt", "1,2,0\n3,4,1\n");
   data.write("validate_1.txt", "1,2,0\n");
   Cluster cluster;
-  // No end of it in sight, so that each process dies in the middle.
+  // The task is long enough for every crash to interrupt it.
   const std::vector<std::string> job = {
       data.path(), "1", "1000000000", "4", "0.0001", "--min-loss-change", "0", "--id", "job"};
   Process client(command("client", cluster.train_words(job)));
@@ -69,7 +69,7 @@ TEST(PoisonShard, ThatEndsItsNodesFailsTheJobByItsName) {
     const nlohmann::json jobs = cluster.ask({"job", "list"});
     return !jobs.empty() && jobs[0].at("state") == "running";
   })) << client.err();
-  // A process that is killed before it has said that it had begun does not count.
+  // A crash counts only after the node has confirmed the task's start.
   for (int kills = 0; kills < 12 && client.wait(milliseconds(0)) < 0; ++kills) {
     if (const std::optional<std::size_t> node = busy_node(cluster)) {
       kill_node(cluster, *node);
@@ -84,7 +84,7 @@ TEST(PoisonShard, ThatEndsItsNodesFailsTheJobByItsName) {
 
 class NodeEnds : public testing::TestWithParam<const char*> {};
 
-TEST_P(NodeEnds, ByItselfInTheMiddleOfACallAndTheBitsAreTheSame) {
+TEST_P(NodeEnds, DuringAnRpcWithoutChangingTheResult) {
   const std::string undisturbed = hash_of(Cluster().train(short_job()));
   ASSERT_EQ(undisturbed.size(), 64U) << undisturbed;
   const Folder folder;

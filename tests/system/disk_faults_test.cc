@@ -1,5 +1,5 @@
-// Each write, sync, rename and removal in the state folder fails once, one after another: nothing
-// is lost, and jobs end with the same bits.
+// Fails each write, sync, rename and removal in the state directory once. Nothing may be lost, and
+// results must be bit-identical.
 
 #include <cerrno>
 
@@ -16,7 +16,8 @@ using std::chrono::seconds;
 
 constexpr int kMostCalls = 1000;
 #ifdef __SANITIZE_ADDRESS__
-constexpr int kStepMin = 80;  // Each failure takes a coordinator, which starts slowly there.
+constexpr int kStepMin =
+    80;  // Each failure needs a new coordinator, which starts slowly in such builds.
 #else
 constexpr int kStepMin = 1;
 #endif
@@ -25,7 +26,7 @@ class DiskFaults : public testing::TestWithParam<const char*> {
  protected:
   void SetUp() override { ASSERT_EQ(undisturbed_.size(), 64U) << undisturbed_; }
 
-  /// Starts a coordinator whose call fails; one that does not start for it says so in a line.
+  /// Starts a coordinator with an injected failure. If start-up fails, expects a one-line error.
   void start(int call) {
     cluster_.relaunch_coordinator(
         struck_at(cluster_, GetParam() + (":" + std::to_string(call) + ":" + std::to_string(EIO))));
@@ -52,8 +53,7 @@ class DiskFaults : public testing::TestWithParam<const char*> {
     return result;
   }
 
-  /// Trains and deletes a job while the call fails; whether the call was made at
-  /// all.
+  /// Trains and deletes a job with an injected failure. Returns whether the failure was triggered.
   bool survives(const std::string& folder, int call) {
     cluster_.use_state_folder(folder);
     struck_at_start_ = false;
@@ -75,7 +75,7 @@ class DiskFaults : public testing::TestWithParam<const char*> {
   bool struck_at_start_ = false;
 };
 
-TEST_P(DiskFaults, OfAnyCallLoseNothing) {
+TEST_P(DiskFaults, LoseNoData) {
   const Folder folder;
   const int step = std::max(kStepMin, strike_step(GetParam()));
   int failures = 0;

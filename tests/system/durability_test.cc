@@ -1,4 +1,4 @@
-// A coordinator that is killed and started again goes on with its jobs, and with the same bits.
+// A restarted coordinator resumes its jobs, with bit-identical results.
 
 #include <signal.h>
 
@@ -20,7 +20,7 @@ using Clock = std::chrono::steady_clock;
 
 constexpr const char* kTakenUp = "resuming after round ";
 
-/// The round that the coordinator went on from, or nothing.
+/// Returns the round after which the coordinator resumed, if any.
 std::optional<int> taken_up_from(Process& coordinator) {
   const std::string err = coordinator.err();
   const std::size_t words = err.find(kTakenUp);
@@ -29,7 +29,7 @@ std::optional<int> taken_up_from(Process& coordinator) {
              : std::optional(std::atoi(err.c_str() + words + std::string(kTakenUp).size()));
 }
 
-/// A start of a job, each with kills at moments of its own until the job has ended.
+/// Each run kills the coordinator at different times until the job ends.
 void kill_at_moments(std::uint64_t seed, milliseconds longest, const std::string& expected) {
   SCOPED_TRACE("seed " + std::to_string(seed));
   std::mt19937_64 random(seed);
@@ -49,7 +49,7 @@ void kill_at_moments(std::uint64_t seed, milliseconds longest, const std::string
   EXPECT_EQ(finish(client), expected) << client.err();
 }
 
-TEST(Durability, KilledAtAnyMomentTheJobEndsWithTheSameBits) {
+TEST(Durability, ResultIsBitIdenticalAfterACrashAtAnyTime) {
   const auto start = Clock::now();
   ASSERT_EQ(hash_of(Cluster().train(many_rounds())), kHashOfManyRounds);
   const auto length = std::chrono::duration_cast<milliseconds>(Clock::now() - start);
@@ -77,7 +77,7 @@ TEST(Ensemble, KeepsMembersThatFinishedBehindAnUnfinishedOneOverACrash) {
   Cluster cluster(options);
   ASSERT_EQ(cluster.client(with(job, {"--no-wait"})).code, 0);
   ASSERT_TRUE(eventually(
-      [&] { return run_sql(cluster.state_folder(), "SELECT 1 FROM fits WHERE number >= 6") > 0; },
+      [&] { return run_sql(cluster.state_folder(), "SELECT 1 FROM entries WHERE number > 6") > 0; },
       seconds(45)));
   cluster.kill_coordinator();
   cluster.node(0).signal(SIGKILL);
@@ -127,7 +127,7 @@ TEST(Durability, EndedJobsKeepTheirResultsOverARestart) {
   EXPECT_EQ(cluster.ask({"job", "list"}).size(), 1U);
 }
 
-TEST(Durability, JobsInLineKeepTheirOrderOverARestart) {
+TEST(Durability, QueuedJobsKeepTheirOrderAcrossARestart) {
   Cluster::Options options;
   options.coordinator_options = {"--max-running-jobs", "1"};
   Cluster cluster(options);
@@ -145,7 +145,7 @@ TEST(Durability, JobsInLineKeepTheirOrderOverARestart) {
 }
 
 // The client reads, says hello, uploads and submits meanwhile.
-TEST(Submission, KilledDuringSubmissionThereIsOneJob) {
+TEST(Submission, IsIdempotentAcrossACrash) {
   std::vector<std::string> job = many_rounds();
   job[1] = "10";
   const std::string undisturbed = hash_of(Cluster().train(job));
@@ -166,7 +166,7 @@ TEST(Submission, KilledDuringSubmissionThereIsOneJob) {
   }
 }
 
-TEST(Submission, AJobWhoseIdWasPrintedIsThere) {
+TEST(Submission, AcknowledgedJobIsDurable) {
   Cluster cluster;
   for (int n = 0; n < 5; ++n) {
     const std::string id = "job-" + std::to_string(n);

@@ -1,6 +1,6 @@
-// A library to preload into a compute node: the thread that sends the first result of a task, which
-// the file GRADMILL_TEST_END_ONCE waits for, ends the process instead, in the way that
-// GRADMILL_TEST_END_BY names: exit, or overflow of its stack. The file goes with that.
+// Preloaded into a compute node to crash it while it sends a task result. The crash happens if the
+// file GRADMILL_TEST_END_ONCE exists, and deletes that file. GRADMILL_TEST_END_BY selects an exit
+// or a stack overflow.
 #include <dlfcn.h>
 #include <unistd.h>
 
@@ -11,7 +11,7 @@
 
 namespace {
 
-// Only results of tasks are as large.
+// Only task results are this large.
 constexpr std::size_t kResultBytes = 2000;
 
 /// Uses up the stack, unless `last` is small; the sum keeps the compiler from making a loop of it.

@@ -1,5 +1,4 @@
-// Faults that clients have processes inject: each strikes, and a job ends with the same bits or
-// says why not.
+// Injected faults take effect, and each job has a bit-identical result or fails with a reason.
 
 #include <signal.h>
 
@@ -50,7 +49,7 @@ class FaultInjection : public testing::Test {
 };
 std::string FaultInjection::undisturbed_;
 
-TEST_F(FaultInjection, EachFaultOfANodeStrikesAndTheBitsAreTheSame) {
+TEST_F(FaultInjection, NodeFaultsTriggerWithoutChangingTheResult) {
   const Cluster cluster(enabled());
   const std::string node = cluster.node_address(0);
   const std::vector<std::pair<std::vector<std::string>, std::string>> faults = {
@@ -65,7 +64,7 @@ TEST_F(FaultInjection, EachFaultOfANodeStrikesAndTheBitsAreTheSame) {
     EXPECT_EQ(hash_of(cluster.train(short_job())), undisturbed_) << name;
     EXPECT_GT(faults_of(cluster, node).at("injected").at(name), 0) << name;
     EXPECT_EQ(cluster.standing(0).at("state"), "alive") << "heartbeats are spared: " << name;
-    // Set aside for its last fault, the node might get no task before the next job ends.
+    // With its circuit breaker open, the node might get no task of the next job.
     static_cast<void>(cluster.ask({"fault", "clear"}));
     EXPECT_TRUE(eventually([&] {
       const std::uint64_t tasks = cluster.stats(0).at("tasks");
@@ -78,7 +77,7 @@ TEST_F(FaultInjection, EachFaultOfANodeStrikesAndTheBitsAreTheSame) {
   EXPECT_EQ(left.at("faults").at("delay_ms"), 0);
 }
 
-TEST_F(FaultInjection, LargeDeltasAreSpoiledWhereTheyAreFetched) {
+TEST_F(FaultInjection, CorruptsLargeDeltasDuringDownload) {
   const Cluster cluster(enabled());
   const std::vector<std::string> wide = {GRADMILL_LETTERS, "1", "1", "6500", "0.0001"};
   const std::string hash = hash_of(cluster.train(wide));
@@ -90,7 +89,7 @@ TEST_F(FaultInjection, LargeDeltasAreSpoiledWhereTheyAreFetched) {
 
 class FaultPreset : public FaultInjection, public testing::WithParamInterface<const char*> {};
 
-TEST_P(FaultPreset, EveryJobEndsRightOrSaysWhyNot) {
+TEST_P(FaultPreset, EveryJobSucceedsOrFailsWithAReason) {
   const Cluster cluster(enabled());
   set(cluster, {"all", GetParam()});
   const Ended ended = cluster.train(short_job());
@@ -121,7 +120,7 @@ TEST_F(FaultInjection, ANodeCrashesAsTheTaskBegins) {
   EXPECT_EQ(faults_of(cluster, cluster.node_address(0)).at("faults").at("crash_after"), 0);
 }
 
-TEST_F(FaultInjection, OfTheCoordinatorStrikesCallsOfClients) {
+TEST_F(FaultInjection, CoordinatorFaultsAffectClientCalls) {
   Cluster cluster(enabled());
   set(cluster, {"coordinator", "--delay-ms", "10"});
   EXPECT_EQ(hash_of(cluster.train(short_job())), undisturbed_);
@@ -149,7 +148,7 @@ void expect_refused(const Ended& ended, int code, const std::string& culprit) {
   EXPECT_EQ(std::count(ended.err.begin(), ended.err.end(), '\n'), 1) << ended.err;
 }
 
-TEST(FaultRefusal, WithoutTheOptionAndOfWhatIsUnknown) {
+TEST(FaultRefusal, RequiresTheOptionAndAKnownTarget) {
   Cluster::Options options;
   options.load = {"0"};
   const Cluster cluster(options);
@@ -170,7 +169,7 @@ TEST(FaultRefusal, WithoutTheOptionAndOfWhatIsUnknown) {
   EXPECT_EQ(cluster.ask({"fault", "list"}).size(), 2U);
 }
 
-TEST(FaultRefusal, OfSomeNodesIsReportedForEach) {
+TEST(FaultRefusal, IsReportedPerNode) {
   Cluster::Options options;
   options.load = {"0"};
   options.node_options = {kEnable};

@@ -1,4 +1,4 @@
-// Nodes that fail do not fail the job, and do not change its bits.
+// Node failures neither fail a job nor change its weights.
 
 #include <signal.h>
 #include <unistd.h>
@@ -36,7 +36,7 @@ TEST(Faults, NodeKilledWhileItTrains) {
   EXPECT_EQ(finish(client), kHashOfLongJob);
 }
 
-TEST(ServerOptimizer, SameBitsWhenANodeIsKilledAndWhenSubmittedTwice) {
+TEST(ServerOptimizer, IsReproducibleAfterANodeCrashAndResubmission) {
   for (const char* const optimizer : {"momentum", "adam"}) {
     std::vector<std::string> job = long_job();
     job[1] = "12";
@@ -113,7 +113,7 @@ TEST(SilentNode, LosesItsTaskToAnotherInTimeAndGetsWorkAgainOnceItIsBack) {
   const auto works = [&](std::size_t n) { return cluster.standing(n).value("running", 0) > 0; };
   ASSERT_TRUE(eventually([&] { return works(0) || works(1); }));
   const std::size_t silent = works(0) ? 0 : 1;
-  // It is being polled; left to itself, that call takes three seconds more.
+  // A poll is in flight, which would take three more seconds to time out.
   cluster.node(silent).signal(SIGSTOP);
   EXPECT_TRUE(eventually([&] { return works(1 - silent) && !works(silent); },
                          std::chrono::milliseconds(2500)));
@@ -126,7 +126,7 @@ TEST(SilentNode, LosesItsTaskToAnotherInTimeAndGetsWorkAgainOnceItIsBack) {
   }
 }
 
-/// Accepts connections and answers whatever comes with garbage.
+/// A server that responds to everything with garbage.
 class GarbageServer {
  public:
   GarbageServer() : fd_(::socket(AF_INET, SOCK_STREAM, 0)) {
@@ -162,7 +162,7 @@ class GarbageServer {
   std::thread thread_;
 };
 
-TEST(Faults, NodeAnswersGarbage) {
+TEST(Faults, NodeRespondsWithGarbage) {
   const GarbageServer garbage;
   Cluster::Options options;
   options.load = {"0"};
@@ -188,7 +188,7 @@ TEST(NoCapacity, NoNodeLeftFailsTheJobNamingTheNodes) {
   EXPECT_NE(result.err.find("refused"), std::string::npos) << result.err;
 }
 
-TEST(NoCapacity, OneNodeThatRefusesForEverIsDoneWithout) {
+TEST(NoCapacity, NodeThatAlwaysRefusesIsBypassed) {
   Cluster::Options options;
   options.load = {"1", "0"};
   const Cluster cluster(options);
@@ -207,7 +207,7 @@ TEST(NoCapacity, NodesThatRefuseForEverFailTheJob) {
   EXPECT_NE(result.err.find("simulated load"), std::string::npos) << result.err;
 }
 
-TEST(Faults, ServersLeaveOnSigtermAndTheJobGoesOnAfterARestart) {
+TEST(Faults, ServersExitOnSigtermAndTheJobResumesAfterARestart) {
   Cluster cluster;
   Process client(command("client", cluster.train_words(long_job())));
   ASSERT_TRUE(client.says("round 1/", seconds(60))) << client.err();

@@ -1,4 +1,4 @@
-// Nodes whose answers are no answers: their shards go elsewhere, and the bits stay the same.
+// Malformed responses move a node's tasks elsewhere and do not change the weights.
 #include <poll.h>
 #include <unistd.h>
 
@@ -20,10 +20,10 @@ namespace {
 
 using std::chrono::seconds;
 
-/// What is sent in place of a node's answer; may depend on it.
+/// Rewrites a node's response.
 using Distortion = std::function<std::string(const std::string& answer)>;
 
-/// Stands before a node and passes frames on; answers to calls about tasks are distorted.
+/// A proxy for a node that distorts the responses to task calls.
 class Impostor {
  public:
   explicit Impostor(Distortion distortion) : distortion_(std::move(distortion)) {

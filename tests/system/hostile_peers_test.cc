@@ -1,4 +1,4 @@
-// Peers that send anything but calls, to live servers with little memory. Real jobs go on.
+// Servers with little memory keep running jobs while peers send malformed messages.
 #include <algorithm>
 #include <atomic>
 #include <memory>
@@ -37,7 +37,7 @@ std::string hello_with(const std::string& contents) {
   return counted(call("hello", field(kStruct, 1) + contents + std::string(2, '\0')));
 }
 
-/// One of each kind that is refused at once.
+/// Returns one example of each kind of message that is rejected immediately.
 std::vector<std::string> attacks() {
   const std::string hello = hello_frame();
   std::vector<std::string> all = {
@@ -50,7 +50,7 @@ std::vector<std::string> attacks() {
       counted(call("nonsense", std::string(1, '\0'))),
       hello_with(field(kI32, 99) + big_endian(7, 4)),    // unknown field
       hello_with(field(kString, 1) + counted("three")),  // wrong type
-      hello_with(""),                                    // nothing that is needed
+      hello_with(""),                                    // required fields missing
       list_jobs_frame(),                                 // before hello
   };
   for (const std::uint64_t length : {0x7fffffffU, 0xffffffffU, 0U, (8U << 20U) + 1}) {
@@ -126,7 +126,7 @@ TEST(HostilePeers, TenThousandConnectionsComeAndGo) {
     const RawPeer to_node(cluster.node_port(0));
     ASSERT_TRUE(to_coordinator.is_open() && to_node.is_open()) << i;
     if (i % 10 == 0) {
-      // The others are idle, and give way.
+      // The other connections are idle and get evicted.
       to_coordinator.send(hello_frame());
       EXPECT_GT(to_coordinator.receive_frame().size(), 4U) << i;
       to_node.send(hello_frame());
@@ -138,7 +138,7 @@ TEST(HostilePeers, TenThousandConnectionsComeAndGo) {
   EXPECT_EQ(hash_of(cluster.train(short_job())), before);
 }
 
-/// Seconds of a call that all but one in a hundred keep to.
+/// Returns the 99th percentile of the RPC latency, in seconds.
 double p99_of_calls(const RawPeer& client) {
   std::vector<double> times;
   for (int i = 0; i < 500; ++i) {
@@ -201,14 +201,13 @@ class SlowPeers {
   std::thread thread_;
 };
 
-TEST(HostilePeers, TwoHundredSlowOnesAreCutAndDelayNobody) {
+TEST(HostilePeers, SlowConnectionsAreClosedAndDelayNoClient) {
   Cluster cluster;
   const std::string before = hash_of(cluster.train(short_job()));
   const RawPeer client(cluster.port());
   client.send(hello_frame());
   static_cast<void>(client.receive_frame());
-  // In turns, since other processes of a busy machine disturb both alike; a median, since not
-  // always.
+  // Interleave the runs and take the median, to cancel out background load.
   std::vector<double> undisturbed;
   std::vector<double> disturbed;
   for (int attempt = 0; attempt < 9; ++attempt) {
@@ -216,7 +215,7 @@ TEST(HostilePeers, TwoHundredSlowOnesAreCutAndDelayNobody) {
     const SlowPeers slow(cluster.port());
     disturbed.push_back(p99_of_calls(client));
   }
-  // Of a call that takes a fraction of a millisecond, a turn of another process is many times that.
+  // One time slice of another process is much longer than an RPC.
   constexpr double kTurn = 0.002;
   EXPECT_LT(median(disturbed), 2 * median(undisturbed) + kTurn) << "not " << median(undisturbed);
   const SlowPeers slow(cluster.port());

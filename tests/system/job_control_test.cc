@@ -1,4 +1,4 @@
-// Cancel, pause and resume: all nodes know, and nothing runs on.
+// Cancelling, pausing and resuming take effect on all nodes.
 
 #include <signal.h>
 #include <unistd.h>
@@ -35,7 +35,7 @@ bool is_idle(const Cluster& cluster) {
   return true;
 }
 
-/// Ticks of the processor that a process has had.
+/// Returns the CPU time of a process in clock ticks.
 long ticks_of(int pid) {
   std::ifstream file("/proc/" + std::to_string(pid) + "/stat");
   std::string stat((std::istreambuf_iterator<char>(file)), {});
@@ -44,7 +44,7 @@ long ticks_of(int pid) {
   return std::stol(fields.at(11)) + std::stol(fields.at(12));
 }
 
-/// Whether the node uses next to no time of the processor for 300 ms.
+/// Returns whether the node is nearly idle for 300 ms.
 bool is_quiet(Cluster& cluster, std::size_t node) {
   const long before = ticks_of(cluster.node(node).pid());
   std::this_thread::sleep_for(milliseconds(300));
@@ -66,7 +66,7 @@ class JobControl : public testing::Test {
       return nodes.at(0).at("running") > 0 && nodes.at(1).at("running") > 0;
     }));
   }
-  /// Of the same job, from start to end.
+  /// The hash of an uninterrupted run.
   [[nodiscard]] std::string undisturbed(const std::string& rounds) const {
     std::vector<std::string> words = long_tasks(rounds);
     words.back() = "undisturbed";
@@ -77,7 +77,7 @@ class JobControl : public testing::Test {
   std::unique_ptr<Process> client_;
 };
 
-TEST_F(JobControl, NothingOfACancelledJobRunsOn) {
+TEST_F(JobControl, CancellationStopsAllTasks) {
   ASSERT_NO_FATAL_FAILURE(start_job(kEndless));
   EXPECT_EQ(cluster_.ask({"job", "cancel", "job"}).at("state"), "cancelled");
   EXPECT_TRUE(is_idle(cluster_));
@@ -101,7 +101,7 @@ TEST_F(JobControl, CancelEndsInTimeThoughANodeHangs) {
   EXPECT_EQ(client_->wait(seconds(10)), 3) << client_->err();
 }
 
-TEST_F(JobControl, APausedJobStaysSoOverARestartAndEndsWithTheSameBits) {
+TEST_F(JobControl, PauseSurvivesARestartWithoutChangingTheResult) {
   const std::string rounds = "2";
   ASSERT_NO_FATAL_FAILURE(start_job(rounds));
   EXPECT_EQ(cluster_.ask({"job", "pause", "job"}).at("state"), "paused");
@@ -111,12 +111,12 @@ TEST_F(JobControl, APausedJobStaysSoOverARestartAndEndsWithTheSameBits) {
   ASSERT_TRUE(eventually([&] { return cluster_.standing(1).at("state") == "alive"; }));
   EXPECT_EQ(cluster_.ask({"job", "show", "job"}).at("state"), "paused");
   EXPECT_TRUE(is_idle(cluster_));
-  const std::string expected = undisturbed(rounds);  // Others go past a paused job.
+  const std::string expected = undisturbed(rounds);  // A paused job does not block other jobs.
   EXPECT_EQ(cluster_.client({"job", "resume", "job"}).code, 0);
   EXPECT_EQ(finish(*client_), expected) << client_->err();
 }
 
-TEST_F(JobControl, ACancelledJobStaysSoOverARestart) {
+TEST_F(JobControl, CancellationSurvivesARestart) {
   ASSERT_NO_FATAL_FAILURE(start_job(kEndless));
   EXPECT_EQ(cluster_.client({"job", "cancel", "job"}).code, 0);
   cluster_.restart_coordinator();

@@ -1,4 +1,4 @@
-// What the client's verbs show and change on a real cluster, and the logs of the servers.
+// The job commands on a real cluster, and the servers' logs.
 
 #include <signal.h>
 
@@ -61,7 +61,7 @@ TEST(JobVerbs, ShowWhatHappenedToAJob) {
   EXPECT_EQ(count, log.size());
 }
 
-TEST(JobVerbs, TheProfileSaysWhereAllOfTheTimeWent) {
+TEST(JobVerbs, ProfileAccountsForAllTime) {
   const Cluster cluster;
   ASSERT_EQ(hash_of(cluster.train(with(short_job(), {"--id", "one"}))).size(), 64U);
   const Folder folder;
@@ -137,7 +137,7 @@ TEST(JobVerbs, DeleteAndGcLeaveNothingOfAJobBehind) {
   EXPECT_EQ(cluster.ask({"job", "list"}), json::array());
 }
 
-TEST(JobVerbs, GcKeepsAsManyEndedJobsAsTheCoordinatorWasTold) {
+TEST(JobVerbs, GcFollowsTheRetentionPolicy) {
   Cluster::Options options;
   options.coordinator_options = {"--keep-jobs", "2"};
   const Cluster cluster(options);
@@ -151,7 +151,7 @@ TEST(JobVerbs, GcKeepsAsManyEndedJobsAsTheCoordinatorWasTold) {
   EXPECT_EQ(list[1].at("job_id"), "two");
 }
 
-TEST(JobVerbs, WhoAsksForWhatIsNotThereGetsSix) {
+TEST(JobVerbs, UnknownJobExitsWithCode6) {
   const Cluster cluster;
   const std::string nobody = "127.0.0.1:1";
   for (const std::vector<std::string>& words :
@@ -172,7 +172,7 @@ TEST(JobVerbs, WhoAsksForWhatIsNotThereGetsSix) {
   }
 }
 
-TEST(JobVerbs, AnIdIsOfOneSpecification) {
+TEST(JobVerbs, IdCannotBeReusedForAnotherSpecification) {
   const Cluster cluster;
   ASSERT_EQ(cluster.train(with(short_job(), {"--id", "one"})).code, 0);
   std::vector<std::string> other = short_job();
@@ -198,7 +198,7 @@ void expect_json_lines(const std::string& log, const std::set<std::string>& expe
   }
 }
 
-TEST(JsonLogs, HaveAnObjectALine) {
+TEST(JsonLogs, HaveOneObjectPerLine) {
   Cluster::Options options;
   options.node_options = {"--log-format", "json"};
   options.coordinator_options = {"--log-format", "json"};

@@ -1,4 +1,4 @@
-// Servers with --kernel eigen train the same jobs, and keep to themselves.
+// Servers with --kernel eigen train the same jobs, but do not mix with other kernels.
 
 #include <algorithm>
 #include <cmath>
@@ -27,14 +27,15 @@ double error_of(const Ended& result) {
 }
 
 std::vector<std::vector<std::string>> jobs_of_both() {
-#ifdef __SANITIZE_ADDRESS__  // Under which a whole training takes minutes, and finds nothing more.
+#ifdef __SANITIZE_ADDRESS__  // With a sanitizer, a full training takes minutes and covers no more
+                             // code.
   return {short_job()};
 #else
   return {{GRADMILL_LETTERS, "--preset", "fast", "--rounds", "62"}, short_job()};
 #endif
 }
 
-TEST(EigenKernel, ReachesTheErrorThatOursReaches) {
+TEST(EigenKernel, MatchesTheErrorOfTheTunedKernel) {
   const Cluster ours;
   const Cluster by_eigen(with_eigen());
   const Cluster on_more_threads(with_eigen("3"));
@@ -59,7 +60,7 @@ TEST(EigenKernel, GivesNodesOfAnotherKernelNoTask) {
   EXPECT_EQ(cluster.stats(0).at("tasks"), 0);
 }
 
-TEST(EigenKernel, StateFolderIsRefusedByAStartWithAnotherKernel) {
+TEST(EigenKernel, StateDirectoryOfAnotherKernelIsRefused) {
   Cluster cluster(with_eigen());
   EXPECT_EQ(hash_of(cluster.train(short_job())).size(), 64U);
   cluster.kill_coordinator();

@@ -1,4 +1,4 @@
-// Servers that run out of what they need say so, serve what they can, and recover.
+// Servers report resource exhaustion, keep serving and recover.
 #include <signal.h>
 #include <unistd.h>
 
@@ -25,7 +25,7 @@ bool answers_hello(const RawPeer& peer) {
   return peer.is_open() && peer.send(hello_frame()) && peer.receive_frame().size() > 4;
 }
 
-TEST(Limits, ClientsBeyondTheLimitTakeThePlaceOfIdleOnes) {
+TEST(Limits, NewClientsEvictIdleConnections) {
   Cluster::Options options;
   options.coordinator_options = {"--max-clients", "4"};
   Cluster cluster(options);
@@ -38,12 +38,12 @@ TEST(Limits, ClientsBeyondTheLimitTakeThePlaceOfIdleOnes) {
   EXPECT_EQ(hash_of(cluster.train(short_job())).size(), 64U);
 }
 
-TEST(Limits, WhoeverFollowsAJobKeepsNobodyFromCancellingIt) {
+TEST(Limits, FollowersDoNotBlockCancellation) {
   Cluster::Options options;
   options.coordinator_options = {"--max-clients", "8"};
   Cluster cluster(options);
   cluster.submit_endless_job("long");
-  // So that there is nothing new to tell, and all of them wait.
+  // Without updates, all long polls block.
   ASSERT_EQ(cluster.client({"job", "pause", "long"}).code, 0);
   std::vector<std::unique_ptr<Process>> followers;
   for (int n = 0; n < 16; ++n) {
@@ -64,13 +64,13 @@ TEST(Limits, WhoeverFollowsAJobKeepsNobodyFromCancellingIt) {
 }
 
 #ifdef __SANITIZE_ADDRESS__
-// The sanitizers need some to look at memory, and report nonsense without them.
+// The sanitizers need free descriptors to inspect memory.
 constexpr int kDescriptors = 256;
 #else
 constexpr int kDescriptors = 64;
 #endif
 
-TEST(Limits, DescriptorsComeBack) {
+TEST(Limits, DescriptorsAreReleased) {
   Cluster::Options options;
   options.coordinator_limits = "ulimit -n " + std::to_string(kDescriptors);
   options.node_limits = options.coordinator_limits;
@@ -85,7 +85,7 @@ TEST(Limits, DescriptorsComeBack) {
       EXPECT_TRUE(answers_hello(peers[peers.size() - 2])) << i;
     }
     EXPECT_TRUE(cluster.coordinator().says("too few file descriptors for", seconds(0)));
-    // 64 or half of them are not for connections; some of those are in use.
+    // 64 descriptors, or half of the limit, are reserved for uses other than connections.
     constexpr int kMost = kDescriptors - std::min(64, kDescriptors / 2) + 8;
     EXPECT_LE(usage_of(cluster.coordinator().pid()).descriptors, kMost);
     EXPECT_LE(usage_of(cluster.node(0).pid()).descriptors, kMost);
@@ -94,8 +94,8 @@ TEST(Limits, DescriptorsComeBack) {
   EXPECT_EQ(hash_of(cluster.train(short_job())), right) << "when they are gone";
 }
 
-/// Shell commands after which a program has at most `threads` threads. Root has any number of them,
-/// so that the program's real user is one that nobody else is, and its rights are root's otherwise.
+/// Returns shell commands that limit a program to `threads` threads. Root is exempt from the limit,
+/// so the program gets a unique real user ID and keeps its other privileges.
 std::string with_threads(int threads) {
   static int users = 0;
   const std::string user = std::to_string(1'000'000'000 + 8 * ::getpid() + users++);
@@ -112,14 +112,14 @@ class FewThreads : public testing::Test {
   }
 };
 
-TEST_F(FewThreads, AreEnoughForJobsAndComeBack) {
+TEST_F(FewThreads, SufficeForJobsAndAreReleased) {
   Cluster::Options options;
   options.load = {"0"};
   options.node_options = {"--threads", "4"};
   options.node_limits = with_threads(16);
   options.coordinator_limits = with_threads(16);
   Cluster cluster(options);
-  // Once it is, the coordinator has its thread for the node's tasks.
+  // By then, the coordinator has started the node's task thread.
   ASSERT_TRUE(cluster.coordinator().says("node_alive", seconds(20)));
   std::string right;
   {
@@ -145,7 +145,7 @@ TEST_F(FewThreads, AreEnoughForJobsAndComeBack) {
   }
 }
 
-TEST_F(FewThreads, EndAServerThatNeedsMoreInOneLineAtItsStart) {
+TEST_F(FewThreads, FailStartUpWithOneLine) {
   std::vector<std::string> words = {
       "/bin/bash", "-c", with_threads(8), std::string(GRADMILL_BIN) + "/compute_node"};
   Process node(with(words, {"0", "0", "--threads", "16"}));
@@ -168,7 +168,7 @@ TEST(Limits, SlotsTimesThreadsDefaultToTheCoreCount) {
     Cluster::Options options;
     options.load = {};
     Cluster cluster(options);
-    // Not by command(), which gives each node one slot.
+    // Avoid command(), which gives each node one slot.
     const Process node(with({"/usr/bin/env",
                              "OMP_NUM_THREADS=" + variable,
                              std::string(GRADMILL_BIN) + "/compute_node",
@@ -186,7 +186,7 @@ TEST(Limits, SlotsTimesThreadsDefaultToTheCoreCount) {
   EXPECT_EQ(slots_with("2", {"--threads", "1"}), std::min(cores, 64));
 }
 
-#ifndef __SANITIZE_ADDRESS__  // Which needs address space without limit.
+#ifndef __SANITIZE_ADDRESS__  // The sanitizer needs unlimited address space.
 
 TEST(Limits, AddressSpaceSuffices) {
   Cluster::Options options;
@@ -208,7 +208,7 @@ TEST(Limits, AddressSpaceSuffices) {
   }
 }
 
-TEST(Limits, ATaskThatDoesNotFitFailsAndTheNodeGoesOn) {
+TEST(Limits, NodeSurvivesATaskThatRunsOutOfMemory) {
   Cluster::Options options;
   options.load = {"0"};
   options.node_options = {"--threads", "2"};
@@ -217,7 +217,7 @@ TEST(Limits, ATaskThatDoesNotFitFailsAndTheNodeGoesOn) {
   const std::string right = hash_of(cluster.train(short_job()));
   ASSERT_EQ(right.size(), 64U) << right;
   const std::string incarnation = cluster.standing(0).at("incarnation");
-  // Weights of 48 MB, and with adam and batches four times that beside them.
+  // The weights take 48 MB, and mini-batch Adam needs four times as much again.
   const Ended large = cluster.train({GRADMILL_LETTERS,
                                      "1",
                                      "1",
@@ -233,7 +233,7 @@ TEST(Limits, ATaskThatDoesNotFitFailsAndTheNodeGoesOn) {
   EXPECT_EQ(cluster.standing(0).at("incarnation"), incarnation) << "the same process";
 }
 
-TEST(Limits, AddressSpaceComesBack) {
+TEST(Limits, AddressSpaceIsReleased) {
   Cluster::Options options;
   options.coordinator_limits = "ulimit -v 300000";
   options.coordinator_options = {"--max-clients", "1000"};

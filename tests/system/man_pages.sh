@@ -35,7 +35,7 @@ done
 for command in train predict up describe gc backup restore; do
   expect_all "$(sed -n "/^   gradmill $command/,/^   gradmill/p" <<<"$page")$general" "$2/bin/client" $command
 done
-for code in $(sed -nE 's/^  k[A-Za-z]+ = ([0-9]+),.*/\1/p' "$1/src/program/exit_code.h"); do
+for code in $(sed -nE 's/^  k[A-Za-z]+ = ([0-9]+),.*/\1/p' "$1/src/base/program/exit_code.h"); do
   sed -n '/^EXIT STATUS/,/^ENVIRONMENT/p' <<<"$page" | grep -qE "^ +$code +[a-z]" ||
     fail "the page of client lacks exit code $code"
 done

@@ -1,4 +1,4 @@
-// Nodes that come, go, hang and return while a job runs: it ends with the same bits.
+// Nodes join, leave, hang and return during a job, without changing its result.
 
 #include <signal.h>
 
@@ -50,14 +50,14 @@ class Membership : public testing::Test {
     return options;
   }
 
-  /// The job, once it is under way.
+  /// Starts the job and waits until it makes progress.
   static std::unique_ptr<Process> start_job(const Cluster& cluster) {
     auto client = std::make_unique<Process>(command("client", cluster.train_words(job())));
     EXPECT_TRUE(client->says("round 3/", seconds(60))) << client->err();
     return client;
   }
 
-  /// The same, and one in line that never ends: there are tasks however long a test takes.
+  /// Also submits an endless job, so that there are always tasks.
   static std::unique_ptr<Process> start_work(const Cluster& cluster) {
     auto client = start_job(cluster);
     cluster.submit_endless_job("endless");
@@ -70,7 +70,7 @@ class Membership : public testing::Test {
     return finish(client);
   }
 
-  /// What job() gives if nothing disturbs it.
+  /// The hash of job() without faults.
 #ifdef __SANITIZE_ADDRESS__
   const std::string undisturbed_ =
       "044b911b98b97caa206a505402a7f6ee8cba70b59ae95adce1a121f35d5f8e01";
@@ -116,7 +116,7 @@ TEST_F(Membership, ANodeLeavesAndComesBackByHandDuringAJob) {
   EXPECT_EQ(finish_work(cluster, *client), undisturbed_) << client->err();
 }
 
-TEST_F(Membership, SigtermOfANodeIsNoFailure) {
+TEST_F(Membership, SigtermIsNotANodeFailure) {
   Cluster cluster;
   const auto client = start_job(cluster);
   cluster.node(0).signal(SIGTERM);
@@ -147,7 +147,7 @@ TEST_F(Membership, AHangingNodeIsSuspectedThenFailedThenBack) {
   ASSERT_TRUE(becomes(cluster, 0, "alive"));
   const std::uint64_t suspicions = cluster.stats(0).at("false_suspicions");
   cluster.node(0).signal(SIGSTOP);
-  // It is suspect for half a second: too short a time to be sure to ask in it.
+  // The node is suspect for only half a second, which polling could miss.
   EXPECT_TRUE(
       cluster.coordinator().says("node_suspect node=" + cluster.node_address(0), seconds(20)))
       << cluster.coordinator().err();
@@ -169,7 +169,7 @@ TEST_F(Membership, AJobWaitsForTheFirstNodeToJoin) {
   EXPECT_EQ(finish(client), undisturbed_) << client.err();
 }
 
-TEST_F(Membership, AStopOfTheCoordinatorIsNoFailureOfItsNodes) {
+TEST_F(Membership, CoordinatorHangDoesNotFailItsNodes) {
   Cluster cluster(quick_to_judge());
   const auto client = start_job(cluster);
   ASSERT_TRUE(becomes(cluster, 0, "alive"));
@@ -187,7 +187,7 @@ TEST_F(Membership, AStopOfTheCoordinatorIsNoFailureOfItsNodes) {
       << cluster.coordinator().err();
 }
 
-TEST(NodeJoin, RefusesWhatIsNoNode) {
+TEST(NodeJoin, RejectsAnAddressWithoutANode) {
   const Cluster cluster;
   const ReservedPort silent;
   const std::string nobody = "127.0.0.1:" + std::to_string(silent.number());
@@ -203,7 +203,7 @@ TEST(NodeJoin, RefusesWhatIsNoNode) {
   EXPECT_EQ(cluster.ask({"node", "list"}).size(), 2U);
 }
 
-TEST(ListedNodes, OfTheRepositoryAreThreeOfThisMachine) {
+TEST(ListedNodes, DefaultToThreeLocalNodes) {
   Cluster::Options options;
   options.load = {};
   options.coordinator_options = {"--nodes",
@@ -216,7 +216,7 @@ TEST(ListedNodes, OfTheRepositoryAreThreeOfThisMachine) {
             (std::vector<std::string>{"127.0.0.1:9001", "127.0.0.1:9002", "127.0.0.1:9003"}));
 }
 
-TEST(ListedNodes, DoNotCountWhereACoordinatorAnswers) {
+TEST(ListedNodes, IgnoreACoordinatorAddress) {
   const Cluster other;
   Cluster::Options options;
   options.other_ports = {other.port()};
@@ -230,7 +230,7 @@ TEST(ListedNodes, DoNotCountWhereACoordinatorAnswers) {
   EXPECT_EQ(json::parse(result.out).at("nodes").size(), 2U) << result.out;
 }
 
-TEST(NodeJoin, OfANodeByAnotherNameMakesNoSecondOne) {
+TEST(NodeJoin, DetectsADuplicateAddress) {
   Cluster::Options options;
   options.load = {"0"};
   Cluster cluster(options);
@@ -248,7 +248,7 @@ TEST(NodeJoin, OfANodeByAnotherNameMakesNoSecondOne) {
       << cluster.coordinator().err();
 }
 
-TEST_F(Membership, FollowersOfACoordinatorThatEndsAreNoFailure) {
+TEST_F(Membership, CoordinatorExitsCleanlyWithFollowers) {
   Cluster cluster;
   const auto client = start_job(cluster);
   cluster.coordinator().signal(SIGTERM);
@@ -264,7 +264,7 @@ TEST(JoinedNode, IsRememberedByARestartedCoordinator) {
   options.load = {};
   Cluster cluster(options);
   const std::size_t node = cluster.start_joining_node();
-  // It hears that it is a member once that is durable.
+  // The join is acknowledged only when it is durable.
   ASSERT_TRUE(cluster.node(node).says(" joined ", seconds(20))) << cluster.node(node).err();
   ASSERT_TRUE(becomes(cluster, node, "alive"));
   cluster.node(node).signal(SIGSTOP);  // It cannot announce itself again.

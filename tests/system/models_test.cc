@@ -1,4 +1,4 @@
-// The registry of models on a real cluster: what training leaves there, and what outlives it.
+// The model registry on a real cluster.
 
 #include <algorithm>
 #include <string>
@@ -129,7 +129,7 @@ TEST_F(Models, AreDeletedForGood) {
   EXPECT_TRUE(eventually([&] { return cluster_.ask({"gc", "--dry-run"}).at("files").empty(); }));
 }
 
-TEST_F(Models, RefuseWhatMakesNoSense) {
+TEST_F(Models, RejectInvalidRequests) {
   expect_refused({"model", "show", "letterz"}, 6, "no such model 'letterz'");
   expect_refused({"model", "show", "letters@9"}, 6, "has no version 9; available: 1, 2");
   expect_refused({"model", "show", "letters@best"}, 6, "has no alias 'best'");

@@ -1,4 +1,4 @@
-// Prediction jobs through real processes: each row once and in order, whatever dies meanwhile.
+// Prediction jobs return each row once and in order, despite crashes.
 
 #include <signal.h>
 
@@ -65,7 +65,7 @@ class PredictionJobs : public testing::Test {
                  id},
                 more);
   }
-  /// Submits a job of thousands of small batches; of fewer where each takes long.
+  /// Submits a job with thousands of small batches, or fewer in slow builds.
   void start_long(const std::string& id) const {
     const Ended ended = cluster_.client(
         words(id, "many.csv", {"--batch-size", kSanitized ? "20" : "5", "--no-wait"}));
@@ -86,8 +86,8 @@ class PredictionJobs : public testing::Test {
 
   const Folder folder_;
   Cluster cluster_;
-  std::string expected_;       // Of letters.csv.
-  std::string expected_many_;  // Of many.csv.
+  std::string expected_;       // The predictions for letters.csv.
+  std::string expected_many_;  // The predictions for many.csv.
 };
 
 TEST(SmallModelCache, DoesNotCountAgainstItsNode) {
@@ -116,7 +116,7 @@ TEST(SmallModelCache, DoesNotCountAgainstItsNode) {
   EXPECT_EQ(log.find("node_error"), std::string::npos) << log;
 }
 
-TEST_F(PredictionJobs, SayWhatPredictSays) {
+TEST_F(PredictionJobs, MatchOnlinePredictions) {
   const std::string output = folder_.path("predictions.txt");
   const Ended ended =
       cluster_.client(words("j", "letters.csv", {"--batch-size", "100", "--output", output}));
@@ -134,7 +134,7 @@ TEST_F(PredictionJobs, SayWhatPredictSays) {
                                        "json"});
   nlohmann::json answers = nlohmann::json::parse(asked.out);
   EXPECT_TRUE(answers.at("metrics").contains("log_loss"));
-  answers["metrics"] = {{"accuracy", answers.at("accuracy")}};  // All that a job counts.
+  answers["metrics"] = {{"accuracy", answers.at("accuracy")}};  // A job computes no other metrics.
   EXPECT_EQ(cluster_.ask({"job", "output", "latest"}), answers);
 }
 
@@ -178,8 +178,8 @@ TEST_F(PredictionJobs, OutliveTheCoordinator) {
   EXPECT_TRUE(cluster_.client({"job", "output", "j"}).out == expected_many_);
 }
 
-TEST_F(PredictionJobs, OfARowThatIsTooLargeSayThatAndLeaveTheOthersTheirs) {
-  // Weights as they are at the start of a training are small enough for any row.
+TEST_F(PredictionJobs, ReportOverflowPerRow) {
+  // Initial weights are too small to overflow on any row.
   ASSERT_EQ(cluster_.train({GRADMILL_LETTERS, "3", "75", "24", "0.0001"}).code, 0);
   ASSERT_EQ(cluster_.client({"model", "promote", "letters@2", "--force"}).code, 0);
   expected_ = predict("letters.csv").out;
@@ -231,7 +231,7 @@ TEST_F(PredictionJobs, LeaveRowsWithoutALabelOutOfTheAccuracy) {
   EXPECT_EQ(lines_of(cluster_.client({"job", "output", "j"}).out), lines_of(expected_) + 3);
 }
 
-TEST_F(PredictionJobs, GiveARowThatLacksANumberAnErrorOfItsOwn) {
+TEST_F(PredictionJobs, ReportMissingNumbersPerRow) {
   const std::string letters = bytes_in(folder_.path("letters.csv"));
   std::string odd;
   std::string errors;
@@ -283,7 +283,7 @@ TEST_F(PredictionJobs, ChangeTheirBatchesWhileTheyRun) {
   EXPECT_NE(late.err.find("job j has already ended"), std::string::npos) << late.err;
 }
 
-TEST_F(PredictionJobs, SubmittedAgainAreTheSameThoughTheChampionIsAnother) {
+TEST_F(PredictionJobs, AreIdempotentAfterAPromotion) {
   ASSERT_EQ(cluster_.client(words("j", "letters.csv", {})).code, 0);
   ASSERT_EQ(cluster_.train(with(short_job(), {"--seed", "99"})).code, 0);
   ASSERT_EQ(cluster_.client({"model", "promote", "letters@2", "--force"}).code, 0);
@@ -308,7 +308,7 @@ TEST_F(PredictionJobs, RunSideBySide) {
   }
 }
 
-TEST_F(PredictionJobs, CancelledGiveWhatThereIs) {
+TEST_F(PredictionJobs, ReturnPartialResultsWhenCancelled) {
   start_long("j");
   ASSERT_TRUE(has_begun("j"));
   ASSERT_EQ(cluster_.client({"job", "cancel", "j"}).code, 0);
@@ -320,7 +320,7 @@ TEST_F(PredictionJobs, CancelledGiveWhatThereIs) {
   EXPECT_NE(ended.err.find("job j cancelled after "), std::string::npos) << ended.err;
 }
 
-TEST_F(PredictionJobs, TellWhatIsWrong) {
+TEST_F(PredictionJobs, ReportInvalidInput) {
   folder_.write("narrow.csv", "1,2,3\n");
   folder_.write("nan.csv", "nan,8,3,5,1,8,13,0,6,6,10,8,0,8,0,8,1\n");
   folder_.write("empty.csv", "");

@@ -1,5 +1,4 @@
-// Predictions through real processes: what the client says of all letters, and what becomes of
-// them when nodes die.
+// Online predictions with real processes, including node crashes.
 
 #include <signal.h>
 
@@ -42,7 +41,7 @@ class Predictions : public testing::Test {
   double error_ = 1;  // Of the validation rows.
 };
 
-TEST_F(Predictions, AreThoseThatValidationCounted) {
+TEST_F(Predictions, MatchValidation) {
   const Ended result = predict({"--file", kValidation, "--labelled", "--format", "json"});
   ASSERT_EQ(result.code, 0) << result.err;
   const json answer = json::parse(result.out);
@@ -64,7 +63,7 @@ TEST_F(Predictions, AreThoseThatValidationCounted) {
   EXPECT_EQ(static_cast<double>(wrong) / static_cast<double>(row), error_);
 }
 
-TEST_F(Predictions, OfTheExportedFileHaveTheBitsOfTheNodes) {
+TEST_F(Predictions, AreBitIdenticalForAnExportedModel) {
   const Folder folder;
   const std::string model = folder.path("letters.safetensors");
   ASSERT_EQ(cluster_.client({"model", "export", "letters", "--output", model}).code, 0);
@@ -83,7 +82,7 @@ TEST_F(Predictions, OfTheExportedFileHaveTheBitsOfTheNodes) {
   EXPECT_EQ(different, 0U);
 }
 
-TEST_F(Predictions, GoOnWithoutANodeThatDies) {
+TEST_F(Predictions, SurviveANodeCrash) {
   const std::string expected = predict({"--file", kValidation, "--labelled"}).out;
   std::vector<std::unique_ptr<Process>> clients;
   for (int n = 0; n < 4; ++n) {
@@ -105,8 +104,8 @@ TEST_F(Predictions, GoOnWithoutANodeThatDies) {
   }
 }
 
-// A file goes in several parts; those of many clients wait together.
-TEST(WidePredictions, OfManyClientsAtOnceAreThoseOfOne) {
+// A file is sent in chunks, which are queued with the chunks of other clients.
+TEST(WidePredictions, AreIdenticalForConcurrentClients) {
   constexpr int kFeatures = 784;
   const auto rows = [](int count, const std::string& end) {
     std::string text;
@@ -156,7 +155,7 @@ TEST(WidePredictions, OfManyClientsAtOnceAreThoseOfOne) {
   }
 }
 
-TEST_F(Predictions, TellWhatIsWrong) {
+TEST_F(Predictions, ReportInvalidInput) {
   const Folder folder;
   folder.write("rows.csv", std::string(kRow) + "\n" + kRow + ",19\n");
   struct Case {

@@ -108,7 +108,7 @@ std::vector<std::string> command(const std::string& program,
                                  const std::vector<std::string>& arguments) {
   std::vector<std::string> words = {std::string(GRADMILL_BIN) + "/" + program};
   words.insert(words.end(), arguments.begin(), arguments.end());
-  // A test is to go alike on machines of any size.
+  // Tests must not depend on the number of cores.
   if (program == "compute_node" && std::count(words.begin(), words.end(), "--slots") == 0) {
     words.insert(words.begin() + 1, {"--slots", "1"});
   }

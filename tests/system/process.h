@@ -1,4 +1,4 @@
-// Processes of a test: started, listened to, and always ended.
+// Child processes for tests.
 #pragma once
 
 #include <chrono>
@@ -18,7 +18,7 @@ class Process {
   Process& operator=(const Process&) = delete;
   ~Process();
 
-  /// Waits until stderr holds `text`; whether it came in time.
+  /// Waits until stderr contains `text`. Returns false on timeout.
   [[nodiscard]] bool says(const std::string& text, std::chrono::seconds timeout);
   void signal(int number) const;
   /// The exit code (128 + n for signal n), or -1 if it does not end in time.
@@ -40,20 +40,20 @@ class Process {
   std::vector<std::thread> readers_;
 };
 
-/// What a program that ended left behind.
+/// The exit code and output of a process.
 struct Ended {
   int code = -1;
   std::string out;
   std::string err;
 };
 
-/// Runs one of our programs (by name) to its end.
+/// Runs a gradmill program to completion.
 [[nodiscard]] Ended run(const std::string& program,
                         const std::vector<std::string>& arguments,
                         std::chrono::seconds timeout = std::chrono::seconds(60),
                         const std::string& folder = ".");
 
-/// The command of one of our programs.
+/// Returns the command line for a gradmill program.
 [[nodiscard]] std::vector<std::string> command(const std::string& program,
                                                const std::vector<std::string>& arguments);
 

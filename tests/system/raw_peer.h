@@ -21,13 +21,13 @@ class RawPeer {
   ~RawPeer();
 
   [[nodiscard]] bool is_open() const { return fd_ >= 0; }
-  /// False if the other side does not take them all.
+  /// Returns whether all bytes were sent.
   bool send(std::string_view bytes) const;
-  /// One frame with its header; whatever came if the other side ends early or takes ten seconds.
+  /// Reads a frame with its header. Returns a partial frame after EOF or ten seconds.
   [[nodiscard]] std::string receive_frame() const;
   /// Whether the other side closes the connection in time.
   [[nodiscard]] bool closed_within(std::chrono::milliseconds timeout) const;
-  /// Ends our side, and waits for the other side to do so.
+  /// Shuts down the connection and waits for the peer to close it.
   void finish() const;
 
  private:
@@ -36,9 +36,9 @@ class RawPeer {
   int fd_;
 };
 
-/// `value` as Thrift writes numbers.
+/// Encodes an integer as Thrift does.
 [[nodiscard]] std::string big_endian(std::uint64_t value, int bytes);
-/// `text` with its length before it.
+/// Prefixes `text` with its length.
 [[nodiscard]] std::string counted(std::string_view text);
 /// A call without frame: its header, then `arguments`.
 [[nodiscard]] std::string call(std::string_view method, std::string_view arguments);
@@ -48,7 +48,7 @@ class RawPeer {
 [[nodiscard]] std::string hello_frame();
 [[nodiscard]] std::string list_jobs_frame();
 
-/// What a process uses, as /proc has it.
+/// A process's resource use, from /proc.
 struct Usage {
   std::int64_t resident_bytes = 0;
   int threads = 0;

@@ -1,4 +1,4 @@
-// Amounts instead of classes, through real processes: trained, validated, predicted, written.
+// Regression from training to prediction, with real processes.
 #include <cmath>
 #include <sstream>
 #include <string>
@@ -84,7 +84,7 @@ TEST_F(Regression, PredictsWhatValidationMeasured) {
   EXPECT_EQ(json::parse(bytes_in(folder_.path("said.txt"))), direct);
 }
 
-// Such a row says nothing of the weights; a class of it would be wrong.
+// Such a row does not measure the model. A classifier would count it as wrong.
 TEST_F(Regression, LeavesOutValidationRowsThatAreTooLargeForTheModel) {
   const double without = train({}).at("validation_error").get<double>();
   folder_.write("validate_2.txt", "1,2,1e60,1\n3,4,1,-1e60\n");
@@ -102,7 +102,7 @@ TEST_F(Regression, LeavesOutValidationRowsThatAreTooLargeForTheModel) {
   EXPECT_EQ(rmse_of("plane@2"), rmse_of("plane@1"));
 }
 
-TEST_F(Regression, NoCodeForAGapDecidesWhichVersionIsChampion) {
+TEST_F(Regression, MissingValueCodesDoNotDecideTheChampion) {
   static_cast<void>(train({}));
   static_cast<void>(train({"--rounds", "1", "--eta", "0.00001"}));
   const auto promote = [&](const std::string& version, const std::string& odd_row) {
@@ -119,7 +119,7 @@ TEST_F(Regression, NoCodeForAGapDecidesWhichVersionIsChampion) {
   EXPECT_EQ(promote("plane@1", "1,1,-3.4e38,0").code, 0);
 }
 
-TEST_F(Regression, TellsHowFarPredictionsAreFromTargetsOfAnySize) {
+TEST_F(Regression, ReportsErrorsForTargetsOfAnyScale) {
   static_cast<void>(train({}));
   folder_.write("far.csv", "1,2,1e200,0\n3,4,0,-1e200\n");
   const json said =
@@ -127,7 +127,7 @@ TEST_F(Regression, TellsHowFarPredictionsAreFromTargetsOfAnySize) {
   EXPECT_NEAR(said.at("rmse").get<double>() / 1e200, std::sqrt(0.5), 1e-12);
 }
 
-TEST_F(Regression, SaysWhatDoesNotGoWithAmounts) {
+TEST_F(Regression, RejectsClassificationOptions) {
   static_cast<void>(train({}));
   const auto refusal = [&](const std::vector<std::string>& words) {
     const Ended ended = cluster_.client(words);

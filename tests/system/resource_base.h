@@ -1,4 +1,4 @@
-// What a server uses, before and after.
+// Detects resource leaks in a server.
 #pragma once
 
 #include <chrono>
@@ -15,7 +15,7 @@ namespace gradmill::system_test {
 
 inline constexpr std::int64_t kGrowthMax = 16 << 20;
 
-/// What a server uses before something happens to it, and shall use afterwards.
+/// The baseline resource usage to which a server must return.
 class Base {
  public:
   explicit Base(int pid) : pid_(pid) {

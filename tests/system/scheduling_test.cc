@@ -1,4 +1,4 @@
-// Modes of scheduling, and what a job is told of it.
+// Scheduling modes and placement explanations.
 #include <algorithm>
 #include <chrono>
 #include <cmath>
@@ -36,7 +36,7 @@ nlohmann::json explanation(const Cluster& cluster, const std::string& id) {
   return cluster.ask({"job", "show", id, "--explain"});
 }
 
-/// Results of each node that counted for the job.
+/// Returns the job's completed tasks per node.
 Tasks tasks_of(const Cluster& cluster, const std::string& id) {
   Tasks tasks;
   const nlohmann::json shown = explanation(cluster, id);
@@ -46,7 +46,7 @@ Tasks tasks_of(const Cluster& cluster, const std::string& id) {
   return tasks;
 }
 
-/// Nodes that have results for the job which they had not `before`.
+/// Returns the nodes that have completed tasks of the job since `before`.
 Nodes at_work(const Cluster& cluster, const std::string& id, const Tasks& before) {
   Nodes nodes;
   for (const auto& [node, tasks] : tasks_of(cluster, id)) {
@@ -58,7 +58,7 @@ Nodes at_work(const Cluster& cluster, const std::string& id, const Tasks& before
   return nodes;
 }
 
-/// Nodes that are, as an explanation says, other jobs'.
+/// Counts the nodes that the job's explanation assigns to other jobs.
 std::size_t foreign_to(const Cluster& cluster, const std::string& id) {
   const nlohmann::json shown = explanation(cluster, id);
   const nlohmann::json& nodes = shown.at("nodes");
@@ -73,7 +73,7 @@ class Scheduling : public testing::Test {
  protected:
   void SetUp() override {
     alone_ = hash_of(Cluster().train(recipe_));
-    ASSERT_EQ(cluster_.train(short_job()).code, 0);  // A model to predict by.
+    ASSERT_EQ(cluster_.train(short_job()).code, 0);  // The model for the prediction job.
     std::ostringstream rows;
     for (int copy = 0; copy < 4; ++copy) {
       rows << std::ifstream(std::string(GRADMILL_LETTERS) + "/validate_letters.txt").rdbuf()
@@ -105,13 +105,13 @@ class Scheduling : public testing::Test {
     return cluster_.client(
         {"predict", "letters", "--labelled", "--file", folder_.path("letters.csv")});
   }
-  /// The same bits as without the other job, and each row once.
+  /// Expects the same weights as a job running alone, and one prediction per row.
   void expect_ends_as_alone() {
     EXPECT_EQ(finish(*train_), alone_) << train_->err();
     EXPECT_EQ(cluster_.client({"job", "follow", "predict"}).code, 0);
     EXPECT_TRUE(cluster_.client({"job", "output", "predict"}).out == expected_);
   }
-  /// Whether both get results, the two of at least so many nodes together, within 6 s.
+  /// Checks that both jobs progress within 6 s, on at least the given number of nodes in total.
   bool both_go_on(std::size_t nodes) const {
     const Tasks trained = tasks_of(cluster_, "train");
     const Tasks predicted = tasks_of(cluster_, "predict");
@@ -125,9 +125,8 @@ class Scheduling : public testing::Test {
         },
         seconds(6));
   }
-  /// Whether so many nodes are the other job's, for each of the two. One look may say no though
-  /// they are: while a round is being saved, the explanation gives that as the reason at every
-  /// node.
+  /// Checks how many nodes each job sees assigned to the other job. Callers must poll, because the
+  /// explanation can have another reason between rounds.
   bool is_split(std::size_t predicts, std::size_t trains) const {
     return foreign_to(cluster_, "train") == predicts && foreign_to(cluster_, "predict") == trains;
   }
@@ -140,11 +139,11 @@ class Scheduling : public testing::Test {
   const Folder folder_;
   Cluster cluster_{steady_nodes()};
   std::string alone_;     // The hash of the training job.
-  std::string expected_;  // Of letters.csv.
+  std::string expected_;  // The predictions for letters.csv.
   std::unique_ptr<Process> train_;
 };
 
-TEST_F(Scheduling, InLocalModeEachNodeWorksForOneJobAlsoAfterADeathWithTheSameResults) {
+TEST_F(Scheduling, LocalModePartitionsNodesAndSurvivesACrash) {
   EXPECT_EQ(cluster_.ask({"job", "scheduling"}).at("scheduling"), "global");
   EXPECT_EQ(cluster_.ask({"job", "scheduling", "local"}).at("scheduling"), "local");
   EXPECT_EQ(cluster_.ask({"job", "list"})[0].at("scheduling"), "local");
@@ -166,7 +165,7 @@ TEST_F(Scheduling, InLocalModeEachNodeWorksForOneJobAlsoAfterADeathWithTheSameRe
   expect_ends_as_alone();
 }
 
-TEST_F(Scheduling, InGlobalModeBothJobsGoOnAfterADeathWithTheSameResults) {
+TEST_F(Scheduling, GlobalModeSharesNodesAndSurvivesACrash) {
   EXPECT_TRUE(both_go_on(4));
   const auto killed = std::chrono::steady_clock::now();
   cluster_.node(0).signal(SIGKILL);
@@ -187,7 +186,7 @@ TEST_F(Scheduling, InGlobalModeBothJobsGoOnAfterADeathWithTheSameResults) {
   expect_ends_as_alone();
 }
 
-/// Seconds that the only task of a new prediction job waited until a node had it.
+/// Returns the queueing time of a new prediction job's only task, in seconds.
 double first_wait(const Cluster& cluster, const std::string& rows, const std::string& id) {
   const Ended ended = cluster.client(
       {"job", "submit", "predict", "--model", "letters", "--data", rows, "--id", id});
@@ -197,7 +196,7 @@ double first_wait(const Cluster& cluster, const std::string& rows, const std::st
   return tasks.at("queue_seconds").at("mean");
 }
 
-TEST(SchedulingOfNewJobs, TheNextSlotThatFallsFreeIsTheirs) {
+TEST(SchedulingOfNewJobs, GetTheNextFreeSlot) {
   Cluster::Options options = steady_nodes();
   options.node_options = {"--load-delay", "60ms"};
   Cluster cluster(options);
@@ -226,7 +225,7 @@ TEST(SchedulingMode, OutlivesTheCoordinator) {
   EXPECT_NE(wrong.err.find("'sideways' is neither global nor local"), std::string::npos);
 }
 
-TEST(SchedulingExplanation, TellsOfEachNode) {
+TEST(SchedulingExplanation, CoversEveryNode) {
   Cluster cluster(steady_nodes());
   cluster.submit_endless_job("one");
   cluster.node(2).signal(SIGKILL);

@@ -1,4 +1,4 @@
-// Twenty jobs of both kinds at once, again and again.
+// Repeated waves of twenty concurrent training and prediction jobs.
 
 #include <signal.h>
 
@@ -51,12 +51,12 @@ class Soak : public testing::Test {
             "--model",
             "letters"};
   }
-  /// Of the version that the jobs use as well.
+  /// Use the same model version as the jobs.
   std::vector<std::string> prediction() const {
     return {"predict", "letters@1", "--labelled", "--file", folder_.path("rows.csv")};
   }
 
-  /// The whole wave, all at once, each with an id of its own.
+  /// Runs one wave of concurrent jobs with distinct IDs.
   void submit(const std::string& wave) const {
     for (int n = 0; n < kJobsOfAKind; ++n) {
       std::vector<std::string> words = {"job", "submit", "train", "--data"};
@@ -101,7 +101,7 @@ class Soak : public testing::Test {
   std::string predictions_;          // of each prediction job
 };
 
-TEST_F(Soak, TwentyJobsOfBothKindsEndRightWhateverDiesAndMemoryStaysFlat) {
+TEST_F(Soak, MixedJobsSurviveCrashesWithoutLeakingMemory) {
   ASSERT_NO_FATAL_FAILURE(submit("first-"));
   ASSERT_TRUE(eventually([&] {
     return cluster_.ask({"job", "show", "first-predict0"}).at("rows_done") > 0;
@@ -118,7 +118,7 @@ TEST_F(Soak, TwentyJobsOfBothKindsEndRightWhateverDiesAndMemoryStaysFlat) {
     ASSERT_NO_FATAL_FAILURE(submit(wave));
     expect_all_right(wave);
   }
-#ifndef __SANITIZE_ADDRESS__  // Which keeps what is freed for a while.
+#ifndef __SANITIZE_ADDRESS__  // The sanitizer quarantines freed memory.
   const std::vector<std::int64_t> after = resident_bytes();
   for (std::size_t n = 0; n < after.size(); ++n) {
     EXPECT_LT(after[n] - before[n], 8 << 20) << "server " << n << ", from " << before[n];

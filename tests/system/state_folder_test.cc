@@ -1,4 +1,4 @@
-// State folders that are in use, of a newer version, damaged, forbidden or full.
+// State directories that are locked, too new, corrupt, read-only or full.
 
 #include <fcntl.h>
 #include <signal.h>
@@ -57,7 +57,7 @@ TEST(StateFolder, IsForOneCoordinatorAtATime) {
   EXPECT_EQ(cluster.ask({"job", "list"}).size(), 1U) << "its own lock is not in its way";
 }
 
-TEST(StateFolder, WithFilesOfOthersIsRefusedAndLeftAsItIs) {
+TEST(StateFolder, WithForeignFilesIsRefusedAndUnchanged) {
   const Folder folder;
   const std::vector<std::string> files = {"models/letters.safetensors", "jobs/17-mine/a", "lock"};
   for (const std::string& file : files) {
@@ -73,7 +73,7 @@ TEST(StateFolder, WithFilesOfOthersIsRefusedAndLeftAsItIs) {
   EXPECT_EQ(std::distance(fs::directory_iterator(folder.path()), {}), 3);
 }
 
-/// A folder that a coordinator has been stopped on.
+/// Initialises a state directory by starting and stopping a coordinator.
 void use(const std::string& folder) {
   Process coordinator(command("coordinator", {"0", "random", "--state-dir", folder}), "/");
   ASSERT_NE(announced_port(coordinator), 0) << coordinator.err();
@@ -81,7 +81,7 @@ void use(const std::string& folder) {
   ASSERT_EQ(coordinator.wait(seconds(10)), 0);
 }
 
-TEST(StateFolder, OfANewerVersionIsRefusedAndLeftAsItIs) {
+TEST(StateFolder, OfANewerVersionIsRefusedAndUnchanged) {
   const Folder folder;
   const std::string state = folder.path("state");
   use(state);
@@ -91,7 +91,7 @@ TEST(StateFolder, OfANewerVersionIsRefusedAndLeftAsItIs) {
   EXPECT_EQ(read(state + "/gradmill.db"), database);
 }
 
-TEST(StateFolder, ThatMayNotBeWrittenToIsRefused) {
+TEST(StateFolder, IsRefusedIfReadOnly) {
   const Unprivileged user;
   const auto start = [&](const std::string& state) {
     return user.run("coordinator", {"0", "random", "--state-dir", state});
@@ -136,7 +136,7 @@ class Damaged : public testing::Test {
 TEST_F(Damaged, CheckpointFailsOnlyItsJob) {
   run_sql(cluster_.state_folder(),
           "UPDATE blobs SET data = zeroblob(bytes) WHERE digest IN "
-          "(SELECT CAST(content AS TEXT) FROM blob_refs WHERE name = 'checkpoint/half')");
+          "(SELECT CAST(content AS TEXT) FROM blob_refs WHERE name = 'entry/half')");
   cluster_.restart_coordinator();
   EXPECT_EQ(client_->wait(seconds(60)), 1);
   EXPECT_NE(client_->err().find("checkpoint is missing or corrupt"), std::string::npos)
@@ -167,7 +167,7 @@ TEST_F(Damaged, MissingDatabaseIsRefused) {
   EXPECT_NE(start.err.find("a database that is missing"), std::string::npos) << start.err;
 }
 
-/// What a client says of jobs that wait.
+/// The notice of a blocked job.
 std::string message_of(const nlohmann::json& jobs, const std::string& id) {
   for (const auto& job : jobs) {
     if (job["job_id"] == id) {
@@ -197,7 +197,7 @@ class FullStateFolder : public testing::Test {
     ASSERT_TRUE(client_->says("round 2/", seconds(60))) << client_->err();
   }
 
-  /// Long enough to be met in the middle by what a test does first, since each task is delayed.
+  /// Each task is delayed, so that the job is still running when the test intervenes.
   const std::vector<std::string> job_ = {GRADMILL_LETTERS, "200", "1", "24", "0.0001"};
   const Folder folder_;
   const mounts::SmallFileSystem small_{folder_.path("small"), "8m"};
@@ -206,7 +206,7 @@ class FullStateFolder : public testing::Test {
   std::string undisturbed_;
 };
 
-TEST_F(FullStateFolder, TheJobWaitsWithANoticeAndEndsOnceThereIsRoom) {
+TEST_F(FullStateFolder, JobWaitsWithANoticeUntilThereIsSpace) {
   start_job("job");
   small_.fill();
   EXPECT_TRUE(client_->says("is out of disk space (No space left on device)", seconds(20)))
@@ -276,7 +276,7 @@ TEST(StateFolder, ThatIsDeletedUnderARunningCoordinatorIsNoticed) {
   EXPECT_FALSE(fs::exists(cluster.state_folder()));
 }
 
-/// Bounds the files that a process writes, as `ulimit -S -f` does.
+/// Limits the size of the files that a process writes, like `ulimit -S -f`.
 void limit_files(const Process& process, rlim_t bytes) {
   rlimit limit{};
   ASSERT_EQ(::prlimit(process.pid(), RLIMIT_FSIZE, nullptr, &limit), 0);
@@ -284,7 +284,7 @@ void limit_files(const Process& process, rlim_t bytes) {
   ASSERT_EQ(::prlimit(process.pid(), RLIMIT_FSIZE, &limit, nullptr), 0);
 }
 
-TEST(FileSizeLimit, IsMetAsAFullDiskIs) {
+TEST(FileSizeLimit, IsHandledLikeAFullDisk) {
   Cluster cluster;
   Process job(command("client", cluster.train_words(many_rounds())));
   ASSERT_TRUE(job.says("round 3/", seconds(60))) << job.err();

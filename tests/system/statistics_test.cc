@@ -24,7 +24,7 @@ std::uint64_t lines_in(const std::string& path) {
   return lines;
 }
 
-/// What holds for statistics of at least one query, whatever was measured.
+/// Checks the invariants of non-empty query statistics.
 void expect_sound(const json& queries) {
   for (const char* const part : {"queue_seconds", "compute_seconds", "total_seconds"}) {
     const json& one = queries.at(part);
@@ -142,7 +142,7 @@ TEST_F(Statistics, ShowWhatNodesWorkOn) {
   EXPECT_EQ(of_job("e").at("state"), "cancelled");
 }
 
-TEST_F(Statistics, TellHowTheCoordinatorStands) {
+TEST_F(Statistics, ReportTheCoordinatorStatus) {
   cluster_.submit_endless_job("e");
   ASSERT_TRUE(eventually([&] { return of_job("e").at("state") == "running"; }));
   const json before = cluster_.ask({"coordinator", "show"});
@@ -171,7 +171,7 @@ TEST_F(Statistics, TellHowTheCoordinatorStands) {
   }
 }
 
-TEST_F(Statistics, AreTextForPeople) {
+TEST_F(Statistics, HaveATextFormat) {
   const Ended job = cluster_.client({"job", "stats", "trained", "--format", "text"});
   EXPECT_EQ(job.code, 0);
   EXPECT_EQ(job.out.find("job trained, succeeded: "), 0U) << job.out;
@@ -183,7 +183,7 @@ TEST_F(Statistics, AreTextForPeople) {
   EXPECT_EQ(nodes.out.find("NODE "), 0U) << nodes.out;
 }
 
-TEST_F(Statistics, OfWhatIsNotThereAreRefused) {
+TEST_F(Statistics, RejectUnknownNames) {
   for (const std::vector<std::string>& words :
        {std::vector<std::string>{"job", "stats", "nobody"},
         std::vector<std::string>{"model", "stats", "nothing"},

@@ -1,4 +1,4 @@
-// Slow nodes: their tasks are copied, or a round ends without them where that was asked for.
+// Slow nodes cause speculative copies, or are skipped under --quorum.
 
 #include <gtest/gtest.h>
 
@@ -24,7 +24,7 @@ Cluster::Options with_a_slow_node(std::size_t fast) {
   return options;
 }
 
-TEST(Stragglers, TheirTasksAreCopiedAndTheBitsAreTheSame) {
+TEST(Stragglers, GetSpeculativeCopiesWithoutChangingTheResult) {
   const std::string undisturbed = hash_of(Cluster().train(two_rounds()));
   const Cluster cluster(with_a_slow_node(5));  // It has two of the eleven tasks of a round.
   const auto start = Clock::now();
@@ -37,7 +37,7 @@ TEST(Stragglers, TheirTasksAreCopiedAndTheBitsAreTheSame) {
   EXPECT_GT(copies, 0U);
 }
 
-TEST(Quorum, ALateRoundEndsWithoutItsSlowShardsAndSaysSo) {
+TEST(Quorum, LateRoundSkipsAndReportsSlowShards) {
   const Cluster cluster(with_a_slow_node(1));
   const auto start = Clock::now();
   const Ended result = cluster.train(

@@ -1,7 +1,7 @@
-// A library to preload into a coordinator: at a point of its writing to the state folder it ends
-// the process by SIGKILL, or lets the call fail. GRADMILL_TEST_STRIKE_AT is POINT:N, the N-th time
-// that the point is reached, or POINT:N:ERRNO for a call that fails; GRADMILL_TEST_STATE is the
-// state folder. A write that is the point is done by half. A failed call is told on stderr.
+// Preloaded into a coordinator to kill it, or fail a system call, while it writes to the state
+// directory GRADMILL_TEST_STATE. GRADMILL_TEST_STRIKE_AT is POINT:N to crash at the N-th occurrence
+// of an injection point, or POINT:N:ERRNO to fail the call and report that on stderr. An affected
+// write is torn in half.
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -35,7 +35,7 @@ struct Plan {
   std::string state;
   std::string point;
   std::atomic<int> left{0};
-  int error = 0;  // Of the call that fails; 0: the process is killed.
+  int error = 0;  // The errno to inject; 0 kills the process.
 };
 
 Plan& plan() {
@@ -43,7 +43,7 @@ Plan& plan() {
   return the_plan;
 }
 
-/// Whether this call is the one to strike.
+/// Returns whether to inject the fault into this call.
 bool is_reached(std::string_view path, std::string_view point) {
   Plan& all = plan();
   return !all.state.empty() && path.starts_with(all.state) && point == all.point && --all.left == 0;
@@ -58,7 +58,7 @@ void strike() {
   errno = plan().error;
 }
 
-/// Whether the call is to fail; if so, errno says how.
+/// Returns whether the call must fail, and sets errno if so.
 bool fails_at(std::string_view path, std::string_view point) {
   const bool reached = is_reached(path, point);
   if (reached) {
@@ -95,7 +95,7 @@ Function next(const char* name) {
   return reinterpret_cast<Function>(::dlsym(RTLD_NEXT, name));
 }
 
-/// The same for a write, half of which is done.
+/// Injects the fault after half of a write.
 template <class Write>
 bool fails_in_write(int fd, std::size_t count, const Write& write_some) {
   const std::string path = path_of(fd);

@@ -1,4 +1,4 @@
-// Where the preloaded library of strike_at.cc can strike a coordinator.
+// The fault injection points of strike_at.cc.
 #pragma once
 
 #include <algorithm>
@@ -27,7 +27,7 @@ inline auto strike_points() {
                          "remove");
 }
 
-/// The name of a point in that of a test.
+/// Formats an injection point for a test name.
 inline std::string strike_point_name(const testing::TestParamInfo<const char*>& point) {
   std::string name = point.param;
   std::replace(name.begin(), name.end(), '-', '_');
@@ -64,7 +64,7 @@ inline Cluster::Options with_paced_rounds() {
   return options;
 }
 
-/// The environment of a coordinator that is struck at `at`: POINT:N, or POINT:N:ERRNO.
+/// Returns the environment that injects a fault at POINT:N or POINT:N:ERRNO.
 inline std::vector<std::string> struck_at(const Cluster& cluster, const std::string& at) {
   return {"LD_PRELOAD=" GRADMILL_STRIKE_AT,
           "ASAN_OPTIONS=verify_asan_link_order=0",

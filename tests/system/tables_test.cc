@@ -1,5 +1,4 @@
-// Tables as people have them, through real processes: each test is a kind of table that once
-// failed.
+// Regression tests for realistic tables, with real processes.
 #include <array>
 #include <chrono>
 #include <cmath>
@@ -23,7 +22,7 @@ using testing::HasSubstr;
 class Tables : public testing::Test {
  protected:
   using Strings = std::vector<std::string>;
-  /// A row, by two numbers about 0 and whether their sum is above that.
+  /// Formats a row from two numbers near 0 and whether their sum is positive.
   using Spelling = std::function<std::string(double x, double y, int kind)>;
 
   static std::string as_numbers(double x, double y, int kind) {
@@ -37,7 +36,7 @@ class Tables : public testing::Test {
            (x > 0 ? "\"up; high\";" : "down;") + (kind == 1 ? "yes" : "no");
   }
 
-  /// Writes a file of rows that no other one has, and returns its path.
+  /// Writes a file of unique rows and returns its path.
   std::string file(const std::string& name,
                    int rows,
                    const Spelling& spelling = as_numbers,
@@ -98,7 +97,7 @@ class Tables : public testing::Test {
   int drawn_ = 0;
 };
 
-TEST_F(Tables, GiveTheSameBitsAndMetricsHereAndThere) {
+TEST_F(Tables, GiveIdenticalResultsLocallyAndOnACluster) {
   const std::string table = people("t.csv", 3100);
   const Strings small = {"--hidden", "8,8", "--members", "3", "--preset", "fast"};
   for (const Strings& options :
@@ -157,7 +156,7 @@ TEST_F(Tables, ArePredictedAlikeByTheFileByNodesAndByAJob) {
   EXPECT_EQ(cluster_.ask({"model", "show", "t"}).at("metrics"), job.at("metrics"));
 }
 
-TEST_F(Tables, ASearchKeepsItsBitsAndItsFinishedFitsWhateverIsKilled) {
+TEST_F(Tables, SearchKeepsItsHashAndFinishedFitsAcrossCrashes) {
   const Strings words =
       train(people("t.csv", 200), {"--hidden", "8,8", "--members", "4", "--search", "8"});
   Cluster::Options slow;
@@ -182,7 +181,7 @@ TEST_F(Tables, ASearchKeepsItsBitsAndItsFinishedFitsWhateverIsKilled) {
   EXPECT_EQ(hash, here(words).at("parameters_sha256"));
 }
 
-TEST_F(Tables, ALabelInFrontIsAskedFor) {
+TEST_F(Tables, LabelInTheFirstColumnMustBeSpecified) {
   const std::string table = file("t.csv", 200, [](double x, double y, int kind) {
     return std::to_string(kind) + ',' + as_numbers(x, y, 0);
   });
@@ -215,7 +214,7 @@ TEST_F(Tables, NumberedHeadersPaddedLabelsAndTimesAreReadAsMeant) {
               HasSubstr("50 of 50 rows correct"));
 }
 
-TEST_F(Tables, ACountIsAnAmount) {
+TEST_F(Tables, CountIsARegressionTarget) {
   const std::string table = file("t.csv", 400, [](double x, double y, int) {
     return as_numbers(x, y, static_cast<int>(500 + 200 * x + 90 * y));
   });
@@ -258,7 +257,7 @@ TEST_F(Tables, TheBestRoundIsTheResult) {
   EXPECT_LT(job.at("validation_error"), job.at("rounds").back().at("validation_error"));
 }
 
-TEST_F(Tables, AUselessModelIsNoChampionAlsoAfterARestart) {
+TEST_F(Tables, PoorModelIsNotPromotedEvenAfterARestart) {
   const std::string noise = file("noise.csv", 400, [&](double x, double y, int) {
     return as_numbers(x, y, drawn_ % 7 == 0 ? 1 : 0);
   });
@@ -275,7 +274,7 @@ TEST_F(Tables, AUselessModelIsNoChampionAlsoAfterARestart) {
   EXPECT_EQ(cluster_.ask(train(file("t.csv", 200), rounds())).at("champion"), 2);
 }
 
-TEST_F(Tables, AFileThatLiesAboutDoesNotAnswerForTheChampion) {
+TEST_F(Tables, StrayFileDoesNotShadowTheChampion) {
   const Strings words = {"predict",
                          "m",
                          "--row",
@@ -317,7 +316,7 @@ TEST_F(Tables, NoOutputReplacesWhatItsCommandReads) {
   }
 }
 
-TEST_F(Tables, AChampionIsNotMeasuredOnRowsThatLostItsWords) {
+TEST_F(Tables, ChampionIsNotScoredOnRowsThatLostCategories) {
   const auto towns = [&](const std::string& name, int count) {
     const Spelling in_towns = [&](double x, double, int kind) {
       return number_text(x) + ",town " + std::to_string(drawn_ % count * 2 + kind) + ',' +
@@ -332,7 +331,7 @@ TEST_F(Tables, AChampionIsNotMeasuredOnRowsThatLostItsWords) {
               HasSubstr("do not preserve all values of column 'town'"));
 }
 
-TEST_F(Tables, AChampionIsNotMeasuredOnRowsThatLostTheirGaps) {
+TEST_F(Tables, ChampionIsNotScoredOnRowsThatLostMissingValues) {
   const Spelling with_gaps = [](double x, double y, int kind) {
     return kind == 1 && x > 0.7 ? "," + number_text(y) + ",1" : as_numbers(x, y, kind);
   };
@@ -360,7 +359,7 @@ TEST_F(Tables, AVersionIsNotComparedOnTheRowsThatAreLeftOfItsOwn) {
   EXPECT_THAT(ended.err, HasSubstr("omits outliers far outside the training range"));
 }
 
-TEST_F(Tables, AVersionThatLearnedACodeForAGapDoesNotWinByIt) {
+TEST_F(Tables, VersionCannotWinByLearningAMissingValueCode) {
   const auto amounts = [&](const std::string& name, int rows, int coded_every) {
     const Spelling spelling = [&](double x, double y, int) {
       return number_text(x) + ',' + number_text(y) + ',' +
@@ -376,7 +375,7 @@ TEST_F(Tables, AVersionThatLearnedACodeForAGapDoesNotWinByIt) {
   EXPECT_THAT(ended.err, HasSubstr("excluded for both"));
 }
 
-TEST_F(Tables, NoCodeForAGapDecidesBetweenVersionsWithTheSameValidationRows) {
+TEST_F(Tables, MissingValueCodesDoNotDecideBetweenVersionsOnTheSameRows) {
   const auto amounts = [&](const std::string& name, int rows, double coded_above) {
     const Spelling spelling = [&](double x, double y, int) {
       return number_text(x) + ',' + number_text(y) + ',' +
@@ -397,14 +396,14 @@ TEST_F(Tables, NoCodeForAGapDecidesBetweenVersionsWithTheSameValidationRows) {
               HasSubstr("warning: comparing only the recorded"));
 }
 
-TEST_F(Tables, AModelTakesTheGapsThatItWasValidatedWith) {
+TEST_F(Tables, ModelAcceptsTheMissingValuesOfItsValidationSet) {
   const std::string gaps = file("gaps.csv", 100, with_some_gaps);
   const double error = error_of(file("whole.csv", 300), with(rounds(), {"--validation", gaps}));
   const json said = cluster_.ask({"predict", "m@1", gaps, "--labelled"});
   EXPECT_NEAR(said.at("accuracy").get<double>(), 1 - error, 1e-9);
 }
 
-TEST_F(Tables, AChampionIsNotMeasuredOnRowsThatLostTheirDigits) {
+TEST_F(Tables, ChampionIsNotScoredOnRowsThatLostPrecision) {
   const Spelling as_chance = [](double x, double y, int kind) {
     return as_numbers(std::pow(10, 7 * x - 7), y, kind);
   };
@@ -433,7 +432,7 @@ TEST_F(Tables, NoVersionIsMeasuredOnNumbersThatHaveBecomeZero) {
               HasSubstr("do not preserve the precision"));
 }
 
-TEST_F(Tables, AChampionIsNotMeasuredOnLargeValuesThatTheOtherOneHasFlattened) {
+TEST_F(Tables, ChampionIsNotScoredOnClippedValues) {
   const Spelling in_millions = [](double x, double y, int kind) {
     return as_numbers(1e6 * x, y, kind);
   };
@@ -445,7 +444,7 @@ TEST_F(Tables, AChampionIsNotMeasuredOnLargeValuesThatTheOtherOneHasFlattened) {
               HasSubstr("do not preserve the precision of column '1'"));
 }
 
-TEST_F(Tables, AChampionIsNotMeasuredOnValuesFarFromWhatTheOtherOneTakesOff) {
+TEST_F(Tables, ChampionIsNotScoredOnValuesFarFromTheOtherVersionsOffset) {
   const Spelling far_off = [](double x, double y, int kind) {
     return as_numbers(x + 1e9, y, kind);
   };
@@ -473,7 +472,7 @@ TEST_F(Tables, ZerosAmongLargeNumbersHaveEnoughDigitsForAPromotion) {
   EXPECT_THAT(cluster_.client({"model", "promote", "m@2"}).err, HasSubstr("re-evaluated"));
 }
 
-TEST_F(Tables, WhoPromotesADoubtedVersionIsTold) {
+TEST_F(Tables, PromotingAPoorVersionPrintsAWarning) {
   const Spelling by_chance = [&](double x, double y, int) {
     return as_numbers(x, y, drawn_ % 7 == 0 ? 1 : 0);
   };
@@ -483,7 +482,7 @@ TEST_F(Tables, WhoPromotesADoubtedVersionIsTold) {
   EXPECT_THAT(ended.err, HasSubstr("warning: m@1: the model is no better than always guessing"));
 }
 
-TEST_F(Tables, AVersionIsNotSparedManyRowsThatItCannotTake) {
+TEST_F(Tables, ComparisonDoesNotSkipManyUnsupportedRows) {
   const std::string gaps = file("gaps.csv", 300, with_some_gaps);
   static_cast<void>(error_of(gaps, rounds()));
   static_cast<void>(error_of(file("whole.csv", 300), rounds()));
@@ -523,7 +522,7 @@ TEST_F(Tables, OneOddRowDoesNotKeepVersionsFromBeingCompared) {
               HasSubstr("re-evaluated on"));
 }
 
-TEST_F(Tables, AVersionThatOverlooksTheRareClassDoesNotReplaceOneThatWasToFindIt) {
+TEST_F(Tables, VersionThatMissesTheRareClassIsNotPromoted) {
   int row = 0;
   const Spelling rare = [&](double x, double y, int) {
     return as_numbers(x, y, x > 0.7 && ++row % 3 == 0 ? 1 : 0);
@@ -540,7 +539,7 @@ TEST_F(Tables, AVersionThatOverlooksTheRareClassDoesNotReplaceOneThatWasToFindIt
 }
 
 TEST_F(Tables, VersionsAreComparedOnTheSameRows) {
-  // The first one makes no error on its own rows, where the label is something else.
+  // The first version is perfect on its own rows, whose labels follow another rule.
   const Spelling by_side = [](double x, double y, int) {
     return as_people_do(x, y, x > 0 ? 1 : 0);
   };

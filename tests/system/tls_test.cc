@@ -1,4 +1,4 @@
-// Programs under mutual TLS: who is served, who is not and what they are told.
+// Authentication, authorisation and error messages under mutual TLS.
 
 #include <signal.h>
 #include <unistd.h>
@@ -48,7 +48,7 @@ class TlsCluster : public testing::Test {
     return options;
   }
 
-  /// Runs a verb of the client with other options than the cluster's.
+  /// Runs a client command without the cluster's default options.
   static Ended client(const Cluster& cluster, Words words, const Words& tls) {
     words = with(std::move(words), tls);
     return run("client",
@@ -58,7 +58,7 @@ class TlsCluster : public testing::Test {
   Certificates certificates_;
 };
 
-TEST_F(TlsCluster, GivesTheSameBits) {
+TEST_F(TlsCluster, TrainsBitIdentically) {
   const Cluster plain;
   const Cluster cluster(secure());
   const std::string hash = hash_of(cluster.train(short_job()));
@@ -94,7 +94,7 @@ TEST_F(TlsCluster, TakesTheFilesFromTheEnvironment) {
   EXPECT_EQ(client.wait(seconds(20)), 0) << client.err();
 }
 
-TEST_F(TlsCluster, ANodesCertificateIsNoCoordinators) {
+TEST_F(TlsCluster, NodeCertificateCannotActAsCoordinator) {
   const Folder state;
   Process impostor(command("coordinator",
                            with({"0", "random", "--state-dir", state.path("state")}, as("node"))));
@@ -104,7 +104,7 @@ TEST_F(TlsCluster, ANodesCertificateIsNoCoordinators) {
   EXPECT_EQ(run("client", with(look, {"--tls-coordinators", "node"})).code, 0) << "if so asked";
 }
 
-TEST_F(TlsCluster, AViewerLooksAndChangesNothing) {
+TEST_F(TlsCluster, ViewerIsReadOnly) {
   certificates_.add_user("alice");
   const Cluster cluster(secure());
   const Words job = with(with({"job", "submit", "train", "--data"}, {GRADMILL_LETTERS}),
@@ -144,7 +144,7 @@ TEST_F(TlsCluster, AViewerLooksAndChangesNothing) {
   expect_end(client(cluster, {"job", "list"}, as("node")), 5, "'node' is a node");
 }
 
-TEST_F(TlsCluster, TakesUsersByTheirNames) {
+TEST_F(TlsCluster, AuthorisesUsersByCertificateName) {
   certificates_.add_user("alice");
   Cluster::Options options = secure();
   options.coordinator_options = with(options.coordinator_options, {"--tls-users", "alice=viewer"});
@@ -154,7 +154,7 @@ TEST_F(TlsCluster, TakesUsersByTheirNames) {
       client(cluster, {"job", "list"}, as("operator")), 5, "unknown certificate name 'operator'");
 }
 
-TEST_F(TlsCluster, RefusesWhoeverCannotProveWhoHeIs) {
+TEST_F(TlsCluster, RejectsUnauthenticatedPeers) {
   const Certificates others;
   const Cluster cluster(secure());
   expect_end(client(cluster, {"job", "list"}, {}), 4, "requires TLS; pass --tls-cert");
@@ -169,12 +169,12 @@ TEST_F(TlsCluster, RefusesWhoeverCannotProveWhoHeIs) {
   expect_end(client(cluster, {"job", "list"}, options_of(files)), 5, "rejected our certificate");
 }
 
-TEST_F(TlsCluster, IsNotMetByAPlainCoordinator) {
+TEST_F(TlsCluster, RejectsAPlaintextCoordinator) {
   const Cluster plain;
   expect_end(client(plain, {"job", "list"}, as("operator")), 4, "omit the --tls-* options");
 }
 
-TEST_F(TlsCluster, RefusesFilesThatAreNoGood) {
+TEST_F(TlsCluster, RejectsInvalidFiles) {
   const auto refused = [&](const Words& tls, const std::string& text) {
     expect_end(run("client", with({"job", "list", "--coordinator", "127.0.0.1:1"}, tls)), 2, text);
     expect_end(run("compute_node", with({"0", "0"}, tls)), 2, text);
@@ -192,7 +192,7 @@ TEST_F(TlsCluster, RefusesFilesThatAreNoGood) {
   refused(as("viewer"), "others can read or change this key");
 }
 
-// Root may let a group read its keys, so that the key must be another user's.
+// Root's keys may be group-readable, so the key must belong to another user.
 TEST_F(TlsCluster, RefusesAKeyThatAGroupMayRead) {
   const Unprivileged nobody;
   const std::string key = certificates_.path("node.key");
@@ -220,7 +220,7 @@ TEST_F(TlsCluster, RefusesToServeWithTheCertificateOfAUser) {
              certificates_.path("ca.crt") + ": the certificate is not for servers");
 }
 
-TEST_F(TlsCluster, ServesOtherMachinesOnlyWithTlsOrWhenToldTo) {
+TEST_F(TlsCluster, RequiresTlsOrInsecureForRemoteAccess) {
   for (const char* const host : {"0.0.0.0", "192.0.2.1", "::"}) {
     const std::string why = std::string("--host: other machines can reach '") + host + "'";
     expect_end(run("compute_node", {"0", "0", "--host", host}), 2, why);
@@ -255,7 +255,7 @@ TEST_F(TlsCluster, NodesJoinByTheirNames) {
   EXPECT_THAT(stranger.err(), HasSubstr("unknown certificate name 'stranger'"));
 }
 
-TEST_F(TlsCluster, CoordinatorAndNodeChooseEachOther) {
+TEST_F(TlsCluster, CoordinatorAndNodeAuthenticateEachOther) {
   const auto trouble_of_first_node = [](const Cluster& cluster, const std::string& text) {
     return eventually([&] {
       const json nodes = cluster.ask({"node", "list"});
@@ -282,7 +282,7 @@ TEST_F(TlsCluster, AHangupChangesNothingWithoutTls) {
   EXPECT_EQ(hash_of(plain.train(short_job())).size(), 64U);
 }
 
-TEST_F(TlsCluster, ReloadsDuringAJobThatGoesOn) {
+TEST_F(TlsCluster, ReloadsCertificatesDuringAJob) {
   Cluster cluster(secure());
   Process job(command("client", cluster.train_words(many_rounds())));
   ASSERT_TRUE(job.says("round 3/", seconds(60))) << job.err();

@@ -1,4 +1,4 @@
-// The figures of the course, and the same bits whatever happens, through real processes.
+// The course's reference results and reproducibility, with real processes.
 
 #include <algorithm>
 #include <fstream>
@@ -36,7 +36,7 @@ std::vector<std::string> course(const std::string& folder,
 
 std::string letters(const std::string& name) { return std::string(GRADMILL_LETTERS) + "/" + name; }
 
-TEST(Course, FiguresComeOutDigitForDigit) {
+TEST(Course, ResultsMatchDigitForDigit) {
   const Cluster cluster;
   Ended result = cluster.train(course(GRADMILL_LETTERS, {"5", "15", "20"}, "ml-py"));
   ASSERT_EQ(result.code, 0) << result.err;
@@ -116,8 +116,7 @@ TEST(SameBits, ForAnyNumberOfNodesPolicyLoadAndThreads) {
   }
 }
 
-// Mini-batches, an optimiser on each side, rounds shorter than an epoch: nothing of it depends on
-// who does the work.
+// Mini-batches, both optimisers and partial epochs must not depend on task placement.
 TEST(SameBits, ForAdamInBatchesAndForAPreset) {
   const std::string data = short_job().front();
   const std::vector<std::vector<std::string>> jobs = {
@@ -182,8 +181,7 @@ TEST(Results, ModelTimingAndStartFromAModel) {
   EXPECT_EQ(rounds, 2U);
   EXPECT_EQ(tasks, 22U);
 
-  // Two rounds and two more from the model are four rounds: the early stop aside, averaging has no
-  // memory.
+  // Averaging is stateless, so two rounds from a two-round model equal four rounds.
   std::vector<std::string> on = short_job();
   on.insert(on.end(), {"--init-from", folder.path("m.safetensors")});
   std::vector<std::string> four = short_job();
@@ -191,7 +189,7 @@ TEST(Results, ModelTimingAndStartFromAModel) {
   EXPECT_EQ(hash_of(cluster.train(on)), hash_of(cluster.train(four)));
 }
 
-TEST(Jobs, WaitInLineAndAreCancelled) {
+TEST(Jobs, AreQueuedAndCancelled) {
   Cluster::Options options;
   options.coordinator_options = {"--max-running-jobs", "1"};
   Cluster cluster(options);
@@ -252,7 +250,7 @@ TEST(Jobs, CtrlCDetaches) {
 }
 
 #ifndef __SANITIZE_ADDRESS__
-TEST(LargeModel, MoreThan64MiBTravelsInPieces) {
+TEST(LargeModel, MoreThan64MiBIsSentInChunks) {
   const Folder folder;
   std::string rows;
   for (int row = 0; row < 20; ++row) {
@@ -274,7 +272,7 @@ TEST(LargeModel, MoreThan64MiBTravelsInPieces) {
 
 TEST(EarlyStop, ReturnsTheBestRound) {
   const Cluster cluster;
-  // Steps so large that the error rises and falls.
+  // The learning rate is so high that the error oscillates.
   const std::vector<std::string> job = {GRADMILL_LETTERS, "40", "2", "24", "0.001"};
   const std::vector<double> all = errors_of(cluster.train(job));
   ASSERT_EQ(all.size(), 40U);

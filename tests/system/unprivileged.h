@@ -1,4 +1,4 @@
-// Programs as a user whom permissions stop, also where the tests run as root.
+// Runs programs subject to file permissions, even if the tests run as root.
 #pragma once
 
 #include <string>
@@ -8,18 +8,18 @@
 
 namespace gradmill::system_test {
 
-/// Runs our programs as the user nobody, or, where the tests do not run as root, as they run.
+/// Runs programs as `nobody` if the tests run as root, and as the current user otherwise.
 class Unprivileged {
  public:
   Unprivileged();
-  /// Runs one of our programs to its end, in the folder /.
+  /// Runs a gradmill program to completion in the root directory.
   [[nodiscard]] Ended run(const std::string& program,
                           const std::vector<std::string>& arguments) const;
-  /// Makes a file or folder its own.
+  /// Makes the user the owner of a file or directory.
   void own(const std::string& path) const;
 
  private:
-  Folder programs_;  // Copies: nobody may not look into every build folder.
+  Folder programs_;  // Copies, since the build directory may be unreadable.
   bool by_setpriv_;
 };
 

@@ -10,7 +10,7 @@
 #include <gtest/gtest.h>
 
 #include "base/number_text.h"
-#include "formats/error_of.h"
+#include "model/formats/error_of.h"
 #include "table/table_file.h"
 
 namespace gradmill::table {

@@ -7,9 +7,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "formats/error_of.h"
-#include "formats/npy_array.h"
-#include "formats/zip_archive.h"
+#include "base/formats/npy_array.h"
+#include "base/formats/zip_archive.h"
+#include "model/formats/error_of.h"
 #include "table/peak_memory.h"
 #include "table/schema.h"
 #include "table/table_file.h"

@@ -17,10 +17,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/formats/npy_array.h"
+#include "base/formats/zip_archive.h"
 #include "base/number_text.h"
-#include "formats/error_of.h"
-#include "formats/npy_array.h"
-#include "formats/zip_archive.h"
+#include "model/formats/error_of.h"
 #include "table/plain_number.h"
 #include "table/table_file.h"
 
@@ -277,8 +277,6 @@ TEST(ReadTable, RoundsToTheNearestDouble) {
   }
 }
 
-// About one long number in 2048 is close enough to halfway between doubles to expose double
-// rounding.
 TEST(PlainNumber, MatchesStrtod) {
   constexpr std::array kEndings = {
       "", "", "e+00", "e-03", "E+11", "e-19", "e5", "e-100", "e,12", "e+01e"};

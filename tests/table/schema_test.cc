@@ -6,7 +6,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "formats/error_of.h"
+#include "model/formats/error_of.h"
 #include "table/table_file.h"
 
 namespace gradmill::table {

@@ -8,13 +8,13 @@ import resource
 import urllib.parse
 
 import jsonschema
-from cluster import PASSWORD, ROW, Case, bearer, eventually, fruit
+from cluster import BIN, PASSWORD, ROW, Case, bearer, eventually, fruit
 
 BYTES = {"Content-Type": "application/octet-stream"}
 TENSORS = {"inputs": [{"name": name, "shape": [1, 1], "data": [value], "datatype": "BYTES" if isinstance(value, str) else "FP64"}
                       for name, value in ROW.items()]}
 
-# The lowest role of each operation, up to the dot of its name. Whoever adds one decides it here, too.
+# The minimum role of each operation, by the part of its name before the dot.
 ROLES = {
     None: "getHealth getKeys getSession signIn",
     "viewer": """addToken changePassword explainJob followEvents followJob getCoordinator getJob getMetrics getModel
@@ -28,7 +28,7 @@ ROLES = {
 
 
 class Description(Case):
-    """Each answer is checked by /openapi.json, and each that it promises is met."""
+    """Validates each response against /openapi.json, and provokes every documented status."""
 
     def call(self, operation, expected=200, body=None, headers=None, **values):
         method, path, about = self.operations[operation]
@@ -126,7 +126,7 @@ class Description(Case):
         self.call("followEvents", 404, job_id="no")
 
     def try_each_role(self):
-        """Requests are wrong, so that whoever gets past the gate changes nothing."""
+        """Sends invalid requests, so that an authorised one changes nothing."""
         order = list(ROLES)
         needs = {name: role for role, names in ROLES.items() for name in names.split()}
         weak_token = bearer(self.ok("POST tokens", {"name": "weak", "role": "viewer"})["secret"])
@@ -217,7 +217,7 @@ class AsTheCommandLine(Case):
         for noun in ("job", "model"):
             self.assertEqual(f"gradmill: {self.ask(f'GET {noun}s/no').body['detail']}\n", self.client(noun, "show", "no", code=6))
 
-    def test_a_spreadsheet_comes_back_as_it_was_with_its_answers(self):
+    def test_csv_response_preserves_the_input_dialect(self):
         self.train(columns={"label": "price"}, metric="mae")
         self.assertEqual([list(self.ok("GET " + kind)[kind][0]["metric"]) for kind in ("jobs", "models")], [["mae"]] * 2)
         names, row = "no;weight;colour;picked;kind", '007;120,50;"a;""b";2024-05-17;äpfel'
@@ -231,8 +231,49 @@ class AsTheCommandLine(Case):
         self.assertAlmostEqual(sum(abs(a - b) for a, b in zip(pairs["actual"], pairs["predicted"])) / 60, job["metrics"]["mae"])
 
 
+class NodeFilters(Case):
+    def test_jobs_and_predictions_use_only_the_named_node(self):
+        self.start()
+        box = self.launch([BIN / "compute_node", "0", "0", "--name", "box"])
+        self.client("node", "join", box.address)
+
+        def status(process):
+            return next(node for node in self.ok("GET nodes")["nodes"] if node["node"] == process.address)
+
+        eventually(lambda: status(box)["name"])
+        self.train(nodes=["box"])
+        job = {"data_id": self.upload(), "model": "fruit"}
+        self.finish(self.ok("POST jobs:predict", {**job, "nodes": ["box"]})["job_id"])
+        for path in "jobs", "jobs:predict":
+            self.refused(404, "no node named 'x'", f"POST {path}", {**job, "nodes": ["x"]})
+        for path, body in ("predictions", {"model": "fruit", "rows": [ROW]}), ("/v2/models/fruit/infer", TENSORS):
+            self.ok(f"POST {path}?node=box", body)
+            self.refused(404, "no node named 'x'", f"POST {path}?node=box,x", body)
+        (self.folder / "rows.csv").write_bytes(fruit())
+        self.client("predict", "fruit", "rows.csv", "--node", "box")
+        self.client("predict", "fruit", "rows.csv", "--node", "x", code=6)
+        self.assertIsNone(status(self.node)["last_query_seconds_ago"])
+        self.client("model", "export", "fruit", "--output", "file.safetensors")
+        self.assertIn("registered", self.client("predict", "file.safetensors", "rows.csv", "--node", "box", code=2))
+
+
+class LearningCurves(Case):
+    def test_events_stream_the_curve_of_a_running_fit(self):
+        self.start()
+        (self.folder / "rows.csv").write_bytes(fruit(3000))
+        self.client(*"job submit train --data rows.csv --epochs 500 --hidden 512,512 --id slow --no-wait".split())
+        peer = self.connect(b"GET /api/v1/events?job_id=slow HTTP/1.0\r\nHost: localhost\r\n\r\n")
+        with peer.makefile("rb") as lines:
+            events = (json.loads(line[5:]) for line in lines if line.startswith(b"data:"))
+            event = next(event for event in events if event["fits"] and len(event["fits"][0]["curve"]) > 1)
+        first, second = event["fits"][0]["curve"][:2]
+        self.assertLess(first["epoch"], second["epoch"])
+        self.assertGreater(first["training_loss"], 0)
+        self.assertTrue(0 < event["progress"] < 1, event["progress"])
+
+
 class Lists(Case):
-    def test_a_page_goes_on_where_the_last_ended_whatever_happens_between(self):
+    def test_pagination_is_stable_under_changes(self):
         self.start(nodes=0)
         tables = [self.upload(name=f"{n}.csv") for n in range(5)]
         for n, data in enumerate(tables):

@@ -1,4 +1,4 @@
-"""Standards, as programs of others speak them."""
+"""Interoperability with third-party clients."""
 
 import asyncio
 import json
@@ -24,7 +24,7 @@ def shell(test, lines):
 
 
 class Curl(Case):
-    def test_the_lines_of_the_documents(self):
+    def test_documented_commands_work(self):
         self.start()
         (self.folder / "table.csv").write_bytes(fruit())
         (self.folder / "new.csv").write_bytes(fruit(2))
@@ -40,7 +40,7 @@ class Prometheus(Case):
     def train_until_a_task_is_lost(self):
         self.ok("POST faults:preset", {"preset": "mid"})
         self.train()
-        for seed in range(2, 12):  # Faults are drawn, and about one job in ten meets none.
+        for seed in range(2, 12):  # Faults are random; about one job in ten has none.
             if b"\ngradmill_tasks_rejected_total{" in self.ok("GET /metrics"):
                 break
             self.train(model="more", seed=seed)
@@ -88,7 +88,7 @@ class Prometheus(Case):
 
 
 class OpenInference(Case):
-    def test_tensors_give_what_rows_do(self):
+    def test_tensors_and_rows_give_the_same_predictions(self):
         self.start()
         self.train()
         self.train(model="numbers", columns={"ignore": ["colour", "picked"]})
@@ -139,13 +139,13 @@ class OpenInference(Case):
                              ({"inputs": [matrix, matrix]}, "twice"), ({"inputs": [matrix], "outputs": "label"}, "'outputs'"),
                              ({"inputs": [matrix], "outputs": [{}]}, "'name'")):
             self.refused(400, words, line, json.dumps(wrong).encode())
-        # Members that the protocol does not have change nothing, whatever lies in them, and their order is free.
+        # Unknown members are ignored, and member order does not matter.
         odd = {"name": "x", "data": [[7]], "shape": [], "inputs": [{}], "id": "other", "parameters": {"binary_data_output": True}}
         turned = {**dict(reversed(matrix.items())), "more": odd, "parameters": {"content_type": "np", "more": odd}}
         self.assertEqual(self.ok(line, {"more": [odd], "outputs": None, "inputs": [turned], "parameters": {"more": odd}}),
                          self.ok(line, {"inputs": [matrix]}))
 
-    def test_an_odd_row_has_an_error_of_its_own(self):
+    def test_invalid_row_gets_its_own_error(self):
         self.start()
         # An encoder would clip the row. These numbers are so close that it overflows when it is standardized.
         (self.folder / "close").mkdir()
@@ -217,7 +217,7 @@ class Events(Case):
         self.crash_and_start()
         async with self.socket(f"since={seen[-1]['seq']}") as socket:
             self.assertEqual(json.loads(await socket.recv())["topic"], "reset")
-            self.add_user("admin")  # Who may no longer look is told no more.
+            self.add_user("admin")  # A stream ends when its client loses access.
             await asyncio.wait_for(socket.wait_closed(), 30)
         with self.assertRaisesRegex(websockets.InvalidStatus, "403"):
             await self.socket(origin="http://evil.example", additional_headers=self.sign_in("admin"))

@@ -26,7 +26,7 @@ Answer = collections.namedtuple("Answer", "status headers body")
 
 
 def fruit(rows=60):
-    """Numbers, words, dates and gaps. Weight tells `kind`, and `price`."""
+    """Returns a CSV table with numbers, categories, dates and missing values. `weight` predicts `kind` and `price`."""
     draw = random.Random(1)
     lines = ["weight,colour,picked,price,kind"]
     for n in range(rows):
@@ -39,10 +39,10 @@ def fruit(rows=60):
 
 
 def eventually(ask, seconds=120):
-    """The first answer that is true."""
+    """Polls until `ask` returns a true value, and returns that value."""
     end = time.monotonic() + seconds
     while not (answer := ask()):
-        assert time.monotonic() < end, "it did not come to be"
+        assert time.monotonic() < end, "timed out waiting for a condition"
         time.sleep(0.03)
     return answer
 
@@ -52,7 +52,7 @@ def bearer(token):
 
 
 class Case(unittest.TestCase):
-    """A test with a folder, whose processes end with it, and must end well."""
+    """A test with a temporary directory. Its processes must exit cleanly when it ends."""
 
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="gradmill-web-")))
@@ -61,7 +61,7 @@ class Case(unittest.TestCase):
         self.tls = None
 
     def launch(self, words, ready=r"listening on (\S+)\n"):
-        """The process, once its output has `ready`, whose group is its `address`."""
+        """Starts a process and waits for `ready` in its output. The first group becomes its `address`."""
         log = self.enterContext(tempfile.NamedTemporaryFile(dir=self.folder))
         process = subprocess.Popen(words, cwd=self.folder, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         process.log = pathlib.Path(log.name).read_text
@@ -86,7 +86,7 @@ class Case(unittest.TestCase):
         process.wait()
 
     def start(self, *options, nodes=1, host=""):
-        """On the ports and the state folder of before, if any."""
+        """Starts a cluster, reusing any earlier ports and state directory."""
         if not self.port:  # Bound sockets keep others from getting these ports during a restart.
             held = [self.enterContext(socket.socket()) for _ in range(2)]
             for one in held:
@@ -120,7 +120,7 @@ class Case(unittest.TestCase):
             file.write_bytes(bytes(file.stat().st_size))
 
     def client(self, *words, code=0, stdin=""):
-        """Its JSON; or what it says on stderr, if it is to fail."""
+        """Runs the client and returns its JSON output, or its stderr if `code` is not 0."""
         done = subprocess.run([BIN / "gradmill", *words, "--format", "json"], cwd=self.folder, input=stdin, text=True,
                               capture_output=True, timeout=120, env={**os.environ, "GRADMILL_COORDINATOR": self.address})
         self.assertEqual(done.returncode, code, done.stderr)
@@ -166,13 +166,13 @@ class Case(unittest.TestCase):
         return self.finish(self.ok("POST jobs", {"data_id": self.upload(), "preset": "fast", **fields})["job_id"])
 
     def sign_in(self, name, password=PASSWORD):
-        """The header of a session."""
+        """Returns the Cookie header of a new session."""
         answer = self.ask("POST session", {"name": name, "password": password})
         self.assertEqual(answer.status, 200, answer.body)
         return {"Cookie": answer.headers["Set-Cookie"].split(";")[0]}
 
     def add_user(self, role):
-        """One who is called as his role, and the header of his session."""
+        """Creates a user named after the role, and returns the Cookie header of a session."""
         self.client("user", "add", role, "--role", role, stdin=PASSWORD + "\n")
         return self.sign_in(role)
 
@@ -183,7 +183,7 @@ class Case(unittest.TestCase):
 
     @contextlib.contextmanager
     def memory_grows_below(self, megabytes):
-        """The coordinator's, at its peak."""
+        """Asserts a limit on the growth of the coordinator's peak memory."""
         process = pathlib.Path(f"/proc/{self.coordinator.pid}")
 
         def read(name):

@@ -1,4 +1,4 @@
-"""Many at a time."""
+"""Many concurrent clients."""
 
 import concurrent.futures
 import itertools
@@ -10,7 +10,7 @@ from hostile_test import UPGRADE, statuses
 
 
 class Crowd(Case):
-    def test_a_thousand_websockets_hear_of_a_job(self):
+    def test_a_thousand_websockets_receive_job_events(self):
         resource.setrlimit(resource.RLIMIT_NOFILE, [resource.getrlimit(resource.RLIMIT_NOFILE)[1]] * 2)
         self.start(nodes=0)
 
@@ -55,7 +55,7 @@ class Crowd(Case):
         self.assertEqual((answers[0], answers[-1]), (b"HTTP/1.1 100", b"HTTP/1.1 503"))
         self.ok("GET jobs", None, admin)
 
-    def test_no_stranger_keeps_all_connections_by_heads_that_never_end(self):
+    def test_incomplete_headers_cannot_exhaust_connections(self):
         self.start("--max-http-clients", "16", nodes=0)
         peers = [self.connect(b"G") for _ in range(16)]
         for peer in peers:
@@ -69,7 +69,7 @@ class Crowd(Case):
             self.connect(b"G")
         self.ok("GET jobs", source="127.0.0.2")
 
-    def test_bits_stay_the_same_while_all_is_asked_and_the_policy_changes(self):
+    def test_weights_are_reproducible_under_load_and_policy_changes(self):
         self.start(nodes=2)
         self.headers = self.add_user("admin")
         alone = self.train()["parameters_sha256"]

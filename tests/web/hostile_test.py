@@ -1,4 +1,4 @@
-"""Bytes that are meant to do harm, and input that is merely bad."""
+"""Malicious and invalid input."""
 
 import concurrent.futures
 import contextlib
@@ -20,13 +20,13 @@ JSON = {"Content-Type": "application/json"}
 
 
 def statuses(peer):
-    """Of all responses up to the end of the connection."""
+    """Returns the status of each response until the connection closes."""
     with peer, peer.makefile("rb") as stream:
         return [int(status) for status in re.findall(rb"^HTTP/1.1 (\d+)", stream.read(), re.M)]
 
 
 class HostileBytes(Case):
-    def test_what_is_no_request_ends_its_connection_alone(self):
+    def test_malformed_request_closes_only_its_connection(self):
         self.start(nodes=0)
         smuggled = b"\r\n0\r\n\r\n" + GET + b"\r\n"
         for sent, wanted in [
@@ -67,7 +67,7 @@ class HostileBytes(Case):
             self.assertEqual(statuses(peer), [])
         self.assertEqual(self.ok("GET data")["data"], [])
 
-    def test_requests_in_one_piece_are_answered_in_order(self):
+    def test_pipelined_requests_are_served_in_order(self):
         self.start(nodes=0)
         upload = CHUNKED + b"%x\r\n%s\r\n0\r\nOrigin: late\r\n\r\n" % (len(fruit()), fruit())
         some = GET + b"\r\n" + upload + GET.replace(b"GET /livez", b"HEAD /no") + b"\r\n"
@@ -120,7 +120,7 @@ class HostileBytes(Case):
             self.assertEqual(statuses(self.connect(GET + b"Connection: close\r\n\r\n")), [200])
         eventually(lambda: held() <= before + 2, 30)
 
-    def test_idle_peers_give_way(self):
+    def test_idle_connections_are_evicted(self):
         self.start("--max-http-clients", "4", nodes=0)
         for _ in range(4):
             self.connect(GET + b"\r\n").recv(1)
@@ -128,7 +128,7 @@ class HostileBytes(Case):
 
 
 class BadInput(Case):
-    def test_of_predictions(self):
+    def test_invalid_prediction_requests(self):
         self.start()
         self.train()
         with self.memory_grows_below(40):
@@ -144,7 +144,7 @@ class BadInput(Case):
         self.refused(400, "'data_id' is missing", "POST jobs", {})
         self.refused(415, "Content-Encoding", "POST /v2/models/fruit/infer", gzip.compress(b"{}"), {"Content-Encoding": "gzip"})
         self.refused(412, "If-Match", "DELETE models/fruit", None, {"If-Match": '"1"'})
-        # None of these may be taken for the wish to delete all versions.
+        # None of these requests may delete all versions.
         self.refused(400, "no body", "DELETE models/fruit", {"version": 2})
         self.refused(400, "'verison' is unknown", "DELETE models/fruit?verison=2")
         self.refused(400, "must be an integer", "DELETE models/fruit?version=")
@@ -152,7 +152,7 @@ class BadInput(Case):
         self.assertEqual(self.ask("DELETE models/fruit@2").status // 100, 4)
         self.ok("POST predictions", {"model": "fruit", "rows": [ROW]})
 
-    def test_of_one_row_costs_the_others_nothing(self):
+    def test_invalid_row_does_not_fail_other_rows(self):
         self.start()
         self.train()
         [sound] = self.ok("POST predictions", {"model": "fruit", "rows": [ROW]})["predictions"]
@@ -172,7 +172,7 @@ class BadInput(Case):
         self.assertIn("is read as 900250", neither["notes"][0])
         self.assertIn(b'version="1",code="400"} 2', self.ok("GET /metrics"))
 
-    def test_of_many_wide_tables_at_once(self):
+    def test_concurrent_wide_tables_use_bounded_memory(self):
         self.start()
         self.train()
         request = ("POST predictions?model=fruit", b"," * 99990 + b"\n", {"Content-Type": "text/csv"})
@@ -180,7 +180,7 @@ class BadInput(Case):
             answers = pool.map(lambda _: self.ask(*request).status, range(2 if HAS_SANITIZER else 32))
             self.assertLessEqual(set(answers), {400, 503})
 
-    def test_of_tables(self):
+    def test_invalid_tables(self):
         self.start("--max-table-bytes", "1000000", nodes=0)
         for body, words in [(b"", "table.csv: "), (random.Random(1).randbytes(9999), "table.csv: "), (b"PK\3\4" + bytes(99), "CSV"),
                             (fruit() + b"1,2\n" + fruit(), "62"), (gzip.compress(b"1,2\n" * 5_000_000), "after decompression"),

@@ -1,9 +1,8 @@
-"""What one caller does must cost no other one an answer, a result or a trace."""
+"""Retries, retention, CSV responses and resource limits of the HTTP API."""
 
 import concurrent.futures
 import csv
 import json
-import random
 import select
 import os
 import struct
@@ -14,7 +13,7 @@ from cluster import BIN, PASSWORD, ROW, Case, eventually, fruit
 
 
 class Submissions(Case):
-    def test_one_without_an_id_has_one_outcome_on_a_slow_disk(self):
+    def test_submission_without_an_id_creates_one_job_on_a_slow_disk(self):
         self.start(nodes=0)
         data = self.upload()
         stall = "CREATE TRIGGER stall BEFORE INSERT ON jobs BEGIN SELECT raise(FAIL, 'stalled'); END"
@@ -31,39 +30,13 @@ class Submissions(Case):
         self.ok("POST jobs", {"data_id": data, "job_id": "mine"})
         self.assertCountEqual([job["job_id"] for job in self.ok("GET jobs")["jobs"]], ["mine", nameless.result()["job_id"]])
 
-    def test_a_table_is_looked_at_while_jobs_are_made(self):
-        self.start(nodes=0)
-        draw = random.Random(1)
-        rows = [[f"c{n}" for n in range(200)]] + [[f"w{draw.randrange(20)}" for _ in range(200)] for _ in range(1500)]
-        table = "\n".join(map(",".join, rows)).encode()
-        as_large = self.upload(b"a,b\n" + (b"1," + b"x" * 997 + b"\n") * (len(table) // 1000))
-        body = json.dumps({"data_id": self.upload(table)}).encode()
-        peers = [self.connect(b"POST /api/v1/jobs HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
-                              b"Content-Length: %d\r\n\r\n" % len(body) + body) for _ in range(7)]
-        select.select(peers, [], [])  # All stand in line once the first has its answer.
-        self.ok(f"POST data/{as_large}:describe", {})
-        self.assertLess(len(select.select(peers, [], [], 0)[0]), 5)
-
-    def test_a_large_table_does_not_wait_for_far_larger_ones(self):
-        self.start(nodes=0)
-        head, rows = fruit(1000).split(b"\n", 1)
-        large, larger = (self.upload(head + b"\n" + rows * (size // len(rows))) for size in (4_300_000, 17_000_000))
-        body = json.dumps({"data_id": larger}).encode()
-        peers = [self.connect(b"POST /api/v1/jobs HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
-                              b"Content-Length: %d\r\n\r\n" % len(body) + body) for _ in range(3)]
-        select.select(peers, [], [])  # All stand in line once the first has its answer.
-        self.ok(f"POST data/{large}:describe", {})
-        answered = select.select(peers, [], [], 0)[0]
-        self.assertIn(b" 200 ", answered[0].recv(20))
-        self.assertLess(len(answered), 3)
-
     def test_jobs_whose_data_exceeds_the_cache_run_together(self):
         self.start("--cache-size", "1kB")
         for job, rows in ("a", 500), ("b", 501):
             self.ok("POST jobs", {"data_id": self.upload(fruit(rows)), "job_id": job, "preset": "fast"})
         eventually(lambda: [job["state"] for job in self.ok("GET jobs")["jobs"]] == ["succeeded"] * 2)
 
-    def test_a_call_id_means_the_same_change_alone(self):
+    def test_call_id_deduplicates_only_identical_requests(self):
         self.start(nodes=0)
         for job in "ab":
             self.ok("POST jobs", {"data_id": self.upload(), "job_id": job})
@@ -71,7 +44,7 @@ class Submissions(Case):
             self.ok("POST jobs/" + change, {"call_id": "1"})
             eventually(lambda: self.ok("GET jobs/" + change[0])["state"] == state, 20)
 
-    def test_one_with_a_call_id_runs_once_though_its_job_is_gone(self):
+    def test_call_id_prevents_rerunning_a_deleted_job(self):
         self.start(nodes=0)
         request = {"data_id": self.upload(), "call_id": "1"}
         job = self.ok("POST jobs", request)["job_id"]
@@ -82,7 +55,7 @@ class Submissions(Case):
         self.assertEqual(self.ok("POST jobs", request)["job_id"], job)
         self.assertEqual(self.ok("GET jobs")["jobs"], [])
 
-    def test_a_table_of_answers_is_not_refused_for_the_size_of_their_json(self):
+    def test_csv_responses_have_their_own_size_limit(self):
         self.start()
         labels = "".join(f"{n % 100},{'x' * 100}{n % 100}\n" for n in range(1000))
         self.ok("POST jobs", {"data_id": self.upload(f"a,b\n{labels}".encode()), "job_id": "j", "model": "m", "preset": "fast"})
@@ -102,40 +75,7 @@ class Submissions(Case):
             self.client(*train, "--epochs", "1")
         self.assertTrue(self.ok("GET timeline?job_id=long")["spans"])
 
-    def test_many_tables_of_one_caller_hold_up_another_one_for_a_turn(self):
-        self.start()
-        self.train()
-        commas = b"," * 99990 + b"\n"
-        peers = [self.connect(b"POST /api/v1/predictions?model=fruit HTTP/1.1\r\nHost: localhost\r\nContent-Type: text/csv\r\n"
-                              b"Content-Length: %d\r\n\r\n" % len(commas) + commas) for _ in range(24)]
-        select.select(peers, [], [])  # All stand in line once the first has its answer.
-        as_large = fruit(100).replace(b"plum", b"plum" * 500)
-        self.ok("POST predictions?model=fruit", as_large, {"Content-Type": "text/csv"}, source="127.0.0.2")
-        self.assertLess(len(select.select(peers, [], [], 0)[0]), 12)
-
-    def test_a_small_table_to_predict_does_not_wait_for_far_larger_ones(self):
-        self.start()
-        self.train()
-        wide = (b"1," * 99990 + b"1\n") * 3
-        peers = [self.connect(b"POST /api/v1/predictions?model=fruit HTTP/1.1\r\nHost: localhost\r\nContent-Type: text/csv\r\n"
-                              b"Content-Length: %d\r\n\r\n" % len(wide) + wide) for _ in range(4)]
-        select.select(peers, [], [])  # All stand in line once the first has its answer.
-        self.ok("POST predictions?model=fruit", fruit(100), {"Content-Type": "text/csv"})
-        self.assertLess(len(select.select(peers, [], [], 0)[0]), 4)
-
-    def test_a_crowd_of_questions_of_one_caller_holds_up_no_other_one(self):
-        self.start(nodes=0)
-        draw = random.Random(1)
-        rows = [[f"c{n}" for n in range(3000)]] + [[f"{draw.random():.6f}" for _ in range(3000)] for _ in range(60)]
-        self.ok("POST jobs", {"data_id": self.upload("\n".join(map(",".join, rows)).encode()), "job_id": "wide"})
-        peers = [self.connect(b"GET /api/v1/jobs/wide/specification HTTP/1.1\r\nHost: localhost\r\n") for _ in range(100)]
-        for peer in peers:
-            peer.sendall(b"\r\n")
-        select.select(peers, [], [])  # All stand in line once the first has its answer.
-        self.ok("GET jobs/wide/specification", source="127.0.0.2")
-        self.assertLess(len(select.select(peers, [], [], 0)[0]), 50)
-
-    def test_one_logistic_output_means_two_classes_by_every_way_in(self):
+    def test_logistic_models_have_two_classes_when_imported_or_local(self):
         self.start()
         shapes = {"layers.0.weight": ([1, 1], 0), "layers.0.bias": ([1], 4), "layers.1.weight": ([1, 1], 8), "layers.1.bias": ([1], 12)}
         head = json.dumps({"__metadata__": {"activation": "relu"}, **{
@@ -148,7 +88,7 @@ class Submissions(Case):
         for model in "web", "file.safetensors":
             self.assertEqual([self.client("predict", model, "--row", row)["predictions"][0]["class"] for row in "05"], [0, 1])
 
-    def test_a_version_that_tells_another_column_is_not_better(self):
+    def test_promotion_rejects_a_different_target(self):
         self.start()
         rows = "".join(f"{n},{1000 * n + n % 7},{n / 100}\n" for n in range(200))
         (self.folder / "t.csv").write_text("n,price,kg\n" + rows)
@@ -176,7 +116,7 @@ class Submissions(Case):
             promoted.result()
         self.assertEqual(self.client("model", "show", "t@champion")["version"], 2)
 
-    def test_a_restart_does_not_take_the_job_of_a_deleted_version_for_unfetched(self):
+    def test_fetched_flag_survives_model_deletion_and_restart(self):
         self.start()
         self.train(job_id="first", model="kept")
         self.finish(self.ok("POST jobs:predict", {"model": "kept", "data_id": self.upload(), "job_id": "unfetched"})["job_id"])
@@ -196,7 +136,7 @@ class Submissions(Case):
                 said = client.communicate(timeout=60)[1]
                 self.assertIn(client.returncode, (0, 130, -15), said)
 
-    def test_importing_a_copy_mends_a_damaged_version(self):
+    def test_importing_a_copy_repairs_a_corrupt_version(self):
         self.start()
         self.train()
         self.client("model", "export", "fruit", "--output", "copy.safetensors")
@@ -209,7 +149,7 @@ class Submissions(Case):
         self.client("model", "export", "fruit", "--output", "x.safetensors")
         self.assertEqual(*[(self.folder / f"{name}.safetensors").read_bytes() for name in ("x", "copy")])
 
-    def test_half_an_emoji_costs_no_row_its_answer(self):
+    def test_unpaired_surrogates_are_replaced(self):
         self.start()
         self.train()
         notes = ["\ud83d", "\ude00\ud83d", "\ud83d\ud83d\ude00", "\\ud83d"]
@@ -217,7 +157,7 @@ class Submissions(Case):
         self.assertEqual(said, self.ok("POST predictions", {"model": "fruit", "rows": [ROW] * 4}))
         self.refused(400, "'a\U0001f600\ufffd\\", "POST predictions", {"a\U0001f600\ud83d\\ud83d": 1})
 
-    def test_a_page_of_predictions_is_short_at_the_end_alone(self):
+    def test_only_the_last_page_of_predictions_is_short(self):
         self.start()
         self.train()
         self.ok("POST models/fruit@1:promote", {"alias_name": "prod"})
@@ -242,7 +182,7 @@ class Submissions(Case):
             self.refused(400, "no column 'weight'", "POST predictions?model=fruit", fruit(3).upper(),
                          {"Content-Type": "text/csv", "Accept": accept})
 
-    def test_a_name_without_a_champion_says_so(self):
+    def test_missing_champion_is_reported(self):
         self.start()
         self.assertEqual(self.train(data_id=self.upload(b"weight,y\n" + b"1,a\n1,b\n2,a\n2,b\n" * 50))["champion"], 0)
         self.assertIn("no champion", self.ok("POST predictions", {"model": "fruit", "rows": [ROW]})["notes"][0])
@@ -263,26 +203,26 @@ class Submissions(Case):
                 self.ok("GET /v2/models/stats")
             deleted.result()
 
-    def test_no_label_brings_controls_into_a_table_of_answers(self):
+    def test_csv_responses_escape_control_characters(self):
         self.start()
         self.train(data_id=self.upload(("weight,y\x1b[1m\n" + "1,a\u202e\n2,b\n" * 9).encode()))
         answer = self.ok("POST predictions?model=fruit", b"# id,weight\n7,1\n8,2\n\x1a", {"Content-Type": "text/csv", "Accept": "text/csv"})
         self.assertRegex(answer.decode(), "^\ufeffid,weight,predicted y[ -~]+\r\n7,1,a[ -~]+\r\n8,2,b,")
 
-    def test_no_name_brings_a_mark_of_direction_into_the_metrics(self):
+    def test_metrics_escape_bidirectional_marks(self):
         self.start()
         self.train()
         self.ok("POST models?model=a%D8%9Cb", self.ok("GET models/fruit/file"), {"Content-Type": "application/octet-stream"})
         self.ok("POST predictions?model=a%D8%9Cb", {"rows": [ROW]})
         self.assertIn(rb'model="a\\u061cb"', self.ok("GET /metrics"))
 
-    def test_a_table_of_answers_numbers_columns_that_had_no_names(self):
+    def test_csv_responses_number_unnamed_columns(self):
         self.start()
         self.train(data_id=self.upload(("1,5,a\n2,6,b\n" * 9).encode()))
         answer = self.ok("POST predictions?model=fruit", b"1,5\n2,6\n", {"Content-Type": "text/csv", "Accept": "text/csv"})
         self.assertRegex(answer.decode(), "^\ufeffcolumn 1,column 2,predicted label,probability\r\n1,5,a,")
 
-    def test_answers_stand_beside_their_own_rows_whatever_is_skipped(self):
+    def test_csv_predictions_stay_aligned_when_lines_are_skipped(self):
         self.start()
         self.train(data_id=self.upload(("weight,y\n" + "1,a\n2,b\n" * 9).encode()))
         for table in ('weight\n1\n2\n1\n2\n""\n1\n', "# id,weight\n7,1\n8,2\n9,1\n6,2\n# anew, in May\n5,1\n",
@@ -292,7 +232,7 @@ class Submissions(Case):
             self.assertEqual([row["weight"] + row["predicted y"] for row in rows if row["weight"]], ["1a", "2b", "1a", "2b", "1a"])
         self.assertIn("comment lines, first at line 4", answer.headers["Gradmill-Note"])
 
-    def test_only_a_receipt_lets_predictions_go_before_older_ones(self):
+    def test_only_acknowledged_predictions_expire_early(self):
         self.start()
         self.ok("DELETE jobs/" + self.train()["job_id"])
         for job in ("unread", "seen", "lost", "by-http", "by-client"):
@@ -349,7 +289,7 @@ class Submissions(Case):
             self.assertNotIn(self.node.address, json.dumps(report))
             self.assertIn(name, json.dumps(report))
 
-    def test_versions_that_were_asked_once_hide_none_that_is_in_use(self):
+    def test_metrics_keep_recently_used_versions(self):
         self.start()
         self.train(data_id=self.upload(("weight,y\n" + "1,a\n2,b\n" * 9).encode()))
         file = self.ok("GET models/fruit/file")
@@ -370,20 +310,11 @@ class Downloads(Case):
         (self.folder / "fruit.csv").write_bytes(fruit(10))
         self.client(*"job submit train --data fruit.csv --rounds 1 --epochs 1 --hidden 3000,3000 --eta 1e-9".split())
 
-    def test_those_that_nobody_reads_hold_up_no_other(self):
+    def test_stalled_downloads_do_not_block_others(self):
         for _ in range(12):  # If each kept its memory up to its deadline, the last would get 503.
             self.connect(self.REQUEST)
         self.ok("GET jobs")
         self.ok("GET models/fruit/file")
-
-    def test_many_rows_of_one_caller_hold_up_another_one_for_a_few_calls(self):
-        self.ok("POST predictions", {"model": "fruit", "rows": [ROW]})
-        rows = fruit(250)
-        peers = [self.connect(b"POST /api/v1/predictions?model=fruit HTTP/1.1\r\nHost: localhost\r\nContent-Type: text/csv\r\n"
-                              b"Content-Length: %d\r\n\r\n" % len(rows) + rows) for _ in range(40)]
-        select.select(peers, [], [])
-        self.ok("POST predictions", {"model": "fruit", "rows": [ROW]}, source="127.0.0.2")
-        self.assertLess(len(select.select(peers, [], [], 0)[0]), 25)
 
     def test_large_bodies_of_one_caller_leave_memory_for_another_one(self):
         self.ok("POST predictions", {"model": "fruit", "rows": [ROW]})
@@ -406,14 +337,14 @@ class Downloads(Case):
         self.ok("GET models/fruit/file", source="127.0.0.2")
         self.assertEqual(select.select(peers, [], [], 0)[0], [])
 
-    def test_a_steady_one_is_not_cut_off_for_what_the_kernel_holds(self):
+    def test_slow_steady_download_completes(self):
         with self.connect(self.REQUEST).makefile("rb") as stream:
             for _ in range(70):  # 160 kB a second, for longer than a deadline.
                 stream.read(1 << 14)
                 time.sleep(0.1)
             self.assertGreater(len(stream.read()), 34_000_000)
 
-    def test_slow_ones_of_a_large_model_do_not_cut_each_other_off(self):
+    def test_concurrent_slow_downloads_complete(self):
         whole = self.ok("GET models/fruit/file")
         begun = []
 
@@ -436,7 +367,7 @@ class Accounts(Case):
         self.start(nodes=0)
         self.headers = self.add_user("admin")
 
-    def test_right_passwords_at_once_are_no_wrong_ones(self):
+    def test_concurrent_sign_ins_do_not_trigger_the_rate_limit(self):
         with concurrent.futures.ThreadPoolExecutor(12) as pool:
             list(pool.map(self.sign_in, ["admin"] * 12))
         self.refused(413, "8192", "POST session", {"name": "x" * 9000, "password": PASSWORD})

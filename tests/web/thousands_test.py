@@ -1,4 +1,4 @@
-"""Lists and events of a coordinator that has seen much."""
+"""Lists and events with thousands of models."""
 
 import concurrent.futures
 import json
@@ -12,7 +12,7 @@ class Thousands(Case):
         stream = self.connect(b"GET /api/v1/events?since=%d HTTP/1.1\r\nHost: localhost\r\n\r\n" % since).makefile()
         return (json.loads(line[6:]) for line in self.enterContext(stream) if line.startswith("data: "))
 
-    def test_pages_stay_fast_and_who_falls_behind_gets_a_reset(self):
+    def test_pagination_scales_and_lagging_subscribers_get_a_reset(self):
         self.start()
         (self.folder / "few.csv").write_text("1,0\n3,0\n7,1\n9,1\n" * 2)
         self.client(*"job submit train --data few.csv --rounds 2000 --epochs 1 --hidden 1 --eta 0.001 --id long --model few".split())

@@ -30,6 +30,7 @@ class Up(Case):
             self.port = int(up.address.split(":")[1])
             eventually(lambda: opened.exists() and opened.read_text() == "http://" + up.address)
             eventually(lambda: self.ok("GET coordinator")["nodes"]["alive"] == 2)
+            self.assertCountEqual([node["name"] for node in self.ok("GET nodes")["nodes"]], ["local-1", "local-2"])
             self.assertEqual(self.train()["registered"], f"fruit@{version}")
             second = subprocess.run(words, cwd=self.folder, capture_output=True, text=True, timeout=60)
             self.assertEqual((second.returncode, second.stderr.count("\n")), (2, 1), second.stderr)
@@ -37,7 +38,7 @@ class Up(Case):
             stop(up)
             eventually(lambda: all(map(is_closed, servers)))
 
-    def test_keeps_as_many_jobs_as_its_folder_was_told_to(self):
+    def test_remembers_the_job_retention_setting(self):
         self.start("--keep-jobs", "300")
         self.train()
         request = {"data_id": self.upload(), "model": "fruit"}

@@ -1,4 +1,4 @@
-"""Who may what. The roles of all operations are in api_test.py."""
+"""Authentication and authorisation. api_test.py checks the role of every operation."""
 
 import base64
 import hashlib
@@ -32,7 +32,7 @@ class Users(Case):
     def token(self, session, **fields):
         return self.ok("POST tokens", {"name": "a script", **fields}, session)
 
-    def test_guesses_at_names_that_nobody_has_hide_none_at_a_user_from_the_audit_log(self):
+    def test_unknown_names_cannot_hide_password_guesses_from_the_audit_log(self):
         for n in range(201):
             self.ask("POST session", {"name": f"nobody{n}", "password": "a wrong one"}, source=f"127.0.1.{1 + n // 15}")
         self.ask("POST session", {"name": "admin", "password": "a wrong one"})
@@ -51,7 +51,7 @@ class Users(Case):
         self.sign_in("admin")
         self.assertLess(len(select.select(peers, [], [], 0)[0]), 16)
 
-    def test_a_change_that_comes_again_leaves_what_others_did(self):
+    def test_retried_change_preserves_later_changes(self):
         request = {"name": "eve", "password": PASSWORD, "call_id": "1"}
         added = self.ok("POST users", request, self.admin)
         self.client("user", "delete", "eve")
@@ -108,7 +108,7 @@ class Users(Case):
         self.assertIn("at least 8", self.client("user", "add", "bob", stdin="short", code=2))
         self.assertEqual([user["role"] for user in self.client("user", "list")["users"]], ["admin", "operator"])
 
-    def test_secrets_are_in_no_file_and_damage_opens_no_door(self):
+    def test_secrets_are_not_stored_and_corruption_denies_access(self):
         secret = self.token(self.admin)["secret"]
         state = self.folder / "state"
         for path in filter(os.path.isfile, state.rglob("*")):
@@ -127,7 +127,7 @@ class Users(Case):
         self.ask("DELETE models/precious", None, self.add_user("viewer"))
         self.ask("POST session", {"name": "admin", "password": "a guess"}, source="127.0.0.9")
         self.ok("PUT policy", {"policy": "random"}, self.admin)
-        self.ask("DELETE models/precious")  # Strangers cannot flood it.
+        self.ask("DELETE models/precious")  # Unauthenticated requests are not logged.
         self.crash_and_start()
         page = self.ok("GET audit?limit=2", None, self.admin)
         entries = page["entries"] + self.ok("GET audit?limit=3&cursor=" + page["next_cursor"], None, self.admin)["entries"]
@@ -141,7 +141,7 @@ class Users(Case):
         for _ in range(220):
             self.ask("DELETE tokens/" + "%01" * 300, None, viewer)
         entries = [one for one in self.ok("GET audit?limit=1000", None, self.admin)["entries"] if one["user"] == "viewer"]
-        self.assertEqual([bool(one["failure"]) for one in entries], [True] * 200 + [False])  # The last is his sign-in.
+        self.assertEqual([bool(one["failure"]) for one in entries], [True] * 200 + [False])  # The oldest entry is the sign-in.
         self.assertIn("left out", entries[0]["action"])
 
     def test_a_request_that_is_held_back_does_not_outlive_its_user(self):
@@ -153,7 +153,7 @@ class Users(Case):
         peer.sendall(body)
         self.assertEqual(peer.recv(12), b"HTTP/1.1 401")
 
-    def test_other_sites_get_nothing_out_of_a_browser(self):
+    def test_cross_site_requests_are_rejected(self):
         cookie = self.ask("POST session", {"name": "admin", "password": PASSWORD}).headers["Set-Cookie"]
         self.assertIn("; HttpOnly; SameSite=Strict", cookie)
         for foreign in ({"Origin": "null"}, {"Origin": "http://127.0.0.1:1"}, {"Sec-Fetch-Site": "same-site"},

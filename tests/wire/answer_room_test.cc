@@ -1,5 +1,4 @@
-// Answers whose parts are as large and as many as they may be: each fits in a message, and in as
-// many as it takes nothing is lost.
+// Responses of the maximum size fit into a message, and paging loses nothing.
 #include "wire/answer_room.h"
 
 #include <cstdint>
@@ -20,7 +19,7 @@
 namespace gradmill::wire {
 namespace {
 
-// What rpc lets through, less the names around an answer.
+// The frame limit, less a response's envelope.
 constexpr std::size_t kMessageBytes = (std::size_t{8} << 20U) - 1000;
 constexpr std::size_t kElements = 65'536;
 constexpr std::size_t kMembers = 4096;
@@ -36,7 +35,7 @@ std::size_t size_of_message(const Message& message) {
 /// The longest name of a host, and its port.
 std::string long_address(std::size_t n) { return std::string(253, 'h') + ':' + std::to_string(n); }
 
-/// Asks `part_from` for parts until there are no more; returns what `name_of` says of each element.
+/// Fetches all pages from `part_from` and maps their elements with `name_of`.
 template <class PartFrom, class NameOf>
 std::vector<std::string> all_parts_of(const PartFrom& part_from, const NameOf& names_of) {
   std::vector<std::string> all;

@@ -1,4 +1,4 @@
-// That peers understand whatever a call can end with.
+// Every RPC declares every exception.
 #include <fstream>
 #include <iterator>
 #include <regex>
@@ -12,7 +12,7 @@ namespace {
 
 using Names = std::set<std::string>;
 
-/// All that `pattern` finds in the text.
+/// Returns all matches of `pattern`.
 Names found(const std::string& text, const std::string& pattern) {
   const std::regex wanted(pattern);
   Names names;
@@ -28,8 +28,8 @@ std::string text_of(const std::string& idl) {
   return {std::istreambuf_iterator<char>(file), {}};
 }
 
-// Thrift answers an exception that a call does not declare with an error that says nothing, and
-// that looks like a broken connection. translate() may throw any of them in any call.
+// To the caller, an undeclared exception looks like a broken connection, and translate() may throw
+// any exception in any call.
 TEST(Exceptions, AreDeclaredByEachCall) {
   const Names all = found(text_of("common.thrift"), R"(\nexception (\w+))");
   ASSERT_FALSE(all.empty());
@@ -42,7 +42,7 @@ TEST(Exceptions, AreDeclaredByEachCall) {
          it != std::sregex_iterator();
          ++it, ++calls) {
       EXPECT_EQ(found((*it)[2], R"(common\.(\w+))"), all) << idl << ": " << (*it)[1];
-      // A call that is refused before a handler has it is answered by these numbers.
+      // Calls that are rejected before they reach a handler rely on these field ids.
       EXPECT_EQ(found((*it)[2], R"([15]: common\.(\w+))"), (Names{"InvalidRequest", "NotAllowed"}))
           << idl << ": " << (*it)[1];
     }

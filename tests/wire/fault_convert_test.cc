@@ -26,9 +26,7 @@ FaultState state() {
   return sound;
 }
 
-TEST(FaultConvert, SettingsComeBackAsTheyWere) {
-  EXPECT_EQ(faults_from(to_wire(faults())), faults());
-}
+TEST(FaultConvert, SettingsRoundTrip) { EXPECT_EQ(faults_from(to_wire(faults())), faults()); }
 
 TEST(FaultConvert, NamesTheFieldThatIsWrong) {
   const Wrongs<FaultState> wrongs = {
@@ -48,7 +46,7 @@ TEST(FaultConvert, NamesTheFieldThatIsWrong) {
   expect_refusals(state(), wrongs, check_fault_state);
 }
 
-TEST(FaultConvert, TargetsComeBackAsTheyWere) {
+TEST(FaultConvert, TargetsRoundTrip) {
   for (const gradmill::FaultTarget& target :
        {gradmill::FaultTarget{gradmill::FaultScope::kNode, {"h", 9}},
         gradmill::FaultTarget{gradmill::FaultScope::kAllNodes},

@@ -9,7 +9,7 @@
 namespace gradmill::wire {
 namespace {
 
-TEST(GarbageConvert, RulesComeBackAsTheyWere) {
+TEST(GarbageConvert, RulesRoundTrip) {
   EXPECT_FALSE(retention_from(to_wire(false, std::nullopt)).has_value());
   EXPECT_TRUE(to_wire(true, std::nullopt).dry_run);
   const CollectGarbageRequest sent =

@@ -58,12 +58,12 @@ void expect_equal(const gradmill::JobSpecification& a, const gradmill::JobSpecif
   EXPECT_EQ(a.blobs(), b.blobs());
 }
 
-TEST(JobConvert, SpecificationsComeBackAsTheyWere) {
+TEST(JobConvert, SpecificationsRoundTrip) {
   const gradmill::JobSpecification job = specification();
   expect_equal(specification_from(to_wire(job)), job);
 }
 
-TEST(JobConvert, EveryChoiceComesBackAsItWas) {
+TEST(JobConvert, EveryChoiceRoundTrips) {
   gradmill::JobSpecification job = specification();
   job.training().rule.topology.units = {2, 5, 3};
   for (const ml::Activation activation : {ml::Activation::kRelu,
@@ -182,7 +182,7 @@ gradmill::JobSpecification prediction_job() {
   return job;
 }
 
-TEST(JobConvert, APredictionJobComesBackAsItWas) {
+TEST(JobConvert, APredictionJobRoundTrips) {
   const gradmill::JobSpecification job = prediction_job();
   const gradmill::JobSpecification back = specification_from(to_wire(job));
   ASSERT_NE(back.prediction(), nullptr);
@@ -197,7 +197,7 @@ TEST(JobConvert, APredictionJobComesBackAsItWas) {
   EXPECT_TRUE(back.prediction()->labelled);
 }
 
-TEST(JobConvert, NamesWhatIsWrongOfAPredictionJob) {
+TEST(JobConvert, NamesTheInvalidFieldOfAPredictionJob) {
   const Wrongs<JobSpecification> wrongs = {
       {"the model", [](auto& job) { job.prediction.model = "a/b"; }},
       {"the version of the model", [](auto& job) { job.prediction.version = -1; }},
@@ -221,7 +221,7 @@ TEST(JobConvert, NamesWhatIsWrongOfAPredictionJob) {
   expect_refusals(to_wire(prediction_job()), wrongs, specification_from);
 }
 
-TEST(JobConvert, TermsComeBackAsTheyWere) {
+TEST(JobConvert, TermsRoundTrip) {
   const gradmill::SubmitOptions options = {.model = "m", .priority = {.level = -5, .weight = 7}};
   const gradmill::SubmitOptions back = submit_options_from(to_wire("j", specification(), options));
   EXPECT_EQ(back.model, "m");

@@ -21,7 +21,7 @@ using nlohmann::ordered_json;
 using testing::ElementsAre;
 using testing::UnorderedElementsAreArray;
 
-/// What `json` is refused with; empty: it is not.
+/// Returns the error for `json`, or an empty string if it is valid.
 template <class Struct>
 std::string refusal(const char* text) {
   try {
@@ -44,7 +44,7 @@ TEST(WireJson, HasTheMembersInTheirOrderAndNullForWhatIsAbsent) {
   EXPECT_EQ(to_json(node).at("recent_share"), 0.5);
 }
 
-TEST(WireJson, OfEveryStructIsReadAsWhatItWas) {
+TEST(WireJson, RoundTripsEveryStruct) {
   SubmitJobRequest request;
   request.job_id = "j";
   request.weight = 7;
@@ -94,7 +94,7 @@ TEST(WireJson, SpellsTimesInUtc) {
   EXPECT_EQ(from_json<JobLogsResponse>(to_json(log)), log);
 }
 
-TEST(WireJson, NamesWhatItRefusesByItsPath) {
+TEST(WireJson, NamesThePathOfAnInvalidValue) {
   EXPECT_EQ(refusal<SubmitJobRequest>(R"({"jobid": "j"})"), "'jobid' is unknown");
   EXPECT_EQ(refusal<SubmitJobRequest>(R"({"weight": "7"})"),
             "'weight' must be an integer from -2147483648 to 2147483647");

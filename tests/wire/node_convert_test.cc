@@ -13,7 +13,7 @@
 namespace gradmill::wire {
 namespace {
 
-TEST(NodeConvert, AnswersToAJoinComeBackAsTheyWere) {
+TEST(NodeConvert, AnswersToAJoinRoundTrip) {
   const JoinResponse sent = to_wire({.accepted = true, .message = "m", .coordinator = "c"});
   const gradmill::JoinAnswer got = join_answer_from(sent);
   EXPECT_TRUE(got.accepted);
@@ -26,7 +26,7 @@ TEST(NodeConvert, AnswersToAJoinComeBackAsTheyWere) {
   EXPECT_FALSE(join_answer_from({}).accepted);
 }
 
-TEST(NodeConvert, WhoJoinsHasAnAddressAndAnIncarnation) {
+TEST(NodeConvert, AJoinRequiresAnAddressAndAnIncarnation) {
   EXPECT_EQ(address_from("h", 1), (Address{"h", 1}));
   for (const std::string& host :
        {std::string(), std::string("a b"), std::string("a\n"), std::string(254, 'h')}) {

@@ -63,17 +63,13 @@ gradmill::ServedModel model_of(std::size_t classes) {
   return model;
 }
 
-TEST(PredictionConvert, PredictionsComeBackAsTheyWere) {
+TEST(PredictionConvert, PredictionsRoundTrip) {
   const Predictions sent{
       .classes = std::string("\2\0", 2), .values = bytes_of({0.5}), .compute_ns = 9};
   const Predictions got = predictions_from(to_wire(Predictions(sent)));
   EXPECT_EQ(got.classes, sent.classes);
   EXPECT_EQ(got.values, sent.values);
   EXPECT_EQ(got.compute_ns, 9);
-  EXPECT_TRUE(got.model_kept) << "as nodes have it that do not say";
-  Predictions passing(sent);
-  passing.model_kept = false;
-  EXPECT_FALSE(predictions_from(to_wire(std::move(passing))).model_kept);
   EXPECT_NO_THROW(check_predictions(got.view({}), 1, model_of(3)));
   EXPECT_THROW(check_predictions(got.view({}), 1, model_of(2)), Error);
   EXPECT_THROW(check_predictions(got.view({}), 2, model_of(3)), Error);

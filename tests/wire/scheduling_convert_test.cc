@@ -7,7 +7,7 @@
 namespace gradmill::wire {
 namespace {
 
-TEST(SchedulingConvert, ModesComeBackAsTheyWere) {
+TEST(SchedulingConvert, ModesRoundTrip) {
   for (const auto mode : {gradmill::SchedulingMode::kGlobal, gradmill::SchedulingMode::kLocal}) {
     EXPECT_EQ(scheduling_from(to_wire(mode)), mode);
   }

@@ -7,7 +7,7 @@
 namespace gradmill::wire {
 namespace {
 
-TEST(StatusConvert, EveryCommandComesBackAsItWas) {
+TEST(StatusConvert, EveryCommandRoundTrips) {
   for (const auto command : {gradmill::JobCommand::kCancel,
                              gradmill::JobCommand::kPause,
                              gradmill::JobCommand::kResume}) {

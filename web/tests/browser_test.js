@@ -151,6 +151,8 @@ describe("the web UI", () => {
     cluster.client("fault", "clear", "all");
     await see(/Accuracy: [789]\d/);
     await find("[aria-label^='error rate by member: 8 points']");
+    await card("Learning curves").getByLabel("Network shown").selectOption("member 2");
+    await page.getByRole("img", { name: /^training loss by epoch: [1-9]\d* points/ }).waitFor();
     await card("Try it").getByLabel("rooms").selectOption("3");
     assert.equal(await card("Try it").getByLabel("listed").count(), 0);
     for (const [price, label] of [

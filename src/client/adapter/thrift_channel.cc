@@ -5,9 +5,9 @@
 #include <wire/CoordinatorService.h>
 
 #include "base/error.h"
-#include "rpc/closed_by_server.h"
-#include "rpc/connection.h"
-#include "rpc/tls.h"
+#include "net/rpc/closed_by_server.h"
+#include "net/rpc/connection.h"
+#include "net/rpc/tls.h"
 #include "wire/hello.h"
 #include "wire/wire_convert.h"
 

@@ -1,10 +1,10 @@
 #include "client/commands/backup_commands.h"
 
 #include "base/error.h"
+#include "base/program/child_process.h"
+#include "base/program/store_options.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
-#include "program/child_process.h"
-#include "program/store_options.h"
 
 namespace gradmill::client {
 namespace {

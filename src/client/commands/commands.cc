@@ -14,6 +14,9 @@
 #include "base/error.h"
 #include "base/number.h"
 #include "base/overload.h"
+#include "base/program/arguments.h"
+#include "base/program/completion.h"
+#include "base/program/exit_code.h"
 #include "client/commands/backup_commands.h"
 #include "client/commands/describe_command.h"
 #include "client/commands/fault_commands.h"
@@ -44,9 +47,6 @@
 #include "client/request/train_request.h"
 #include "client/request/training_options.h"
 #include "client/request/training_reader.h"
-#include "program/arguments.h"
-#include "program/completion.h"
-#include "program/exit_code.h"
 
 namespace gradmill::client {
 namespace {
@@ -233,6 +233,16 @@ Words with_search_value(Words words) {
   return words;
 }
 
+/// Spells -h as --help, unless it is an option's value, so that it is not taken for a command.
+Words with_long_help(Words words) {
+  for (auto at = find_positional(words); at < words.size(); at = find_positional(words, at + 1)) {
+    if (words[at] == "-h") {
+      words[at] = "--help";
+    }
+  }
+  return words;
+}
+
 int run(const QueryRequest& request, CoordinatorClient& link, const Console& console) {
   request.execute(link, console, request.format);
   return program::kSucceeded;
@@ -265,7 +275,7 @@ std::vector<std::string*> input_paths(Request& request) {
 
 std::optional<Request> parse_request(const Words& given, InvokedAs invoked_as) {
   const bool allows_positional = invoked_as == InvokedAs::kClient;
-  const Words words = with_search_value(given);
+  const Words words = with_long_help(with_search_value(given));
   const std::size_t group = find_positional(words);
   if (group == words.size()) {
     return allows_positional ? parse_positional(words) : parse_without_command(words);

@@ -62,6 +62,14 @@ Values nodes(const program::Completion& /*asked*/, CoordinatorClient& link) {
   return addresses;
 }
 
+Values node_names(const program::Completion& /*completion*/, CoordinatorClient& link) {
+  Values names;
+  for (const wire::NodeStatus& node : find_nodes(link)) {
+    names.push_back(node.name.empty() ? node.node : node.name);
+  }
+  return names;
+}
+
 Values users(const program::Completion& /*asked*/, CoordinatorClient& link) {
   Values names;
   for (const wire::User& user : link.call(&Service::listUsers).users) {
@@ -81,7 +89,7 @@ Values stored_files(const program::Completion& completion, CoordinatorClient& li
 
 using Source = Values (*)(const program::Completion&, CoordinatorClient&);
 
-constexpr std::array<std::pair<std::string_view, Source>, 8> kSources = {{
+constexpr std::array<std::pair<std::string_view, Source>, 9> kSources = {{
     {"<id>", jobs},
     {"<model>", models},
     {"--model", models},
@@ -89,6 +97,7 @@ constexpr std::array<std::pair<std::string_view, Source>, 8> kSources = {{
     {"<name>", stored_files},
     {"<glob>", stored_files},
     {"<node>", nodes},
+    {"--node", node_names},
     {"<user>", users},
 }};
 

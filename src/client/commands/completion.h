@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "base/program/completion.h"
 #include "client/link/coordinator_client.h"
-#include "program/completion.h"
 
 namespace gradmill::client {
 

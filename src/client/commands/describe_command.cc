@@ -1,8 +1,8 @@
 #include "client/commands/describe_command.h"
 
+#include "base/program/exit_code.h"
 #include "client/report/schema_table.h"
 #include "engine/data_set.h"
-#include "program/exit_code.h"
 #include "table/read_table.h"
 
 namespace gradmill::client {

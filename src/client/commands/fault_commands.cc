@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "base/error.h"
+#include "base/program/exit_code.h"
 #include "client/report/fault_table.h"
-#include "program/exit_code.h"
 #include "wire/fault_convert.h"
 
 namespace gradmill::client {

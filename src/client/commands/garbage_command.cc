@@ -8,9 +8,9 @@
 #include <nlohmann/json.hpp>
 
 #include "base/plain_text.h"
+#include "base/program/exit_code.h"
 #include "client/report/formatting.h"
 #include "client/report/json_output.h"
-#include "program/exit_code.h"
 #include "wire/garbage_convert.h"
 #include "wire/json.h"
 

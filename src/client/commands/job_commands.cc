@@ -10,6 +10,7 @@
 
 #include "base/error.h"
 #include "base/plain_text.h"
+#include "base/program/exit_code.h"
 #include "client/commands/job_following.h"
 #include "client/commands/job_reference.h"
 #include "client/commands/prediction_fetching.h"
@@ -19,7 +20,6 @@
 #include "client/report/model_output.h"
 #include "client/report/output_file.h"
 #include "client/request/program_name.h"
-#include "program/exit_code.h"
 #include "wire/description.h"
 #include "wire/job_convert.h"
 #include "wire/json.h"

@@ -8,11 +8,11 @@
 #include <nlohmann/json.hpp>
 
 #include "base/error.h"
+#include "base/program/exit_code.h"
 #include "base/random_id.h"
 #include "client/commands/job_reference.h"
 #include "client/link/lookups.h"
 #include "client/report/json_output.h"
-#include "program/exit_code.h"
 #include "wire/json.h"
 #include "wire/status_convert.h"
 

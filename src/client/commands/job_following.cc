@@ -10,14 +10,14 @@
 
 #include "base/error.h"
 #include "base/plain_text.h"
+#include "base/program/arguments.h"
+#include "base/program/exit_code.h"
 #include "client/commands/job_reference.h"
 #include "client/link/lookups.h"
 #include "client/report/candidate_table.h"
 #include "client/report/json_output.h"
 #include "client/report/metric_output.h"
 #include "client/request/program_name.h"
-#include "program/arguments.h"
-#include "program/exit_code.h"
 #include "protocol/model_name.h"
 #include "wire/description.h"
 #include "wire/json.h"
@@ -179,8 +179,7 @@ bool try_write_output(const std::function<void()>& write,
   }
 }
 
-int show_result(const FollowedJob& job, Format format, Progress& progress, const Console& console) {
-  progress.finish();
+int show_result(const FollowedJob& job, Format format, const Console& console) {
   nlohmann::ordered_json chosen;
   std::copy_if(job.candidates.begin(),
                job.candidates.end(),
@@ -237,9 +236,10 @@ int run(const FollowJobRequest& request, CoordinatorClient& link, const Console&
   if (!job) {
     return detach(id, request.coordinators, progress, console);
   }
+  progress.finish();
   job->is_cross_validated =
       job->is_ensemble() && find_job(link, id).specification.training.validation.empty();
-  return show_result(*job, request.format, progress, console);
+  return show_result(*job, request.format, console);
 }
 
 }  // namespace gradmill::client

@@ -57,10 +57,7 @@ void show_submitted(const std::string& job, Format format, const Console& consol
                                     const Console& console);
 
 /// Prints the result of a finished job to stdout and its details to stderr. Returns the exit code.
-[[nodiscard]] int show_result(const FollowedJob& job,
-                              Format format,
-                              Progress& progress,
-                              const Console& console);
+[[nodiscard]] int show_result(const FollowedJob& job, Format format, const Console& console);
 
 /// Prints how to follow or cancel a job that keeps running after Ctrl-C. Returns exit code 130.
 [[nodiscard]] int detach(const std::string& job,

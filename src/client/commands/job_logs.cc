@@ -7,10 +7,10 @@
 #include <nlohmann/json.hpp>
 
 #include "base/plain_text.h"
+#include "base/program/exit_code.h"
 #include "client/commands/job_reference.h"
 #include "client/report/formatting.h"
 #include "client/report/json_output.h"
-#include "program/exit_code.h"
 #include "wire/json.h"
 
 namespace gradmill::client {

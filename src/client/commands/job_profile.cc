@@ -9,10 +9,12 @@
 #include "client/commands/job_reference.h"
 #include "client/commands/staging.h"
 #include "client/link/lookups.h"
+#include "client/report/ensemble_profile.h"
 #include "client/report/output_file.h"
 #include "client/report/profile.h"
 #include "client/report/profile_plot.h"
 #include "client/report/profile_table.h"
+#include "client/report/report.h"
 #include "wire/wire_convert.h"
 
 namespace gradmill::client {
@@ -44,8 +46,11 @@ void show_profile(const ProfileOptions& options,
   if (job.specification.__isset.prediction) {
     throw invalid_input("job " + id + " is a prediction job; only training jobs have a profile");
   }
-  const JobProfile profile = compute_profile(
-      job, wire::rule_from(job.specification.training.rule), fetch_round_reports(link, job.status));
+  const FollowedJob finished = {job.status, fetch_round_reports(link, job.status)};
+  const JobProfile profile =
+      finished.is_ensemble()
+          ? compute_ensemble_profile(finished.rounds)
+          : compute_profile(job, wire::rule_from(job.specification.training.rule), finished.rounds);
   if (!options.plot.empty()) {
     if (profile.rounds.empty()) {
       throw invalid_input("--plot: job " + id + " has not completed a round yet");
@@ -53,7 +58,11 @@ void show_profile(const ProfileOptions& options,
     const std::string svg = run_gnuplot(plot_script(profile, "job " + id));
     console.notify("plot saved to ", save_output(options.plot, link, console, svg));
   }
-  write_profile(console.out, job, profile, format);
+  if (finished.is_ensemble()) {
+    write_ensemble_profile(console.out, id, finished.rounds, format);
+  } else {
+    write_profile(console.out, job, profile, format);
+  }
 }
 
 }  // namespace gradmill::client

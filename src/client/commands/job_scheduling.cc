@@ -5,8 +5,8 @@
 #include <nlohmann/json.hpp>
 #include <wire/client_types.h>
 
+#include "base/program/exit_code.h"
 #include "client/report/json_output.h"
-#include "program/exit_code.h"
 #include "wire/json.h"
 #include "wire/scheduling_convert.h"
 

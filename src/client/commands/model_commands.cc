@@ -15,6 +15,7 @@
 #include "base/error.h"
 #include "base/number.h"
 #include "base/plain_text.h"
+#include "base/program/exit_code.h"
 #include "client/commands/model_source.h"
 #include "client/commands/reevaluation.h"
 #include "client/commands/staging.h"
@@ -23,12 +24,11 @@
 #include "client/report/model_output.h"
 #include "client/report/model_tables.h"
 #include "client/report/output_file.h"
-#include "evaluation/trained_model.h"
-#include "exchange/model_format.h"
-#include "formats/model_file.h"
-#include "formats/model_tensors.h"
 #include "ml/activation_name.h"
-#include "program/exit_code.h"
+#include "model/evaluation/trained_model.h"
+#include "model/exchange/model_format.h"
+#include "model/formats/model_file.h"
+#include "model/formats/model_tensors.h"
 #include "protocol/model_name.h"
 #include "protocol/rule_names.h"
 #include "wire/json.h"
@@ -63,7 +63,7 @@ Blob read_as_safetensors(const std::string& path,
     throw invalid_input(path + ": does not specify an activation; use --activation NAME");
   }
   if (model.metadata.contains("encoder")) {
-    static_cast<void>(engine::Signature::of(model, path));
+    static_cast<void>(model::Signature::of(model, path));
   }
   if (formats::convert_logistic_to_softmax(model, path)) {
     console.print_line(path,
@@ -197,7 +197,7 @@ int run(const DeleteModelRequest& request, CoordinatorClient& link, const Consol
 
 void show_model_file(const std::string& path, Format format, const Console& console) {
   const formats::ModelFile file = exchange::read_model_file(path);
-  const engine::Signature signature = engine::Signature::of(file, path);
+  const model::Signature signature = model::Signature::of(file, path);
   const BlobRef whole = make_blob(read_file(path, kModelBytesMax)).ref;
   wire::ModelDetails model;
   model.model = console.label_paths(path);
@@ -239,9 +239,8 @@ void show_version(const std::string& reference,
       console.out,
       model,
       format,
-      model.has_encoder
-          ? engine::Signature::of(fetch_model(link, file_of(model)), reference).encoder
-          : table::Encoder());
+      model.has_encoder ? model::Signature::of(fetch_model(link, file_of(model)), reference).encoder
+                        : table::Encoder());
 }
 
 }  // namespace gradmill::client

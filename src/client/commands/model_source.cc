@@ -10,7 +10,7 @@
 #include "client/link/lookups.h"
 #include "client/request/program_name.h"
 #include "engine/decimal_separator.h"
-#include "exchange/model_format.h"
+#include "model/exchange/model_format.h"
 #include "protocol/model_name.h"
 #include "table/read_table.h"
 #include "wire/wire_convert.h"
@@ -105,19 +105,19 @@ formats::ModelFile fetch_model(CoordinatorClient& link, const BlobRef& file) {
   return formats::decode_model(*link.get_blob(file).bytes, "the model file");
 }
 
-engine::Signature signature_of(CoordinatorClient& link, const ServedModel& model) {
+model::Signature signature_of(CoordinatorClient& link, const ServedModel& model) {
   return model.has_encoder
-             ? engine::Signature::of(fetch_model(link, model.file), reference_of(model))
-             : engine::Signature::plain(model);
+             ? model::Signature::of(fetch_model(link, model.file), reference_of(model))
+             : model::Signature::plain(model);
 }
 
 std::string reference_of(const ServedModel& model) {
   return model.version == 0 ? model.model : version_reference(model.model, model.version);
 }
 
-table::Table read_rows_for(const engine::Signature& signature,
+table::Table read_rows_for(const model::Signature& signature,
                            const std::vector<std::string>& tables,
-                           engine::Rows* incomplete) {
+                           model::Rows* incomplete) {
   std::vector<std::string> files;
   for (const std::string& path : tables) {
     for (std::string& file : table::list_table_files(path)) {
@@ -129,7 +129,7 @@ table::Table read_rows_for(const engine::Signature& signature,
   return table;
 }
 
-std::string label_notice(const engine::Signature& signature, const table::Table& table) {
+std::string label_notice(const model::Signature& signature, const table::Table& table) {
   const table::Header& header = signature.encoder.header();
   if ((table.has_header && header.has_header) || table.columns.size() != header.names.size()) {
     return "";

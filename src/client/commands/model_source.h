@@ -7,7 +7,7 @@
 
 #include "client/link/coordinator_client.h"
 #include "client/report/console.h"
-#include "engine/signature.h"
+#include "model/signature.h"
 
 namespace gradmill::client {
 
@@ -39,7 +39,7 @@ namespace gradmill::client {
 /// Downloads and decodes a model file.
 [[nodiscard]] formats::ModelFile fetch_model(CoordinatorClient& link, const BlobRef& file);
 /// Returns a model's input and output signature. Downloads the model only if it has an encoder.
-[[nodiscard]] engine::Signature signature_of(CoordinatorClient& link, const ServedModel& model);
+[[nodiscard]] model::Signature signature_of(CoordinatorClient& link, const ServedModel& model);
 
 /// Returns NAME@VERSION for a registered model, or the path of a local model file.
 [[nodiscard]] std::string reference_of(const ServedModel& model);
@@ -48,16 +48,16 @@ namespace gradmill::client {
 ///
 /// `incomplete`, if not null, receives the indices of rows that lack required numeric values.
 /// Throws Error(kInvalidInput) if the table does not fit the model.
-[[nodiscard]] table::Table read_rows_for(const engine::Signature& signature,
+[[nodiscard]] table::Table read_rows_for(const model::Signature& signature,
                                          const std::vector<std::string>& tables,
-                                         engine::Rows* incomplete = nullptr);
+                                         model::Rows* incomplete = nullptr);
 
 /// Returns a notice that a column of the prediction input `table` is assumed to be the label and
 /// ignored, or an empty string if none is. Call it only if --labelled was not given.
 ///
 /// The assumed label has the same column index as the label of the training table. The assumption
 /// is made when both tables have the same column count and at least one has no header.
-[[nodiscard]] std::string label_notice(const engine::Signature& signature,
+[[nodiscard]] std::string label_notice(const model::Signature& signature,
                                        const table::Table& table);
 
 }  // namespace gradmill::client

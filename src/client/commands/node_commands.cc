@@ -2,9 +2,9 @@
 
 #include <string>
 
+#include "base/program/exit_code.h"
 #include "base/random_id.h"
 #include "client/report/node_tables.h"
-#include "program/exit_code.h"
 
 namespace gradmill::client {
 

@@ -3,16 +3,20 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <sstream>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include <fmt/core.h>
 #include <wire/client_types.h>
 
 #include "base/error.h"
 #include "base/processors.h"
+#include "base/program/exit_code.h"
+#include "client/commands/cluster_model.h"
 #include "client/commands/model_source.h"
 #include "client/commands/prediction_fetching.h"
 #include "client/commands/staging.h"
@@ -21,18 +25,16 @@
 #include "client/report/metric_output.h"
 #include "client/report/output_file.h"
 #include "client/report/prediction_output.h"
-#include "engine/local_prediction.h"
 #include "engine/prediction_job.h"
-#include "exchange/model_format.h"
-#include "program/exit_code.h"
+#include "model/exchange/model_format.h"
+#include "model/scoring.h"
 #include "table/read_table.h"
 #include "wire/json.h"
-#include "wire/prediction_convert.h"
 
 namespace gradmill::client {
 namespace {
 
-/// Computes one model's predictions, either on the cluster or in this process.
+/// Chooses where a request's model runs: on the cluster or in this process.
 class ModelRunner {
  public:
   ModelRunner(const PredictRequest& request, CoordinatorClient& link, const Console& console)
@@ -40,6 +42,10 @@ class ModelRunner {
     if (const std::optional<std::string> file = request.is_local
                                                     ? local_model_file(request.model)
                                                     : resolve_model_file(link, request.model)) {
+      if (!request.nodes.empty()) {
+        throw invalid_input("--node requires a registered model, but " +
+                            console.label_paths(*file) + " is a file");
+      }
       check_distinct_file("--output", request.output, *file, "the model");
       model_.model = console.label_paths(*file);
       load(exchange::read_model_file(*file));
@@ -48,48 +54,34 @@ class ModelRunner {
     // Pin one version for all rows, even if the alias moves in the meantime.
     model_ = resolve_served_model(link, request.model, console);
     const bool needs_all = request.threshold || !request.output.empty();
-    if (needs_all && model_.layout.output_bytes() == 0) {
+    if (!needs_all || model_.layout.output_bytes() > 0) {
+      loaded_ = std::make_shared<const ClusterModel>(link, model_, request.nodes);
+      rows_per_chunk_ = rows_of_part(model_);
+    } else if (request.nodes.empty()) {
       load(fetch_model(link, model_.file));  // Nodes would return only the top probability.
     } else {
-      signature_ = signature_of(link, model_);
+      throw invalid_input("--node: nodes return only the top probability for " +
+                          reference_of(model_) + "; omit --node, or omit --output and --threshold");
     }
   }
 
   [[nodiscard]] const ServedModel& model() const { return model_; }
-  [[nodiscard]] const engine::Signature& signature() const { return signature_; }
+  [[nodiscard]] const model::Signature& signature() const { return loaded_->signature(); }
+  [[nodiscard]] std::size_t rows_per_chunk() const { return rows_per_chunk_; }
 
-  [[nodiscard]] std::size_t rows_per_chunk() const {
-    return local_ ? rows_at_once(model_) : rows_of_part(model_);
-  }
-
-  [[nodiscard]] Predictions predict(const table::Table& table, const engine::Rows& rows) {
-    if (local_) {
-      return local_->predict(table, rows, usable_processors());
-    }
-    const ml::Shard features = signature_.features(table, rows);
-    const RawRows raw = engine::raw_rows(features);
-    ModelPredictions response =
-        wire::predictions_from(link_.call(&Service::predict, [&](auto& rpc_request) {
-          rpc_request.model = reference_of(model_);
-          wire::fill_rows(rpc_request.rows, {&raw, 1});
-        }));
-    if (response.file != model_.file.digest && response.file != Digest{}) {
-      throw Error(ErrorCode::kNotFound,
-                  reference_of(model_) + " was deleted and its name was reused; rows from " +
-                      std::to_string(rows.front() + 1) + " onwards were not predicted");
-    }
-    check_predictions(response.rows.view(model_.layout), raw.rows, model_);
-    return std::move(response.rows);
+  [[nodiscard]] Predictions predict(const model::TableRows& rows) const {
+    return loaded_->predict(rows, options_);
   }
 
   /// Adds the metrics that need every class probability. They are computed locally if the nodes
   /// return only the top probability.
   [[nodiscard]] Metrics with_probability_metrics(Metrics metrics,
                                                  const table::Table& table,
-                                                 const engine::Rows& incomplete) {
+                                                 const model::Rows& incomplete) {
     if (model_.layout.output_bytes() == 0) {
-      metrics.merge(engine::LocalModel(fetch_model(link_, model_.file), reference_of(model_))
-                        .measure(table, usable_processors(), incomplete));
+      const auto local = model::load_model(
+          fetch_model(link_, model_.file), reference_of(model_), model::Probabilities::kAll);
+      metrics.merge(model::measure(*local, table, options_, incomplete));
     }
     return metrics;
   }
@@ -97,16 +89,17 @@ class ModelRunner {
  private:
   void load(formats::ModelFile file) {
     model_.has_encoder = file.metadata.contains("encoder");
-    local_.emplace(std::move(file), reference_of(model_));
-    signature_ = local_->signature();
-    model_.labels = signature_.labels;
-    model_.layout = local_->layout();
+    loaded_ = model::load_model(std::move(file), reference_of(model_), model::Probabilities::kAll);
+    model_.labels = signature().labels;
+    model_.layout = loaded_->layout();
+    rows_per_chunk_ = rows_at_once(model_);
   }
 
   CoordinatorClient& link_;
   ServedModel model_;
-  engine::Signature signature_;
-  std::optional<engine::LocalModel> local_;
+  std::shared_ptr<const model::Model> loaded_;
+  std::size_t rows_per_chunk_ = 1;
+  model::PredictOptions options_ = {.threads = usable_processors()};
 };
 
 /// Accumulates metrics by comparing predictions with the true labels.
@@ -123,9 +116,9 @@ class LabelScorer {
   }
 
   /// Scores the predictions for `rows`. Chunks must be added in row order.
-  void add(const engine::Rows& rows, const PredictionsView& predictions) {
+  void add(const model::Rows& rows, const PredictionsView& predictions) {
     for (; next_ < rows_.size() && rows_[next_] <= rows.back(); ++next_) {
-      engine::add_score(scores_, truth_, next_, predictions.at(rows_[next_] - rows.front()));
+      model::add_score(scores_, truth_, next_, predictions.at(rows_[next_] - rows.front()));
     }
   }
 
@@ -134,26 +127,26 @@ class LabelScorer {
   [[nodiscard]] std::string summary(const Metrics& metrics) const {
     if (metrics.contains("accuracy")) {
       const double accuracy = metrics.at("accuracy");
-      return string_printf("%.0f of %zu rows correct: accuracy %g\n",
-                           accuracy * static_cast<double>(rows_.size()),
-                           rows_.size(),
-                           accuracy);
+      return fmt::format("{:.0f} of {} rows correct: accuracy {:g}\n",
+                         accuracy * static_cast<double>(rows_.size()),
+                         rows_.size(),
+                         accuracy);
     }
     return metrics.contains("rmse")
-               ? string_printf("root mean squared error %g\n", metrics.at("rmse"))
+               ? fmt::format("root mean squared error {:g}\n", metrics.at("rmse"))
                : "";
   }
 
  private:
-  const engine::Rows rows_;  // The rows that have a label.
+  const model::Rows rows_;  // The rows that have a label.
   const ml::Shard truth_;
   evaluation::Scores scores_;
   std::size_t next_ = 0;
 };
 
 table::Table rows_to_predict(const PredictRequest& request,
-                             const engine::Signature& signature,
-                             engine::Rows& incomplete,
+                             const model::Signature& signature,
+                             model::Rows& incomplete,
                              const Console& console) {
   const table::Header& header = signature.encoder.header();
   table::Table table = request.row ? table::parse_table(*request.row, "--row", header.names)
@@ -164,10 +157,10 @@ table::Table rows_to_predict(const PredictRequest& request,
   if (const std::string notice = label_notice(signature, table);
       !request.labelled && !notice.empty()) {
     if (request.row) {
-      throw invalid_input("--row: has " + std::to_string(header.names.size()) +
-                          " columns; the model takes " +
-                          std::to_string(header.names.size() - header.targets.size()) +
-                          "; use --labelled if the row includes the label");
+      throw invalid_input(fmt::format(
+          "--row: has {} columns; the model takes {}; use --labelled if the row includes the label",
+          header.names.size(),
+          header.names.size() - header.targets.size()));
     }
     console.notify(notice);
   }
@@ -182,11 +175,11 @@ std::size_t class_of(const Threshold& threshold, const std::vector<std::string>&
     throw invalid_input("--threshold requires a classifier, but this is a regression model");
   }
   if (threshold.label.empty() && labels.size() != 2) {
-    throw invalid_input("--threshold: the model has " + std::to_string(labels.size()) +
-                        " classes; select one with LABEL=P");
+    throw invalid_input(fmt::format(
+        "--threshold: the model has {} classes; select one with LABEL=P", labels.size()));
   }
   return threshold.label.empty() ? 1
-                                 : engine::find_class_index(labels, threshold.label, "--threshold");
+                                 : model::find_class_index(labels, threshold.label, "--threshold");
 }
 
 void show_saved_predictions(const PredictRequest& request,
@@ -220,7 +213,7 @@ int run(const PredictRequest& request, CoordinatorClient& link, const Console& c
   const ServedModel& model = runner.model();
   const std::size_t positive_class =
       request.threshold ? class_of(*request.threshold, model.labels) : 0;
-  engine::Rows incomplete;
+  model::Rows incomplete;
   const table::Table table = rows_to_predict(request, runner.signature(), incomplete, console);
   std::optional<LabelScorer> scorer;
   if (request.labelled) {
@@ -235,12 +228,11 @@ int run(const PredictRequest& request, CoordinatorClient& link, const Console& c
     if (console.interrupted) {
       return program::kDetached;
     }
-    const engine::Rows rows =
-        engine::rows_from(first, std::min(runner.rows_per_chunk(), table.rows() - first));
-    Predictions predictions = runner.predict(table, rows);
-    engine::invalidate_incomplete_rows(predictions, model.layout, rows, incomplete);
+    const model::Rows rows =
+        model::rows_from(first, std::min(runner.rows_per_chunk(), table.rows() - first));
+    Predictions predictions = runner.predict({&table, rows, incomplete});
     if (request.threshold) {
-      engine::apply_threshold(predictions, model.layout, positive_class, request.threshold->least);
+      model::apply_threshold(predictions, model.layout, positive_class, request.threshold->least);
     }
     output.write(predictions.view(model.layout), static_cast<std::uint32_t>(rows.size()));
     if (scorer) {

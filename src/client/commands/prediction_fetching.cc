@@ -6,21 +6,23 @@
 #include <ostream>
 #include <sstream>
 
+#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 #include <wire/client_types.h>
 
 #include "base/error.h"
 #include "base/plain_text.h"
+#include "base/program/exit_code.h"
 #include "client/commands/job_following.h"
 #include "client/commands/job_reference.h"
+#include "client/commands/model_source.h"
 #include "client/commands/staging.h"
 #include "client/link/lookups.h"
 #include "client/report/formatting.h"
 #include "client/report/json_output.h"
 #include "client/report/output_file.h"
 #include "client/report/prediction_output.h"
-#include "exchange/model_format.h"
-#include "program/exit_code.h"
+#include "model/exchange/model_format.h"
 #include "wire/description.h"
 #include "wire/json.h"
 #include "wire/prediction_convert.h"
@@ -61,14 +63,26 @@ JobPredictions find_predictions(CoordinatorClient& link,
       model);
 }
 
+/// Returns the column names of a model's training table, or generic names if the model was deleted.
+table::Header header_of(const ServedModel& model, CoordinatorClient& link) try {
+  return model::Signature::of(fetch_model(link, model.file), reference_of(model)).encoder.header();
+} catch (const Error& error) {
+  if (error.code() != ErrorCode::kNotFound) {
+    throw;
+  }
+  return model::Signature::plain(model).encoder.header();
+}
+
 /// Streams all of the job's predictions to `to`. Returns nullopt if the user interrupts.
 std::optional<Fetched> fetch(const wire::JobStatus& job,
                              const ServedModel& model,
-                             Format format,
+                             const JobOutputRequest& request,
                              CoordinatorClient& link,
                              std::ostream& to,
                              const std::atomic<bool>& interrupted) {
-  PredictionOutput output(to, model, format);
+  PredictionOutput output = request.output.ends_with(".csv")
+                                ? PredictionOutput(to, model, header_of(model, link))
+                                : PredictionOutput(to, model, request.format);
   std::uint64_t row = 0;
   for (bool ended = false; !ended;) {
     if (interrupted) {
@@ -96,7 +110,7 @@ void show_saved(Format format,
                 const Fetched& fetched,
                 const Console& console) {
   const std::string accuracy =
-      fetched.accuracy ? string_printf(", accuracy %.6f", *fetched.accuracy) : "";
+      fetched.accuracy ? fmt::format(", accuracy {:.6f}", *fetched.accuracy) : "";
   if (format == Format::kJson) {
     wire::JobPredictionsWritten shown;
     shown.job_id = job;
@@ -173,7 +187,7 @@ int write_predictions(const JobOutputRequest& request,
   std::ostringstream file = make_file_buffer();
   const std::optional<Fetched> fetched = fetch(job.status,
                                                model,
-                                               request.format,
+                                               request,
                                                link,
                                                request.output.empty() ? console.out : file,
                                                console.interrupted);
@@ -190,7 +204,7 @@ int write_predictions(const JobOutputRequest& request,
     const std::string path = save_output(request.output, link, console, file.view());
     show_saved(request.format, path, id, model, *fetched, console);
   } else if (fetched->accuracy) {
-    console.err << string_printf("accuracy %.6f\n", *fetched->accuracy) << std::flush;
+    console.err << fmt::format("accuracy {:.6f}\n", *fetched->accuracy) << std::flush;
   }
   if (console.out.flush()) {
     acknowledge_predictions(link, id, fetched->rows);

@@ -17,7 +17,7 @@ void check_prediction_output(const std::string& path);
 ///
 /// Predictions are streamed to stdout, or written to `request.output` once all have arrived. If the
 /// job ends early, this is reported on stderr: stdout keeps the partial results, but no file is
-/// written.
+/// written. A file whose name ends in .csv gets CSV; other output has `request.format`.
 [[nodiscard]] int write_predictions(const JobOutputRequest& request,
                                     const wire::GetJobResponse& job,
                                     CoordinatorClient& link,

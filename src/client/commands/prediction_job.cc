@@ -9,6 +9,7 @@
 #include <wire/client_types.h>
 
 #include "base/error.h"
+#include "base/program/exit_code.h"
 #include "client/commands/job_following.h"
 #include "client/commands/job_reference.h"
 #include "client/commands/model_source.h"
@@ -18,7 +19,6 @@
 #include "client/report/json_output.h"
 #include "client/report/output_file.h"
 #include "client/request/program_name.h"
-#include "program/exit_code.h"
 #include "protocol/specification_check.h"
 #include "wire/description.h"
 #include "wire/json.h"
@@ -113,11 +113,11 @@ int run(const PredictFileRequest& request, CoordinatorClient& link, const Consol
       return code;
     }
     if (!is_written) {
-      static_cast<void>(show_result(*job, request.format, progress, console));
+      static_cast<void>(show_result(*job, request.format, console));
       return program::kJobFailed;
     }
   }
-  const int code = show_result(*job, request.format, progress, console);
+  const int code = show_result(*job, request.format, console);
   if (code != program::kSucceeded && !request.output.empty()) {
     console.notify(request.output,
                    " was not written; fetch the partial results with: ",

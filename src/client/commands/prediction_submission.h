@@ -3,7 +3,7 @@
 
 #include "client/commands/submission.h"
 #include "client/request/request.h"
-#include "engine/signature.h"
+#include "model/signature.h"
 #include "protocol/prediction.h"
 
 namespace gradmill::client {
@@ -13,6 +13,6 @@ namespace gradmill::client {
 /// would reject.
 [[nodiscard]] Submission prepare(const PredictFileRequest& request,
                                  const ServedModel& model,
-                                 const engine::Signature& signature);
+                                 const model::Signature& signature);
 
 }  // namespace gradmill::client

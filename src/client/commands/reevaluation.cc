@@ -7,18 +7,20 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/core.h>
+
 #include "base/error.h"
+#include "base/formats/text.h"
 #include "base/plain_text.h"
 #include "base/processors.h"
 #include "client/commands/model_source.h"
 #include "client/link/lookups.h"
 #include "client/report/formatting.h"
 #include "engine/decimal_separator.h"
-#include "engine/local_prediction.h"
 #include "engine/validation_reuse.h"
-#include "evaluation/outlier_rows.h"
-#include "formats/shard_blob.h"
-#include "formats/text.h"
+#include "model/evaluation/outlier_rows.h"
+#include "model/formats/shard_blob.h"
+#include "model/scoring.h"
 #include "protocol/model_name.h"
 #include "protocol/promotion.h"
 #include "table/read_table.h"
@@ -29,7 +31,7 @@ namespace {
 
 /// Downloads the validation shards of the job that trained `version` and decodes them to a table.
 table::Table validation_rows_of(const wire::ModelDetails& version,
-                                const engine::Signature& signature,
+                                const model::Signature& signature,
                                 CoordinatorClient& link) try {
   if (version.job_id.empty()) {
     throw invalid_input("it was imported and has no validation rows");
@@ -85,7 +87,7 @@ std::string targets_text(const table::Header& header) {
 struct SharedRows {
   table::Table of_newer;
   table::Table of_older;
-  engine::Rows excluded;  ///< Sorted. Skipped in regression; wrong for both classifiers.
+  model::Rows excluded;  ///< Sorted. Skipped in regression; wrong for both classifiers.
 };
 
 /// Throws if a version that matches the columns of `file` by position could get the wrong columns.
@@ -109,21 +111,22 @@ void check_column_positions(const table::Table& file,
 
 /// Reads `file` for both versions in the same way as `predict` would.
 SharedRows rows_of_file(const std::string& file,
-                        const engine::Signature& newer,
-                        const engine::Signature& older) {
+                        const model::Signature& newer,
+                        const model::Signature& older) {
   SharedRows rows;
   rows.of_newer = engine::read_like_training_data(newer.encoder, table::list_table_files(file));
   check_column_positions(rows.of_newer, newer.encoder.header(), older.encoder.header());
   rows.of_older = rows.of_newer;
-  engine::Rows candidate;
-  engine::Rows incumbent;
+  model::Rows candidate;
+  model::Rows incumbent;
   newer.prepare_table(rows.of_newer, file, &candidate);
   older.prepare_table(rows.of_older, file, &incumbent);
   std::ranges::set_union(candidate, incumbent, std::back_inserter(rows.excluded));
   const std::size_t spared = rows.excluded.size() - incumbent.size();
   if (!evaluation::is_small_fraction(spared, rows.of_newer.rows())) {
-    throw invalid_input("it cannot predict " + std::to_string(spared) + " of " +
-                        std::to_string(rows.of_newer.rows()) + " rows that the other version can");
+    throw invalid_input(fmt::format("it cannot predict {} of {} rows that the other version can",
+                                    spared,
+                                    rows.of_newer.rows()));
   }
   return rows;
 }
@@ -131,22 +134,28 @@ SharedRows rows_of_file(const std::string& file,
 /// A model version loaded into this process for comparison.
 struct LoadedVersion {
   LoadedVersion(const wire::ModelDetails& version, CoordinatorClient& link)
-      : details(version),
-        name(version_reference(version.model, version.version)),
-        model(fetch_model(link, file_of(version)), name) {}
+      : details(version), name(version_reference(version.model, version.version)) {
+    formats::ModelFile file = fetch_model(link, file_of(version));
+    const std::vector<double>& deviations = file.standardization.deviation;
+    for (std::size_t n = file.topology.features(); n < deviations.size(); ++n) {
+      deviation = std::max(deviation, deviations[n]);
+    }
+    loaded = model::load_model(std::move(file), name, model::Probabilities::kAll);
+  }
 
-  [[nodiscard]] const table::Encoder& encoder() const { return model.signature().encoder; }
+  [[nodiscard]] const table::Encoder& encoder() const { return loaded->signature().encoder; }
 
   const wire::ModelDetails& details;
   std::string name;
-  engine::LocalModel model;
+  std::shared_ptr<const model::Model> loaded;
+  double deviation = 0;  ///< The largest standard deviation of a target, or 0 if it is unknown.
 };
 
 SharedRows rows_of_job(const LoadedVersion& newer,
                        const LoadedVersion& older,
                        CoordinatorClient& link) {
   SharedRows rows;
-  rows.of_newer = validation_rows_of(newer.details, newer.model.signature(), link);
+  rows.of_newer = validation_rows_of(newer.details, newer.loaded->signature(), link);
   rows.of_older = engine::adapt_validation_rows(rows.of_newer, newer.encoder(), older.encoder());
   return rows;
 }
@@ -174,24 +183,27 @@ SharedRows rows_of_either_job(const LoadedVersion& one,
 /// Excludes the outliers that would dominate a comparison of regression models, and returns notes
 /// for the user. The notes give row numbers only if the rows come from `file`, because the user
 /// does not know the order of a job's validation rows.
-std::string exclude_dominant_outliers(const engine::LocalModel& newer,
-                                      const engine::LocalModel& older,
+std::string exclude_dominant_outliers(const LoadedVersion& newer,
+                                      const LoadedVersion& older,
                                       const std::string& file,
                                       SharedRows& shared) {
-  engine::Rows rows = newer.signature().labelled_rows(shared.of_newer);
+  model::Rows rows = newer.loaded->signature().labelled_rows(shared.of_newer);
   std::erase_if(
       rows, [&](std::uint32_t row) { return std::ranges::binary_search(shared.excluded, row); });
   const std::vector<double> misses =
-      newer.absolute_errors(shared.of_newer, rows, usable_processors());
+      model::absolute_errors(*newer.loaded, shared.of_newer, rows, {usable_processors()});
   // Prefer the smaller deviation: missing-value codes such as -999 may have inflated the larger.
-  const auto [less, more] = std::minmax({newer.deviation(), older.deviation()});
+  const auto [less, more] = std::minmax({newer.deviation, older.deviation});
   const evaluation::OutlierRows found = evaluation::classify_outlier_rows(
-      older.absolute_errors(shared.of_older, rows, usable_processors()),
+      model::absolute_errors(*older.loaded, shared.of_older, rows, {usable_processors()}),
       misses,
       less > 0 ? less : more);
   const auto text_of = [&](const std::vector<std::size_t>& positions) {
-    return std::to_string(positions.size()) + " of " + std::to_string(rows.size()) + " rows" +
-           (file.empty() ? "" : ", for example row " + std::to_string(rows[positions.front()] + 1));
+    return fmt::format(
+        "{} of {} rows{}",
+        positions.size(),
+        rows.size(),
+        file.empty() ? "" : ", for example row " + std::to_string(rows[positions.front()] + 1));
   };
   std::vector<std::size_t> unpredicted = found.against_challenger;
   std::erase_if(unpredicted, [&](std::size_t position) { return !std::isinf(misses[position]); });
@@ -232,18 +244,18 @@ VersionComparison evaluate_both(const LoadedVersion& newer,
                                 const std::string& file) {
   VersionComparison found;
   if (newer.details.labels.empty()) {
-    found.notes = exclude_dominant_outliers(newer.model, older.model, file, rows);
+    found.notes = exclude_dominant_outliers(newer, older, file, rows);
   }
   const std::string& metric = newer.details.metric;
-  const auto measure = [&](const engine::LocalModel& model, const table::Table& table) {
-    Metrics metrics = model.measure(table, usable_processors(), rows.excluded);
+  const auto measure = [&](const LoadedVersion& version, const table::Table& table) {
+    Metrics metrics = model::measure(*version.loaded, table, {usable_processors()}, rows.excluded);
     if (!metrics.contains(metric)) {
       throw invalid_input(metric + " cannot be computed on these rows");
     }
     return metrics;
   };
-  found.of_newer = measure(newer.model, rows.of_newer);
-  found.of_older = measure(older.model, rows.of_older);
+  found.of_newer = measure(newer, rows.of_newer);
+  found.of_older = measure(older, rows.of_older);
   return found;
 }
 
@@ -260,12 +272,12 @@ VersionComparison compare_versions(const LoadedVersion& newer,
                         "; use --force to promote it anyway");
   }
   try {
-    return evaluate_both(newer,
-                         older,
-                         file.empty()
-                             ? rows_of_job(newer, older, link)
-                             : rows_of_file(file, newer.model.signature(), older.model.signature()),
-                         file);
+    return evaluate_both(
+        newer,
+        older,
+        file.empty() ? rows_of_job(newer, older, link)
+                     : rows_of_file(file, newer.loaded->signature(), older.loaded->signature()),
+        file);
   } catch (const Error& error) {
     if (error.code() != ErrorCode::kInvalidInput) {
       throw;

@@ -7,7 +7,9 @@
 
 #include "base/error.h"
 #include "base/processors.h"
+#include "base/program/exit_code.h"
 #include "client/commands/job_following.h"
+#include "client/commands/local_job.h"
 #include "client/commands/staging.h"
 #include "client/commands/submission.h"
 #include "client/link/lookups.h"
@@ -19,10 +21,7 @@
 #include "client/report/report.h"
 #include "client/report/schema_table.h"
 #include "client/request/program_name.h"
-#include "engine/budget.h"
-#include "engine/local_training.h"
-#include "exchange/model_format.h"
-#include "program/exit_code.h"
+#include "model/exchange/model_format.h"
 #include "protocol/model_name.h"
 #include "protocol/specification_check.h"
 #include "wire/wire_convert.h"
@@ -85,8 +84,10 @@ std::string model_of(const TrainRequest& request) {
 }
 
 SubmitOptions submit_options_of(const TrainRequest& request, const Console& console) {
-  SubmitOptions options = {
-      .model = model_of(request), .priority = request.priority, .inputs = request.stored_inputs};
+  SubmitOptions options = {.model = model_of(request),
+                           .priority = request.priority,
+                           .inputs = request.stored_inputs,
+                           .nodes = request.nodes};
   if (options.inputs.size() > kFilesPerCallMax) {
     console.print_line("warning: the lineage records only the first ", kFilesPerCallMax, " files");
     options.inputs.resize(kFilesPerCallMax);
@@ -100,13 +101,15 @@ int threads_of(const TrainRequest& request) {
 
 /// Estimates how many tasks the cluster runs in parallel. Nodes on the coordinator's machine can
 /// have more slots than it has cores, so they are capped, assuming that it resembles this machine.
-int cluster_parallelism(CoordinatorClient& link) {
+int cluster_parallelism(CoordinatorClient& link, const NodeFilter& filter) {
   int local_slots = 0;
   int remote_slots = 0;
   for (const wire::NodeStatus& node : find_nodes(link)) {
     const std::optional<Address> address = parse_address(node.node);
-    (address && is_loopback(address->host) ? local_slots : remote_slots) +=
-        node.state == wire::NodeState::ALIVE ? node.slots : 0;
+    if (node.state == wire::NodeState::ALIVE && address &&
+        allows_node(filter, node.name, *address)) {
+      (is_loopback(address->host) ? local_slots : remote_slots) += node.slots;
+    }
   }
   return remote_slots + std::min(local_slots, usable_processors());
 }
@@ -121,7 +124,8 @@ engine::TrainingOptions make_training_options(const TrainRequest& request,
     options.init_from += ".safetensors";
   }
   if (request.time.count() > 0) {
-    const int slots = request.is_local ? threads_of(request) : cluster_parallelism(link);
+    const int slots =
+        request.is_local ? threads_of(request) : cluster_parallelism(link, request.nodes);
     options.budget = request.time * std::max(1, slots);
     options.given.erase("search");
     options.rule.search = 0;
@@ -129,61 +133,11 @@ engine::TrainingOptions make_training_options(const TrainRequest& request,
   return options;
 }
 
-Progress progress_of(const engine::TrainingJob& job, const Console& console) {
-  Progress progress(console.err, console.columns);
-  if (const ml::TrainingRule& rule = job.specification.training().rule; rule.search > 0) {
-    progress.set_round_costs(engine::estimate_fit_costs(rule, job.schema.rows));
-  }
-  return progress;
-}
-
 void add_submission_details(FollowedJob& followed, const engine::TrainingJob& job) {
   followed.table = job.schema;
   candidates_to_json(job.specification.training().rule, followed.rounds)
       .get_to(followed.candidates);
   followed.is_cross_validated = job.specification.training().validation.empty();
-}
-
-/// Runs the job in this process and fills in `followed` as a coordinator would. Moves the blobs out
-/// of `job`.
-engine::LocalResult run_local_job(engine::TrainingJob& job,
-                                  int threads,
-                                  FollowedJob& followed,
-                                  Progress& progress,
-                                  const Console& console) {
-  const TrainingPlan& plan = job.specification.training();
-  wire::JobStatus& status = followed.status;
-  status.kind = plan.rule.search > 0 ? "search" : plan.is_ensemble() ? "ensemble" : "training";
-  status.state = wire::JobState::RUNNING;
-  status.rounds = static_cast<std::int32_t>(plan.rounds);
-  status.exact = true;
-  status.job_digest = wire::to_wire(job_digest(job.specification));
-  progress.show(followed);
-  const auto show = [&](const engine::LocalRound& round) {
-    wire::RoundReport& report = followed.rounds.emplace_back();
-    status.round = report.round = static_cast<std::int32_t>(round.round);
-    report.seconds = round.seconds;
-    report.tasks.emplace_back().loss = round.loss;
-    if (round.validation_error) {
-      report.__set_validation_error(*round.validation_error);
-    }
-    status.__set_seconds(status.seconds + round.seconds);
-    progress.show(followed);
-  };
-  engine::LocalResult result = engine::train_locally(
-      {job.specification, std::exchange(job.blobs, {}), {}}, {threads, console.stop, show});
-  status.state = wire::JobState::SUCCEEDED;
-  status.reason = "succeeded";
-  if (plan.takes_best_round()) {
-    status.__set_best_round(static_cast<std::int32_t>(result.outcome.round));
-  }
-  status.__set_parameters_sha256(wire::to_wire(result.weights.ref.digest));
-  status.parameters_bytes = static_cast<std::int64_t>(result.weights.ref.bytes);
-  status.metrics = result.outcome.metrics;
-  status.doubt = result.warning;
-  progress.show(followed);
-  progress.finish();
-  return result;
 }
 
 /// Validates --output. Called again after training, because a file may have appeared since.
@@ -230,9 +184,7 @@ int train_in_process(const TrainRequest& request,
                      const Console& console) {
   write_summary(console.err, job.schema);
   FollowedJob followed;
-  Progress progress = progress_of(job, console);
-  const engine::LocalResult result =
-      run_local_job(job, threads_of(request), followed, progress, console);
+  const engine::LocalResult result = run_local_job(job, threads_of(request), followed, console);
   if (result.diverged) {
     throw Error(ErrorCode::kFailed,
                 "training diverged: the loss is not finite; try a smaller --learning-rate; " +
@@ -251,7 +203,7 @@ int train_in_process(const TrainRequest& request,
     lock.close();
     followed.output = path;
     add_submission_details(followed, job);
-    return show_result(followed, request.format, progress, console);
+    return show_result(followed, request.format, console);
   }
   const std::filesystem::path path = partial_model_path(request.output);
   write_model_with_fallback(request, path, job.specification, followed, result.weights);
@@ -301,7 +253,7 @@ int train_on_cluster(const TrainRequest& request,
     return program::kSucceeded;
   }
 
-  Progress progress = progress_of(prepared, console);
+  Progress progress(console.err, console.columns);
   std::optional<FollowedJob> job = follow_submitted(
       link,
       {.job = request.job,
@@ -341,7 +293,7 @@ int train_on_cluster(const TrainRequest& request,
                    request.job,
                    " --output FILE");
   }
-  int code = show_result(*job, request.format, progress, console);
+  int code = show_result(*job, request.format, console);
   if (code == program::kSucceeded && !is_written) {
     code = program::kJobFailed;
   }

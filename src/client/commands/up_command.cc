@@ -6,17 +6,18 @@
 #include <filesystem>
 #include <list>
 
+#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include "base/error.h"
 #include "base/processors.h"
+#include "base/program/arguments.h"
+#include "base/program/child_process.h"
+#include "base/program/thread_options.h"
 #include "client/report/json_output.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
-#include "program/arguments.h"
-#include "program/child_process.h"
-#include "program/thread_options.h"
-#include "rpc/listener.h"
+#include "net/rpc/listener.h"
 
 namespace gradmill::client {
 namespace {
@@ -29,14 +30,13 @@ std::string port_or(const std::optional<std::uint16_t>& requested, std::uint16_t
 }
 
 std::vector<std::string> coordinator_arguments(const UpRequest& request) {
-  // Nodes get new ports on each run, so have the coordinator forget the previous ones quickly.
+  // Nodes get new ports on each run, so the nodes of the previous run never come back.
   std::vector<std::string> words = {program::sibling_executable("coordinator"),
                                     port_or(request.port, 9000),
                                     "load-balancing",
                                     "--http",
                                     port_or(request.http_port, 9080),
-                                    "--forget-after",
-                                    "20s"};
+                                    "--forget-joined"};
   if (!request.state_directory.empty()) {
     words.insert(words.end(), {"--state-dir", std::filesystem::absolute(request.state_directory)});
   }
@@ -56,6 +56,8 @@ std::list<program::ChildProcess> start_nodes(int requested, const std::string& c
     nodes.emplace_back(std::vector<std::string>{program::sibling_executable("compute_node"),
                                                 "0",
                                                 "0",
+                                                "--name",
+                                                fmt::format("local-{}", n + 1),
                                                 "--slots",
                                                 slots,
                                                 "--join",

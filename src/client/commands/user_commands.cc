@@ -3,6 +3,7 @@
 #include <array>
 #include <vector>
 
+#include "base/program/password_prompt.h"
 #include "client/link/coordinator_client.h"
 #include "client/report/console.h"
 #include "client/report/formatting.h"
@@ -10,7 +11,6 @@
 #include "client/report/table.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
-#include "program/password_prompt.h"
 #include "wire/json.h"
 
 namespace gradmill::client {

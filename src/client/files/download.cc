@@ -5,6 +5,7 @@
 #include <iterator>
 #include <map>
 
+#include "base/checksum.h"
 #include "client/files/chunk_plan.h"
 #include "client/files/local_file.h"
 #include "wire/wire_convert.h"
@@ -65,7 +66,8 @@ std::vector<NeededChunk> needed_chunks(const std::vector<wire::FileManifest>& ma
 std::string fetch_chunk(CoordinatorClient& link, const BlobRef& chunk, const FileRef& file) try {
   wire::GetFileChunkResponse response = link.call(
       &Service::getFileChunk, [&](auto& request) { request.chunk = wire::to_wire(chunk); });
-  if (BlobRef{sha256(response.data), response.data.size()} != chunk) {
+  if (response.data.size() != chunk.bytes ||
+      checksum(response.data) != static_cast<std::uint64_t>(response.checksum)) {
     throw Error(ErrorCode::kFailed, "the data was corrupted in transit; try again");
   }
   return std::move(response.data);

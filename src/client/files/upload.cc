@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "base/checksum.h"
 #include "client/files/chunk_plan.h"
 #include "client/files/local_file.h"
 #include "protocol/file_name.h"
@@ -60,12 +61,12 @@ class Uploader {
       sources_[segment.file].read(segment.file_offset,
                                   {data.data() + segment.chunk_offset, segment.bytes});
     }
-    const BlobRef ref = {sha256(data), data.size()};
-    connection.call(&Service::putFileChunk, [&](auto& request) {
-      request.digest = wire::to_wire(ref.digest);
-      request.data = std::move(data);
-    });
-    return ref;
+    const wire::PutFileChunkResponse response =
+        connection.call(&Service::putFileChunk, [&](auto& request) {
+          request.checksum = static_cast<std::int64_t>(checksum(data));
+          request.data = std::move(data);
+        });
+    return wire::blob_from(response.chunk, "the stored chunk");
   }
 
   /// Describes as many files as one call allows, starting with the file `first`.

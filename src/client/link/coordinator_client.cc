@@ -2,9 +2,9 @@
 
 #include <future>
 
-#include "rpc/blob_transfer.h"
-#include "rpc/closed_by_server.h"
-#include "rpc/deadline_exceeded.h"
+#include "net/rpc/blob_transfer.h"
+#include "net/rpc/closed_by_server.h"
+#include "net/rpc/deadline_exceeded.h"
 #include "wire/wire_convert.h"
 
 namespace gradmill::client {

@@ -6,6 +6,8 @@
 #include <string>
 #include <utility>
 
+#include <fmt/core.h>
+
 #include "client/report/formatting.h"
 #include "client/report/table.h"
 #include "ml/search.h"
@@ -66,7 +68,7 @@ void write_candidates(std::ostream& to, const nlohmann::ordered_json& candidates
            field) {  // A scalar iterates as a one-element array.
         cell += (cell.empty() ? "" : ", ") + (value.is_boolean()
                                                   ? value.get<bool>() ? "yes" : "no"
-                                                  : string_printf("%.4g", value.get<double>()));
+                                                  : fmt::format("{:.4g}", value.get<double>()));
       }
     }
     table.add(std::move(cells));

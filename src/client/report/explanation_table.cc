@@ -3,6 +3,7 @@
 #include <ostream>
 #include <string>
 
+#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include "base/plain_text.h"
@@ -43,7 +44,7 @@ void write_explanation(std::ostream& to, const wire::ExplainJobResponse& job, Fo
                std::to_string(node.offers),
                std::to_string(node.queued),
                std::to_string(node.tasks),
-               node.__isset.recent_share ? string_printf("%.0f %%", 100 * node.recent_share) : "",
+               node.__isset.recent_share ? fmt::format("{:.0f} %", 100 * node.recent_share) : "",
                node.reason.empty() ? node.message : node.reason + ": " + node.message});
   }
   table.write(to);

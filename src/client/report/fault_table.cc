@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <string>
 
+#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include "client/report/formatting.h"
@@ -23,14 +24,14 @@ std::vector<std::string> row(const wire::FaultReport& report) {
   const wire::FaultSettings& faults = report.faults;
   const wire::FaultCounts& injected = report.injected;
   const auto share = [](double value, std::int64_t injection_count) {
-    return cell(value > 0, string_printf("%g", value), injection_count);
+    return cell(value > 0, fmt::format("{:g}", value), injection_count);
   };
   return {report.server,
           share(faults.drop_requests, injected.drop_requests),
           share(faults.drop_replies, injected.drop_replies),
           cell(faults.delay_ms > 0, std::to_string(faults.delay_ms) + " ms", injected.delay),
           share(faults.corrupt, injected.corrupt),
-          cell(faults.slow > 1, string_printf("%g x", faults.slow), injected.slow),
+          cell(faults.slow > 1, fmt::format("{:g} x", faults.slow), injected.slow),
           cell(faults.crash_after > 0, std::to_string(faults.crash_after), 0),
           report.problem};
 }

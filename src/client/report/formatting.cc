@@ -1,7 +1,10 @@
 #include "client/report/formatting.h"
 
+#include <array>
 #include <cstddef>
 #include <ctime>
+
+#include <fmt/core.h>
 
 namespace gradmill::client {
 
@@ -10,15 +13,15 @@ std::string time_text(double seconds) {
   constexpr double kHour = 60 * kMinute;
   constexpr double kDay = 24 * kHour;
   if (seconds < kMinute) {
-    return string_printf("%.0f s", seconds);
+    return fmt::format("{:.0f} s", seconds);
   }
   if (seconds < kHour) {
-    return string_printf("%.0f min", seconds / kMinute);
+    return fmt::format("{:.0f} min", seconds / kMinute);
   }
   if (seconds < kDay) {
-    return string_printf("%.1f h", seconds / kHour);
+    return fmt::format("{:.1f} h", seconds / kHour);
   }
-  return string_printf("%.1f d", seconds / kDay);
+  return fmt::format("{:.1f} d", seconds / kDay);
 }
 
 std::string duration_text(double seconds) {
@@ -28,17 +31,18 @@ std::string duration_text(double seconds) {
     // What would be printed as 1000 belongs to the next unit.
     if (value < 999.5) {
       const int digits = unit == kUnits.front() || value >= 99.95 ? 0 : value >= 9.995 ? 1 : 2;
-      return string_printf("%.*f %s", digits, value, unit);
+      return fmt::format("{:.{}f} {}", value, digits, unit);
     }
     value /= 1000;
   }
-  return string_printf("%.*f s", value >= 99.95 ? 0 : value >= 9.995 ? 1 : 2, value);
+  return fmt::format("{:.{}f} s", value, value >= 99.95 ? 0 : value >= 9.995 ? 1 : 2);
 }
 
 std::string error_text(double error) {
   constexpr double kMin = 1e-4;
   constexpr double kMax = 1e6;
-  return string_printf(error == 0 || (error >= kMin && error < kMax) ? "%.6f" : "%g", error);
+  return error == 0 || (error >= kMin && error < kMax) ? fmt::format("{:.6f}", error)
+                                                       : fmt::format("{:g}", error);
 }
 
 std::string bytes_text(std::uint64_t bytes) {
@@ -53,7 +57,7 @@ std::string bytes_text(std::uint64_t bytes) {
     value /= 1000;
     ++unit;
   }
-  return string_printf("%.1f %s", value, kUnits[unit]);
+  return fmt::format("{:.1f} {}", value, kUnits[unit]);
 }
 
 std::string local_time_text(std::int64_t ms) {

@@ -1,21 +1,10 @@
 // Formatting numbers, sizes and times.
 #pragma once
 
-#include <algorithm>
-#include <array>
 #include <cstdint>
-#include <cstdio>
 #include <string>
 
 namespace gradmill::client {
-
-/// Formats like printf and returns the result, truncated to 255 bytes.
-template <class... A>
-[[nodiscard]] std::string string_printf(const char* format, A... values) {
-  std::array<char, 256> text{};
-  const int length = std::snprintf(text.data(), text.size(), format, values...);
-  return {text.data(), static_cast<std::size_t>(std::clamp(length, 0, 255))};
-}
 
 /// Formats a long duration coarsely, for example "3 s", "5 min", "1.5 h" or "2.0 d".
 [[nodiscard]] std::string time_text(double seconds);

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include "base/plain_text.h"
@@ -14,6 +15,7 @@
 #include "client/report/formatting.h"
 #include "client/report/json_output.h"
 #include "client/report/prediction_report.h"
+#include "client/report/progress.h"
 #include "client/report/table.h"
 #include "ml/hyperparameters.h"
 #include "protocol/model_metadata.h"
@@ -48,7 +50,7 @@ std::string time_or_empty(std::int64_t ms) { return ms == 0 ? "" : local_time_te
 /// Formats the time from submission to completion, or returns an empty string for an active job.
 std::string time_taken_text(const wire::JobSummary& job) {
   return !job.__isset.seconds ? ""
-         : job.seconds < 60   ? string_printf("%.1f s", job.seconds)
+         : job.seconds < 60   ? fmt::format("{:.1f} s", job.seconds)
                               : time_text(job.seconds);
 }
 
@@ -89,6 +91,13 @@ Properties properties_of(const JobSpecification& job) {
   return all;
 }
 
+std::string fit_text(const wire::FitStatus& fit) {
+  return fmt::format("{:.0f} %{}{}",
+                     100 * fit.fraction,
+                     fit.node.empty() ? "" : " on " + fit.node,
+                     latest_epoch_text(fit));
+}
+
 /// Lists the state and progress of a job.
 Properties properties_of(const wire::JobStatus& job) {
   Properties all = {{"job", job.job_id}, {"kind", job.kind}, {"state", wire::word_of(job.state)}};
@@ -113,9 +122,14 @@ Properties properties_of(const wire::JobStatus& job) {
     add("batch size", std::to_string(rows.batch_size));
     add("model", model_text(rows));
   } else {
-    add(FollowedJob{job, {}}.step(), done_of(job.round, job.rounds));
+    const FollowedJob followed{job, {}};
+    add(followed.step(), done_of(job.round, job.rounds));
     if (!has_ended(job.state)) {
-      add("shards", done_of(job.shards_done, job.shards));
+      add("shards", followed.is_ensemble() ? "" : done_of(job.shards_done, job.shards));
+      add("progress", followed.is_ensemble() ? fmt::format("{:.0f} %", 100 * job.progress) : "");
+    }
+    for (const wire::FitStatus& fit : job.fits) {
+      all.emplace_back(fmt::format("{} {}", followed.step(), fit.fit), fit_text(fit));
     }
     add("best round", job.__isset.best_round ? std::to_string(job.best_round) : "");
     add("exact", yes_or_no(job.exact));
@@ -245,6 +259,7 @@ void write_details(std::ostream& to,
     }
     json["priority"] = job.priority;
     json["weight"] = job.weight;
+    json["node_filter"] = job.nodes;
     json["specification"] = as_json(specification);
     if (!candidates.empty()) {
       json["candidates"] = candidates;
@@ -258,6 +273,9 @@ void write_details(std::ostream& to,
   }
   all.emplace_back("priority", std::to_string(job.priority));
   all.emplace_back("weight", std::to_string(job.weight));
+  if (!job.nodes.empty()) {
+    all.emplace_back("node filter", fmt::format("{}", fmt::join(job.nodes, ",")));
+  }
   for (auto& property : properties_of(specification)) {
     all.push_back(std::move(property));
   }

@@ -3,6 +3,8 @@
 #include <cmath>
 #include <optional>
 
+#include <fmt/core.h>
+
 #include "client/report/formatting.h"
 
 namespace gradmill::client {
@@ -12,7 +14,7 @@ std::string metrics_text(const Metrics& metrics) {
   for (const Metric& metric : kMetrics) {
     if (const std::optional<double> value = value_of(metric, metrics)) {
       text += (text.empty() ? "" : ", ") + std::string(metric.name) +
-              string_printf(std::abs(*value) < 1000 ? " %.4g" : " %.7g", *value);
+              fmt::format(" {:.{}g}", *value, std::abs(*value) < 1000 ? 4 : 7);
     }
   }
   return text;

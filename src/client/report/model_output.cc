@@ -18,8 +18,8 @@
 #include "base/error.h"
 #include "client/report/output_file.h"
 #include "client/request/store_path.h"
-#include "evaluation/trained_model.h"
-#include "exchange/model_format.h"
+#include "model/evaluation/trained_model.h"
+#include "model/exchange/model_format.h"
 #include "wire/wire_convert.h"
 
 namespace gradmill::client {

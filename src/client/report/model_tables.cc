@@ -7,6 +7,7 @@
 #include <ostream>
 #include <utility>
 
+#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include "base/plain_text.h"
@@ -127,14 +128,14 @@ std::string truncated_list(std::vector<std::string> values) {
 std::string input_text(const table::NumericInput& input) {
   std::string text = !input.date_format.empty() ? "format " + input.date_format
                      : input.is_clipped
-                         ? string_printf("mean %.6g, std %.6g", input.mean, input.deviation)
-                     : input.mean != 0 ? string_printf("minus %.15g", input.mean)
+                         ? fmt::format("mean {:.6g}, std {:.6g}", input.mean, input.deviation)
+                     : input.mean != 0 ? fmt::format("minus {:.15g}", input.mean)
                                        : "unscaled";
-  text += input.edges.empty() ? "" : string_printf(", %zu bins", input.edges.size() - 1);
-  text += input.periods.empty() ? "" : string_printf(", %zu cycles", input.periods.size());
+  text += input.edges.empty() ? "" : fmt::format(", {} bins", input.edges.size() - 1);
+  text += input.periods.empty() ? "" : fmt::format(", {} cycles", input.periods.size());
   return text + (input.has_missing_indicator
-                     ? string_printf("; missing values: imputed with %.6g, plus an indicator",
-                                     input.median.value_or(0))
+                     ? fmt::format("; missing values: imputed with {:.6g}, plus an indicator",
+                                   input.median.value_or(0))
                      : "");
 }
 
@@ -211,7 +212,7 @@ void write_confusion(std::ostream& to, const wire::ModelDetails& model) {
     table.add({plain_value(model.labels.at(static_cast<std::size_t>(count.label))),
                plain_value(model.labels.at(static_cast<std::size_t>(count.predicted))),
                std::to_string(count.rows),
-               string_printf("%.1f %%", 100 * share)});
+               fmt::format("{:.1f} %", 100 * share)});
   }
   table.write(to);
 }

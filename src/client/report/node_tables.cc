@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include "client/report/formatting.h"
@@ -20,14 +21,14 @@ std::string ago_text(bool is_known, double seconds) {
   if (!is_known) {
     return "never";
   }
-  return (seconds < kMinute ? string_printf("%.1f s", seconds) : time_text(seconds)) + " ago";
+  return (seconds < kMinute ? fmt::format("{:.1f} s", seconds) : time_text(seconds)) + " ago";
 }
 
-/// Describes a task by its batch (prediction) or by its round and shard (training).
+/// Describes a task by its batch, its fit, or its round and shard.
 std::string task_text(const wire::NodeTask& task) {
-  const std::string number = std::to_string(task.shard);
-  return task.kind == "prediction" ? "batch " + number
-                                   : "round " + std::to_string(task.round) + " shard " + number;
+  return task.kind == "training"
+             ? fmt::format("round {} shard {}", task.round, task.shard)
+             : fmt::format("{} {}", task.kind == "prediction" ? "batch" : "fit", task.shard);
 }
 
 void write_in_json(std::ostream& to, const std::vector<wire::NodeStatus>& nodes) {
@@ -46,19 +47,30 @@ void write_nodes(std::ostream& to, const std::vector<wire::NodeStatus>& nodes, F
     return;
   }
   Table table = {{"NODE"},
+                 {"NAME"},
                  {"STATE"},
                  {"SOURCE"},
                  {"SLOTS", Table::Align::kRight},
                  {"RUNNING", Table::Align::kRight},
+                 {"CPU", Table::Align::kRight},
+                 {"MEMORY", Table::Align::kRight},
+                 {"TRAFFIC", Table::Align::kRight},
                  {"LAST SEEN", Table::Align::kRight},
+                 {"MODELS"},
                  {"PROBLEM"}};
   for (const wire::NodeStatus& node : nodes) {
+    const bool is_alive = node.state == wire::NodeState::ALIVE;  // Otherwise its usage is stale.
     table.add({node.node,
+               node.name,
                wire::word_of(node.state),
                wire::word_of(node.source),
                std::to_string(node.slots),
                std::to_string(node.running),
+               is_alive ? fmt::format("{:.0f} %", node.cpu_percent) : "",
+               is_alive ? bytes_text(static_cast<std::uint64_t>(node.memory_bytes)) : "",
+               is_alive ? bytes_text(static_cast<std::uint64_t>(node.bytes_per_second)) + "/s" : "",
                ago_text(node.__isset.heard_seconds_ago, node.heard_seconds_ago),
+               fmt::format("{}", fmt::join(node.models, ",")),
                node.trouble});
   }
   table.write(to);

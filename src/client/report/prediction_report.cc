@@ -1,5 +1,6 @@
 #include "client/report/prediction_report.h"
 
+#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include "client/report/formatting.h"
@@ -26,6 +27,7 @@ ordered_json job_to_json(ordered_json job) {
                                              "rounds",
                                              "shards",
                                              "shards_done",
+                                             "fits",
                                              "best_round",
                                              "validation_error",
                                              "exact",
@@ -61,9 +63,9 @@ ordered_json plan_to_json(const JobSpecification& job) {
 
 std::string prediction_summary(const wire::JobStatus& job) {
   return std::to_string(job.prediction.rows_done) + " rows predicted in " +
-         string_printf("%.2f s", job.seconds) +
+         fmt::format("{:.2f} s", job.seconds) +
          (job.prediction.__isset.accuracy
-              ? string_printf(", accuracy %.6f", job.prediction.accuracy)
+              ? fmt::format(", accuracy {:.6f}", job.prediction.accuracy)
               : "");
 }
 

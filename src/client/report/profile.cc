@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <map>
 
+#include <fmt/core.h>
+
 #include "client/report/formatting.h"
 #include "client/request/program_name.h"
 
@@ -82,7 +84,7 @@ void set_shares(JobProfile& profile) {
   }
 }
 
-std::string percent(double share) { return string_printf("%.0f %%", share * 100); }
+std::string percent(double share) { return fmt::format("{:.0f} %", share * 100); }
 
 /// Returns the ratio of the slowest node's time per row to the fastest node's.
 double speed_imbalance(const JobProfile& profile) {
@@ -144,8 +146,8 @@ std::string advice_on_waits(const JobProfile& profile, const wire::GetJobRespons
   }
   if (speed_imbalance(profile) > 1.5) {
     return lost +
-           string_printf(": the slowest node takes %.1f times as long per row as the fastest",
-                         speed_imbalance(profile)) +
+           fmt::format(": the slowest node takes {:.1f} times as long per row as the fastest",
+                       speed_imbalance(profile)) +
            "; remove it or give it smaller shards.";
   }
   return lost + explain_idle_nodes(job);
@@ -187,10 +189,6 @@ std::string tuning_advice(const JobProfile& profile, const wire::GetJobResponse&
     return "No round has completed yet.";
   }
   const std::size_t nodes = profile.nodes.size();
-  if (job.status.kind == "ensemble" || job.status.kind == "search") {
-    return "Each round of this job trains one network. The networks train in parallel, so more "
-           "slots help, up to one slot per network.";
-  }
   if (nodes == 1) {
     return "One node did all the work; a second node could halve the " +
            percent(profile.compute_share) + " of the time spent computing.";
@@ -198,7 +196,7 @@ std::string tuning_advice(const JobProfile& profile, const wire::GetJobResponse&
   const double each =
       profile.compute_share * profile.seconds / static_cast<double>(profile.rounds.size());
   if (each < kShortRound && profile.compute_share < 0.5) {
-    return string_printf("A node computes only %.2f ms per round", each * 1000) +
+    return fmt::format("A node computes only {:.2f} ms per round", each * 1000) +
            "; longer rounds (more --epochs or --steps-per-round, fewer <rounds>) would amortise"
            " the round-trip latency.";
   }

@@ -8,6 +8,7 @@
 #include <memory>
 #include <vector>
 
+#include <fmt/core.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 
@@ -55,7 +56,7 @@ std::string lines(const JobProfile& profile, const Add& add) {
     }
     text += std::to_string(profile.rounds[bar.first].round);
     for (const double sum : sums) {
-      text += string_printf(" %.6f", 1000 * sum / static_cast<double>(bar.end - bar.first));
+      text += fmt::format(" {:.6f}", 1000 * sum / static_cast<double>(bar.end - bar.first));
     }
     text += '\n';
   }

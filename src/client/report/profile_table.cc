@@ -2,6 +2,7 @@
 
 #include <ostream>
 
+#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include "client/report/formatting.h"
@@ -57,7 +58,7 @@ void write_json_profile(std::ostream& to,
   write_json(to, json);
 }
 
-std::string seconds_text(double seconds) { return string_printf("%.6f", seconds); }
+std::string seconds_text(double seconds) { return fmt::format("{:.6f}", seconds); }
 
 void add_rows(Table& table, const std::string& round, const std::vector<NodeProfile>& nodes) {
   for (const NodeProfile& node : nodes) {
@@ -108,18 +109,18 @@ void write_profile(std::ostream& to,
   add_rows(table, "all", profile.nodes);
   add_coordinator(table, "all", profile.aggregate, profile.validate);
   table.write(to);
-  to << string_printf("%zu rounds in %.3f s: ", rounds, profile.seconds)
-     << string_printf("%.0f rows/s; one node alone computes %.0f rows/s\n",
-                      profile.rate,
-                      profile.baseline_rate)
-     << string_printf("speed-up %.2f with %zu nodes: computing %.0f %%, ",
-                      profile.speedup(),
-                      profile.nodes.size(),
-                      profile.compute_share * 100)
-     << string_printf("transfer %.0f %%, averaging %.0f %%, waiting %.0f %% of their time\n",
-                      profile.transfer_share * 100,
-                      profile.aggregate_share * 100,
-                      profile.wait_share * 100)
+  to << fmt::format("{} rounds in {:.3f} s: ", rounds, profile.seconds)
+     << fmt::format("{:.0f} rows/s; one node alone computes {:.0f} rows/s\n",
+                    profile.rate,
+                    profile.baseline_rate)
+     << fmt::format("speed-up {:.2f} with {} nodes: computing {:.0f} %, ",
+                    profile.speedup(),
+                    profile.nodes.size(),
+                    profile.compute_share * 100)
+     << fmt::format("transfer {:.0f} %, averaging {:.0f} %, waiting {:.0f} % of their time\n",
+                    profile.transfer_share * 100,
+                    profile.aggregate_share * 100,
+                    profile.wait_share * 100)
      << tuning_advice(profile, job) << '\n'
      << std::flush;
 }

@@ -3,20 +3,23 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdint>
-#include <numeric>
 #include <ostream>
 #include <utility>
 
+#include <fmt/core.h>
+
 #include "base/plain_text.h"
+#include "base/program/plain_output.h"
 #include "client/report/formatting.h"
 #include "client/request/program_name.h"
-#include "program/plain_output.h"
 #include "wire/status_convert.h"
 
 namespace gradmill::client {
 namespace {
 
-using Clock = std::chrono::steady_clock;
+// A log shows early that a long fit is advancing, and then only occasionally.
+constexpr std::chrono::seconds kFirstEpochLine{1};
+constexpr std::chrono::seconds kEpochLineInterval{10};
 
 double share_of(std::int64_t done, std::int64_t all) {
   return std::clamp(
@@ -26,7 +29,7 @@ double share_of(std::int64_t done, std::int64_t all) {
 double share_of(const wire::PredictionStatus& rows) { return share_of(rows.rows_done, rows.rows); }
 
 std::string bar_of(double share) {
-  constexpr unsigned kBar = 24;
+  constexpr unsigned kBar = 16;
   const auto full = static_cast<std::size_t>(share * kBar);
   return '[' + std::string(full, '#') + std::string(kBar - full, '.') + ']';
 }
@@ -46,16 +49,50 @@ std::string state_text(const wire::JobStatus& status) {
   }
 }
 
+/// Returns the completed fraction of a job, from 0 to 1.
+double fraction_done(const FollowedJob& job) {
+  const wire::JobStatus& status = job.status;
+  if (status.__isset.prediction) {
+    return share_of(status.prediction);
+  }
+  if (job.is_ensemble()) {
+    return status.progress > 0 ? std::min(status.progress, 1.0) : 0;
+  }
+  const auto finished = static_cast<double>(job.rounds.size());
+  const double in_round = status.round > finished ? share_of(status.shards_done, status.shards) : 0;
+  return std::min(1.0, (finished + in_round) / std::max(1, status.rounds));
+}
+
+/// Returns the first unfinished fit that has made progress, or null.
+const wire::FitStatus* current_fit(const wire::JobStatus& status) {
+  const auto found = std::find_if(status.fits.begin(), status.fits.end(), [](const auto& fit) {
+    return fit.fraction > 0 && fit.fraction < 1;
+  });
+  return found == status.fits.end() ? nullptr : &*found;
+}
+
 }  // namespace
 
-Progress::Progress(std::ostream& to, unsigned columns) : to_(to), columns_(columns) {}
+std::string latest_epoch_text(const wire::FitStatus& fit) {
+  if (fit.curve.empty()) {
+    return "";
+  }
+  const wire::EpochMetrics& last = fit.curve.back();
+  return fmt::format(", epoch {}, loss {:.3g}, error {:.3g}",
+                     last.epoch,
+                     last.training_loss,
+                     last.validation_error);
+}
+
+Progress::Progress(std::ostream& to, unsigned columns, TimeSource now)
+    : to_(to), columns_(columns), now_(std::move(now)) {}
 
 void Progress::show(const FollowedJob& job) {
-  const wire::JobStatus& status = job.status;
-  if (status.state != wire::JobState::RUNNING) {
-    started_ = {};  // Estimate the remaining time only from the current run.
-  } else if (started_ == Clock::time_point{}) {
-    started_ = Clock::now();
+  if (job.status.state != wire::JobState::RUNNING) {
+    started_.reset();  // Estimate the remaining time only from the current run.
+  } else if (!started_) {
+    started_ = now_();
+    next_epoch_line_ = *started_ + kFirstEpochLine;
     fraction_at_start_ = fraction_done(job);
   }
   if (columns_ > 0) {
@@ -65,25 +102,29 @@ void Progress::show(const FollowedJob& job) {
   log_lines(job);
 }
 
-double Progress::fraction_done(const FollowedJob& job) const {
-  const wire::JobStatus& status = job.status;
-  if (status.__isset.prediction) {
-    return share_of(status.prediction);
+double Progress::seconds_running() const { return started_ ? to_seconds(now_() - *started_) : 0; }
+
+std::string Progress::time_left_text(const FollowedJob& job) const {
+  const double done = fraction_done(job);
+  if (!started_ || done <= fraction_at_start_) {
+    return "";
   }
-  if (job.rounds.size() < costs_.size()) {
-    const auto next = costs_.begin() + std::ssize(job.rounds);
-    return std::accumulate(costs_.begin(), next, 0.0) /
-           std::accumulate(costs_.begin(), costs_.end(), 0.0);
-  }
-  const auto finished = static_cast<double>(job.rounds.size());
-  const double in_round = status.round > finished && !job.is_ensemble()
-                              ? share_of(status.shards_done, status.shards)
-                              : 0;
-  return std::min(1.0, (finished + in_round) / std::max(1, status.rounds));
+  const double seconds = seconds_running() * (1 - done) / (done - fraction_at_start_);
+  return fmt::format(", {} left", time_text(std::max(1.0, seconds)));
 }
 
-double Progress::seconds_running() const {
-  return std::chrono::duration<double>(Clock::now() - started_).count();
+std::string Progress::new_epochs(const FollowedJob& job) {
+  const wire::FitStatus* const fit = current_fit(job.status);
+  if (fit == nullptr || !started_ || now_() < next_epoch_line_) {
+    return "";
+  }
+  next_epoch_line_ = now_() + kEpochLineInterval;
+  return fmt::format("progress {:.0f} %{} ({} {}{})\n",
+                     100 * fraction_done(job),
+                     time_left_text(job),
+                     job.step(),
+                     fit->fit,
+                     latest_epoch_text(*fit));
 }
 
 std::string Progress::new_rounds(const FollowedJob& job) {
@@ -92,12 +133,12 @@ std::string Progress::new_rounds(const FollowedJob& job) {
   for (; rounds_shown_ < job.rounds.size(); ++rounds_shown_) {
     const wire::RoundReport& round = job.rounds[rounds_shown_];
     if (round.__isset.validation_error) {
-      update += string_printf("%s %d/%d: validation error %s (%.2f s)\n",
-                              job.step(),
-                              round.round,
-                              job.status.rounds,
-                              error_text(round.validation_error).c_str(),
-                              round.seconds);
+      update += fmt::format("{} {}/{}: validation error {} ({:.2f} s)\n",
+                            job.step(),
+                            round.round,
+                            job.status.rounds,
+                            error_text(round.validation_error),
+                            round.seconds);
     }
   }
   return update;
@@ -117,13 +158,14 @@ std::string Progress::new_rows(const wire::PredictionStatus& rows) {
 std::string Progress::throughput_text(const wire::PredictionStatus& rows) const {
   const double done =
       static_cast<double>(rows.rows_done) - fraction_at_start_ * static_cast<double>(rows.rows);
-  const double passed = started_ == Clock::time_point{} ? 0 : seconds_running();
-  return done >= 1 && passed > 0 ? string_printf(", %.0f rows/s", done / passed) : "";
+  const double passed = seconds_running();
+  return done >= 1 && passed > 0 ? fmt::format(", {:.0f} rows/s", done / passed) : "";
 }
 
 void Progress::log_lines(const FollowedJob& job) {
   const wire::JobStatus& status = job.status;
   std::string update = status.__isset.prediction ? new_rows(status.prediction) : new_rounds(job);
+  update += new_epochs(job);
   if (std::string line = state_text(status); line != last_state_) {
     update += line.empty() ? "" : line + '\n';
     last_state_ = std::move(line);
@@ -139,6 +181,15 @@ void Progress::log_lines(const FollowedJob& job) {
 
 std::string Progress::round_line(const FollowedJob& job) const {
   const wire::JobStatus& status = job.status;
+  if (const wire::FitStatus* const fit = current_fit(status)) {
+    return fmt::format("{} {}/{} {}{}{}",
+                       job.step(),
+                       fit->fit,
+                       status.rounds,
+                       bar_of(fraction_done(job)),
+                       time_left_text(job),
+                       latest_epoch_text(*fit));
+  }
   const auto finished = static_cast<std::int64_t>(job.rounds.size());
   const std::int32_t shards_done = has_ended(status.state) ? status.shards : status.shards_done;
   std::string line = std::string(job.step()) + ' ' +
@@ -146,32 +197,28 @@ std::string Progress::round_line(const FollowedJob& job) const {
                      std::to_string(status.rounds) + ' ' + bar_of(fraction_done(job)) +
                      (job.is_ensemble() || status.shards == 0
                           ? ""
-                          : string_printf(" %d/%d shards", shards_done, status.shards));
+                          : fmt::format(" {}/{} shards", shards_done, status.shards));
   const auto validated = std::find_if(job.rounds.rbegin(), job.rounds.rend(), [](const auto& one) {
     return one.__isset.validation_error;
   });
   if (validated != job.rounds.rend()) {
-    line += string_printf(", error %.4f", validated->validation_error);
+    line += fmt::format(", error {:.4f}", validated->validation_error);
   }
-  return line;
+  return line + time_left_text(job);
 }
 
 std::string Progress::row_line(const wire::PredictionStatus& rows) const {
   return "row " + std::to_string(rows.rows_done) + '/' + std::to_string(rows.rows) + ' ' +
          bar_of(share_of(rows)) + throughput_text(rows) +
-         (rows.__isset.accuracy ? string_printf(", accuracy %.4f", rows.accuracy) : "");
+         (rows.__isset.accuracy ? fmt::format(", accuracy {:.4f}", rows.accuracy) : "");
 }
 
 void Progress::draw(const FollowedJob& job) {
   const wire::JobStatus& status = job.status;
   std::string line = state_text(status);
   if (line.empty()) {
-    line = status.__isset.prediction ? row_line(status.prediction) : round_line(job);
-    const double share = fraction_done(job);
-    const double progress = share - fraction_at_start_;
-    if (!has_ended(status.state) && progress > 0) {
-      line += ", " + time_text(std::max(1.0, seconds_running() * (1 - share) / progress)) + " left";
-    }
+    line = status.__isset.prediction ? row_line(status.prediction) + time_left_text(job)
+                                     : round_line(job);
     if (!status.notice.empty()) {
       line += ", " + status.notice;
     }

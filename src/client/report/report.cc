@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <ostream>
 
+#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 #include <wire/client_types.h>
 
@@ -161,25 +162,25 @@ std::string timing_csv(const std::vector<wire::RoundReport>& rounds) {
       sum.compute += task.compute;
       sum.wait += task.wait;
     }
-    csv += string_printf("round,%d,,,%.6f,%.6f,%.6f,%.6f,%.6f,%.6f,,,\n",
-                         round.round,
-                         round.seconds,
-                         sum.transfer,
-                         sum.compute,
-                         sum.wait,
-                         round.aggregate,
-                         round.validate);
+    csv += fmt::format("round,{},,,{:.6f},{:.6f},{:.6f},{:.6f},{:.6f},{:.6f},,,\n",
+                       round.round,
+                       round.seconds,
+                       sum.transfer,
+                       sum.compute,
+                       sum.wait,
+                       round.aggregate,
+                       round.validate);
     for (const wire::TaskReport& task : round.tasks) {
-      csv += string_printf("task,%d,%d,", round.round, task.shard) +
+      csv += fmt::format("task,{},{},", round.round, task.shard) +
              csv_field(plain_value(task.node)) +
-             string_printf(",%.6f,%.6f,%.6f,%.6f,,,%d,%.6f,%d\n",
-                           task.wait + task.transfer + task.compute,
-                           task.transfer,
-                           task.compute,
-                           task.wait,
-                           task.epochs,
-                           task.loss,
-                           task.offers);
+             fmt::format(",{:.6f},{:.6f},{:.6f},{:.6f},,,{},{:.6f},{}\n",
+                         task.wait + task.transfer + task.compute,
+                         task.transfer,
+                         task.compute,
+                         task.wait,
+                         task.epochs,
+                         task.loss,
+                         task.offers);
     }
   }
   return csv;

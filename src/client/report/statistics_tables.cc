@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include "base/plain_text.h"
@@ -61,11 +62,11 @@ void write_text(std::ostream& to,
   }
   to << count_text(queries.queries, unit.one, unit.many) << ", "
      << count_text(queries.rows, "row", "rows") << " in " << duration_text(queries.seconds)
-     << string_printf("; %.1f %s per second overall", all, unit.many.c_str());
+     << fmt::format("; {:.1f} {} per second overall", all, unit.many);
   if (is_active) {
-    to << string_printf(", %.1f over the last 10 s (%.1f rows/s)",
-                        queries.queries_per_second,
-                        queries.rows_per_second);
+    to << fmt::format(", {:.1f} over the last 10 s ({:.1f} rows/s)",
+                      queries.queries_per_second,
+                      queries.rows_per_second);
   }
   to << '\n';
   Table table = {{"TIME"},

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/program/plain_output.h"
 #include "client/report/formatting.h"
-#include "program/plain_output.h"
 
 namespace gradmill::client {
 

@@ -4,10 +4,10 @@
 #include <array>
 
 #include "base/error.h"
+#include "base/formats/text.h"
+#include "base/program/completion.h"
+#include "base/program/suggestion.h"
 #include "client/request/program_name.h"
-#include "formats/text.h"
-#include "program/completion.h"
-#include "program/suggestion.h"
 
 namespace gradmill::client {
 namespace {

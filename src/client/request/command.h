@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
+#include "base/program/arguments.h"
 #include "client/request/request.h"
-#include "program/arguments.h"
 
 namespace gradmill::client {
 

@@ -6,8 +6,8 @@
 #include <string_view>
 
 #include "base/error.h"
+#include "base/program/tls_options.h"
 #include "base/random_id.h"
-#include "program/tls_options.h"
 #include "protocol/model_name.h"
 
 namespace gradmill::client {
@@ -121,9 +121,21 @@ const std::string& read_model_reference(const program::Arguments& arguments) {
   return arguments.text(kModel);
 }
 
+void add_node_option(program::CommandLine& line) {
+  line.option("--node",
+              "LIST",
+              std::nullopt,
+              "use only these nodes: comma-separated names or HOST:PORT addresses");
+}
+
+NodeFilter read_node_filter(const program::Arguments& arguments) {
+  return arguments.given("--node") ? arguments.names("--node") : NodeFilter();
+}
+
 void add_job_options(program::CommandLine& line) {
   line.option("--id", "ID", std::nullopt, "job ID (default: random)")
       .option("--priority", "N", "0", "job priority, -100 to 100; higher is scheduled first");
+  add_node_option(line);
 }
 
 std::string read_job_id(const program::Arguments& arguments) {

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "base/program/arguments.h"
 #include "client/request/request.h"
-#include "program/arguments.h"
 
 namespace gradmill::client {
 
@@ -53,7 +53,12 @@ void add_version_argument(program::CommandLine& line);
 /// Returns the <model> argument after checking that it is a well-formed model reference.
 [[nodiscard]] const std::string& read_model_reference(const program::Arguments& arguments);
 
-/// Adds --id and --priority, which apply to both training and prediction jobs.
+/// Adds --node, which restricts a job or a prediction to some of the cluster's nodes.
+void add_node_option(program::CommandLine& line);
+/// Returns the entries of --node, or an empty filter if the option is absent.
+[[nodiscard]] NodeFilter read_node_filter(const program::Arguments& arguments);
+
+/// Adds --id, --priority and --node, which apply to both training and prediction jobs.
 void add_job_options(program::CommandLine& line);
 /// The help text of `--weight N`, which sets a job's share of the cluster's compute time.
 inline constexpr const char* kJobWeightHelp = "fair-share weight of the job, 1 to 1000";

@@ -1,10 +1,10 @@
 #include "client/request/describe_request.h"
 
+#include "base/program/arguments.h"
 #include "client/request/command.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
 #include "client/request/schema_options.h"
-#include "program/arguments.h"
 
 namespace gradmill::client {
 

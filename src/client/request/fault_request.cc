@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/program/arguments.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
-#include "program/arguments.h"
 
 namespace gradmill::client {
 namespace {

@@ -7,11 +7,11 @@
 #include <string_view>
 
 #include "base/error.h"
+#include "base/formats/text.h"
+#include "base/program/arguments.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
 #include "client/request/submit_request.h"
-#include "formats/text.h"
-#include "program/arguments.h"
 #include "protocol/job_specification.h"
 
 namespace gradmill::client {
@@ -117,8 +117,8 @@ std::optional<Request> parse_output(const Words& words) {
         line.option("--output",
                     "FILE",
                     "",
-                    "output file: .safetensors, .npz or .onnx for a model; predictions default "
-                    "to stdout and are available while the job runs");
+                    "output file: .safetensors, .npz or .onnx for a model; .csv or text for "
+                    "predictions (default: stdout)");
       });
   if (!arguments) {
     return std::nullopt;

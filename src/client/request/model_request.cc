@@ -4,10 +4,10 @@
 #include <array>
 
 #include "base/error.h"
+#include "base/program/arguments.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
 #include "ml/activation_name.h"
-#include "program/arguments.h"
 #include "protocol/model_name.h"
 
 namespace gradmill::client {

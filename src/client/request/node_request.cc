@@ -2,9 +2,9 @@
 
 #include <array>
 
+#include "base/program/arguments.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
-#include "program/arguments.h"
 
 namespace gradmill::client {
 namespace {

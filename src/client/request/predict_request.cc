@@ -38,6 +38,7 @@ std::optional<Request> parse_predict(const std::vector<std::string>& words) {
               std::nullopt,
               "decision threshold for the second of two classes, or LABEL=P for a named class")
       .flag("--labelled", "the input includes the label column; also report metrics");
+  add_node_option(line);
   line.epilogue(
       "Columns are matched by name, or by position if the table has no header. Text output has "
       "one\n"
@@ -70,6 +71,10 @@ std::optional<Request> parse_predict(const std::vector<std::string>& words) {
   }
   if (arguments->given("--threshold")) {
     request.threshold = parse_threshold(arguments->text("--threshold"));
+  }
+  request.nodes = read_node_filter(*arguments);
+  if (request.is_local && !request.nodes.empty()) {
+    throw invalid_input("--node requires --coordinator");
   }
   request.output = arguments->text("--output");
   request.labelled = arguments->flag("--labelled");

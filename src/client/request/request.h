@@ -18,6 +18,7 @@
 #include "protocol/file_name.h"
 #include "protocol/job_priority.h"
 #include "protocol/job_status.h"
+#include "protocol/node_filter.h"
 #include "protocol/retention.h"
 #include "table/schema.h"
 
@@ -57,6 +58,7 @@ struct TrainRequest : CommonRequest, engine::TrainingOptions {
   bool output_is_default = false;
   std::string model;     ///< The name in the model registry; empty uses the table's name.
   JobPriority priority;  ///< The scheduling priority and fair-share weight.
+  NodeFilter nodes;      ///< The nodes that may run the job.
   bool wait = true;      ///< Whether to wait until the job finishes.
   int threads = 0;       ///< The number of threads for local training; 0 uses all cores.
   std::chrono::milliseconds time{0};   ///< The hyperparameter search's time budget; 0 if unset.
@@ -72,6 +74,7 @@ struct PredictFileRequest : CommonRequest {
   std::string job;                          ///< The job ID, which is random by default.
   std::string output;                       ///< The predictions file; empty writes no file.
   JobPriority priority;                     ///< The scheduling priority and fair-share weight.
+  NodeFilter nodes;                         ///< The nodes that may run the job.
   bool wait = true;                         ///< Whether to wait until the job finishes.
 };
 
@@ -186,6 +189,7 @@ struct PredictRequest : CommonRequest {
   bool labelled = false;  ///< Whether to score predictions against the labels.
   std::optional<Threshold> threshold;
   std::string output;  ///< The path of the CSV output; if empty, predictions go to stdout.
+  NodeFilter nodes;    ///< The nodes that may predict.
 };
 
 /// The arguments of `gradmill describe`, which summarises a table locally.

@@ -1,7 +1,7 @@
 // Options that select the label column and override the inferred column types.
 #pragma once
 
-#include "program/arguments.h"
+#include "base/program/arguments.h"
 #include "table/schema.h"
 
 namespace gradmill::client {

@@ -5,12 +5,12 @@
 #include <span>
 
 #include "base/error.h"
+#include "base/program/arguments.h"
 #include "client/request/command.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
 #include "client/request/training_options.h"
 #include "client/request/training_reader.h"
-#include "program/arguments.h"
 #include "protocol/job_specification.h"
 
 namespace gradmill::client {
@@ -70,7 +70,7 @@ std::optional<Request> parse_predict_file(const Words& words) {
       .option("--output",
               "FILE",
               "",
-              "write the predictions to a file; see also " + program_name() + " job output")
+              "write the predictions to a file, as CSV if its name ends in .csv")
       .flag("--no-wait", "return after submitting; see " + program_name() + " job follow");
   add_job_options(line);
   line.option("--weight", "N", "1", kJobWeightHelp);
@@ -96,6 +96,7 @@ std::optional<Request> parse_predict_file(const Words& words) {
   check_waiting(*arguments, std::array{"--output"});
   request.job = read_job_id(*arguments);
   request.priority = {read_priority(*arguments), read_job_weight(*arguments)};
+  request.nodes = read_node_filter(*arguments);
   return request;
 }
 

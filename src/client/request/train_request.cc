@@ -3,6 +3,7 @@
 #include <cstdint>
 
 #include "base/error.h"
+#include "base/program/thread_options.h"
 #include "client/request/command.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
@@ -11,7 +12,6 @@
 #include "client/request/training_options.h"
 #include "client/request/training_reader.h"
 #include "engine/data_set.h"
-#include "program/thread_options.h"
 
 namespace gradmill::client {
 
@@ -54,7 +54,7 @@ std::optional<Request> parse_train(const std::vector<std::string>& words) {
   TrainRequest request = read_training_options(*arguments);
   request.is_local = is_local(*arguments);
   request.coordinators = request.is_local ? std::vector<Address>() : read_coordinators(*arguments);
-  for (const char* const option : {"--timing", "--quorum", "--id", "--priority"}) {
+  for (const char* const option : {"--timing", "--quorum", "--id", "--priority", "--node"}) {
     if (request.is_local && arguments->given(option)) {
       throw invalid_input(std::string(option) + " requires --coordinator");
     }

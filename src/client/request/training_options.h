@@ -1,7 +1,7 @@
 // The options shared by all commands that train a model.
 #pragma once
 
-#include "program/arguments.h"
+#include "base/program/arguments.h"
 
 namespace gradmill::client {
 

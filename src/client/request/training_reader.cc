@@ -9,14 +9,14 @@
 #include <vector>
 
 #include "base/error.h"
+#include "base/formats/text.h"
 #include "base/number.h"
 #include "client/request/common_options.h"
 #include "client/request/preset.h"
 #include "client/request/program_name.h"
 #include "client/request/schema_options.h"
-#include "formats/shard_blob.h"
-#include "formats/text.h"
 #include "ml/hyperparameters.h"
+#include "model/formats/shard_blob.h"
 #include "protocol/job_specification.h"
 #include "protocol/model_name.h"
 #include "protocol/rule_names.h"
@@ -143,6 +143,7 @@ class TrainReader {
       check_model_name(request.model);
     }
     request.priority.level = read_priority(arguments_);
+    request.nodes = read_node_filter(arguments_);
     request.job = read_job_id(arguments_);
     return request;
   }

@@ -1,8 +1,8 @@
 // Converts parsed training options into a TrainRequest.
 #pragma once
 
+#include "base/program/arguments.h"
 #include "client/request/request.h"
-#include "program/arguments.h"
 
 namespace gradmill::client {
 

@@ -4,11 +4,12 @@
 #include <array>
 #include <utility>
 
+#include <fmt/format.h>
 #include <wire/NodeService.h>
 
 #include "base/error.h"
-#include "rpc/blob_transfer.h"
-#include "rpc/server.h"
+#include "net/rpc/blob_transfer.h"
+#include "net/rpc/server.h"
 #include "wire/fault_convert.h"
 #include "wire/hello.h"
 #include "wire/prediction_convert.h"
@@ -24,38 +25,7 @@ std::chrono::milliseconds wait_from(std::int32_t wait_ms) {
   return std::chrono::milliseconds{std::clamp(wait_ms, 0, kWaitMax)};
 }
 
-RowBatch batch_from(const wire::RowBatch& batch) {
-  RowBatch to;
-  to.first_row = wire::unsigned_from<std::uint64_t>(batch.first_row, "the first row");
-  to.values = std::make_shared<const std::string>(batch.rows.values);
-  to.rows = wire::rows_from(batch.rows);
-  to.rows.values = *to.values;
-  return to;
-}
-
-TaskRequest request_from(const wire::RunTaskRequest& request) {
-  TaskRequest to;
-  to.task = wire::task_from(request.task);
-  to.job_digest = wire::digest_from(request.job_digest, "the job's digest");
-  if (request.__isset.batch) {
-    to.batch = batch_from(request.batch);
-  } else {
-    to.rule = wire::rule_from(request.rule);
-    to.rounds = wire::rounds_from(request);
-  }
-  to.weights = wire::blob_from(request.weights, "the weights");
-  to.shard = wire::blob_from(request.shard, "the shard");
-  to.load_rule = wire::load_rule_from(request.load_rule);
-  if (request.__isset.weights_data) {
-    to.weights_blob = make_blob(request.weights_data);
-    if (to.weights_blob->ref != to.weights) {
-      throw invalid_input("the weights do not match their digest");
-    }
-  }
-  return to;
-}
-
-/// One connection of one coordinator: decodes, asks the worker, encodes.
+/// Serves one connection.
 class NodeHandler final : public wire::NodeServiceIf {
  public:
   NodeHandler(const NodeParts& parts, std::optional<std::string> refusal)
@@ -76,19 +46,15 @@ class NodeHandler final : public wire::NodeServiceIf {
     response.load_probability = hello.load_probability;
     response.slots = static_cast<std::int32_t>(hello.slots);
     response.incarnation = hello.incarnation;
+    response.name = hello.name;
   }
 
   void heartbeat(wire::HeartbeatResponse& response,
                  const wire::HeartbeatRequest& request) override {
     gate_.check();
     wire::translate([&] {
-      const Fence fence = wire::fence_from(request.fence);
-      response.running = static_cast<std::int32_t>(worker_.heartbeat(fence, request.live_jobs));
-      response.slots_of_others =
-          static_cast<std::int32_t>(worker_.slots_of_others(fence.coordinator));
-      response.incarnation = worker_.hello().incarnation;
-      response.leaving = worker_.leaving();
-      response.uptime_ms = worker_.uptime().count();
+      response = wire::to_wire(worker_.heartbeat(wire::fence_from(request.fence)));
+      response.running = static_cast<std::int32_t>(worker_.busy_slots());
     });
   }
 
@@ -96,21 +62,24 @@ class NodeHandler final : public wire::NodeServiceIf {
     gate_.check();
     response = wire::translate([&] {
       const Fence fence = wire::fence_from(request.fence);
-      TaskRequest offer = request_from(request);
-      if (offered_ && *offered_ != offer.task) {
-        worker_.release(fence, *offered_);
+      TaskRequest attempt = wire::request_from(request);
+      if (current_attempt_ && *current_attempt_ != attempt.id) {
+        worker_.release(fence, *current_attempt_);
       }
-      offered_ = offer.task;
-      return wire::to_wire(sent(worker_.run(fence, std::move(offer), wait_from(request.wait_ms))));
+      current_attempt_ = attempt.id;
+      return wire::to_wire(
+          with_faults(worker_.run(fence, std::move(attempt), wait_from(request.wait_ms))));
     });
   }
 
   void pollTask(wire::TaskResponse& response, const wire::PollTaskRequest& request) override {
     gate_.check();
     response = wire::translate([&] {
-      return wire::to_wire(sent(worker_.poll(wire::fence_from(request.fence),
-                                             wire::task_from(request.task),
-                                             wait_from(request.wait_ms))));
+      current_attempt_ = wire::task_from(request.task);
+      return wire::to_wire(with_faults(worker_.poll(wire::fence_from(request.fence),
+                                                    *current_attempt_,
+                                                    request.should_yield,
+                                                    wait_from(request.wait_ms))));
     });
   }
 
@@ -148,9 +117,8 @@ class NodeHandler final : public wire::NodeServiceIf {
   void putBlob(wire::PutBlobResponse& response, const wire::PutBlobRequest& request) override {
     gate_.check();
     wire::translate([&] {
-      worker_.expect_blob(wire::fence_from(request.fence),
-                          wire::digest_from(request.blob.digest, "the blob"),
-                          request.data.size());
+      worker_.note_upload(wire::fence_from(request.fence),
+                          wire::digest_from(request.blob.digest, "the blob"));
     });
     receive(blob_receiver_, response, request, [&](const Blob& blob) {
       worker_.put_blob(wire::fence_from(request.fence), blob);
@@ -163,27 +131,25 @@ class NodeHandler final : public wire::NodeServiceIf {
     wire::translate([&] {
       worker_.admit(wire::fence_from(request.fence));
       const Digest digest = wire::digest_from(request.model, "the model");
-      const std::shared_ptr<LoadedModel> given = std::exchange(given_, nullptr);
-      const std::shared_ptr<LoadedModel> kept = models_.find(digest);
-      const bool is_given = given != nullptr && given->digest() == digest;
-      if (kept != nullptr || is_given) {
-        Predictions predictions =
-            (kept != nullptr ? kept : given)->predict(wire::rows_from(request.rows));
-        predictions.model_kept = kept != nullptr;
-        response = wire::to_wire(std::move(predictions));
-      } else {
+      const auto [uploaded_digest, uploaded] = std::exchange(uploaded_model_, {});
+      const ModelPtr loaded = uploaded_digest == digest ? uploaded : models_.find(digest);
+      if (loaded == nullptr) {
         response.missing = true;
+        return;
       }
+      const RawRows rows = wire::rows_from(request.rows);
+      check_call(rows, loaded->layout());
+      response = wire::to_wire(loaded->predict(rows, {}));
     });
   }
 
   void putModel(wire::PutBlobResponse& response, const wire::PutBlobRequest& request) override {
     gate_.check();
-    // Before all of it has come.
+    // Rejects an oversized model at its first chunk.
     wire::translate([&] { models_.check_size(wire::blob_from(request.blob, "the blob").bytes); });
     receive(model_receiver_, response, request, [&](const Blob& blob) {
       worker_.admit(wire::fence_from(request.fence));
-      given_ = models_.put(blob);
+      uploaded_model_ = {blob.ref.digest, models_.put(blob)};
     });
   }
 
@@ -193,18 +159,19 @@ class NodeHandler final : public wire::NodeServiceIf {
       const Fence fence = wire::fence_from(request.fence);
       const Blob blob = worker_.get_blob(fence, wire::blob_from(request.blob, "the blob"));
       wire::fill_piece(response, request, blob);
-      if (static_cast<std::uint64_t>(request.offset) + response.data.size() == blob.ref.bytes) {
-        worker_.has_fetched(fence, blob.ref);
+      if (current_attempt_ &&
+          static_cast<std::uint64_t>(request.offset) + response.data.size() == blob.ref.bytes) {
+        worker_.release(fence, *current_attempt_);
       }
-      if (spoiled_fetch_) {
-        faults::flip_bit(response.data, *spoiled_fetch_);
-        spoiled_fetch_.reset();
+      if (bit_to_flip_) {
+        faults::flip_bit(response.data, *bit_to_flip_);
+        bit_to_flip_.reset();
       }
     });
   }
 
  private:
-  /// Takes a piece; the last one is followed by take(blob).
+  /// Receives a chunk, and calls `take` with the blob once it is complete.
   template <class Take>
   static void receive(rpc::BlobReceiver& receiver,
                       wire::PutBlobResponse& response,
@@ -223,24 +190,24 @@ class NodeHandler final : public wire::NodeServiceIf {
     });
   }
 
-  /// The answer as it goes out: as it is, or spoiled on purpose.
-  TaskAnswer sent(TaskAnswer answer) {
-    if (faults_ != nullptr && answer.state == TaskState::kDone) {
+  /// Applies injected corruption to an outgoing response.
+  TaskResponse with_faults(TaskResponse response) {
+    if (faults_ != nullptr && response.result.output.bytes != nullptr) {
       const std::optional<faults::Corruption> corruption = faults_->spoil_result();
-      if (corruption && !faults::corrupt(answer, *corruption)) {
-        spoiled_fetch_ = corruption->position;
+      if (corruption && !faults::corrupt(response, *corruption)) {
+        bit_to_flip_ = corruption->position;
       }
     }
-    return answer;
+    return response;
   }
 
   Worker& worker_;
   ModelCache& models_;
   faults::FaultInjector* const faults_;
-  std::optional<TaskId> offered_;        // last, by this connection
-  std::shared_ptr<LoadedModel> given_;   // until the call that it was sent for
-  std::optional<double> spoiled_fetch_;  // where to flip a bit of the next piece that is fetched
-  const std::optional<std::string> refusal_;  // Why the peer is not to be served.
+  std::optional<TaskId> current_attempt_;
+  std::pair<Digest, ModelPtr> uploaded_model_;  // Pinned until the next prediction.
+  std::optional<double> bit_to_flip_;           // A position in the next downloaded chunk.
+  const std::optional<std::string> refusal_;    // Why the peer is not authorised.
   wire::HelloGate gate_;
   rpc::BlobReceiver blob_receiver_;
   rpc::BlobReceiver model_receiver_;
@@ -272,8 +239,11 @@ class HandlerFactory final : public wire::NodeServiceIfFactory {
     if (coordinators_ == nullptr || coordinators_->names.contains(name)) {
       return std::nullopt;
     }
-    return "the node does not accept requests from '" + name +
-           "' (the name in the certificate); see its " + coordinators_->option + " option";
+    return fmt::format(
+        "the node does not accept requests from '{}' (the name in the certificate); see its {} "
+        "option",
+        name,
+        coordinators_->option);
   }
 
   const std::function<NodeParts()> parts_;

@@ -1,4 +1,4 @@
-// NodeService over the worker.
+// The Thrift server interface of a compute node.
 #pragma once
 
 #include <functional>
@@ -8,28 +8,27 @@
 #include <thrift/TProcessor.h>
 
 #include "compute_node/worker/worker.h"
-#include "faults/fault_injector.h"
-#include "rpc/tls.h"
+#include "net/faults/fault_injector.h"
+#include "net/rpc/tls.h"
 
 namespace gradmill::node {
 
-/// What handlers work on.
+/// The components that handle requests.
 struct NodeParts {
   Worker& worker;
-  faults::FaultInjector* faults;  ///< Null: the node injects no faults.
+  faults::FaultInjector* faults;  ///< Null if fault injection is disabled.
 };
 
-/// Makes a handler for each connection, over what `parts` returns then; that must outlive all of
-/// them. With `coordinators`, for a server with TLS, it serves nobody else. With
-/// `same_account_only`, it serves only local processes of this process's user.
+/// Creates a handler per connection, from components that must outlive it. `coordinators` restricts
+/// a TLS server to those certificate names. `same_account_only` restricts the server to local
+/// processes of the same user.
 [[nodiscard]] std::shared_ptr<apache::thrift::TProcessorFactory> make_node_handlers(
     std::function<NodeParts()> parts,
     std::shared_ptr<const rpc::AllowedNames> coordinators = nullptr,
     bool same_account_only = false);
 
-/// Whether a call of NodeService moves tasks or predictions on, so that faults may strike it.
-/// Heartbeats never do, nor do calls that must be relied on: hello, cancelTask and those about the
-/// faults themselves.
+/// Returns whether injected faults apply to a NodeService method. They apply to tasks and
+/// predictions, but not to handshakes, heartbeats, cancellations or fault control.
 [[nodiscard]] bool is_task_call(std::string_view method);
 
 }  // namespace gradmill::node

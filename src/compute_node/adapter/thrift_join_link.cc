@@ -4,7 +4,7 @@
 
 #include <wire/CoordinatorService.h>
 
-#include "rpc/connection.h"
+#include "net/rpc/connection.h"
 #include "wire/hello.h"
 #include "wire/node_convert.h"
 #include "wire/wire_convert.h"
@@ -47,7 +47,7 @@ class ThriftJoinLink final : public JoinLink {
       connection_.drop();
       throw;
     }
-    // An idle connection would take up one of those that the coordinator serves.
+    // An idle connection would count against the coordinator's connection limit.
     connection_.drop();
   }
 

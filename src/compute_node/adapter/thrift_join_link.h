@@ -2,7 +2,7 @@
 #pragma once
 
 #include "compute_node/membership/join_link.h"
-#include "rpc/tls.h"
+#include "net/rpc/tls.h"
 
 namespace gradmill::node {
 

@@ -2,23 +2,27 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include "base/error.h"
 #include "base/processors.h"
-#include "program/arguments.h"
-#include "program/cache_options.h"
-#include "program/log_options.h"
-#include "program/thread_options.h"
-#include "program/tls_options.h"
+#include "base/program/arguments.h"
+#include "base/program/cache_options.h"
+#include "base/program/log_options.h"
+#include "base/program/thread_options.h"
+#include "base/program/tls_options.h"
+#include "protocol/node_filter.h"
 
 namespace gradmill::node {
 namespace {
 
 program::CommandLine command_line() {
-  program::CommandLine line("compute_node", "Run training and prediction tasks for coordinators.");
+  program::CommandLine line("compute_node", "Run training and prediction tasks for a cluster.");
   line.positional("<port>", "port to listen on; 0 picks a free port")
       .positional("<load_probability>",
                   "probability that simulated load delays or rejects a task, 0 to 1")
       .option("--host", "HOST", "127.0.0.1", "address to listen on")
+      .option("--name", "NAME", std::nullopt, "name for gradmill node list and --node")
       .option("--kernel",
               "NAME",
               "gradmill",
@@ -52,6 +56,19 @@ program::CommandLine command_line() {
   return line;
 }
 
+std::string read_node_name(const program::Arguments& arguments) {
+  if (!arguments.given("--name")) {
+    return "";
+  }
+  const std::string& name = arguments.text("--name");
+  if (!is_valid_node_name(name)) {
+    throw invalid_input(
+        fmt::format("--name: {} is invalid; use 1 to 63 letters, digits, '.', '_' or '-'",
+                    program::in_quotes(name)));
+  }
+  return name;
+}
+
 bool is_any_address(const std::string& host) { return host == "0.0.0.0" || host == "::"; }
 
 JoinRequest join_request(const program::Arguments& arguments) {
@@ -71,10 +88,11 @@ JoinRequest join_request(const program::Arguments& arguments) {
     join.port = address.port;
   }
   if (is_any_address(join.host)) {
-    throw invalid_input(std::string(advertises ? "--advertise" : "--host") + ": " +
-                        program::in_quotes(join.host) +
-                        " is a wildcard address, which coordinators cannot connect to; set the "
-                        "node's address with --advertise");
+    throw invalid_input(
+        fmt::format("{}: {} is a wildcard address, which coordinators cannot connect to; set the "
+                    "node's address with --advertise",
+                    advertises ? "--advertise" : "--host",
+                    program::in_quotes(join.host)));
   }
   return join;
 }
@@ -85,9 +103,11 @@ int read_clients_max(const program::Arguments& arguments, std::uint32_t slots) {
   const auto clients_max =
       static_cast<std::uint32_t>(arguments.integer("--max-clients", 1, 100'000));
   if (clients_max < slots + kOthers) {
-    throw invalid_input("--max-clients: " + std::to_string(clients_max) +
-                        " is too few; one coordinator needs " + std::to_string(slots + kOthers) +
-                        " connections for --slots " + std::to_string(slots));
+    throw invalid_input(fmt::format(
+        "--max-clients: {} is too few; one coordinator needs {} connections for --slots {}",
+        clients_max,
+        slots + kOthers,
+        slots));
   }
   return static_cast<int>(clients_max);
 }
@@ -117,6 +137,7 @@ std::optional<ServeRequest> parse_command_line(const std::vector<std::string>& w
   const auto port = static_cast<std::uint16_t>(arguments->integer("<port>", 0, 65'535));
   request.load_probability = arguments->number("<load_probability>", {.least = 0, .most = 1});
   request.kernel = ml::kernel_from_name(arguments->choice("--kernel", ml::kKernelNames));
+  request.options.name = read_node_name(*arguments);
   request.options.threads = program::read_threads_option(*arguments).value_or(1);
   request.options.slots = read_slots(*arguments, request.options.threads);
   request.options.load_delay = arguments->duration("--load-delay");

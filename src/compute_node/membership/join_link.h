@@ -1,4 +1,4 @@
-// The node's way to one coordinator.
+// A node's connection to a coordinator.
 #pragma once
 
 #include <functional>
@@ -10,20 +10,20 @@
 
 namespace gradmill::node {
 
-/// What a node says of itself when it joins.
+/// Identifies a node that asks to join.
 struct Announcement {
   Address address;          ///< Where coordinators reach it.
-  std::string incarnation;  ///< As in its hello.
+  std::string incarnation;  ///< See NodeHello.
 };
 
-/// Calls one coordinator, in seconds at most. For one thread at a time, except interrupt().
+/// Calls have a deadline of seconds. Only interrupt() is thread-safe.
 class JoinLink {
  public:
   virtual ~JoinLink() = default;
-  /// Announces the node. Throws Error, its message beginning with the coordinator's address:
-  /// kUnreachable or kUnavailable if it may work later, others if the announcement is at fault.
+  /// Asks to join. Throws Error, prefixed with the coordinator's address; after kUnreachable or
+  /// kUnavailable a retry may succeed.
   [[nodiscard]] virtual JoinAnswer join(const Announcement& announcement) = 0;
-  /// Makes the call in progress and all later ones fail at once. From any thread.
+  /// Makes the current call and all later ones fail at once.
   virtual void interrupt() = 0;
 };
 

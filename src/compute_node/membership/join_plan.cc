@@ -8,25 +8,25 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr milliseconds kPauseMin{250};
-constexpr milliseconds kPauseMax{2000};
+constexpr milliseconds kBackoffMin{250};
+constexpr milliseconds kBackoffMax{2000};
 constexpr milliseconds kRefusedPause{30'000};
-// A coordinator is quiet after so many of its heartbeats' intervals, and so long at least.
+// A coordinator counts as silent after this many heartbeat intervals, but at least kQuietMin.
 constexpr int kQuietBeats = 3;
 constexpr milliseconds kQuietMin{3000};
 // How often to look for the first heartbeat after an acknowledgement.
-constexpr milliseconds kLook{250};
-// A node that looks later than this was stopped or suspended, and could not have heard anything.
+constexpr milliseconds kFirstHeartbeatPoll{250};
+// A node that wakes up this late was suspended, so the silence is not logged.
 constexpr milliseconds kOversleep{1000};
 
-std::string without(const std::string& prefix, const std::string& text) {
+std::string strip_prefix(const std::string& prefix, const std::string& text) {
   return text.starts_with(prefix) ? text.substr(prefix.size()) : text;
 }
 
 }  // namespace
 
 JoinPlan::JoinPlan(std::vector<Address> coordinators, Address self)
-    : self_(std::move(self)), pause_(kPauseMin) {
+    : self_(std::move(self)), backoff_(kBackoffMin) {
   for (Address& address : coordinators) {
     coordinators_.push_back({.address = std::move(address)});
   }
@@ -34,37 +34,39 @@ JoinPlan::JoinPlan(std::vector<Address> coordinators, Address self)
 
 JoinPlan::Step JoinPlan::next(TimePoint now, TimePoint heard) {
   if (acknowledged_by_.empty()) {
-    return now < next_attempt_ ? Step{.until = next_attempt_} : Step{.announce = turn_};
+    return now < next_attempt_ ? Step{.until = next_attempt_} : Step{.announce = current_};
   }
-  const Coordinator& coordinator = coordinators_[turn_];
+  const Coordinator& coordinator = coordinators_[current_];
   const TimePoint quiet_at = std::max(acknowledged_, heard) + quiet_after_;
   Step step;
   if (heard > acknowledged_) {
-    step.news = tell(Told::kJoined,
-                     {.event = "joined", .message = "receiving heartbeats from the coordinator"});
+    step.news =
+        log_once(Logged::kJoined,
+                 {.event = "joined", .message = "receiving heartbeats from the coordinator"});
   }
   if (now < quiet_at) {
-    const bool joined = coordinator.told == Told::kJoined;
-    step.until = joined ? quiet_at : std::min(quiet_at, now + kLook);
+    const bool joined = coordinator.logged == Logged::kJoined;
+    step.until = joined ? quiet_at : std::min(quiet_at, now + kFirstHeartbeatPoll);
     return step;
   }
   if (!step.news && now - quiet_at <= kOversleep) {
     step.news =
-        coordinator.told == Told::kJoined
-            ? tell(Told::kQuiet,
-                   {.level = LogLevel::kWarning,
-                    .event = "coordinator_quiet",
-                    .message = "no heartbeat for " + std::to_string(quiet_after_.count() / 1000) +
-                               " s; trying to join again"})
-            : tell(Told::kUnheard,
-                   {.level = LogLevel::kWarning,
-                    .event = "join_unheard",
-                    .message = "joined, but received no heartbeat: can the coordinator reach " +
-                               self_.text() + "? Use --advertise to set another address"});
+        coordinator.logged == Logged::kJoined
+            ? log_once(
+                  Logged::kQuiet,
+                  {.level = LogLevel::kWarning,
+                   .event = "coordinator_quiet",
+                   .message = "no heartbeat for " + std::to_string(quiet_after_.count() / 1000) +
+                              " s; trying to join again"})
+            : log_once(Logged::kUnheard,
+                       {.level = LogLevel::kWarning,
+                        .event = "join_unheard",
+                        .message = "joined, but received no heartbeat: can the coordinator reach " +
+                                   self_.text() + "? Use --advertise to set another address"});
   }
   acknowledged_by_.clear();
-  pause_ = kPauseMin;
-  take_turns(now);
+  backoff_ = kBackoffMin;
+  select_next(now);
   step.until = next_attempt_;
   return step;
 }
@@ -74,11 +76,11 @@ std::optional<LogEvent> JoinPlan::answered(const JoinAnswer& answer, TimePoint n
     acknowledged_by_ = answer.coordinator;
     acknowledged_ = now;
     quiet_after_ = std::max(kQuietMin, kQuietBeats * answer.heartbeat_interval);
-    return std::nullopt;  // It is news once heartbeats come.
+    return std::nullopt;  // The join is logged at the first heartbeat.
   }
   std::optional<LogEvent> news =
-      tell(Told::kRefused,
-           {.level = LogLevel::kWarning, .event = "join_refused", .message = answer.message});
+      log_once(Logged::kRefused,
+               {.level = LogLevel::kWarning, .event = "join_refused", .message = answer.message});
   refused(now);
   return news;
 }
@@ -86,14 +88,15 @@ std::optional<LogEvent> JoinPlan::answered(const JoinAnswer& answer, TimePoint n
 std::optional<LogEvent> JoinPlan::failed(const Error& error, TimePoint now) {
   const bool later =
       error.code() == ErrorCode::kUnreachable || error.code() == ErrorCode::kUnavailable;
-  const std::string coordinator = coordinators_[turn_].address.text();
-  std::optional<LogEvent> news = tell(later ? Told::kUnreachable : Told::kRefused,
-                                      {.level = LogLevel::kWarning,
-                                       .event = later ? "join_failed" : "join_refused",
-                                       .message = without(coordinator + ": ", error.what())});
+  const std::string coordinator = coordinators_[current_].address.text();
+  std::optional<LogEvent> news =
+      log_once(later ? Logged::kUnreachable : Logged::kRefused,
+               {.level = LogLevel::kWarning,
+                .event = later ? "join_failed" : "join_refused",
+                .message = strip_prefix(coordinator + ": ", error.what())});
   if (later) {
-    take_turns(now + pause_);
-    pause_ = std::min(2 * pause_, kPauseMax);
+    select_next(now + backoff_);
+    backoff_ = std::min(2 * backoff_, kBackoffMax);
   } else {
     refused(now);
   }
@@ -101,35 +104,35 @@ std::optional<LogEvent> JoinPlan::failed(const Error& error, TimePoint now) {
 }
 
 void JoinPlan::refused(TimePoint now) {
-  coordinators_[turn_].not_before = now + kRefusedPause;
-  take_turns(now + pause_);
+  coordinators_[current_].not_before = now + kRefusedPause;
+  select_next(now + backoff_);
 }
 
-// The next one in order that may be asked at `earliest`; if none may, the one that may be first.
-void JoinPlan::take_turns(TimePoint earliest) {
-  std::size_t best = turn_;
+// Selects the next coordinator that may be called at `earliest`, or else the one due first.
+void JoinPlan::select_next(TimePoint earliest) {
+  std::size_t best = current_;
   TimePoint best_time = TimePoint::max();
   for (std::size_t n = 1; n <= coordinators_.size(); ++n) {
-    const std::size_t candidate = (turn_ + n) % coordinators_.size();
+    const std::size_t candidate = (current_ + n) % coordinators_.size();
     const TimePoint time = std::max(earliest, coordinators_[candidate].not_before);
     if (time < best_time) {
       best = candidate;
       best_time = time;
     }
   }
-  turn_ = best;
+  current_ = best;
   next_attempt_ = best_time;
 }
 
-std::optional<LogEvent> JoinPlan::tell(Told what, LogEvent event) {
-  Coordinator& coordinator = coordinators_[turn_];
-  // One that went quiet is away until something else is heard of it.
-  const bool known =
-      coordinator.told == what || (coordinator.told == Told::kQuiet && what == Told::kUnreachable);
+std::optional<LogEvent> JoinPlan::log_once(Logged what, LogEvent event) {
+  Coordinator& coordinator = coordinators_[current_];
+  // It is no surprise that a silent coordinator is also unreachable.
+  const bool known = coordinator.logged == what ||
+                     (coordinator.logged == Logged::kQuiet && what == Logged::kUnreachable);
   if (known) {
     return std::nullopt;
   }
-  coordinator.told = what;
+  coordinator.logged = what;
   event.fields.emplace_back("coordinator", coordinator.address.text());
   return event;
 }

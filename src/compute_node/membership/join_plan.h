@@ -1,4 +1,4 @@
-// When a node announces itself to which coordinator.
+// Decides when a node asks which coordinator to join.
 #pragma once
 
 #include <chrono>
@@ -14,51 +14,49 @@
 
 namespace gradmill::node {
 
-/// Announces until one coordinator has acknowledged, and anew once that one is quiet: when it was
-/// started again or has forgotten the node. Coordinators take turns. A state machine without
-/// threads, clock or log: time comes in with each call, and what is to be logged goes out, once a
-/// change. Single-threaded.
+/// Tries the coordinators in round-robin order until one accepts the node, and starts over when its
+/// heartbeats stop. A pure state machine that returns one log event per change. Not thread-safe.
 class JoinPlan {
  public:
   using TimePoint = std::chrono::steady_clock::time_point;
 
   /// What to do next.
   struct Step {
-    std::optional<std::size_t> announce{};  ///< To this coordinator, now; then tell the answer.
-    TimePoint until{};                      ///< Else nothing before this.
+    std::optional<std::size_t> announce{};  ///< The coordinator to call now.
+    TimePoint until{};                      ///< Otherwise, when to call next() again.
     std::optional<LogEvent> news{};
   };
 
-  /// `coordinators` are at least one, `self` is what is announced.
+  /// `coordinators` must not be empty. `self` is the advertised address.
   JoinPlan(std::vector<Address> coordinators, Address self);
 
-  /// Id of the coordinator that has acknowledged; empty while none has.
+  /// Returns the id of the cluster that accepted the node, or an empty string.
   [[nodiscard]] const std::string& acknowledged_by() const { return acknowledged_by_; }
 
-  /// `heard` is when acknowledged_by() last asked anything of the node.
+  /// `heard` is the time of the last request from acknowledged_by().
   [[nodiscard]] Step next(TimePoint now, TimePoint heard);
-  /// The coordinator that was announced to has answered.
+  /// Records the response to an announcement.
   [[nodiscard]] std::optional<LogEvent> answered(const JoinAnswer& answer, TimePoint now);
-  /// The coordinator that was announced to has not answered, or with an error.
+  /// Records a failed announcement.
   [[nodiscard]] std::optional<LogEvent> failed(const Error& error, TimePoint now);
 
  private:
-  /// What was last logged of a coordinator.
-  enum class Told { kNothing, kUnreachable, kRefused, kUnheard, kJoined, kQuiet };
+  /// The last logged state of a coordinator.
+  enum class Logged { kNothing, kUnreachable, kRefused, kUnheard, kJoined, kQuiet };
   struct Coordinator {
     Address address;
-    Told told = Told::kNothing;
-    TimePoint not_before{};  // it has refused the node
+    Logged logged = Logged::kNothing;
+    TimePoint not_before{};  // Set after a refusal.
   };
 
-  void take_turns(TimePoint earliest);
+  void select_next(TimePoint earliest);
   void refused(TimePoint now);
-  [[nodiscard]] std::optional<LogEvent> tell(Told what, LogEvent event);
+  [[nodiscard]] std::optional<LogEvent> log_once(Logged what, LogEvent event);
 
   std::vector<Coordinator> coordinators_;
   const Address self_;
-  std::size_t turn_ = 0;  // whom to announce to, or who has acknowledged
-  std::chrono::milliseconds pause_;
+  std::size_t current_ = 0;  // Indexes coordinators_.
+  std::chrono::milliseconds backoff_;
   TimePoint next_attempt_{};
   std::string acknowledged_by_;
   TimePoint acknowledged_{};

@@ -1,4 +1,4 @@
-// Announces the node to coordinators, for as long as it runs.
+// Keeps the node registered with its cluster.
 #pragma once
 
 #include <chrono>
@@ -16,10 +16,10 @@
 
 namespace gradmill::node {
 
-/// Enacts a JoinPlan on a thread of its own and logs its news. Thread-safe.
+/// Runs a JoinPlan on its own thread. Thread-safe.
 class Joiner {
  public:
-  /// When a coordinator, named by its id, last asked anything of the node. Thread-safe.
+  /// Returns the time of the last request from the cluster with this id. Thread-safe.
   using LastHeard = std::function<JoinPlan::TimePoint(const std::string&)>;
 
   Joiner(const std::vector<Address>& coordinators,
@@ -30,8 +30,8 @@ class Joiner {
   Joiner& operator=(const Joiner&) = delete;
   ~Joiner();
 
-  /// Announces no more and ends the call in progress. Whether the thread has ended within `wait`: a
-  /// name that is being looked up cannot be interrupted.
+  /// Stops the thread and returns whether it ended within `wait`. It may not, because a DNS lookup
+  /// cannot be interrupted.
   [[nodiscard]] bool stop(std::chrono::milliseconds wait);
 
  private:
@@ -40,11 +40,11 @@ class Joiner {
 
   const Announcement announcement_;
   const LastHeard last_heard_;
-  std::vector<std::unique_ptr<JoinLink>> links_;  // in the plan's order
+  std::vector<std::unique_ptr<JoinLink>> links_;  // One per coordinator.
 
   std::mutex mutex_;
   std::condition_variable changed_;
-  bool stopping_ = false;  // guarded by mutex_, as all below
+  bool stopping_ = false;  // Guarded by mutex_, like the members below.
   bool ended_ = false;
   JoinPlan plan_;
   std::thread thread_;

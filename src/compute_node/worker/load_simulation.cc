@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include <fmt/format.h>
+
 #include "base/keyed_draw.h"
 
 namespace gradmill::node {
@@ -18,10 +20,14 @@ bool LoadSimulation::delays(const Digest& job_digest, const TaskId& task) const 
 }
 
 bool LoadSimulation::draw(const Digest& job_digest, const TaskId& task, const char* stream) const {
-  const std::string key = "gradmill load 1\n" + std::to_string(seed_) + '\n' + address_ + '\n' +
-                          job_digest.hex() + '\n' + std::to_string(task.round) + '\n' +
-                          std::to_string(task.shard) + '\n' + std::to_string(task.offer) + '\n' +
-                          stream;
+  const std::string key = fmt::format("gradmill load 1\n{}\n{}\n{}\n{}\n{}\n{}\n{}",
+                                      seed_,
+                                      address_,
+                                      job_digest.hex(),
+                                      task.round,
+                                      task.shard,
+                                      task.attempt,
+                                      stream);
   return keyed_draw(key) < probability_;
 }
 

@@ -9,18 +9,18 @@
 
 namespace gradmill::node {
 
-/// Decides, by seeded draws, whether the node is loaded when an offer comes. Immutable; each draw
-/// depends on its key alone: the node's seed and address, the job's digest, round, shard, offer,
-/// and which of the two questions is asked.
+/// Decides whether simulated load affects an attempt. Each draw is a pure function of the node's
+/// seed and address, the job's digest, and the attempt's round, shard and number. Refusals and
+/// delays are drawn independently. Immutable.
 class LoadSimulation {
  public:
   /// `probability` is in [0, 1]; `address` is where the node listens, host:port.
   LoadSimulation(double probability, std::uint64_t seed, std::string address);
 
   [[nodiscard]] double probability() const { return probability_; }
-  /// Whether the load refuses this offer, where the rule lets it.
+  /// Returns whether the node refuses the attempt.
   [[nodiscard]] bool refuses(const Digest& job_digest, const TaskId& task, LoadRule rule) const;
-  /// Whether the load delays the accepted task.
+  /// Returns whether the node delays the attempt after accepting it.
   [[nodiscard]] bool delays(const Digest& job_digest, const TaskId& task) const;
 
  private:

@@ -1,4 +1,4 @@
-// Threads of which either all start or none.
+// Starts a group of threads, all or none.
 #pragma once
 
 #include <functional>
@@ -9,12 +9,12 @@ namespace gradmill::node {
 
 /// What one thread does.
 struct ThreadPlan {
-  std::function<void()> prepare;  ///< May throw; empty: nothing.
-  std::function<void()> run;      ///< Once all are prepared.
+  std::function<void()> prepare;  ///< Optional; may throw.
+  std::function<void()> run;      ///< Called once every thread is prepared.
 };
 
-/// Starts a thread for each plan. Throws Error(kFailed, "cannot start ...") if there are too few,
-/// or what a `prepare` throws; then none of them runs.
+/// Starts one thread per plan. Throws Error(kFailed) if a thread cannot be created, and propagates
+/// exceptions from `prepare`. In both cases no `run` is called.
 [[nodiscard]] std::vector<std::thread> start_together(const std::vector<ThreadPlan>& plans);
 
 }  // namespace gradmill::node

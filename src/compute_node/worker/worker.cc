@@ -1,7 +1,11 @@
 #include "compute_node/worker/worker.h"
 
 #include <algorithm>
+#include <stop_token>
+#include <tuple>
 #include <utility>
+
+#include <fmt/format.h>
 
 #include "base/checksum.h"
 #include "base/error.h"
@@ -13,45 +17,94 @@
 namespace gradmill::node {
 namespace {
 
-using Clock = std::chrono::steady_clock;
-
 constexpr std::chrono::seconds kCancelWait{2};
-// A coordinator that was silent for longer has other ways to learn that the node is gone.
-constexpr std::chrono::seconds kHeardLately{3};
-constexpr std::chrono::milliseconds kTellMax{500};
+constexpr std::chrono::milliseconds kLastHeartbeatWait{500};
+constexpr std::chrono::milliseconds kTickInterval{500};
+constexpr std::uint64_t kTrackedJobsMax = 1024;
 
-TaskAnswer answer_of(const TaskId& task, TaskState state) {
-  TaskAnswer answer;
-  answer.task = task;
-  answer.state = state;
-  return answer;
+/// The id alone does not identify an attempt, because a deleted job's id can be reused.
+bool is_same_work(const TaskRequest& a, const TaskRequest& b) {
+  const auto content = [](const TaskRequest& request) {
+    const TaskInput& input = request.input;
+    return std::tuple(request.job_digest,
+                      input.weights.ref,
+                      input.shard,
+                      input.batch ? input.batch->values : std::string_view());
+  };
+  return content(a) == content(b);
+}
+
+/// Removes the bytes from a request's inline blobs and returns the blobs, held by `cache`.
+std::vector<Blob> take_inline_blobs(TaskInput& input, BlobCache& cache) {
+  std::vector<Blob> blobs;
+  for (Blob* const blob : {&input.weights, input.checkpoint ? &*input.checkpoint : nullptr}) {
+    if (blob != nullptr && blob->bytes != nullptr) {
+      blobs.push_back({blob->ref, cache.hold(std::exchange(blob->bytes, nullptr))});
+    }
+  }
+  return blobs;
+}
+
+TaskResponse failure_response(const TaskId& id, std::string message, bool too_large) {
+  return {.task = id,
+          .state = TaskState::kFailed,
+          .message = std::move(message),
+          .too_large = too_large};
+}
+
+void sleep_unless_stopped(Duration duration, const std::stop_token& stop) {
+  std::mutex mutex;
+  std::unique_lock lock(mutex);
+  std::condition_variable_any().wait_for(lock, stop, duration, [] { return false; });
 }
 
 }  // namespace
 
-Worker::Worker(const WorkerOptions& options, LoadSimulation load)
-    : options_(options),
+struct Worker::Attempt {
+  Attempt(TaskRequest task_request, NodeCaches& caches)
+      : request(std::move(task_request)),
+        task(std::in_place, request.id.key(), request.input, caches),
+        response{.task = request.id, .state = TaskState::kMissing} {}
+
+  [[nodiscard]] bool is_staging() const { return response.state == TaskState::kMissing; }
+  [[nodiscard]] bool is_running() const { return response.state == TaskState::kRunning; }
+
+  const TaskRequest request;
+  std::optional<StagedTask> task;  // Belongs to the slot's thread while the attempt is running.
+  std::stop_source stop;
+  std::stop_source yield;
+
+  // Guarded by the worker's mutex.
+  TaskResponse response;
+  TimePoint used_at{};
+  bool is_delivered = false;  // A response has carried the whole result.
+};
+
+Worker::Worker(WorkerOptions options, LoadSimulation load)
+    : options_(std::move(options)),
       load_(std::move(load)),
       incarnation_(random_id(16)),
-      samples_(options.sample_cache_bytes),
-      blobs_(options.cache),
-      models_(options.model_cache_bytes),
-      arrivals_(blobs_.disk_capacity()) {
+      started_at_(options_.now()),
+      caches_{BlobCache(options_.cache),
+              LruCache<SampleKey, job::PreparedShard>(options_.sample_cache_bytes),
+              ModelCache(options_.model_cache_bytes)},
+      meter_(started_at_),
+      latest_weights_(kTrackedJobsMax) {
   std::vector<ThreadPlan> plans(
       options_.slots,
-      {.prepare = [this] { ml::start_workers(options_.threads); }, .run = [this] { work(); }});
-  plans.push_back({.prepare = {}, .run = [this] { watch_leases(); }});
+      {.prepare = [this] { ml::start_workers(options_.threads); }, .run = [this] { run_slot(); }});
+  plans.push_back({.prepare = {}, .run = [this] { run_ticks(); }});
   threads_ = start_together(plans);
 }
 
 Worker::~Worker() {
-  leave(std::chrono::milliseconds(0));
   {
-    const std::lock_guard lock(mutex_);
+    const Lock lock(mutex_);
+    forget_if([](const Attempt&) { return true; });
     stopping_ = true;
-    queued_.notify_all();
-    stopped_.notify_all();
   }
+  queued_.notify_all();
+  stopped_.notify_all();
   for (std::thread& thread : threads_) {
     thread.join();
   }
@@ -61,357 +114,304 @@ NodeHello Worker::hello() const {
   return {.incarnation = incarnation_,
           .kernel_id = ml::kernel_id(),
           .slots = options_.slots,
-          .load_probability = load_.probability()};
+          .load_probability = load_.probability(),
+          .name = options_.name};
 }
 
-TaskAnswer Worker::run(const Fence& fence, TaskRequest request, std::chrono::milliseconds wait) {
-  if (request.weights_blob) {  // Before the lock, because it may write to disk.
-    request.weights_blob->bytes = blobs_.hold(request.weights_blob->bytes);
+Heartbeat Worker::heartbeat(const Fence& fence) {
+  const Lock lock = enter(fence);
+  if (leaving_) {
+    leaving_reported_ = true;
+    changed_.notify_all();
   }
-  std::unique_lock lock(mutex_);
-  fences_.admit(fence, Clock::now());
-  const TaskId id = request.task;
-  const TaskKey key = key_of(fence, id);
-  replace_weights({fence.coordinator, id.job}, request.weights.digest);
-  if (request.weights_blob) {
-    blobs_.put(*request.weights_blob);
-  }
-  if (const std::shared_ptr<NodeTask> known = take_over(key, request)) {
-    known->epoch = fence.epoch;
-    return wait_for(lock, known, id, wait);
-  }
-  // Whoever offers a task of a round has ended those before.
-  forget_rounds_before(fence.coordinator, id);
-  free_slot_of_orphan(fence);
-  if (const std::optional<TaskAnswer> answer = turn_away(key, request)) {
-    return *answer;
-  }
-  const std::shared_ptr<NodeTask> task = begin(key, std::move(request));
-  task->epoch = fence.epoch;
-  TaskAnswer missing = answer_of(id, TaskState::kMissing);
-  missing.missing = task->work->gather();
-  if (!missing.missing.empty() && !arrivals_.add(task)) {
-    turns_.waits_for_room(fence.coordinator, Clock::now());
-    return busy_for(fence.coordinator, id);
-  }
-  turns_.served(fence.coordinator, Clock::now());
-  if (!missing.missing.empty()) {
-    const auto offers = std::ranges::count_if(arrivals_.tasks(), [&](const auto& one) {
-      return std::get<0>(one.first) == fence.coordinator && !one.second->turned_away_at;
-    });
-    turns_.lacks_blobs(
-        fence.coordinator,
-        std::min<std::size_t>(static_cast<std::size_t>(offers), options_.slots - busy_),
-        Clock::now());
-    return missing;
-  }
-  tasks_[key] = task;
-  queue_.push_back(task);
-  ++busy_;
-  turns_.began(fence.coordinator);
-  queued_.notify_one();
-  return wait_for(lock, task, id, wait);
+  Heartbeat beat = {.hello = hello(), .leaving = leaving_, .usage = meter_.usage()};
+  beat.uptime = std::chrono::floor<std::chrono::milliseconds>(options_.now() - started_at_);
+  beat.usage.models = caches_.models.list(kReportedModelsMax);
+  return beat;
 }
 
-std::shared_ptr<NodeTask> Worker::begin(const TaskKey& key, TaskRequest request) {
-  const TaskId id = request.task;
-  std::shared_ptr<NodeTask> task = arrivals_.take(key, request);
-  if (task == nullptr) {
-    task = std::make_shared<NodeTask>();
-    task->key = key;
-    task->request = std::move(request);
-    task->request.weights_blob.reset();
-    task->work = work_of(task->request, {blobs_, samples_, models_});
+void Worker::admit(const Fence& fence) { const Lock lock = enter(fence); }
+
+Worker::Lock Worker::enter(const Fence& fence) {
+  Lock lock(mutex_);
+  if (fence_.admit(fence, options_.now())) {
+    forget_if([](const Attempt&) { return true; });
+    leaving_reported_ = false;
   }
-  task->request.task = id;
-  task->accepted_as = id;
-  task->asked_at = Clock::now();
-  task->turned_away_at.reset();
-  return task;
+  return lock;
 }
 
-std::shared_ptr<NodeTask> Worker::take_over(const TaskKey& key, const TaskRequest& request) {
-  const auto known = tasks_.find(key);
-  if (known == tasks_.end()) {
-    return nullptr;
+TaskResponse Worker::run(const Fence& fence, TaskRequest request, Duration wait) {
+  std::vector<Blob> inlined = take_inline_blobs(request.input, caches_.blobs);  // May do I/O.
+  Lock lock = enter(fence);
+  evict_previous_weights(request);
+  for (Blob& blob : inlined) {
+    blob = caches_.blobs.put(blob);
   }
-  NodeTask& task = *known->second;
-  const bool usable =
-      !task.stop.stop_requested() && (!task.ended || task.answer.state == TaskState::kDone ||
-                                      task.answer.state == TaskState::kDiverged);
-  if (!is_same_work(task.request, request) || !usable) {
-    drop(key);
-    return nullptr;
+  AttemptPtr attempt = find(request.id);
+  if (attempt == nullptr || !is_same_work(attempt->request, request)) {
+    forget(request.id);
+    attempt = std::make_shared<Attempt>(std::move(request), caches_);
+    attempts_.emplace(attempt->request.id, attempt);
   }
-  task.request.task.offer = request.task.offer;
-  task.is_fetched = false;
-  return known->second;
-}
-
-std::optional<TaskAnswer> Worker::turn_away(const TaskKey& key, const TaskRequest& request) {
-  const std::string& coordinator = std::get<0>(key);
-  const TimePoint now = Clock::now();
-  // One that was asked for its blobs holds room, which it must be able to give back.
-  const bool is_its_turn = turns_.is_turn_of(coordinator, options_.slots - busy_, now) ||
-                           (arrivals_.has(key) && turns_.is_room_wanted(now));
-  const bool has_slot = !leaving_ && busy_ < options_.slots && is_its_turn;
-  if (!has_slot || !has_room_for_results()) {
-    if (has_slot) {
-      turns_.waits_for_room(coordinator, now);
-    } else {
-      turns_.waits(coordinator, now);
+  if (attempt->is_staging()) {
+    if (const std::optional<TaskResponse> rejection = reject(attempt->request)) {
+      forget(attempt->request.id);
+      return *rejection;
     }
-    arrivals_.turned_away(key, now);
-    return busy_for(coordinator, request.task);
+    attempt->response.missing = attempt->task->gather();
+    if (attempt->response.missing.empty()) {
+      queue_.push_back(attempt);
+      attempt->response.state = TaskState::kRunning;
+      ++busy_slots_;
+      queued_.notify_one();
+    }
   }
-  if (load_.refuses(request.job_digest, request.task, request.load_rule)) {
-    arrivals_.turned_away(key, now);
-    turns_.served(coordinator, now);
-    return answer_of(request.task, TaskState::kRefused);
+  return await(lock, *attempt, wait);
+}
+
+std::optional<TaskResponse> Worker::reject(const TaskRequest& request) const {
+  if (leaving_ || busy_slots_ == options_.slots) {
+    return TaskResponse{.task = request.id, .state = TaskState::kBusy};
+  }
+  if (load_.refuses(request.job_digest, request.id, request.load_rule)) {
+    return TaskResponse{.task = request.id, .state = TaskState::kRefused};
+  }
+  if (request.input.operation == Operation::kPredict) {
+    try {
+      caches_.models.check_size(request.input.weights.ref.bytes);
+    } catch (const ModelTooLarge& error) {
+      return failure_response(request.id, error.what(), true);
+    }
   }
   return std::nullopt;
 }
 
-TaskAnswer Worker::busy_for(const std::string& coordinator, const TaskId& task) {
-  const TimePoint now = Clock::now();
-  const auto is_of_others = [&](const auto& one) {
-    return std::get<0>(one.first) != coordinator && !one.second->ended;
-  };
-  const Tasks& arriving = arrivals_.tasks();
-  TaskAnswer answer = answer_of(task, TaskState::kBusy);
-  answer.works_for_others =
-      !leaving_ && (!turns_.is_turn_of(coordinator, options_.slots - busy_, now) ||
-                    std::any_of(tasks_.begin(), tasks_.end(), is_of_others) ||
-                    std::any_of(arriving.begin(), arriving.end(), is_of_others));
-  return answer;
+// The weights of past rounds would otherwise push shards out of the cache.
+void Worker::evict_previous_weights(const TaskRequest& request) {
+  const Digest& weights = request.input.weights.ref.digest;
+  const std::string& job = request.id.job;
+  if (const auto previous = latest_weights_.find(job);
+      previous != nullptr && *previous != weights) {
+    caches_.blobs.erase(*previous);
+    latest_weights_.erase(job);
+  }
+  latest_weights_.put(job, std::make_shared<const Digest>(weights), 1);
 }
 
-TaskAnswer Worker::poll(const Fence& fence, const TaskId& task, std::chrono::milliseconds wait) {
-  std::unique_lock lock(mutex_);
-  fences_.admit(fence, Clock::now());
-  const auto known = tasks_.find(key_of(fence, task));
-  if (known == tasks_.end()) {
-    return answer_of(task, TaskState::kNotFound);
+TaskResponse Worker::poll(const Fence& fence, const TaskId& id, bool yield, Duration wait) {
+  Lock lock = enter(fence);
+  const AttemptPtr attempt = find(id);
+  if (attempt == nullptr) {
+    return {.task = id, .state = TaskState::kNotFound};
   }
-  return wait_for(lock, std::shared_ptr(known->second), task, wait);
+  if (yield) {
+    attempt->yield.request_stop();
+  }
+  return await(lock, *attempt, wait);
 }
 
-TaskAnswer Worker::wait_for(std::unique_lock<std::mutex>& lock,
-                            const std::shared_ptr<NodeTask>& task,
-                            const TaskId& id,
-                            std::chrono::milliseconds wait) {
-  task->asked_at = Clock::now();
-  changed_.wait_for(lock, wait, [&] {
-    return task->ended || task->stop.stop_requested() || task->request.task.offer != id.offer;
-  });
-  if (task->request.task.offer != id.offer) {
-    return answer_of(id, TaskState::kNotFound);
+TaskResponse Worker::await(Lock& lock, Attempt& attempt, Duration wait) {
+  attempt.used_at = options_.now();
+  changed_.wait_for(
+      lock, wait, [&] { return !attempt.is_running() || attempt.stop.stop_requested(); });
+  attempt.used_at = options_.now();
+  if (attempt.stop.stop_requested()) {
+    return {.task = attempt.request.id, .state = TaskState::kCancelled};
   }
-  if (task->stop.stop_requested()) {
-    return answer_of(id, TaskState::kCancelled);
-  }
-  if (!task->ended) {
-    return answer_of(id, TaskState::kRunning);
-  }
-  TaskAnswer answer = task->answer;
-  answer.task = id;
-  return answer;
-}
-
-void Worker::cancel(const Fence& fence, const TaskId& task) {
-  std::unique_lock lock(mutex_);
-  fences_.admit(fence, Clock::now());
-  const TaskKey key = key_of(fence, task);
-  arrivals_.drop(key, task.offer);
-  const auto known = tasks_.find(key);
-  if (known == tasks_.end() || known->second->request.task.offer != task.offer) {
-    return;
-  }
-  const std::shared_ptr<NodeTask> held = known->second;
-  drop(key);
-  changed_.wait_for(lock, kCancelWait, [&] { return held->ended; });
-}
-
-std::uint32_t Worker::heartbeat(const Fence& fence, const std::vector<std::string>& live_jobs) {
-  const std::lock_guard lock(mutex_);
-  fences_.admit(fence, Clock::now());
+  attempt.is_delivered = !attempt.is_staging() && !attempt.is_running() &&
+                         attempt.response.result.output.ref.bytes <= kInlineBytesMax;
   if (leaving_) {
-    fences_.tell(fence);
     changed_.notify_all();
   }
-  drop_unlisted(tasks_, fence, live_jobs);
-  drop_unlisted(arrivals_.tasks(), fence, live_jobs);
-  erase_weights_if([&](const JobKey& job) {
-    return job.first == fence.coordinator &&
-           std::ranges::find(live_jobs, job.second) == live_jobs.end();
-  });
-  return busy_;
+  return attempt.response;
 }
 
-std::uint32_t Worker::slots_of_others(const std::string& coordinator) {
-  const std::lock_guard lock(mutex_);
-  return static_cast<std::uint32_t>(
-      turns_.slots_of_others(coordinator, options_.slots, Clock::now()));
+void Worker::cancel(const Fence& fence, const TaskId& id) {
+  Lock lock = enter(fence);
+  if (const AttemptPtr attempt = find(id)) {
+    forget(id);
+    changed_.wait_for(lock, kCancelWait, [&] { return !attempt->is_running(); });
+  }
 }
 
-void Worker::admit(const Fence& fence) {
-  const std::lock_guard lock(mutex_);
-  fences_.admit(fence, Clock::now());
+void Worker::release(const Fence& fence, const TaskId& id) {
+  const Lock lock = enter(fence);
+  if (const AttemptPtr attempt = find(id); attempt != nullptr && !attempt->is_running()) {
+    forget(id);
+  }
 }
 
-void Worker::expect_blob(const Fence& fence, const Digest& blob, std::uint64_t piece_bytes) {
-  const std::lock_guard lock(mutex_);
-  fences_.admit(fence, Clock::now());
-  arrivals_.note(fence.coordinator, blob, Clock::now());
-  turns_.moves_blob(fence.coordinator, Clock::now());
-  for (const auto& [key, task] : arrivals_.tasks()) {
-    const BlobRef& model = task->request.weights;
-    if (task->request.batch && model.digest == blob && model.bytes > piece_bytes) {
-      models_.check_size(model.bytes);
+Worker::AttemptPtr Worker::find(const TaskId& id) const {
+  const auto found = attempts_.find(id);
+  return found == attempts_.end() ? nullptr : found->second;
+}
+
+void Worker::forget(const TaskId& id) {
+  if (const AttemptPtr attempt = find(id)) {
+    attempts_.erase(id);
+    attempt->stop.request_stop();
+    if (!attempt->is_delivered) {
+      changed_.notify_all();
+    }
+  }
+}
+
+void Worker::forget_if(const std::function<bool(const Attempt&)>& matches) {
+  for (auto next = attempts_.begin(); next != attempts_.end();) {
+    if (const AttemptPtr attempt = (next++)->second; matches(*attempt)) {
+      forget(attempt->request.id);
+    }
+  }
+}
+
+void Worker::note_upload(const Fence& fence, const Digest& blob) {
+  const Lock lock = enter(fence);
+  for (const auto& [id, attempt] : attempts_) {
+    if (std::ranges::count(attempt->response.missing, blob) > 0) {
+      attempt->used_at = options_.now();
     }
   }
 }
 
 void Worker::put_blob(const Fence& fence, const Blob& blob) {
-  const Blob held{blob.ref, blobs_.hold(blob.bytes)};  // Before the lock, as in run().
-  const std::lock_guard lock(mutex_);
-  fences_.admit(fence, Clock::now());
-  const Blob pinned = blobs_.put(held);
-  arrivals_.note(fence.coordinator, pinned.ref.digest, Clock::now());
-  arrivals_.gather();
+  const Blob held{blob.ref, caches_.blobs.hold(blob.bytes)};  // May do I/O.
+  const Lock lock = enter(fence);
+  const Blob pinned = caches_.blobs.put(held);
+  for (const auto& [id, attempt] : attempts_) {
+    if (attempt->is_staging()) {
+      attempt->response.missing = attempt->task->gather();
+    }
+  }
 }
 
 Blob Worker::get_blob(const Fence& fence, const BlobRef& blob) {
-  const std::lock_guard lock(mutex_);
-  fences_.admit(fence, Clock::now());
-  const std::shared_ptr<NodeTask> task = task_with_result(blob);
-  if (task == nullptr) {
-    throw Error(ErrorCode::kNotFound, "the blob " + blob.digest.hex() + " was not found");
-  }
-  task->asked_at = Clock::now();
-  turns_.moves_blob(fence.coordinator, task->asked_at);
-  return {blob, task->answer.delta_bytes};
-}
-
-void Worker::has_fetched(const Fence& fence, const BlobRef& blob) {
-  const std::lock_guard lock(mutex_);
-  fences_.admit(fence, Clock::now());
-  if (const std::shared_ptr<NodeTask> task = task_with_result(blob)) {
-    task->is_fetched = true;
-  }
-}
-
-std::shared_ptr<NodeTask> Worker::task_with_result(const BlobRef& blob) const {
-  const auto found = std::find_if(tasks_.begin(), tasks_.end(), [&](const auto& one) {
-    const NodeTask& task = *one.second;
-    return task.ended && task.answer.state == TaskState::kDone && task.answer.delta == blob;
-  });
-  return found == tasks_.end() ? nullptr : found->second;
-}
-
-void Worker::leave(std::chrono::milliseconds grace) {
-  std::unique_lock lock(mutex_);
-  leaving_ = true;
-  const TimePoint since = Clock::now() - kHeardLately;
-  changed_.wait_for(lock, grace, [&] { return busy_ == 0 && fences_.all_told(since); });
-  for (auto& [key, task] : tasks_) {
-    if (!task->ended) {
-      task->stop.request_stop();
+  const Lock lock = enter(fence);
+  for (const auto& [id, attempt] : attempts_) {
+    if (const Blob& output = attempt->response.result.output;
+        output.bytes != nullptr && output.ref == blob) {
+      attempt->used_at = options_.now();
+      return output;
     }
   }
-  changed_.notify_all();
-  // Pollers learn of it, and ask at once how the node is.
-  changed_.wait_for(lock, std::min(grace, kTellMax), [&] { return fences_.all_told(since); });
+  throw Error(ErrorCode::kNotFound, fmt::format("the blob {} was not found", blob.digest.hex()));
 }
 
-bool Worker::leaving() const {
-  const std::lock_guard lock(mutex_);
-  return leaving_;
+void Worker::tick() {
+  const Lock lock(mutex_);
+  const TimePoint now = options_.now();
+  forget_if([&](const Attempt& attempt) {
+    return now - attempt.used_at >= (attempt.is_running() ? kPollTimeout : kTransferTimeout);
+  });
+  meter_.sample(now);
 }
 
-bool Worker::drain(std::chrono::milliseconds wait) {
-  std::unique_lock lock(mutex_);
-  return changed_.wait_for(lock, wait, [this] { return busy_ == 0; });
+void Worker::leave(Duration grace) {
+  Lock lock(mutex_);
+  leaving_ = true;
+  for (const auto& [id, attempt] : attempts_) {
+    attempt->yield.request_stop();
+  }
+  if (!fence_.is_active(options_.now())) {
+    grace = {};  // No coordinator is there to wait for.
+  }
+  changed_.wait_for(lock, grace, [this] {
+    return leaving_reported_ && std::ranges::all_of(attempts_, [](const auto& entry) {
+             return entry.second->is_delivered;
+           });
+  });
+  forget_if([](const Attempt& attempt) { return attempt.is_running(); });
+  // A cancelled attempt makes the coordinator send a heartbeat at once.
+  changed_.wait_for(
+      lock, std::min<Duration>(grace, kLastHeartbeatWait), [this] { return leaving_reported_; });
 }
 
-TimePoint Worker::last_heard(const std::string& coordinator) const {
-  const std::lock_guard lock(mutex_);
-  return fences_.last_heard(coordinator);
+bool Worker::drain(Duration wait) {
+  Lock lock(mutex_);
+  return changed_.wait_for(lock, wait, [this] { return busy_slots_ == 0; });
 }
 
-std::chrono::milliseconds Worker::uptime() const {
-  return std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - started_);
+std::uint32_t Worker::busy_slots() const {
+  const Lock lock(mutex_);
+  return busy_slots_;
 }
 
-void Worker::work() {
-  ml::Trainer trainer(options_.threads);
-  std::unique_lock lock(mutex_);
+TimePoint Worker::last_heard(const std::string& cluster) const {
+  const Lock lock(mutex_);
+  return fence_.last_heard(cluster);
+}
+
+void Worker::run_ticks() {
+  Lock lock(mutex_);
+  while (!stopped_.wait_for(lock, kTickInterval, [this] { return stopping_; })) {
+    lock.unlock();
+    try {
+      tick();
+    } catch (const std::bad_alloc&) {  // The next tick catches up.
+    }
+    lock.lock();
+  }
+}
+
+void Worker::run_slot() {
+  job::TaskRunner runner(options_.threads);
+  Lock lock(mutex_);
   for (;;) {
     queued_.wait(lock, [this] { return stopping_ || !queue_.empty(); });
-    if (queue_.empty()) {
+    if (stopping_) {
       return;
     }
-    const std::shared_ptr<NodeTask> task = std::move(queue_.front());
+    const AttemptPtr attempt = std::move(queue_.front());
     queue_.pop_front();
     lock.unlock();
-    const TimePoint began = Clock::now();
+    TaskResponse response;
     try {
-      execute(*task, trainer);
+      response = execute(*attempt, runner);
+    } catch (const ModelTooLarge& error) {
+      response = failure_response(attempt->request.id, error.what(), true);
     } catch (const std::exception&) {
-      task->answer.state = TaskState::kFailed;
-      task->answer.message = message_for_peers();
-      trainer = ml::Trainer(options_.threads);  // What it keeps may be half made, or in the way.
+      runner = job::TaskRunner(options_.threads);  // Frees buffers that may be half initialised.
+      response = failure_response(attempt->request.id, message_for_peers(), false);
     }
-    task->work.reset();
+    attempt->task.reset();
     lock.lock();
-    if (task->request.batch) {
-      task->request.batch->values.reset();
-      task->request.batch->rows.values = {};
-    }
-    task->ended = true;
-    --busy_;
-    const TimePoint now = Clock::now();
-    turns_.ended(std::get<0>(task->key), now - began, now);
+    attempt->response = std::move(response);
+    --busy_slots_;
     changed_.notify_all();
   }
 }
 
-void Worker::execute(NodeTask& task, ml::Trainer& trainer) {
-  const TaskRequest& request = task.request;
-  const std::stop_token stop = task.stop.get_token();
-  TaskAnswer& answer = task.answer;
-  answer.weights = request.weights.digest;
+TaskResponse Worker::execute(Attempt& attempt, job::TaskRunner& runner) {
+  const TaskRequest& request = attempt.request;
+  const std::stop_token stop = attempt.stop.get_token();
   if (options_.faults.begin) {
     options_.faults.begin();
   }
-  if (load_.delays(request.job_digest, task.accepted_as)) {
-    const Clock::time_point start = Clock::now();
-    std::unique_lock lock(mutex_);
-    changed_.wait_for(lock, stop, options_.load_delay, [] { return false; });
-    answer.delay_seconds = std::chrono::duration<double>(Clock::now() - start).count();
+  const TimePoint accepted_at = TimePoint::clock::now();
+  TimePoint start = accepted_at;
+  if (request.load_rule != LoadRule::kNone && load_.delays(request.job_digest, request.id)) {
+    sleep_unless_stopped(options_.load_delay, stop);
+    start = TimePoint::clock::now();
   }
-  const Clock::time_point start = Clock::now();
-  answer.state = TaskState::kDone;
-  std::optional<std::string> bytes = task.work->compute(trainer, stop, answer);
-  if (!bytes) {
-    return;
+  const auto publish = [&](const ml::FitProgress& progress) {
+    const Lock lock(mutex_);
+    attempt.response.result.progress = progress;
+  };
+  job::RunResult outcome = attempt.task->run(runner, {stop, attempt.yield.get_token(), publish});
+  const SharedBytes output = outcome.result.output.bytes;
+  if (output == nullptr) {
+    return {.task = request.id, .state = outcome.state};
   }
   if (options_.faults.hold_back) {
-    const auto more = options_.faults.hold_back(Clock::now() - start);
-    std::unique_lock lock(mutex_);
-    changed_.wait_for(lock, stop, more, [] { return false; });
-    if (stop.stop_requested()) {
-      answer.state = TaskState::kCancelled;
-      return;
-    }
+    sleep_unless_stopped(options_.faults.hold_back(TimePoint::clock::now() - start), stop);
   }
-  answer.compute_seconds = std::chrono::duration<double>(Clock::now() - start).count();
-  const bool is_inline = bytes->size() <= kInlineBytesMax;
-  const Blob result = is_inline ? Blob{{{}, bytes->size()}, share_bytes(*std::move(bytes))}
-                                : make_blob(*std::move(bytes));
-  answer.delta = result.ref;
-  answer.delta_checksum = is_inline ? checksum(*result.bytes) : 0;
-  answer.delta_bytes = result.bytes;
+  outcome.result.delay_seconds = to_seconds(start - accepted_at);
+  outcome.result.compute_seconds = to_seconds(TimePoint::clock::now() - start);
+  return {.task = request.id,
+          .state = outcome.state,
+          .weights = request.input.weights.ref.digest,
+          .result = std::move(outcome.result),
+          .output_checksum = output->size() <= kInlineBytesMax ? checksum(*output) : 0};
 }
 
 }  // namespace gradmill::node

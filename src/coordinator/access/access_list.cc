@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include <fmt/core.h>
+
 #include "base/error.h"
 #include "wire/description.h"
 
@@ -11,7 +13,7 @@ namespace {
 
 constexpr auto kCalls = std::to_array<CallRule>({
     {"hello", Right::kConnect, false},
-    {"submitJob", Right::kOperate},  // The answer tells which data are here.
+    {"submitJob", Right::kOperate},  // The response reveals which data is stored.
     {"followJob", Right::kView},
     {"controlJob", Right::kOperate},
     {"listJobs", Right::kView},
@@ -42,7 +44,7 @@ constexpr auto kCalls = std::to_array<CallRule>({
     {"servedModel", Right::kView},
     {"predict", Right::kView},
     {"putBlob", Right::kOperate},
-    {"getBlob", Right::kView},  // Of results; data take kOperate.
+    {"getBlob", Right::kView},  // For results. Input data requires kOperate.
     {"putFileChunk", Right::kOperate},
     {"getFileChunk", Right::kOperate},
     {"commitFiles", Right::kOperate},
@@ -55,7 +57,7 @@ constexpr auto kCalls = std::to_array<CallRule>({
     {"changeUser", Right::kAdminister},
     {"deleteUser", Right::kAdminister},
     {"listUsers", Right::kAdminister},
-    // Of the HTTP API alone.
+    // Only in the HTTP API.
     {"getPage", Right::kNone},
     {"getOpenApi", Right::kNone},
     {"getKeys", Right::kNone},
@@ -114,7 +116,8 @@ Role role_with(Right right) {
 
 void check_role(const std::string& user, Role role, Right right) {
   if (role < role_with(right)) {
-    refuse("'" + user + "' has the role " + wire::word_of(role) + "; " + what_it_takes(right));
+    refuse(
+        fmt::format("'{}' has the role {}; {}", user, wire::word_of(role), what_it_takes(right)));
   }
 }
 

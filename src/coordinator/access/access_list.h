@@ -1,4 +1,4 @@
-// Who may do what at a coordinator.
+// Role-based access control.
 #pragma once
 
 #include <map>
@@ -11,44 +11,44 @@
 
 namespace gradmill::coordinator {
 
-/// What a call needs.
+/// The permission that a call requires.
 enum class Right {
-  kNone,        ///< Nothing: what a stranger needs to sign in, and what tells nothing.
-  kConnect,     ///< To be known at all.
-  kView,        ///< Look at jobs, models and nodes, fetch results, and predict.
+  kNone,        ///< Public, such as signing in.
+  kConnect,     ///< Any authenticated caller.
+  kView,        ///< Read jobs, models, nodes and results, and predict.
   kOperate,     ///< Change anything, and read data.
   kAdminister,  ///< Manage users, and read the audit log.
-  kJoin,        ///< Announce a node.
+  kJoin,        ///< Join the cluster as a node.
 };
 
-/// What holds for a call of CoordinatorService or of the HTTP API, whichever way it comes in.
+/// The access rule of a method, which is the same for Thrift and HTTP.
 struct CallRule {
   std::string_view method;
   Right right;
-  bool is_client_work = true;  ///< So that faults on purpose may strike it.
+  bool is_client_work = true;  ///< Whether fault injection applies.
 };
 
-/// Null: there is no such call, and nobody may make it.
+/// Returns null for an unknown method, which must be denied.
 [[nodiscard]] const CallRule* rule_of(std::string_view method);
 
-/// Each has all rights of the one before.
+/// Each role includes the rights of the previous one.
 using Role = wire::UserRole::type;
 
-/// The role that users call so; UNKNOWN if there is none.
+/// Parses a role name. Returns UNKNOWN if it is invalid.
 [[nodiscard]] Role role_called(std::string_view word);
-/// The lowest that has a right of users.
+/// Returns the lowest role that has a user right.
 [[nodiscard]] Role role_with(Right right);
-/// Throws Error(kNotAllowed), naming the user and what it takes.
+/// Throws Error(kNotAllowed), naming the user and the required role, if `role` lacks `right`.
 void check_role(const std::string& user, Role role, Right right);
 
-/// The nodes and users that a coordinator knows, by the names in their certificates. Immutable.
+/// The authorised nodes and users, by certificate name. Immutable.
 class AccessList {
  public:
-  /// `users` are NAME=ROLE; an admin has all rights but that of nodes. Throws
-  /// Error(kInvalidInput) that names --tls-users.
+  /// Each of `users` is NAME=ROLE. An admin has every right except kJoin. Throws
+  /// Error(kInvalidInput) for an invalid entry.
   AccessList(const std::vector<std::string>& nodes, const std::vector<std::string>& users);
 
-  /// Throws Error(kNotAllowed), naming the caller and what it takes.
+  /// Throws Error(kNotAllowed) if the caller lacks `right`.
   void check(const std::string& name, Right right) const;
   [[nodiscard]] bool is_operator(const std::string& name) const;
 

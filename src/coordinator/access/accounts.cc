@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include "base/error.h"
@@ -17,7 +18,7 @@ namespace gradmill::coordinator {
 namespace {
 
 constexpr std::size_t kUsersMax = 1000;
-constexpr std::size_t kUserChangesMax = 1000;  // Each sign-in writes them all.
+constexpr std::size_t kUserChangesMax = 1000;  // Every sign-in rewrites the whole list.
 constexpr std::size_t kTokensOfUserMax = 50;
 constexpr std::size_t kNameOfUserBytesMax = 64;
 constexpr std::int64_t kDaySeconds = 86'400;
@@ -55,8 +56,8 @@ bool has_admin(const wire::StoredAccounts& accounts) {
   });
 }
 
-/// Whether `who` would be let in now as he was.
-bool still_holds(const Principal& who, const wire::StoredAccounts& accounts) {
+/// Returns whether the credentials and role of `who` are still valid.
+bool is_still_valid(const Principal& who, const wire::StoredAccounts& accounts) {
   const auto found = accounts.users.find(who.user);
   if (found == accounts.users.end() || found->second.user.role < who.role) {
     return false;
@@ -124,7 +125,7 @@ void Accounts::commit(const Principal& by, const std::function<void(wire::Stored
   if (is_store_in_doubt_) {
     save(accounts);  // Rolls back the change that was reported as failed.
   }
-  if (!by.user.empty() && !still_holds(by, accounts)) {
+  if (!by.user.empty() && !is_still_valid(by, accounts)) {
     throw Error(ErrorCode::kNotAllowed, "your account has been changed or deleted; sign in again");
   }
   const auto has_expired = [now = wall_now_ms()](const wire::Token& token) {
@@ -150,7 +151,7 @@ void Accounts::commit(const Principal& by, const std::function<void(wire::Stored
   }
 }
 
-wire::User Accounts::commit_once(const Asked& asked,
+wire::User Accounts::commit_once(const RequestKey& asked,
                                  const Principal& by,
                                  const std::function<wire::User(wire::StoredAccounts&)>& edit) {
   wire::StoredUserChange change;
@@ -194,7 +195,7 @@ wire::User Accounts::add(const wire::AddUserRequest& request, const Principal& b
   added.password_hash = hash_password(request.password);
   added.user.name = request.name;
   added.user.created = wall_now_ms();
-  const Asked asked = {request.call_id, request.password, added.password_hash};
+  const RequestKey asked = {request.call_id, request.password, added.password_hash};
   return commit_once(asked, by, [&](wire::StoredAccounts& accounts) {
     added.user.role = role_or(request.role, accounts.users.empty() ? Role::ADMIN : Role::VIEWER);
     const auto [place, is_new] = accounts.users.emplace(request.name, added);
@@ -204,7 +205,7 @@ wire::User Accounts::add(const wire::AddUserRequest& request, const Principal& b
       throw invalid_input("user '" + request.name + "' already exists");
     }
     if (accounts.users.size() > kUsersMax) {
-      throw invalid_input("a coordinator can have at most " + std::to_string(kUsersMax) + " users");
+      throw invalid_input(fmt::format("a coordinator can have at most {} users", kUsersMax));
     }
     return added.user;
   });
@@ -340,8 +341,8 @@ wire::NewToken Accounts::add_token(const Principal& owner, const wire::AddTokenR
   commit(owner, [&](wire::StoredAccounts& accounts) {
     std::vector<wire::Token>& all = user_in(accounts, owner.user).tokens;
     if (all.size() >= kTokensOfUserMax) {
-      throw invalid_input("a user can have at most " + std::to_string(kTokensOfUserMax) +
-                          " tokens; revoke one");
+      throw invalid_input(
+          fmt::format("a user can have at most {} tokens; revoke one", kTokensOfUserMax));
     }
     all.push_back(token);
   });

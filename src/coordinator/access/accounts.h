@@ -1,4 +1,4 @@
-// The users who sign in, with their sessions and tokens.
+// User accounts, sessions and API tokens.
 #pragma once
 
 #include <functional>
@@ -16,25 +16,24 @@
 
 namespace gradmill::coordinator {
 
-/// Who has proved to be there.
+/// An authenticated identity.
 struct Principal {
-  std::string user{};  ///< Empty: nobody.
+  std::string user{};  ///< Empty if anonymous.
   Role role = Role::UNKNOWN;
-  std::string token_id{};       ///< Of the session or token by which; empty: by a password.
-  bool by_api_token = false;    ///< Which makes no others: they would outlive its revocation.
-  std::string password_hash{};  ///< What the password matched, if it was by one.
+  std::string token_id{};       ///< The session or token; empty for password authentication.
+  bool by_api_token = false;    ///< API tokens cannot create tokens, which would evade revocation.
+  std::string password_hash{};  ///< The matching hash, for password authentication.
 };
 
-/// Thread-safe; no reader waits for the disk or for a hash. Changes are durable on return. They
-/// throw Error: kNotFound for an unknown user or token, kInvalidInput that says what is wrong, and
-/// as the store and password.h do. As long as there are users, one of them stays an admin once one
-/// is.
+/// Manages users and authenticates them. Thread-safe; readers never wait for the store or for
+/// password hashing. Changes are durable on return. Methods throw Error(kNotFound) for an unknown
+/// user or token, Error(kInvalidInput) for invalid input, and the errors of the store and
+/// password.h. The last admin cannot be removed while other users exist.
 ///
-/// A change that a Principal asks for counts only if his password, session or token and his role
-/// still hold at its commit, and else throws Error(kNotAllowed). So no request under way undoes a
-/// new password or role, and two admins cannot delete each other and leave the port open to all.
-/// Requests with the same `call_id` and password are one change, which is made once and gives all
-/// the same answer, for kCallsKept or a thousand changes.
+/// A change checks the principal's credentials and role again when it commits, and throws
+/// Error(kNotAllowed) if they are stale. So a request in flight cannot undo a password or role
+/// change, and two admins cannot delete each other. Requests with the same `call_id` and password
+/// are idempotent for kCallsKept or 1,000 changes.
 class Accounts {
  public:
   /// `store` must outlive it. Throws as AccountStore::load(). With `always_authenticate`,
@@ -47,44 +46,44 @@ class Accounts {
   [[nodiscard]] bool has_user(const std::string& name) const {
     return state()->users.contains(name);
   }
-  /// By name.
+  /// Returns the users, sorted by name.
   [[nodiscard]] std::vector<wire::User> users() const;
   wire::User add(const wire::AddUserRequest& request, const Principal& by = {});
   wire::User change(const wire::ChangeUserRequest& request, const Principal& by = {});
-  /// Ends the sessions of `owner`, and returns him as his new password proves him.
+  /// Ends the sessions of `owner`, and returns a principal authenticated by the new password.
   [[nodiscard]] Principal change_password(const Principal& owner, const std::string& password);
   wire::User remove(const wire::DeleteUserRequest& request, const Principal& by = {});
 
-  /// Nothing for an unknown user and for a wrong password alike.
+  /// Returns nullopt for both an unknown user and a wrong password.
   [[nodiscard]] std::optional<Principal> by_password(const std::string& name,
                                                      const std::string& password) const;
-  /// Nothing for what is forged, expired, not valid yet, or revoked.
+  /// Returns nullopt if the token is forged, expired, not yet valid or revoked.
   [[nodiscard]] std::optional<Principal> by_token(std::string_view secret);
 
-  /// Lasts a week. The oldest of a user's many ends by it.
+  /// Opens a session for one week. At the per-user limit, it replaces the oldest session.
   [[nodiscard]] wire::NewToken open_session(const Principal& owner);
-  /// Throws Error(kNotAllowed) for a higher role than the owner has, and to an API token.
+  /// Throws Error(kNotAllowed) if the role exceeds the owner's, or the owner used an API token.
   [[nodiscard]] wire::NewToken add_token(const Principal& owner,
                                          const wire::AddTokenRequest& request);
-  /// Those of the caller; an admin gets all.
+  /// Returns the caller's tokens, or all tokens for an admin.
   [[nodiscard]] std::vector<wire::Token> tokens(const Principal& caller) const;
-  /// Ends one of tokens() whose role is no higher than the caller's, or a session.
+  /// Revokes a session, or one of tokens() whose role does not exceed the caller's.
   void revoke(const Principal& caller, const std::string& token_id);
-  /// What verifies tokens; null before the first user.
+  /// Returns the key that signs tokens, or null before the first user exists.
   [[nodiscard]] std::shared_ptr<const SigningKey> key() const;
 
  private:
   [[nodiscard]] std::shared_ptr<const wire::StoredAccounts> state() const;
-  /// Lets `edit` change a copy, which counts once it is durable.
+  /// Applies `edit` to a copy of the accounts, and publishes the copy once it is durable.
   void commit(const Principal& by, const std::function<void(wire::StoredAccounts&)>& edit);
-  /// What tells a request about a user from others. `password` and its `hash` may be empty.
-  struct Asked {
+  /// Identifies a request for deduplication. `password` and its `hash` may be empty.
+  struct RequestKey {
     std::string call_id;
     std::string password{};
     std::string hash{};
   };
-  /// As commit(), unless that was done for the same request; returns what `edit` did then.
-  wire::User commit_once(const Asked& asked,
+  /// Like commit(), but a repeated request returns the result of the first.
+  wire::User commit_once(const RequestKey& asked,
                          const Principal& by,
                          const std::function<wire::User(wire::StoredAccounts&)>& edit);
   void save(const wire::StoredAccounts& accounts);
@@ -97,11 +96,11 @@ class Accounts {
   std::mutex commit_mutex_;
   // The last save failed, but may have taken effect. Guarded by commit_mutex_.
   bool is_store_in_doubt_ = false;
-  mutable std::mutex mutex_;  // a leaf; guards all below
+  mutable std::mutex mutex_;  // A leaf lock that guards all members below.
   std::shared_ptr<const wire::StoredAccounts> state_;
   std::shared_ptr<const SigningKey> key_;
-  // To verify takes longer than to predict. Tokens go by their digests, so that the time of a
-  // comparison tells nothing of them.
+  // Verifying a signature takes longer than a prediction, so results are cached. Keying by digest
+  // prevents timing attacks on the lookup.
   std::unordered_map<Digest, Claims> verified_;
 };
 

@@ -42,7 +42,7 @@ wire::AuditPage AuditLog::page(std::size_t limit, const std::string& cursor) con
       page.entries.push_back(wire::from_json<wire::AuditEntry>(nlohmann::ordered_json::parse(
           all.substr(at, all.find('\n', at + 1) - at), nullptr, false)));
     } catch (const Error&) {
-      continue;  // A crash has cut the line short.
+      continue;  // The line was truncated.
     }
   }
   return page;

@@ -1,4 +1,4 @@
-// Who changed what.
+// The audit log of changes made by users.
 #pragma once
 
 #include <mutex>
@@ -11,17 +11,16 @@
 
 namespace gradmill::coordinator {
 
-/// A line of JSON an entry. Thread-safe.
+/// Stores one line of JSON per entry. Thread-safe.
 class AuditLog {
  public:
   /// `store` must outlive it.
   explicit AuditLog(AuditStore& store) : store_(store) {}
 
-  /// Gives the entry a time that no other has. If the store cannot take it, the log of the process
-  /// does: a full disk must keep nobody from making room.
+  /// Appends an entry with a unique timestamp. Falls back to the process log if the store fails, so
+  /// that users can still delete data on a full disk.
   void add(wire::AuditEntry entry);
-  /// The newest `limit` entries that are older than the one of time `cursor`, or of all if that is
-  /// empty.
+  /// Returns the newest `limit` entries before the timestamp `cursor`, which may be empty.
   [[nodiscard]] wire::AuditPage page(std::size_t limit, const std::string& cursor) const;
 
  private:
@@ -30,7 +29,7 @@ class AuditLog {
   std::int64_t last_ms_ = 0;
 };
 
-/// What a request or an answer of the IDL is about, for an entry: names, and never a secret.
+/// Returns the names of the objects that a request or response concerns. Never includes secrets.
 template <class Struct>
 [[nodiscard]] std::string subject_of(const Struct& about) {
   std::string text;

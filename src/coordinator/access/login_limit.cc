@@ -7,7 +7,7 @@ namespace {
 
 constexpr std::chrono::seconds kLoginWindow{300};
 
-/// The key of each bucket, and for how long an attempt stays in it.
+/// Returns each bucket's key and the time in which one attempt drains from it.
 std::array<std::pair<std::string, std::chrono::seconds>, 3> buckets_of(const std::string& user,
                                                                        const std::string& address) {
   const std::string name = user.substr(0, 64);

@@ -1,4 +1,4 @@
-// How often somebody may guess a password.
+// Rate limiting for failed sign-ins.
 #pragma once
 
 #include <array>
@@ -8,18 +8,18 @@
 
 namespace gradmill::coordinator {
 
-/// Allows in five minutes 5 wrong passwords for a user from one address, 20 from an address, and 50
-/// for a user: so no single address can lock a user out. Each is a leaky bucket, kept as the time
-/// when it is empty again. A single-threaded value; the time comes in as an argument.
+/// Allows, per five minutes, 5 failures per user and address, 20 per address and 50 per user, so a
+/// single address cannot lock a user out. Each limit is a leaky bucket, stored as the time at which
+/// it will be empty. Not thread-safe.
 class LoginLimit {
  public:
   using Clock = std::chrono::steady_clock;
 
-  /// Counts an attempt and returns 0, or returns how long it has to wait.
+  /// Counts an attempt and returns 0, or returns the time until an attempt is allowed.
   [[nodiscard]] std::chrono::seconds attempt(const std::string& user,
                                              const std::string& address,
                                              Clock::time_point now);
-  /// The attempt was no wrong guess, and does not count.
+  /// Refunds an attempt that did not have a wrong password.
   void forgive(const std::string& user, const std::string& address);
 
  private:

@@ -1,16 +1,16 @@
-// Passwords as Argon2id hashes (RFC 9106), by libsodium.
+// Password hashing with libsodium's Argon2id (RFC 9106).
 #pragma once
 
 #include <string>
 
 namespace gradmill::coordinator {
 
-// Each takes 64 MiB and some 50 ms, so that threads take turns; who has none within seconds gets
-// Error(kUnavailable).
+// Each call needs 64 MiB and about 50 ms, so concurrent calls queue. They throw Error(kUnavailable)
+// after waiting for several seconds.
 
-/// With a new salt. Throws Error(kInvalidInput) unless the password has 8 to 1024 bytes.
+/// Hashes with a random salt. Throws Error(kInvalidInput) unless the password has 8 to 1024 bytes.
 [[nodiscard]] std::string hash_password(const std::string& password);
-/// Takes as long for an empty `hash`, which nothing matches: so nobody learns who is a user.
+/// An empty `hash` never matches but takes the same time, which prevents user enumeration.
 [[nodiscard]] bool matches_hash(const std::string& password, const std::string& hash);
 
 }  // namespace gradmill::coordinator

@@ -12,7 +12,7 @@
 
 #include "base/check.h"
 #include "base/digest.h"
-#include "rpc/openssl.h"
+#include "net/rpc/openssl.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -24,7 +24,7 @@ const unsigned char* bytes_in(std::string_view text) {
   return reinterpret_cast<const unsigned char*>(text.data());
 }
 
-/// With a sound key, the libraries fail for want of memory alone.
+/// With a valid key, the libraries fail only when out of memory.
 void require_memory(bool is_done) {
   if (!is_done) {
     throw std::bad_alloc();
@@ -94,8 +94,7 @@ std::string SigningKey::sign(const Claims& claims) const {
 }
 
 std::optional<Claims> SigningKey::verify(const std::string& token) const {
-  // All of our tokens begin alike. So the library never gets to choose an algorithm by a stranger's
-  // header.
+  // Every token must start with this exact header, which prevents algorithm confusion attacks.
   const nlohmann::ordered_json header = {{"alg", "ES256"}, {"kid", id_}, {"typ", "JWT"}};
   jwt_t* read = nullptr;
   if (!token.starts_with(base64url(header.dump()) + '.') ||

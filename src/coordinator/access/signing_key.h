@@ -1,4 +1,4 @@
-// JSON Web Tokens (RFC 7519), signed by ES256 so that others can verify them and cannot make them.
+// JSON Web Tokens (RFC 7519), signed with ES256 so that third parties can verify them.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@ namespace gradmill::coordinator {
 /// `aud` and `iss` of all tokens.
 inline constexpr const char* kAudience = "gradmill";
 
-/// What a token says. Times are seconds since 1970.
+/// The claims of a token. Times are Unix times in seconds.
 struct Claims {
   std::string id;
   std::string user;
@@ -26,23 +26,23 @@ struct Claims {
 /// A key on the curve P-256. Immutable.
 class SigningKey {
  public:
-  /// A new private key, as PEM.
+  /// Generates a private key in PEM format.
   [[nodiscard]] static std::string generate();
-  /// Of what generate() has made.
+  /// Loads a key from generate().
   explicit SigningKey(std::string pem);
 
   [[nodiscard]] std::string sign(const Claims& claims) const;
-  /// Nothing unless this key has signed it, by ES256 and for our audience. Times are left to the
-  /// caller.
+  /// Returns nullopt unless the signature, algorithm and audience are valid. The caller must check
+  /// the times.
   [[nodiscard]] std::optional<Claims> verify(const std::string& token) const;
-  /// The public half, by RFC 7517.
+  /// Returns the public key as a JSON Web Key (RFC 7517).
   [[nodiscard]] nlohmann::ordered_json web_key() const;
 
  private:
   std::string private_pem_;
   std::string public_pem_;
   std::string id_;
-  std::string point_;  // 4, and 32 bytes of each coordinate
+  std::string point_;  // Uncompressed: the byte 4, then 32 bytes per coordinate.
 };
 
 }  // namespace gradmill::coordinator

@@ -10,12 +10,12 @@ namespace {
 
 using apache::thrift::protocol::TProtocol;
 
-/// The IDL gives Unavailable another number in these calls than in all others.
+/// The calls in which the Unavailable exception has a different field id.
 constexpr std::array<std::string_view, 6> kNumberedAsSubmitJob = {
     "submitJob", "setScheduling", "collectGarbage", "join", "addNode", "putBlob"};
 
 template <class Result>
-void write_no_place(TProtocol* out) {
+void write_overloaded(TProtocol* out) {
   Result result;
   result.unavailable.message =
       "too many concurrent requests from this client (the coordinator's --max-clients); try again";
@@ -25,7 +25,7 @@ void write_no_place(TProtocol* out) {
 
 class CheckingProcessor final : public wire::CoordinatorServiceProcessor {
  public:
-  CheckingProcessor(const std::shared_ptr<CheckedHandler>& handler, FairPlaces& calls)
+  CheckingProcessor(const std::shared_ptr<CheckedHandler>& handler, ByteBudget& calls)
       : CoordinatorServiceProcessor(handler), handler_(*handler), calls_(calls) {}
 
  private:
@@ -35,13 +35,13 @@ class CheckingProcessor final : public wire::CoordinatorServiceProcessor {
                     std::int32_t sequence,
                     void* context) override {
     const CallRule* const rule = rule_of(method);
-    if (rule == nullptr) {  // Thrift answers that there is no call of this name, the empty one.
+    if (rule == nullptr) {  // Let Thrift report an unknown method.
       return CoordinatorServiceProcessor::dispatchCall(in, out, "", sequence, context);
     }
     wire::CoordinatorService_hello_result refusal;
     const bool is_allowed = may_call(*rule, refusal);
     if (is_allowed) {
-      if (const std::shared_ptr<void> place = calls_.take(handler_.party_of(method))) {
+      if (const std::shared_ptr<void> place = calls_.try_take_one(handler_.party_of(method))) {
         return CoordinatorServiceProcessor::dispatchCall(in, out, method, sequence, context);
       }
     }
@@ -52,9 +52,9 @@ class CheckingProcessor final : public wire::CoordinatorServiceProcessor {
     if (!is_allowed) {
       refusal.write(out);
     } else if (std::ranges::count(kNumberedAsSubmitJob, method) > 0) {
-      write_no_place<wire::CoordinatorService_submitJob_result>(out);
+      write_overloaded<wire::CoordinatorService_submitJob_result>(out);
     } else {
-      write_no_place<wire::CoordinatorService_hello_result>(out);
+      write_overloaded<wire::CoordinatorService_hello_result>(out);
     }
     out->writeMessageEnd();
     out->getTransport()->writeEnd();
@@ -62,8 +62,8 @@ class CheckingProcessor final : public wire::CoordinatorServiceProcessor {
     return true;
   }
 
-  /// If the caller may not make the call, `refusal` is what he is answered in place of its result:
-  /// all calls number these exceptions alike, so that the answer of one stands for any.
+  /// Returns whether the call is allowed, and otherwise sets `refusal`. These exceptions have the
+  /// same field ids in every call, so one result type serves for all.
   [[nodiscard]] bool may_call(const CallRule& rule,
                               wire::CoordinatorService_hello_result& refusal) const {
     try {
@@ -80,13 +80,13 @@ class CheckingProcessor final : public wire::CoordinatorServiceProcessor {
   }
 
   const CheckedHandler& handler_;
-  FairPlaces& calls_;
+  ByteBudget& calls_;
 };
 
 }  // namespace
 
 std::shared_ptr<apache::thrift::TProcessor> make_checking_processor(
-    const std::shared_ptr<CheckedHandler>& handler, FairPlaces& calls) {
+    const std::shared_ptr<CheckedHandler>& handler, ByteBudget& calls) {
   return std::make_shared<CheckingProcessor>(handler, calls);
 }
 

@@ -6,11 +6,11 @@
 
 #include <wire/CoordinatorService.h>
 
-#include "base/fair_places.h"
+#include "base/byte_budget.h"
 #include "coordinator/adapter/checking_processor.h"
 #include "coordinator/adapter/file_handler.h"
-#include "rpc/blob_transfer.h"
-#include "rpc/server.h"
+#include "net/rpc/blob_transfer.h"
+#include "net/rpc/server.h"
 #include "wire/answer_room.h"
 #include "wire/fault_convert.h"
 #include "wire/garbage_convert.h"
@@ -29,7 +29,7 @@ constexpr std::int32_t kWaitMax = 1000;
 static_assert(wire::kListBytesMax < rpc::kFrameBytesMax &&
               wire::kListElementsMax <= rpc::kContainerElementsMax);
 
-/// Holds a place for as long as a call may wait, if there is one.
+/// Holds a long-poll permit, if one is available.
 class Wait {
  public:
   Wait(WaitPlaces& places, std::int32_t wait_ms)
@@ -42,7 +42,7 @@ class Wait {
       places_.release();
     }
   }
-  /// What the peer asks for, within bounds, or nothing without a place.
+  /// Returns the requested wait, capped, or zero without a permit.
   [[nodiscard]] std::chrono::milliseconds time() const { return time_; }
 
  private:
@@ -50,29 +50,29 @@ class Wait {
   const std::chrono::milliseconds time_;
 };
 
-/// How many elements of a list earlier answers had.
+/// Returns how many list elements earlier responses have delivered.
 template <class Request>
 std::size_t skip_of(const Request& request) {
   return wire::unsigned_from<std::uint32_t>(request.skip, "the number of elements to skip");
 }
 
-/// Who calls, and what decides on it; null: whoever it is may do everything.
+/// A peer's identity and rights. Without `access`, it has all rights.
 struct Caller {
   std::string name;
   std::shared_ptr<const AccessList> access;
-  std::optional<std::string> address;  ///< None: what he does is audited elsewhere.
-  std::function<bool()> has_left{};    ///< Empty: there is no connection to look at.
+  std::optional<std::string> address;  ///< Unset if its actions are audited elsewhere.
+  std::function<bool()> has_left{};    ///< Detects a disconnect; empty without a connection.
   /// Has no certificate, and is not the account that runs the coordinator.
   bool is_anonymous = false;
 
-  /// By whom shares go: the name. Without one a host may be many people, who are told apart by what
-  /// they call.
+  /// Returns the key for per-caller limits. Anonymous callers may share a host, so they are also
+  /// distinguished by method.
   [[nodiscard]] std::string party_of(const std::string& call) const {
     return name.empty() ? call + '@' + address.value_or("") : name;
   }
 };
 
-/// One connection of one client: decodes, asks the coordinator, encodes.
+/// Serves one connection: decodes requests, calls the coordinator and encodes responses.
 class CoordinatorHandler final : public CheckedHandler, public FileHandler {
  public:
   CoordinatorHandler(const CoordinatorParts& parts, WaitPlaces& waits, Caller caller)
@@ -200,8 +200,7 @@ class CoordinatorHandler final : public CheckedHandler, public FileHandler {
           request.job_id,
           wire::unsigned_from<std::uint64_t>(request.first_row, "the first row"),
           wire::rows_max_from(request.rows_max),
-          Wait(waits_, request.wait_ms).time(),
-          caller_.party_of("jobPredictions")));
+          Wait(waits_, request.wait_ms).time()));
       if (request.has_all && response.ended && may_own_results()) {
         coordinator_.results().note_taken(request.job_id);
       }
@@ -361,7 +360,7 @@ class CoordinatorHandler final : public CheckedHandler, public FileHandler {
                  const wire::ListNodesRequest& request) override {
     wire::translate([&] {
       std::vector<wire::NodeStatus> nodes = coordinator_.membership().nodes();
-      predictor_.tell_of_answers(nodes);
+      predictor_.add_last_predictions(nodes);
       wire::AnswerRoom room;
       response.more = !wire::fill(response.nodes, room, nodes, skip_of(request));
     });
@@ -417,7 +416,7 @@ class CoordinatorHandler final : public CheckedHandler, public FileHandler {
   void predict(wire::PredictResponse& response, const wire::PredictRequest& request) override {
     response = wire::translate([&] {
       return wire::to_wire(predictor_.predict(
-          request.model, wire::rows_from(request.rows), {caller_.name, caller_.has_left}));
+          request.model, wire::rows_from(request.rows), {request.nodes, caller_.has_left}));
     });
   }
 
@@ -446,11 +445,11 @@ class CoordinatorHandler final : public CheckedHandler, public FileHandler {
   void getBlob(wire::GetBlobResponse& response, const wire::GetBlobRequest& request) override {
     wire::translate([&] {
       const BlobRef ref = wire::blob_from(request.blob, "the blob");
-      // Whoever may only look gets models and results of jobs, and no rows, even by their digest.
+      // Viewers may download models and job results, but not training data.
       if (caller_.access != nullptr && !coordinator_.results().is_result(ref)) {
         allow(Right::kOperate);
       }
-      // To ask for the end is a receipt: what was merely sent may not have been kept.
+      // A request at the end offset confirms that the client has saved the whole blob.
       if (std::cmp_equal(request.offset, ref.bytes)) {
         if (may_own_results()) {
           coordinator_.results().note_taken(ref);
@@ -459,20 +458,19 @@ class CoordinatorHandler final : public CheckedHandler, public FileHandler {
         response.offset = request.offset;
         return;
       }
-      if (!wanted_ || wanted_->ref != ref) {
-        wanted_.reset();
-        wanted_ = coordinator_.results().get_blob(ref);
+      if (!download_ || download_->ref != ref) {
+        download_.reset();
+        download_ = coordinator_.results().get_blob(ref);
       }
-      wire::fill_piece(response, request, *wanted_);
+      wire::fill_piece(response, request, *download_);
       if (static_cast<std::uint64_t>(response.offset) + response.data.size() >= ref.bytes) {
-        wanted_.reset();
+        download_.reset();
       }
     });
   }
 
  private:
-  /// Of a change that was made. A coordinator that never knew anybody by name keeps no log of its
-  /// Thrift port.
+  /// Audits a change, unless the caller is anonymous and no user was ever created.
   template <class Request>
   void audit(const char* action, const Request& request) const {
     record_change(action, subject_of(request));
@@ -509,7 +507,7 @@ class CoordinatorHandler final : public CheckedHandler, public FileHandler {
     upload_pin_.reset();
   }
 
-  /// Whoever may only look has submitted nothing: what he reads, its owner may still lack.
+  /// Viewers submit no jobs, so their downloads do not mark a result as fetched.
   [[nodiscard]] bool may_own_results() const {
     return caller_.access == nullptr || caller_.access->is_operator(caller_.name);
   }
@@ -523,7 +521,7 @@ class CoordinatorHandler final : public CheckedHandler, public FileHandler {
   const Caller caller_;
   wire::HelloGate gate_;
   rpc::BlobReceiver receiver_;
-  std::optional<Blob> wanted_;  // in pieces: it may have been read from disk, and checked
+  std::optional<Blob> download_;  // Kept between chunks, so it is read and verified once.
   // Uploads are unreferenced until their job or model is accepted, so the connection pins them.
   BlobPin job_pin_;     // All blobs of the job that is being submitted.
   BlobPin upload_pin_;  // The latest upload.
@@ -536,7 +534,7 @@ class ProcessorFactory final : public apache::thrift::TProcessorFactory {
                    std::shared_ptr<const AccessList> access)
       : parts_(std::move(parts)),
         waits_(rpc::long_polls_max(clients_max)),
-        calls_(rpc::connections_max(clients_max)),
+        calls_(rpc::connections_max(clients_max), kConnectionAlpha),
         access_(std::move(access)) {}
   std::shared_ptr<apache::thrift::TProcessor> getProcessor(
       const apache::thrift::TConnectionInfo& connection) override {
@@ -552,7 +550,7 @@ class ProcessorFactory final : public apache::thrift::TProcessorFactory {
  private:
   const std::function<CoordinatorParts()> parts_;
   WaitPlaces waits_;
-  FairPlaces calls_;
+  ByteBudget calls_;
   const std::shared_ptr<const AccessList> access_;
 };
 

@@ -1,4 +1,4 @@
-// CoordinatorService over the coordinator.
+// Implements the CoordinatorService RPC interface.
 #pragma once
 
 #include <cstddef>
@@ -14,7 +14,7 @@
 #include "coordinator/ports/file_store.h"
 #include "coordinator/service/coordinator.h"
 #include "coordinator/service/fault_relay.h"
-#include "coordinator/service/prediction/remote_predictor.h"
+#include "coordinator/serving/remote_predictor.h"
 
 namespace gradmill::wire {
 class CoordinatorServiceIf;
@@ -22,7 +22,7 @@ class CoordinatorServiceIf;
 
 namespace gradmill::coordinator {
 
-/// What handlers work on.
+/// The components that request handlers use.
 struct CoordinatorParts {
   Coordinator& coordinator;
   const FaultRelay& faults;
@@ -32,19 +32,18 @@ struct CoordinatorParts {
   FileStore& files;
 };
 
-/// Places of calls that wait for news.
+/// Limits the number of concurrent long polls.
 using WaitPlaces = std::counting_semaphore<>;
 
-/// The calls for another way in than Thrift, which has to ask the table of calls, and to keep the
-/// audit log, itself. For one thread; the arguments must outlive it.
+/// Creates a handler for the HTTP API, which does its own authorization and auditing. The handler
+/// is not thread-safe, and the arguments must outlive it.
 [[nodiscard]] std::unique_ptr<wire::CoordinatorServiceIf> make_coordinator_service(
     const CoordinatorParts& parts, WaitPlaces& waits);
 
-/// Makes a handler for each connection, over what `parts` returns then; that must outlive all of
-/// them. Of the server's `clients_max` connections no caller keeps all busy, and only some wait for
-/// news; the others are answered at once. With `access`, for a server with TLS, peers may do what
-/// it says. Without TLS, the coordinator's own account may do everything, and so may other peers
-/// unless Accounts::requires_authentication().
+/// Creates a handler per connection from the result of `parts`, which must outlive the handlers. No
+/// caller can occupy all `clients_max` connections, and long polls beyond a limit return at once.
+/// With TLS, `access` defines the peers' rights. Without TLS, the coordinator's own account may do
+/// everything, and so may other peers unless Accounts::requires_authentication().
 [[nodiscard]] std::shared_ptr<apache::thrift::TProcessorFactory> make_coordinator_handlers(
     std::function<CoordinatorParts()> parts,
     int clients_max,

@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "base/checksum.h"
 #include "coordinator/service/file_report.h"
 #include "wire/file_convert.h"
 #include "wire/wire_convert.h"
@@ -51,15 +52,16 @@ wire::FileManifest report_manifest(const FileManifest& manifest) {
 
 }  // namespace
 
-void FileHandler::putFileChunk(wire::PutFileChunkResponse& /*response*/,
+void FileHandler::putFileChunk(wire::PutFileChunkResponse& response,
                                const wire::PutFileChunkRequest& request) {
   wire::translate([&] {
     check_chunk_size(request.data.size());
-    const Blob chunk = make_blob(request.data);
-    if (chunk.ref.digest != wire::digest_from(request.digest, "the chunk")) {
-      throw invalid_input("the chunk does not match its SHA-256 digest; upload the file again");
+    if (checksum(request.data) != static_cast<std::uint64_t>(request.checksum)) {
+      throw invalid_input("the chunk does not match its checksum; upload the file again");
     }
+    const Blob chunk = make_blob(request.data);
     files_.stage_chunk(chunk);
+    response.chunk = wire::to_wire(chunk.ref);
   });
 }
 
@@ -69,6 +71,7 @@ void FileHandler::getFileChunk(wire::GetFileChunkResponse& response,
     const BlobRef chunk = wire::blob_from(request.chunk, "the chunk");
     check_chunk_size(chunk.bytes);
     response.data = *files_.read_chunk(chunk).bytes;
+    response.checksum = static_cast<std::int64_t>(checksum(response.data));
   });
 }
 

@@ -6,8 +6,9 @@
 #include <wire/NodeService.h>
 
 #include "base/plain_text.h"
-#include "rpc/blob_transfer.h"
-#include "rpc/connection.h"
+#include "net/rpc/blob_transfer.h"
+#include "net/rpc/connection.h"
+#include "protocol/node_filter.h"
 #include "wire/fault_convert.h"
 #include "wire/hello.h"
 #include "wire/prediction_convert.h"
@@ -19,17 +20,17 @@ namespace {
 
 constexpr std::chrono::milliseconds kConnectTimeout{1000};
 constexpr std::chrono::milliseconds kFaultsDeadline{2000};
-// Beyond the time that the call itself may wait.
+// Added to the time for which a call may wait at the node.
 constexpr std::chrono::milliseconds kCallMargin{3000};
-constexpr std::chrono::milliseconds kPieceDeadline{10'000};
+constexpr std::chrono::milliseconds kNodeChunkDeadline{10'000};
 constexpr std::size_t kNameBytesMax = 128;
-static_assert(kCallBytesMax < rpc::kFrameBytesMax, "rows that check_rows() lets in can be sent on");
-// A row is back from a node of this machine within a hundred microseconds or so.
+static_assert(kCallBytesMax < rpc::kFrameBytesMax, "valid rows must fit into a frame");
+// About the round-trip time of one row to a node on the same machine.
 constexpr std::chrono::microseconds kPredictionSpin{100};
 
 class ThriftNodeLink final : public NodeLink {
  private:
-  /// After an answer that makes no sense the connection goes, as after any other error.
+  /// Runs `f` and closes the connection if it finds the response invalid.
   template <class F>
   auto checked(const F& f) {
     try {
@@ -52,10 +53,9 @@ class ThriftNodeLink final : public NodeLink {
     predict_request_.fence = wire::to_wire(fence_);
   }
 
-  Heartbeat heartbeat(std::span<const std::string> live_jobs) override {
+  Heartbeat heartbeat() override {
     wire::HeartbeatRequest request;
     request.fence = wire::to_wire(fence_);
-    request.live_jobs.assign(live_jobs.begin(), live_jobs.end());
     wire::HeartbeatResponse response;
     call(heartbeat_deadline_, [&](auto& client) { client.heartbeat(response, request); });
     return checked([&] {
@@ -63,55 +63,35 @@ class ThriftNodeLink final : public NodeLink {
         throw Error(ErrorCode::kUnreachable,
                     "reported different incarnations in its heartbeat and its handshake");
       }
-      // What is no time for clients would spoil their whole list of nodes.
+      // Clients would reject a whole node list with an invalid duration.
       if (response.uptime_ms < 0 || response.uptime_ms > wire::kMillisecondsMax) {
         throw Error(ErrorCode::kUnreachable, "reported an invalid uptime");
       }
-      return Heartbeat{
-          .hello = hello_,
-          .leaving = response.leaving,
-          .uptime = std::chrono::milliseconds(response.uptime_ms),
-          .slots_of_others = wire::unsigned_from<std::uint32_t>(
-              response.slots_of_others, "the number of slots used by other coordinators")};
+      return Heartbeat{.hello = hello_,
+                       .leaving = response.leaving,
+                       .uptime = std::chrono::milliseconds(response.uptime_ms),
+                       .usage = wire::usage_from(response)};
     });
   }
 
-  TaskAnswer run_task(const TaskOffer& offer,
-                      const Enclosure& enclosed,
-                      std::chrono::milliseconds wait) override {
-    wire::RunTaskRequest request;
+  TaskResponse run_task(const TaskRequest& task, std::chrono::milliseconds wait) override {
+    wire::RunTaskRequest request = wire::to_wire(task);
     request.fence = wire::to_wire(fence_);
-    request.task = wire::to_wire(offer.id);
-    request.job_digest = wire::to_wire(offer.job_digest);
-    if (offer.rows) {
-      request.__isset.batch = true;
-      request.batch.first_row = static_cast<std::int64_t>(offer.rows->first);
-      wire::fill_rows(request.batch.rows, {&enclosed.rows.value(), 1});
-    } else {
-      request.rule = wire::to_wire(offer.job->training().rule);
-      request.rounds = static_cast<std::int32_t>(offer.job->training().rounds);
-    }
-    request.weights = wire::to_wire(offer.weights.ref);
-    request.shard = wire::to_wire(offer.shard);
-    request.load_rule = wire::to_wire(offer.load_rule);
     request.wait_ms = static_cast<std::int32_t>(wait.count());
-    if (enclosed.weights) {
-      request.weights_data = *offer.weights.bytes;
-      request.__isset.weights_data = true;
-    }
     wire::TaskResponse response;
     call(wait + kCallMargin, [&](auto& client) { client.runTask(response, request); });
-    return checked([&] { return wire::answer_from(std::move(response)); });
+    return checked([&] { return wire::response_from(std::move(response)); });
   }
 
-  TaskAnswer poll_task(const TaskId& task, std::chrono::milliseconds wait) override {
+  TaskResponse poll_task(const TaskId& task, bool yield, std::chrono::milliseconds wait) override {
     wire::PollTaskRequest request;
     request.fence = wire::to_wire(fence_);
     request.task = wire::to_wire(task);
+    request.should_yield = yield;
     request.wait_ms = static_cast<std::int32_t>(wait.count());
     wire::TaskResponse response;
     call(wait + kCallMargin, [&](auto& client) { client.pollTask(response, request); });
-    return checked([&] { return wire::answer_from(std::move(response)); });
+    return checked([&] { return wire::response_from(std::move(response)); });
   }
 
   void cancel_task(const TaskId& task) override {
@@ -156,7 +136,7 @@ class ThriftNodeLink final : public NodeLink {
         request.bytes_max = max;
         request.fence = wire::to_wire(fence_);
         wire::GetBlobResponse response;
-        call(kPieceDeadline, [&](auto& client) { client.getBlob(response, request); });
+        call(kNodeChunkDeadline, [&](auto& client) { client.getBlob(response, request); });
         if (response.digest != request.blob.digest || response.offset != request.offset) {
           throw Error(ErrorCode::kFailed, "returned the wrong blob");
         }
@@ -202,28 +182,32 @@ class ThriftNodeLink final : public NodeLink {
     if (has_controls(response.incarnation)) {  // It is stored as text.
       throw Error(ErrorCode::kUnreachable, "sent an identifier that contains control characters");
     }
+    if (!response.name.empty() && !is_valid_node_name(response.name)) {
+      throw Error(ErrorCode::kUnreachable, "sent an invalid name");
+    }
     hello_ = {.incarnation = response.incarnation,
               .kernel_id = response.kernel_id,
               .slots = wire::unsigned_from<std::uint32_t>(response.slots, "the number of slots"),
               .load_probability =
-                  response.load_probability > 0 ? std::min(response.load_probability, 1.0) : 0};
+                  response.load_probability > 0 ? std::min(response.load_probability, 1.0) : 0,
+              .name = response.name};
   }
 
-  /// Sends a blob in pieces, each by `send`.
+  /// Uploads a blob, calling `send` for each chunk.
   template <class Send>
   void put(const Blob& blob, const Send& send) {
     checked([&] {
-      rpc::send_chunks(blob, [&](std::uint64_t offset, std::string piece) {
+      rpc::send_chunks(blob, [&](std::uint64_t offset, std::string chunk) {
         wire::PutBlobRequest request;
         request.blob = wire::to_wire(blob.ref);
         request.offset = static_cast<std::int64_t>(offset);
-        request.data = std::move(piece);
+        request.data = std::move(chunk);
         request.fence = wire::to_wire(fence_);
         wire::PutBlobResponse response;
         try {
-          call(kPieceDeadline, [&](auto& client) { send(client, response, request); });
+          call(kNodeChunkDeadline, [&](auto& client) { send(client, response, request); });
         } catch (const Error& error) {
-          // Of the first of several pieces a node can judge nothing but the size of the whole.
+          // A node can reject the first of several chunks only for the size of the blob.
           if (error.code() == ErrorCode::kInvalidInput && offset == 0 &&
               request.data.size() < blob.ref.bytes) {
             throw BlobTooLarge(error.what());
@@ -255,13 +239,13 @@ class ThriftNodeLink final : public NodeLink {
       throw NoNode(without_address(other.what()));
     } catch (const Error& error) {
       if (without_address(error.what()) == error.what()) {
-        throw;  // What the node itself said keeps its type.
+        throw;  // Preserves the type of the node's own errors.
       }
       throw Error(error.code(), without_address(error.what()));
     }
   }
 
-  /// Whoever reports an error of a node names the node.
+  /// Strips the node's address, which the caller adds when it reports an error.
   [[nodiscard]] std::string without_address(const std::string& message) const {
     const std::string address = connection_.address().text() + ": ";
     return message.starts_with(address) ? message.substr(address.size()) : message;
@@ -270,7 +254,7 @@ class ThriftNodeLink final : public NodeLink {
   const Fence fence_;
   const std::chrono::milliseconds heartbeat_deadline_;
   NodeHello hello_;
-  wire::PredictRowsRequest predict_request_;  // keeps its memory from call to call
+  wire::PredictRowsRequest predict_request_;  // Reused to avoid allocations.
   rpc::Connection<wire::NodeServiceClient> connection_;
 };
 

@@ -7,11 +7,11 @@
 
 #include "base/error.h"
 #include "base/event_log.h"
+#include "base/program/exit_code.h"
+#include "base/program/process.h"
+#include "base/program/store_options.h"
 #include "coordinator/command_line/store_location.h"
 #include "coordinator/store/backup.h"
-#include "program/exit_code.h"
-#include "program/process.h"
-#include "program/store_options.h"
 
 namespace gradmill::coordinator {
 

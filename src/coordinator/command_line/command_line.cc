@@ -10,12 +10,12 @@
 
 #include "base/error.h"
 #include "base/number.h"
+#include "base/program/arguments.h"
+#include "base/program/cache_options.h"
+#include "base/program/log_options.h"
+#include "base/program/store_options.h"
+#include "base/program/tls_options.h"
 #include "coordinator/command_line/store_location.h"
-#include "program/arguments.h"
-#include "program/cache_options.h"
-#include "program/log_options.h"
-#include "program/store_options.h"
-#include "program/tls_options.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -23,7 +23,6 @@ namespace {
 constexpr const char* kUsersOption = "--tls-users";
 constexpr std::chrono::seconds kBatchDelayMax{1};
 constexpr std::chrono::hours kForever{24 * 3650};
-// Each heartbeat lists all unfinished jobs, and nodes reject longer lists.
 constexpr std::int64_t kJobsMax = 60'000;
 
 void add_http_options(program::CommandLine& line) {
@@ -78,6 +77,7 @@ program::CommandLine command_line() {
       .option(
           "--failed-after", "TIME", "5s", "reassign the tasks of a node that is silent this long")
       .option("--forget-after", "TIME", "10min", "remove a joined node that is gone this long")
+      .flag("--forget-joined", "at start-up, forget all joined nodes; running nodes join again")
       .option("--keep-jobs",
               "N",
               std::nullopt,
@@ -236,6 +236,7 @@ std::optional<ServeRequest> parse_command_line(const std::vector<std::string>& w
   request.kernel = ml::kernel_from_name(arguments->choice("--kernel", ml::kKernelNames));
   request.node_list = arguments->text("--nodes");
   request.node_list_given = arguments->given("--nodes");
+  request.forget_joined = arguments->flag("--forget-joined");
   request.fault_injection = arguments->flag("--enable-fault-injection");
   request.clients_max = static_cast<int>(arguments->integer("--max-clients", 1, 100'000));
   request.listen = {arguments->host("--host"), port};

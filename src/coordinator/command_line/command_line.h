@@ -9,11 +9,11 @@
 
 #include "base/address.h"
 #include "base/tls_files.h"
-#include "coordinator/core/policy/policy.h"
+#include "coordinator/api/site_options.h"
+#include "coordinator/scheduler/policy/policy.h"
 #include "coordinator/service/coordinator.h"
-#include "coordinator/service/prediction/remote_predictor.h"
+#include "coordinator/serving/remote_predictor.h"
 #include "coordinator/store/store.h"
-#include "coordinator/web/site_options.h"
 #include "ml/kernel/kernels.h"
 
 namespace gradmill::coordinator {
@@ -32,6 +32,7 @@ struct ServeRequest {
   ml::KernelChoice kernel = ml::KernelChoice::kGradmill;
   std::string node_list;               ///< The path of the node list file.
   bool node_list_given = false;        ///< If false, the node list file is optional.
+  bool forget_joined = false;          ///< Whether to drop the stored nodes that had joined.
   bool fault_injection = false;        ///< Whether clients may inject faults.
   std::optional<TlsFiles> tls;         ///< The TLS credentials; unset disables TLS.
   std::vector<std::string> tls_nodes;  ///< Certificate names accepted as compute nodes.

@@ -3,8 +3,8 @@
 
 #include <string>
 
+#include "base/program/arguments.h"
 #include "coordinator/store/store.h"
-#include "program/arguments.h"
 
 namespace gradmill::coordinator {
 

@@ -4,7 +4,7 @@
 #include <sstream>
 #include <utility>
 
-#include "program/child_process.h"
+#include "base/program/child_process.h"
 
 namespace gradmill::coordinator {
 namespace {

@@ -6,7 +6,7 @@
 #include <thrift/TDispatchProcessor.h>
 #include <wire/CoordinatorService.h>
 
-#include "coordinator/web/site.h"
+#include "coordinator/api/site.h"
 
 namespace gradmill::coordinator {
 namespace {

@@ -8,7 +8,7 @@
 
 #include <thrift/TProcessor.h>
 
-#include "http/connection.h"
+#include "net/http/connection.h"
 
 namespace gradmill::coordinator {
 

@@ -12,9 +12,8 @@
 
 #include "base/blob.h"
 #include "base/blob_cache.h"
-#include "coordinator/core/job_event.h"
-#include "coordinator/core/offer.h"
-#include "coordinator/core/record.h"
+#include "coordinator/scheduler/job_event.h"
+#include "coordinator/scheduler/record.h"
 
 namespace gradmill::coordinator {
 
@@ -54,7 +53,8 @@ class JobStore {
   virtual ~JobStore() = default;
 
   /// Reads the durable state. Call it once, before any other method. Throws Error(kInvalidInput) if
-  /// the store is unusable. A job whose checkpoint is corrupt is marked as failed.
+  /// the store is unusable. A corrupt entry is dropped if it is recomputable, and else fails its
+  /// job.
   [[nodiscard]] virtual StoredState load() = 0;
   /// Stores the records' blobs, then applies the records in one transaction. After an exception the
   /// outcome is unknown; committing the same records again, with or without more, is safe.
@@ -66,14 +66,11 @@ class JobStore {
   /// Returns the blobs that are not stored, without reading the others. Pin the blobs first.
   [[nodiscard]] virtual std::vector<Digest> missing_blobs(std::span<const BlobRef> refs) = 0;
 
-  /// Reads any stored blob: a shard, weights or a model file. If `cache` is not null, a large blob
-  /// is streamed into one of its buffers, which may throw CacheError.
+  /// Reads any stored blob: a shard, a job's output or a model file. If `cache` is not null, a
+  /// large blob is streamed into one of its buffers, which may throw CacheError.
   [[nodiscard]] virtual std::optional<Blob> read_blob(const BlobRef& ref, BlobCache* cache) = 0;
   /// Reads a stored blob into memory.
   [[nodiscard]] std::optional<Blob> blob(const BlobRef& ref) { return read_blob(ref, nullptr); }
-  /// Reads the packed predictions of the job's row range that starts at `first_row`.
-  [[nodiscard]] virtual std::optional<Blob> predictions(const std::string& job,
-                                                        std::uint64_t first_row) = 0;
   /// Returns up to `limit` finished rounds after round `after`, optionally with per-task timings.
   [[nodiscard]] virtual std::vector<RoundReport> rounds(const std::string& job,
                                                         std::uint32_t after,

@@ -22,7 +22,7 @@ std::optional<Blob> BlobRepository::find(const BlobRef& ref) {
   if (std::optional<Blob> cached = find_cached(ref)) {
     return cached;
   }
-  const std::shared_ptr<void> exclusive = reads_.await_turn(ref.digest);
+  const auto exclusive = reads_.lock(ref.digest);
   const std::optional<Blob> cached = find_cached(ref);
   return cached ? cached : read_through(ref);
 }
@@ -31,6 +31,19 @@ Blob BlobRepository::get(const BlobRef& ref) {
   std::optional<Blob> found = find(ref);
   if (!found) {
     throw blob_not_found(ref);
+  }
+  return *std::move(found);
+}
+
+Blob BlobRepository::load_input(const BlobRef& ref) {
+  std::optional<Blob> found;
+  try {
+    found = find(ref);
+  } catch (const Error& error) {
+    throw Error(ErrorCode::kUnavailable, error.what());
+  }
+  if (!found) {
+    throw InputLost();
   }
   return *std::move(found);
 }

@@ -7,10 +7,17 @@
 #include <vector>
 
 #include "base/blob_cache.h"
-#include "base/keyed_lines.h"
+#include "base/error.h"
 #include "coordinator/ports/job_store.h"
+#include "coordinator/service/keyed_mutex.h"
 
 namespace gradmill::coordinator {
+
+/// A blob that a job needs is missing from the store or corrupt.
+class InputLost final : public Error {
+ public:
+  InputLost() : Error(ErrorCode::kFailed, "its data is missing or corrupt in the store") {}
+};
 
 /// A read-through, write-through cache of the store's blobs. Errors of the store propagate.
 /// Thread-safe. Calls may block on I/O, so never make them under the scheduler's lock.
@@ -28,6 +35,9 @@ class BlobRepository {
   [[nodiscard]] std::optional<Blob> find(const BlobRef& ref);
   /// Like find(), but throws Error(kNotFound).
   [[nodiscard]] Blob get(const BlobRef& ref);
+  /// Like find(), for running jobs; see job::BlobLoader. Throws InputLost, and reports every error
+  /// of the store as Error(kUnavailable), so that the job waits for the store to recover.
+  [[nodiscard]] Blob load_input(const BlobRef& ref);
 
   /// See JobStore::pin_blobs().
   [[nodiscard]] BlobPin pin(std::span<const BlobRef> refs) { return store_.pin_blobs(refs); }
@@ -47,7 +57,7 @@ class BlobRepository {
 
   JobStore& store_;
   BlobCache cache_;
-  KeyedLines<Digest> reads_;
+  KeyedMutex<Digest> reads_;
   std::atomic<bool> is_failing_ = false;
 };
 

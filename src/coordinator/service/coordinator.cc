@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "job/kinds.h"
 #include "wire/description.h"
 
 namespace gradmill::coordinator {
@@ -32,26 +33,28 @@ Coordinator::Coordinator(const CoordinatorOptions& options,
       store_(store),
       stored_(std::move(state)),
       blobs_(store, options.cache),
+      validation_cache_(kValidationCacheBytes),
       model_keeper_(blobs_),
       models_(model_keeper_,
               blobs_,
-              [this](const CallMade& call, const auto& edit, const auto& again) {
-                change_models(call, edit, again);
+              [this](const CallMade& call, const auto& edit, const auto& on_retry) {
+                change_models(call, edit, on_retry);
               }),
       collector_(store),
-      journal_(store, hooks_of_journal()),
+      journal_(store, journal_hooks()),
       scheduler_(scheduler_options(options, stored_),
                  std::move(policy),
-                 [this](Actions actions) { enact(std::move(actions)); }),
+                 kind_factory(),
+                 [this](Actions actions) { perform_all(std::move(actions)); }),
       calls_(scheduler_, journal_, stored_.calls),
       notes_(journal_, stored_.epoch),
       sessions_(scheduler_, *this, std::move(make_link), options.heartbeat_interval),
-      work_(kValidationCacheBytes, model_keeper_, hooks_of_work()),
+      computations_(scheduler_, input_loader()),
       submissions_(scheduler_, calls_, blobs_, model_keeper_, options.jobs_max),
       jobs_(scheduler_, calls_, store, models_, job_recorders_),
       results_(scheduler_, journal_, blobs_, model_keeper_),
       removal_(scheduler_, calls_, store, collector_, job_recorders_, options.scheduler.retention),
-      membership_(scheduler_, calls_, sessions_, stored_.coordinator) {
+      membership_(scheduler_, calls_, sessions_, stored_.coordinator, model_keeper_) {
   std::vector<StoredNode> members;
   members.reserve(nodes.size() + stored_.nodes.size());
   for (const Address& address : nodes) {
@@ -62,48 +65,29 @@ Coordinator::Coordinator(const CoordinatorOptions& options,
   model_keeper_.restore(std::move(stored_.models), std::move(stored_.aliases));
 }
 
-// NOLINTNEXTLINE(bugprone-exception-escape): a throw from stop() would be a bug and ends us
+// NOLINTNEXTLINE(bugprone-exception-escape): stop() throws only because of a bug
 Coordinator::~Coordinator() { stop(); }
 
 void Coordinator::start() {
   journal_.start();
   restore();
-  clock_ = std::thread([this] { keep_time(); });
-  work_.start();
+  clock_ = std::thread([this] { run_clock(); });
   collector_.start();
 }
 
-ServerWork::Hooks Coordinator::hooks_of_work() {
-  return {
-      .is_needless =
-          [this](const std::string& job, std::size_t (TrainingWork::*stale)() const) {
-            const std::unique_lock lock = scheduler_.lock();
-            return (training_of(scheduler_.job_at(job))->*stale)() > 0;
-          },
-      .answer =
-          [this](const std::string& job, WorkNews answer) {
-            scheduler_.handle(
-                [&](TimePoint now) { return scheduler_->tell(job, std::move(answer), now); });
-          },
-      .version_made =
-          [this](const std::string& job) {
-            scheduler_.handle([&](TimePoint now) { return scheduler_->version_made(job, now); });
-          },
-      .drop_unwanted_version =
-          [this](const std::string& job) {
-            const std::unique_lock lock = scheduler_.lock();
-            const bool is_unwanted = scheduler_.job_at(job).is_version_unwanted();
-            if (is_unwanted && !scheduler_.is_stopping()) {
-              scheduler_.handle_locked(
-                  [&](TimePoint now) { return scheduler_->version_dropped(job, now); });
-            }
-            return is_unwanted;
-          },
-      .load_input = [this](const std::string& job,
-                           const BlobRef& ref) { return load_input(job, ref); }};
+job::BlobLoader Coordinator::input_loader() {
+  return [this](const BlobRef& ref) { return blobs_.load_input(ref); };
 }
 
-Journal::Hooks Coordinator::hooks_of_journal() {
+KindFactory Coordinator::kind_factory() {
+  return [this](const job::Definition& definition, const job::DurableState& state) {
+    auto rows = std::make_shared<evaluation::ValidationRows>(
+        definition.specification, input_loader(), validation_cache_);
+    return job::make_kind(definition, state, job::make_validator(std::move(rows)));
+  };
+}
+
+Journal::Hooks Coordinator::journal_hooks() {
   return {.complete = [this](std::vector<Record>& batch) { model_keeper_.complete(batch); },
           .saved = [this](std::uint64_t ticket) { saved(ticket); },
           .committed =
@@ -118,7 +102,7 @@ Journal::Hooks Coordinator::hooks_of_journal() {
 void Coordinator::restore() {
   for (const StoredJob& job : stored_.jobs) {
     if (has_ended(job.state) && job.statistics) {
-      job_recorders_.restore(job.job, *job.statistics);
+      job_recorders_.restore(job.id, *job.statistics);
     }
   }
   StoredState state = std::exchange(stored_, {});
@@ -133,7 +117,7 @@ void Coordinator::stop() {
   if (clock_.joinable()) {
     clock_.join();
   }
-  work_.stop();
+  computations_.stop();
   journal_.stop();
   {
     const std::unique_lock lock = scheduler_.lock();
@@ -143,13 +127,11 @@ void Coordinator::stop() {
   collector_.stop();
 }
 
-void Coordinator::keep_time() {
+void Coordinator::run_clock() {
   std::unique_lock lock = scheduler_.lock();
   while (!scheduler_.is_stopping()) {
-    scheduler_.tick(
-        lock,
-        [this](TimePoint now) { sessions_.watch_again(now); },
-        [this] { sessions_.tell_of_changed_nodes(); });
+    sessions_.watch_again(Clock::now());
+    scheduler_.tick(lock);
     sessions_.stop_retired(lock);
   }
 }
@@ -157,49 +139,48 @@ void Coordinator::keep_time() {
 void Coordinator::saved(std::uint64_t ticket) {
   model_keeper_.publish();
   const std::unique_lock lock = scheduler_.lock();
-  if (scheduler_.is_stopping()) {
-    // Nothing is begun any more, but those who wait learn what is durable.
-    static_cast<void>(scheduler_->saved(ticket, scheduler_.time_now()));
-    scheduler_.tell_of_change();
-  } else {
-    scheduler_.handle_locked([&](TimePoint now) { return scheduler_->saved(ticket, now); });
-  }
+  scheduler_.handle_locked([&](TimePoint now) {
+    Actions actions = scheduler_->saved(ticket, now);
+    if (scheduler_.is_stopping()) {
+      actions.clear();  // No new work starts, but waiting clients still learn what is durable.
+    }
+    return actions;
+  });
 }
 
 void Coordinator::change_models(const CallMade& call,
                                 const ModelService::Edit& edit,
-                                const ModelService::Again& again) {
+                                const ModelService::OnRetry& on_retry) {
   const std::optional<std::int64_t> made_ms =
       calls_.transact(call, Journal::IfBlocked::kRefuse, [&] {
         return Journal::Transaction{model_keeper_.stage(edit), [this] { model_keeper_.publish(); }};
       });
-  if (made_ms && again) {
-    again(*model_keeper_.registry(), *made_ms);
+  if (made_ms && on_retry) {
+    on_retry(*model_keeper_.registry(), *made_ms);
   }
 }
 
 void Coordinator::set_scheduling(SchedulingMode mode, const std::string& call) {
   std::unique_lock lock = scheduler_.lock_running();
-  if (!calls_.made(call)) {
-    if (mode != scheduler_->job_nodes().mode()) {
+  if (!calls_.accepted_at(call)) {
+    if (mode != scheduler_->scheduling()) {
       calls_.check_store();
     }
-    calls_.ask(call, [&](TimePoint now) { return scheduler_->set_scheduling(mode, now); });
+    calls_.apply(call, [&](TimePoint now) { return scheduler_->set_scheduling(mode, now); });
   }
   calls_.await_durable(lock, "");
-  calls_.count_as_made(call);
 }
 
 SchedulingMode Coordinator::scheduling() {
   const std::unique_lock lock = scheduler_.lock();
-  return scheduler_->job_nodes().mode();
+  return scheduler_->scheduling();
 }
 
 void Coordinator::set_policy(std::string_view name) {
   std::unique_ptr<Policy> policy = make_policy(name, options_.scheduler.seed);
   const std::unique_lock lock = scheduler_.lock_running();
   scheduler_->set_policy(std::move(policy));
-  scheduler_.wake_clock();  // The clock lets it place the tasks that wait.
+  scheduler_.wake_clock();  // The tick places the waiting tasks.
 }
 
 std::uint64_t Coordinator::store_bytes() {
@@ -222,16 +203,16 @@ wire::CoordinatorStatus Coordinator::status() {
     status.nodes[word] = 0;
   }
   const std::unique_lock lock = scheduler_.lock();
-  status.uptime_seconds = std::chrono::duration<double>(Clock::now() - started_at_).count();
+  status.uptime_seconds = to_seconds(Clock::now() - started_at_);
   status.policy = scheduler_->policy();
   status.epoch = static_cast<std::int64_t>(scheduler_->epoch());
-  for (const std::string& id : scheduler_->jobs().all()) {
-    ++status.jobs[std::string(name_of(scheduler_.job_at(id).state))];
+  for (const Job* const job : scheduler_->jobs()) {
+    ++status.jobs[std::string(name_of(job->state))];
   }
-  for (NodeId id = 0; id < scheduler_->nodes().size(); ++id) {
-    const Node& node = scheduler_->nodes().at(id);
-    status.nodes[std::string(name_of(node.state))] +=
-        scheduler_->nodes().is_counted_name(id) ? 1 : 0;
+  for (const Node* const node : scheduler_->nodes()) {
+    if (!node->duplicate_of && !node->foreign) {
+      ++status.nodes[std::string(name_of(node->state))];
+    }
   }
   return status;
 }

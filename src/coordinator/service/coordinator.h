@@ -1,4 +1,4 @@
-// The coordinator: the scheduler with threads, time and nodes around it.
+// The coordinator: connects the scheduler to threads, the clock, the store and the nodes.
 #pragma once
 
 #include <atomic>
@@ -12,9 +12,12 @@
 #include <wire/coordinator_types.h>
 
 #include "coordinator/ports/job_store.h"
+#include "coordinator/ports/node_events.h"
+#include "coordinator/ports/node_listener.h"
 #include "coordinator/service/blob_repository.h"
 #include "coordinator/service/durable_calls.h"
 #include "coordinator/service/garbage_collector.h"
+#include "coordinator/service/job_computations.h"
 #include "coordinator/service/job_removal.h"
 #include "coordinator/service/job_results.h"
 #include "coordinator/service/job_service.h"
@@ -24,26 +27,27 @@
 #include "coordinator/service/model_service.h"
 #include "coordinator/service/node_sessions.h"
 #include "coordinator/service/note_log.h"
-#include "coordinator/service/server_work.h"
 #include "coordinator/service/shared_scheduler.h"
 #include "coordinator/service/statistics/job_recorders.h"
+#include "coordinator/service/statistics/task_timer.h"
 #include "coordinator/service/submissions.h"
 #include "coordinator/service/work_listener.h"
+#include "model/evaluation/validation_rows.h"
 
 namespace gradmill::coordinator {
 
 struct CoordinatorOptions {
-  SchedulerOptions scheduler;  ///< Its epoch and clock are set here.
+  SchedulerOptions scheduler;  ///< The coordinator sets its epoch, mode and wall time.
   std::chrono::milliseconds heartbeat_interval{1000};
   CacheOptions cache{};
-  std::uint32_t jobs_max = 1000;  ///< That have not ended.
+  std::uint32_t jobs_max = 1000;  ///< The maximum number of unfinished jobs.
 };
 
-/// Puts the parts together, starts and stops their threads, brings the events of nodes to the
-/// scheduler, and hands its actions to the parts. No part knows it. Thread-safe.
+/// Owns the service's components and their threads. Passes node events to the scheduler, and the
+/// scheduler's actions to the components, which do not depend on this class. Thread-safe.
 class Coordinator final : private NodeEvents {
  public:
-  /// `store` was loaded, and `state` is what it had; it must outlive the coordinator.
+  /// `state` is the result of `store.load()`. The store must outlive the coordinator.
   Coordinator(const CoordinatorOptions& options,
               std::unique_ptr<Policy> policy,
               const std::vector<Address>& nodes,
@@ -52,21 +56,20 @@ class Coordinator final : private NodeEvents {
               StoredState state);
   Coordinator(const Coordinator&) = delete;
   Coordinator& operator=(const Coordinator&) = delete;
-  // NOLINTNEXTLINE(bugprone-exception-escape): a throw from stop() would be a bug and ends us
+  // NOLINTNEXTLINE(bugprone-exception-escape): stop() throws only because of a bug
   ~Coordinator() override;
 
-  /// Tells `listener` of nodes, from start() on. It must live until stop().
-  void tell_of_nodes(NodeListener& listener) { sessions_.tell_of_nodes(listener); }
-  /// Tells `listener`, beside any others, of offers and records, from start() on. It must live
-  /// until stop().
-  void tell_of_work(WorkListener& listener) { work_listeners_.push_back(&listener); }
-  /// Takes up the jobs of the state where they were.
+  /// Sets the listener for node changes. Call it before start(); `listener` must live until stop().
+  void set_node_listener(NodeListener& listener) { node_listener_ = &listener; }
+  /// Adds a listener for attempts and records, under the same conditions.
+  void add_work_listener(WorkListener& listener) { work_listeners_.push_back(&listener); }
+  /// Starts the threads and resumes the stored jobs.
   void start();
-  /// Makes durable what is finished, wakes followers and joins all threads. Within seconds. Jobs go
-  /// on with the next start.
+  /// Commits finished work, wakes waiting clients and joins all threads, within a few seconds.
+  /// Unfinished jobs resume after the next start.
   void stop();
 
-  // What clients ask for.
+  // The components that serve client requests.
   [[nodiscard]] BlobRepository& blobs() noexcept { return blobs_; }
   [[nodiscard]] GarbageCollector& collector() noexcept { return collector_; }
   [[nodiscard]] Submissions& submissions() noexcept { return submissions_; }
@@ -76,98 +79,88 @@ class Coordinator final : private NodeEvents {
   [[nodiscard]] Membership& membership() noexcept { return membership_; }
   [[nodiscard]] ModelService& models() noexcept { return models_; }
 
-  /// How the coordinator itself stands.
+  /// Returns the coordinator's version and uptime, and its job and node counts.
   [[nodiscard]] wire::CoordinatorStatus status();
   /// Throws Error(kUnavailable) if the coordinator is stopping.
   void check_serving() const { static_cast<void>(scheduler_.lock_running()); }
   /// Throws the store's error while commits are failing.
   void check_store() { calls_.check_store(); }
-  /// Durable on return, and a `call` is as in DurableCalls. Throws Error(kFailed) if the store
-  /// cannot take it.
+  /// Sets the scheduling mode durably; see DurableCalls for `call` and the errors.
   void set_scheduling(SchedulingMode mode, const std::string& call = {});
   [[nodiscard]] SchedulingMode scheduling();
-  /// Places tasks by the policy of this name until the process ends. Throws Error(kInvalidInput).
+  /// Switches the placement policy until the process exits. Throws Error(kInvalidInput).
   void set_policy(std::string_view name);
 
+  /// Reports the outcome of an online prediction; see NodeHealthReporter.
+  void node_served(NodeId node, const std::optional<std::string>& fault);
+
  private:
-  /// Takes up what was stored.
   void restore();
-  void keep_time();
-  [[nodiscard]] ServerWork::Hooks hooks_of_work();
-  [[nodiscard]] Journal::Hooks hooks_of_journal();
-  /// In the journal's thread.
+  void run_clock();
+  [[nodiscard]] job::BlobLoader input_loader();
+  [[nodiscard]] KindFactory kind_factory();
+  [[nodiscard]] Journal::Hooks journal_hooks();
+  /// Runs on the journal's thread.
   void saved(std::uint64_t ticket);
   /// Returns the size of the store, or its last known size during an outage.
   [[nodiscard]] std::uint64_t store_bytes();
   /// See ModelService::Change.
   void change_models(const CallMade& call,
                      const ModelService::Edit& edit,
-                     const ModelService::Again& again);
+                     const ModelService::OnRetry& on_retry);
 
   // coordinator_events.cc
 
   void heartbeat(NodeId node, const Heartbeat& beat) override;
   void heartbeat_missed(NodeId node, const std::string& why) override;
-  void node_gone(NodeId node, const std::string& why, Duration took) override;
-  void found_no_node(NodeId node, const std::string& what, Duration took) override;
-  void task_taken(const TaskId& task) override;
-  void task_accepted(const TaskId& task) override;
-  void keep(TaskResult& result) override;
-  void task_ended(NodeId node, const TaskId& task, TaskOutcome outcome) override;
-  [[nodiscard]] std::vector<std::string> live_jobs() override;
-  [[nodiscard]] Blob load_input(const std::string& job, const BlobRef& ref) override;
-  /// The result of a task, which the statistics count if the scheduler does.
-  [[nodiscard]] Actions task_done(NodeId node,
-                                  const TaskId& task,
-                                  TaskResult result,
-                                  TimePoint now);
-  /// Handles an event of what changes the state of a node, which the listener hears of.
-  template <class Event>
-  void handle_of(NodeId node, const Event& event) {
-    scheduler_.handle([&](TimePoint now) {
-      Actions actions = event(now);
-      sessions_.tell_of_node(node);
-      return actions;
-    });
-  }
+  void node_gone(NodeId node, const std::string& why) override;
+  void found_no_node(NodeId node, const std::string& what) override;
+  void attempt_running(NodeId node, const TaskId& task, ml::FitProgress progress) override;
+  void attempt_ended(NodeId node, const TaskId& task, AttemptOutcome outcome) override;
+  [[nodiscard]] Blob load(const BlobRef& ref) override { return blobs_.load_input(ref); }
+  /// Passes an outcome to the listeners, the scheduler and the statistics. Requires the lock.
+  [[nodiscard]] Actions end_attempt(NodeId node,
+                                    const TaskId& task,
+                                    AttemptOutcome outcome,
+                                    TimePoint now);
 
-  // coordinator_actions.cc, with the lock.
-
-  void enact(Actions actions);
-  void enact(SendOffer action);
-  void enact(const CancelTask& action) { sessions_.of(action.node)->cancel(action.task); }
-  void enact(const EndCalls& action) { sessions_.of(action.node)->end_calls(); }
-  void enact(const WatchNode& action) { sessions_.watch(action); }
-  void enact(const UnwatchNode& action) { sessions_.unwatch(action); }
-  void enact(AggregateRound action);
-  void enact(const ValidateRound& action) { work_.add(scheduler_.job_at(action.job), action); }
-  void enact(const MakeVersion& action) { work_.add_version(scheduler_.job_at(action.job)); }
-  void enact(Save action);
-  void enact(SaveStart action);
-  void enact(const JobPaused& action) { work_.forget_rows(action.number); }
-  void enact(const ReleaseJob& action);
-  void enact(Note action) { notes_.add(std::move(action)); }
-  /// What the store is to know of a job that ends, or to forget with it.
-  void complete(Record& record);
+  // coordinator_actions.cc; all require the lock.
+  void perform_all(Actions actions);
+  void perform(StartAttempt action);
+  void perform(const YieldAttempt& action);
+  void perform(const CancelAttempt& action);
+  void perform(const AbortCalls& action);
+  void perform(Compute action);
+  void perform(const StopComputations& action);
+  void perform(Save action);
+  void perform(const WatchNode& action);
+  void perform(const UnwatchNode& action);
+  void perform(const NodeChanged& action);
+  void perform(const Finalize& action);
+  void perform(const JobEnded& action);
+  void perform(Note action);
 
   const TimePoint started_at_ = std::chrono::steady_clock::now();
   const CoordinatorOptions options_;
   JobStore& store_;
   std::atomic<std::uint64_t> store_bytes_ = 0;
-  StoredState stored_;  // until it is restored
+  StoredState stored_;  // Emptied by restore().
+  NodeListener* node_listener_ = nullptr;
   std::vector<WorkListener*> work_listeners_;
   BlobRepository blobs_;
+  evaluation::ValidationCacheBudget validation_cache_;
   ModelKeeper model_keeper_;
   ModelService models_;
   GarbageCollector collector_;
   Journal journal_;
 
   SharedScheduler scheduler_;
-  JobRecorders job_recorders_;  // guarded by the scheduler's lock, as the next three
+  JobRecorders job_recorders_;  // The scheduler's lock guards this and the next five.
+  TaskTimer task_timer_;
   DurableCalls calls_;
   NoteLog notes_;
   NodeSessions sessions_;
-  ServerWork work_;
+  JobComputations computations_;
   std::thread clock_;
 
   Submissions submissions_;

@@ -1,140 +1,101 @@
-// What the sessions hear of nodes, as events of the scheduler.
-#include <chrono>
+// Passes the events of nodes to the scheduler.
+#include <algorithm>
+#include <optional>
 #include <utility>
+#include <variant>
 
-#include "base/overload.h"
-#include "coordinator/core/kinds/prediction.h"
 #include "coordinator/service/coordinator.h"
 
 namespace gradmill::coordinator {
 namespace {
 
-/// The result of a task that is out, as if it counted at `now`; nothing if it cannot.
-std::optional<QueryTiming> timing_of(const Job& job,
-                                     const TaskId& task,
-                                     double compute_seconds,
-                                     TimePoint now) {
-  using Seconds = std::chrono::duration<double>;
-  const bool is_current = job.round && job.round->number() == task.round;
-  const Round::Lease* const lease = is_current ? job.round->lease(task.shard, task.offer) : nullptr;
-  if (lease == nullptr) {
+/// Removes the first short computation from `actions` and returns it.
+std::optional<Compute> take_short_computation(Actions& actions) {
+  const auto found = std::find_if(actions.begin(), actions.end(), [](const Action& action) {
+    const auto* const compute = std::get_if<Compute>(&action);
+    return compute != nullptr && compute->computation.is_short;
+  });
+  if (found == actions.end()) {
     return std::nullopt;
   }
-  const TimePoint added_at = job.round->task(task.shard).added_at;
-  const Duration taken = now - lease->offered_at;
-  const double most = Seconds(taken).count();
-  // No node computes for longer than it had the task, whatever it says.
-  const bool is_likely = compute_seconds >= 0 && compute_seconds < most;
-  return QueryTiming{
-      .queue = lease->offered_at - added_at,
-      .compute = std::chrono::duration_cast<Duration>(Seconds(is_likely ? compute_seconds : most)),
-      .total = now - added_at,
-      .rows = job.work->rows_of(job, task.shard)};
-}
-
-std::uint64_t counted(const Job& job, NodeId node) {
-  const auto tally = job.tallies.find(node);
-  return tally == job.tallies.end() ? 0 : tally->second.tasks;
+  Compute compute = std::get<Compute>(std::move(*found));
+  actions.erase(found);
+  return compute;
 }
 
 }  // namespace
 
 void Coordinator::heartbeat(NodeId node, const Heartbeat& beat) {
-  handle_of(node, [&](TimePoint now) { return scheduler_->heartbeat(node, beat, now); });
+  scheduler_.handle([&](TimePoint now) { return scheduler_->heartbeat(node, beat, now); });
 }
 
 void Coordinator::heartbeat_missed(NodeId node, const std::string& why) {
-  handle_of(node, [&](TimePoint now) { return scheduler_->heartbeat_missed(node, why, now); });
+  scheduler_.handle([&](TimePoint now) { return scheduler_->heartbeat_missed(node, why, now); });
 }
 
-void Coordinator::node_gone(NodeId node, const std::string& why, Duration took) {
-  handle_of(node, [&](TimePoint now) { return scheduler_->node_gone(node, why, took, now); });
+void Coordinator::node_gone(NodeId node, const std::string& why) {
+  scheduler_.handle([&](TimePoint now) { return scheduler_->node_gone(node, why, now); });
 }
 
-void Coordinator::found_no_node(NodeId node, const std::string& what, Duration took) {
-  handle_of(node, [&](TimePoint now) { return scheduler_->found_no_node(node, what, took, now); });
+void Coordinator::found_no_node(NodeId node, const std::string& what) {
+  scheduler_.handle([&](TimePoint now) { return scheduler_->found_no_node(node, what, now); });
 }
 
-void Coordinator::task_taken(const TaskId& task) {
-  scheduler_.handle([&](TimePoint now) { return scheduler_->task_taken(task, now); });
+void Coordinator::node_served(NodeId node, const std::optional<std::string>& fault) {
+  scheduler_.handle([&](TimePoint now) { return scheduler_->node_served(node, fault, now); });
 }
 
-void Coordinator::task_accepted(const TaskId& task) {
-  scheduler_.handle([&](TimePoint now) { return scheduler_->task_accepted(task, now); });
-}
-
-void Coordinator::task_ended(NodeId node, const TaskId& task, TaskOutcome outcome) {
+void Coordinator::attempt_running(NodeId node, const TaskId& task, ml::FitProgress progress) {
   scheduler_.handle([&](TimePoint now) {
-    for (WorkListener* const listener : work_listeners_) {
-      // The calls to a node that has failed are cancelled, which is not what became of its tasks.
-      const Node& from = scheduler_->nodes().at(node);
-      const auto* const lost = std::get_if<TaskLost>(&outcome);
-      const bool is_cut_off = from.state == NodeState::kFailed && lost != nullptr &&
-                              lost->reason == LossReason::kCancelled;
-      const TaskOutcome cut_off = TaskLost{LossReason::kNodeFailed, {}};
-      listener->answered(task, from.address, is_cut_off ? cut_off : outcome);
-    }
-    return std::visit(
-        Overload{[&](TaskRefused&) { return scheduler_->task_refused(node, task, now); },
-                 [&](TaskResult& result) { return task_done(node, task, std::move(result), now); },
-                 [&](TaskFailed& failed) {
-                   return scheduler_->task_failed(node, task, failed.reason, failed.why, now);
-                 },
-                 [&](TaskDiverged&) { return scheduler_->task_diverged(node, task, now); },
-                 [&](TaskLost& lost) {
-                   return scheduler_->task_lost(node, task, lost.reason, lost.fault, now);
-                 }},
-        outcome);
+    return scheduler_->attempt_running(node, task, std::move(progress), now);
   });
 }
 
-Actions Coordinator::task_done(NodeId node, const TaskId& task, TaskResult result, TimePoint now) {
-  const Job* const job = scheduler_->find(task.job);
-  const std::optional<QueryTiming> timing =
-      job == nullptr ? std::nullopt : timing_of(*job, task, result.compute_seconds, now);
-  if (!timing) {
-    return scheduler_->task_done(node, task, std::move(result), now);
+void Coordinator::attempt_ended(NodeId node, const TaskId& task, AttemptOutcome outcome) {
+  // An output waits for the rest of its round, which need not fit in memory.
+  if (SharedBytes& output = outcome.result.output.bytes;
+      outcome.status == AttemptStatus::kDone && output != nullptr) {
+    try {
+      output = blobs_.cache().hold(output);
+    } catch (const CacheError&) {  // The output stays in memory.
+    }
   }
-  const std::uint64_t before = counted(*job, node);
-  Actions actions = scheduler_->task_done(node, task, std::move(result), now);
-  if (counted(*job, node) > before) {
+
+  std::optional<Compute> compute;
+  scheduler_.handle([&](TimePoint now) {
+    Actions actions = end_attempt(node, task, std::move(outcome), now);
+    compute = take_short_computation(actions);
+    return actions;
+  });
+  if (compute) {
+    computations_.run(*compute);  // Saves a thread handoff in each round of a small job.
+  }
+}
+
+Actions Coordinator::end_attempt(NodeId node,
+                                 const TaskId& task,
+                                 AttemptOutcome outcome,
+                                 TimePoint now) {
+  const Node& member = scheduler_->node(node);
+  // The scheduler cancels the attempts of a failed node, but users should see the cause.
+  const bool is_lost =
+      member.state == NodeState::kFailed && outcome.status == AttemptStatus::kCancelled;
+  const AttemptOutcome lost{AttemptStatus::kConnectionLost};
+  for (WorkListener* const listener : work_listeners_) {
+    listener->attempt_ended(task, member.address, is_lost ? lost : outcome);
+  }
+
+  const std::optional<QueryTiming> timing = task_timer_.attempt_ended(task, outcome, now);
+  const std::uint64_t accepted_before = member.tally.tasks;
+  Actions actions = scheduler_->attempt_ended(node, task, std::move(outcome), now);
+  if (timing && scheduler_->node(node).tally.tasks > accepted_before) {
     job_recorders_.add(task.job, *timing, now);
-    if (prediction_of(*job) != nullptr) {
-      models_.count_batch(job->specification->prediction()->model, *timing, now);
+    if (const auto* const plan =
+            scheduler_.job_at(task.job).definition.specification->prediction()) {
+      models_.count_batch(plan->model, *timing, now);
     }
   }
   return actions;
-}
-
-std::vector<std::string> Coordinator::live_jobs() {
-  const std::unique_lock lock = scheduler_.lock();
-  return scheduler_->jobs().live();
-}
-
-void Coordinator::keep(TaskResult& result) {
-  try {
-    result.delta.bytes = blobs_.cache().hold(result.delta.bytes);
-  } catch (const CacheError&) {  // The weight update stays in memory.
-  }
-}
-
-Blob Coordinator::load_input(const std::string& job, const BlobRef& ref) {
-  if (const std::unique_lock lock = scheduler_.lock(); scheduler_.is_stopping()) {
-    throw Error(ErrorCode::kCancelled, "the coordinator is stopping");
-  }
-  std::optional<Blob> found;
-  try {
-    found = blobs_.find(ref);
-  } catch (const Error& error) {  // The data is not lost, so the job waits for the store.
-    throw Error(ErrorCode::kUnavailable, error.what());
-  }
-  if (!found) {
-    const EndReason why{"data_lost", "its data is missing or corrupt in the store"};
-    scheduler_.handle(
-        [&](TimePoint now) { return scheduler_->end(job, JobState::kFailed, why, now); });
-    throw Error(ErrorCode::kNotFound, why.message);
-  }
-  return *std::move(found);
 }
 
 }  // namespace gradmill::coordinator

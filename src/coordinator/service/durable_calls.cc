@@ -7,7 +7,7 @@
 namespace gradmill::coordinator {
 namespace {
 
-// Whoever asked makes the call again.
+// The client retries after this time.
 constexpr std::chrono::seconds kDurableWait{2};
 
 }  // namespace
@@ -18,10 +18,9 @@ void DurableCalls::check_store() {
   }
 }
 
-void DurableCalls::count_as_made(const std::string& call) {
-  const std::optional<std::int64_t> made_ms = made(call);
-  if (!call.empty() && (!made_ms || recent_calls_.take_unsaved(call))) {
-    const CallMade record = {call, made_ms.value_or(scheduler_->wall_ms(TimePoint::clock::now()))};
+void DurableCalls::store_key(const std::string& call) {
+  if (!call.empty() && !accepted_at(call)) {
+    const CallMade record{call, scheduler_->wall_ms(TimePoint::clock::now())};
     recent_calls_.add(record);
     journal_.add(0, record);
   }
@@ -35,7 +34,7 @@ std::optional<std::int64_t> DurableCalls::transact(
   const auto is_repeated = [&] {
     const std::unique_lock lock = scheduler_.lock();
     check_not_pending(call.call);
-    made_ms = made(call.call);
+    made_ms = accepted_at(call.call);
     return made_ms.has_value();
   };
   try {
@@ -57,8 +56,8 @@ Journal::Transaction DurableCalls::with_key(Journal::Transaction transaction,
     return transaction;
   }
   transaction.records.emplace_back(call);
-  transaction.on_commit = [this, call, apply = std::move(transaction.on_commit)] {
-    apply();
+  transaction.on_commit = [this, call, update = std::move(transaction.on_commit)] {
+    update();
     const std::unique_lock lock = scheduler_.lock();
     recent_calls_.add(call);
     pending_call_.clear();
@@ -74,22 +73,29 @@ void DurableCalls::check_not_pending(const std::string& call) const {
   }
 }
 
+void DurableCalls::apply(const std::string& call, const Event& event) {
+  current_call_ = CallMade{call, scheduler_->wall_ms(TimePoint::clock::now())};
+  scheduler_.handle_locked(event);
+  current_call_.reset();
+  store_key(call);
+}
+
 std::uint64_t DurableCalls::ticket_of(const std::string& job) const {
-  const auto asked = asked_.find(job);
-  return asked == asked_.end() ? 0 : asked->second;
+  const auto found = awaited_tickets_.find(job);
+  return found == awaited_tickets_.end() ? 0 : found->second;
 }
 
 bool DurableCalls::is_durable(const std::string& job) const {
-  return scheduler_->tickets().is_settled(ticket_of(job));
+  return scheduler_->saved_ticket() >= ticket_of(job);
 }
 
 void DurableCalls::await_durable(std::unique_lock<std::mutex>& lock, const std::string& job) {
   const std::uint64_t ticket = ticket_of(job);
-  const auto is_settled = [&] { return scheduler_->tickets().is_settled(ticket); };
+  const auto is_settled = [&] { return scheduler_->saved_ticket() >= ticket; };
   const auto is_decided = [&] { return is_journal_closed_ || is_settled(); };
   if (!scheduler_.await_through_stop(lock, TimePoint::clock::now() + kDurableWait, is_decided) &&
       scheduler_.is_stopping()) {
-    // Nobody could ask again; the journal's last commit decides.
+    // The client cannot retry here, so wait for the journal's last commit.
     scheduler_.await_through_stop(lock, TimePoint::max(), is_decided);
   }
   if (is_settled()) {
@@ -100,35 +106,18 @@ void DurableCalls::await_durable(std::unique_lock<std::mutex>& lock, const std::
 }
 
 void DurableCalls::save(Save action) {
-  if (asking_) {
-    asked_[job_of(action.record)] = action.ticket;
-  }
-  const bool is_asked_for =
-      asked_about_.empty() || (std::holds_alternative<StateChanged>(action.record) &&
-                               job_of(action.record) == asked_about_);
-  CallMade call = is_asked_for ? std::exchange(asked_by_, {}) : CallMade{};
-  if (std::holds_alternative<StateChanged>(action.record)) {
-    const auto put_off = put_off_.extract(job_of(action.record));
-    if (put_off && !call.call.empty()) {
-      count_as_made(put_off.mapped().call);  // This one overrides it.
-    } else if (put_off && recent_calls_.take_unsaved(put_off.mapped().call)) {
-      call = put_off.mapped();
-    }
+  CallMade call;
+  if (current_call_) {
+    call = std::exchange(*current_call_, {});
+    recent_calls_.add(call);
+    awaited_tickets_[job_of(action.record)] = action.ticket;
   }
   journal_.add(action.ticket, std::move(action.record), std::move(call));
 }
 
-void DurableCalls::note_unsaved(const CallMade& call) {
-  recent_calls_.set_unsaved(call.call);
-  if (const Job* const job = scheduler_->find(asked_about_);
-      !call.call.empty() && job != nullptr && job->next_command) {
-    count_as_made(std::exchange(put_off_[asked_about_], call).call);  // This one overrides it.
-  }
-}
-
 void DurableCalls::close() {
   is_journal_closed_ = true;
-  scheduler_.tell_of_change();
+  scheduler_.notify();
 }
 
 }  // namespace gradmill::coordinator

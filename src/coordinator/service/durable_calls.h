@@ -1,13 +1,11 @@
-// Changes that clients ask for, made once and durable.
+// Makes client requests idempotent and durable.
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "coordinator/service/journal.h"
@@ -16,31 +14,37 @@
 
 namespace gradmill::coordinator {
 
-/// Ties what the scheduler saves to the call that asked for it. A change that has a `call` is made
-/// once for all calls with the same one: the others wait for it, and say how things stand. Whoever
-/// gives none makes a change of his own. One that throws NotDurableYet is made, and will be durable
-/// once the store can take it; the same call again waits on for that.
+/// Commits a request's idempotency key, `call`, in the same transaction as the request's changes.
 ///
-/// All but journal(), check_store() and transact() needs the scheduler's lock.
+/// A retry with the same key changes nothing: it waits for the first attempt and reports the
+/// current state. An empty key never matches. NotDurableYet means that a change has been accepted
+/// and becomes durable once the store recovers; a retry continues to wait for that.
+///
+/// All methods except journal(), check_store() and transact() require the scheduler's lock.
 class DurableCalls {
  public:
-  /// `earlier` are those that the store had. The first two must outlive it.
+  /// See SharedScheduler.
+  using Event = std::function<Actions(TimePoint now)>;
+
+  /// `earlier` holds the stored keys. `scheduler` and `journal` must outlive this object.
   DurableCalls(SharedScheduler& scheduler, Journal& journal, const std::vector<CallMade>& earlier)
       : scheduler_(scheduler), journal_(journal) {
     recent_calls_.restore(earlier);
   }
 
   [[nodiscard]] Journal& journal() const { return journal_; }
+
   /// Throws the store's error while commits are failing.
   void check_store();
 
-  /// When the call was made, if it was.
-  [[nodiscard]] std::optional<std::int64_t> made(const std::string& call) const {
+  /// Returns the Unix time, in milliseconds, at which the call was accepted, if it was.
+  [[nodiscard]] std::optional<std::int64_t> accepted_at(const std::string& call) const {
     return recent_calls_.find(call);
   }
-  /// What the call asks for is durable, though perhaps by another one. From now on it is made,
-  /// also after a restart and if it has changed nothing.
-  void count_as_made(const std::string& call);
+
+  /// Stores the key of a call that needed no change, unless the key is already known.
+  void store_key(const std::string& call);
+
   /// An idempotent Journal::transact(). If an earlier attempt has already committed `call`, returns
   /// the time of that attempt and does not run `prepare`.
   std::optional<std::int64_t> transact(const CallMade& call,
@@ -48,39 +52,24 @@ class DurableCalls {
                                        const std::function<Journal::Transaction()>& prepare);
   /// Throws NotDurableYet if the transaction of an earlier attempt is still being committed.
   void check_not_pending(const std::string& call) const;
-  /// Decides on what a client asks for by `call`, which was not made yet, of `job` if it is about
-  /// one that is here. The call is durable with the change that it makes, and not before.
-  template <class Event>
-  void make(const std::string& call, const Event& event, const std::string& job = {}) {
-    asked_by_ = {call, scheduler_->wall_ms(std::chrono::steady_clock::now())};
-    asked_about_ = job;
-    recent_calls_.add(asked_by_);
-    scheduler_.decide(event);
-    note_unsaved(std::exchange(asked_by_, {}));
-    scheduler_.tell_of_change();
-  }
-  /// As make(), for what await_durable() then waits for.
-  template <class Event>
-  void ask(const std::string& call, const Event& event) {
-    asking_ = true;
-    make(call, event);
-    asking_ = false;
-  }
-  /// Waits for some time until all that clients asked for so far about the job, or, if that is
-  /// empty, about nodes and their use, is durable; throws NotDurableYet, or Error(kUnavailable) if
-  /// the coordinator has stopped without it.
+
+  /// Handles the event of a new call. The key is committed with the event's first record.
+  void apply(const std::string& call, const Event& event);
+
+  /// Waits until the changes that apply() has made to `job` are durable; an empty id stands for the
+  /// cluster's nodes and settings. Throws NotDurableYet after a few seconds, and
+  /// Error(kUnavailable) if the coordinator has stopped without committing them.
   void await_durable(std::unique_lock<std::mutex>& lock, const std::string& job);
-  /// Whether await_durable() would return at once.
+  /// Returns whether await_durable() would return at once.
   [[nodiscard]] bool is_durable(const std::string& job) const;
 
-  /// Hands the record to the journal, with the call that it is the change of.
+  /// Queues a record in the journal, with the key of the call that caused it.
   void save(Save action);
-  /// The job has ended.
-  void forget(const std::string& job) {
-    asked_.erase(job);
-    put_off_.erase(job);
-  }
-  /// The journal has made its last commit.
+
+  /// Drops the bookkeeping of a job that has ended.
+  void forget(const std::string& job) { awaited_tickets_.erase(job); }
+
+  /// Reports that the journal has made its last commit.
   void close();
 
  private:
@@ -88,17 +77,12 @@ class DurableCalls {
   /// Adds the idempotency key to a transaction that is about to be committed.
   [[nodiscard]] Journal::Transaction with_key(Journal::Transaction transaction,
                                               const CallMade& call);
-  /// No record has taken the call along; empty: one has.
-  void note_unsaved(const CallMade& call);
 
   SharedScheduler& scheduler_;
   Journal& journal_;
-  std::map<std::string, std::uint64_t> asked_;  // tickets that clients wait for, by job
-  bool asking_ = false;                         // ask() is under way
-  CallMade asked_by_;                           // of make(), until its change has it
-  std::string asked_about_;                     // the job, if any
-  std::map<std::string, CallMade> put_off_;     // by job: its command waits for a change under way
-  std::string pending_call_;                    // the key whose transaction is being committed
+  std::optional<CallMade> current_call_;  // Set during apply(); emptied once queued.
+  std::map<std::string, std::uint64_t> awaited_tickets_;  // By job.
+  std::string pending_call_;                              // The key that transact() is committing.
   RecentCalls recent_calls_;
   bool is_journal_closed_ = false;
 };

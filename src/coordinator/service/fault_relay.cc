@@ -19,15 +19,15 @@ std::string not_enabled(const std::string& who) {
   return who + " was not started with --enable-fault-injection";
 }
 
-void tell(const wire::FaultState& state, wire::FaultReport& report) {
+void add_fault_state(const wire::FaultState& state, wire::FaultReport& report) {
   report.__set_faults(state.faults);
   report.__set_injected(state.injected);
 }
 
-/// One address of each process: the one by which it gets its tasks, if any.
+/// Returns one address per process, preferring the address that receives its tasks.
 std::vector<Address> addresses_of(const std::vector<NodeMember>& nodes) {
   std::vector<Address> addresses;
-  std::map<std::string, std::size_t> known;  // by incarnation
+  std::map<std::string, std::size_t> known;  // By incarnation.
   for (const NodeMember& node : nodes) {
     const auto [process, is_new] = known.try_emplace(node.incarnation, addresses.size());
     if (is_new || node.incarnation.empty()) {
@@ -39,18 +39,18 @@ std::vector<Address> addresses_of(const std::vector<NodeMember>& nodes) {
   return addresses;
 }
 
-// What clients are not told.
+// Logs the details that are withheld from clients.
 void log_failure(const std::string& node, const std::exception& failure) noexcept {
   try {
     log_event({.level = LogLevel::kWarning,
                .event = "fault_call_failed",
                .fields = {{"node", node}},
                .message = failure.what()});
-  } catch (...) {  // Out of memory for the text: go on without.
+  } catch (...) {  // Logging is best effort when memory is exhausted.
   }
 }
 
-// Threads besides those of the calls, of which all calls together have so many.
+// The extra threads of one call, taken from a shared limit.
 class Helpers {
  public:
   explicit Helpers(std::counting_semaphore<>& free) : free_(free) {}
@@ -63,7 +63,7 @@ class Helpers {
     free_.release(static_cast<std::ptrdiff_t>(threads_.size()));
   }
 
-  // Runs `work` in one more thread; false if there is none to be had.
+  // Runs `work` on a new thread. Returns false if none is available.
   bool start(const std::function<void()>& work) {
     if (!free_.try_acquire()) {
       return false;
@@ -71,7 +71,7 @@ class Helpers {
     try {
       threads_.emplace_back(work);
       return true;
-    } catch (const std::exception&) {  // No thread or no memory left: the others do it.
+    } catch (const std::exception&) {  // The existing threads do the work.
       free_.release();
       return false;
     }
@@ -94,9 +94,9 @@ std::vector<wire::FaultReport> FaultRelay::set(const FaultTarget& target,
                                                const std::string& call) const {
   if (target.scope == FaultScope::kCoordinator) {
     check_coordinator_faults(faults);
-    if (own_ != nullptr && !is_made(call, "coordinator")) {
+    if (own_ != nullptr && !was_applied(call, "coordinator")) {
       static_cast<void>(own_->set(faults));
-      count_as_made(call, "coordinator");
+      mark_applied(call, "coordinator");
     }
     return {own_report()};
   }
@@ -115,22 +115,22 @@ std::vector<wire::FaultReport> FaultRelay::set(const FaultTarget& target,
   if (nodes.empty()) {
     throw Error(ErrorCode::kNotFound, "there are no nodes; see gradmill node list");
   }
-  return ask(nodes, [&](NodeLink& link, const Address& node) {
-    if (is_made(call, node.text())) {
+  return relay(nodes, [&](NodeLink& link, const Address& node) {
+    if (was_applied(call, node.text())) {
       return link.faults();
     }
     std::optional<wire::FaultState> state = link.set_faults(faults);
-    count_as_made(call, node.text());
+    mark_applied(call, node.text());
     return state;
   });
 }
 
-bool FaultRelay::is_made(const std::string& call, const std::string& server) const {
+bool FaultRelay::was_applied(const std::string& call, const std::string& server) const {
   const std::lock_guard lock(calls_mutex_);
   return calls_.find(call + ' ' + server).has_value();
 }
 
-void FaultRelay::count_as_made(const std::string& call, const std::string& server) const {
+void FaultRelay::mark_applied(const std::string& call, const std::string& server) const {
   if (!call.empty()) {
     const std::lock_guard lock(calls_mutex_);
     calls_.add({call + ' ' + server, wall_now_ms()});
@@ -144,7 +144,7 @@ std::vector<wire::FaultReport> FaultRelay::list() const {
   if (last_listing_ <= begun_before) {
     const std::uint64_t listing = ++listings_begun_;
     listed_ = std::make_shared<const std::vector<wire::FaultReport>>(
-        ask(nodes, [](NodeLink& link, const Address& /*node*/) { return link.faults(); }));
+        relay(nodes, [](NodeLink& link, const Address& /*node*/) { return link.faults(); }));
     last_listing_ = listing;
   }
   std::vector<wire::FaultReport> reports = *listed_;
@@ -152,13 +152,13 @@ std::vector<wire::FaultReport> FaultRelay::list() const {
   return reports;
 }
 
-std::vector<wire::FaultReport> FaultRelay::ask(const std::vector<Address>& nodes,
-                                               const Ask& question) const {
+std::vector<wire::FaultReport> FaultRelay::relay(const std::vector<Address>& nodes,
+                                                 const NodeCall& node_call) const {
   std::vector<wire::FaultReport> reports(nodes.size());
   std::atomic<std::size_t> next = 0;
   const auto work = [&] {
     for (std::size_t n = next++; n < nodes.size(); n = next++) {
-      reports[n] = ask(nodes[n], question);
+      reports[n] = relay(nodes[n], node_call);
     }
   };
   {
@@ -170,13 +170,13 @@ std::vector<wire::FaultReport> FaultRelay::ask(const std::vector<Address>& nodes
   return reports;
 }
 
-wire::FaultReport FaultRelay::ask(const Address& node, const Ask& question) const {
+wire::FaultReport FaultRelay::relay(const Address& node, const NodeCall& node_call) const {
   wire::FaultReport report;
   report.server = node.text();
   try {
-    const std::optional<wire::FaultState> state = question(*make_link_(node), node);
+    const std::optional<wire::FaultState> state = node_call(*make_link_(node), node);
     if (state) {
-      tell(*state, report);
+      add_fault_state(*state, report);
     } else {
       report.reason = wire::FaultProblem::NOT_ENABLED;
       report.problem = not_enabled("node " + report.server);
@@ -184,7 +184,7 @@ wire::FaultReport FaultRelay::ask(const Address& node, const Ask& question) cons
   } catch (const Error& error) {
     report.reason = wire::FaultProblem::UNREACHABLE;
     report.problem = error.what();
-  } catch (const std::exception& error) {  // Of a thread of ours, so none may pass.
+  } catch (const std::exception& error) {  // No exception may escape a helper thread.
     report.reason = wire::FaultProblem::UNREACHABLE;
     report.problem = "the coordinator cannot contact it: " + message_for_peers();
     log_failure(report.server, error);
@@ -196,7 +196,7 @@ wire::FaultReport FaultRelay::own_report() const {
   wire::FaultReport report;
   report.server = "coordinator";
   if (own_ != nullptr) {
-    tell(own_->state(), report);
+    add_fault_state(own_->state(), report);
   } else {
     report.reason = wire::FaultProblem::NOT_ENABLED;
     report.problem = not_enabled("the coordinator");

@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 #include "base/error.h"
-#include "formats/model_file.h"
-#include "formats/model_tensors.h"
-#include "formats/shard_blob.h"
 #include "ml/server_optimizer.h"
 #include "ml/train_shard.h"
+#include "model/formats/shard_blob.h"
 #include "protocol/row_mark.h"
 #include "protocol/specification_check.h"
 
@@ -20,13 +20,13 @@ formats::ShardView validated_shard(const std::string& what, const Blob& content)
   try {
     static_cast<void>(formats::borrow_shard(*content.bytes));
   } catch (const Error& error) {
-    throw invalid_input(what + ": " + error.what());
+    throw invalid_input(fmt::format("{}: {}", what, error.what()));
   }
   return formats::view_shard(*content.bytes);
 }
 
-/// Loads a shard of the job and checks it against the topology; `what` names it. Its labels are
-/// below `labels`.
+/// Checks a shard against the topology and returns its row count. Its labels must be below
+/// `labels`.
 std::uint64_t checked_rows(const std::string& what,
                            const BlobRef& ref,
                            const ml::TrainingRule& rule,
@@ -35,42 +35,44 @@ std::uint64_t checked_rows(const std::string& what,
   const Blob content = load(ref);
   const formats::ShardView shard = validated_shard(what, content);
   if (shard.features != rule.topology.features()) {
-    throw invalid_input(what + " has " + std::to_string(shard.features) +
-                        " features; the job has " + std::to_string(rule.topology.features()));
+    throw invalid_input(fmt::format(
+        "{} has {} features; the job has {}", what, shard.features, rule.topology.features()));
   }
-  if (const std::uint32_t amounts = ml::regression_target_count(rule.objective, rule.topology);
-      shard.target_count != amounts) {
-    throw invalid_input(what + " has " + std::to_string(shard.target_count) +
-                        " regression targets per row; the job has " + std::to_string(amounts));
+  if (const std::uint32_t targets = ml::regression_target_count(rule.objective, rule.topology);
+      shard.target_count != targets) {
+    throw invalid_input(fmt::format(
+        "{} has {} regression targets per row; the job has {}", what, shard.target_count, targets));
   }
   if (ml::has_classes(rule.objective) && shard.classes > labels) {
-    throw invalid_input(what + " has label " + std::to_string(shard.classes - 1) +
-                        "; the job has " + std::to_string(rule.topology.classes()) + " classes");
+    throw invalid_input(fmt::format("{} has label {}; the job has {} classes",
+                                    what,
+                                    shard.classes - 1,
+                                    rule.topology.classes()));
   }
   return shard.rows;
 }
 
-/// Counts the rows of each shard, and checks that the model can take them.
+/// Checks a prediction job's shards and returns their row counts.
 std::vector<std::uint64_t> checked_rows(const PredictionPlan& plan,
                                         const std::vector<BlobRef>& shards,
                                         const BlobLoader& load) {
   std::vector<std::uint64_t> rows;
   const auto labels = static_cast<std::uint32_t>(plan.model.labels.size());
   for (std::size_t n = 0; n < shards.size(); ++n) {
-    const std::string what = "shard " + std::to_string(n + 1);
+    const std::string what = fmt::format("shard {}", n + 1);
     const Blob content = load(shards[n]);
     const formats::ShardView shard = validated_shard(what, content);
     if (shard.features != plan.model.features) {
-      throw invalid_input(what + " has " + std::to_string(shard.features) +
-                          " features; the model has " + std::to_string(plan.model.features));
+      throw invalid_input(fmt::format(
+          "{} has {} features; the model has {}", what, shard.features, plan.model.features));
     }
     if (shard.target_count > 0) {
       throw invalid_input(
           what + " has regression targets, but a prediction job expects class labels or zeros");
     }
     if (shard.classes > label_of(RowMark::kEnd, labels)) {
-      throw invalid_input(what + " has label " + std::to_string(shard.classes - 1) +
-                          "; the model has " + std::to_string(labels) + " classes");
+      throw invalid_input(fmt::format(
+          "{} has label {}; the model has {} classes", what, shard.classes - 1, labels));
     }
     const std::uint64_t element = shard.has_floats ? sizeof(float) : 1;
     check_batch_bytes(std::min(plan.batch_rows, shard.rows),
@@ -80,18 +82,31 @@ std::vector<std::uint64_t> checked_rows(const PredictionPlan& plan,
   return rows;
 }
 
-/// The model file, which must be what the plan says of it.
-Blob checked_model(const PredictionPlan& plan, const Blob& file) {
-  const formats::ModelFile model = formats::decode_model(*file.bytes, "the model");
-  if (model.topology.features() != plan.model.features ||
-      model.topology.outputs() != plan.model.labels.size() + plan.model.layout.amounts ||
-      ml::regression_target_count(formats::objective_of(model.metadata, "the model"),
-                                  model.topology) != plan.model.layout.amounts) {
-    throw invalid_input("the model has " + std::to_string(model.topology.features()) +
-                        " features and " + std::to_string(model.topology.outputs()) +
-                        " outputs, which does not match the job specification");
+/// Checks a training job's shards, including those for validation, and returns the row counts of
+/// the training shards.
+std::vector<std::uint64_t> checked_rows(const TrainingPlan& plan,
+                                        const std::vector<BlobRef>& shards,
+                                        const BlobLoader& load) {
+  const std::uint32_t classes = plan.rule.topology.classes();
+  std::vector<std::uint64_t> rows;
+  for (std::size_t n = 0; n < shards.size(); ++n) {
+    rows.push_back(
+        n > 0 && shards[n] == shards[n - 1]
+            ? rows.back()
+            : checked_rows(fmt::format("shard {}", n + 1), shards[n], plan.rule, classes, load));
+    if (rows.back() < plan.rule.members) {
+      throw invalid_input("an ensemble needs at least one row per member");
+    }
   }
-  return file;
+  for (std::size_t n = 0; n < plan.validation.size(); ++n) {
+    // The extra label marks classes that do not occur in the training data.
+    checked_rows(fmt::format("validation shard {}", n + 1),
+                 plan.validation[n],
+                 plan.rule,
+                 classes + 1,
+                 load);
+  }
+  return rows;
 }
 
 Blob first_weights(const TrainingPlan& plan, const BlobLoader& load) {
@@ -107,59 +122,40 @@ Blob first_weights(const TrainingPlan& plan, const BlobLoader& load) {
 
 }  // namespace
 
-JobSubmission admit_job(const std::string& id,
-                        std::shared_ptr<const JobSpecification> specification,
-                        const BlobLoader& load) {
+JobAdded admit_job(const std::string& id,
+                   const std::shared_ptr<const JobSpecification>& specification,
+                   const BlobLoader& load) {
   check_job_id(id);
-  const TrainingPlan& plan = specification->training();
-  JobSubmission submission;
-  submission.id = id;
-  const std::vector<BlobRef>& shards = specification->shards;
-  const std::uint32_t classes = plan.rule.topology.classes();
-  std::vector<std::uint64_t>& rows = submission.shard_rows;
-  for (std::size_t n = 0; n < shards.size(); ++n) {
-    rows.push_back(
-        n > 0 && shards[n] == shards[n - 1]
-            ? rows.back()
-            : checked_rows("shard " + std::to_string(n + 1), shards[n], plan.rule, classes, load));
-    if (rows.back() < plan.rule.members) {
-      throw invalid_input("an ensemble needs at least one row per member");
-    }
-  }
-  for (std::size_t n = 0; n < plan.validation.size(); ++n) {
-    // One more label stands for those that no training row has.
-    static_cast<void>(checked_rows("validation shard " + std::to_string(n + 1),
-                                   plan.validation[n],
-                                   plan.rule,
-                                   classes + 1,
-                                   load));
-  }
-  submission.weights = first_weights(plan, load);
-  submission.specification = std::move(specification);
-  return submission;
+  const auto check_shards = [&](const auto& plan) {
+    return checked_rows(plan, specification->shards, load);
+  };
+  JobAdded added{id, {specification, std::visit(check_shards, specification->plan)}};
+  const Blob weights = specification->prediction() != nullptr
+                           ? Blob{}
+                           : first_weights(specification->training(), load);
+  added.initial = job::initial_commit(added.definition, weights);
+  return added;
 }
 
-JobSubmission admit_prediction(const std::string& id,
-                               std::shared_ptr<const JobSpecification> specification,
-                               const Blob& model_file,
-                               const BlobLoader& load) {
-  check_job_id(id);
-  const PredictionPlan& plan = *specification->prediction();
-  JobSubmission submission;
-  submission.id = id;
-  submission.shard_rows = checked_rows(plan, specification->shards, load);
-  submission.weights = checked_model(plan, model_file);
-  submission.blobs.push_back(model_file);
-  submission.specification = std::move(specification);
-  return submission;
+void check_model_matches(const ServedModel& described, const ModelVersion& version) {
+  const ml::Topology& topology = version.topology;
+  if (topology.features() != described.features ||
+      topology.outputs() != described.labels.size() + described.layout.amounts ||
+      ml::regression_target_count(version.objective, topology) != described.layout.amounts) {
+    throw invalid_input(fmt::format(
+        "the model has {} features and {} outputs, which does not match the job specification",
+        topology.features(),
+        topology.outputs()));
+  }
 }
 
 void check_batch_bytes(std::uint32_t rows, std::uint64_t row_bytes) {
   if (rows * row_bytes > kBatchBytesMax) {
-    throw invalid_input("a batch of " + std::to_string(rows) + " rows has " +
-                        std::to_string(rows * row_bytes) + " bytes; at most " +
-                        std::to_string(std::max<std::uint64_t>(1, kBatchBytesMax / row_bytes)) +
-                        " rows of this size fit in a batch");
+    throw invalid_input(
+        fmt::format("a batch of {} rows has {} bytes; at most {} rows of this size fit in a batch",
+                    rows,
+                    rows * row_bytes,
+                    std::max<std::uint64_t>(1, kBatchBytesMax / row_bytes)));
   }
 }
 

@@ -1,28 +1,27 @@
-// From a submitted specification to a job that can run.
+// Checks a submitted job's data against its specification.
 #pragma once
 
+#include <cstdint>
 #include <memory>
+#include <string>
 
 #include "base/blob_loader.h"
-#include "coordinator/core/job/job.h"
+#include "coordinator/scheduler/record.h"
 #include "protocol/job_specification.h"
 
 namespace gradmill::coordinator {
 
-/// Reads the job's blobs one at a time: counts the rows of each shard, checks that
-/// features and labels suit the topology, and makes the weights of the first round. Throws
-/// Error(kInvalidInput) that names the shard. Errors of `load` propagate.
-[[nodiscard]] JobSubmission admit_job(const std::string& id,
-                                      std::shared_ptr<const JobSpecification> specification,
-                                      const BlobLoader& load);
+/// Reads a job's shards one at a time, checks that their features and labels match the model, and
+/// returns the record that creates the job. Throws Error(kInvalidInput) naming the offending shard.
+/// Errors of `load` propagate.
+[[nodiscard]] JobAdded admit_job(const std::string& id,
+                                 const std::shared_ptr<const JobSpecification>& specification,
+                                 const BlobLoader& load);
 
-/// As admit_job(), of a prediction job, whose model file was found: checks that both go together.
-[[nodiscard]] JobSubmission admit_prediction(const std::string& id,
-                                             std::shared_ptr<const JobSpecification> specification,
-                                             const Blob& model_file,
-                                             const BlobLoader& load);
+/// Throws Error(kInvalidInput) unless a prediction job describes the model `version` correctly.
+void check_model_matches(const ServedModel& described, const ModelVersion& version);
 
-/// Throws Error(kInvalidInput) unless so many rows of this size can travel in one call.
+/// Throws Error(kInvalidInput) unless `rows` rows of `row_bytes` each fit in one batch.
 void check_batch_bytes(std::uint32_t rows, std::uint64_t row_bytes);
 
 }  // namespace gradmill::coordinator

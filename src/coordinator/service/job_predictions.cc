@@ -1,85 +1,84 @@
-// What clients ask of prediction jobs.
+// The requests that are specific to prediction jobs.
 #include <algorithm>
-#include <utility>
+#include <iterator>
+
+#include <fmt/core.h>
 
 #include "base/error.h"
-#include "coordinator/core/kinds/prediction.h"
 #include "coordinator/service/job_intake.h"
 #include "coordinator/service/job_service.h"
 
 namespace gradmill::coordinator {
 namespace {
 
-/// The durable range that has this row.
-const PredictedRange& range_with_row(const PredictionProgress& progress, std::uint64_t row) {
-  const auto behind = std::upper_bound(
-      progress.durable.begin(),
-      progress.durable.end(),
-      row,
-      [](std::uint64_t one, const PredictedRange& range) { return one < range.first_row; });
-  return *std::prev(behind);
+PredictionLayout prediction_layout_of(const Job& job) {
+  return job.definition.specification->prediction()->model.layout;
+}
+
+void check_batch_size(const Job& job, std::uint32_t batch_rows) {
+  if (batch_rows == 0 || batch_rows > kBatchRowsMax) {
+    throw invalid_input(fmt::format("the batch size must be 1 to {} rows", kBatchRowsMax));
+  }
+  const std::vector<BlobRef>& shards = job.definition.specification->shards;
+  for (std::size_t n = 0; n < shards.size(); ++n) {
+    const std::uint64_t rows = job.definition.shard_rows[n];
+    check_batch_bytes(static_cast<std::uint32_t>(std::min<std::uint64_t>(batch_rows, rows)),
+                      std::max(shards[n].bytes / rows, prediction_layout_of(job).output_bytes()));
+  }
 }
 
 }  // namespace
 
-const PredictionProgress& JobService::prediction_at(const std::string& id) const {
+const Job& JobService::prediction_job(const std::string& id) const {
   const Job& job = scheduler_.job_at(id);
-  const PredictionProgress* const progress = prediction_of(job);
-  if (progress == nullptr) {
-    throw invalid_input("job '" + id + "' is a training job and has no predictions");
+  if (job.definition.specification->prediction() == nullptr) {
+    throw invalid_input(fmt::format("job '{}' is a training job and has no predictions", id));
   }
-  return *progress;
+  return job;
 }
 
 JobPredictions JobService::predictions(const std::string& id,
                                        std::uint64_t first_row,
                                        std::uint32_t rows_max,
-                                       std::chrono::milliseconds wait,
-                                       const std::string& caller) {
+                                       std::chrono::milliseconds wait) {
+  std::unique_lock lock = scheduler_.lock();
+  if (const std::uint64_t rows = prediction_job(id).durable.summary.rows; first_row > rows) {
+    throw invalid_input(fmt::format("job '{}' has {} rows", id, rows));
+  }
+  scheduler_.await(lock, wait, [&] {
+    const Job& current = prediction_job(id);
+    return has_ended(current.state) || current.durable.summary.rows_done > first_row;
+  });
+  scheduler_.check_running();
+
+  const Job& job = prediction_job(id);
+  const std::uint64_t rows_done = job.durable.summary.rows_done;
   JobPredictions found;
   found.first_row = first_row;
-  PredictedRange range;
-  PredictionLayout layout;
-  {
-    std::unique_lock lock = scheduler_.lock();
-    const std::uint64_t rows = prediction_at(id).rows;
-    if (first_row > rows) {
-      throw invalid_input("job '" + id + "' has " + std::to_string(rows) + " rows");
-    }
-    scheduler_.await(lock, wait, [&] {
-      return has_ended(scheduler_.job_at(id).state) || prediction_at(id).rows_durable > first_row;
-    });
-    scheduler_.check_running();
-    const PredictionProgress& progress = prediction_at(id);
-    found.submitted_ms = scheduler_.job_at(id).submitted_ms;
-    if (progress.rows_durable <= first_row) {
-      found.ended = has_ended(scheduler_.job_at(id).state);
-      return found;
-    }
-    range = range_with_row(progress, first_row);
-    layout = progress.layout;
-    found.ended = has_ended(scheduler_.job_at(id).state) &&
-                  range.first_row + range.rows == progress.rows_durable;
+  found.submitted_ms = job.submitted_ms;
+  found.ended = has_ended(job.state);
+  if (rows_done <= first_row) {
+    return found;
   }
-  const std::shared_ptr<void> turn =
-      readers_.await_turn(caller, FairLine::Clock::now() + std::chrono::seconds(3));
-  if (turn == nullptr) {
-    throw Error(ErrorCode::kUnavailable,
-                "too many of your requests are waiting for predictions; try again");
+  const PredictionLayout layout = prediction_layout_of(job);
+  const auto [begin, ref] = *std::prev(job.durable.outputs.upper_bound(first_row));
+  const std::uint64_t end = begin + ref.bytes / layout.row_bytes();
+  lock.unlock();
+
+  const std::optional<Blob> output = store_.blob(ref);
+  if (!output) {
+    throw Error(
+        ErrorCode::kFailed,
+        fmt::format(
+            "the predictions of rows {} to {} of job '{}' are no longer readable; resubmit the job",
+            begin + 1,
+            end,
+            id));
   }
-  const std::optional<Blob> blob = store_.predictions(id, range.first_row);
-  if (!blob || blob->ref != range.predictions.ref) {
-    throw Error(ErrorCode::kFailed,
-                "the predictions of rows " + std::to_string(range.first_row + 1) + " to " +
-                    std::to_string(range.first_row + range.rows) + " of job '" + id +
-                    "' are no longer readable; resubmit the job");
-  }
-  const std::uint64_t skipped = first_row - range.first_row;
-  const std::uint64_t count =
-      std::min<std::uint64_t>({rows_max, range.rows - skipped, kCallBytesMax / layout.row_bytes()});
-  found.rows = static_cast<std::uint32_t>(count);
-  found.predictions = copy_of(unpacked(*blob->bytes, layout).part(skipped, count));
-  found.ended = found.ended && skipped + count == range.rows;
+  found.rows = static_cast<std::uint32_t>(
+      std::min<std::uint64_t>({rows_max, end - first_row, kCallBytesMax / layout.row_bytes()}));
+  found.predictions = copy_of(unpacked(*output->bytes, layout).part(first_row - begin, found.rows));
+  found.ended = found.ended && first_row + found.rows == rows_done;
   return found;
 }
 
@@ -87,30 +86,21 @@ void JobService::set_batch_rows(const std::string& id,
                                 std::uint32_t batch_rows,
                                 const std::string& call) {
   std::unique_lock lock = scheduler_.lock_running();
-  if (calls_.made(call) || prediction_at(id).batch_rows == batch_rows) {
-    // Of an earlier call, perhaps, since when the job may have ended.
-    calls_.await_durable(lock, id);
-    calls_.count_as_made(call);
-    return;
+  const auto is_current_size = [&] {
+    return prediction_job(id).durable.summary.batch_rows == batch_rows && calls_.is_durable(id);
+  };
+  if (!calls_.accepted_at(call) && !is_current_size()) {
+    calls_.check_store();
+    const Job& job = prediction_job(id);
+    if (has_ended(job.state) || job.changing_state) {
+      throw invalid_input(fmt::format("job '{}' has ended or is changing state", id));
+    }
+    check_batch_size(job, batch_rows);
+    calls_.apply(call,
+                 [&](TimePoint now) { return scheduler_->set_batch_rows(id, batch_rows, now); });
   }
-  calls_.check_store();
-  const Job& job = scheduler_.job_at(id);
-  if (has_ended(job.state) || job.move) {
-    throw invalid_input("job '" + id + "' has ended or is changing state");
-  }
-  if (batch_rows == 0 || batch_rows > kBatchRowsMax) {
-    throw invalid_input("the batch size must be 1 to " + std::to_string(kBatchRowsMax) + " rows");
-  }
-  for (std::size_t n = 0; n < job.shard_rows.size(); ++n) {
-    const auto rows =
-        static_cast<std::uint32_t>(std::min<std::uint64_t>(batch_rows, job.shard_rows[n]));
-    check_batch_bytes(rows,
-                      std::max(job.specification->shards[n].bytes / job.shard_rows[n],
-                               prediction_at(id).layout.output_bytes()));
-  }
-  calls_.ask(call,
-             [&](TimePoint now) { return scheduler_->tell(id, BatchRowsSet{batch_rows}, now); });
   calls_.await_durable(lock, id);
+  calls_.store_key(call);
 }
 
 }  // namespace gradmill::coordinator

@@ -4,10 +4,11 @@
 #include <chrono>
 #include <utility>
 
+#include <fmt/core.h>
+
 #include "base/error.h"
 #include "base/event_log.h"
 #include "base/utc_time.h"
-#include "coordinator/service/status_report.h"
 
 namespace gradmill::coordinator {
 
@@ -15,18 +16,17 @@ void JobRemoval::remove(const std::string& id, const std::string& call) {
   Candidate candidate{id};
   {
     const std::unique_lock lock = scheduler_.lock_running();
-    if (calls_.made(call)) {
+    if (calls_.accepted_at(call)) {
       return;
     }
     // A retry that races with its own commit finds neither the job nor the key.
     calls_.check_not_pending(call);
     const Job& job = scheduler_.job_at(id);
     if (!has_ended(job.state)) {
-      throw invalid_input("job '" + id + "' is " + std::string(name_of(job.state)) +
-                          "; cancel it first");
+      throw invalid_input(fmt::format("job '{}' is {}; cancel it first", id, name_of(job.state)));
     }
-    if (!scheduler_->is_forgettable(job)) {
-      throw Error(ErrorCode::kUnavailable, "a node has not yet released job '" + id + "'");
+    if (!scheduler_->is_removable(job)) {
+      throw Error(ErrorCode::kUnavailable, fmt::format("a node has not yet released job '{}'", id));
     }
     candidate.number = job.number;
   }
@@ -40,8 +40,8 @@ wire::CollectGarbageResponse JobRemoval::collect_garbage(bool dry_run,
   std::vector<Candidate> candidates;
   {
     const std::unique_lock lock = scheduler_.lock_running();
-    expired = expired_jobs(*scheduler_, rule.value_or(retention_), TimePoint::clock::now());
-    if (!calls_.made(call)) {
+    expired = scheduler_->expired_jobs(rule.value_or(retention_), TimePoint::clock::now());
+    if (!calls_.accepted_at(call)) {
       calls_.check_not_pending(call);
       for (const std::string& id : expired) {
         candidates.push_back({id, scheduler_.job_at(id).number});
@@ -97,7 +97,7 @@ std::vector<std::string> JobRemoval::remove_jobs(std::span<const Candidate> jobs
     const std::unique_lock lock = scheduler_.lock();
     for (const auto& [id, number] : jobs) {
       const Job* const job = scheduler_->find(id);
-      if (job != nullptr && job->number == number && scheduler_->is_forgettable(*job)) {
+      if (job != nullptr && job->number == number && scheduler_->is_removable(*job)) {
         removed.push_back(id);
         transaction.records.emplace_back(JobRemoved{id});
       }
@@ -109,12 +109,12 @@ std::vector<std::string> JobRemoval::remove_jobs(std::span<const Candidate> jobs
 }
 
 void JobRemoval::remove_from_scheduler(const std::vector<std::string>& jobs) {
+  const std::unique_lock lock = scheduler_.lock();
   for (const std::string& id : jobs) {
-    scheduler_.handle([&](TimePoint now) {
-      job_recorders_.forget(id);
-      return scheduler_->remove(id, now);
-    });
+    job_recorders_.forget(id);
+    scheduler_->remove(id);
   }
+  scheduler_.notify();
 }
 
 }  // namespace gradmill::coordinator

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/error.h"
-#include "coordinator/core/kinds/training.h"
+#include "coordinator/service/status_report.h"
 
 namespace gradmill::coordinator {
 
@@ -20,33 +20,29 @@ bool JobResults::is_result(const BlobRef& ref) {
     return true;
   }
   const std::unique_lock lock = scheduler_.lock();
-  return std::ranges::any_of(scheduler_->jobs().all(), [&](const std::string& id) {
-    const TrainingWork* const training = training_of(scheduler_.job_at(id));
-    return training != nullptr && training->durable().result().ref == ref;
-  });
+  return std::ranges::any_of(scheduler_->jobs(),
+                             [&](const Job* job) { return result_weights(*job) == ref; });
 }
 
 void JobResults::note_taken(const BlobRef& ref) {
   const std::unique_lock lock = scheduler_.lock();
   std::vector<std::string> owners;
-  for (const std::string& id : scheduler_->jobs().all()) {
-    const Job& job = scheduler_.job_at(id);
-    const TrainingWork* const training = training_of(job);
-    if (training != nullptr && has_ended(job.state) && training->durable().result().ref == ref) {
-      owners.push_back(id);
+  for (const Job* const job : scheduler_->jobs()) {
+    if (has_ended(job->state) && result_weights(*job) == ref) {
+      owners.push_back(job->id);
     }
   }
   if (owners.size() == 1) {  // Otherwise it is unknown whose result was fetched.
-    spend(owners.front());
+    mark_fetched(owners.front());
   }
 }
 
 void JobResults::note_taken(const std::string& job) {
   const std::unique_lock lock = scheduler_.lock();
-  spend(job);
+  mark_fetched(job);
 }
 
-void JobResults::spend(const std::string& job) {
+void JobResults::mark_fetched(const std::string& job) {
   if (scheduler_->result_taken(job)) {
     journal_.add(0, ResultTaken{job});
   }

@@ -1,4 +1,4 @@
-// Blobs that clients fetch, and the results of jobs that they have taken.
+// Serves downloads, and tracks which job results have been fetched.
 #pragma once
 
 #include <string>
@@ -13,27 +13,25 @@ namespace gradmill::coordinator {
 /// Thread-safe.
 class JobResults {
  public:
-  /// All must outlive it.
+  /// The arguments must outlive this object.
   JobResults(SharedScheduler& scheduler,
              Journal& journal,
              BlobRepository& blobs,
              ModelKeeper& models)
       : scheduler_(scheduler), journal_(journal), blobs_(blobs), model_keeper_(models) {}
 
-  /// Whatever is here of that name, data too. Throws Error(kNotFound).
+  /// Returns any stored blob, including training data. Throws Error(kNotFound).
   [[nodiscard]] Blob get_blob(const BlobRef& ref);
-  /// Whether the blob is a registered model, or what a job has for a result now.
+  /// Returns whether the blob is a registered model file or a job's current weights.
   [[nodiscard]] bool is_result(const BlobRef& ref);
-  /// Somebody has all of the blob: if it is the result of an ended job, that need not be kept for
-  /// him any longer than others.
+  /// Records a complete download. An ended job with these weights is among the first to expire.
   void note_taken(const BlobRef& ref);
-  /// Somebody has all predictions of the job: if it has ended, it need not be kept for him any
-  /// longer than others.
+  /// Records that all of a job's predictions were fetched, with the same effect.
   void note_taken(const std::string& job);
 
  private:
-  /// The job is among the first to be forgotten, also after a restart, if it has ended.
-  void spend(const std::string& job);
+  /// Requires the scheduler's lock.
+  void mark_fetched(const std::string& job);
 
   SharedScheduler& scheduler_;
   Journal& journal_;

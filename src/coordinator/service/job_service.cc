@@ -2,10 +2,11 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
+
+#include <fmt/core.h>
 
 #include "base/error.h"
-#include "coordinator/core/kinds/training.h"
-#include "coordinator/service/explanation_report.h"
 #include "coordinator/service/model_report.h"
 #include "coordinator/service/statistics_report.h"
 #include "coordinator/service/status_report.h"
@@ -18,8 +19,26 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr std::uint32_t kEventsMax = 1000;
-// A log is not looked at more often than this.
+// The minimum interval between two reads of an event log.
 constexpr std::chrono::milliseconds kLogPause{50};
+
+/// Maps the additional addresses of a node's process to the address that the job's tallies use.
+std::map<std::string, std::string> canonical_addresses(const Scheduler& scheduler, const Job& job) {
+  const NodeTallies tallies = scheduler.tallies(job);
+  std::map<std::string, std::string> by_process;
+  for (const Node* const node : scheduler.nodes()) {
+    if (!node->foreign && tallies.contains(node->address.text())) {
+      by_process[node->hello.incarnation] = node->address.text();
+    }
+  }
+  std::map<std::string, std::string> addresses;
+  for (const Node* const node : scheduler.nodes()) {
+    if (!node->foreign && !tallies.contains(node->address.text())) {
+      addresses[node->address.text()] = by_process.at(node->hello.incarnation);
+    }
+  }
+  return addresses;
+}
 
 }  // namespace
 
@@ -28,7 +47,7 @@ wire::JobStatus JobService::follow(const JobQuery& query, std::chrono::milliseco
   wire::AnswerRoom room;
   std::vector<RoundReport> rounds;
   std::uint32_t stored = 0;
-  std::map<std::string, std::string> counted_names;
+  std::map<std::string, std::string> canonical;
   {
     std::unique_lock lock = scheduler_.lock();
     if (query.version > 0 && query.gather.count() > 0) {
@@ -37,20 +56,18 @@ wire::JobStatus JobService::follow(const JobQuery& query, std::chrono::milliseco
       });
     }
     scheduler_.await(
-        lock, wait, [&] { return scheduler_.job_at(query.job).version > query.version; });
+        lock, wait, [&] { return scheduler_.job_at(query.job).revision > query.version; });
     scheduler_.check_running();
     const Job& job = scheduler_.job_at(query.job);
-    status = status_of(job, room);
+    status = status_of(job, query.with_tasks, room);
     if (query.with_tasks) {
-      counted_names = scheduler_->nodes().counted_names();
+      canonical = canonical_addresses(*scheduler_, job);
     }
     const std::uint32_t due = reports_due(job, query);
-    const TrainingWork* const training = training_of(job);
-    if (query.with_tasks || training == nullptr || training->finished().empty()) {
+    if (query.with_tasks || job.rounds.size() != job.durable.summary.round) {
       stored = due;
-    } else {
-      const auto first =
-          training->finished().begin() + std::min(query.rounds_known, training->durable().round);
+    } else if (due > 0) {
+      const auto first = job.rounds.begin() + query.rounds_known;
       rounds.assign(first, first + due);
     }
   }
@@ -58,10 +75,9 @@ wire::JobStatus JobService::follow(const JobQuery& query, std::chrono::milliseco
     rounds = store_.rounds(query.job, query.rounds_known, stored, query.with_tasks);
   }
   for (RoundReport& round : rounds) {
-    round.tasks.resize(query.with_tasks ? round.tasks.size() : 0);
     for (TaskReport& task : round.tasks) {
-      if (const auto counted = counted_names.find(task.node); counted != counted_names.end()) {
-        task.node = counted->second;
+      if (const auto found = canonical.find(task.node); found != canonical.end()) {
+        task.node = found->second;
       }
     }
   }
@@ -69,12 +85,14 @@ wire::JobStatus JobService::follow(const JobQuery& query, std::chrono::milliseco
   return status;
 }
 
-wire::JobStatus JobService::status_of(const Job& job, wire::AnswerRoom& room) {
-  wire::JobStatus status = report_status(*scheduler_, job, room);
-  status.notice = notice_of(job);
+wire::JobStatus JobService::status_of(const Job& job, bool with_curves, wire::AnswerRoom& room) {
+  const JobActivity activity = scheduler_->activity(job, Clock::now());
+  wire::JobStatus status =
+      report_status(job, activity, scheduler_->tallies(job), with_curves, room);
+  status.notice = notice_of(job, activity);
   if (const std::string version = models_.registered(job); !version.empty()) {
     status.__set_registered(version);
-    status.champion = models_.champion_of(job.model);
+    status.champion = models_.champion_of(job.options.model);
     if (const std::shared_ptr<const ModelVersion> made = models_.find(version)) {
       status.metrics = made->lineage.metrics;
       status.doubt = made->lineage.doubt;
@@ -83,10 +101,9 @@ wire::JobStatus JobService::status_of(const Job& job, wire::AnswerRoom& room) {
   return status;
 }
 
-std::string JobService::notice_of(const Job& job) {
+std::string JobService::notice_of(const Job& job, const JobActivity& activity) {
   const std::optional<Error> failure = calls_.journal().failure();
-  return failure && !has_ended(job.state) ? failure->what()
-                                          : scheduler_->why_waiting(job, Clock::now());
+  return failure && !has_ended(job.state) ? failure->what() : activity.notice;
 }
 
 wire::ControlJobResponse JobService::control(const std::string& id,
@@ -94,33 +111,29 @@ wire::ControlJobResponse JobService::control(const std::string& id,
                                              std::chrono::milliseconds wait,
                                              const std::string& call) {
   std::unique_lock lock = scheduler_.lock_running();
-  if (const std::optional<std::int64_t> made_ms = calls_.made(call)) {
+  if (const std::optional<std::int64_t> made_ms = calls_.accepted_at(call)) {
     if (scheduler_.job_at(id).submitted_ms > *made_ms) {
       throw Error(ErrorCode::kNotFound,
-                  "job '" + id + "' was deleted, and its id now belongs to another job");
+                  fmt::format("job '{}' was deleted, and its id now belongs to another job", id));
     }
   } else {
-    if (command != JobCommand::kCancel && has_ended(scheduler_.job_at(id).state)) {
-      throw invalid_input("job '" + id + "' has ended (" +
-                          std::string(name_of(scheduler_.job_at(id).state)) + ")");
+    if (const JobState state = scheduler_.job_at(id).state;
+        command != JobCommand::kCancel && has_ended(state)) {
+      throw invalid_input(fmt::format("job '{}' has ended ({})", id, name_of(state)));
     }
-    calls_.make(
-        call, [&](TimePoint now) { return scheduler_->control(id, command, now); }, id);
+    calls_.apply(call, [&](TimePoint now) { return scheduler_->control(id, command, now); });
   }
-  scheduler_.await(lock, wait, [&] { return !scheduler_.job_at(id).move; });
+  scheduler_.await(lock, wait, [&] { return !scheduler_.job_at(id).changing_state; });
   const Job& job = scheduler_.job_at(id);
-  if (!job.move) {
-    calls_.count_as_made(call);
-  }
   wire::ControlJobResponse response;
   response.job_id = id;
   response.state = wire::to_wire(job.state);
-  response.asked = asked_of(job);
+  response.asked = pending_command(job);
   return response;
 }
 
 wire::JobSummary JobService::summary_of(const Job& job) {
-  wire::JobSummary summary = summarize(*scheduler_, job);
+  wire::JobSummary summary = summarize(job, scheduler_->scheduling());
   if (const std::string version = models_.registered(job); !version.empty()) {
     summary.__set_registered(version);
     if (const std::shared_ptr<const ModelVersion> made = models_.find(version)) {
@@ -128,7 +141,7 @@ wire::JobSummary JobService::summary_of(const Job& job) {
     }
   }
   if (!has_ended(job.state)) {
-    summary.message = notice_of(job);
+    summary.message = notice_of(job, scheduler_->activity(job, Clock::now()));
   }
   return summary;
 }
@@ -136,19 +149,18 @@ wire::JobSummary JobService::summary_of(const Job& job) {
 std::vector<wire::JobSummary> JobService::list(std::uint32_t limit,
                                                const std::optional<JobCursor>& after) {
   const std::unique_lock lock = scheduler_.lock();
-  const std::vector<std::string>& all = scheduler_->jobs().all();
-  auto id = all.rbegin();
+  const std::vector<const Job*> all = scheduler_->jobs();
+  auto next = all.rbegin();
   if (after) {
-    id = std::find(id, all.rend(), after->job);
-    id = id != all.rend() && scheduler_.job_at(*id).submitted_ms == after->submitted_ms
-             ? id + 1
-             : std::find_if(all.rbegin(), all.rend(), [&](const std::string& one) {
-                 return scheduler_.job_at(one).submitted_ms <= after->submitted_ms;
-               });
+    const Job* const last = scheduler_->find(after->job);
+    const bool exists = last != nullptr && last->submitted_ms == after->submitted_ms;
+    next = std::find_if(next, all.rend(), [&](const Job* job) {
+      return exists ? job->number < last->number : job->submitted_ms <= after->submitted_ms;
+    });
   }
   std::vector<wire::JobSummary> summaries;
-  for (; id != all.rend() && (limit == 0 || summaries.size() < limit); ++id) {
-    summaries.push_back(summary_of(scheduler_.job_at(*id)));
+  for (; next != all.rend() && (limit == 0 || summaries.size() < limit); ++next) {
+    summaries.push_back(summary_of(**next));
   }
   return summaries;
 }
@@ -158,16 +170,14 @@ std::vector<wire::JobSummary> JobService::list_beyond(
   const auto known = std::exchange(ended, {});
   std::vector<wire::JobSummary> summaries;
   const std::unique_lock lock = scheduler_.lock();
-  for (const std::string& id : scheduler_->jobs().all()) {
-    const Job& job = scheduler_.job_at(id);
-    if (has_ended(job.state)) {
-      ended.emplace_back(job.number, id);
+  for (const Job* const job : scheduler_->jobs()) {
+    if (has_ended(job->state)) {
+      ended.emplace_back(job->number, job->id);
     }
-    if (!has_ended(job.state) || !std::binary_search(known.begin(), known.end(), ended.back())) {
-      summaries.push_back(summary_of(job));
+    if (!has_ended(job->state) || !std::binary_search(known.begin(), known.end(), ended.back())) {
+      summaries.push_back(summary_of(*job));
     }
   }
-  std::sort(ended.begin(), ended.end());
   return summaries;
 }
 
@@ -183,15 +193,14 @@ wire::GetJobResponse JobService::details(const std::string& id) {
   {
     const std::unique_lock lock = scheduler_.lock();
     const Job& job = scheduler_.job_at(id);
-    details.status = status_of(job, room);
-    const TrainingWork* const training = training_of(job);
-    details.status.round =
-        training == nullptr ? 0 : static_cast<std::int32_t>(training->durable().round);
-    details.shard_rows.assign(job.shard_rows.begin(), job.shard_rows.end());
-    details.model = job.model;
-    details.priority = job.priority.level;
-    details.weight = static_cast<std::int32_t>(job.priority.weight);
-    specification = job.specification;
+    details.status = status_of(job, /*with_curves=*/true, room);
+    details.status.round = static_cast<std::int32_t>(job.durable.summary.round);
+    details.shard_rows.assign(job.definition.shard_rows.begin(), job.definition.shard_rows.end());
+    details.model = job.options.model;
+    details.priority = job.options.priority.level;
+    details.weight = static_cast<std::int32_t>(job.options.priority.weight);
+    details.nodes = job.options.nodes;
+    specification = job.definition.specification;
   }
   details.specification = wire::to_wire(*specification);
   return details;
@@ -199,7 +208,7 @@ wire::GetJobResponse JobService::details(const std::string& id) {
 
 wire::ExplainJobResponse JobService::explain(const std::string& job) {
   const std::unique_lock lock = scheduler_.lock();
-  return coordinator::explain(*scheduler_, scheduler_.job_at(job), Clock::now());
+  return report_explanation(*scheduler_, scheduler_.job_at(job), Clock::now());
 }
 
 std::uint64_t JobService::before_last_events(const std::string& id,
@@ -214,10 +223,10 @@ wire::JobLogsResponse JobService::logs(const std::string& id,
   const Clock::time_point end = Clock::now() + wait;
   wire::JobLogsResponse log;
   for (;;) {
-    std::uint64_t version = 0;
+    std::uint64_t revision = 0;
     {
       const std::unique_lock lock = scheduler_.lock();
-      version = scheduler_.job_at(id).version;
+      revision = scheduler_.job_at(id).revision;
       log.ended = has_ended(scheduler_.job_at(id).state);
       log.submitted = scheduler_.job_at(id).submitted_ms;
     }
@@ -231,7 +240,7 @@ wire::JobLogsResponse JobService::logs(const std::string& id,
     std::unique_lock lock = scheduler_.lock();
     scheduler_.await(lock, std::min<Duration>(end - Clock::now(), kLogPause), [] { return false; });
     scheduler_.await(
-        lock, end - Clock::now(), [&] { return scheduler_.job_at(id).version > version; });
+        lock, end - Clock::now(), [&] { return scheduler_.job_at(id).revision > revision; });
     scheduler_.check_running();
   }
 }
@@ -243,7 +252,7 @@ wire::JobStatisticsResponse JobService::statistics(const std::string& id) {
   wire::JobStatisticsResponse report;
   report.job_id = id;
   report.state = wire::to_wire(job.state);
-  report.kind = job.work->name();
+  report.kind = job.durable.summary.kind;
   if (tasks || !has_ended(job.state)) {
     report.__set_tasks(report_queries(tasks.value_or(QueryStatistics{})));
   }

@@ -1,4 +1,4 @@
-// What clients ask of jobs that are here.
+// Serves the requests about existing jobs.
 #pragma once
 
 #include <chrono>
@@ -10,8 +10,6 @@
 
 #include <wire/coordinator_types.h>
 
-#include "base/keyed_lines.h"
-#include "coordinator/core/kinds/prediction.h"
 #include "coordinator/service/durable_calls.h"
 #include "coordinator/service/model_service.h"
 #include "coordinator/service/shared_scheduler.h"
@@ -24,17 +22,17 @@ class AnswerRoom;
 
 namespace gradmill::coordinator {
 
-/// A place in the list of jobs: that of a job, or, once it is gone, of its time.
+/// A position in the job list. The time locates it after the job has been deleted.
 struct JobCursor {
   std::string job;
   std::int64_t submitted_ms = 0;
 };
 
-/// Thread-safe. Changes are durable on return, and a `call` is as in DurableCalls; they throw
-/// Error(kFailed) if the store cannot take them.
+/// Thread-safe. Methods that take a job id throw Error(kNotFound) for an unknown job. See
+/// DurableCalls for `call` and for the durability of changes.
 class JobService {
  public:
-  /// All must outlive it. `recorders` are read under the scheduler's lock.
+  /// The arguments must outlive this object. The scheduler's lock guards `recorders`.
   JobService(SharedScheduler& scheduler,
              DurableCalls& calls,
              JobStore& store,
@@ -46,70 +44,65 @@ class JobService {
         models_(models),
         job_recorders_(recorders) {}
 
-  /// How the job stands: at once if it has changed since query.version, else when it changes or
-  /// after `wait`. Throws Error(kNotFound).
+  /// Returns a job's status as soon as it is newer than `query.version`, or after `wait`.
   [[nodiscard]] wire::JobStatus follow(const JobQuery& query, std::chrono::milliseconds wait);
-  /// Cancels, pauses or resumes the job, which does nothing to one that has ended; returns once
-  /// every node has acknowledged it, or after `wait`. Throws Error(kNotFound).
+  /// Cancels, pauses or resumes a job. Returns once the command has taken effect, or after `wait`.
+  /// Pausing or resuming an ended job throws Error(kInvalidInput).
   wire::ControlJobResponse control(const std::string& job,
                                    JobCommand command,
                                    std::chrono::milliseconds wait,
                                    const std::string& call = {});
-  /// The newest jobs, or those older than `after`, newest first; all of them if `limit` is 0.
+  /// Returns up to `limit` jobs (0 for all), newest first, starting behind `after`.
   [[nodiscard]] std::vector<wire::JobSummary> list(std::uint32_t limit,
                                                    const std::optional<JobCursor>& after = {});
-  /// The jobs that have not ended, and those that are not among `ended` by their number. Afterwards
-  /// that has the ids of all ended jobs that are still here.
+  /// Returns the jobs that are not in `ended`, and then sets `ended` to all ended jobs. A poller
+  /// thereby sees each ended job once.
   [[nodiscard]] std::vector<wire::JobSummary> list_beyond(
       std::vector<std::pair<JobNumber, std::string>>& ended);
-  /// Throws Error(kNotFound).
+  /// Returns a job's status, specification and options.
   [[nodiscard]] wire::GetJobResponse details(const std::string& job);
-  /// As lists have the job. Throws Error(kNotFound).
+  /// Returns a job's entry in the job list.
   [[nodiscard]] wire::JobSummary summary(const std::string& job);
-  /// Which node has what of the job, and why the others do not. Throws Error(kNotFound).
+  /// Explains what each node does for a job, or why it does nothing.
   [[nodiscard]] wire::ExplainJobResponse explain(const std::string& job);
-  /// Events after `after`, once there are any, the job has ended, or after `wait`. Throws
-  /// Error(kNotFound).
+  /// Returns the events after sequence number `after`. Waits up to `wait` if there are none and the
+  /// job has not ended.
   [[nodiscard]] wire::JobLogsResponse logs(const std::string& job,
                                            std::uint64_t after,
                                            std::chrono::milliseconds wait);
-  /// The lowest sequence from `after` on behind which the log has at most `count` events.
+  /// Returns the value of `after` that limits logs() to the last `count` events.
   [[nodiscard]] std::uint64_t before_last_events(const std::string& id,
                                                  std::uint64_t after,
                                                  std::uint32_t count);
-  /// Predictions of a prediction job from `first_row` on, at most `rows_max`: once there are any,
-  /// the job has ended, or after `wait`. Throws Error(kNotFound), Error(kInvalidInput) for another
-  /// kind of job or a row beyond the last one, Error(kFailed) if they can no longer be read. A
-  /// `caller`'s reads go one after the other; Error(kUnavailable) if his turn takes seconds.
+  /// Returns up to `rows_max` predictions from `first_row` on, and waits like logs(). Throws
+  /// Error(kInvalidInput) for a training job or a row out of range, and Error(kFailed) if the
+  /// predictions are lost.
   [[nodiscard]] JobPredictions predictions(const std::string& job,
                                            std::uint64_t first_row,
                                            std::uint32_t rows_max,
-                                           std::chrono::milliseconds wait,
-                                           const std::string& caller = "");
-  /// Batches of the prediction job that no node has yet are made anew, of so many rows. Throws
-  /// Error(kNotFound), and Error(kInvalidInput) for another kind of job, one that has ended, or a
-  /// size that batches cannot have.
+                                           std::chrono::milliseconds wait);
+  /// Sets the size of a prediction job's remaining batches. Throws Error(kInvalidInput) for a
+  /// training job, an ended job or an invalid size.
   void set_batch_rows(const std::string& job,
                       std::uint32_t batch_rows,
                       const std::string& call = {});
-  /// How long its tasks took. Throws Error(kNotFound).
+  /// Returns the latency and throughput of a job's tasks.
   [[nodiscard]] wire::JobStatisticsResponse statistics(const std::string& job);
 
  private:
   [[nodiscard]] wire::JobSummary summary_of(const Job& job);
-  /// What holds the job up, for people.
-  [[nodiscard]] std::string notice_of(const Job& job);
-  /// Without reports of rounds.
-  [[nodiscard]] wire::JobStatus status_of(const Job& job, wire::AnswerRoom& room);
-  /// Throws Error(kInvalidInput) unless it is a prediction job.
-  [[nodiscard]] const PredictionProgress& prediction_at(const std::string& job) const;
+  /// Returns the store's error if it blocks the job, and otherwise the scheduler's notice.
+  [[nodiscard]] std::string notice_of(const Job& job, const JobActivity& activity);
+  /// Returns a job's status without round reports.
+  [[nodiscard]] wire::JobStatus status_of(const Job& job, bool with_curves, wire::AnswerRoom& room);
+  /// Throws Error(kInvalidInput) unless the job is a prediction job.
+  [[nodiscard]] const Job& prediction_job(const std::string& id) const;
 
   SharedScheduler& scheduler_;
   DurableCalls& calls_;
   JobStore& store_;
   const ModelService& models_;
   JobRecorders& job_recorders_;
-  KeyedLines<std::string> readers_;  // of predictions, by caller
 };
 
 }  // namespace gradmill::coordinator

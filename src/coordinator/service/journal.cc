@@ -13,21 +13,20 @@ namespace {
 constexpr std::chrono::milliseconds kCommitRetryDelay{250};
 constexpr std::chrono::seconds kCommitQueueTimeout{3};
 
-/// Returns how long after the previous commit a record may wait for others to join its batch.
+}  // namespace
+
 std::chrono::milliseconds commit_delay(const Record& record) {
   constexpr std::chrono::milliseconds kForProgress{40};
   constexpr std::chrono::milliseconds kForEvents{1000};
-  if (std::holds_alternative<RoundFinished>(record) ||
-      std::holds_alternative<FitFinished>(record)) {
-    return kForProgress;
+  if (const auto* const progress = std::get_if<JobCommitted>(&record);
+      progress != nullptr && progress->commit.summary.round < progress->commit.summary.rounds) {
+    return kForProgress;  // More rounds follow, so the job's end is not waiting for this commit.
   }
-  if (std::holds_alternative<JobLogged>(record) || std::holds_alternative<JobStarted>(record)) {
+  if (std::holds_alternative<JobLogged>(record)) {
     return kForEvents;
   }
   return {};
 }
-
-}  // namespace
 
 Journal::Journal(JobStore& store, Hooks hooks) : store_(store), hooks_(std::move(hooks)) {}
 

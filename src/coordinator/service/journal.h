@@ -14,11 +14,14 @@
 #include <vector>
 
 #include "base/error.h"
-#include "coordinator/core/record.h"
 #include "coordinator/ports/job_store.h"
+#include "coordinator/scheduler/record.h"
 #include "protocol/not_durable.h"
 
 namespace gradmill::coordinator {
+
+/// Returns how long after the previous commit a record may wait for others to join its batch.
+[[nodiscard]] std::chrono::milliseconds commit_delay(const Record& record);
 
 /// Commits queued records in order, many per transaction. Thread-safe.
 ///

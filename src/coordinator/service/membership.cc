@@ -1,23 +1,43 @@
 #include "coordinator/service/membership.h"
 
-#include <numeric>
-#include <set>
+#include <map>
+
+#include <fmt/format.h>
 
 #include "base/error.h"
 #include "coordinator/service/node_report.h"
+#include "protocol/model_name.h"
 
 namespace gradmill::coordinator {
 namespace {
 
-using Clock = std::chrono::steady_clock;
-
 constexpr std::chrono::milliseconds kFirstBeatWait{1500};
+
+/// Adds the registered versions of each model file to the statuses of the nodes that have loaded
+/// it. `holders` maps a file to indexes into `nodes`.
+void add_loaded_models(const ModelRegistry& registry,
+                       const std::map<Digest, std::vector<std::size_t>>& holders,
+                       std::vector<wire::NodeStatus>& nodes) {
+  for (const auto& entry : registry.models()) {
+    for (const auto& [number, version] : entry->versions) {
+      const auto found = holders.find(version->file.digest);
+      if (found == holders.end()) {
+        continue;
+      }
+      for (const std::size_t index : found->second) {
+        if (nodes[index].models.size() < kReportedModelsMax) {
+          nodes[index].models.push_back(version_reference(entry->name, number));
+        }
+      }
+    }
+  }
+}
 
 }  // namespace
 
 JoinAnswer Membership::join(const Address& address, const std::string& incarnation) {
   std::unique_lock lock = scheduler_.lock_running();
-  if (is_taken_out(address)) {
+  if (is_removed(address)) {
     lock.unlock();
     if (incarnation_at(address) != incarnation) {
       return {
@@ -29,15 +49,15 @@ JoinAnswer Membership::join(const Address& address, const std::string& incarnati
     }
     lock = scheduler_.lock_running();
   }
-  check_room_for(address);
-  calls_.ask({},
-             [&](TimePoint now) { return scheduler_->announce_node(address, incarnation, now); });
+  check_member_limit(address);
+  calls_.apply({},
+               [&](TimePoint now) { return scheduler_->announce_node(address, incarnation, now); });
   try {
     calls_.await_durable(lock, "");
   } catch (const Error& error) {
-    throw Error(ErrorCode::kUnavailable, error.what());  // The node is to try again.
+    throw Error(ErrorCode::kUnavailable, error.what());  // Makes the node retry.
   }
-  const bool removed = scheduler_->nodes().at(node_at(address)).removed;
+  const bool removed = scheduler_->node(node_at(address)).removed;
   return {.accepted = !removed,
           .message = removed ? "the node was removed manually; run gradmill node join " +
                                    address.text() + " to add it again"
@@ -46,9 +66,9 @@ JoinAnswer Membership::join(const Address& address, const std::string& incarnati
           .heartbeat_interval = sessions_.heartbeat_interval()};
 }
 
-bool Membership::is_taken_out(const Address& address) const {
-  const std::optional<NodeId> known = scheduler_->nodes().find(address);
-  return known && scheduler_->nodes().at(*known).removed;
+bool Membership::is_removed(const Address& address) const {
+  const Node* const node = scheduler_->find_node(address);
+  return node != nullptr && node->removed;
 }
 
 std::string Membership::incarnation_at(const Address& address) {
@@ -61,34 +81,33 @@ std::string Membership::incarnation_at(const Address& address) {
 
 wire::NodeStatus Membership::add_node(const Address& address, const std::string& call) {
   const auto is_member = [&] {
-    return scheduler_->nodes().find(address) && !is_taken_out(address);
+    return scheduler_->find_node(address) != nullptr && !is_removed(address);
   };
   std::unique_lock lock = scheduler_.lock_running();
-  if (!calls_.made(call) && !is_member()) {
+  if (!calls_.accepted_at(call) && !is_member()) {
     lock.unlock();
-    check_answers(address);
+    check_responds(address);
     lock = scheduler_.lock_running();
   }
-  if (!calls_.made(call)) {  // A later try may have overtaken this one.
-    // Another call may have added it, and waits to be durable: that stands, whatever became of it.
+  if (!calls_.accepted_at(call)) {  // A retry may have overtaken this call.
+    // If a concurrent call has added the node, this call only waits for that to be durable.
     if (!is_member()) {
       calls_.check_store();
-      check_room_for(address);
+      check_member_limit(address);
     }
-    calls_.ask(call, [&](TimePoint now) {
+    calls_.apply(call, [&](TimePoint now) {
       return scheduler_->add_node(address, NodeSource::kAdded, now);
     });
   }
   calls_.await_durable(lock, "");
-  calls_.count_as_made(call);
   const NodeId node = node_at(address);
-  // Its own heartbeats take over from here; what is shown should know of the first one.
+  // The returned status should reflect the session's first heartbeat.
   scheduler_.await(
-      lock, kFirstBeatWait, [&] { return scheduler_->nodes().at(node).heard_at.has_value(); });
+      lock, kFirstBeatWait, [&] { return scheduler_->node(node).heard_at.has_value(); });
   return status_of(node);
 }
 
-void Membership::check_answers(const Address& address) {
+void Membership::check_responds(const Address& address) {
   try {
     static_cast<void>(heartbeat_at(address));
   } catch (const ConnectionRefused& refused) {
@@ -104,20 +123,20 @@ wire::NodeStatus Membership::remove_node(const Address& address,
                                          const std::string& call) {
   std::unique_lock lock = scheduler_.lock_running();
   const NodeId node = node_at(address);
-  if (!calls_.made(call)) {
-    if (!scheduler_->nodes().at(node).removed) {
+  if (!calls_.accepted_at(call)) {
+    if (!scheduler_->node(node).removed) {
       calls_.check_store();
     }
-    calls_.ask(call, [&](TimePoint now) { return scheduler_->remove_node(node, now); });
-    sessions_.tell_of_changed_nodes();
+    calls_.apply(call, [&](TimePoint now) { return scheduler_->remove_node(node, now); });
   }
   calls_.await_durable(lock, "");
-  calls_.count_as_made(call);
-  const auto running = [&] {  // By whichever of its names.
-    const std::set<NodeId> names = scheduler_->nodes().names_of(node);
-    return std::accumulate(names.begin(), names.end(), std::size_t{0}, [&](auto sum, NodeId name) {
-      return sum + scheduler_->nodes().at(name).offers.size();
-    });
+  const auto running = [&] {  // Counts the attempts under all addresses of the process.
+    const std::string& incarnation = scheduler_->node(node).hello.incarnation;
+    std::size_t attempts = 0;
+    for (const Node* const member : scheduler_->nodes()) {
+      attempts += member->hello.incarnation == incarnation ? member->attempts.size() : 0;
+    }
+    return attempts;
   };
   scheduler_.await(lock, wait, [&] { return running() == 0; });
   wire::NodeStatus status = status_of(node);
@@ -128,57 +147,63 @@ wire::NodeStatus Membership::remove_node(const Address& address,
 std::vector<NodeMember> Membership::members() {
   const std::unique_lock lock = scheduler_.lock();
   std::vector<NodeMember> all;
-  for (NodeId id = 0; id < scheduler_->nodes().size(); ++id) {
-    const Node& node = scheduler_->nodes().at(id);
-    if (node.counts()) {
-      all.push_back({node.address, node.hello.incarnation, node.state});
+  for (const Node* const node : scheduler_->nodes()) {
+    if (!node->foreign) {
+      all.push_back({node->address, node->hello.incarnation, node->state});
     }
   }
   return all;
 }
 
 std::vector<wire::NodeStatus> Membership::nodes() {
-  const std::unique_lock lock = scheduler_.lock();
   std::vector<wire::NodeStatus> all;
-  for (NodeId node = 0; node < scheduler_->nodes().size(); ++node) {
-    if (scheduler_->nodes().at(node).counts()) {
-      all.push_back(status_of(node));
+  std::map<Digest, std::vector<std::size_t>> holders;
+  std::unique_lock lock = scheduler_.lock();
+  for (const Node* const node : scheduler_->nodes()) {
+    if (node->foreign) {
+      continue;
     }
+    if (node->state != NodeState::kFailed) {
+      for (const Digest& file : node->usage.models) {
+        holders[file].push_back(all.size());
+      }
+    }
+    all.push_back(status_of(node->id));
   }
+  lock.unlock();
+  add_loaded_models(*models_.registry(), holders, all);
   return all;
 }
 
-void Membership::check_room_for(const Address& address) const {
-  if (!scheduler_->nodes().find(address) && scheduler_->nodes().members() >= kMembersMax) {
+void Membership::check_member_limit(const Address& address) const {
+  if (scheduler_->find_node(address) == nullptr && scheduler_->nodes().size() >= kMembersMax) {
     throw Error(ErrorCode::kUnavailable,
-                "the cluster has reached its limit of " + std::to_string(kMembersMax) + " nodes");
+                fmt::format("the cluster has reached its limit of {} nodes", kMembersMax));
   }
 }
 
 NodeId Membership::node_at(const Address& address) const {
-  const std::optional<NodeId> node = scheduler_->nodes().find(address);
-  if (!node) {
+  const Node* const node = scheduler_->find_node(address);
+  if (node == nullptr) {
     throw Error(ErrorCode::kNotFound,
                 "no such node " + address.text() + "; see gradmill node list");
   }
-  return *node;
+  return node->id;
 }
 
 wire::NodeStatus Membership::status_of(NodeId node) const {
-  wire::NodeStatus status = report_node(*scheduler_, node, Clock::now());
-  if (NodeSession* const session = sessions_.of(node)) {  // Else it has just been forgotten.
+  wire::NodeStatus status = report_node(*scheduler_, node, TimePoint::clock::now());
+  if (NodeSession* const session = sessions_.of(node)) {
     const LinkBytes bytes = session->bytes();
     status.bytes_sent = static_cast<std::int64_t>(bytes.sent);
     status.bytes_received = static_cast<std::int64_t>(bytes.received);
+    status.bytes_per_second = session->bytes_per_second();
   }
   return status;
 }
 
 Heartbeat Membership::heartbeat_at(const Address& address) {
-  std::unique_lock lock = scheduler_.lock();
-  const std::vector<std::string> live = scheduler_->jobs().live();
-  lock.unlock();
-  return sessions_.link_factory()(address)->heartbeat(live);
+  return sessions_.link_factory()(address)->heartbeat();
 }
 
 }  // namespace gradmill::coordinator

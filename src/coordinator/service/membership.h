@@ -1,4 +1,4 @@
-// What clients and nodes ask about who is a member.
+// Adds, removes and lists the cluster's nodes.
 #pragma once
 
 #include <chrono>
@@ -9,32 +9,34 @@
 #include <wire/coordinator_types.h>
 
 #include "coordinator/service/durable_calls.h"
+#include "coordinator/service/model_keeper.h"
 #include "coordinator/service/node_sessions.h"
 #include "coordinator/service/shared_scheduler.h"
 #include "protocol/node_status.h"
 
 namespace gradmill::coordinator {
 
-/// Thread-safe. Changes are durable on return, and a `call` is as in DurableCalls; they throw
-/// Error(kFailed) if the store cannot take them.
+/// Thread-safe. Changes are durable on return, or throw Error(kFailed) if the store cannot save
+/// them. `call` is an idempotency key; see DurableCalls.
 class Membership {
  public:
-  /// `coordinator` is the id that nodes are told. The others must outlive it.
+  /// `coordinator` is the cluster's id. The other arguments must outlive this object.
   Membership(SharedScheduler& scheduler,
              DurableCalls& calls,
              NodeSessions& sessions,
-             std::string coordinator)
+             std::string coordinator,
+             const ModelKeeper& models)
       : scheduler_(scheduler),
         calls_(calls),
         sessions_(sessions),
-        coordinator_(std::move(coordinator)) {}
+        coordinator_(std::move(coordinator)),
+        models_(models) {}
 
-  /// A node announces itself.
+  /// Handles a node's request to join.
   [[nodiscard]] JoinAnswer join(const Address& address, const std::string& incarnation);
-  /// A client adds a node. Throws Error(kInvalidInput) if no node answers there, within seconds.
+  /// Adds a node. Throws Error(kInvalidInput) if no node responds at the address.
   wire::NodeStatus add_node(const Address& address, const std::string& call = {});
-  /// A client takes a node out: returns once it has no tasks, or after `wait`. Throws
-  /// Error(kNotFound).
+  /// Removes a node and waits up to `wait` for its attempts to end. Throws Error(kNotFound).
   wire::NodeStatus remove_node(const Address& address,
                                std::chrono::milliseconds wait,
                                const std::string& call = {});
@@ -43,23 +45,23 @@ class Membership {
   [[nodiscard]] std::vector<NodeMember> members();
 
  private:
-  /// Throws Error(kUnavailable) if there are too many members for one more.
-  void check_room_for(const Address& address) const;
-  /// Throws Error(kInvalidInput) unless a compute node answers there. Not under the lock.
-  void check_answers(const Address& address);
-  [[nodiscard]] bool is_taken_out(const Address& address) const;
-  /// Of the node that answers at the address. Throws Error(kUnavailable) if none does. Not under
-  /// the lock.
+  /// Throws Error(kUnavailable) if adding the node would exceed kMembersMax.
+  void check_member_limit(const Address& address) const;
+  /// Throws Error(kInvalidInput) unless a node responds. Call it without the lock.
+  void check_responds(const Address& address);
+  [[nodiscard]] bool is_removed(const Address& address) const;
+  /// Throws Error(kUnavailable) unless a node responds. Call it without the lock.
   [[nodiscard]] std::string incarnation_at(const Address& address);
   [[nodiscard]] NodeId node_at(const Address& address) const;
   [[nodiscard]] wire::NodeStatus status_of(NodeId node) const;
-  /// Asks whoever is there by a connection of its own. Not under the lock.
+  /// Sends a heartbeat on a new connection. Call it without the lock.
   [[nodiscard]] Heartbeat heartbeat_at(const Address& address);
 
   SharedScheduler& scheduler_;
   DurableCalls& calls_;
   NodeSessions& sessions_;
   const std::string coordinator_;
+  const ModelKeeper& models_;
 };
 
 }  // namespace gradmill::coordinator

@@ -7,11 +7,15 @@
 #include <string_view>
 #include <utility>
 
+#include <fmt/core.h>
+
 #include "base/error.h"
-#include "evaluation/trained_model.h"
-#include "formats/model_file.h"
-#include "formats/model_tensors.h"
-#include "formats/text.h"
+#include "base/formats/text.h"
+#include "base/number.h"
+#include "model/evaluation/measurement.h"
+#include "model/evaluation/trained_model.h"
+#include "model/formats/model_file.h"
+#include "model/formats/model_tensors.h"
 #include "protocol/model_metadata.h"
 #include "protocol/model_name.h"
 #include "protocol/rule_names.h"
@@ -19,12 +23,10 @@
 namespace gradmill::coordinator {
 namespace {
 
-// Beyond these a version has no matrix, or every so manyth error: an answer must hold them.
+// A version must fit in one response: a larger confusion matrix is omitted, and a longer list of
+// errors is subsampled.
 constexpr std::size_t kCountsMax = 50'000;
 constexpr std::size_t kErrorsMax = 10'000;
-
-// To copy and hash so many takes about a millisecond.
-constexpr std::size_t kBytesOfStep = std::size_t{1} << 20U;
 
 using Metadata = std::map<std::string, std::string>;
 
@@ -35,22 +37,14 @@ std::vector<RoundError> thinned(const std::vector<RoundError>& errors) {
   const std::size_t stride = (errors.size() + kErrorsMax - 1) / kErrorsMax;
   std::vector<RoundError> kept;
   for (std::size_t n = (errors.size() - 1) % stride; n < errors.size(); n += stride) {
-    kept.push_back(errors[n]);  // The last one is always among them.
+    kept.push_back(errors[n]);  // Always includes the last round.
   }
   return kept;
 }
 
-std::string said_in(const Metadata& metadata, const std::string& name) {
+std::string metadata_value(const Metadata& metadata, const std::string& name) {
   const auto found = metadata.find(name);
   return found == metadata.end() ? "" : found->second;
-}
-
-/// 0 unless the text is a number.
-template <class Number>
-Number number_said(const std::string& text) {
-  Number number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc{} && end == text.data() + text.size() ? number : 0;
 }
 
 Digest digest_of(const std::string& hex) {
@@ -66,7 +60,7 @@ Digest digest_of(const std::string& hex) {
 }
 
 ml::Activation activation_of(const Metadata& metadata, const ml::Topology& topology) {
-  const std::string text = said_in(metadata, "activation");
+  const std::string text = metadata_value(metadata, "activation");
   if (text.empty()) {
     throw invalid_input("the model file does not specify its activation");
   }
@@ -81,94 +75,99 @@ ml::Activation activation_of(const Metadata& metadata, const ml::Topology& topol
   return activation;
 }
 
-/// Throws if the metadata speak of another model than the tensors.
+/// Throws if the metadata contradicts the tensors.
 void check_agreement(const Metadata& metadata, const ml::Topology& topology) {
-  const std::string said = said_in(metadata, "topology");
-  if (!said.empty() && said != topology_text(topology)) {
-    throw invalid_input("the model file declares the topology " + formats::in_quotes(said) +
-                        ", but its tensors have the topology " + topology_text(topology));
+  const std::string declared = metadata_value(metadata, "topology");
+  if (!declared.empty() && declared != topology_text(topology)) {
+    throw invalid_input(
+        fmt::format("the model file declares the topology {}, but its tensors have the topology {}",
+                    formats::in_quotes(declared),
+                    topology_text(topology)));
   }
 }
 
 ModelLineage lineage_of(const formats::ModelFile& file, ml::Objective objective) {
   const Metadata& metadata = file.metadata;
   ModelLineage lineage;
-  lineage.data_digest = digest_of(said_in(metadata, "data_sha256"));
-  lineage.seed = number_said<std::uint64_t>(said_in(metadata, "seed"));
+  lineage.data_digest = digest_of(metadata_value(metadata, "data_sha256"));
+  lineage.seed = parse_integer<std::uint64_t>(metadata_value(metadata, "seed")).value_or(0);
   lineage.round = static_cast<std::uint32_t>(
-      std::max(0, number_said<std::int32_t>(said_in(metadata, "round"))));
+      std::max(0, parse_integer<std::int32_t>(metadata_value(metadata, "round")).value_or(0)));
   lineage.rule = evaluation::stored_hyperparameters(file);
   lineage.metrics = evaluation::stored_metrics(file);
   lineage.metric = evaluation::stored_selection_metric(file, objective);
   return lineage;
 }
 
-}  // namespace
-
-VersionBuilder::VersionBuilder(TrainedJob job,
-                               const std::shared_ptr<evaluation::ValidationRows>& rows)
-    : job_(std::move(job)), measurement_(rows->measurement(job_.round, job_.weights)) {}
-
-bool VersionBuilder::advance() {
-  if (measurement_.advance()) {
-    return true;
-  }
-  if (file_.empty()) {
-    begin_file();
-  }
-  const std::string_view weights = *job_.weights.bytes;
-  const std::size_t done = weights.size() - (file_size_ - file_.size());
-  const std::string_view next = weights.substr(done, kBytesOfStep);
-  file_ += next;
-  digest_.add(next);
-  return file_.size() < file_size_;
-}
-
-void VersionBuilder::begin_file() {
-  metrics_ = measurement_.scores().metrics();
-  const std::string header = formats::encode_model_header(evaluation::model_without_weights(
-      *job_.specification, {job_.job, job_.round, validation_error(), metrics_}));
-  file_size_ = header.size() + job_.weights.bytes->size();
-  file_.reserve(file_size_);
-  file_ += header;
-  digest_.add(header);
-}
-
-std::optional<double> VersionBuilder::validation_error() const {
-  std::optional<double> found;
-  for (const RoundError& error : job_.errors) {
-    if (error.round == job_.round) {
-      found = error.error;
-    }
-  }
-  const ml::Objective objective = job_.specification->training().rule.objective;
-  return found ? found : value_of(metric_called("", objective), metrics_);
-}
-
-std::optional<Confusion> VersionBuilder::confusion() const {
-  const auto& counts = measurement_.scores().confusions();
+std::optional<Confusion> confusion_matrix(const evaluation::Measurement& measurement,
+                                          const ml::Topology& topology) {
+  const auto& counts = measurement.scores().confusions();
   if (counts.empty() || counts.size() > kCountsMax) {
     return std::nullopt;
   }
   Confusion confusion;
-  confusion.classes = job_.specification->training().rule.topology.classes();
+  confusion.classes = topology.classes();
   for (const auto& [key, rows] : counts) {
     confusion.counts.push_back({key.first, key.second, rows});
   }
   return confusion;
 }
 
-ModelAdded VersionBuilder::take() {
-  const JobSpecification& specification = *job_.specification;
-  const TrainingPlan& plan = specification.training();
-  const ml::TrainingRule& rule = plan.rule;
+ModelLineage lineage_of(const TrainedJob& trained, const evaluation::Measurement& measurement) {
+  const TrainingPlan& plan = trained.specification->training();
+  ModelLineage lineage;
+  lineage.job = trained.job;
+  lineage.job_digest = job_digest(*trained.specification);
+  lineage.data_digest = data_digest(*trained.specification);
+  lineage.inputs = trained.inputs;
+  lineage.rule = hyperparameters(plan);
+  lineage.seed = plan.rule.seed;
+  lineage.round = trained.round;
+  lineage.errors = thinned(trained.errors);
+  lineage.confusion = confusion_matrix(measurement, plan.rule.topology);
+  lineage.metrics = measurement.scores().metrics();
+  lineage.metric = plan.metric;
+  lineage.validation_rows = plan.table.validation_rows;
+  lineage.validation_error = value_of(metric_called("", plan.rule.objective), lineage.metrics);
+
+  std::vector<double> errors;
+  for (const RoundError& round : trained.errors) {
+    errors.push_back(round.error);
+    if (round.round == trained.round) {
+      lineage.validation_error = round.error;  // Match the job's report to the last bit.
+    }
+  }
+  lineage.doubt = evaluation::quality_warning(plan, measurement.scores(), lineage.metrics, errors);
+  return lineage;
+}
+
+}  // namespace
+
+std::optional<ModelAdded> trained_version(const TrainedJob& trained,
+                                          const job::BlobLoader& load,
+                                          const std::stop_token& stop) {
+  const Blob weights = load(trained.weights);
+  evaluation::Measurement measurement(trained.specification, load, trained.round, weights);
+  while (measurement.advance()) {
+    if (stop.stop_requested()) {
+      return std::nullopt;
+    }
+  }
+
   ModelAdded added;
-  added.file.ref = {digest_.finish(), file_.size()};
-  added.file.bytes = share_bytes(std::move(file_));
   ModelVersion& version = added.version;
-  version.model = job_.model;
+  version.lineage = lineage_of(trained, measurement);
+  std::string file = formats::encode_model_header(evaluation::model_without_weights(
+      *trained.specification,
+      {trained.job, trained.round, version.lineage.validation_error, version.lineage.metrics}));
+  file += *weights.bytes;
+  added.file = make_blob(std::move(file));
+
+  const TrainingPlan& plan = trained.specification->training();
+  const ml::TrainingRule& rule = plan.rule;
+  version.model = trained.model;
   version.file = added.file.ref;
-  version.parameters = job_.weights.ref.digest;
+  version.parameters = weights.ref.digest;
   version.topology = rule.topology;
   version.objective = rule.objective;
   version.activation = rule.activation;
@@ -177,26 +176,6 @@ ModelAdded VersionBuilder::take() {
   version.labels = evaluation::labels_of(plan);
   version.members = ml::network_count(rule);
   version.has_encoder = !plan.table.encoder.empty();
-  version.created_ms = job_.ended_ms;
-  ModelLineage& lineage = version.lineage;
-  lineage.job = job_.job;
-  lineage.job_digest = job_digest(specification);
-  lineage.data_digest = data_digest(specification);
-  lineage.rule = hyperparameters(specification.training());
-  lineage.seed = rule.seed;
-  lineage.round = job_.round;
-  lineage.validation_error = validation_error();
-  lineage.errors = thinned(job_.errors);
-  lineage.confusion = confusion();
-  lineage.metrics = metrics_;
-  lineage.metric = plan.metric;
-  lineage.validation_rows = plan.table.validation_rows;
-  std::vector<double> errors;
-  for (const RoundError& round : job_.errors) {
-    errors.push_back(round.error);
-  }
-  lineage.inputs = job_.inputs;
-  lineage.doubt = evaluation::quality_warning(plan, measurement_.scores(), metrics_, errors);
   return added;
 }
 

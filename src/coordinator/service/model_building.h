@@ -1,60 +1,45 @@
-// From what a job trained, or a file says, to a version of a model.
+// Builds model versions from finished jobs and from imported files.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <vector>
 
 #include "base/blob.h"
-#include "coordinator/core/models/model.h"
-#include "coordinator/core/record.h"
-#include "evaluation/validation_rows.h"
+#include "coordinator/registry/model.h"
+#include "coordinator/scheduler/record.h"
 #include "protocol/job_specification.h"
 
 namespace gradmill::coordinator {
 
-/// A job that has succeeded, though nobody may know yet.
+/// Returns whether a job's success registers a model version.
+[[nodiscard]] inline bool registers_model(const StoredJob& job) {
+  return !job.options.model.empty() && job.definition.specification->prediction() == nullptr;
+}
+
+/// The result of a training job.
 struct TrainedJob {
   std::string job;
   std::string model;
   std::shared_ptr<const JobSpecification> specification;
-  std::uint32_t round = 0;  ///< Whose weights the result is.
-  Blob weights;
-  std::vector<RoundError> errors;  ///< Of the validated rounds, in order.
-  std::int64_t ended_ms = 0;
-  std::vector<FileRef> inputs{};  ///< The stored files that the data came from.
+  std::uint32_t round = 0;  ///< The round that produced `weights`.
+  BlobRef weights;
+  std::vector<RoundError> errors{};  ///< One per validated round, in order.
+  std::vector<FileRef> inputs{};     ///< The stored files that the data came from.
 };
 
-/// Makes the version of a job's model, a part at a time. The model file is that which a client
-/// would write of the job. The validation rows go through the network once more. For one thread at
-/// a time; throws whatever they throw.
-class VersionBuilder {
- public:
-  VersionBuilder(TrainedJob job, const std::shared_ptr<evaluation::ValidationRows>& rows);
+/// Evaluates a job's weights on its validation data, and builds the same model file as a client
+/// would. The version has no number or creation time yet. Returns nullopt if `stop` interrupts the
+/// evaluation. Errors of `load` propagate.
+[[nodiscard]] std::optional<ModelAdded> trained_version(const TrainedJob& trained,
+                                                        const job::BlobLoader& load,
+                                                        const std::stop_token& stop);
 
-  /// Does about a millisecond of it; whether there is more to do.
-  [[nodiscard]] bool advance();
-  /// Once nothing is left: the version, without a number.
-  [[nodiscard]] ModelAdded take();
-
- private:
-  void begin_file();
-  [[nodiscard]] std::optional<double> validation_error() const;
-  [[nodiscard]] std::optional<Confusion> confusion() const;
-
-  const TrainedJob job_;
-  evaluation::Measurement measurement_;
-  Metrics metrics_;            // once all rows are measured
-  std::string file_;           // as far as it is written
-  std::size_t file_size_ = 0;  // of all of it
-  Sha256 digest_;              // of file_
-};
-
-/// A version from a model file, without a number. Throws Error(kInvalidInput) unless every byte
-/// of the file makes sense, and it says which activation it is for.
+/// Builds an unnumbered version from a model file. Throws Error(kInvalidInput) if the file is
+/// malformed or does not name its activation function.
 [[nodiscard]] ModelAdded imported_version(const std::string& model,
                                           const Blob& file,
                                           std::int64_t now_ms);

@@ -29,7 +29,7 @@ std::shared_ptr<const ModelVersion> ModelKeeper::resolve(std::string_view refere
   return registry()->share(reference);
 }
 
-void ModelKeeper::check_room(const std::string& model) const try {
+void ModelKeeper::check_capacity(const std::string& model) const try {
   registry()->check_room(model);
 } catch (const Error& error) {
   throw Error(ErrorCode::kFailed, error.what());
@@ -61,23 +61,10 @@ std::optional<Blob> ModelKeeper::file(const BlobRef& ref) {
                   " is missing or corrupt in the store; import a copy or restore a backup");
 }
 
-void ModelKeeper::bring(ModelAdded made) {
-  const std::lock_guard lock(mutex_);
-  const std::string job = made.version.lineage.job;
-  made_[job] = std::make_shared<const ModelAdded>(std::move(made));
-}
-
-void ModelKeeper::attach(StateChanged& moved) {
-  const std::lock_guard lock(mutex_);
-  if (auto made = made_.extract(moved.job); !made.empty()) {
-    moved.version = std::move(made.mapped());
-  }
-}
-
 void ModelKeeper::complete(std::vector<Record>& records) {
   for (std::size_t n = 0, count = records.size(); n < count; ++n) {
-    const auto* const moved = std::get_if<StateChanged>(&records[n]);
-    const std::shared_ptr<const ModelAdded> made = moved == nullptr ? nullptr : moved->version;
+    const auto* const change = std::get_if<StateChanged>(&records[n]);
+    const std::shared_ptr<const ModelAdded> made = change == nullptr ? nullptr : change->version;
     if (made == nullptr) {
       continue;
     }
@@ -98,10 +85,10 @@ void ModelKeeper::add(ModelAdded added, std::vector<Record>& records) {
     staged_ = std::make_shared<ModelRegistry>(*registry());
   }
   staged_->add(added.version);
-  news_.push_back({.event = "model_registered",
-                   .fields = {{"job", added.version.lineage.job}},
-                   .message = version_reference(model, added.version.version)});
-  // Stored, since a start cannot tell it from the registry once the version is deleted.
+  pending_logs_.push_back({.event = "model_registered",
+                           .fields = {{"job", added.version.lineage.job}},
+                           .message = version_reference(model, added.version.version)});
+  // The job stays marked as fetched even if its version is deleted later.
   ResultTaken taken{added.version.lineage.job};
   records.emplace_back(std::move(added));
   records.emplace_back(staged_->aliases(model));
@@ -113,7 +100,7 @@ void ModelKeeper::publish() {
     const std::lock_guard lock(mutex_);
     durable_.swap(other);  // The old registry is freed outside the lock.
   }
-  for (const LogEvent& event : std::exchange(news_, {})) {
+  for (const LogEvent& event : std::exchange(pending_logs_, {})) {
     log_event(event);
   }
 }

@@ -1,4 +1,4 @@
-// Models, as clients are told.
+// Converts the registry's entries to the reports that clients receive.
 #pragma once
 
 #include <string>
@@ -7,25 +7,25 @@
 
 #include <wire/coordinator_types.h>
 
-#include "coordinator/core/models/model_registry.h"
+#include "coordinator/registry/model_registry.h"
 #include "protocol/metric.h"
 
 namespace gradmill::coordinator {
 
-/// The champion of each model, or its newest version if it has none; of the first `limit` whose
-/// names come behind `after`.
+/// Summarizes the first `limit` models whose names sort after `after`, each by its champion or else
+/// by its newest version.
 [[nodiscard]] std::vector<wire::ModelSummary> report_models(const ModelRegistry& registry,
                                                             const std::string& after = {},
                                                             std::size_t limit = SIZE_MAX);
-/// Versions of a model, newest first.
+/// Summarizes a model's versions, newest first.
 [[nodiscard]] std::vector<wire::ModelSummary> report_versions(const ModelRegistry& registry,
                                                               const std::string& model);
-/// The version that `reference` stands for.
+/// Describes the version that `reference` resolves to.
 [[nodiscard]] wire::ModelDetails report_model(const ModelRegistry& registry,
                                               std::string_view reference);
 [[nodiscard]] wire::AliasMove report_move(const AliasMove& move);
 
-/// Puts the metric that decides among versions into a JobSummary or a ModelSummary.
+/// Sets the model selection metric in a JobSummary or a ModelSummary.
 template <class Summary>
 void report_metric(const ModelVersion& version, Summary& summary) {
   const Metric& metric = metric_called(version.lineage.metric, version.objective);

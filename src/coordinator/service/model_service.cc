@@ -13,7 +13,8 @@
 namespace gradmill::coordinator {
 namespace {
 
-/// What became of an alias at this time; if that is not known any more, what it stands for now.
+/// Returns the alias change made at `time_ms` or, if the history has dropped it, the alias's
+/// current target.
 AliasMove move_at(const ModelRegistry& registry,
                   const std::string& model,
                   const std::string& alias,
@@ -62,9 +63,9 @@ ModelVersion ModelService::import_version(const std::string& model,
   ModelAdded added = imported_version(model, *blob, now);
   const BlobPin pin = blobs_.put(added.file);
   const auto find = [&](const ModelRegistry& registry) {
-    const ModelVersion* const there = registry.with_file(model, added.version.file);
-    added.version = there == nullptr ? added.version : *there;
-    return there != nullptr;
+    const ModelVersion* const existing = registry.with_file(model, added.version.file);
+    added.version = existing == nullptr ? added.version : *existing;
+    return existing != nullptr;
   };
   change_(
       {call, now},
@@ -90,8 +91,8 @@ std::shared_ptr<const ModelVersion> ModelService::find(std::string_view referenc
 }
 
 std::string ModelService::registered(const Job& job) const {
-  const bool is_registered = job.state == JobState::kSucceeded && job.registers_model();
-  return is_registered ? models_.registered(job.model, job.id, job.ended_ms) : "";
+  const bool is_registered = job.state == JobState::kSucceeded && registers_model(job);
+  return is_registered ? models_.registered(job.options.model, job.id, job.ended_ms) : "";
 }
 
 void ModelService::count_batch(const ServedModel& model, const QueryTiming& timing, TimePoint now) {

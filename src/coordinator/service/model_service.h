@@ -1,4 +1,4 @@
-// What clients ask about models.
+// Serves the requests about registered models.
 #pragma once
 
 #include <cstdint>
@@ -11,25 +11,27 @@
 
 #include <wire/coordinator_types.h>
 
-#include "coordinator/core/job/job.h"
-#include "coordinator/core/models/model.h"
-#include "coordinator/core/record.h"
 #include "coordinator/ports/job_store.h"
+#include "coordinator/registry/model.h"
+#include "coordinator/scheduler/record.h"
+#include "coordinator/scheduler/views.h"
 #include "coordinator/service/blob_repository.h"
 #include "coordinator/service/model_keeper.h"
 #include "coordinator/service/statistics/model_recorders.h"
 
 namespace gradmill::coordinator {
 
-/// Thread-safe. A `reference` is NAME, NAME@VERSION or NAME@ALIAS; what is wrong with one, or is
-/// not there, is an Error(kInvalidInput) or Error(kNotFound). A `call` is as in DurableCalls.
+/// Thread-safe. A `reference` is NAME, NAME@VERSION or NAME@ALIAS. Methods throw
+/// Error(kInvalidInput) if it is malformed and Error(kNotFound) if it is unknown. See DurableCalls
+/// for `call`.
 class ModelService {
  public:
   using Edit = std::function<std::vector<Record>(ModelRegistry& registry)>;
-  using Again = std::function<void(const ModelRegistry& registry, std::int64_t made_ms)>;
-  /// Runs `edit` on the registry and makes durable what it returns. If the call was made already,
-  /// `again`, which gets the time of that, takes its place; it may be empty.
-  using Change = std::function<void(const CallMade& call, const Edit& edit, const Again& again)>;
+  using OnRetry = std::function<void(const ModelRegistry& registry, std::int64_t made_ms)>;
+  /// Applies `edit` to the registry and commits its records. For a retried call, runs `on_retry`
+  /// instead, if it is set, with the time of the first attempt.
+  using Change =
+      std::function<void(const CallMade& call, const Edit& edit, const OnRetry& on_retry)>;
 
   ModelService(const ModelKeeper& models, BlobRepository& blobs, Change change)
       : models_(models), blobs_(blobs), change_(std::move(change)) {}
@@ -37,18 +39,18 @@ class ModelService {
   [[nodiscard]] std::shared_ptr<const ModelVersion> resolve(std::string_view reference) const {
     return models_.resolve(reference);
   }
-  /// The champion of each model, by name; of the first `limit` whose names come behind `after`.
+  /// Returns the champions of the first `limit` models whose names sort after `after`.
   [[nodiscard]] std::vector<wire::ModelSummary> champions(const std::string& after = {},
                                                           std::size_t limit = SIZE_MAX) const;
-  /// Newest first.
+  /// Returns a model's versions, newest first.
   [[nodiscard]] std::vector<wire::ModelSummary> versions(const std::string& model) const;
   [[nodiscard]] wire::ModelDetails details(std::string_view reference) const;
-  /// How long queries to the version took.
+  /// Returns the latency and throughput of a version's predictions.
   [[nodiscard]] wire::ModelStatisticsResponse statistics(std::string_view reference) const;
-  /// For those who answer such queries.
+  /// Returns the recorders to which model serving reports.
   [[nodiscard]] ModelRecorders& recorders() noexcept { return recorders_; }
-  /// Counts a batch of a prediction job, unless its model was deleted: another file may have that
-  /// name and number by now.
+  /// Records a prediction job's batch, unless its version was deleted: the name and number may
+  /// belong to another model by now.
   void count_batch(const ServedModel& model, const QueryTiming& timing, TimePoint now);
   /// Drops the statistics of the versions that the committed records deleted.
   void on_commit(std::span<const Record> records);
@@ -59,11 +61,11 @@ class ModelService {
   ModelVersion import_version(const std::string& model,
                               const BlobRef& file,
                               const std::string& call = {});
-  /// As resolve(); null if there is no such version.
+  /// Like resolve(), but returns null for an unknown version.
   [[nodiscard]] std::shared_ptr<const ModelVersion> find(std::string_view reference) const;
-  /// What the registry has the job's result as, NAME@VERSION; empty if it has not.
+  /// Returns the version that a job registered, as NAME@VERSION, or an empty string.
   [[nodiscard]] std::string registered(const Job& job) const;
-  /// Its version; 0 if the model has none.
+  /// Returns the champion's version number, or 0 if there is no champion.
   [[nodiscard]] std::uint32_t champion_of(const std::string& model) const;
   /// See ModelRegistry.
   wire::AliasMove promote(const std::string& reference,
@@ -71,7 +73,7 @@ class ModelService {
                           bool force,
                           const std::string& call = {},
                           const std::optional<Remeasurement>& measured = {});
-  /// Only if the alias stands for `from`.
+  /// Rolls the alias back, provided that it points to version `from`.
   wire::AliasMove roll_back(const std::string& model,
                             const std::string& alias,
                             std::uint32_t from,

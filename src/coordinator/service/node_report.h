@@ -1,13 +1,13 @@
-// How nodes stand, as clients are told.
+// Describes nodes to clients.
 #pragma once
 
 #include <wire/coordinator_types.h>
 
-#include "coordinator/core/scheduler/scheduler.h"
+#include "coordinator/scheduler/scheduler.h"
 
 namespace gradmill::coordinator {
 
-/// What the scheduler knows of the node. The bytes of its connections are the caller's to add.
-[[nodiscard]] wire::NodeStatus report_node(const Scheduler& scheduler, NodeId node, TimePoint now);
+/// Returns the scheduler's view of a node. The caller adds the traffic and the loaded models.
+[[nodiscard]] wire::NodeStatus report_node(const Scheduler& scheduler, NodeId id, TimePoint now);
 
 }  // namespace gradmill::coordinator

@@ -1,7 +1,6 @@
 #include "coordinator/service/node_session.h"
 
 #include <algorithm>
-#include <chrono>
 #include <utility>
 
 #include "base/error.h"
@@ -9,20 +8,26 @@
 namespace gradmill::coordinator {
 namespace {
 
-// A node that does not answer is asked again this soon, or after its interval.
-constexpr std::chrono::milliseconds kConnectRetry{250};
-// A node may ask for no more slots than this: each is a thread here.
-constexpr std::uint32_t kSlotsMax = 64;
-
-/// Whether both are offers of one task.
-bool is_same_task(const TaskId& one, const TaskId& other) {
-  return one.job == other.job && one.round == other.round && one.shard == other.shard;
+/// Returns whether the node may still be running an attempt that ended with `status`.
+bool may_leave_orphan(AttemptStatus status) {
+  return status == AttemptStatus::kConnectionLost || status == AttemptStatus::kInvalidResult ||
+         status == AttemptStatus::kUnavailable;
 }
 
-bool found_no_room(const TaskOutcome& outcome) {
-  const auto* const lost = std::get_if<TaskLost>(&outcome);
-  return lost != nullptr &&
-         (lost->reason == LossReason::kBusy || lost->reason == LossReason::kWorksForOthers);
+/// Returns whether an outcome suggests that the node has failed or is shutting down.
+bool warrants_probe(AttemptStatus status, AttemptIntent intent) {
+  switch (status) {
+    case AttemptStatus::kConnectionLost:
+    case AttemptStatus::kBusy:
+    case AttemptStatus::kNotFound:
+      return true;
+    case AttemptStatus::kCancelled:
+      return intent != AttemptIntent::kCancel;
+    case AttemptStatus::kYielded:
+      return intent == AttemptIntent::kRun;
+    default:
+      return false;
+  }
 }
 
 }  // namespace
@@ -37,258 +42,240 @@ NodeSession::NodeSession(NodeId node,
       interval_(interval),
       make_link_(std::move(make_link)),
       events_(events),
-      heartbeats_(make_link_(address_)) {}
+      heartbeat_link_(make_link_(address_)) {}
 
 NodeSession::~NodeSession() { stop(); }
 
 void NodeSession::start() {
-  watcher_ = std::thread([this] { watch(); });
+  heartbeat_thread_ = std::thread([this] { run_heartbeats(); });
 }
 
-void NodeSession::offer(TaskOffer offer) {
+void NodeSession::stop() {
+  {
+    const std::lock_guard lock(mutex_);
+    stopping_ = true;  // From here on, no slot is added.
+    intents_.clear();
+    queue_.clear();
+  }
+  queued_.notify_all();
+  heartbeat_due_.notify_all();
+  heartbeat_link_->interrupt();
+  abort_calls();
+  if (heartbeat_thread_.joinable()) {
+    heartbeat_thread_.join();
+  }
+  for (Slot& slot : slots_) {
+    if (slot.thread.joinable()) {
+      slot.thread.join();
+    }
+  }
+}
+
+void NodeSession::start_attempt(StartAttempt attempt) {
   const std::lock_guard lock(mutex_);
-  wanted_.insert(offer.id);
-  offers_.push_back(std::move(offer));
-  offered_.notify_one();
+  intents_[attempt.request.id] = AttemptIntent::kRun;
+  queue_.push_back(std::move(attempt));
+  queued_.notify_one();
+}
+
+void NodeSession::yield(const TaskId& task) {
+  const std::lock_guard lock(mutex_);
+  if (const auto found = intents_.find(task); found != intents_.end()) {
+    found->second = AttemptIntent::kYield;
+  }
 }
 
 void NodeSession::cancel(const TaskId& task) {
   const std::lock_guard lock(mutex_);
-  wanted_.erase(task);
+  intents_.erase(task);
 }
 
-void NodeSession::end_calls() {
+void NodeSession::abort_calls() {
   const std::lock_guard lock(mutex_);
   for (Slot& slot : slots_) {
-    slot.cut = true;
+    slot.needs_new_link = true;
     slot.link->interrupt();
   }
 }
 
-void NodeSession::stop() {
-  std::deque<Slot> slots;
-  {
-    const std::lock_guard lock(mutex_);
-    stopping_ = true;
-    wanted_.clear();
-    offers_.clear();
-    offered_.notify_all();
-    watched_.notify_all();
-  }
-  heartbeats_->interrupt();
-  if (watcher_.joinable()) {
-    watcher_.join();
-  }
-  {
-    const std::lock_guard lock(mutex_);  // A slot may be replacing its link.
-    slots.swap(slots_);                  // The watcher alone added to it.
-    for (Slot& slot : slots) {
-      slot.link->interrupt();
-    }
-  }
-  for (Slot& slot : slots) {
-    slot.thread.join();
-  }
-}
-
 LinkBytes NodeSession::bytes() {
-  LinkBytes sum = heartbeats_->bytes();
+  LinkBytes sum = heartbeat_link_->bytes();
   const std::lock_guard lock(mutex_);
-  sum += past_bytes_;
+  sum += replaced_link_bytes_;
   for (const Slot& slot : slots_) {
     sum += slot.link->bytes();
   }
   return sum;
 }
 
-void NodeSession::watch() {
+double NodeSession::bytes_per_second() {
+  const std::lock_guard lock(mutex_);
+  return bytes_per_second_;
+}
+
+void NodeSession::run_heartbeats() {
+  constexpr std::chrono::milliseconds kReconnectInterval{250};
   for (;;) {
-    const bool answered = beat();
+    const bool responded = send_heartbeat();
+    update_traffic_rate(TimePoint::clock::now());
     std::unique_lock lock(mutex_);
+    if (!responded) {
+      discard_idle_links();
+    }
+    const auto wait = responded ? interval_ : std::min(interval_, kReconnectInterval);
+    heartbeat_due_.wait_for(lock, wait, [this] { return stopping_ || probe_now_; });
     if (stopping_) {
       return;
     }
-    if (!answered) {
-      distrust_idle_links();
-    }
-    watched_.wait_for(lock, answered ? interval_ : std::min(interval_, kConnectRetry), [this] {
-      return stopping_ || check_now_;
-    });
-    check_now_ = false;
+    probe_now_ = false;
   }
 }
 
-bool NodeSession::beat() {
-  const std::vector<std::string> live = events_.live_jobs();
-  const auto asked_at = std::chrono::steady_clock::now();
-  const auto took = [&] { return std::chrono::steady_clock::now() - asked_at; };
+bool NodeSession::send_heartbeat() {
+  const TimePoint sent_at = TimePoint::clock::now();
   try {
-    Heartbeat beat = heartbeats_->heartbeat(live);
-    beat.took = took();
+    Heartbeat beat = heartbeat_link_->heartbeat();
+    beat.took = TimePoint::clock::now() - sent_at;
     if (beat.hello.incarnation != incarnation_) {
-      sent_.clear();
-      open_slots(beat.hello.slots);
-      incarnation_ = beat.hello.incarnation;
+      start_incarnation(beat.hello);
     }
     events_.heartbeat(node_, beat);
     return true;
   } catch (const ConnectionRefused& refused) {
-    events_.node_gone(node_, refused.what(), took());
+    events_.node_gone(node_, refused.what());
   } catch (const NoNode& other) {
-    events_.found_no_node(node_, other.what(), took());
+    events_.found_no_node(node_, other.what());
   } catch (const Error& error) {
     events_.heartbeat_missed(node_, error.what());
-  } catch (const std::exception&) {  // No thread or no memory left here, which may pass.
+  } catch (const std::exception&) {  // This process lacks threads or memory, perhaps temporarily.
     events_.heartbeat_missed(node_, "the coordinator cannot contact it: " + message_for_peers());
   }
   return false;
 }
 
-void NodeSession::open_slots(std::uint32_t slots) {
+void NodeSession::update_traffic_rate(TimePoint now) {
+  const double seconds = to_seconds(now - window_start_);
+  if (seconds < 1) {
+    return;
+  }
+  const LinkBytes traffic = bytes();
+  const std::uint64_t total = traffic.sent + traffic.received;
   const std::lock_guard lock(mutex_);
-  while (!stopping_ && slots_.size() < std::clamp(slots, 1U, kSlotsMax)) {
+  bytes_per_second_ = static_cast<double>(total - bytes_at_window_start_) / seconds;
+  bytes_at_window_start_ = total;
+  window_start_ = now;
+}
+
+void NodeSession::start_incarnation(const NodeHello& hello) {
+  constexpr std::uint32_t kSlotThreadsMax = 64;
+  const std::lock_guard lock(mutex_);
+  orphans_.clear();
+  while (!stopping_ && slots_.size() < std::clamp(hello.slots, 1U, kSlotThreadsMax)) {
     Slot& slot = slots_.emplace_back();
     try {
       slot.link = make_link_(address_);
-      slot.thread = std::thread([this, &slot] { work(slot); });
+      slot.thread = std::thread([this, &slot] { run_slot(slot); });
     } catch (...) {
       slots_.pop_back();
       throw;
     }
   }
+  incarnation_ = hello.incarnation;
 }
 
-std::optional<TaskOffer> NodeSession::next_offer() {
+void NodeSession::run_slot(Slot& slot) {
+  while (const std::optional<StartAttempt> attempt = next_attempt()) {
+    const TaskId& task = attempt->request.id;
+    AttemptOutcome outcome = execute(slot, *attempt);
+    const AttemptIntent intent = intent_of(task);
+    std::unique_lock lock(mutex_);
+    if (stopping_) {
+      return;
+    }
+    if (outcome.status == AttemptStatus::kConnectionLost) {
+      if (slot.needs_new_link) {  // An aborted call says nothing about the node.
+        outcome = {AttemptStatus::kCancelled};
+      } else {
+        discard_idle_links();
+      }
+    }
+    if (warrants_probe(outcome.status, intent)) {
+      probe_now_ = true;
+      heartbeat_due_.notify_all();
+    }
+    slot.is_busy = false;
+    intents_.erase(task);
+    lock.unlock();
+    events_.attempt_ended(node_, task, std::move(outcome));
+  }
+}
+
+std::optional<StartAttempt> NodeSession::next_attempt() {
   std::unique_lock lock(mutex_);
-  offered_.wait(lock, [this] { return stopping_ || !offers_.empty(); });
+  queued_.wait(lock, [this] { return stopping_ || !queue_.empty(); });
   if (stopping_) {
     return std::nullopt;
   }
-  TaskOffer offer = std::move(offers_.front());
-  offers_.pop_front();
-  return offer;
+  StartAttempt attempt = std::move(queue_.front());
+  queue_.pop_front();
+  return attempt;
 }
 
-void NodeSession::renew(Slot& slot) {
+AttemptIntent NodeSession::intent_of(const TaskId& task) {
   const std::lock_guard lock(mutex_);
-  if (slot.cut) {
-    std::unique_ptr<NodeLink> link = make_link_(address_);
-    past_bytes_ += slot.link->bytes();
-    slot.link = std::move(link);
-    slot.cut = false;
-  }
-  slot.is_calling = true;
+  const auto found = intents_.find(task);
+  return found == intents_.end() ? AttemptIntent::kCancel : found->second;
 }
 
-void NodeSession::distrust_idle_links() {
-  for (Slot& slot : slots_) {
-    slot.cut = slot.cut || !slot.is_calling;
-  }
-}
-
-std::vector<TaskId> NodeSession::unwanted_astray() const {
-  std::vector<TaskId> unwanted = astray_;
-  std::erase_if(unwanted, [this](const TaskId& astray) {
-    return std::ranges::any_of(wanted_,
-                               [&](const TaskId& one) { return is_same_task(one, astray); });
-  });
-  return unwanted;
-}
-
-void NodeSession::make_room(NodeLink& link, const TaskId& next) {
-  std::unique_lock lock(mutex_);
-  const bool goes_on =
-      std::erase_if(astray_, [&](const TaskId& one) { return is_same_task(one, next); }) > 0;
-  if (!goes_on && wanted_.size() + unwanted_astray().size() > slots_.size()) {
-    end_one_astray(link, std::move(lock));
-  }
-}
-
-void NodeSession::end_one_astray(NodeLink& link, std::unique_lock<std::mutex> lock) {
-  const std::vector<TaskId> unwanted = unwanted_astray();
-  if (unwanted.empty()) {
-    return;
-  }
-  std::erase(astray_, unwanted.front());
-  lock.unlock();
+AttemptOutcome NodeSession::execute(Slot& slot, const StartAttempt& attempt) {
+  const TaskId& task = attempt.request.id;
   try {
-    link.cancel_task(unwanted.front());
-  } catch (...) {
-    lock.lock();
-    astray_.insert(astray_.begin(), unwanted.front());
-    throw;
-  }
-}
-
-TaskOutcome NodeSession::run(Slot& slot, const TaskOffer& offer) {
-  const TaskId& task = offer.id;
-  const TaskRunHooks hooks = {
-      .taken = [&] { events_.task_taken(task); },
-      .accepted = [&] { events_.task_accepted(task); },
-      .wanted =
-          [&] {
-            const std::lock_guard lock(mutex_);
-            return wanted_.contains(task);
-          },
-      .load_shard = [&] { return events_.load_input(task.job, offer.shard); },
-  };
-  TaskOutcome outcome = TaskLost{LossReason::kCancelled, std::nullopt};
-  bool is_sent = false;
-  try {
-    renew(slot);
-    if (!hooks.wanted()) {
+    NodeLink& link = acquire_link(slot);
+    if (intent_of(task) == AttemptIntent::kCancel) {
+      return {AttemptStatus::kCancelled};
+    }
+    cancel_orphans(link);
+    const AttemptHooks hooks = {.intent = [&] { return intent_of(task); },
+                                .on_running =
+                                    [&](ml::FitProgress progress) {
+                                      events_.attempt_running(node_, task, std::move(progress));
+                                    },
+                                .load = [this](const BlobRef& blob) { return events_.load(blob); }};
+    AttemptOutcome outcome = run_attempt(link, attempt, uploads_, hooks);
+    if (may_leave_orphan(outcome.status)) {
       const std::lock_guard lock(mutex_);
-      slot.is_calling = false;
-      return outcome;
+      orphans_.insert(task);
     }
-    make_room(*slot.link, task);
-    is_sent = true;
-    outcome = run_task(*slot.link, offer, sent_, hooks);
-    if (found_no_room(outcome)) {  // Other coordinators have slots, or blobs are awaited there.
-      end_one_astray(*slot.link, std::unique_lock(mutex_));
-    }
+    return outcome;
   } catch (const std::exception&) {
-    outcome = loss_by_exception();
+    return outcome_of_link_error();
   }
-  const std::lock_guard lock(mutex_);
-  if (auto* const lost = std::get_if<TaskLost>(&outcome)) {
-    if (slot.cut) {  // What breaks then is no news of the node, which may be back already.
-      *lost = {LossReason::kCancelled, std::nullopt};
-    }
-    const bool is_left_there = lost->fault || lost->reason == LossReason::kOutOfMemory;
-    if (is_sent && (slot.cut || is_left_there)) {
-      astray_.push_back(task);
-    }
-    if (lost->reason == LossReason::kConnectionLost) {
-      distrust_idle_links();
-    }
-  }
-  slot.is_calling = false;
-  return outcome;
 }
 
-void NodeSession::work(Slot& slot) {
-  while (const std::optional<TaskOffer> offer = next_offer()) {
-    const TaskId& task = offer->id;
-    TaskOutcome outcome = run(slot, *offer);
-    {
-      const std::lock_guard lock(mutex_);
-      if (stopping_) {
-        return;
-      }
-      const bool was_wanted = wanted_.erase(task) > 0;
-      const auto* const lost = std::get_if<TaskLost>(&outcome);
-      if (lost != nullptr && (lost->fault || was_wanted)) {  // It may have failed, or be leaving.
-        check_now_ = true;
-        watched_.notify_all();
-      }
-    }
-    // Only deltas wait for their round. Predictions and fits are saved as they come.
-    const bool is_delta = !offer->rows && !offer->job->is_ensemble();
-    if (auto* const result = std::get_if<TaskResult>(&outcome); result != nullptr && is_delta) {
-      events_.keep(*result);
-    }
-    events_.task_ended(node_, task, std::move(outcome));
+NodeLink& NodeSession::acquire_link(Slot& slot) {
+  const std::lock_guard lock(mutex_);
+  if (slot.needs_new_link) {
+    replaced_link_bytes_ += std::exchange(slot.link, make_link_(address_))->bytes();
+    slot.needs_new_link = false;
+  }
+  slot.is_busy = true;
+  return *slot.link;
+}
+
+void NodeSession::cancel_orphans(NodeLink& link) {
+  std::unique_lock lock(mutex_);
+  while (!orphans_.empty()) {
+    const TaskId orphan = *orphans_.begin();
+    lock.unlock();
+    link.cancel_task(orphan);
+    lock.lock();
+    orphans_.erase(orphan);
+  }
+}
+
+void NodeSession::discard_idle_links() {
+  for (Slot& slot : slots_) {
+    slot.needs_new_link = slot.needs_new_link || !slot.is_busy;
   }
 }
 

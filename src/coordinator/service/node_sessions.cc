@@ -28,7 +28,7 @@ void NodeSessions::watch(const WatchNode& action) {
         action.node, action.address, heartbeat_interval_, make_link_, events_);
     session->start();
     sessions_[action.node] = std::move(session);
-  } catch (const std::exception& error) {  // No thread or descriptor left, which may pass.
+  } catch (const std::exception& error) {  // Out of threads or descriptors, perhaps temporarily.
     log_event(
         {.level = LogLevel::kWarning,
          .event = "node_unwatched",
@@ -66,7 +66,7 @@ void NodeSessions::stop_retired(std::unique_lock<std::mutex>& lock) {
 }
 
 void NodeSessions::stop() {
-  // Nobody adds to them any more: whoever could has seen that we stop.
+  // No session is added once the scheduler is stopping.
   for (const auto& session : sessions_) {
     if (session != nullptr) {
       session->stop();
@@ -74,34 +74,6 @@ void NodeSessions::stop() {
   }
   for (const auto& session : retired_) {
     session->stop();
-  }
-}
-
-void NodeSessions::tell_of_node(NodeId id) {
-  if (listener_ == nullptr) {
-    return;
-  }
-  const Node& node = scheduler_->nodes().at(id);
-  told_.resize(scheduler_->nodes().size(), NodeState::kFailed);
-  told_[id] = node.state;
-  if (node.state == NodeState::kAlive) {
-    listener_->node_serves(id, node.address, node.hello.incarnation);
-  } else if (node.state == NodeState::kSuspect) {
-    listener_->node_silent(id);
-  } else {
-    listener_->node_gone(id);
-  }
-}
-
-void NodeSessions::tell_of_changed_nodes() {
-  told_.resize(scheduler_->nodes().size(), NodeState::kFailed);
-  for (NodeId id = 0; id < told_.size(); ++id) {
-    if (scheduler_->nodes().at(id).state != told_[id]) {
-      tell_of_node(id);
-    }
-  }
-  if (listener_ != nullptr) {
-    listener_->nodes_hoped_for(scheduler_->nodes_hoped_for(TimePoint::clock::now()));
   }
 }
 

@@ -1,18 +1,17 @@
-// A session with each node that is a member.
+// The sessions of the cluster's nodes.
 #pragma once
 
 #include <chrono>
 #include <memory>
 #include <vector>
 
-#include "coordinator/service/node_listener.h"
 #include "coordinator/service/node_session.h"
 #include "coordinator/service/shared_scheduler.h"
 
 namespace gradmill::coordinator {
 
-/// Starts and ends the sessions, and tells a listener how their nodes stand. All but
-/// link_factory(), tell_of_nodes() and stop() needs the scheduler's lock.
+/// Starts and stops sessions. All methods except link_factory() and stop() require the scheduler's
+/// lock.
 class NodeSessions {
  public:
   /// `scheduler` and `events` must outlive it.
@@ -21,40 +20,31 @@ class NodeSessions {
                NodeLinkFactory make_link,
                std::chrono::milliseconds heartbeat_interval);
 
-  /// Null while the node is not watched, and once it is forgotten.
+  /// Returns a node's session, or null if it has not started or the node is forgotten.
   [[nodiscard]] NodeSession* of(NodeId node) const { return sessions_[node].get(); }
-  /// A connection of its own, for a question to whoever is there.
+  /// Creates links outside any session.
   [[nodiscard]] const NodeLinkFactory& link_factory() const { return make_link_; }
   [[nodiscard]] std::chrono::milliseconds heartbeat_interval() const { return heartbeat_interval_; }
 
-  /// Without a thread or a descriptor for it, watch_again() does so later.
+  /// Starts a session. If the process lacks the resources, watch_again() retries later.
   void watch(const WatchNode& action);
   void watch_again(TimePoint now);
-  /// Its session is left to stop_retired().
+  /// Retires a session, for stop_retired() to stop.
   void unwatch(const UnwatchNode& action);
-  /// Lets go of the lock meanwhile.
+  /// Stops the retired sessions, releasing the lock while it waits.
   void stop_retired(std::unique_lock<std::mutex>& lock);
-  /// Joins the threads of all, once the scheduler is stopping and its clock has ended.
+  /// Stops all sessions. The scheduler must be stopping and its clock thread must have ended.
   void stop();
-
-  /// Before any node is watched. `listener` must live until stop().
-  void tell_of_nodes(NodeListener& listener) { listener_ = &listener; }
-  /// Tells the listener of a node.
-  void tell_of_node(NodeId id);
-  /// Tells it of all that have another state than it knows, and how many may serve.
-  void tell_of_changed_nodes();
 
  private:
   SharedScheduler& scheduler_;
   NodeEvents& events_;
   const NodeLinkFactory make_link_;
   const std::chrono::milliseconds heartbeat_interval_;
-  std::vector<std::unique_ptr<NodeSession>> sessions_;  // by NodeId
-  std::vector<std::unique_ptr<NodeSession>> retired_;   // to be stopped
-  std::vector<WatchNode> unwatched_;                    // for want of threads or descriptors
-  TimePoint watch_again_{};                             // when to try them again
-  NodeListener* listener_ = nullptr;
-  std::vector<NodeState> told_;  // by NodeId: what the listener knows
+  std::vector<std::unique_ptr<NodeSession>> sessions_;  // Indexed by NodeId.
+  std::vector<std::unique_ptr<NodeSession>> retired_;
+  std::vector<WatchNode> unwatched_;  // Sessions that failed to start.
+  TimePoint watch_again_{};           // When to retry them.
 };
 
 }  // namespace gradmill::coordinator

@@ -9,8 +9,8 @@
 namespace gradmill::coordinator {
 namespace {
 
-// A round may take a millisecond: the log of the process tells of one in so long, that of the job
-// of each.
+// Rounds can take a millisecond, so the process log reports at most one per interval. The job's own
+// log has them all.
 constexpr std::chrono::seconds kRoundLogPause{10};
 
 void write_log(const std::string& job, const JobEvent& event) {
@@ -40,9 +40,8 @@ void write_log(const std::string& job, const JobEvent& event) {
 
 }  // namespace
 
-void NoteLog::add(Note note) {
+void NoteLog::add(Note note, TimePoint now) {
   const bool is_round = note.event.event == "round_finished" && !note.event.warning;
-  const TimePoint now = TimePoint::clock::now();
   if (!is_round || now >= next_round_logged_) {
     write_log(note.job, note.event);
     next_round_logged_ = is_round ? now + kRoundLogPause : TimePoint{};

@@ -5,7 +5,7 @@
 namespace gradmill::coordinator {
 namespace {
 
-// Some 20 MB.
+// Takes about 20 MB.
 constexpr std::size_t kCallsMax = 100'000;
 
 }  // namespace
@@ -25,14 +25,7 @@ void RecentCalls::add(const CallMade& call) {
   while (in_order_.size() > kCallsMax ||
          times_.at(in_order_.front()) < call.made_ms - kept.count()) {
     times_.erase(in_order_.front());
-    unsaved_.erase(in_order_.front());
     in_order_.pop_front();
-  }
-}
-
-void RecentCalls::set_unsaved(const std::string& call) {
-  if (times_.contains(call)) {
-    unsaved_.insert(call);
   }
 }
 

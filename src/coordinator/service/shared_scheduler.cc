@@ -4,6 +4,8 @@
 #include <cstdlib>
 #include <utility>
 
+#include <fmt/core.h>
+
 #include "base/error.h"
 
 namespace gradmill::coordinator {
@@ -11,14 +13,13 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-// The clock wakes at least this often; when it is as late as kHeld, the process did not run.
-constexpr std::chrono::milliseconds kPulse{500};
-constexpr std::chrono::milliseconds kHeld{500};
-
-// What the clock on the wall must be off by, to have been set or to have run on in a sleep.
+constexpr std::chrono::milliseconds kTickIntervalMax{500};
+// A tick that is this late means that the process was suspended.
+constexpr std::chrono::milliseconds kSuspensionThreshold{500};
+// A smaller change in the offset between the two clocks is noise from reading them in turn.
 constexpr std::chrono::milliseconds kClockJump{1000};
 
-/// What the clock on the wall shows when the steady one shows its beginning.
+/// Returns the Unix time, in milliseconds, of the steady clock's epoch.
 std::int64_t wall_ms_at_zero() {
   using std::chrono::milliseconds;
   const auto wall = std::chrono::system_clock::now().time_since_epoch();
@@ -30,8 +31,9 @@ std::int64_t wall_ms_at_zero() {
 
 SharedScheduler::SharedScheduler(const SchedulerOptions& options,
                                  std::unique_ptr<Policy> policy,
-                                 std::function<void(Actions)> enact)
-    : enact_(std::move(enact)), scheduler_(options, std::move(policy)) {
+                                 KindFactory make_kind,
+                                 std::function<void(Actions)> perform)
+    : perform_(std::move(perform)), scheduler_(options, std::move(policy), std::move(make_kind)) {
   scheduler_.set_wall_ms(wall_ms_at_zero());
 }
 
@@ -39,7 +41,7 @@ bool SharedScheduler::stop() {
   const std::lock_guard lock(mutex_);
   const bool was_running = !std::exchange(stopping_, true);
   changes_.check();
-  time_changed_.notify_all();
+  wake_clock();
   return was_running;
 }
 
@@ -58,28 +60,26 @@ void SharedScheduler::check_running() const {
 const Job& SharedScheduler::job_at(const std::string& id) const {
   const Job* const job = scheduler_.find(id);
   if (job == nullptr) {
-    throw Error(ErrorCode::kNotFound, "no such job '" + id + "'");
+    throw Error(ErrorCode::kNotFound, fmt::format("no such job '{}'", id));
   }
   return *job;
 }
 
-void SharedScheduler::tell_of_change() {
+void SharedScheduler::notify() {
   changes_.check();
-  const std::optional<TimePoint> wakeup = scheduler_.wakeup(Clock::now());
-  if (wakeup && (!wakeup_ || *wakeup < *wakeup_)) {
-    time_changed_.notify_all();
+  if (scheduler_.wakeup(event_time_).value_or(TimePoint::max()) < next_tick_) {
+    wake_clock();
   }
 }
 
-TimePoint SharedScheduler::time_now() {
+TimePoint SharedScheduler::read_clock() {
   const TimePoint now = Clock::now();
-  if (now - awake_at_ > kHeld) {
-    // Held since some time after the last event: what nodes said then is not heard yet.
-    scheduler_.excuse_silence(now - alive_at_, now);
-    awake_at_ = now;
+  if (now - next_tick_ > kSuspensionThreshold) {
+    scheduler_.excuse_silence(now - clock_read_at_, now);
+    next_tick_ = now;
   }
-  alive_at_ = now;
-  // Smaller differences are those of reading two clocks one after the other.
+  clock_read_at_ = now;
+
   const std::int64_t wall_ms = wall_ms_at_zero();
   if (std::abs(wall_ms - scheduler_.wall_ms(TimePoint{})) > kClockJump.count()) {
     scheduler_.set_wall_ms(wall_ms);
@@ -87,22 +87,17 @@ TimePoint SharedScheduler::time_now() {
   return now;
 }
 
-void SharedScheduler::tick(Lock& lock,
-                           const std::function<void(TimePoint)>& before,
-                           const std::function<void()>& after) {
-  const TimePoint now = Clock::now();
-  wakeup_ = scheduler_.wakeup(now);
-  awake_at_ = std::min(wakeup_.value_or(TimePoint::max()), now + kPulse);
-  time_changed_.wait_until(lock, awake_at_);
+void SharedScheduler::tick(Lock& lock) {
+  const TimePoint start = Clock::now();
+  const TimePoint due = std::clamp(
+      scheduler_.wakeup(event_time_).value_or(TimePoint::max()), start, start + kTickIntervalMax);
+  next_tick_ = due;
+  tick_due_.wait_until(lock, due);
   if (!stopping_) {
-    const TimePoint woken = time_now();
-    before(woken);
-    enact_(scheduler_.tick(woken));
-    after();
-    changes_.check();
-    static_cast<void>(time_now());  // It may have been held in here, by a log that nobody reads.
+    handle_locked([this](TimePoint now) { return scheduler_.tick(now); });
+    read_clock();  // The tick itself may have stalled, for example on a full log pipe.
   }
-  awake_at_ = TimePoint::max();
+  next_tick_ = TimePoint::max();
 }
 
 }  // namespace gradmill::coordinator

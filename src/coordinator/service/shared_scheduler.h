@@ -1,4 +1,4 @@
-// The scheduler with its lock and its time.
+// The scheduler, together with its lock and its clock.
 #pragma once
 
 #include <chrono>
@@ -6,31 +6,32 @@
 #include <functional>
 #include <memory>
 #include <mutex>
-#include <optional>
 #include <string>
 
 #include "base/conditions.h"
-#include "coordinator/core/scheduler/scheduler.h"
+#include "coordinator/scheduler/scheduler.h"
 
 namespace gradmill::coordinator {
 
-/// What all threads of the coordinator share. No call to a node or to the store is made under its
-/// lock, which is never held while another one is taken but those of the short, leaf-level critical
-/// sections of NodeSession, Journal, GarbageCollector and SlicedWork. An `event` takes
-/// the time, and returns the actions of one of the scheduler's events.
+/// Shares the scheduler among the coordinator's threads.
+///
+/// Nothing calls a node or the store under its lock, and only leaf locks are taken under it. An
+/// `event` is a callable that takes the current time and returns the scheduler's Actions.
 class SharedScheduler {
  public:
   using Lock = std::unique_lock<std::mutex>;
 
-  /// The clock on the wall of `options` is set here. `enact` is called with the lock.
+  /// Overrides `options.wall_ms`. `perform` carries out actions, and is called under the lock.
   SharedScheduler(const SchedulerOptions& options,
                   std::unique_ptr<Policy> policy,
-                  std::function<void(Actions)> enact);
+                  KindFactory make_kind,
+                  std::function<void(Actions)> perform);
 
   [[nodiscard]] Lock lock() const { return Lock(mutex_); }
-  /// The lock, after check_running().
+  /// Takes the lock and calls check_running().
   [[nodiscard]] Lock lock_running() const;
-  /// Takes the lock for handle_locked(), unless the coordinator is stopping.
+
+  /// Takes the lock and calls handle_locked(). Drops the event if the coordinator is stopping.
   template <class Event>
   void handle(const Event& event) {
     const std::lock_guard lock(mutex_);
@@ -38,67 +39,70 @@ class SharedScheduler {
       handle_locked(event);
     }
   }
-  /// Takes the lock and wakes all who wait; false if it was stopping already.
+
+  /// Starts the shutdown and wakes all waiting threads. Returns false if it had already started.
   [[nodiscard]] bool stop();
 
-  // All below needs the lock.
+  // The remaining methods require the lock.
 
   [[nodiscard]] Scheduler* operator->() { return &scheduler_; }
   [[nodiscard]] const Scheduler* operator->() const { return &scheduler_; }
   [[nodiscard]] const Scheduler& operator*() const { return scheduler_; }
-  /// Throws Error(kNotFound).
+
+  /// Returns the job with this id. Throws Error(kNotFound).
   [[nodiscard]] const Job& job_at(const std::string& id) const;
+
   [[nodiscard]] bool is_stopping() const { return stopping_; }
   /// Throws Error(kUnavailable) if the coordinator is stopping.
   void check_running() const;
 
-  /// Runs `event` on the scheduler, now, and enacts what it answers. For want of memory the process
-  /// ends: the store is consistent, while a scheduler that has half decided is not.
+  /// Runs `event`, performs its actions and calls notify(). An exception, such as std::bad_alloc,
+  /// terminates the process: the store is still consistent then, but the scheduler may not be.
   template <class Event>
-  // NOLINTNEXTLINE(bugprone-exception-escape): that is the end of the process, as is said above
-  void decide(const Event& event) noexcept {
-    enact_(event(time_now()));
-  }
-  /// As decide(), and then tell_of_change().
-  template <class Event>
-  void handle_locked(const Event& event) {
-    decide(event);
+  // NOLINTNEXTLINE(bugprone-exception-escape): termination is intended
+  void handle_locked(const Event& event) noexcept {
+    event_time_ = read_clock();
+    perform_(event(event_time_));
 #ifndef NDEBUG
     scheduler_.check_invariants();
 #endif
-    tell_of_change();
+    notify();
   }
-  /// Wakes those whose wait is over, and the clock if it sleeps for too long now.
-  void tell_of_change();
-  /// The time for events, once what happened while the process did not run is accounted for.
-  [[nodiscard]] TimePoint time_now();
 
-  /// Waits until `holds`, which looks at what the lock guards, is true, or the coordinator is
-  /// stopping, for `wait` at most. See Conditions.
+  /// Returns the time of the current or latest event.
+  [[nodiscard]] TimePoint event_time() const { return event_time_; }
+
+  /// Wakes the threads whose condition now holds, and the clock thread if its tick is due earlier.
+  void notify();
+
+  /// Waits until `holds` returns true, the coordinator is stopping, or `wait` has passed. Other
+  /// threads evaluate `holds` under the lock; see Conditions.
   void await(Lock& lock, Duration wait, const std::function<bool()>& holds) {
     changes_.await(lock, TimePoint::clock::now() + wait, [&] { return stopping_ || holds(); });
   }
-  /// As Conditions::await(), which no stop ends.
+
+  /// Waits like Conditions::await(), even during a shutdown.
   bool await_through_stop(Lock& lock, TimePoint deadline, const std::function<bool()>& holds) {
     return changes_.await(lock, deadline, holds);
   }
 
-  /// For the one thread that is the clock: sleeps until a tick is due, for half a second at most,
-  /// and makes it between `before` and `after`, unless the coordinator is stopping by then.
-  void tick(Lock& lock,
-            const std::function<void(TimePoint)>& before,
-            const std::function<void()>& after);
-  void wake_clock() { time_changed_.notify_all(); }
+  /// Sleeps until a tick is due, for at most half a second, and delivers it. Clock thread only.
+  void tick(Lock& lock);
+  void wake_clock() { tick_due_.notify_all(); }
 
  private:
-  const std::function<void(Actions)> enact_;
-  mutable std::mutex mutex_;  // guards all below
+  /// Returns the time, after compensating for a suspension or a jump of the system clock.
+  TimePoint read_clock();
+
+  const std::function<void(Actions)> perform_;
+
+  mutable std::mutex mutex_;  // Guards the members below.
   Conditions changes_;
-  std::condition_variable time_changed_;
+  std::condition_variable tick_due_;
   Scheduler scheduler_;
-  std::optional<TimePoint> wakeup_;        // when the scheduler wants to be asked
-  TimePoint awake_at_ = TimePoint::max();  // until when the clock sleeps, if it does
-  TimePoint alive_at_{};                   // of the last event
+  TimePoint next_tick_ = TimePoint::max();  // Set while the clock thread is in tick().
+  TimePoint event_time_{};
+  TimePoint clock_read_at_{};
   bool stopping_ = false;
 };
 

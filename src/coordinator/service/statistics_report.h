@@ -1,9 +1,9 @@
-// How long queries took, as clients are told.
+// Converts query statistics to the report that clients receive.
 #pragma once
 
 #include <wire/coordinator_types.h>
 
-#include "coordinator/core/query_statistics.h"
+#include "coordinator/scheduler/query_statistics.h"
 
 namespace gradmill::coordinator {
 

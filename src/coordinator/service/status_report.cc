@@ -2,61 +2,59 @@
 
 #include <algorithm>
 #include <array>
-#include <deque>
 #include <iterator>
-#include <map>
+#include <numeric>
 #include <optional>
+#include <span>
 #include <utility>
 
-#include "coordinator/core/kinds/prediction.h"
-#include "coordinator/core/kinds/training.h"
+#include "engine/budget.h"
 #include "protocol/metric.h"
 #include "wire/scheduling_convert.h"
 #include "wire/status_convert.h"
+#include "wire/task_convert.h"
 #include "wire/wire_convert.h"
 
 namespace gradmill::coordinator {
 namespace {
 
 constexpr std::size_t kTasksMax = 20'000;
-constexpr std::size_t kRoundsMaxPerAnswer = 10'000;
+constexpr std::size_t kRoundsMaxPerResponse = 10'000;
 
-wire::PredictionStatus report_prediction(const PredictionPlan& plan,
-                                         const PredictionProgress& progress) {
-  const auto done = static_cast<std::int64_t>(progress.rows_durable);
-  const auto wrong = static_cast<std::int64_t>(progress.wrong_durable);
+wire::PredictionStatus report_prediction(const PredictionPlan& plan, const job::Summary& summary) {
+  const auto done = static_cast<std::int64_t>(summary.rows_done);
+  const auto wrong = static_cast<std::int64_t>(summary.wrong);
   wire::PredictionStatus report;
-  report.rows = static_cast<std::int64_t>(progress.rows);
+  report.rows = static_cast<std::int64_t>(summary.rows);
   report.rows_done = done;
   if (plan.labelled) {
     report.__set_wrong(wrong);
   }
-  const auto labelled = done - static_cast<std::int64_t>(progress.unlabelled_durable);
+  const auto labelled = done - static_cast<std::int64_t>(summary.unlabelled);
   if (plan.labelled && labelled > 0) {
     report.__set_accuracy(static_cast<double>(labelled - wrong) / static_cast<double>(labelled));
   }
-  report.batch_size = static_cast<std::int32_t>(progress.batch_rows);
+  report.batch_size = static_cast<std::int32_t>(summary.batch_rows);
   report.model = plan.model.model;
   report.version = static_cast<std::int32_t>(plan.model.version);
   return report;
 }
 
-/// What a JobStatus and a JobSummary both have.
+/// Fills the fields that JobStatus and JobSummary have in common.
 template <class Report>
 Report report_job(const Job& job) {
+  const job::Summary& summary = job.durable.summary;
   Report report;
   report.job_id = job.id;
-  report.kind = job.work->name();
+  report.kind = summary.kind;
   report.state = wire::to_wire(job.state);
-  report.exact = true;
-  if (const PredictionProgress* const progress = prediction_of(job)) {
-    report.__set_prediction(report_prediction(*job.specification->prediction(), *progress));
-  } else if (const TrainingWork* const training = training_of(job)) {
-    report.round = static_cast<std::int32_t>(training->durable().round);
-    report.rounds = static_cast<std::int32_t>(job.specification->training().rounds);
-    report.exact = training->durable().exact;
+  report.round = static_cast<std::int32_t>(summary.round);
+  report.rounds = static_cast<std::int32_t>(summary.rounds);
+  report.exact = summary.exact;
+  if (const PredictionPlan* const plan = job.definition.specification->prediction()) {
+    report.__set_prediction(report_prediction(*plan, summary));
   }
-  report.shards = static_cast<std::int32_t>(job.shard_rows.size());
+  report.shards = static_cast<std::int32_t>(job.definition.shard_rows.size());
   report.submitted = job.submitted_ms;
   report.ended = job.ended_ms;
   if (job.ended_ms != 0) {
@@ -77,6 +75,25 @@ wire::NodeReport report_tally(const std::pair<std::string, NodeTally>& node) {
   return report;
 }
 
+std::vector<wire::EpochMetrics> report_curve(std::span<const ml::EpochMetrics> curve) {
+  std::vector<wire::EpochMetrics> points;
+  points.reserve(curve.size());
+  for (const ml::EpochMetrics& point : curve) {
+    points.push_back(wire::to_wire(point));
+  }
+  return points;
+}
+
+wire::FitStatus report_fit(const FitActivity& fit, bool with_curve) {
+  const std::span<const ml::EpochMetrics> curve(fit.progress.curve);
+  wire::FitStatus report;
+  report.fit = static_cast<std::int32_t>(fit.key.shard) + 1;
+  report.node = fit.node;
+  report.fraction = fit.progress.fraction;
+  report.curve = report_curve(with_curve || curve.empty() ? curve : curve.last(1));
+  return report;
+}
+
 wire::TaskReport report_task_of_round(const TaskReport& task) {
   wire::TaskReport report;
   report.shard = static_cast<std::int32_t>(task.shard) + 1;
@@ -86,7 +103,8 @@ wire::TaskReport report_task_of_round(const TaskReport& task) {
   report.wait = task.wait;
   report.epochs = static_cast<std::int32_t>(task.epochs);
   report.loss = task.loss;
-  report.offers = static_cast<std::int32_t>(task.offers);
+  report.offers = static_cast<std::int32_t>(task.attempts);
+  report.curve = report_curve(task.curve);
   return report;
 }
 
@@ -109,57 +127,82 @@ wire::RoundReport report_round(const RoundReport& round) {
   return report;
 }
 
-/// Of the last round that was validated.
-std::optional<double> last_error(const TrainingWork* training) {
-  if (training == nullptr) {
-    return std::nullopt;
+/// Weights an ensemble's fits by their estimated cost, because search trials are much shorter than
+/// members.
+double ensemble_progress(const Job& job, const std::vector<FitActivity>& fits) {
+  const std::vector<double> costs = engine::estimate_fit_costs(
+      job.definition.specification->training().rule, job.definition.shard_rows.front());
+  std::vector<double> fractions(job.durable.summary.round, 1.0);
+  fractions.resize(costs.size());
+  for (const FitActivity& fit : fits) {
+    fractions.at(fit.key.shard) = fit.progress.fraction;
   }
-  const std::vector<RoundReport>& rounds = training->finished();
-  const auto last = std::find_if(rounds.rbegin(), rounds.rend(), [](const RoundReport& report) {
-    return report.validation_error.has_value();
-  });
-  return last == rounds.rend() ? training->validation_error() : last->validation_error;
+  return std::inner_product(costs.begin(), costs.end(), fractions.begin(), 0.0) /
+         std::accumulate(costs.begin(), costs.end(), 0.0);
+}
+
+/// Returns the completed fraction of a job's work, from 0 to 1.
+double job_progress(const Job& job, const JobActivity& activity) {
+  const job::Summary& summary = job.durable.summary;
+  if (job.state == JobState::kSucceeded) {
+    return 1;  // Also after early stopping.
+  }
+  if (job.definition.specification->is_ensemble()) {
+    return ensemble_progress(job, activity.fits);
+  }
+  return summary.rows > 0
+             ? static_cast<double>(summary.rows_done) / static_cast<double>(summary.rows)
+             : static_cast<double>(summary.round) / std::max(summary.rounds, 1U);
 }
 
 }  // namespace
 
-std::uint32_t reports_due(const Job& job, const JobQuery& query) {
-  const std::size_t per_round = query.with_tasks ? job.shard_rows.size() : 0;
-  const std::size_t most = per_round == 0
-                               ? kRoundsMaxPerAnswer
-                               : std::min(kRoundsMaxPerAnswer, kTasksMax / per_round + 1);
-  const TrainingWork* const training = training_of(job);
-  const std::uint32_t all = training == nullptr ? 0 : training->durable().round;
-  return std::min(static_cast<std::uint32_t>(most), all - std::min(all, query.rounds_known));
+std::optional<BlobRef> result_weights(const Job& job) {
+  const auto found = job.durable.outputs.find(job::kWeightsOutput);
+  if (job.definition.specification->prediction() != nullptr || found == job.durable.outputs.end()) {
+    return std::nullopt;
+  }
+  return found->second;
 }
 
-wire::JobStatus report_status(const Scheduler& scheduler, const Job& job, wire::AnswerRoom& room) {
+std::uint32_t reports_due(const Job& job, const JobQuery& query) {
+  const std::size_t per_round = query.with_tasks ? job.definition.shard_rows.size() : 0;
+  const std::size_t limit = per_round == 0
+                                ? kRoundsMaxPerResponse
+                                : std::min(kRoundsMaxPerResponse, kTasksMax / per_round + 1);
+  const std::uint32_t all = job.durable.summary.round;
+  return std::min(static_cast<std::uint32_t>(limit), all - std::min(all, query.rounds_known));
+}
+
+wire::JobStatus report_status(const Job& job,
+                              const JobActivity& activity,
+                              const NodeTallies& tallies,
+                              bool with_curves,
+                              wire::AnswerRoom& room) {
   auto report = report_job<wire::JobStatus>(job);
-  report.revision = static_cast<std::int64_t>(job.version);
-  report.asked = asked_of(job);
-  report.ahead = static_cast<std::int32_t>(scheduler.jobs().ahead(job));
-  const TrainingWork* const training = training_of(job);
-  if (job.round) {
-    report.round = static_cast<std::int32_t>(training == nullptr ? job.round->number()
-                                                                 : training->rounds_advanced() + 1);
-    report.shards_done = static_cast<std::int32_t>(job.round->done());
-  } else if (job.state == JobState::kRunning || job.state == JobState::kRecovering) {
-    // Nothing is left to do: the last of it waits to be validated, or durable.
-    report.round = training == nullptr ? 0 : static_cast<std::int32_t>(training->rounds_advanced());
-    report.shards_done = report.shards;
-  }
-  const BlobRef weights = training == nullptr ? BlobRef{} : training->durable().result().ref;
-  if (training != nullptr && training->durable().best_round > 0) {
-    report.__set_best_round(static_cast<std::int32_t>(training->durable().best_round));
-  }
-  if (weights.bytes > 0) {
-    report.__set_parameters_sha256(wire::to_wire(weights.digest));
-    report.parameters_bytes = static_cast<std::int64_t>(weights.bytes);
-  }
-  const std::map<std::string, NodeTally> by_name = tallies_of_all(scheduler, job);
-  const std::vector<std::pair<std::string, NodeTally>> tallies(by_name.begin(), by_name.end());
-  static_cast<void>(wire::fill(report.nodes, room, tallies, 0, report_tally));
+  report.revision = static_cast<std::int64_t>(job.revision);
   report.job_digest = wire::to_wire(job.digest);
+  report.asked = pending_command(job);
+  report.ahead = static_cast<std::int32_t>(activity.ahead);
+  report.progress = job_progress(job, activity);
+  if (activity.progress) {
+    report.round = static_cast<std::int32_t>(activity.progress->round);
+    report.shards_done = static_cast<std::int32_t>(activity.progress->tasks_done);
+  } else if (job.state == JobState::kRunning || job.state == JobState::kRecovering) {
+    report.shards_done = report.shards;  // Only the job's last records remain to be saved.
+  }
+  if (const std::uint32_t best = job.durable.summary.best_round; best > 0) {
+    report.__set_best_round(static_cast<std::int32_t>(best));
+  }
+  if (const std::optional<BlobRef> weights = result_weights(job)) {
+    report.__set_parameters_sha256(wire::to_wire(weights->digest));
+    report.parameters_bytes = static_cast<std::int64_t>(weights->bytes);
+  }
+  const std::vector<std::pair<std::string, NodeTally>> nodes(tallies.begin(), tallies.end());
+  static_cast<void>(wire::fill(report.nodes, room, nodes, 0, report_tally));
+  static_cast<void>(wire::fill(report.fits, room, activity.fits, 0, [&](const FitActivity& fit) {
+    return report_fit(fit, with_curves);
+  }));
   return report;
 }
 
@@ -169,7 +212,7 @@ void add_rounds(wire::JobStatus& to,
   if (wire::fill(to.finished, room, rounds, 0, report_round) || !to.finished.empty()) {
     return;
   }
-  // No answer holds the tasks of this round: it has those that do fit.
+  // The round has more tasks than fit in any response, so truncate them.
   wire::RoundReport& report = to.finished.emplace_back(report_round(rounds.front()));
   const std::vector<wire::TaskReport> tasks = std::exchange(report.tasks, {});
   if (room.take(report)) {
@@ -177,42 +220,44 @@ void add_rounds(wire::JobStatus& to,
   }
 }
 
-wire::JobSummary summarize(const Scheduler& scheduler, const Job& job) {
+wire::JobSummary summarize(const Job& job, SchedulingMode scheduling) {
   auto summary = report_job<wire::JobSummary>(job);
-  summary.priority = job.priority.level;
-  summary.weight = static_cast<std::int32_t>(job.priority.weight);
-  summary.scheduling = wire::to_wire(scheduler.job_nodes().mode());
-  const std::optional<double> error = last_error(training_of(job));
-  if (error) {
+  summary.priority = job.options.priority.level;
+  summary.weight = static_cast<std::int32_t>(job.options.priority.weight);
+  summary.scheduling = wire::to_wire(scheduling);
+  if (const std::optional<double> error = job.durable.summary.validation_error) {
+    const ml::Objective objective = job.definition.specification->training().rule.objective;
     summary.__set_validation_error(*error);
-    summary.metric.emplace(metric_called("", job.specification->training().rule.objective).name,
-                           *error);
+    summary.metric.emplace(metric_called("", objective).name, *error);
   }
   for (const auto& [node, tally] : job.tallies) {
-    summary.tasks += static_cast<std::int64_t>(tally.tasks);
-  }
-  for (const auto& [node, tally] : job.earlier_tallies) {
     summary.tasks += static_cast<std::int64_t>(tally.tasks);
   }
   return summary;
 }
 
-std::map<std::string, NodeTally> tallies_of_all(const Scheduler& scheduler, const Job& job) {
-  const NodeRegistry& nodes = scheduler.nodes();
-  const std::map<std::string, std::string> counted = nodes.counted_names();
-  std::map<std::string, NodeTally> all;
-  for (const auto& [name, tally] : scheduler.tallies(job)) {
-    NodeTally& sum = all[counted.contains(name) ? counted.at(name) : name];
-    sum.tasks += tally.tasks;
-    sum.refused += tally.refused;
-    sum.failed += tally.failed;
-  }
-  for (NodeId node = 0; node < nodes.size(); ++node) {
-    if (const Node& one = nodes.at(node); one.counts() && !counted.contains(one.address.text())) {
-      all.try_emplace(one.address.text());
+wire::ExplainJobResponse report_explanation(const Scheduler& scheduler,
+                                            const Job& job,
+                                            TimePoint now) {
+  wire::ExplainJobResponse report;
+  report.job_id = job.id;
+  report.kind = job.durable.summary.kind;
+  report.state = wire::to_wire(job.state);
+  report.scheduling = wire::to_wire(scheduler.scheduling());
+  report.waiting = static_cast<std::int32_t>(scheduler.activity(job, now).waiting);
+  for (const NodeExplanation& explanation : scheduler.explain(job, now)) {
+    wire::NodeExplanation& node = report.nodes.emplace_back();
+    node.node = explanation.node;
+    node.offers = static_cast<std::int32_t>(explanation.attempts);
+    node.queued = static_cast<std::int32_t>(explanation.queued);
+    node.tasks = static_cast<std::int64_t>(explanation.tasks);
+    node.reason = explanation.reason;
+    node.message = explanation.message;
+    if (explanation.recent_share) {
+      node.__set_recent_share(*explanation.recent_share);
     }
   }
-  return all;
+  return report;
 }
 
 wire::JobEvent report_event(const JobEvent& event) {
@@ -242,27 +287,9 @@ wire::JobEvent report_event(const JobEvent& event) {
   return report;
 }
 
-std::string asked_of(const Job& job) {
-  std::optional<JobCommand> asked = job.next_command;
-  if (!asked && job.move && job.state == JobState::kPaused && job.move->to == JobState::kPending) {
-    asked = JobCommand::kResume;
-  } else if (!asked && job.move && job.move->awaits_nodes && job.move->to != JobState::kPending) {
-    asked = job.move->to == JobState::kPaused ? JobCommand::kPause : JobCommand::kCancel;
-  }
+std::string pending_command(const Job& job) {
   static constexpr std::array<const char*, 3> kNames = {"cancel", "pause", "resume"};
-  return asked ? kNames.at(static_cast<std::size_t>(*asked)) : "";
-}
-
-std::vector<std::string> expired_jobs(const Scheduler& scheduler,
-                                      const Retention& rule,
-                                      TimePoint now) {
-  const JobTable& jobs = scheduler.jobs();
-  std::vector<std::string> ended = jobs.first_to_go(rule.jobs, jobs.ended().size());
-  const std::int64_t oldest = scheduler.wall_ms(now) - rule.age.count();
-  std::erase_if(ended, [&](const std::string& id) {
-    return rule.age.count() > 0 && scheduler.find(id)->ended_ms > oldest;
-  });
-  return ended;
+  return job.command ? kNames.at(static_cast<std::size_t>(*job.command)) : "";
 }
 
 }  // namespace gradmill::coordinator

@@ -1,49 +1,51 @@
-// What followers are told of a job.
+// Converts the scheduler's view of a job to the reports that clients receive.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include <wire/coordinator_types.h>
 
-#include "coordinator/core/job_event.h"
-#include "coordinator/core/scheduler/scheduler.h"
+#include "coordinator/scheduler/job_event.h"
+#include "coordinator/scheduler/scheduler.h"
 #include "protocol/job_status.h"
 #include "wire/answer_room.h"
 
 namespace gradmill::coordinator {
 
-/// How many reports of finished rounds an answer to `query` has. They are cut after some thousand
-/// tasks, so that one answer stays small; the follower asks again with a higher rounds_known.
+/// Returns a training job's durable weights: those of its last or its best round.
+[[nodiscard]] std::optional<BlobRef> result_weights(const Job& job);
+
+/// Returns how many round reports the response to `query` includes. The number is capped to keep
+/// responses small; the client asks again with a higher `rounds_known`.
 [[nodiscard]] std::uint32_t reports_due(const Job& job, const JobQuery& query);
 
-/// How the job stands, without reports of rounds, what the registry has of it, and a notice.
-[[nodiscard]] wire::JobStatus report_status(const Scheduler& scheduler,
-                                            const Job& job,
+/// Returns a job's status, without round reports, registry data and the notice. Fits have their
+/// whole learning curves if `with_curves` is set, and otherwise only the last point.
+[[nodiscard]] wire::JobStatus report_status(const Job& job,
+                                            const JobActivity& activity,
+                                            const NodeTallies& tallies,
+                                            bool with_curves,
                                             wire::AnswerRoom& room);
 
-/// Adds as many reports of these rounds as there is room for, at least one.
+/// Appends as many of the round reports as fit in the response, and at least one.
 void add_rounds(wire::JobStatus& to,
                 const std::vector<RoundReport>& rounds,
                 wire::AnswerRoom& room);
 
-/// What a list of jobs shows of one, without what the registry has of it, and a notice.
-[[nodiscard]] wire::JobSummary summarize(const Scheduler& scheduler, const Job& job);
+/// Returns a job's entry in the job list, without registry data and the notice.
+[[nodiscard]] wire::JobSummary summarize(const Job& job, SchedulingMode scheduling);
 
-/// What each node has done for the job, members that have done nothing included, by one name each.
-[[nodiscard]] std::map<std::string, NodeTally> tallies_of_all(const Scheduler& scheduler,
-                                                              const Job& job);
+/// Explains what each node does for a job.
+[[nodiscard]] wire::ExplainJobResponse report_explanation(const Scheduler& scheduler,
+                                                          const Job& job,
+                                                          TimePoint now);
 
-/// What happened to a job.
 [[nodiscard]] wire::JobEvent report_event(const JobEvent& event);
 
-/// The command that is under way: "cancel", "pause", "resume", or empty.
-[[nodiscard]] std::string asked_of(const Job& job);
-
-/// Ended jobs that the rule lets go, in the order of JobTable::first_to_go().
-[[nodiscard]] std::vector<std::string> expired_jobs(const Scheduler& scheduler,
-                                                    const Retention& rule,
-                                                    TimePoint now);
+/// Returns the command in progress: "cancel", "pause", "resume" or an empty string.
+[[nodiscard]] std::string pending_command(const Job& job);
 
 }  // namespace gradmill::coordinator

@@ -1,11 +1,14 @@
 #include "coordinator/service/submissions.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
+#include <fmt/core.h>
+
 #include "base/error.h"
 #include "coordinator/service/job_intake.h"
-#include "evaluation/trained_model.h"
+#include "model/evaluation/trained_model.h"
 #include "protocol/model_name.h"
 #include "protocol/not_durable.h"
 #include "protocol/specification_check.h"
@@ -23,16 +26,32 @@ void check_submit_options(const SubmitOptions& options, const JobSpecification& 
     }
   }
   if (!is_valid(options.priority)) {
-    throw invalid_input("the priority must be from -" + std::to_string(kPriorityMax) + " to " +
-                        std::to_string(kPriorityMax) + " and the weight from 1 to " +
-                        std::to_string(kWeightMax));
+    throw invalid_input(
+        fmt::format("the priority must be from -{0} to {0} and the weight from 1 to {1}",
+                    kPriorityMax,
+                    kWeightMax));
+  }
+}
+
+void check_nodes_exist(const NodeFilter& filter, const Scheduler& scheduler) {
+  const std::vector<const Node*> members = scheduler.nodes();
+  for (const std::string& name : filter) {
+    const auto matches = [&](const Node* node) {
+      return allows_node({name}, node->hello.name, node->address);
+    };
+    if (name.empty() || std::none_of(members.begin(), members.end(), matches)) {
+      throw Error(ErrorCode::kNotFound,
+                  fmt::format("no node named '{}'; see gradmill node list", name));
+    }
   }
 }
 
 bool has_options(const Job& job, const SubmitOptions& options) {
-  // The digest of a prediction job has its version, by whatever name that was asked for.
-  const bool has_model = job.specification->prediction() != nullptr || job.model == options.model;
-  return has_model && job.priority == options.priority;
+  // A prediction job's digest covers the model version, whichever alias selected it.
+  const bool has_model =
+      job.definition.specification->prediction() != nullptr || job.options.model == options.model;
+  return has_model && job.options.priority == options.priority &&
+         job.options.nodes == options.nodes;
 }
 
 }  // namespace
@@ -46,20 +65,23 @@ std::vector<Digest> Submissions::submit(const std::string& id,
   check_submit_options(options, specification);
   const auto shared = std::make_shared<const JobSpecification>(specification);
   const std::vector<BlobRef> blobs = shared->blobs();
-  const auto submitted = [&] { return calls_.made(call) || has_job(id, specification, options); };
-  std::shared_ptr<void> own_try = await_earlier_tries(id);
+  const auto submitted = [&] {
+    return calls_.accepted_at(call) || has_job(id, specification, options);
+  };
+  std::shared_ptr<void> id_guard = lock_id(id);
   {
     std::unique_lock lock = scheduler_.lock();
     if (submitted()) {
-      own_try.reset();
+      id_guard.reset();
       calls_.await_durable(lock, id);
-      calls_.count_as_made(call);
+      calls_.store_key(call);
       return {};
     }
+    check_nodes_exist(options.nodes, *scheduler_);
     check_job_limit();
   }
   if (!options.model.empty() && !specification.prediction()) {
-    model_keeper_.check_room(options.model);
+    model_keeper_.check_capacity(options.model);
   }
   calls_.check_store();
   BlobPin pin = blobs_.pin(shared->stored_blobs());
@@ -67,20 +89,16 @@ std::vector<Digest> Submissions::submit(const std::string& id,
   if (!missing.empty()) {
     return missing;
   }
-  std::shared_ptr<void> turn;
   SharedScheduler::Lock lock;
   try {
-    turn = await_turn_to_check_model(specification, options.priority);
-    JobSubmission submission = admit(id, shared);
-    submission.model = options.model;
-    submission.inputs = options.inputs;
-    submission.priority = options.priority;
+    JobAdded submission = admit(id, shared);
+    submission.options = options;
     submission.blob_pin = std::move(pin);
     lock = scheduler_.lock_running();
     if (!submitted()) {
       check_job_limit();
-      calls_.ask(call,
-                 [&](TimePoint now) { return scheduler_->submit(std::move(submission), now); });
+      calls_.apply(call,
+                   [&](TimePoint now) { return scheduler_->submit(std::move(submission), now); });
     }
   } catch (const Error& error) {
     if (error.code() == ErrorCode::kNotFound) {
@@ -91,15 +109,15 @@ std::vector<Digest> Submissions::submit(const std::string& id,
     }
     return missing;
   }
-  own_try.reset();
+  id_guard.reset();
   calls_.await_durable(lock, id);
-  calls_.count_as_made(call);
+  calls_.store_key(call);
   return {};
 }
 
 bool Submissions::has_taken(const std::string& id, const std::string& call) {
   std::unique_lock lock = scheduler_.lock();
-  if (!calls_.made(call)) {
+  if (!calls_.accepted_at(call)) {
     return false;
   }
   calls_.await_durable(lock, id);
@@ -111,61 +129,45 @@ bool Submissions::has_job(const std::string& id,
                           const SubmitOptions& options) const {
   const Job* const job = scheduler_->find(id);
   if (job != nullptr && job->digest != job_digest(specification)) {
-    throw invalid_input("job '" + id +
-                        "' already exists with a different specification; use another --id");
+    throw invalid_input(fmt::format(
+        "job '{}' already exists with a different specification; use another --id", id));
   }
   if (job != nullptr && !has_options(*job, options)) {
-    throw invalid_input("job '" + id +
-                        "' already exists with a different --model, --priority or --weight; " +
-                        "use another --id");
+    throw invalid_input(
+        fmt::format("job '{}' already exists with a different --model, --node, --priority or "
+                    "--weight; use another --id",
+                    id));
   }
   return job != nullptr;
 }
 
-std::shared_ptr<void> Submissions::await_earlier_tries(const std::string& id) {
-  constexpr std::chrono::seconds kPatience{3};
-  std::shared_ptr<void> turn = tries_.await_turn(id, FairLine::Clock::now() + kPatience);
-  if (turn == nullptr) {
-    throw NotDurableYet("the data of job '" + id + "' is still being validated and saved");
+std::shared_ptr<void> Submissions::lock_id(const std::string& id) {
+  constexpr std::chrono::seconds kLockTimeout{3};
+  std::shared_ptr<void> guard = ids_.lock(id, TimePoint::clock::now() + kLockTimeout);
+  if (guard == nullptr) {
+    throw NotDurableYet(fmt::format("the data of job '{}' is still being validated and saved", id));
   }
-  return turn;
+  return guard;
 }
 
-std::shared_ptr<void> Submissions::await_turn_to_check_model(const JobSpecification& specification,
-                                                             const JobPriority& priority) {
-  constexpr std::uint64_t kLargeModel = 1U << 20U;
-  // Clients wait for 30 s, of which some go for the job to become durable.
-  constexpr std::chrono::seconds kPatience{20};
-  const PredictionPlan* const plan = specification.prediction();
-  if (plan == nullptr || plan->model.file.bytes < kLargeModel) {
-    return nullptr;
+JobAdded Submissions::admit(const std::string& id,
+                            const std::shared_ptr<const JobSpecification>& specification) {
+  if (const PredictionPlan* const plan = specification->prediction()) {
+    const std::shared_ptr<const ModelRegistry> registry = model_keeper_.registry();
+    const std::vector<const ModelVersion*> versions = registry->with_file(plan->model.file);
+    // Reading the file reports corruption now instead of failing the job later.
+    if (versions.empty() || !model_keeper_.file(plan->model.file)) {
+      throw Error(
+          ErrorCode::kNotFound,
+          fmt::format(
+              "the job's model, {}@{}, was not found", plan->model.model, plan->model.version));
+    }
+    check_model_matches(plan->model, *versions.front());
   }
-  std::shared_ptr<void> turn = model_checks_.await_turn(
-      plan->model.file.digest, FairLine::Clock::now() + kPatience, std::to_string(priority.level));
-  if (turn == nullptr) {
-    throw Error(ErrorCode::kUnavailable,
-                "too many jobs for this model are being submitted; try again");
-  }
-  return turn;
-}
-
-JobSubmission Submissions::admit(const std::string& id,
-                                 const std::shared_ptr<const JobSpecification>& specification) {
-  const BlobLoader load = [this](const BlobRef& input) {
+  return admit_job(id, specification, [this](const BlobRef& input) {
     static_cast<void>(scheduler_.lock_running());  // Reading gigabytes must not delay a shutdown.
     return blobs_.get(input);
-  };
-  if (!specification->prediction()) {
-    return admit_job(id, specification, load);
-  }
-  const BlobRef& ref = specification->prediction()->model.file;
-  const std::optional<Blob> file = model_keeper_.file(ref);
-  if (!file) {
-    throw Error(ErrorCode::kNotFound,
-                "the job's model, " + specification->prediction()->model.model + '@' +
-                    std::to_string(specification->prediction()->model.version) + ", was not found");
-  }
-  return admit_prediction(id, specification, *file, load);
+  });
 }
 
 std::vector<Digest> Submissions::unreadable(const std::vector<BlobRef>& refs) {
@@ -179,12 +181,12 @@ std::vector<Digest> Submissions::unreadable(const std::vector<BlobRef>& refs) {
 }
 
 void Submissions::check_job_limit() const {
-  // There may be more than that: it may have been lowered at the last start.
-  if (const std::size_t jobs = scheduler_->jobs().all().size() - scheduler_->jobs().ended().size();
-      jobs >= jobs_max_) {
+  if (const std::size_t jobs = scheduler_->unfinished_jobs(); jobs >= jobs_max_) {
     throw Error(ErrorCode::kUnavailable,
-                "the coordinator has reached its job limit: " + std::to_string(jobs) +
-                    " are unfinished, and its --max-jobs is " + std::to_string(jobs_max_));
+                fmt::format("the coordinator has reached its job limit: {} are unfinished, and its "
+                            "--max-jobs is {}",
+                            jobs,
+                            jobs_max_));
   }
 }
 

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "base/keyed_lines.h"
 #include "coordinator/service/blob_repository.h"
 #include "coordinator/service/durable_calls.h"
+#include "coordinator/service/keyed_mutex.h"
 #include "coordinator/service/model_keeper.h"
 #include "coordinator/service/shared_scheduler.h"
 #include "protocol/job_specification.h"
@@ -16,10 +16,10 @@
 
 namespace gradmill::coordinator {
 
-/// Thread-safe. A job is durable on return, or else as in DurableCalls.
+/// Thread-safe. See DurableCalls for `call` and for durability.
 class Submissions {
  public:
-  /// `jobs_max` may be there that have not ended. The others must outlive it.
+  /// `jobs_max` limits the unfinished jobs. The other arguments must outlive this object.
   Submissions(SharedScheduler& scheduler,
               DurableCalls& calls,
               BlobRepository& blobs,
@@ -31,47 +31,42 @@ class Submissions {
         model_keeper_(models),
         jobs_max_(jobs_max) {}
 
-  /// Queues the job and returns nothing, or returns the blobs that must be put first. The same id
-  /// with the same specification is the same job, already submitted. So is that of the same `call`,
-  /// as in DurableCalls, though it may have ended and be gone by now. Throws Error(kInvalidInput)
-  /// that names what is wrong, Error(kUnavailable) when stopping or when there are too many jobs,
-  /// Error(kFailed) when the store cannot take it.
+  /// Queues a job durably and returns an empty list, or returns the blobs to upload first.
+  /// Resubmitting an identical job, or retrying a `call`, has no effect.
+  ///
+  /// Throws Error(kInvalidInput), Error(kNotFound) for an unknown model or node,
+  /// Error(kUnavailable) at the job limit or during a shutdown, and the errors of the store.
   [[nodiscard]] std::vector<Digest> submit(const std::string& id,
                                            const JobSpecification& specification,
                                            const SubmitOptions& options = {},
                                            const std::string& call = {});
-  /// Whether submit() has taken the job by this call, for a caller who cannot make it again.
+  /// Returns whether `call` has already submitted the job, for retries that cannot rebuild its
+  /// specification.
   [[nodiscard]] bool has_taken(const std::string& id, const std::string& call);
 
  private:
-  /// With the scheduler's lock. Throws Error(kInvalidInput) if another job has the id.
+  /// Returns whether this job exists. Throws Error(kInvalidInput) if its id belongs to a different
+  /// job. Requires the lock.
   [[nodiscard]] bool has_job(const std::string& id,
                              const JobSpecification& specification,
                              const SubmitOptions& options) const;
-  /// See job_intake.h. Throws Error(kNotFound) if the model of a prediction job is not here.
-  [[nodiscard]] JobSubmission admit(const std::string& id,
-                                    const std::shared_ptr<const JobSpecification>& specification);
-  /// Throws Error(kUnavailable) if there are too many jobs for one more. Needs the lock.
+  /// Checks the job's model and data; see admit_job().
+  [[nodiscard]] JobAdded admit(const std::string& id,
+                               const std::shared_ptr<const JobSpecification>& specification);
+  /// Throws Error(kUnavailable) at the job limit. Requires the lock.
   void check_job_limit() const;
   /// Returns the blobs whose stored copy is missing or corrupt. Uploading them again repairs them.
   [[nodiscard]] std::vector<Digest> unreadable(const std::vector<BlobRef>& refs);
-  /// Tries for one id come one after the other: a client that had no answer in time would else have
-  /// the same work done twice, and give up on a job that is still to come. Throws NotDurableYet
-  /// after some seconds.
-  [[nodiscard]] std::shared_ptr<void> await_earlier_tries(const std::string& id);
-  /// Each prediction job decodes its model. Those of one large model do so one
-  /// after the other, priorities by turns, so that a crowd of them leaves memory and time to other
-  /// jobs. Null for other jobs. Throws Error(kUnavailable) if the wait is too long.
-  [[nodiscard]] std::shared_ptr<void> await_turn_to_check_model(
-      const JobSpecification& specification, const JobPriority& priority);
+  /// Serializes the submissions of one id, so that a retry after a timeout does not validate the
+  /// data a second time. Throws NotDurableYet after a few seconds.
+  [[nodiscard]] std::shared_ptr<void> lock_id(const std::string& id);
 
   SharedScheduler& scheduler_;
   DurableCalls& calls_;
   BlobRepository& blobs_;
   ModelKeeper& model_keeper_;
   const std::uint32_t jobs_max_;
-  KeyedLines<std::string> tries_;  // by id of the job
-  KeyedLines<Digest> model_checks_;
+  KeyedMutex<std::string> ids_;
 };
 
 }  // namespace gradmill::coordinator

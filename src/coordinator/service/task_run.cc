@@ -1,299 +1,273 @@
 #include "coordinator/service/task_run.h"
 
-#include <algorithm>
 #include <chrono>
-#include <thread>
+#include <stdexcept>
+#include <utility>
 
+#include <fmt/format.h>
+
+#include "base/checksum.h"
 #include "base/error.h"
-#include "coordinator/core/round/result_check.h"
-#include "coordinator/service/batch_rows.h"
-#include "formats/shard_blob.h"
 
 namespace gradmill::coordinator {
 namespace {
 
-constexpr std::chrono::milliseconds kWait{1000};
-// A call holds the room of its message at the node until it is answered. There is room for offers
-// of this size in all slots; of a larger one, a call of its own waits for the result.
-constexpr std::uint64_t kWaitingBytesMax = 256 << 10;
-// A node that still lacks blobs after so many deliveries is at fault.
-constexpr int kDeliveriesMax = 3;
-// So many blobs are known to be with a node; others are sent once more.
-constexpr std::size_t kSentKept = 64;
+/// Ends an attempt early.
+struct AttemptError : std::runtime_error {
+  AttemptError(AttemptStatus cause, const std::string& message)
+      : std::runtime_error(message), status(cause) {}
 
-/// The state of one run.
-class TaskRun {
+  AttemptStatus status;
+};
+
+class AttemptDriver {
  public:
-  TaskRun(NodeLink& link, const TaskOffer& offer, SentBlobs& sent, const TaskRunHooks& hooks)
-      : link_(link), offer_(offer), sent_(sent), hooks_(hooks) {}
+  AttemptDriver(NodeLink& link,
+                const StartAttempt& attempt,
+                UploadTracker& uploads,
+                const AttemptHooks& hooks)
+      : link_(link),
+        task_(*attempt.task),
+        uploads_(uploads),
+        hooks_(hooks),
+        request_(attempt.request),
+        confirm_start_(attempt.confirm_start),
+        poll_interval_(request_.input.is_resumable() ? kFitPollInterval : kTaskPollInterval) {}
 
-  TaskOutcome run() {
-    if (offer_.rows && !load_shard()) {
-      return TaskLost{LossReason::kCancelled, std::nullopt};
+  AttemptOutcome run() {
+    if (task_.prepare) {
+      read_input([&] { task_.prepare(request_.input, hooks_.load); });
     }
-    TaskAnswer answer = send_offer();
+    const BlobRef& weights = request_.input.weights.ref;
+    inline_weights_ = weights.bytes <= kInlineBytesMax && uploads_.mark_inlined(weights.digest);
+    TaskResponse response = start();
     for (;;) {
-      if (answer.task != offer_.id) {
-        return TaskFailed{LossReason::kInvalidResult, "responded for the wrong task attempt"};
+      if (response.task != request_.id) {
+        return {AttemptStatus::kInvalidResult, "responded for the wrong task attempt"};
       }
-      switch (answer.state) {
-        case TaskState::kRunning:
-          hooks_.accepted();
-          if (!hooks_.wanted()) {
-            return cancel();
-          }
-          answer = link_.poll_task(offer_.id, kWait);
-          break;
+      switch (response.state) {
         case TaskState::kMissing:
-          hooks_.taken();
-          try {
-            if (!deliver(answer)) {
-              return cancel();
-            }
-          } catch (const BlobTooLarge& error) {
-            link_.cancel_task(offer_.id);  // Else the node keeps its room for what never comes.
-            return TaskFailed{LossReason::kTooLarge, error.what()};
-          } catch (const PeerOutOfMemory&) {
-            // A failure, as when it has none to compute: a lost call would be tried for ever.
-            link_.cancel_task(offer_.id);
-            return TaskFailed{LossReason::kNodeError, "out of memory"};
-          }
-          answer = send_offer();
+          upload(response.missing);
+          response = start();
+          break;
+        case TaskState::kRunning:
+          hooks_.on_running(std::move(response.result.progress));
+          response = poll();
           break;
         case TaskState::kDone:
-          return finish(answer);
-        case TaskState::kRefused:
-          return TaskRefused{};
+          return {.status = AttemptStatus::kDone, .result = fetch_result(response)};
+        case TaskState::kYielded:
+          return {.status = AttemptStatus::kYielded, .result = fetch_result(response)};
         case TaskState::kFailed:
-          return TaskFailed{answer.too_large ? LossReason::kTooLarge : LossReason::kNodeError,
-                            answer.message};
+          return {response.too_large ? AttemptStatus::kTooLarge : AttemptStatus::kNodeError,
+                  response.message};
         case TaskState::kDiverged:
-          return offer_.rows ? TaskOutcome(TaskFailed{LossReason::kInvalidResult,
-                                                      "reported divergence for a prediction task"})
-                             : TaskDiverged{};
+          if (request_.input.operation == Operation::kPredict) {
+            return {AttemptStatus::kInvalidResult, "reported divergence for a prediction task"};
+          }
+          return {AttemptStatus::kDiverged};
+        case TaskState::kRefused:
+          return {AttemptStatus::kRefused};
         case TaskState::kBusy:
-          return TaskLost{answer.works_for_others ? LossReason::kWorksForOthers : LossReason::kBusy,
-                          std::nullopt};
+          return {AttemptStatus::kBusy};
         case TaskState::kCancelled:
-          return TaskLost{LossReason::kCancelled, std::nullopt};
+          return {AttemptStatus::kCancelled};
         case TaskState::kNotFound:
-          return TaskLost{LossReason::kNotFound, std::nullopt};
+          return {AttemptStatus::kNotFound};
       }
     }
   }
 
  private:
-  TaskOutcome cancel() {
-    link_.cancel_task(offer_.id);
-    return TaskLost{LossReason::kCancelled, std::nullopt};
-  }
+  static constexpr std::chrono::milliseconds kTaskPollInterval{1000};
+  static constexpr std::chrono::milliseconds kFitPollInterval{200};  // Bounds the yield latency.
 
-  TaskAnswer send_offer() {
-    const BlobRef& weights = offer_.weights.ref;
-    Enclosure enclosed;
-    enclosed.weights = weights.bytes <= kInlineBytesMax && sent_.mark(weights.digest);
-    if (offer_.rows) {
-      enclosed.rows = rows_of(shard(), *offer_.rows);
+  /// Runs `read`, whose errors are not the node's fault.
+  static void read_input(const std::function<void()>& read) {
+    try {
+      read();
+    } catch (const Error& error) {
+      const bool is_transient = error.code() == ErrorCode::kUnavailable;
+      throw AttemptError(is_transient ? AttemptStatus::kUnavailable : AttemptStatus::kInputLost,
+                         error.what());
     }
-    const std::uint64_t bytes =
-        (enclosed.weights ? weights.bytes : 0) + (enclosed.rows ? enclosed.rows->values.size() : 0);
-    // A prompt one is known to have begun whatever becomes of its node.
-    const bool is_answered_at_once = offer_.prompt || bytes > kWaitingBytesMax;
-    const std::chrono::milliseconds wait =
-        is_answered_at_once ? std::chrono::milliseconds(0) : kWait;
-    offered_at_ = std::chrono::steady_clock::now();
-    return link_.run_task(offer_, enclosed, wait);
   }
 
-  /// Sends what the node lacks; false if the job has ended meanwhile.
-  bool deliver(const TaskAnswer& answer) {
-    if (++deliveries_ > kDeliveriesMax) {
+  [[nodiscard]] Blob with_bytes(Blob blob) const {
+    if (blob.bytes == nullptr) {
+      read_input([&] { blob = hooks_.load(blob.ref); });
+    }
+    return blob;
+  }
+
+  void throw_if_cancelled() {
+    if (hooks_.intent() == AttemptIntent::kCancel) {
+      link_.cancel_task(request_.id);
+      throw AttemptError(AttemptStatus::kCancelled, "");
+    }
+  }
+
+  TaskResponse start() {
+    // A call counts against the node's message budget until it returns, so large calls do not wait.
+    constexpr std::uint64_t kWaitingCallBytesMax = 256 << 10;
+    TaskRequest request = request_;
+    TaskInput& input = request.input;
+    std::uint64_t bytes = input.batch ? input.batch->values.size() : 0;
+    if (inline_weights_) {
+      input.weights = with_bytes(input.weights);
+      bytes += input.weights.ref.bytes;
+    } else {
+      input.weights.bytes.reset();
+    }
+    if (input.checkpoint && input.checkpoint->ref.bytes <= kInlineBytesMax) {
+      bytes += input.checkpoint->ref.bytes;
+    }
+    upload_sequence_ = uploads_.sequence();
+    const bool waits = !confirm_start_ && bytes <= kWaitingCallBytesMax;
+    return link_.run_task(request, waits ? poll_interval_ : std::chrono::milliseconds(0));
+  }
+
+  /// Reconnects if the connection breaks. A long attempt needs hundreds of polls, so it would
+  /// otherwise never finish on a lossy network. A call that times out is not retried.
+  TaskResponse poll() {
+    constexpr int kTriesMax = 10;
+    constexpr std::chrono::seconds kTimedOutAfter{3};
+    for (int tries = 1;; ++tries) {
+      throw_if_cancelled();
+      const TimePoint sent_at = TimePoint::clock::now();
+      try {
+        TaskResponse response =
+            link_.poll_task(request_.id, hooks_.intent() == AttemptIntent::kYield, poll_interval_);
+        if (tries > 1 && response.state == TaskState::kNotFound) {  // The node may have restarted.
+          throw AttemptError(AttemptStatus::kConnectionLost, "lost the task with the connection");
+        }
+        return response;
+      } catch (const ConnectionRefused&) {
+        throw;
+      } catch (const Error& error) {
+        if (error.code() != ErrorCode::kUnreachable || tries == kTriesMax ||
+            TimePoint::clock::now() - sent_at >= kTimedOutAfter) {
+          throw;
+        }
+      }
+    }
+  }
+
+  void upload(const std::vector<Digest>& missing) {
+    constexpr int kUploadPassesMax = 3;
+    if (++upload_passes_ > kUploadPassesMax) {
       throw Error(ErrorCode::kFailed, "still reports blobs as missing after receiving them");
     }
-    for (const Digest& digest : answer.missing) {
-      if (!hooks_.wanted()) {
-        return false;
-      }
-      const bool weights = digest == offer_.weights.ref.digest;
-      if (weights && offer_.weights.ref.bytes <= kInlineBytesMax) {
-        sent_.forget(digest);  // They go along with the offer.
-        continue;
-      }
-      if (!weights && digest != offer_.shard.digest) {
-        throw Error(ErrorCode::kFailed, "requested a blob that does not belong to its task");
-      }
-      if (!weights && !load_shard()) {
-        return false;
-      }
-      const Blob& blob = weights ? offer_.weights : shard_;
-      if (!sent_.put(digest, offered_at_, [&] { return put_if_wanted(blob); })) {
-        return false;
+    inline_weights_ = false;
+    for (const Digest& digest : missing) {
+      const Blob blob = input_with(digest);
+      if (blob.ref == request_.input.weights.ref && blob.ref.bytes <= kInlineBytesMax) {
+        inline_weights_ = true;
+      } else {
+        uploads_.upload(digest, upload_sequence_, [&] { send(blob); });
       }
     }
-    return true;
+    throw_if_cancelled();
   }
 
-  bool put_if_wanted(const Blob& blob) {
-    if (!hooks_.wanted()) {  // It may have waited long for its turn.
-      return false;
+  [[nodiscard]] Blob input_with(const Digest& digest) const {
+    const TaskInput& input = request_.input;
+    if (digest == input.weights.ref.digest) {
+      return input.weights;
     }
-    link_.put_blob(blob);
-    return true;
+    if (input.checkpoint && digest == input.checkpoint->ref.digest) {
+      return *input.checkpoint;
+    }
+    if (input.operation != Operation::kPredict && digest == input.shard.digest) {
+      return {input.shard, nullptr};
+    }
+    throw Error(ErrorCode::kFailed, "requested a blob that does not belong to its task");
   }
 
-  /// The delta; nothing if its bytes are not those of its name.
-  std::optional<Blob> fetch(const TaskAnswer& answer) {
-    if (answer.delta_bytes != nullptr) {
-      return Blob{{{}, answer.delta_bytes->size()}, answer.delta_bytes};
-    }
+  void send(const Blob& blob) {
+    throw_if_cancelled();
     try {
-      return link_.get_blob(answer.delta);
-    } catch (const Error& error) {
-      if (error.code() != ErrorCode::kInvalidInput) {
-        throw;
-      }
-      sent_.clear();
-      return std::nullopt;
+      link_.put_blob(with_bytes(blob));
+    } catch (const BlobTooLarge& error) {
+      throw AttemptError(AttemptStatus::kTooLarge, error.what());
+    } catch (const PeerOutOfMemory&) {  // May be permanent, so it must use up the retry budget.
+      throw AttemptError(AttemptStatus::kNodeError, "out of memory");
     }
   }
 
-  TaskOutcome finish(const TaskAnswer& answer) {
-    // Checked before anything is fetched: a hostile size costs no memory.
-    if (const std::optional<std::string> defect = defect_of_size(answer, offer_)) {
-      return TaskFailed{LossReason::kInvalidResult, *defect};
+  TaskResult fetch_result(const TaskResponse& response) {
+    TaskResult result = response.result;
+    std::string defect;
+    if (response.weights != request_.input.weights.ref.digest) {
+      defect = "started from the wrong weights";
+    } else if (result.output.ref.bytes > task_.output_bytes_max) {  // Before it costs memory.
+      defect = fmt::format("sent a result of {} bytes; the task's limit is {}",
+                           result.output.ref.bytes,
+                           task_.output_bytes_max);
+    } else if (!fetch_output(result.output, response.output_checksum)) {
+      defect = "sent a delta that does not match its checksum";
+    } else {
+      defect = job::check_result(task_, response.state, result);
     }
-    const std::optional<Blob> fetched = fetch(answer);
-    if (!fetched) {
-      return TaskFailed{LossReason::kInvalidResult,
-                        "sent a delta that does not match its checksum"};
-    }
-    const Blob& delta = *fetched;
-    if (const std::optional<std::string> defect = defect_of(answer, delta, offer_)) {
-      return TaskFailed{LossReason::kInvalidResult, *defect};
-    }
-    TaskResult result{.delta = delta,
-                      .loss = answer.loss,
-                      .epochs = answer.epochs,
-                      .compute_seconds = answer.compute_seconds,
-                      .delay_seconds = answer.delay_seconds};
-    if (offer_.job->is_ensemble() && delta.ref.digest == Digest{}) {
-      result.delta.ref.digest = sha256(*delta.bytes);  // The store addresses members by digest.
-    }
-    if (offer_.rows) {
-      apply_labels(shard(), *offer_.rows, offer_.job->prediction()->model, result);
+    if (!defect.empty()) {
+      throw AttemptError(AttemptStatus::kInvalidResult, defect);
     }
     return result;
   }
 
-  /// Loads the task's shard, waiting out an outage of the store, which is not the node's fault.
-  /// Returns false if the task should be abandoned.
-  bool load_shard() {
-    constexpr std::chrono::milliseconds kRetryDelay{200};
-    while (shard_.bytes == nullptr) {
-      try {
-        shard_ = hooks_.load_shard();
-      } catch (const Error& error) {
-        if (error.code() != ErrorCode::kUnavailable || !hooks_.wanted()) {
-          return false;
-        }
-        hooks_.taken();  // The wait must not count towards the capacity timeout.
-        std::this_thread::sleep_for(kRetryDelay);
-      }
+  /// Downloads the output unless it came inline. Returns whether it is intact.
+  bool fetch_output(Blob& output, std::uint64_t inline_checksum) {
+    if (output.bytes != nullptr) {
+      output.ref.digest = {};  // An unverified digest must not reach the store.
+      return output.bytes->size() == output.ref.bytes && checksum(*output.bytes) == inline_checksum;
     }
-    return true;
+    try {
+      output = link_.get_blob(output.ref);
+      return true;
+    } catch (const Error& error) {
+      if (error.code() != ErrorCode::kInvalidInput) {
+        throw;
+      }
+      return false;
+    }
   }
 
-  /// The shard of a prediction task.
-  [[nodiscard]] formats::ShardView shard() const { return formats::view_shard(*shard_.bytes); }
-
   NodeLink& link_;
-  const TaskOffer& offer_;
-  Blob shard_;
-  SentBlobs& sent_;
-  const TaskRunHooks& hooks_;
-  SentBlobs::TimePoint offered_at_{};  // last
-  int deliveries_ = 0;
+  const job::Task& task_;
+  UploadTracker& uploads_;
+  const AttemptHooks& hooks_;
+  TaskRequest request_;
+  const bool confirm_start_;
+  const std::chrono::milliseconds poll_interval_;
+  bool inline_weights_ = false;
+  std::uint64_t upload_sequence_ = 0;  // At the latest start().
+  int upload_passes_ = 0;
 };
 
 }  // namespace
 
-bool SentBlobs::put(const Digest& digest, TimePoint asked_at, const std::function<bool()>& send) {
-  {
-    std::unique_lock lock(mutex_);
-    put_ended_.wait(lock, [&] { return !under_way_.contains(digest); });
-    if (const auto put = put_at_.find(digest); put != put_at_.end() && put->second > asked_at) {
-      return true;
-    }
-    under_way_.insert(digest);
-  }
-  bool is_sent = false;
+AttemptOutcome run_attempt(NodeLink& link,
+                           const StartAttempt& attempt,
+                           UploadTracker& uploads,
+                           const AttemptHooks& hooks) {
   try {
-    is_sent = send();
-    if (is_sent) {
-      note_put(digest);
-    }
-  } catch (...) {
-    end_put(digest);
-    throw;
-  }
-  end_put(digest);
-  return is_sent;
-}
-
-void SentBlobs::note_put(const Digest& digest) {
-  const std::lock_guard lock(mutex_);
-  if (put_at_.size() >= kSentKept) {
-    put_at_.erase(
-        std::ranges::min_element(put_at_, {}, [](const auto& put) { return put.second; }));
-  }
-  put_at_[digest] = std::chrono::steady_clock::now();
-}
-
-void SentBlobs::end_put(const Digest& digest) {
-  const std::lock_guard lock(mutex_);
-  under_way_.erase(digest);
-  put_ended_.notify_all();
-}
-
-bool SentBlobs::mark(const Digest& digest) {
-  const std::lock_guard lock(mutex_);
-  if (sent_.size() >= kSentKept && !sent_.contains(digest)) {
-    sent_.clear();
-  }
-  return sent_.insert(digest).second;
-}
-
-void SentBlobs::forget(const Digest& digest) {
-  const std::lock_guard lock(mutex_);
-  sent_.erase(digest);
-}
-
-void SentBlobs::clear() {
-  const std::lock_guard lock(mutex_);
-  sent_.clear();
-}
-
-TaskOutcome run_task(NodeLink& link,
-                     const TaskOffer& offer,
-                     SentBlobs& sent,
-                     const TaskRunHooks& hooks) {
-  try {
-    return TaskRun(link, offer, sent, hooks).run();
+    return AttemptDriver(link, attempt, uploads, hooks).run();
+  } catch (const AttemptError& error) {
+    return {error.status, error.what()};
   } catch (const std::exception&) {
-    sent.clear();
-    return loss_by_exception();
+    return outcome_of_link_error();
   }
 }
 
-TaskLost loss_by_exception() {
+AttemptOutcome outcome_of_link_error() {
   try {
     throw;
-  } catch (const OutOfResources&) {
-    return {LossReason::kOutOfMemory, std::nullopt};
+  } catch (const OutOfResources& error) {
+    return {AttemptStatus::kUnavailable, error.what()};
   } catch (const Error& error) {
-    return {LossReason::kConnectionLost, error.what()};
-  } catch (const std::exception&) {  // No thread, descriptor or memory left here.
-    return {LossReason::kOutOfMemory, std::nullopt};
+    return {AttemptStatus::kConnectionLost, error.what()};
+  } catch (const std::exception&) {  // This process lacks memory, threads or file descriptors.
+    return {AttemptStatus::kUnavailable, message_for_peers()};
   }
 }
 

@@ -1,24 +1,23 @@
-// Who wants to know what becomes of tasks and jobs, for timelines and metrics.
+// Observes attempts and records, for statistics, timelines and metrics.
 #pragma once
 
 #include <string_view>
 
-#include "base/address.h"
-#include "coordinator/core/record.h"
-#include "coordinator/core/round/round.h"
-#include "coordinator/service/task_run.h"
+#include "coordinator/scheduler/action.h"
 
 namespace gradmill::coordinator {
 
-/// Called under the coordinator's lock: must be short, and must not call back.
+/// Called under the scheduler's lock, so methods must be quick and must not call back.
 class WorkListener {
  public:
   virtual ~WorkListener() = default;
-  /// The task, which could go to a node since `ready_at`, goes to this one now.
-  virtual void offered(const TaskId& /*task*/, const Address& /*node*/, TimePoint /*ready_at*/) {}
-  /// Follows each offer, once.
-  virtual void answered(const TaskId& task, const Address& node, const TaskOutcome& outcome) = 0;
-  /// The record is on its way to the store. `kind` is that of its job; empty if it has none.
+
+  virtual void attempt_started(const StartAttempt& /*attempt*/, const Address& /*node*/) {}
+  /// Follows each attempt_started() exactly once.
+  virtual void attempt_ended(const TaskId& task,
+                             const Address& node,
+                             const AttemptOutcome& outcome) = 0;
+  /// Reports a record that is about to be saved. `kind` is its job's kind, if it has a job.
   virtual void recorded(const Record& record, std::string_view kind) = 0;
 };
 

@@ -2,6 +2,8 @@
 
 #include <array>
 
+#include <fmt/core.h>
+
 #include "coordinator/store/sql/postgresql.h"
 #include "coordinator/store/sql/schema.h"
 #include "coordinator/store/sql/sqlite.h"
@@ -45,11 +47,12 @@ class BackendOpener {
     }
     std::unique_ptr<blob::BlobStore> objects = has_marker_ ? open_objects() : create();
     if (objects == nullptr || !objects->has(marker_key())) {
-      throw invalid_input("the blob store " + blob_location_ + " does not belong to " +
-                          name_.text() +
-                          "; give every coordinator the --blobs that the store was created with, "
-                          "or restore a backup into a new " +
-                          name_.option);
+      throw invalid_input(
+          fmt::format("the blob store {} does not belong to {}; give every coordinator the --blobs "
+                      "that the store was created with, or restore a backup into a new {}",
+                      blob_location_,
+                      name_.text(),
+                      name_.option));
     }
     migrate(*database_->unfenced_writer());
     if (uses_directory()) {
@@ -98,11 +101,12 @@ class BackendOpener {
     inspect_database();  // Another coordinator may just have created the store.
     for (const blob::ObjectInfo& marker : markers) {
       if (marker.key != marker_key()) {
-        throw invalid_input("the blob store " + blob_location_ +
-                            " belongs to a database that is missing or was not given; check " +
-                            name_.option + ", or use a new " +
-                            (location_.blobs.empty() ? "--state-dir" : "--blobs") +
-                            " and restore a backup if the database is lost");
+        throw invalid_input(
+            fmt::format("the blob store {} belongs to a database that is missing or was not given; "
+                        "check {}, or use a new {} and restore a backup if the database is lost",
+                        blob_location_,
+                        name_.option,
+                        location_.blobs.empty() ? "--state-dir" : "--blobs"));
       }
     }
   }

@@ -4,7 +4,7 @@
 #include <map>
 #include <utility>
 
-#include <spdlog/fmt/fmt.h>
+#include <fmt/core.h>
 
 #include "base/event_log.h"
 #include "base/number.h"

@@ -16,13 +16,12 @@ namespace gradmill::coordinator::storage {
 namespace owner {
 
 inline constexpr const char* kInput = "input/";
-inline constexpr const char* kCheckpoint = "checkpoint/";
-inline constexpr const char* kFit = "fit/";
-inline constexpr const char* kPrediction = "prediction/";
+inline constexpr const char* kEntry = "entry/";
+inline constexpr const char* kOutput = "output/";
 inline constexpr const char* kModel = "model/";
 inline constexpr const char* kFile = "file/";
 
-inline constexpr std::array kOfJobs = {kInput, kCheckpoint, kFit, kPrediction};
+inline constexpr std::array kOfJobs = {kInput, kEntry, kOutput};
 
 }  // namespace owner
 
@@ -39,14 +38,15 @@ inline void add_references(SqlConnection& sql,
   schema::kBlobRefs.put_all(sql, rows);
 }
 
-/// Removes an owner's references whose numbers are below `end`, and returns their digests.
+/// Removes an owner's references whose numbers are in [first, last], and returns their digests.
 [[nodiscard]] inline HexDigests take_references(SqlConnection& sql,
                                                 const std::string& owner_name,
-                                                std::int64_t end = DocumentTable::kUnbounded) {
+                                                std::int64_t first = 0,
+                                                std::int64_t last = DocumentTable::kUnbounded) {
   HexDigests digests;
-  for (const SqlRow& row :
-       sql.query("DELETE FROM blob_refs WHERE name = $1 AND number < $2 RETURNING content",
-                 {owner_name, end})) {
+  for (const SqlRow& row : sql.query(
+           "DELETE FROM blob_refs WHERE name = $1 AND number BETWEEN $2 AND $3 RETURNING content",
+           {owner_name, first, last})) {
     digests.insert(row[0].string());
   }
   return digests;

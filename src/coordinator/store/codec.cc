@@ -191,7 +191,7 @@ T Codec<T>::decode(std::string_view text) {
     T value{};
     JsonMapping::read(nlohmann::json::parse(text), value);
     if constexpr (std::same_as<T, JobAdded>) {
-      require_valid(value.specification != nullptr, "job");
+      require_valid(value.definition.specification != nullptr, "job");
     }
     return value;
   } catch (const nlohmann::json::exception& error) {
@@ -202,14 +202,14 @@ T Codec<T>::decode(std::string_view text) {
   throw Error(ErrorCode::kFailed, "a stored record is corrupt (" + cause + "); restore a backup");
 }
 
+template struct Codec<BlobRef>;
 template struct Codec<FileVersion>;
-template struct Codec<FinishedFit>;
+template struct Codec<job::Entry>;
 template struct Codec<JobAdded>;
 template struct Codec<JobEvent>;
 template struct Codec<JobProgress>;
 template struct Codec<ModelAliases>;
 template struct Codec<ModelVersion>;
-template struct Codec<PredictedRange>;
 template struct Codec<RoundReport>;
 template struct Codec<StoredNode>;
 template struct Codec<std::vector<FileExtent>>;

@@ -2,32 +2,24 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/error.h"
-#include "coordinator/core/record.h"
 #include "coordinator/ports/file_store.h"
+#include "coordinator/scheduler/record.h"
 
 namespace gradmill::coordinator::storage {
 
 /// The part of a job that changes after submission. See StoredJob for most fields.
 struct JobProgress {
   JobState state = JobState::kPending;
-  std::uint64_t place = 0;
   EndReason end;
   std::int64_t ended_ms = 0;
-  Checkpoint checkpoint;
-  /// The two vectors of Checkpoint::server, if the job has not ended and they are not empty.
-  std::optional<Blob> first_moment;
-  std::optional<Blob> second_moment;
-  std::optional<double> validation_error;
-  std::map<std::string, NodeTally> tallies;
-  std::uint64_t predicted_rows = 0;
-  std::uint32_t batch_rows = 0;
+  job::Summary summary;
+  NodeTallies tallies;
   std::optional<QueryStatistics> statistics;
   bool result_taken = false;
 };

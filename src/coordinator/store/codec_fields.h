@@ -61,6 +61,9 @@ auto as_tuple(MaybeConst<AliasMove> auto& move) {
 auto as_tuple(MaybeConst<DurationStatistics> auto& time) {
   return std::tie(time.mean, time.sd, time.p50, time.p90, time.p95, time.p99);
 }
+auto as_tuple(MaybeConst<ml::EpochMetrics> auto& point) {
+  return std::tie(point.epoch, point.training_loss, point.validation_error);
+}
 auto as_tuple(MaybeConst<TaskReport> auto& task) {
   return std::tie(task.shard,
                   task.node,
@@ -69,7 +72,8 @@ auto as_tuple(MaybeConst<TaskReport> auto& task) {
                   task.wait,
                   task.epochs,
                   task.loss,
-                  task.offers);
+                  task.attempts,
+                  task.curve);
 }
 
 // All other values are stored as JSON objects. The keys must never change.
@@ -125,23 +129,34 @@ void visit_fields(MaybeConst<PredictionPlan> auto& plan, const auto& field) {
 
 void visit_fields(MaybeConst<JobAdded> auto& job, const auto& field) {
   field("job", job.job);
-  field("specification", job.specification);
-  field("shard_rows", job.shard_rows);
+  field("specification", job.definition.specification);
+  field("shard_rows", job.definition.shard_rows);
   field("submitted_ms", job.submitted_ms);
-  field("priority", job.priority.level);
-  field("weight", job.priority.weight);
-  field("model", job.model);
-  field("inputs", job.inputs);
+  field("priority", job.options.priority.level);
+  field("weight", job.options.priority.weight);
+  field("model", job.options.model);
+  field("inputs", job.options.inputs);
+  field("nodes", job.options.nodes);
 }
 
-void visit_fields(MaybeConst<Checkpoint> auto& checkpoint, const auto& field) {
-  field("round", checkpoint.round);
-  field("weights", checkpoint.weights);
-  field("best_round", checkpoint.best_round);
-  field("best_error", checkpoint.best_error);
-  field("best_weights", checkpoint.best_weights);
-  field("exact", checkpoint.exact);
-  field("rows_left_out", checkpoint.rows_left_out);
+void visit_fields(MaybeConst<job::Summary> auto& summary, const auto& field) {
+  field("kind", summary.kind);
+  field("round", summary.round);
+  field("rounds", summary.rounds);
+  field("best_round", summary.best_round);
+  field("validation_error", summary.validation_error);
+  field("exact", summary.exact);
+  field("rows", summary.rows);
+  field("rows_done", summary.rows_done);
+  field("wrong", summary.wrong);
+  field("unlabelled", summary.unlabelled);
+  field("batch_rows", summary.batch_rows);
+}
+
+void visit_fields(MaybeConst<job::Entry> auto& entry, const auto& field) {
+  field("document", entry.document);
+  field("blobs", entry.blobs);
+  field("recomputable", entry.recomputable);
 }
 
 void visit_fields(MaybeConst<QueryStatistics> auto& statistics, const auto& field) {
@@ -155,17 +170,11 @@ void visit_fields(MaybeConst<QueryStatistics> auto& statistics, const auto& fiel
 
 void visit_fields(MaybeConst<JobProgress> auto& progress, const auto& field) {
   field("state", progress.state);
-  field("queue_position", progress.place);
   field("reason", progress.end.reason);
   field("message", progress.end.message);
   field("ended_ms", progress.ended_ms);
-  field("checkpoint", progress.checkpoint);
-  field("first_moment", progress.first_moment);
-  field("second_moment", progress.second_moment);
-  field("validation_error", progress.validation_error);
+  field("summary", progress.summary);
   field("nodes", progress.tallies);
-  field("predicted_rows", progress.predicted_rows);
-  field("batch_rows", progress.batch_rows);
   field("statistics", progress.statistics);
   field("result_taken", progress.result_taken);
 }
@@ -177,19 +186,6 @@ void visit_fields(MaybeConst<RoundReport> auto& report, const auto& field) {
   field("aggregate", report.aggregate);
   field("validate", report.validate);
   field("missing", report.missing);
-}
-
-void visit_fields(MaybeConst<FinishedFit> auto& fit, const auto& field) {
-  field("task", fit.task);
-  field("result", fit.result);
-}
-
-void visit_fields(MaybeConst<PredictedRange> auto& range, const auto& field) {
-  field("first_row", range.first_row);
-  field("rows", range.rows);
-  field("wrong", range.wrong);
-  field("unlabelled", range.unlabelled);
-  field("predictions", range.predictions);
 }
 
 void visit_fields(MaybeConst<JobEvent> auto& event, const auto& field) {

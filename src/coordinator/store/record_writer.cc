@@ -1,120 +1,37 @@
 #include "coordinator/store/record_writer.h"
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <variant>
 
+#include "base/check.h"
 #include "coordinator/store/blob_refs.h"
 #include "coordinator/store/codec.h"
+#include "coordinator/store/folded_commits.h"
 
 namespace gradmill::coordinator::storage {
 namespace {
 
-/// The last checkpoint of a job in a batch. Earlier ones are never written.
-struct FinalCheckpoint {
-  const RoundFinished* record = nullptr;
-  std::optional<Blob> first_moment{};
-  std::optional<Blob> second_moment{};
-};
-
-std::optional<Blob> moment_blob(const std::vector<double>& values) {
-  if (values.empty()) {
-    return std::nullopt;
-  }
-  return make_blob({reinterpret_cast<const char*>(values.data()), values.size() * sizeof(double)});
-}
-
-std::vector<Blob> checkpoint_blobs(const Checkpoint& checkpoint,
-                                   const std::optional<Blob>& first_moment,
-                                   const std::optional<Blob>& second_moment) {
-  std::vector<Blob> blobs = {checkpoint.weights};
-  if (checkpoint.best_round > 0) {
-    blobs.push_back(checkpoint.best_weights);
-  }
-  for (const std::optional<Blob>& moment : {first_moment, second_moment}) {
-    if (moment) {
-      blobs.push_back(*moment);
-    }
-  }
-  return blobs;
-}
-
-/// Selects the blobs of a batch that no later record in the batch supersedes.
-class BatchPlan {
- public:
-  explicit BatchPlan(std::span<const Record> records) {
-    for (auto record = records.rbegin(); record != records.rend(); ++record) {
-      std::visit([this](const auto& alternative) { this->add(alternative); }, *record);
-    }
-  }
-
-  std::vector<Blob> blobs;
-  std::map<std::string, FinalCheckpoint> checkpoints;  ///< By job.
-  HexDigests skipped;  ///< Large superseded blobs, which the caller may have stored in advance.
-
- private:
-  void add(const auto& /*record without blobs*/) {}
-  void add(const RowsPredicted& record) { blobs.push_back(record.range.predictions); }
-  void add(const ModelAdded& record) { blobs.push_back(record.file); }
-
-  void add(const JobAdded& record) {
-    blobs.insert(blobs.end(), record.blobs.begin(), record.blobs.end());
-    keep_if(!checkpoints.contains(record.job), record.weights);
-  }
-
-  void add(const StateChanged& record) {
-    if (has_ended(record.state)) {
-      ended_.insert(record.job);
-    }
-  }
-
-  void add(const RoundFinished& record) {
-    const auto [entry, is_final] = checkpoints.try_emplace(record.job);
-    FinalCheckpoint& last = entry->second;
-    if (!is_final) {
-      keep_if(false, record.checkpoint.weights);
-      return;
-    }
-    last.record = &record;
-    if (!ended_.contains(record.job)) {
-      last.first_moment = moment_blob(record.checkpoint.server->first);
-      last.second_moment = moment_blob(record.checkpoint.server->second);
-    }
-    const auto parts = checkpoint_blobs(record.checkpoint, last.first_moment, last.second_moment);
-    blobs.insert(blobs.end(), parts.begin(), parts.end());
-  }
-
-  void add(const FitFinished& record) {
-    const auto later = checkpoints.find(record.job);
-    const bool is_merged = later != checkpoints.end() &&
-                           record.fit.task.shard < later->second.record->checkpoint.round;
-    keep_if(!is_merged && !ended_.contains(record.job), record.fit.result);
-  }
-
-  void keep_if(bool is_needed, const Blob& candidate) {
-    if (is_needed) {
-      blobs.push_back(candidate);
-    } else if (candidate.ref.bytes > kInlineBlobBytes) {
-      skipped.insert(candidate.ref.digest.hex());
-    }
-  }
-
-  std::set<std::string> ended_;
-};
+/// Each entry has this many consecutive numbers for its references in `blob_refs`.
+constexpr auto kRefsPerEntry = static_cast<std::int64_t>(job::kEntryBlobsMax);
 
 /// Applies one batch in a write transaction. Applying a batch twice has the same result as once.
 class RecordWriter {
  public:
-  RecordWriter(SqlConnection& sql, const BatchPlan& plan)
-      : sql_(sql), plan_(plan), superseded_(plan.skipped) {}
+  RecordWriter(SqlConnection& sql, const FoldedCommits& commits)
+      : sql_(sql), commits_(commits), superseded_(commits.large) {}
 
   /// Returns the superseded blobs.
   HexDigests write(std::span<const Record> records) && {
     for (const Record& record : records) {
       std::visit([this](const auto& alternative) { this->dispatch(alternative); }, record);
     }
-    for (const auto& [id, job] : jobs_) {
+    for (auto& [id, job] : jobs_) {
       flush(id, job);
+    }
+    for (const Blob& kept : commits_.blobs) {
+      superseded_.erase(kept.ref.digest.hex());
     }
     return std::move(superseded_);
   }
@@ -123,7 +40,7 @@ class RecordWriter {
   /// The changes to one job, which are buffered to save round trips to the database.
   struct JobUpdate {
     JobProgress progress;
-    bool checkpoint_changed = false;
+    bool ends = false;
     std::map<std::int64_t, std::string> rounds;
     std::map<std::int64_t, std::string> round_tasks;
     std::map<std::int64_t, std::string> events;
@@ -149,7 +66,7 @@ class RecordWriter {
     return &jobs_.at(id);
   }
 
-  void flush(const std::string& id, const JobUpdate& job) {
+  void flush(const std::string& id, JobUpdate& job) {
     const auto append = [&](const DocumentTable& table, const auto& contents) {
       std::vector<Document> rows;
       rows.reserve(contents.size());
@@ -161,42 +78,49 @@ class RecordWriter {
     append(schema::kRounds, job.rounds);
     append(schema::kRoundTasks, job.round_tasks);
     append(schema::kEvents, job.events);
-    schema::kProgress.put(sql_, {id, 0, serialize(job.progress)});
-    if (job.checkpoint_changed) {
-      replace_checkpoint(id, job.progress);
+    if (const auto found = commits_.by_job.find(id); found != commits_.by_job.end()) {
+      const job::Commit& commit = found->second;
+      job.progress.summary = commit.summary;
+      for (const auto& [key, entry] : commit.entries) {
+        replace_entry(id, key, entry);
+      }
+      for (const auto& [key, output] : commit.outputs) {
+        replace_output(id, static_cast<std::int64_t>(key), output.ref);
+      }
     }
+    if (job.ends) {
+      schema::kEntries.remove(sql_, id);
+      superseded_.merge(take_references(sql_, owner::kEntry + id));
+    }
+    schema::kProgress.put(sql_, {id, 0, serialize(job.progress)});
   }
 
-  /// References the job's new checkpoint, and releases the old one and the fits that it includes.
-  void replace_checkpoint(const std::string& id, const JobProgress& progress) {
-    superseded_.merge(take_references(sql_, owner::kCheckpoint + id));
-    std::vector<BlobRef> refs;
-    for (const Blob& part :
-         checkpoint_blobs(progress.checkpoint, progress.first_moment, progress.second_moment)) {
-      refs.push_back(part.ref);
-      superseded_.erase(part.ref.digest.hex());
+  void replace_entry(const std::string& id,
+                     std::int64_t key,
+                     const std::optional<job::Entry>& entry) {
+    const std::int64_t first = key * kRefsPerEntry;
+    superseded_.merge(take_references(sql_, owner::kEntry + id, first, first + kRefsPerEntry - 1));
+    if (!entry) {
+      schema::kEntries.remove(sql_, id, key, key);
+      return;
     }
-    add_references(sql_, owner::kCheckpoint + id, refs);
+    GRADMILL_CHECK(entry->blobs.size() <= job::kEntryBlobsMax);
+    std::vector<BlobRef> refs(entry->blobs.size());
+    std::ranges::transform(entry->blobs, refs.begin(), &Blob::ref);
+    add_references(sql_, owner::kEntry + id, refs, first);
+    schema::kEntries.put(sql_, {id, key, serialize(*entry)});
+  }
 
-    const std::int64_t end =
-        has_ended(progress.state) ? DocumentTable::kUnbounded : progress.checkpoint.round;
-    HexDigests fits = take_references(sql_, owner::kFit + id, end);
-    if (!fits.empty()) {
-      schema::kFits.remove(sql_, id, 0, end - 1);
-      superseded_.merge(fits);
-    }
+  void replace_output(const std::string& id, std::int64_t key, const BlobRef& output) {
+    superseded_.merge(take_references(sql_, owner::kOutput + id, key, key));
+    add_references(sql_, owner::kOutput + id, {output}, key);
+    schema::kOutputs.put(sql_, {id, key, serialize(output)});
   }
 
   // Records that change an existing job.
 
-  static void update(JobUpdate& job, const JobStarted& /*record*/) { job.progress.place = 0; }
-
   static void update(JobUpdate& job, const ResultTaken& /*record*/) {
     job.progress.result_taken = true;
-  }
-
-  static void update(JobUpdate& job, const BatchSizeChanged& record) {
-    job.progress.batch_rows = record.batch_rows;
   }
 
   static void update(JobUpdate& job, const JobLogged& record) {
@@ -210,52 +134,14 @@ class RecordWriter {
     progress.ended_ms = record.ended_ms;
     progress.tallies = record.tallies;
     progress.statistics = record.statistics;
-    progress.place = record.place;
-    if (has_ended(record.state)) {
-      progress.first_moment.reset();
-      progress.second_moment.reset();
-      job.checkpoint_changed = true;
-    }
+    job.ends = has_ended(record.state);
   }
 
-  void update(JobUpdate& job, const RoundFinished& record) const {
-    job.rounds[record.report.round] = serialize(record.report);
-    job.round_tasks[record.report.round] = serialize(record.report.tasks);
-    JobProgress& progress = job.progress;
-    if (record.checkpoint.round < progress.checkpoint.round) {
-      return;
-    }
-    progress.tallies = record.tallies;
-    if (record.report.validation_error) {
-      progress.validation_error = record.report.validation_error;
-    }
-    if (const FinalCheckpoint& last = plan_.checkpoints.at(record.job); last.record == &record) {
-      progress.checkpoint = record.checkpoint;
-      progress.first_moment = last.first_moment;
-      progress.second_moment = last.second_moment;
-      job.checkpoint_changed = true;
-    }
-  }
-
-  void update(JobUpdate& job, const FitFinished& record) {
+  static void update(JobUpdate& job, const JobCommitted& record) {
     job.progress.tallies = record.tallies;
-    const std::uint32_t fit = record.fit.task.shard;
-    if (fit >= job.progress.checkpoint.round && !has_ended(job.progress.state)) {
-      schema::kFits.put(sql_, {record.job, fit, serialize(record.fit)});
-      add_references(sql_, owner::kFit + record.job, {record.fit.result.ref}, fit);
-    }
-  }
-
-  void update(JobUpdate& job, const RowsPredicted& record) {
-    const PredictedRange& range = record.range;
-    if (range.first_row == job.progress.predicted_rows) {
-      const auto first_row = static_cast<std::int64_t>(range.first_row);
-      schema::kPredictions.put(sql_, {record.job, first_row, serialize(range)});
-      add_references(sql_, owner::kPrediction + record.job, {range.predictions.ref}, first_row);
-      job.progress.predicted_rows += range.rows;
-    }
-    if (range.first_row + range.rows == job.progress.predicted_rows) {
-      job.progress.tallies = record.tallies;
+    if (const std::optional<RoundReport>& report = record.commit.report) {
+      job.rounds[report->round] = serialize(*report);
+      job.round_tasks[report->round] = serialize(report->tasks);
     }
   }
 
@@ -267,11 +153,9 @@ class RecordWriter {
     }
     const std::int64_t last = sql_.query_row("SELECT max(number) FROM jobs")[0].integer();
     schema::kJobs.put(sql_, {record.job, last + 1, serialize(record)});
-    add_references(sql_, owner::kInput + record.job, record.specification->stored_blobs());
-    JobUpdate& job = jobs_[record.job];
-    job.progress.place = record.place;
-    job.progress.checkpoint.weights = record.weights;
-    job.checkpoint_changed = true;
+    add_references(
+        sql_, owner::kInput + record.job, record.definition.specification->stored_blobs());
+    jobs_[record.job] = {};
   }
 
   void apply(const JobRemoved& record) {
@@ -281,8 +165,8 @@ class RecordWriter {
                                        schema::kRounds,
                                        schema::kRoundTasks,
                                        schema::kEvents,
-                                       schema::kFits,
-                                       schema::kPredictions}) {
+                                       schema::kEntries,
+                                       schema::kOutputs}) {
       table.remove(sql_, record.job);
     }
     for (const char* const prefix : owner::kOfJobs) {
@@ -340,7 +224,7 @@ class RecordWriter {
   static std::string hashed_key(const std::string& key) { return sha256(key).hex(); }
 
   SqlConnection& sql_;
-  const BatchPlan& plan_;
+  const FoldedCommits& commits_;
   std::map<std::string, JobUpdate> jobs_;
   HexDigests superseded_;
 };
@@ -348,9 +232,15 @@ class RecordWriter {
 }  // namespace
 
 void commit_records(BlobCatalog& catalog, std::span<const Record> records) {
-  const BatchPlan plan(records);
-  catalog.commit(plan.blobs,
-                 [&](SqlConnection& sql) { return RecordWriter(sql, plan).write(records); });
+  const FoldedCommits commits = fold_commits(records);
+  std::vector<Blob> blobs = commits.blobs;
+  for (const Record& record : records) {
+    if (const auto* const added = std::get_if<ModelAdded>(&record)) {
+      blobs.push_back(added->file);
+    }
+  }
+  catalog.commit(blobs,
+                 [&](SqlConnection& sql) { return RecordWriter(sql, commits).write(records); });
 }
 
 }  // namespace gradmill::coordinator::storage

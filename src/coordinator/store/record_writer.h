@@ -3,7 +3,7 @@
 
 #include <span>
 
-#include "coordinator/core/record.h"
+#include "coordinator/scheduler/record.h"
 #include "coordinator/store/blob_catalog.h"
 
 namespace gradmill::coordinator::storage {

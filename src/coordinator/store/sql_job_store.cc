@@ -39,12 +39,6 @@ class SqlJobStore final : public JobStore {
     return found && found->ref == ref ? found : std::nullopt;
   }
 
-  [[nodiscard]] std::optional<Blob> predictions(const std::string& job,
-                                                std::uint64_t first_row) override {
-    const auto range = schema::kPredictions.get(*database_.reader(), job, clamped(first_row));
-    return range ? blob(deserialize<PredictedRange>(*range).predictions.ref) : std::nullopt;
-  }
-
   [[nodiscard]] std::vector<RoundReport> rounds(const std::string& job,
                                                 std::uint32_t after,
                                                 std::uint32_t limit,

@@ -10,6 +10,7 @@
 #include <fstream>
 #include <system_error>
 
+#include <fmt/core.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 
@@ -140,7 +141,7 @@ Descriptor StateDirectory::lock(const std::string& holder) const {
                         "stop that process");
   }
   // The text only improves the message above; the lock holds without it.
-  const std::string line = "process " + std::to_string(::getpid()) + " (" + holder + ")\n";
+  const std::string line = fmt::format("process {} ({})\n", ::getpid(), holder);
   static_cast<void>(::ftruncate(file.get(), 0) == 0 &&
                     ::pwrite(file.get(), line.data(), line.size(), 0) > 0);
   return file;

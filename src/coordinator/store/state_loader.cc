@@ -1,7 +1,6 @@
 #include "coordinator/store/state_loader.h"
 
 #include <algorithm>
-#include <cstring>
 #include <map>
 
 #include "base/event_log.h"
@@ -24,17 +23,6 @@ std::vector<T> load_table(SqlConnection& sql, const DocumentTable& table) {
   return values;
 }
 
-template <class T>
-std::vector<T> load_job_rows(SqlConnection& sql,
-                             const DocumentTable& table,
-                             const std::string& job) {
-  std::vector<T> values;
-  for (const Document& row : table.range(sql, job)) {
-    values.push_back(deserialize<T>(row.content));
-  }
-  return values;
-}
-
 class StateLoader {
  public:
   explicit StateLoader(const Backend& backend) : backend_(backend) {}
@@ -45,14 +33,8 @@ class StateLoader {
     update_settings(keep_jobs);
     read_rows();
     for (StoredJob& job : state_.jobs) {
-      if (!has_ended(job.state) && !read_checkpoint(job)) {
+      if (!read_entry_blobs(job.durable)) {
         fail(job);
-      }
-      // A corrupt fit is simply computed again.
-      for (FinishedFit& fit : std::exchange(job.fits, {})) {
-        if (read_bytes(fit.result)) {
-          job.fits.push_back(std::move(fit));
-        }
       }
     }
     return std::move(state_);
@@ -79,6 +61,10 @@ class StateLoader {
     schema::kProgress.scan(*sql, [&](const Document& row) {
       progress_[row.name] = deserialize<JobProgress>(row.content);
     });
+    schema::kOutputs.scan(*sql, [&](const Document& row) {
+      outputs_[row.name][static_cast<std::uint64_t>(row.number)] =
+          deserialize<BlobRef>(row.content);
+    });
     std::map<std::int64_t, StoredJob> jobs;
     schema::kJobs.scan(*sql, [&](const Document& row) {
       jobs[row.number] = read_job(*sql, deserialize<JobAdded>(row.content));
@@ -97,61 +83,48 @@ class StateLoader {
   }
 
   /// Reads a job without the bytes of its blobs.
-  StoredJob read_job(SqlConnection& sql, JobAdded added) const {
+  StoredJob read_job(SqlConnection& sql, JobAdded added) {
     if (!progress_.contains(added.job)) {
       throw sql.name().corrupt("the progress of job " + added.job + " is missing");
     }
     const JobProgress& progress = progress_.at(added.job);
-    StoredJob job;
-    job.job = std::move(added.job);
-    job.specification = std::move(added.specification);
-    job.shard_rows = std::move(added.shard_rows);
-    job.submitted_ms = added.submitted_ms;
-    job.priority = added.priority;
-    job.model = std::move(added.model);
-    job.inputs = std::move(added.inputs);
-    job.state = progress.state;
-    job.place = progress.place;
-    job.end = progress.end;
-    job.ended_ms = progress.ended_ms;
-    job.checkpoint = progress.checkpoint;
-    job.checkpoint.server = std::make_shared<const ml::ServerState>();
-    job.validation_error = progress.validation_error;
-    job.tallies = progress.tallies;
-    job.batch_rows = progress.batch_rows;
-    job.statistics = progress.statistics;
-    job.result_taken = progress.result_taken;
-    if (progress.predicted_rows > 0) {
-      job.predicted = load_job_rows<PredictedRange>(sql, schema::kPredictions, job.job);
+    StoredJob job = {
+        .id = added.job,
+        .definition = std::move(added.definition),
+        .options = std::move(added.options),
+        .submitted_ms = added.submitted_ms,
+        .state = progress.state,
+        .end = progress.end,
+        .ended_ms = progress.ended_ms,
+        .durable = {.summary = progress.summary, .outputs = std::move(outputs_[added.job])},
+        .tallies = progress.tallies,
+        .statistics = progress.statistics,
+        .result_taken = progress.result_taken};
+    if (has_ended(job.state)) {
+      return job;
     }
-    if (!has_ended(job.state)) {
-      job.rounds = load_job_rows<RoundReport>(sql, schema::kRounds, job.job);
-      job.fits = load_job_rows<FinishedFit>(sql, schema::kFits, job.job);
+    for (const Document& row : schema::kEntries.range(sql, job.id)) {
+      job.durable.entries[static_cast<std::uint32_t>(row.number)] =
+          deserialize<job::Entry>(row.content);
     }
-    std::uint64_t predicted_rows = 0;
-    for (const PredictedRange& range : job.predicted) {
-      predicted_rows += range.rows;
+    for (const Document& row : schema::kRounds.range(sql, job.id)) {
+      job.rounds.push_back(deserialize<RoundReport>(row.content));
     }
-    if (predicted_rows != progress.predicted_rows ||
-        (!has_ended(job.state) && job.rounds.size() != job.checkpoint.round)) {
-      throw sql.name().corrupt("the history of job " + job.job + " is incomplete");
+    if (job.rounds.size() != progress.summary.round) {
+      throw sql.name().corrupt("the history of job " + job.id + " is incomplete");
     }
     return job;
   }
 
-  /// Returns false, and leaves the job unchanged, if any part of its checkpoint is corrupt.
-  bool read_checkpoint(StoredJob& job) {
-    const JobProgress& progress = progress_.at(job.job);
-    Checkpoint checkpoint = job.checkpoint;
-    ml::ServerState server;
-    if (!read_bytes(checkpoint.weights) ||
-        (checkpoint.best_round > 0 && !read_bytes(checkpoint.best_weights)) ||
-        (progress.first_moment && !read_moment(progress.first_moment->ref, server.first)) ||
-        (progress.second_moment && !read_moment(progress.second_moment->ref, server.second))) {
-      return false;
+  /// Drops the corrupt entries that are recomputable. Returns false if another one is corrupt.
+  bool read_entry_blobs(job::DurableState& durable) {
+    for (auto& [key, entry] : std::exchange(durable.entries, {})) {
+      if (std::ranges::all_of(entry.blobs, [&](Blob& part) { return read_bytes(part); })) {
+        durable.entries[key] = std::move(entry);
+      } else if (!entry.recomputable) {
+        return false;
+      }
     }
-    checkpoint.server = std::make_shared<const ml::ServerState>(std::move(server));
-    job.checkpoint = std::move(checkpoint);
     return true;
   }
 
@@ -164,33 +137,24 @@ class StateLoader {
     return bytes != nullptr;
   }
 
-  bool read_moment(const BlobRef& ref, std::vector<double>& values) const {
-    const std::optional<Blob> found = backend_.blobs->read(ref.digest.hex());
-    if (found) {
-      values.resize(found->bytes->size() / sizeof(double));
-      std::memcpy(values.data(), found->bytes->data(), values.size() * sizeof(double));
-    }
-    return found.has_value();
-  }
-
   void fail(StoredJob& job) const {
     job.state = JobState::kFailed;
     job.end = {"internal", "its checkpoint is missing or corrupt; submit the job again"};
     job.ended_ms = wall_now_ms();
-    job.place = 0;
     job.rounds.clear();
-    job.fits.clear();
-    const Record record = StateChanged{job.job, job.state, job.end, job.ended_ms, job.tallies};
+    job.durable.entries.clear();
+    const Record record = StateChanged{job.id, job.state, job.end, job.ended_ms, job.tallies};
     commit_records(*backend_.blobs, {&record, 1});
     log_event({.level = LogLevel::kError,
                .event = "checkpoint_corrupt",
-               .fields = {{"job", job.job}},
+               .fields = {{"job", job.id}},
                .message = job.end.message});
   }
 
   const Backend& backend_;
   StoredState state_;
   std::map<std::string, JobProgress> progress_;
+  std::map<std::string, std::map<std::uint64_t, BlobRef>> outputs_;
   // Jobs with the same weights or model share one copy in memory.
   std::map<Digest, SharedBytes> shared_bytes_;
 };

@@ -9,7 +9,7 @@ namespace {
 
 const AccessList kList({"n1", "both"}, {"eve=viewer", "oscar=operator", "both=viewer"});
 
-/// Why `name` may not; empty if it may.
+/// Returns why `name` is denied, or an empty string.
 std::string refusal(const std::string& name, Right right) {
   try {
     kList.check(name, right);
@@ -28,7 +28,7 @@ TEST(AccessList, AnOperatorMayDoWhateverClientsDo) {
             "'oscar' may not join as a node; add it to the coordinator's --tls-nodes");
 }
 
-TEST(AccessList, AViewerMayLook) {
+TEST(AccessList, AViewerIsReadOnly) {
   EXPECT_EQ(refusal("eve", Right::kConnect), "");
   EXPECT_EQ(refusal("eve", Right::kView), "");
   EXPECT_EQ(refusal("eve", Right::kOperate),
@@ -52,7 +52,7 @@ TEST(AccessList, ANameMayBeOnBothLists) {
   EXPECT_NE(refusal("both", Right::kOperate), "");
 }
 
-TEST(AccessList, OthersMayNothing) {
+TEST(AccessList, DeniesUnknownNames) {
   for (const char* const name : {"", "mallory", "EVE", "eve "}) {
     for (const Right right : {Right::kConnect, Right::kView, Right::kOperate, Right::kJoin}) {
       EXPECT_NE(refusal(name, right), "") << name;

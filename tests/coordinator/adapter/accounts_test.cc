@@ -10,7 +10,8 @@ namespace {
 
 using std::chrono::seconds;
 
-/// How many of 100 guesses at one time get through, by what `guess` makes of their numbers.
+/// Returns how many of 100 simultaneous attempts are allowed. `guess` receives each attempt's
+/// index.
 template <class Guess>
 int guesses_allowed(LoginLimit& limit, const Guess& guess, seconds at = {}) {
   int allowed = 0;
@@ -22,7 +23,7 @@ int guesses_allowed(LoginLimit& limit, const Guess& guess, seconds at = {}) {
   return allowed;
 }
 
-TEST(LoginLimit, BoundsGuessesByUserAndByAddressAndLocksNobodyElseOut) {
+TEST(LoginLimit, LimitsPerUserAndAddressWithoutLockout) {
   LoginLimit limit;
   const auto same = [](const auto&) { return std::pair("ada", "there"); };
   EXPECT_EQ(guesses_allowed(limit, same), 5);
@@ -34,7 +35,7 @@ TEST(LoginLimit, BoundsGuessesByUserAndByAddressAndLocksNobodyElseOut) {
   EXPECT_EQ(guesses_allowed(limit, same, seconds(9999)), 5);
 }
 
-TEST(LoginLimit, DoesNotCountAClassThatSignsInFromOneAddress) {
+TEST(LoginLimit, IgnoresSuccessfulSignIns) {
   LoginLimit limit;
   for (int n = 0; n < 100; ++n) {
     ASSERT_EQ(limit.attempt("student", "school", {}), seconds(0));
@@ -49,7 +50,7 @@ wire::DeleteUserRequest deletion_of(const std::string& name, const std::string& 
   return request;
 }
 
-TEST(Accounts, MakeAChangeOnceWhateverOthersHaveDoneSince) {
+TEST(Accounts, ApplyARepeatedChangeOnlyOnce) {
   MemoryAccounts users;
   wire::AddUserRequest added;
   added.name = "bob";
@@ -93,7 +94,7 @@ TEST(Accounts, LetNoTwoAdminsDeleteEachOther) {
   EXPECT_TRUE(users.accounts.has_users());
 }
 
-TEST(Accounts, LetNoRequestUnderWayUndoANewPasswordOrRole) {
+TEST(Accounts, RejectChangesByAStalePrincipal) {
   MemoryAccounts users;
   Accounts& accounts = users.accounts;
   wire::AddUserRequest admin;
@@ -159,7 +160,7 @@ TEST(Accounts, RollBackAChangeWhoseAcknowledgementIsLost) {
   EXPECT_FALSE(Accounts(users).has_user("ada")) << "nor after a restart";
 }
 
-TEST(AuditLog, SkipsALineThatACrashCutAndTakesNoneFromANameThatLooksLikeOne) {
+TEST(AuditLog, SkipsTruncatedLinesAndResistsInjection) {
   MemoryAccounts users;
   wire::AuditEntry entry;
   for (const std::string subject : {"first", "cut", "\n{\"time\":\"2030-01-01T00:00:00Z\"}\n"}) {

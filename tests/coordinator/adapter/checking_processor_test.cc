@@ -1,4 +1,4 @@
-// What a call is answered for which there is no place.
+// The response to calls beyond the concurrency limit.
 #include "coordinator/adapter/checking_processor.h"
 
 #include <fstream>
@@ -19,7 +19,7 @@ class OpenHandler final : public CheckedHandler, public wire::CoordinatorService
   [[nodiscard]] std::string party_of(const std::string& /*call*/) const override { return ""; }
 };
 
-/// The number of the field that the answer to `call` has.
+/// Returns the id of the field in the response to `call`.
 int field_of_answer(apache::thrift::TProcessor& processor, const std::string& call) {
   namespace protocol = apache::thrift::protocol;
   using apache::thrift::transport::TMemoryBuffer;
@@ -38,8 +38,8 @@ int field_of_answer(apache::thrift::TProcessor& processor, const std::string& ca
   return field;
 }
 
-TEST(CheckingProcessor, TellsEachCallToTryAgainByTheNumberThatItDeclares) {
-  FairPlaces none(0);
+TEST(CheckingProcessor, ReportsOverloadWithTheFieldIdOfEachCall) {
+  ByteBudget none(0);
   const auto processor = make_checking_processor(std::make_shared<OpenHandler>(), none);
   std::ifstream file(GRADMILL_IDL "/coordinator.thrift");
   const std::string idl(std::istreambuf_iterator<char>(file), {});

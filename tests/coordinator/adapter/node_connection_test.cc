@@ -1,4 +1,4 @@
-// The coordinator's links to a real node: what one connection says to it by the order of its calls.
+// Per-connection state between a coordinator and a real node.
 #include <chrono>
 #include <memory>
 #include <optional>
@@ -7,17 +7,15 @@
 #include <vector>
 
 #include <gtest/gtest.h>
-#include <wire/coordinator_types.h>
 
 #include "compute_node/adapter/node_handler.h"
 #include "compute_node/worker/worker.h"
 #include "coordinator/adapter/thrift_node_link.h"
-#include "coordinator/service/prediction/remote_predictor.h"
 #include "coordinator/service/task_run.h"
-#include "formats/model_file.h"
-#include "formats/shard_blob.h"
+#include "coordinator/serving/remote_predictor.h"
 #include "ml/train_shard.h"
-#include "rpc/server.h"
+#include "model/formats/model_file.h"
+#include "net/rpc/server.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -48,18 +46,23 @@ class NodeConnection : public testing::Test {
     model.metadata["activation"] = "relu";
     return make_blob(formats::encode_model_header(model) + ml::initial_parameter_bytes(rule));
   }
-  /// Predicts a row as the task of a job.
-  [[nodiscard]] TaskAnswer run(NodeLink& link, const Blob& model, const TaskId& id) const {
-    TaskOffer offer;
-    offer.id = id;
-    offer.shard = make_blob("rows").ref;
-    offer.weights = model;
-    offer.rows = RowRange{0, 1};
-    return link.run_task(offer, {.weights = true, .rows = row_}, seconds(1));
+  /// Runs a task that predicts `rows`.
+  static AttemptOutcome run(NodeLink& link,
+                            const Blob& model,
+                            const TaskId& id,
+                            const RawRows& rows) {
+    const auto task = std::make_shared<job::Task>();
+    task->input = {.operation = Operation::kPredict, .weights = model, .batch = rows};
+    task->output_bytes_max = rows.rows * PredictionLayout().row_bytes();
+    UploadTracker uploads;
+    return run_attempt(link,
+                       {.request = {.id = id, .input = task->input}, .task = task},
+                       uploads,
+                       {[] { return AttemptIntent::kRun; }, [](const ml::FitProgress&) {}, {}});
   }
 
   const RawRows row_{ElementType::kByte, 1, 2, "\1\2"};
-  // Room for one model: each that comes pushes out the one before.
+  // The model cache holds one model.
   node::Worker worker_{{.model_cache_bytes = model(1).ref.bytes * 3 / 2},
                        node::LoadSimulation(0, 1, "node")};
   rpc::Server server_{options(), node::make_node_handlers([this] {
@@ -79,19 +82,7 @@ TEST_F(NodeConnection, AModelThatWasSentIsThereForTheCallThatNeedsIt) {
   EXPECT_FALSE(to_one->predict(one.ref.digest, {&row_, 1}, seconds(5))) << "it was for one call";
 }
 
-TEST_F(NodeConnection, SaysThatAModelWasTakenForOneCallAlone) {
-  const Blob large = model(1);
-  const Blob small = model(2, 250);
-  const std::unique_ptr<NodeLink> node = link();
-  node->put_model(large);
-  EXPECT_TRUE(node->predict(large.ref.digest, {&row_, 1}, seconds(5)).value().model_kept);
-  node->put_model(small);
-  EXPECT_FALSE(node->predict(small.ref.digest, {&row_, 1}, seconds(5)).value().model_kept);
-  EXPECT_FALSE(node->predict(small.ref.digest, {&row_, 1}, seconds(5)));
-  EXPECT_TRUE(node->predict(large.ref.digest, {&row_, 1}, seconds(5)));
-}
-
-/// One model, whatever it is called.
+/// Resolves every reference to the same model.
 class OneModel final : public ModelSource {
  public:
   explicit OneModel(Blob file) : file_(std::move(file)) {}
@@ -112,50 +103,49 @@ TEST_F(NodeConnection, ANodeTooSmallForAModelLeavesItToItsNeighbour) {
   small.start();
   OneModel models(model(1));
   RemotePredictor predictor({}, make_thrift_node_links({"coordinator", 1}).for_predictions, models);
-  predictor.node_serves(0, {"127.0.0.1", small.port()}, "small");
-  predictor.node_serves(1, {"127.0.0.1", server_.port()}, "large");
+  Node node;
+  node.state = NodeState::kAlive;
+  for (const std::uint16_t port : {small.port(), server_.port()}) {
+    node.address = {"127.0.0.1", port};
+    node.hello.incarnation = node.address.text();
+    predictor.node_changed(node);
+    ++node.id;
+  }
   for (int n = 0; n < 3; ++n) {
     EXPECT_EQ(predictor.predict("m", row_).rows.values.size(), sizeof(float));
   }
-  std::vector<wire::NodeStatus> nodes(1);
-  nodes[0].node = "127.0.0.1:" + std::to_string(small.port());
-  predictor.tell_of_answers(nodes);
-  EXPECT_NE(nodes[0].trouble.find("--model-cache-bytes"), std::string::npos) << nodes[0].trouble;
 }
 
-TEST_F(NodeConnection, ItsNextOfferSaysThatTheLastResultHasArrived) {
-  const TaskId first{.job = "job", .round = 1, .shard = 0, .offer = 1};
-  const TaskId second{.job = "job", .round = 1, .shard = 1, .offer = 1};
-  const TaskId third{.job = "job", .round = 1, .shard = 2, .offer = 1};
+TEST_F(NodeConnection, TheNextAttemptReleasesThePreviousResult) {
+  const TaskId first{.job = "job", .round = 1, .shard = 0, .attempt = 1};
+  const TaskId second{.job = "job", .round = 1, .shard = 1, .attempt = 1};
+  const TaskId third{.job = "job", .round = 1, .shard = 2, .attempt = 1};
   const std::unique_ptr<NodeLink> one = link();
   const std::unique_ptr<NodeLink> other = link();
-  ASSERT_EQ(run(*one, model(1), first).state, TaskState::kDone);
-  ASSERT_EQ(run(*other, model(1), second).state, TaskState::kDone);
-  EXPECT_EQ(other->poll_task(first, milliseconds(0)).state, TaskState::kDone)
+  ASSERT_EQ(run(*one, model(1), first, row_).status, AttemptStatus::kDone);
+  ASSERT_EQ(run(*other, model(1), second, row_).status, AttemptStatus::kDone);
+  EXPECT_EQ(other->poll_task(first, false, milliseconds(0)).state, TaskState::kDone)
       << "the answer may have been lost on its way";
-  ASSERT_EQ(run(*one, model(1), third).state, TaskState::kDone);
-  EXPECT_EQ(other->poll_task(first, milliseconds(0)).state, TaskState::kNotFound);
-  EXPECT_EQ(other->poll_task(second, milliseconds(0)).state, TaskState::kDone);
+  ASSERT_EQ(run(*one, model(1), third, row_).status, AttemptStatus::kDone);
+  EXPECT_EQ(other->poll_task(first, false, milliseconds(0)).state, TaskState::kNotFound);
+  EXPECT_EQ(other->poll_task(second, false, milliseconds(0)).state, TaskState::kDone);
 }
 
 TEST_F(NodeConnection, ATaskThatIsTooLargeForTheNodeIsKnownAsSuch) {
-  ml::Shard rows = {.rows = 1, .features = 2, .classes = 1, .values = std::vector<float>(2)};
-  rows.labels = {0};
-  const Blob shard = make_blob(formats::encode_shard(rows));
-  TaskOffer offer;
-  offer.id = {.job = "job", .round = 1, .shard = 0, .offer = 1};
-  offer.shard = shard.ref;
-  offer.weights = model(1, 1100);
-  offer.rows = RowRange{0, 1};
-  SentBlobs sent;
-  const TaskOutcome outcome = run_task(*link(),
-                                       offer,
-                                       sent,
-                                       {.taken = [] {},
-                                        .accepted = [] {},
-                                        .wanted = [] { return true; },
-                                        .load_shard = [&] { return Blob(shard); }});
-  EXPECT_EQ(std::get<TaskFailed>(outcome).reason, LossReason::kTooLarge);
+  const std::unique_ptr<NodeLink> node = link();
+  const AttemptOutcome outcome = run(*node, model(1, 1100), {"job", 1, 0, 1}, row_);
+  EXPECT_EQ(outcome.status, AttemptStatus::kTooLarge);
+  EXPECT_NE(outcome.message.find("--model-cache-bytes"), std::string::npos) << outcome.message;
+  EXPECT_LT(node->bytes().sent, 10'000U) << "the model is not uploaded";
+}
+
+TEST_F(NodeConnection, ReleasesALargeResultAfterItsDownload) {
+  const std::string values(400'000, '\1');
+  const TaskId id = {"job", 1, 0, 1};
+  const AttemptOutcome outcome =
+      run(*link(), model(1, 1), id, {ElementType::kByte, 200'000, 2, values});
+  ASSERT_GT(outcome.result.output.ref.bytes, kInlineBytesMax) << outcome.message;
+  EXPECT_EQ(link()->poll_task(id, false, {}).state, TaskState::kNotFound);
 }
 
 }  // namespace

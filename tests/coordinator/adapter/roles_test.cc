@@ -20,13 +20,13 @@
 #include "certificates/certificates.h"
 #include "coordinator/adapter/coordinator_handler.h"
 #include "coordinator/service/memory_accounts.h"
-#include "coordinator/service/prediction/registered_models.h"
 #include "coordinator/service/service_fixture.h"
 #include "coordinator/service/temporary_file_store.h"
-#include "formats/model_file.h"
+#include "coordinator/serving/registered_models.h"
 #include "ml/train_shard.h"
-#include "rpc/connection.h"
-#include "rpc/server.h"
+#include "model/formats/model_file.h"
+#include "net/rpc/connection.h"
+#include "net/rpc/server.h"
 #include "wire/description.h"
 #include "wire/wire_convert.h"
 
@@ -40,12 +40,11 @@ using testing::HasSubstr;
 using CallerConnection = rpc::Connection<wire::CoordinatorServiceClient>;
 
 constexpr std::chrono::seconds kAmple{20};
-constexpr std::int16_t kRefusedField = 5;  // of every result in the IDL
+constexpr std::int16_t kRefusedField = 5;  // The same in every result of the IDL.
 
 const std::vector<std::string> kCallers = {"node", "viewer", "operator", "admin", "stranger"};
 
-/// The calls that serve no other callers than these. Whoever adds a call decides it here and in the
-/// table of calls.
+/// The callers that each call allows. A new call needs an entry here and in the access rules.
 const std::map<std::string, std::set<std::string>> kServed = {
     {"node", {"join"}},
     {"admin", {"addUser", "changeUser", "deleteUser", "listUsers"}},
@@ -76,7 +75,7 @@ const std::map<std::string, std::set<std::string>> kServed = {
       "locateFile",    "promoteModel",   "putBlob",      "putFileChunk",  "removeNode",
       "rollbackModel", "setBatchRows",   "setFaults",    "setScheduling", "submitJob"}}};
 
-/// Empty if nobody has decided it.
+/// Returns an empty list for a call without an entry.
 std::string served_by(const std::string& call) {
   const auto found = std::find_if(kServed.begin(), kServed.end(), [&](const auto& calls) {
     return calls.second.contains(call);
@@ -84,7 +83,7 @@ std::string served_by(const std::string& call) {
   return found == kServed.end() ? "" : found->first;
 }
 
-/// Makes a call without any argument. Whether the answer is that the caller may not.
+/// Makes a call without arguments, and returns whether it is denied.
 bool is_refused(wire::CoordinatorServiceClient& client, const std::string& call) {
   const auto out = client.getOutputProtocol();
   out->writeMessageBegin(call, TMessageType::T_CALL, 0);
@@ -159,7 +158,7 @@ class Roles : public ServiceTest {
     return server;
   }
 
-  /// A connection that has said hello, if it may.
+  /// Connects and sends the hello.
   [[nodiscard]] static CallerConnection connection(const rpc::Server& server, rpc::ClientTls tls) {
     return CallerConnection({"127.0.0.1", server.port()},
                             {.tls = std::move(tls)},
@@ -176,16 +175,16 @@ class Roles : public ServiceTest {
                                                                     rpc::TlsRole::kClient)});
   }
 
-  /// Whether `caller` may have the call, by the answer to it.
+  /// Returns whether the server allows `caller` to make the call.
   static bool is_served(CallerConnection& caller, const std::string& call) {
     try {
       return caller.call(kAmple, [&](auto& client) { return !is_refused(client, call); });
-    } catch (const wire::NotAllowed&) {  // Of the hello before.
+    } catch (const wire::NotAllowed&) {  // The hello was denied.
       return false;
     }
   }
 
-  /// Fetches a blob, which is small. Returns why there is none.
+  /// Fetches a small blob and returns the error, if any.
   static std::string fetch(CallerConnection& caller, const BlobRef& ref, std::uint64_t offset = 0) {
     wire::GetBlobRequest request;
     request.blob = wire::to_wire(ref);
@@ -211,7 +210,7 @@ class Roles : public ServiceTest {
   std::unique_ptr<rpc::Server> server_;
 };
 
-TEST_F(Roles, HaveTheCallsOfTheirRowsAndNoOthers) {
+TEST_F(Roles, AllowExactlyTheirCalls) {
   for (const std::string& name : kCallers) {
     CallerConnection caller = as(name);
     for (const std::string& call : wire::calls()) {
@@ -223,7 +222,7 @@ TEST_F(Roles, HaveTheCallsOfTheirRowsAndNoOthers) {
   }
 }
 
-TEST_F(Roles, AreNotAskedForWithoutTls) {
+TEST_F(Roles, AreNotCheckedWithoutTls) {
   const std::unique_ptr<rpc::Server> plain = serve(nullptr, nullptr);
   CallerConnection caller = connection(*plain, {});
   for (const std::string& call : wire::calls()) {
@@ -268,7 +267,7 @@ TEST_F(Roles, AViewerGetsModelsAndResultsAndNoData) {
   }
 }
 
-TEST_F(Roles, NobodyKeepsAllConnectionsBusy) {
+TEST_F(Roles, NoCallerOccupiesAllConnections) {
   store_->held_blobs = true;
   std::counting_semaphore<> refusals(0);
   std::vector<std::future<void>> calls;
@@ -291,7 +290,7 @@ TEST_F(Roles, NobodyKeepsAllConnectionsBusy) {
   store_->held_blobs.notify_all();
 }
 
-TEST_F(Roles, WhatAViewerReadsIsKeptForItsOwner) {
+TEST_F(Roles, AViewersDownloadDoesNotMarkAResultAsFetched) {
   submit("older", specification_);
   static_cast<void>(finish("older"));
   specification_.training().rule.seed = 7;

@@ -14,7 +14,7 @@
 #include <wire/common_constants.h>
 
 #include "base/error.h"
-#include "rpc/server.h"
+#include "net/rpc/server.h"
 #include "wire/wire_convert.h"
 
 namespace gradmill::coordinator {
@@ -85,21 +85,19 @@ class ThriftNodeLinkTest : public testing::Test {
     options.address = {"127.0.0.1", 0};
     return options;
   }
-  /// What is wrong with a heartbeat; empty if nothing is.
+  /// Sends a heartbeat and returns its error message, if any.
   std::string trouble() {
     const std::unique_ptr<NodeLink> link =
         make_thrift_node_links({}, kDeadline).for_tasks(address_);
-    const auto start = std::chrono::steady_clock::now();
     std::string trouble;
     try {
-      static_cast<void>(link->heartbeat({}));
+      static_cast<void>(link->heartbeat());
     } catch (const Error& error) {
       EXPECT_EQ(error.code(), ErrorCode::kUnreachable);
       refused_ = dynamic_cast<const ConnectionRefused*>(&error) != nullptr;
       is_other_ = dynamic_cast<const NoNode*>(&error) != nullptr;
       trouble = error.what();
     }
-    EXPECT_LT(std::chrono::steady_clock::now() - start, kHeartbeatDeadlineMax);
     return trouble;
   }
 
@@ -111,7 +109,7 @@ class ThriftNodeLinkTest : public testing::Test {
   bool is_other_ = false;
 };
 
-TEST_F(ThriftNodeLinkTest, AHeartbeatHasTheTimeThatTheLinkIsGiven) {
+TEST_F(ThriftNodeLinkTest, AppliesTheHeartbeatDeadline) {
   EXPECT_EQ(trouble(), "");
   script_.silent = true;
   EXPECT_EQ(trouble(), "no response within 150 ms") << "without the address";

@@ -17,7 +17,7 @@ std::string refusal(const std::vector<std::string>& words) {
   return "accepted";
 }
 
-TEST(CoordinatorCommandLine, SaysWhatIsServed) {
+TEST(CoordinatorCommandLine, ParsesTheOptions) {
   const auto request = parse_command_line({"7070",
                                            "random",
                                            "--host",
@@ -36,13 +36,13 @@ TEST(CoordinatorCommandLine, SaysWhatIsServed) {
   EXPECT_EQ(request->options.scheduler.detection.suspect_after, std::chrono::seconds(2));
 }
 
-TEST(CoordinatorCommandLine, EveryPolicyHasItsNames) {
+TEST(CoordinatorCommandLine, AcceptsEveryPolicyName) {
   for (const char* const name : {"1", "random", "2", "load-balancing", "3", "round-robin"}) {
     EXPECT_TRUE(parse_command_line({"0", name})->policy != nullptr) << name;
   }
 }
 
-TEST(CoordinatorCommandLine, APolicyCannotGarbleItsMessage) {
+TEST(CoordinatorCommandLine, EscapesAnInvalidPolicyInTheError) {
   EXPECT_EQ(refusal({"0", "\x1b[2J\n"}),
             "<policy>: '\\x1b[2J\\x0a' is not 1, random, 2, load-balancing, 3 or round-robin");
 }

@@ -1,11 +1,10 @@
 gradmill_test(coordinator_service_test unit
-  SOURCES ../core/cluster.cc ../core/cluster_checks.cc bounds_test.cc coordinator_service_test.cc
-          durability_test.cc event_quota_test.cc explanation_report_test.cc fault_relay_test.cc
+  SOURCES concurrency_test.cc bounds_test.cc coordinator_service_test.cc
+          durability_test.cc event_quota_test.cc ensemble_jobs_test.cc fault_relay_test.cc
           journal_test.cc blob_repository_test.cc membership_test.cc memory_store.cc model_keeper_test.cc
           model_report_test.cc node_session_test.cc small_cache_test.cc
-          prediction/batch_queue_test.cc prediction/node_choice_test.cc
-          prediction/predictor_test.cc prediction_jobs_test.cc repeated_calls_test.cc
-          server_work_test.cc shares_test.cc
-          sliced_work_test.cc statistics/duration_sketch_test.cc statistics/query_recorder_test.cc
+          prediction_jobs_test.cc repeated_calls_test.cc
+          job_computations_test.cc retention_test.cc statistics/task_timer_test.cc
+          statistics/duration_sketch_test.cc statistics/query_recorder_test.cc
           status_report_test.cc store_outage_test.cc task_run_test.cc
   LINK gradmill_coordinator gradmill_node)

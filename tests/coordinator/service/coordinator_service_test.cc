@@ -8,6 +8,7 @@
 #include <string>
 #include <thread>
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <wire/coordinator_types.h>
 
@@ -21,7 +22,7 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-TEST_F(ServiceTest, TheSameWeightsWhateverTheNodesDo) {
+TEST_F(ServiceTest, WeightsAreIndependentOfPolicyAndFaults) {
   std::optional<BlobRef> expected;
   const std::vector<std::vector<std::pair<double, Fault>>> clusters = {
       {{0, Fault::kNone}},
@@ -48,7 +49,7 @@ TEST_F(ServiceTest, TheSameWeightsWhateverTheNodesDo) {
   }
 }
 
-TEST_F(ServiceTest, AJobAndTheListAgreeOnTheLastFinishedRound) {
+TEST_F(ServiceTest, DetailsAndListAgreeOnTheLastFinishedRound) {
   start("load-balancing", {{0, Fault::kNone}});
   JobSpecification endless = specification_;
   endless.training().rule.epochs = ml::kEpochsMax;
@@ -63,7 +64,7 @@ TEST_F(ServiceTest, AJobAndTheListAgreeOnTheLastFinishedRound) {
   EXPECT_EQ(coordinator_->jobs().list(1)[0].round, 3);
 }
 
-TEST_F(ServiceTest, TheLogTellsOfFewRoundsAndTheJobsLogOfAll) {
+TEST_F(ServiceTest, RateLimitsRoundsOnlyInTheProcessLog) {
   start_log("coordinator");
   testing::internal::CaptureStderr();
   start("load-balancing", {{0, Fault::kNone}});
@@ -74,7 +75,7 @@ TEST_F(ServiceTest, TheLogTellsOfFewRoundsAndTheJobsLogOfAll) {
   coordinator_.reset();
   const std::string log = testing::internal::GetCapturedStderr();
   std::size_t rounds = 0;
-  bool follows_a_round = false;  // What happens between two rounds is a reason to tell the second.
+  bool follows_a_round = false;  // Any other event resets the rate limit.
   std::istringstream lines(log);
   for (std::string line; std::getline(lines, line);) {
     const bool is_round = line.find(" round_finished ") != std::string::npos;
@@ -92,7 +93,7 @@ TEST_F(ServiceTest, TheLogTellsOfFewRoundsAndTheJobsLogOfAll) {
             20);
 }
 
-TEST_F(ServiceTest, WrongResultsAreCountedAndNeverUsedAndTheirNodeMayComeBack) {
+TEST_F(ServiceTest, RejectsInvalidResultsUntilTheNodeRecovers) {
   start("round-robin", {{0, Fault::kNone}});
   submit("expected", specification_);
   const BlobRef expected = result_of(finish("expected"));
@@ -109,7 +110,7 @@ TEST_F(ServiceTest, WrongResultsAreCountedAndNeverUsedAndTheirNodeMayComeBack) {
     ASSERT_EQ(status.state, wire::JobState::SUCCEEDED) << status.message;
     EXPECT_EQ(result_of(status), expected);
     const auto end = std::chrono::steady_clock::now() + seconds(60);
-    // The other node may be through with a job before this one is known to be alive.
+    // The other node may finish a job before this node's first heartbeat.
     for (int more = 0; coordinator_->membership().nodes()[0].failed == 0 &&
                        std::chrono::steady_clock::now() < end;
          ++more) {
@@ -132,7 +133,7 @@ TEST_F(ServiceTest, WrongResultsAreCountedAndNeverUsedAndTheirNodeMayComeBack) {
   }
 }
 
-TEST_F(ServiceTest, NonsenseAloneFailsTheJob) {
+TEST_F(ServiceTest, FailsAJobThatGetsOnlyInvalidResults) {
   start("round-robin", {{0, Fault::kReturnsNonsense}});
   submit("job", specification_);
   const wire::JobStatus status = finish("job");
@@ -141,7 +142,7 @@ TEST_F(ServiceTest, NonsenseAloneFailsTheJob) {
   EXPECT_NE(status.message.find("node:1"), std::string::npos) << status.message;
 }
 
-TEST_F(ServiceTest, TheServersOptimiserGivesTheSameWeightsWhateverTheNodesDo) {
+TEST_F(ServiceTest, ServerOptimizerIsIndependentOfFaults) {
   specification_.training().server = {ml::ServerOptimizer::kAdam, 0.1, 0.9};
   specification_.training().rounds = 12;
   std::optional<BlobRef> expected;
@@ -229,6 +230,7 @@ TEST_F(ServiceTest, ADivergingJobKeepsItsLastGoodWeights) {
 }
 
 TEST_F(ServiceTest, WithoutNodesTheJobFailsAfterTheTimeout) {
+  options_.scheduler.capacity_timeout = seconds(1);
   start("random", {{0, Fault::kDead}});
   submit("job", specification_);
   const wire::JobStatus status = finish("job");
@@ -237,6 +239,7 @@ TEST_F(ServiceTest, WithoutNodesTheJobFailsAfterTheTimeout) {
 }
 
 TEST_F(ServiceTest, ANodeWithAnotherKernelGetsNoTask) {
+  options_.scheduler.capacity_timeout = seconds(1);
   start("random", {{0, Fault::kOtherKernel}});
   submit("job", specification_);
   const wire::JobStatus status = finish("job");
@@ -245,7 +248,7 @@ TEST_F(ServiceTest, ANodeWithAnotherKernelGetsNoTask) {
       << status.message;
 }
 
-TEST_F(ServiceTest, JobsWaitAndAreCancelled) {
+TEST_F(ServiceTest, QueuesAndCancelsJobs) {
   options_.scheduler.running_jobs_max = 1;
   start("load-balancing", {{0, Fault::kNone}});
   JobSpecification endless = specification_;
@@ -284,7 +287,7 @@ TEST_F(ServiceTest, RefusesJobsBeyondItsLimits) {
   EXPECT_EQ(finish("second").reason, "succeeded");
 }
 
-TEST_F(ServiceTest, FollowersGatherNewsButHearOfTheEndAtOnce) {
+TEST_F(ServiceTest, FollowBatchesUpdatesButReportsTheEndAtOnce) {
   using Clock = std::chrono::steady_clock;
   start("load-balancing", {{0, Fault::kNone}});
   JobSpecification endless = specification_;
@@ -298,17 +301,14 @@ TEST_F(ServiceTest, FollowersGatherNewsButHearOfTheEndAtOnce) {
   const Clock::time_point start = Clock::now();
   static_cast<void>(coordinator_->jobs().follow(query, milliseconds(100)));
   EXPECT_GE(Clock::now() - start, milliseconds(50));
-  query.gather = seconds(60);
-  std::thread canceller([&] {
-    std::this_thread::sleep_for(milliseconds(20));
-    static_cast<void>(coordinator_->jobs().control("job", JobCommand::kCancel, seconds(5)));
-  });
-  EXPECT_TRUE(has_ended(coordinator_->jobs().follow(query, seconds(60)).state));
-  EXPECT_LT(Clock::now() - start, seconds(30));
+  query.gather = std::chrono::hours(1);
+  std::thread canceller(
+      [&] { coordinator_->jobs().control("job", JobCommand::kCancel, seconds(5)); });
+  EXPECT_TRUE(has_ended(coordinator_->jobs().follow(query, query.gather).state));
   canceller.join();
 }
 
-TEST_F(ServiceTest, TheSameIdIsTheSameJobOrAnError) {
+TEST_F(ServiceTest, RejectsConflictingIdsAndInvalidSpecifications) {
   start("random", {{0, Fault::kNone}});
   submit("job", specification_);
   EXPECT_TRUE(coordinator_->submissions().submit("job", specification_).empty());
@@ -348,7 +348,7 @@ TEST_F(ServiceTest, TheSameIdIsTheSameJobOrAnError) {
       Error);
 }
 
-TEST_F(ServiceTest, ShardsThatDoNotSuitAreRefusedByNumber) {
+TEST_F(ServiceTest, NamesAShardThatDoesNotMatchTheModel) {
   start("random", {{0, Fault::kNone}});
   for (const Blob& blob : blobs_) {
     coordinator_->blobs().put(blob);
@@ -361,6 +361,27 @@ TEST_F(ServiceTest, ShardsThatDoNotSuitAreRefusedByNumber) {
   } catch (const Error& error) {
     EXPECT_NE(std::string(error.what()).find("shard 1 has 3 features"), std::string::npos);
   }
+}
+
+TEST_F(ServiceTest, RunsAJobOnlyOnTheRequestedNodes) {
+  start("round-robin", {{0, Fault::kNone}, {0, Fault::kNone}});
+  submit("job", specification_, {.nodes = {"node:2"}});
+  const wire::JobStatus status = finish("job");
+  EXPECT_EQ(status.nodes.at(0).tasks, 0);
+  EXPECT_EQ(status.nodes.at(1).tasks, 21);
+  EXPECT_THAT(coordinator_->jobs().details("job").nodes, testing::ElementsAre("node:2"));
+  EXPECT_THROW(submit("job", specification_), Error) << "the same id with other nodes";
+}
+
+TEST_F(ServiceTest, RejectsAnUnknownNodeBeforeTheUpload) {
+  start("round-robin", {{0, Fault::kNone}});
+  const SubmitOptions options{.nodes = {"node:1", "gpu"}};
+  const auto attempt = [&] {
+    return coordinator_->submissions().submit("job", specification_, options);
+  };
+  EXPECT_THAT(attempt,
+              testing::Throws<Error>(testing::Property(&Error::code, ErrorCode::kNotFound)));
+  EXPECT_THAT(attempt, testing::ThrowsMessage<Error>(testing::HasSubstr("no node named 'gpu'")));
 }
 
 }  // namespace

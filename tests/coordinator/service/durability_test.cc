@@ -1,4 +1,4 @@
-// What is left of jobs when the coordinator goes, and commands to jobs.
+// Job state across restarts of the coordinator, and commands to jobs.
 #include <algorithm>
 #include <chrono>
 #include <future>
@@ -27,18 +27,12 @@ class DurabilityTest : public ServiceTest {
  protected:
   /// Waits until the job has finished `rounds` rounds.
   void await_rounds(const std::string& id, std::size_t rounds) {
-    JobQuery query{.job = id};
-    for (;;) {
-      const wire::JobStatus status = coordinator_->jobs().follow(query, seconds(10));
-      ASSERT_FALSE(has_ended(status.state)) << status.message;
-      if (status.finished.size() >= rounds) {
-        return;
-      }
-      query.version = static_cast<std::uint64_t>(status.revision);
-    }
+    const wire::JobStatus status = await_status(
+        id, [&](const wire::JobStatus& current) { return current.finished.size() >= rounds; });
+    ASSERT_FALSE(has_ended(status.state)) << status.message;
   }
 
-  /// A job of some hundred short rounds, which last many times as long as a commit takes.
+  /// Returns a job of many short rounds, which spans many commits.
   JobSpecification many_rounds() const {
     JobSpecification many = specification_;
     many.training().rounds = 300;
@@ -61,7 +55,7 @@ class DurabilityTest : public ServiceTest {
   const std::vector<Address> both_{{"node", 1}, {"node", 2}};
 };
 
-TEST_F(DurabilityTest, TheModeOfSchedulingOutlivesTheCoordinator) {
+TEST_F(DurabilityTest, SchedulingModeSurvivesARestart) {
   start("load-balancing", {{0, Fault::kNone}, {0, Fault::kNone}});
   EXPECT_EQ(coordinator_->scheduling(), SchedulingMode::kGlobal);
   coordinator_->set_scheduling(SchedulingMode::kLocal);
@@ -74,7 +68,7 @@ TEST_F(DurabilityTest, TheModeOfSchedulingOutlivesTheCoordinator) {
   EXPECT_THROW(static_cast<void>(coordinator_->jobs().explain("none")), Error);
 }
 
-TEST_F(DurabilityTest, AJobGoesOnAfterARestartWithTheSameBits) {
+TEST_F(DurabilityTest, AJobResumesBitIdenticallyAfterARestart) {
   const BlobRef expected = undisturbed(many_rounds());
   start("load-balancing", {{0, Fault::kNone}, {0, Fault::kNone}});
   submit("job", many_rounds());
@@ -90,7 +84,7 @@ TEST_F(DurabilityTest, AJobGoesOnAfterARestartWithTheSameBits) {
   for (const wire::NodeReport& node : status.nodes) {
     tasks += node.tasks;
   }
-  EXPECT_EQ(tasks, 300 * 7) << "tallies go on where the last durable round left them";
+  EXPECT_EQ(tasks, 300 * 7) << "tallies resume from the last durable round";
   EXPECT_EQ(coordinator_->results().get_blob(result_of(status)).ref, expected);
   start_coordinator("load-balancing", both_);
   EXPECT_EQ(coordinator_->results().get_blob(expected).ref, expected) << "from the store";
@@ -100,24 +94,20 @@ TEST_F(DurabilityTest, AJobGoesOnAfterARestartWithTheSameBits) {
   EXPECT_EQ(result_of(finish("job")), expected);
 }
 
-TEST_F(DurabilityTest, WhatIsNotDurableIsNotFinished) {
+TEST_F(DurabilityTest, ReportsOnlyDurableRounds) {
   start("load-balancing", {{0, Fault::kNone}});
-  JobSpecification slow = specification_;
-  slow.training().rounds = 1000;
-  submit("job", slow);
+  specification_.training().rounds = kRoundsMax;
+  submit("job", specification_);
   await_rounds("job", 5);
   store_->full = true;
-  wire::JobStatus status;
-  do {
-    status = coordinator_->jobs().follow({.job = "job"}, milliseconds(10));
-  } while (status.notice.empty());
-  EXPECT_THAT(status.notice, HasSubstr("No space left"));
-  const std::size_t rounds = status.finished.size();
-  EXPECT_EQ(store_->rounds("job", 0, 1000, false).size(), rounds);
-  JobSpecification other = slow;
-  other.training().rounds = 99;
+  await_status("job", [](const wire::JobStatus& status) {
+    return status.notice.find("No space left") != std::string::npos;
+  });
+  const std::size_t rounds = coordinator_->jobs().follow({.job = "job"}, {}).finished.size();
+  EXPECT_EQ(store_->rounds("job", 0, kRoundsMax, false).size(), rounds);
+
   store_->full = false;
-  EXPECT_EQ(finish("job").state, wire::JobState::SUCCEEDED);
+  await_rounds("job", rounds + 100);
 }
 
 TEST_F(DurabilityTest, APausedJobStaysPausedUntilItIsResumed) {
@@ -139,7 +129,7 @@ TEST_F(DurabilityTest, APausedJobStaysPausedUntilItIsResumed) {
   EXPECT_EQ(result_of(status), expected);
 }
 
-TEST_F(DurabilityTest, WhoRunsAndTheLineBehindAreTheSameAfterARestart) {
+TEST_F(DurabilityTest, QueueOrderSurvivesARestart) {
   options_.scheduler.running_jobs_max = 1;
   start("load-balancing", {{0, Fault::kNone}});
   JobSpecification endless = specification_;
@@ -154,7 +144,7 @@ TEST_F(DurabilityTest, WhoRunsAndTheLineBehindAreTheSameAfterARestart) {
       coordinator_->submissions().submit("urgent", endless, {.priority = {.level = 5}}).empty());
   for (int time = 0; time < 3; ++time) {
     for (const auto& [job, ahead] :
-         {std::pair("runs", 0U), {"urgent", 0U}, {"next", 1U}, {"resumed", 2U}}) {
+         {std::pair("runs", 0U), {"urgent", 0U}, {"resumed", 1U}, {"next", 2U}}) {
       EXPECT_EQ(coordinator_->jobs().follow({.job = job}, milliseconds(0)).ahead, ahead)
           << job << time;
     }
@@ -162,7 +152,7 @@ TEST_F(DurabilityTest, WhoRunsAndTheLineBehindAreTheSameAfterARestart) {
   }
 }
 
-TEST_F(DurabilityTest, MoreJobsThanMayBeThereByNowAreCounted) {
+TEST_F(DurabilityTest, RestoredJobsCountTowardsALoweredLimit) {
   start("load-balancing", {{0, Fault::kNone}});
   JobSpecification endless = specification_;
   endless.training().rule.epochs = ml::kEpochsMax;
@@ -182,7 +172,7 @@ TEST_F(DurabilityTest, MoreJobsThanMayBeThereByNowAreCounted) {
   }
 }
 
-TEST_F(DurabilityTest, AJobWhoseDataIsGoneFailsAndSaysSo) {
+TEST_F(DurabilityTest, FailsAJobWhoseDataIsLost) {
   start("load-balancing", {{0, Fault::kNone}});
   submit("job", many_rounds());
   await_rounds("job", 1);
@@ -192,7 +182,7 @@ TEST_F(DurabilityTest, AJobWhoseDataIsGoneFailsAndSaysSo) {
   EXPECT_EQ(finish("job").reason, "data_lost");
 }
 
-TEST_F(DurabilityTest, OneLostShardEndsItsJobAndNothingElse) {
+TEST_F(DurabilityTest, ALostShardFailsOnlyItsJob) {
   start("load-balancing", {{0, Fault::kNone}});
   submit("paused", many_rounds());
   static_cast<void>(coordinator_->jobs().control("paused", JobCommand::kPause, seconds(5)));
@@ -206,12 +196,12 @@ TEST_F(DurabilityTest, OneLostShardEndsItsJobAndNothingElse) {
   start_coordinator("load-balancing", {{"node", 1}});
   EXPECT_EQ(finish("other").state, wire::JobState::SUCCEEDED);
   EXPECT_EQ(coordinator_->jobs().details("paused").status.state, wire::JobState::PAUSED)
-      << "it needs none now";
+      << "a paused job reads no data";
   static_cast<void>(coordinator_->jobs().control("paused", JobCommand::kResume, seconds(5)));
   EXPECT_EQ(finish("paused").reason, "data_lost");
 }
 
-TEST_F(DurabilityTest, AJobWhoseWeightsSomebodyHasIsForgottenBeforeOthers) {
+TEST_F(DurabilityTest, FetchedJobsExpireFirst) {
   options_.scheduler.retention.jobs = 2;
   start("load-balancing", {{0, Fault::kNone}});
   JobSpecification other = specification_;
@@ -226,12 +216,12 @@ TEST_F(DurabilityTest, AJobWhoseWeightsSomebodyHasIsForgottenBeforeOthers) {
   restart_long_after({"first", "second"});
   submit("third", specification_);
   static_cast<void>(finish("third"));
-  await_forgetting(2, "third");
+  await_expiry(2, "third");
   EXPECT_EQ(coordinator_->jobs().details("first").status.state, wire::JobState::SUCCEEDED);
   EXPECT_THROW(static_cast<void>(coordinator_->jobs().details("second")), Error);
 }
 
-TEST_F(DurabilityTest, AnIdThatIsUsedAgainIsAnotherJob) {
+TEST_F(DurabilityTest, AReusedIdSharesNoState) {
   start("load-balancing", {{0, Fault::kNone}});
   JobSpecification first = specification_;
   first.training().validation = {first.shards[1]};
@@ -288,7 +278,7 @@ TEST_F(DurabilityTest, ListsShowsLogsAndDeletesJobs) {
   EXPECT_THROW(coordinator_->removal().remove("first"), Error);
 }
 
-TEST_F(DurabilityTest, AFullDiskHasAWayOut) {
+TEST_F(DurabilityTest, DeletesJobsOnAFullDisk) {
   start("load-balancing", {{0, Fault::kNone}});
   for (const char* const id : {"a", "b"}) {
     submit(id, specification_);
@@ -341,7 +331,7 @@ TEST_F(DurabilityTest, RoundsOfAnEndedJobComeFromTheStoreAfterARestart) {
               SizeIs(before.finished.size() - 1));
 }
 
-TEST_F(DurabilityTest, RoundsAreDurableWhileGarbageIsRead) {
+TEST_F(DurabilityTest, CommitsDuringGarbageCollection) {
   store_->held_collection = true;
   start("load-balancing", {{0, Fault::kNone}});
   store_->has_begun_collection.wait(false);
@@ -351,7 +341,7 @@ TEST_F(DurabilityTest, RoundsAreDurableWhileGarbageIsRead) {
   store_->held_collection.notify_all();
 }
 
-TEST_F(DurabilityTest, GarbageIsListedWithoutTheJournal) {
+TEST_F(DurabilityTest, ListsGarbageWhileACommitIsBlocked) {
   start("load-balancing", {{0, Fault::kNone}});
   submit("job", specification_);
   static_cast<void>(finish("job"));
@@ -367,7 +357,7 @@ TEST_F(DurabilityTest, GarbageIsListedWithoutTheJournal) {
   EXPECT_THAT(listed.get(), ElementsAre("job"));
 }
 
-TEST_F(DurabilityTest, AJobThatTakesTheIdOfGarbageMeanwhileStays) {
+TEST_F(DurabilityTest, GarbageCollectionSparesAJobThatReusesAnId) {
   start("load-balancing", {{0, Fault::kNone}});
   submit("job", specification_);
   static_cast<void>(finish("job"));
@@ -386,7 +376,7 @@ TEST_F(DurabilityTest, AJobThatTakesTheIdOfGarbageMeanwhileStays) {
   EXPECT_THAT(coordinator_->jobs().list(0), SizeIs(1));
 }
 
-TEST_F(DurabilityTest, GarbageIsWhatTheRuleLetsGo) {
+TEST_F(DurabilityTest, GarbageCollectionFollowsTheRetentionRule) {
   start("load-balancing", {{0, Fault::kNone}});
   for (const char* const id : {"a", "b", "c"}) {
     submit(id, specification_);

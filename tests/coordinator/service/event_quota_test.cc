@@ -12,7 +12,7 @@ JobEvent event_of(const std::string& node) {
   return event;
 }
 
-TEST(EventQuota, EndsWithANoteAndIsOfNodesAndOfOneJobAlone) {
+TEST(EventQuota, TruncatesOnlyTheNodeEventsOfOneJob) {
   EventQuota quota;
   for (std::uint32_t n = 1; n < EventQuota::kNodeEventsMax; ++n) {
     JobEvent event = event_of("node:1");
@@ -27,7 +27,7 @@ TEST(EventQuota, EndsWithANoteAndIsOfNodesAndOfOneJobAlone) {
   JobEvent late = event_of("node:1");
   EXPECT_FALSE(quota.admit("job", late));
   JobEvent of_no_node = event_of("");
-  EXPECT_TRUE(quota.admit("job", of_no_node)) << "rounds and ends are always told";
+  EXPECT_TRUE(quota.admit("job", of_no_node)) << "rounds and ends are always logged";
   EXPECT_EQ(of_no_node.event, "task_failed");
   EXPECT_TRUE(quota.admit("another", late));
   quota.forget("job");

@@ -20,12 +20,13 @@
 #include <wire/coordinator_types.h>
 
 #include "base/error.h"
+#include "coordinator/service/null_link.h"
 #include "wire/fault_convert.h"
 
 namespace gradmill::coordinator {
 namespace {
 
-/// A node that only has faults, or was not started for them, or does not answer.
+/// The fault injection state of a simulated node.
 struct FaultyNode {
   bool enabled = true;
   bool answers = true;
@@ -34,7 +35,7 @@ struct FaultyNode {
   NodeState state_of_name = NodeState::kAlive;
 };
 
-/// Counts who waits at it, and lets all go at once.
+/// Counts the waiting threads and releases them together.
 class Barrier {
  public:
   void pass() {
@@ -54,7 +55,7 @@ class Barrier {
     open_ = true;
     changed_.notify_all();
   }
-  /// That ever waited at a time.
+  /// Returns the peak number of waiting threads.
   [[nodiscard]] std::ptrdiff_t most() const { return most_; }
 
  private:
@@ -65,27 +66,9 @@ class Barrier {
   std::ptrdiff_t most_ = 0;
 };
 
-class FaultyLink final : public NodeLink {
+class FaultyLink final : public NullLink {
  public:
   explicit FaultyLink(FaultyNode& node) : node_(node) {}
-  Heartbeat heartbeat(std::span<const std::string> /*live*/) override { return {}; }
-  TaskAnswer run_task(const TaskOffer& /*offer*/,
-                      const Enclosure& /*enclosed*/,
-                      std::chrono::milliseconds /*wait*/) override {
-    return {};
-  }
-  TaskAnswer poll_task(const TaskId& /*task*/, std::chrono::milliseconds /*wait*/) override {
-    return {};
-  }
-  void cancel_task(const TaskId& /*task*/) override {}
-  void put_blob(const Blob& /*blob*/) override {}
-  std::optional<Predictions> predict(const Digest& /*model*/,
-                                     std::span<const RawRows> /*parts*/,
-                                     std::chrono::milliseconds /*deadline*/) override {
-    return {};
-  }
-  void put_model(const Blob& /*file*/) override {}
-  Blob get_blob(const BlobRef& /*blob*/) override { return {}; }
   std::optional<wire::FaultState> set_faults(const FaultSettings& faults) override {
     if (node_.enabled && node_.answers) {
       node_.state.faults = wire::to_wire(faults);
@@ -196,7 +179,7 @@ TEST_F(FaultRelayTest, AProcessWithTwoNamesIsOneNodeThatAnswersToBoth) {
   EXPECT_EQ(relay().set({FaultScope::kNode, {"h", 4}}, drops(0.5)).at(0).server, "h:4");
 }
 
-TEST_F(FaultRelayTest, SaysOfEachNodeWhyItDidNot) {
+TEST_F(FaultRelayTest, ReportsEachNodesFailure) {
   nodes_ = {{1, {}}, {2, {.enabled = false}}, {3, {.answers = false}}};
   const auto reports = relay().set({FaultScope::kAllNodes}, drops(0.5));
   EXPECT_EQ(reports[0].reason, wire::FaultProblem::NONE);
@@ -207,7 +190,7 @@ TEST_F(FaultRelayTest, SaysOfEachNodeWhyItDidNot) {
   EXPECT_EQ(reports[2].problem, "refused");
 }
 
-TEST_F(FaultRelayTest, SaysNothingOfWhatOnlyTheLogMayKnow) {
+TEST_F(FaultRelayTest, WithholdsInternalErrorsFromClients) {
   const FaultRelay broken(
       [] { return std::vector<NodeMember>{status_of(1)}; },
       [](const Address&) -> std::unique_ptr<NodeLink> { throw std::runtime_error("/secret"); },
@@ -223,7 +206,7 @@ TEST_F(FaultRelayTest, SaysNothingOfWhatOnlyTheLogMayKnow) {
   EXPECT_EQ(reports[0].problem, "the coordinator cannot contact it: internal error");
 }
 
-TEST_F(FaultRelayTest, AllCallsTogetherHaveSoManyThreadsMore) {
+TEST_F(FaultRelayTest, CallsShareABoundedNumberOfThreads) {
   constexpr int kCalls = 8;
   Barrier barrier;
   const FaultRelay slow(
@@ -288,7 +271,7 @@ TEST_F(FaultRelayTest, RefusesUnknownNodesAndWrongFaults) {
   EXPECT_EQ(nodes_[1].state, wire::FaultState());
 }
 
-TEST_F(FaultRelayTest, TheCoordinatorsOwnAreMeantByNameAlone) {
+TEST_F(FaultRelayTest, TargetsTheCoordinatorOnlyExplicitly) {
   nodes_[1] = {};
   static_cast<void>(relay(&own_).set({FaultScope::kAllNodes}, drops(0.5)));
   EXPECT_EQ(own_.state(), wire::FaultState());

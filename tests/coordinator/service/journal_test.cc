@@ -76,7 +76,7 @@ TEST_F(JournalTest, GroupsTheRecordsThatArriveDuringACommit) {
   EXPECT_THAT(store_.load().nodes, SizeIs(3));
 }
 
-TEST_F(JournalTest, WritesWhatCameBeforeAStopDuringACommit) {
+TEST_F(JournalTest, DrainsTheQueueIfStoppedDuringACommit) {
   block_first_commit();
   add_node(2);
   std::thread stopper([this] { journal_.stop(); });
@@ -86,7 +86,7 @@ TEST_F(JournalTest, WritesWhatCameBeforeAStopDuringACommit) {
   EXPECT_EQ(saved_, 2U);
 }
 
-TEST_F(JournalTest, TriesAgainInOrderUntilThereIsRoom) {
+TEST_F(JournalTest, RetriesInOrderUntilThereIsDiskSpace) {
   store_.full = true;
   add_node(1);
   EXPECT_FALSE(journal_.flush());
@@ -122,16 +122,18 @@ TEST_F(JournalTest, RetriesAFailedTransactionBeforeAnythingElse) {
   EXPECT_EQ(removals_, 1);
 }
 
-TEST_F(JournalTest, ThatAResultWasTakenDoesNotWaitAsEventsDo) {
-  const auto start = std::chrono::steady_clock::now();
-  for (std::uint64_t ticket = 1; ticket < 7; ++ticket) {
-    journal_.add(ticket, ResultTaken{"job"});
-    await_ticket(ticket);
-  }
-  EXPECT_LT(std::chrono::steady_clock::now() - start, std::chrono::seconds(4));
+TEST(CommitDelay, AppliesOnlyToRecordsThatNoClientAwaits) {
+  const auto delay_of_round = [](std::uint32_t round) {
+    return commit_delay(JobCommitted{"job", {{.kind = "training", .round = round, .rounds = 3}}})
+        .count();
+  };
+  EXPECT_GT(delay_of_round(2), 0);
+  EXPECT_EQ(delay_of_round(3), 0);
+  EXPECT_GT(commit_delay(JobLogged{}).count(), delay_of_round(2));
+  EXPECT_EQ(commit_delay(ResultTaken{"job"}).count(), 0);
 }
 
-TEST_F(JournalTest, WorkThatDoesNotGetItsTurnIsNeverDone) {
+TEST_F(JournalTest, NeverRunsATimedOutTransaction) {
   block_first_commit();
   EXPECT_THAT([&] { remove_job(IfBlocked::kRefuse); },
               ThrowsMessage<Error>(HasSubstr("changed nothing")));
@@ -140,7 +142,7 @@ TEST_F(JournalTest, WorkThatDoesNotGetItsTurnIsNeverDone) {
   EXPECT_EQ(removals_, 1);
 }
 
-TEST_F(JournalTest, WritesWhatIsLeftWhenItStops) {
+TEST_F(JournalTest, FlushesWhenItStops) {
   add_node(1);
   await_ticket(1);
   JobEvent event;

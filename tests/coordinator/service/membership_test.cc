@@ -42,7 +42,7 @@ class MembershipTest : public ServiceTest {
         coordinator_->jobs().follow({.job = "job", .version = ~0ULL >> 1U}, milliseconds(10)));
   }
 
-  /// Waits until the node has this state; the job's followers are woken by nothing, so it asks.
+  /// Polls until the node has this state.
   wire::NodeStatus await(const Address& address, wire::NodeState::type state) {
     wire::NodeStatus status = status_of(address);
     for (int asked = 0; asked < 1000 && status.state != state; ++asked) {
@@ -125,6 +125,7 @@ TEST_F(MembershipTest, ANodeWithTwoNamesIsTakenOutByEither) {
   EXPECT_EQ(coordinator_->membership().remove_node(second, seconds(10)).running, 0U);
   EXPECT_EQ(status_of(first).state, wire::NodeState::LEFT);
   EXPECT_EQ(status_of(first).running, 0U) << "nor by its other name";
+  options_.scheduler.capacity_timeout = seconds(1);
   start_coordinator("load-balancing", {first, second});
   EXPECT_EQ(finish("job").reason, "no_capacity");
 }

@@ -49,10 +49,11 @@ StoredState MemoryStore::load() {
   for (StoredJob& job : state.jobs) {
     for (RoundReport& round : job.rounds) {
       round.tasks.clear();
-      job.validation_error = round.validation_error ? round.validation_error : job.validation_error;
     }
-    for (PredictedRange& range : job.predicted) {
-      range.predictions.bytes.reset();
+    for (auto& [key, entry] : job.durable.entries) {
+      for (Blob& part : entry.blobs) {
+        part = make_blob(std::string(*part.bytes));
+      }
     }
     if (has_ended(job.state)) {
       job.rounds.clear();
@@ -116,8 +117,8 @@ std::vector<Digest> MemoryStore::missing_blobs(std::span<const BlobRef> refs) {
 }
 
 StoredJob* MemoryStore::find(const std::string& job) {
-  const auto found = std::find_if(
-      jobs_.begin(), jobs_.end(), [&](const StoredJob& one) { return one.job == job; });
+  const auto found =
+      std::find_if(jobs_.begin(), jobs_.end(), [&](const StoredJob& one) { return one.id == job; });
   return found == jobs_.end() ? nullptr : &*found;
 }
 
@@ -125,42 +126,21 @@ void MemoryStore::keep(const JobAdded& record) {
   if (find(record.job) != nullptr) {
     return;
   }
-  StoredJob& job = jobs_.emplace_back();
-  job.job = record.job;
-  job.specification = record.specification;
-  job.shard_rows = record.shard_rows;
-  job.submitted_ms = record.submitted_ms;
-  job.priority = record.priority;
-  job.model = record.model;
-  job.place = record.place;
-  job.checkpoint.weights = record.weights;
-  job.checkpoint.server = std::make_shared<const ml::ServerState>();
-  for (const Blob& blob : record.blobs) {
-    blobs_[blob.ref.digest] = blob;
-  }
+  jobs_.push_back({record.job, record.definition, record.options, record.submitted_ms});
+  keep(JobCommitted{record.job, record.initial});
 }
 
-void MemoryStore::keep(const RoundFinished& record) {
+void MemoryStore::keep(const JobCommitted& record) {
   StoredJob& job = *find(record.job);
-  job.checkpoint = record.checkpoint;
-  if (job.rounds.empty() || job.rounds.back().round < record.report.round) {
-    job.rounds.push_back(record.report);
-  }
+  job.durable.apply(record.commit);
   job.tallies = record.tallies;
-}
-
-void MemoryStore::keep(const RowsPredicted& record) {
-  StoredJob& job = *find(record.job);
-  const std::uint64_t next =
-      job.predicted.empty() ? 0 : job.predicted.back().first_row + job.predicted.back().rows;
-  if (record.range.first_row == next) {
-    job.predicted.push_back(record.range);
-    job.tallies = record.tallies;
+  for (const auto& [key, output] : record.commit.outputs) {
+    // A copy, because the original may pin space in the coordinator's cache.
+    outputs_[record.job][key] = {output.ref, share_bytes(std::string(*output.bytes))};
   }
-}
-
-void MemoryStore::keep(const BatchSizeChanged& record) {
-  find(record.job)->batch_rows = record.batch_rows;
+  if (const auto& report = record.commit.report; report && report->round > job.rounds.size()) {
+    job.rounds.push_back(*report);
+  }
 }
 
 void MemoryStore::keep(const StateChanged& record) {
@@ -170,7 +150,9 @@ void MemoryStore::keep(const StateChanged& record) {
   job.ended_ms = record.ended_ms;
   job.tallies = record.tallies;
   job.statistics = record.statistics;
-  job.place = record.place;
+  if (has_ended(job.state)) {
+    job.durable.entries.clear();
+  }
 }
 
 void MemoryStore::keep(const ResultTaken& record) {
@@ -180,8 +162,9 @@ void MemoryStore::keep(const ResultTaken& record) {
 }
 
 void MemoryStore::keep(const JobRemoved& record) {
-  std::erase_if(jobs_, [&](const StoredJob& one) { return one.job == record.job; });
+  std::erase_if(jobs_, [&](const StoredJob& one) { return one.id == record.job; });
   events_.erase(record.job);
+  outputs_.erase(record.job);
   ++leftovers;
 }
 
@@ -234,20 +217,10 @@ std::optional<Blob> MemoryStore::read_blob(const BlobRef& ref, BlobCache* /*cach
       return model.file;
     }
   }
-  for (const StoredJob& job : jobs_) {
-    if (const Blob& weights = job.checkpoint.result(); weights.ref == ref && weights.bytes) {
-      return make_blob(std::string(*weights.bytes));  // A copy, as from a disk.
-    }
-  }
-  return std::nullopt;
-}
-
-std::optional<Blob> MemoryStore::predictions(const std::string& job, std::uint64_t first_row) {
-  const std::lock_guard lock(mutex_);
-  if (const StoredJob* const stored = find(job)) {
-    for (const PredictedRange& range : stored->predicted) {
-      if (range.first_row == first_row) {
-        return range.predictions;
+  for (const auto& [id, outputs] : outputs_) {
+    for (const auto& [key, output] : outputs) {
+      if (output.ref == ref) {
+        return make_blob(std::string(*output.bytes));  // A copy, as from a disk.
       }
     }
   }

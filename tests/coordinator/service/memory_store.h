@@ -1,4 +1,4 @@
-// A job store in memory, for tests: what one coordinator leaves, the next one finds.
+// An in-memory job store with fault injection. It can outlive a coordinator, to test restarts.
 #pragma once
 
 #include <atomic>
@@ -16,7 +16,7 @@
 
 namespace gradmill::coordinator {
 
-/// Keeps records as the port demands, as long as it lives. Thread-safe.
+/// Thread-safe.
 class MemoryStore final : public JobStore {
  public:
   /// While set, writes fail as on a full disk, except for the removal of jobs.
@@ -46,7 +46,7 @@ class MemoryStore final : public JobStore {
   /// While set, missing_blobs() does not return.
   std::atomic<bool> held_lookups = false;
   std::atomic<int> lookups = 0;
-  /// Lets a commit that was held go on.
+  /// Unblocks a held commit.
   void release() {
     held = false;
     held.notify_all();
@@ -55,11 +55,11 @@ class MemoryStore final : public JobStore {
     held_blobs = false;
     held_blobs.notify_all();
   }
-  /// Called at the end of each commit, before whoever made it knows.
+  /// Called at the end of each commit, before it returns.
   std::function<void()> committed;
-  /// Forgets every shard, as if the files were gone.
+  /// Deletes every input blob.
   void lose_blobs();
-  /// Forgets one of them.
+  /// Deletes one input blob.
   void lose_blob(const Digest& digest);
 
   [[nodiscard]] StoredState load() override;
@@ -68,8 +68,6 @@ class MemoryStore final : public JobStore {
   [[nodiscard]] BlobPin pin_blobs(std::span<const BlobRef> /*refs*/) override { return nullptr; }
   [[nodiscard]] std::vector<Digest> missing_blobs(std::span<const BlobRef> refs) override;
   [[nodiscard]] std::optional<Blob> read_blob(const BlobRef& ref, BlobCache* cache) override;
-  [[nodiscard]] std::optional<Blob> predictions(const std::string& job,
-                                                std::uint64_t first_row) override;
   [[nodiscard]] std::vector<RoundReport> rounds(const std::string& job,
                                                 std::uint32_t after,
                                                 std::uint32_t limit,
@@ -85,12 +83,8 @@ class MemoryStore final : public JobStore {
 
  private:
   void keep(const JobAdded& record);
-  void keep(const JobStarted& record) { find(record.job)->place = 0; }
+  void keep(const JobCommitted& record);
   void keep(const ResultTaken& record);
-  void keep(const RoundFinished& record);
-  void keep(const FitFinished& record) { find(record.job)->fits.push_back(record.fit); }
-  void keep(const RowsPredicted& record);
-  void keep(const BatchSizeChanged& record);
   void keep(const StateChanged& record);
   void keep(const JobRemoved& record);
   void keep(const JobLogged& record);
@@ -106,7 +100,8 @@ class MemoryStore final : public JobStore {
 
   std::mutex mutex_;
   std::uint64_t epoch_ = 0;
-  std::deque<StoredJob> jobs_;  // rounds with their tasks, ranges with their bytes
+  std::deque<StoredJob> jobs_;  // Rounds include their tasks.
+  std::map<std::string, std::map<std::uint64_t, Blob>> outputs_;
   std::vector<StoredNode> nodes_;
   SchedulingMode scheduling_ = SchedulingMode::kGlobal;
   std::vector<CallMade> calls_;

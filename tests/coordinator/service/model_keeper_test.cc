@@ -12,12 +12,13 @@
 #include <gtest/gtest.h>
 #include <spdlog/spdlog.h>
 
+#include "base/blob_loader.h"
 #include "base/error.h"
 #include "coordinator/service/memory_store.h"
 #include "coordinator/service/model_building.h"
-#include "formats/model_file.h"
-#include "formats/shard_blob.h"
 #include "ml/shard.h"
+#include "model/formats/model_file.h"
+#include "model/formats/shard_blob.h"
 #include "protocol/model_metadata.h"
 
 namespace gradmill::coordinator {
@@ -61,26 +62,21 @@ class ModelKeeperTest : public testing::Test {
     trained_.model = "letters";
     trained_.specification = specification;
     trained_.round = 2;
-    trained_.weights = weights_of(specification->training().rule.topology);
+    weights_ = weights_of(specification->training().rule.topology);
+    trained_.weights = weights_.ref;
     trained_.errors = {{1, 0.75}, {2, 0.5}};
-    trained_.ended_ms = kEnded;
   }
 
-  ModelAdded build() {
-    VersionBuilder making(trained_,
-                          std::make_shared<evaluation::ValidationRows>(
-                              trained_.specification, loader_of({rows_}), room_));
-    while (making.advance()) {
-    }
-    return making.take();
-  }
-  /// The record of a success, for which a version was made.
+  ModelAdded build() { return trained_version(trained_, loader_of({rows_, weights_}), {}).value(); }
+
+  /// Returns the record of a job's success, with its model version attached.
   Record success_of(const std::string& job) {
     trained_.job = job;
-    keeper_.bring(build());
-    Record moved = end_of(job, JobState::kSucceeded);
-    keeper_.attach(std::get<StateChanged>(moved));
-    return moved;
+    const auto added = std::make_shared<ModelAdded>(build());
+    added->version.created_ms = kEnded;
+    Record record = end_of(job, JobState::kSucceeded);
+    std::get<StateChanged>(record).version = added;
+    return record;
   }
 
   void change(const std::function<std::vector<Record>(ModelRegistry&)>& edit) {
@@ -88,14 +84,14 @@ class ModelKeeperTest : public testing::Test {
     keeper_.publish();
   }
 
-  /// That are durable.
+  /// Counts the durable models.
   [[nodiscard]] std::size_t models() const { return keeper_.registry()->models().size(); }
 
   const Blob rows_ = rows_blob();
+  Blob weights_;
   TrainedJob trained_;
   MemoryStore store_;
   BlobRepository blobs_{store_};
-  evaluation::ValidationCacheBudget room_{1U << 20U};
   ModelKeeper keeper_{blobs_};
 };
 
@@ -107,7 +103,7 @@ TEST_F(ModelKeeperTest, ASuccessAndItsVersionAreOneCommit) {
   EXPECT_EQ(std::get<StateChanged>(records[0]).job, "a");
   EXPECT_EQ(std::get<StateChanged>(records[1]).job, "b");
   EXPECT_EQ(std::get<ModelAdded>(records[2]).version.lineage.job, "a");
-  EXPECT_TRUE(std::get<ModelAliases>(records[3]).stations.empty()) << "it only guesses";
+  EXPECT_TRUE(std::get<ModelAliases>(records[3]).stations.empty()) << "no better than chance";
   EXPECT_EQ(models(), 0U) << "it is not durable yet";
   EXPECT_EQ(keeper_.registered("letters", "a", kEnded), "");
   store_.commit(std::vector<Record>{records[2], records[3]});
@@ -120,7 +116,7 @@ TEST_F(ModelKeeperTest, ASuccessAndItsVersionAreOneCommit) {
   const std::optional<Blob> file = keeper_.file(version->file);
   ASSERT_TRUE(file);
   EXPECT_EQ(file->ref, version->file);
-  EXPECT_EQ(formats::decode_model(*file->bytes, "file").parameters, *trained_.weights.bytes);
+  EXPECT_EQ(formats::decode_model(*file->bytes, "file").parameters, *weights_.bytes);
 }
 
 TEST_F(ModelKeeperTest, AJobWithoutAVersionRegistersNone) {
@@ -147,7 +143,7 @@ TEST_F(ModelKeeperTest, HidesAChangeUntilItIsDurable) {
   EXPECT_EQ(models(), 0U);
 }
 
-TEST_F(ModelKeeperTest, AFileOutlivesTheDeletionOfItsTwinAndIsNeverCalledDamagedForOne) {
+TEST_F(ModelKeeperTest, KeepsASharedFileUntilItsLastVersionIsDeleted) {
   const ModelAdded built = build();
   for (const char* const name : {"dev", "prod"}) {
     change([&](ModelRegistry& registry) -> std::vector<Record> {
@@ -168,7 +164,7 @@ TEST_F(ModelKeeperTest, AFileOutlivesTheDeletionOfItsTwinAndIsNeverCalledDamaged
   EXPECT_EQ(found, (std::vector{true, false}));
 }
 
-TEST_F(ModelKeeperTest, AFileThatIsGoneFromTheStoreIsNamed) {
+TEST_F(ModelKeeperTest, NamesTheVersionWhoseFileIsLost) {
   std::vector<Record> records = {success_of("a")};
   keeper_.complete(records);
   keeper_.publish();
@@ -189,15 +185,14 @@ TEST_F(ModelBuildingTest, MeasuresTheErrorOfARoundThatWasNotValidated) {
   EXPECT_EQ(build().version.lineage.validation_error, 0.5);
 }
 
-TEST_F(ModelBuildingTest, AnEndFarWorseThanTheBestIsDoubted) {
+TEST_F(ModelBuildingTest, WarnsIfTheLastRoundIsFarWorseThanTheBest) {
   trained_.errors = {{1, 0}, {2, 1}};
   EXPECT_NE(build().version.lineage.doubt.find("far worse than its best"), std::string::npos);
 }
 
-TEST_F(ModelBuildingTest, AVersionHasTheErrorOfItsRoundAndItsConfusion) {
+TEST_F(ModelBuildingTest, RecordsTheErrorAndConfusionMatrixOfItsRound) {
   trained_.round = 1;
   const ModelVersion version = build().version;
-  EXPECT_EQ(version.created_ms, kEnded);
   EXPECT_EQ(version.lineage.round, 1U);
   EXPECT_EQ(version.lineage.validation_error, 0.75);
   EXPECT_EQ(version.lineage.errors.size(), 2U);
@@ -209,7 +204,7 @@ TEST_F(ModelBuildingTest, AVersionHasTheErrorOfItsRoundAndItsConfusion) {
   EXPECT_EQ(counts[1], (ConfusionCount{1, 0, 3}));
 }
 
-TEST_F(ModelBuildingTest, OfManyErrorsSomeAreKeptAndTheLast) {
+TEST_F(ModelBuildingTest, SubsamplesLongErrorHistories) {
   trained_.errors.clear();
   for (std::uint32_t round = 1; round <= 25'001; ++round) {
     trained_.errors.push_back({round, 0.5});
@@ -234,7 +229,7 @@ TEST_F(ModelBuildingTest, AnExportedFileIsImportedWithItsLineage) {
   EXPECT_EQ(imported.lineage.rule, built.version.lineage.rule);
 }
 
-TEST_F(ModelBuildingTest, AnImportedVersionIsJudgedByTheMetricOfItsTraining) {
+TEST_F(ModelBuildingTest, AnImportKeepsTheSelectionMetric) {
   formats::ModelFile file = formats::decode_model(*build().file.bytes, "the file");
   const auto metric_imported = [&](const std::string& said) {
     file.metadata["hyperparameters"] = "optimizer adam, metric " + said;
@@ -242,17 +237,16 @@ TEST_F(ModelBuildingTest, AnImportedVersionIsJudgedByTheMetricOfItsTraining) {
     return imported_version("other", blob, kEnded).version.lineage.metric;
   };
   EXPECT_EQ(metric_imported("balanced_accuracy"), "balanced_accuracy");
-  EXPECT_EQ(metric_imported("rmse"), "") << "it is none of a classification";
+  EXPECT_EQ(metric_imported("rmse"), "") << "not a classification metric";
   EXPECT_EQ(metric_imported("beauty"), "");
 }
 
-TEST_F(ModelBuildingTest, AFileWhoseMetadataDoNotFitIsRefused) {
+TEST_F(ModelBuildingTest, RejectsInconsistentMetadata) {
   formats::ModelFile file;
   file.topology = trained_.specification->training().rule.topology;
   const auto refusal = [&](std::map<std::string, std::string> metadata) {
     file.metadata = std::move(metadata);
-    const Blob blob =
-        make_blob(formats::encode_model_header(file) + std::string(*trained_.weights.bytes));
+    const Blob blob = make_blob(formats::encode_model_header(file) + std::string(*weights_.bytes));
     try {
       static_cast<void>(imported_version("other", blob, kEnded));
     } catch (const Error& error) {

@@ -1,4 +1,3 @@
-// Models, as clients are told.
 #include "coordinator/service/model_report.h"
 
 #include <string>
@@ -52,7 +51,7 @@ class ModelReportTest : public testing::Test {
   ModelRegistry registry_;
 };
 
-TEST_F(ModelReportTest, OfAVersionHasAllThatIsKnown) {
+TEST_F(ModelReportTest, DescribesATrainedVersion) {
   const auto sha = [](const char* text) { return sha256(text).hex(); };
   const auto shown = nlohmann::json(wire::to_json(report_model(registry_, "letters")));
   EXPECT_EQ(
@@ -106,7 +105,7 @@ TEST_F(ModelReportTest, OfAVersionHasAllThatIsKnown) {
              {"change", "promoted"}}}}}));
 }
 
-TEST_F(ModelReportTest, LeavesOutWhatNobodyKnowsOfAnImportedVersion) {
+TEST_F(ModelReportTest, OmitsTheUnknownLineageOfAnImportedVersion) {
   const nlohmann::ordered_json shown = wire::to_json(report_model(registry_, "letters@2"));
   for (const char* const name : {"validation_error", "job_digest", "data_sha256", "confusion"}) {
     EXPECT_TRUE(shown.at(name).is_null()) << name;

@@ -1,4 +1,4 @@
-// What a node's session does when calls to the node are in vain.
+// How a node session recovers from failed calls.
 #include "coordinator/service/node_session.h"
 
 #include <algorithm>
@@ -11,12 +11,12 @@
 #include <optional>
 #include <string>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include <gtest/gtest.h>
 
 #include "base/error.h"
+#include "coordinator/service/null_link.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -24,31 +24,24 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-/// A node that is silent or refuses what it is offered, and what its session tells of it.
+/// A node that hangs or refuses every attempt, and a recorder of its session's events.
 class Scene final : public NodeEvents {
  public:
   void heartbeat(NodeId /*node*/, const Heartbeat& /*beat*/) override { note(serves_, true); }
   void heartbeat_missed(NodeId /*node*/, const std::string& why) override { ADD_FAILURE() << why; }
-  void node_gone(NodeId /*node*/, const std::string& why, Duration /*took*/) override {
-    ADD_FAILURE() << why;
-  }
-  void found_no_node(NodeId /*node*/, const std::string& what, Duration /*took*/) override {
-    ADD_FAILURE() << what;
-  }
-  void task_taken(const TaskId& /*task*/) override {}
-  void task_accepted(const TaskId& /*task*/) override {}
-  void keep(TaskResult& /*result*/) override {}
-  void task_ended(NodeId /*node*/, const TaskId& task, TaskOutcome outcome) override {
+  void node_gone(NodeId /*node*/, const std::string& why) override { ADD_FAILURE() << why; }
+  void found_no_node(NodeId /*node*/, const std::string& what) override { ADD_FAILURE() << what; }
+  void attempt_running(NodeId /*node*/,
+                       const TaskId& /*task*/,
+                       ml::FitProgress /*progress*/) override {}
+  void attempt_ended(NodeId /*node*/, const TaskId& task, AttemptOutcome outcome) override {
     const std::lock_guard lock(mutex_);
     ended_.emplace_back(task, std::move(outcome));
     changed_.notify_all();
   }
-  [[nodiscard]] std::vector<std::string> live_jobs() override { return {}; }
-  [[nodiscard]] Blob load_input(const std::string& /*job*/, const BlobRef& /*ref*/) override {
-    return make_blob("shard");
-  }
+  [[nodiscard]] Blob load(const BlobRef& /*ref*/) override { return make_blob("shard"); }
 
-  /// A call about a task: answers at once, or not before the connection is interrupted.
+  /// Simulates a task call. A silent node blocks it until it is interrupted.
   void call(const bool& interrupted) {
     std::unique_lock lock(mutex_);
     ++calls_;
@@ -63,15 +56,13 @@ class Scene final : public NodeEvents {
     const std::lock_guard lock(mutex_);
     cancelled_.push_back(task);
   }
-  /// Offers that the node was told to end.
+  /// Returns the attempts that were cancelled on the node.
   [[nodiscard]] std::vector<TaskId> cancelled() {
     const std::lock_guard lock(mutex_);
     return cancelled_;
   }
   std::atomic<std::uint32_t> slots = 1;
-  std::atomic<bool> is_busy = false;
-  std::atomic<bool> lacks_memory = false;  ///< For the shard that it asks for.
-  std::atomic<int> outages = 0;            ///< Each breaks the connections that there are.
+  std::atomic<int> outages = 0;  ///< Each breaks all existing connections.
 
   void be_silent(bool silent) { note(silent_, silent); }
 
@@ -81,15 +72,15 @@ class Scene final : public NodeEvents {
   [[nodiscard]] bool has_calls(int calls) {
     return wait([&] { return calls_ == calls; });
   }
-  /// Waits for the ends of so many offers, whatever became of them.
-  [[nodiscard]] bool have_ended(std::size_t offers) {
-    const bool have = wait([&] { return ended_.size() == offers; });
+  /// Waits until this many attempts have ended.
+  [[nodiscard]] bool have_ended(std::size_t attempts) {
+    const bool have = wait([&] { return ended_.size() == attempts; });
     const std::lock_guard lock(mutex_);
     ended_.clear();
     return have;
   }
-  /// What became of the offer that ended next.
-  [[nodiscard]] std::optional<TaskOutcome> outcome_of(const TaskId& task) {
+  /// Waits for the next outcome, which must belong to `task`.
+  [[nodiscard]] std::optional<AttemptOutcome> outcome_of(const TaskId& task) {
     if (!wait([this] { return !ended_.empty(); })) {
       return std::nullopt;
     }
@@ -117,54 +108,32 @@ class Scene final : public NodeEvents {
   bool serves_ = false;
   bool silent_ = false;
   int calls_ = 0;
-  std::deque<std::pair<TaskId, TaskOutcome>> ended_;
+  std::deque<std::pair<TaskId, AttemptOutcome>> ended_;
   std::vector<TaskId> cancelled_;
 };
 
-class SceneLink final : public NodeLink {
+class SceneLink final : public NullLink {
  public:
   explicit SceneLink(Scene& scene) : scene_(scene) {}
-  Heartbeat heartbeat(std::span<const std::string> /*live*/) override {
+  Heartbeat heartbeat() override {
     return {.hello = {.incarnation = "x", .kernel_id = "y", .slots = scene_.slots}};
   }
-  TaskAnswer run_task(const TaskOffer& offer,
-                      const Enclosure& /*enclosed*/,
-                      milliseconds /*wait*/) override {
+  TaskResponse run_task(const TaskRequest& request, milliseconds /*wait*/) override {
     scene_.call(interrupted_);
     if (outages_ != scene_.outages) {
       outages_ = scene_.outages;
       throw Error(ErrorCode::kUnreachable, "no answer in time");
     }
-    TaskAnswer answer;
-    answer.task = offer.id;
-    answer.state = scene_.is_busy ? TaskState::kBusy : TaskState::kRefused;
-    if (scene_.lacks_memory) {
-      answer.state = TaskState::kMissing;
-      answer.missing = {sha256("shard")};
-    }
-    return answer;
+    return {.task = request.id, .state = TaskState::kRefused};
   }
-  TaskAnswer poll_task(const TaskId& /*task*/, milliseconds /*wait*/) override { return {}; }
   void cancel_task(const TaskId& task) override { scene_.cancel(task); }
-  void put_blob(const Blob& /*blob*/) override { throw PeerOutOfMemory("out of memory"); }
-  Blob get_blob(const BlobRef& /*blob*/) override { return {}; }
-  std::optional<Predictions> predict(const Digest& /*model*/,
-                                     std::span<const RawRows> /*parts*/,
-                                     milliseconds /*deadline*/) override {
-    return {};
-  }
-  void put_model(const Blob& /*file*/) override {}
-  std::optional<wire::FaultState> set_faults(const FaultSettings& /*faults*/) override {
-    return {};
-  }
-  std::optional<wire::FaultState> faults() override { return {}; }
   void interrupt() override { scene_.interrupt(interrupted_); }
   [[nodiscard]] LinkBytes bytes() const override { return {.sent = 1, .received = 2}; }
 
  private:
   Scene& scene_;
   int outages_ = scene_.outages;
-  bool interrupted_ = false;  // for good; the scene's lock guards it
+  bool interrupted_ = false;  // Guarded by the scene's lock.
 };
 
 class NodeSessionTest : public testing::Test {
@@ -173,14 +142,9 @@ class NodeSessionTest : public testing::Test {
     session_.start();
     ASSERT_TRUE(scene_.serves());
   }
-  TaskId offer(std::uint64_t number, std::uint32_t shard = 0) {
-    TaskOffer offer;
-    offer.id = {.job = "job", .round = 1, .shard = shard, .offer = number};
-    offer.job = std::make_shared<const JobSpecification>();
-    offer.shard = make_blob("shard").ref;
-    offer.weights = make_blob("weights");
-    const TaskId id = offer.id;
-    session_.offer(std::move(offer));
+  TaskId start_attempt(std::uint64_t number, std::uint32_t shard = 0) {
+    TaskId id = {"job", 1, shard, number};
+    session_.start_attempt({.request = {.id = id}, .task = std::make_shared<job::Task>()});
     return id;
   }
 
@@ -202,106 +166,60 @@ TEST_F(NodeSessionOfSlots, ConnectionsFromBeforeAnOutageAreNotTriedOneByOne) {
   ++scene_.outages;
   int lost = 0;
   for (std::uint32_t shard = 0; shard < 32; ++shard) {
-    const std::optional<TaskOutcome> outcome = scene_.outcome_of(offer(1, shard));
+    const std::optional<AttemptOutcome> outcome = scene_.outcome_of(start_attempt(1, shard));
     ASSERT_TRUE(outcome);
-    lost += std::holds_alternative<TaskLost>(*outcome) ? 1 : 0;
+    lost += outcome->status == AttemptStatus::kConnectionLost ? 1 : 0;
   }
   EXPECT_EQ(lost, 1);
 }
 
-/// All slots of the node are at work on shards 0 to 7, and the calls about them are lost.
-class NodeSessionAfterLostCalls : public NodeSessionOfSlots {
- protected:
-  void SetUp() override {
-    NodeSessionOfSlots::SetUp();
-    scene_.be_silent(true);
-    for (std::uint32_t shard = 0; shard < 8; ++shard) {
-      offer(1, shard);
-    }
-    ASSERT_TRUE(scene_.has_calls(8));
-    session_.end_calls();
-    ASSERT_TRUE(scene_.have_ended(8));
+TEST_F(NodeSessionOfSlots, CancelsAllOrphansOnceBeforeTheNextAttempt) {
+  scene_.be_silent(true);
+  for (std::uint32_t shard = 0; shard < 8; ++shard) {
+    start_attempt(1, shard);
   }
+  ASSERT_TRUE(scene_.has_calls(8));
+  session_.abort_calls();
+  ASSERT_TRUE(scene_.have_ended(8));
+  scene_.be_silent(false);
+  for (const std::uint64_t attempt : {2U, 3U}) {
+    ASSERT_TRUE(scene_.outcome_of(start_attempt(attempt)));
+    EXPECT_EQ(scene_.cancelled().size(), 8U);
+  }
+}
+
+class NodeSessionOfHugeNode : public NodeSessionTest {
+ protected:
+  NodeSessionOfHugeNode() { scene_.slots = 1'000'000; }
 };
 
-TEST_F(NodeSessionAfterLostCalls, TasksGoOnThereInWhateverOrderTheyComeBack) {
-  scene_.be_silent(false);
-  for (const std::uint32_t shard : {5U, 2U, 7U, 0U, 3U, 6U, 1U, 4U}) {
-    ASSERT_TRUE(scene_.outcome_of(offer(2, shard)));
-  }
-  EXPECT_EQ(scene_.cancelled(), std::vector<TaskId>{});
-}
-
-TEST_F(NodeSessionAfterLostCalls, OtherTasksTakeNoMoreSlotsOfThemThanTheyNeed) {
-  scene_.be_silent(false);
-  for (std::uint32_t shard = 8; shard < 40; ++shard) {
-    ASSERT_TRUE(scene_.outcome_of(offer(1, shard)));
-  }
-  EXPECT_EQ(scene_.cancelled().size(), 1U) << "one after the other";
-  scene_.be_silent(true);
-  for (std::uint32_t shard = 40; shard < 43; ++shard) {
-    offer(1, shard);
-  }
-  ASSERT_TRUE(scene_.has_calls(8 + 32 + 3));
-  EXPECT_EQ(scene_.cancelled().size(), 3U) << "side by side";
-}
-
-TEST_F(NodeSessionAfterLostCalls, OneEndsWheneverTheNodeHasNoRoomThoughSlotsSeemFree) {
-  scene_.be_silent(false);
-  ASSERT_TRUE(scene_.outcome_of(offer(2, 0)));
-  scene_.is_busy = true;
-  for (std::uint32_t shard = 8; shard < 20; ++shard) {
-    ASSERT_TRUE(scene_.outcome_of(offer(1, shard)));
-    EXPECT_EQ(scene_.cancelled().size(), std::min(shard - 7, 7U));
-  }
-}
-
-TEST_F(NodeSessionTest, ATaskFailsWhoseBlobsTheNodeHasNoMemoryToReceive) {
-  scene_.lacks_memory = true;
-  const TaskId task = offer(1);
-  const std::optional<TaskOutcome> outcome = scene_.outcome_of(task);
-  ASSERT_TRUE(outcome && std::holds_alternative<TaskFailed>(*outcome)) << "lost ones never end";
-  EXPECT_EQ(std::get<TaskFailed>(*outcome).reason, LossReason::kNodeError);
-  EXPECT_EQ(scene_.cancelled(), std::vector{task});
+TEST_F(NodeSessionOfHugeNode, OpensSixtyFourSlotsAtMost) {
+  EXPECT_EQ(session_.bytes().sent, 65U) << "one byte per link, including the heartbeat link";
 }
 
 TEST_F(NodeSessionTest, ACallToANodeThatFailedEndsAtOnceAndTheNodeGetsWorkAgain) {
   scene_.be_silent(true);
-  const TaskId lost = offer(1);
+  const TaskId lost = start_attempt(1);
   ASSERT_TRUE(scene_.has_calls(1));
   session_.cancel(lost);
-  session_.end_calls();
-  const std::optional<TaskOutcome> outcome = scene_.outcome_of(lost);
+  session_.abort_calls();
+  const std::optional<AttemptOutcome> outcome = scene_.outcome_of(lost);
   ASSERT_TRUE(outcome);
-  const auto* const end = std::get_if<TaskLost>(&*outcome);
-  ASSERT_NE(end, nullptr);
-  EXPECT_EQ(end->fault, std::nullopt) << "the node is not blamed twice";
+  EXPECT_EQ(outcome->status, AttemptStatus::kCancelled) << "the node is not blamed twice";
   scene_.be_silent(false);
-  const std::optional<TaskOutcome> next = scene_.outcome_of(offer(1, 1));
+  const std::optional<AttemptOutcome> next = scene_.outcome_of(start_attempt(1, 1));
   ASSERT_TRUE(next);
-  EXPECT_TRUE(std::holds_alternative<TaskRefused>(*next)) << "it has answered";
+  EXPECT_EQ(next->status, AttemptStatus::kRefused) << "it has answered";
   EXPECT_EQ(scene_.cancelled(), std::vector{lost}) << "it may still have been at work on it";
 }
 
-TEST_F(NodeSessionTest, ATaskThatComesBackToItsNodeMayGoOnThere) {
-  scene_.be_silent(true);
-  const TaskId lost = offer(1);
-  ASSERT_TRUE(scene_.has_calls(1));
-  session_.cancel(lost);
-  session_.end_calls();
-  ASSERT_TRUE(scene_.outcome_of(lost));
-  scene_.be_silent(false);
-  ASSERT_TRUE(scene_.outcome_of(offer(2)));
-  EXPECT_EQ(scene_.cancelled(), std::vector<TaskId>{});
-}
-
 TEST_F(NodeSessionTest, AnInterruptBetweenTwoCallsHitsNeither) {
-  ASSERT_TRUE(scene_.outcome_of(offer(1)));
-  session_.end_calls();
-  session_.end_calls();
-  const std::optional<TaskOutcome> next = scene_.outcome_of(offer(2));
+  ASSERT_TRUE(scene_.outcome_of(start_attempt(1)));
+  session_.abort_calls();
+  session_.abort_calls();
+  const std::optional<AttemptOutcome> next = scene_.outcome_of(start_attempt(2));
   ASSERT_TRUE(next);
-  EXPECT_TRUE(std::holds_alternative<TaskRefused>(*next));
+  EXPECT_EQ(next->status, AttemptStatus::kRefused);
   EXPECT_EQ(session_.bytes().sent, 3U) << "heartbeats, the old connection and the new one";
 }
 

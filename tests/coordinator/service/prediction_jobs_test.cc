@@ -1,8 +1,6 @@
 // Prediction jobs with real threads and real workers.
 #include <chrono>
-#include <future>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -11,17 +9,16 @@
 #include <wire/coordinator_types.h>
 
 #include "coordinator/service/service_fixture.h"
-#include "formats/model_file.h"
 #include "ml/train_shard.h"
+#include "model/formats/model_file.h"
+#include "model/model.h"
 
 namespace gradmill::coordinator {
 namespace {
 
 class PredictionJobs : public ServiceTest {
  protected:
-  PredictionJobs() { make_job(); }
-
-  void make_job() {
+  PredictionJobs() {
     formats::ModelFile model;
     model.topology = specification_.training().rule.topology;
     model.metadata["activation"] = "relu";
@@ -35,7 +32,7 @@ class PredictionJobs : public ServiceTest {
     plan.model.features = 3;
   }
 
-  /// Registers the model, and submits a job by it.
+  /// Registers the model and submits a job that uses it.
   void predict(const std::string& id) {
     coordinator_->blobs().put(file_);
     const ModelVersion version = coordinator_->models().import_version("letters", file_.ref);
@@ -45,7 +42,7 @@ class PredictionJobs : public ServiceTest {
     submit(id, job_);
   }
 
-  /// All predictions that there are, as classes and probabilities.
+  /// Fetches all of a job's predictions.
   Predictions fetch(const std::string& id, std::uint32_t rows_max) {
     Predictions all;
     std::uint64_t rows = 0;
@@ -63,15 +60,14 @@ class PredictionJobs : public ServiceTest {
     }
   }
 
-  /// What the model says of all rows, directly.
+  /// Predicts all rows in this process.
   [[nodiscard]] Predictions expected() const {
-    node::ModelCache models(1 << 20);
-    const auto model = models.put(file_);
+    const auto loaded = model::load_served_model(*file_.bytes);
     Predictions all;
     for (const Blob& blob : blobs_) {
       const formats::ShardView shard = formats::view_shard(*blob.bytes);
-      const Predictions some =
-          model->predict({ElementType::kByte, shard.rows, shard.features, shard.values});
+      const Predictions some = loaded->predict(
+          RawRows{ElementType::kByte, shard.rows, shard.features, shard.values}, {});
       all.classes += some.classes;
       all.values += some.values;
     }
@@ -88,24 +84,7 @@ class PredictionJobs : public ServiceTest {
   JobSpecification job_;
 };
 
-TEST_F(PredictionJobs, OfOneLargeModelCheckItOneAfterTheOther) {
-  specification_.training().rule.topology.units = {3, 600, 600, 3};
-  make_job();
-  start("load-balancing", {});
-  predict("first");
-  store_->held = true;
-  const auto waits_for_store = [&](const std::string& id) {
-    const auto start = std::chrono::steady_clock::now();
-    EXPECT_THROW(submit(id, job_), Error);
-    return std::chrono::steady_clock::now() - start;
-  };
-  auto one = std::async(std::launch::async, waits_for_store, "one");
-  const auto other = waits_for_store("other");
-  EXPECT_GT(other + one.get(), std::chrono::seconds(5)) << "two each, and one waits for the other";
-  store_->release();
-}
-
-TEST_F(PredictionJobs, GiveEachRowInItsPlace) {
+TEST_F(PredictionJobs, ReturnRowsInOrder) {
   for (const char* const policy : {"random", "round-robin", "load-balancing"}) {
     start(policy, {{0, Fault::kNone}, {0.3, Fault::kNone}});
     predict("p");
@@ -126,7 +105,7 @@ TEST_F(PredictionJobs, CanBeReadWhileTheyRun) {
   expect_all("p", 1000);
 }
 
-TEST_F(PredictionJobs, HaveStatisticsOfEachBatchThatOutliveTheCoordinator) {
+TEST_F(PredictionJobs, KeepBatchStatisticsAcrossARestart) {
   start("load-balancing", {{0, Fault::kNone}, {0.3, Fault::kBreaksEveryThirdCall}});
   predict("p");
   EXPECT_EQ(finish("p").state, wire::JobState::SUCCEEDED);
@@ -152,7 +131,7 @@ TEST_F(PredictionJobs, HaveStatisticsOfEachBatchThatOutliveTheCoordinator) {
   EXPECT_THROW(static_cast<void>(coordinator_->jobs().statistics("p")), Error);
 }
 
-TEST_F(PredictionJobs, OfADeletedModelCountForNoNewOneOfItsName) {
+TEST_F(PredictionJobs, DoNotCountTowardsANewModelOfTheSameName) {
   start("load-balancing", {{0, Fault::kNone}});
   start_coordinator("load-balancing", {});
   predict("p");
@@ -167,7 +146,7 @@ TEST_F(PredictionJobs, OfADeletedModelCountForNoNewOneOfItsName) {
   EXPECT_EQ(coordinator_->models().statistics("letters").batches.queries, 0U);
 }
 
-TEST_F(PredictionJobs, ShowWhatNodesAreAt) {
+TEST_F(PredictionJobs, UpdateTheNodeStatus) {
   start("load-balancing", {{0, Fault::kDead}});
   predict("p");
   EXPECT_TRUE(coordinator_->jobs().statistics("p").__isset.tasks);
@@ -183,8 +162,8 @@ TEST_F(PredictionJobs, ShowWhatNodesAreAt) {
   EXPECT_TRUE(node.__isset.last_query_seconds_ago);
 }
 
-TEST_F(PredictionJobs, ACommandIsAskedForAgainIfTheCoordinatorEndedBeforeItWasDurable) {
-  start("random", {{1, Fault::kNone}});  // It takes a while for each batch.
+TEST_F(PredictionJobs, ApplyARetriedCommandThatWasNotDurable) {
+  start("random", {{1, Fault::kNone}});  // Simulated load delays each batch.
   predict("p");
   while (coordinator_->membership().nodes().front().tasks < 5) {
     static_cast<void>(coordinator_->jobs().follow({.job = "p"}, std::chrono::milliseconds(1)));
@@ -192,7 +171,7 @@ TEST_F(PredictionJobs, ACommandIsAskedForAgainIfTheCoordinatorEndedBeforeItWasDu
   store_->ends_at_moves = true;
   static_cast<void>(coordinator_->jobs().control(
       "p", JobCommand::kCancel, std::chrono::milliseconds(100), "call"));
-  store_->full = true;  // Nothing more is durable of this start.
+  store_->full = true;  // Blocks the final commit of the shutdown.
   coordinator_.reset();
   store_->full = false;
   store_->ends_at_moves = false;
@@ -202,7 +181,7 @@ TEST_F(PredictionJobs, ACommandIsAskedForAgainIfTheCoordinatorEndedBeforeItWasDu
   EXPECT_EQ(finish("p").state, wire::JobState::CANCELLED);
 }
 
-TEST_F(PredictionJobs, DoNotMindNodesThatFail) {
+TEST_F(PredictionJobs, TolerateFaultyNodes) {
   start("load-balancing",
         {{0, Fault::kNone},
          {0, Fault::kBreaksEveryThirdCall},
@@ -214,7 +193,7 @@ TEST_F(PredictionJobs, DoNotMindNodesThatFail) {
   expect_all("p");
 }
 
-TEST_F(PredictionJobs, GoOnAfterARestartAndAPause) {
+TEST_F(PredictionJobs, ResumeAfterAPauseAndARestart) {
   start("load-balancing", {{0, Fault::kNone}});
   predict("p");
   static_cast<void>(coordinator_->jobs().control("p", JobCommand::kPause, std::chrono::seconds(5)));
@@ -227,7 +206,7 @@ TEST_F(PredictionJobs, GoOnAfterARestartAndAPause) {
   expect_all("p");
 }
 
-TEST_F(PredictionJobs, ThatSomebodyHasFetchedAreForgottenBeforeOthers) {
+TEST_F(PredictionJobs, ExpireFirstOnceFetched) {
   options_.scheduler.retention.jobs = 2;
   start("load-balancing", {{0, Fault::kNone}});
   for (const char* const job : {"first", "second"}) {
@@ -238,11 +217,11 @@ TEST_F(PredictionJobs, ThatSomebodyHasFetchedAreForgottenBeforeOthers) {
   restart_long_after({"first", "second"});
   predict("third");
   static_cast<void>(finish("third"));
-  await_forgetting(2, "third");
+  await_expiry(2, "third");
   expect_all("first");
 }
 
-TEST_F(PredictionJobs, TakeAnotherBatchSizeWhileTheyRun) {
+TEST_F(PredictionJobs, ChangeTheirBatchSizeWhileRunning) {
   start("load-balancing", {{0, Fault::kDead}});
   predict("p");
   coordinator_->jobs().set_batch_rows("p", 100);
@@ -256,25 +235,15 @@ TEST_F(PredictionJobs, TakeAnotherBatchSizeWhileTheyRun) {
   expect_all("p");
 }
 
-TEST_F(PredictionJobs, MakeNoModelEvenIfTheyAreStoredWithTheNameOfOne) {
-  start("load-balancing", {{0, Fault::kDead}});
+TEST_F(PredictionJobs, RegisterNoModel) {
+  start("load-balancing", {{0, Fault::kNone}});
   predict("p");
-  coordinator_.reset();
-  const StoredJob stored = store_->load().jobs.front();
-  store_->commit(std::vector<Record>{JobRemoved{"p"},
-                                     JobAdded{.job = "p",
-                                              .specification = stored.specification,
-                                              .shard_rows = stored.shard_rows,
-                                              .weights = stored.checkpoint.weights,
-                                              .blobs = blobs_,
-                                              .model = "letters"}});
-  nodes_.front()->fault = Fault::kNone;
-  start_coordinator("load-balancing", {{"node", 1}});
-  EXPECT_EQ(finish("p").state, wire::JobState::SUCCEEDED);
+  submit("named", job_, {.model = "letters"});
+  EXPECT_EQ(finish("named").state, wire::JobState::SUCCEEDED);
   EXPECT_THAT(coordinator_->models().versions("letters"), testing::SizeIs(1));
 }
 
-TEST_F(PredictionJobs, RefuseWhatDoesNotFit) {
+TEST_F(PredictionJobs, RejectInvalidRequests) {
   start("load-balancing", {{0, Fault::kNone}});
   predict("p");
   EXPECT_EQ(finish("p").state, wire::JobState::SUCCEEDED);

@@ -1,4 +1,4 @@
-// A client that gets no answer makes its call again. By then others may have made something else.
+// A retried request must not undo what other clients have done since its first attempt.
 #include <string>
 #include <thread>
 #include <vector>
@@ -27,9 +27,9 @@ class RepeatedCalls : public ServiceTest {
     ASSERT_TRUE(coordinator_->submissions().submit(id, specification_, {.model = model}).empty());
     ASSERT_EQ(finish(id).state, wire::JobState::SUCCEEDED);
   }
-  /// Calls are told apart by the millisecond, and these take less.
+  /// Timestamps have millisecond resolution, and these calls take less.
   static void let_time_pass() { std::this_thread::sleep_for(milliseconds(1)); }
-  /// As a client does: a round of a cancelled job may still be in the server's hands.
+  /// Retries like a client, because a node may not have released the job yet.
   void remove_when_settled(const std::string& job) {
     for (const auto end = std::chrono::steady_clock::now() + seconds(30);; let_time_pass()) {
       try {
@@ -46,7 +46,7 @@ class RepeatedCalls : public ServiceTest {
   [[nodiscard]] std::uint32_t champion() { return coordinator_->models().resolve("m")->version; }
 };
 
-TEST_F(RepeatedCalls, DeleteNoJobThatHasTheIdByNow) {
+TEST_F(RepeatedCalls, DoNotDeleteANewJobWithTheSameId) {
   train("nightly", "");
   coordinator_->removal().remove("nightly", "call");
   EXPECT_NO_THROW(coordinator_->removal().remove("nightly", "call")) << "it is done";
@@ -61,7 +61,7 @@ TEST_F(RepeatedCalls, DeleteNoJobThatHasTheIdByNow) {
   EXPECT_THROW(static_cast<void>(coordinator_->jobs().details("nightly")), Error);
 }
 
-TEST_F(RepeatedCalls, CollectNoJobThatHasEndedSince) {
+TEST_F(RepeatedCalls, DoNotCollectJobsThatEndedLater) {
   const auto collect = [&](const std::string& call) {
     return coordinator_->removal().collect_garbage(false, Retention{.jobs = 0}, call);
   };
@@ -75,7 +75,7 @@ TEST_F(RepeatedCalls, CollectNoJobThatHasEndedSince) {
   EXPECT_EQ(collect("another").jobs.size(), 1U);
 }
 
-TEST_F(RepeatedCalls, SubmitTheSameJobOnlyIfAllThatIsAskedForIsTheSame) {
+TEST_F(RepeatedCalls, MatchAJobOnlyWithTheSameOptions) {
   train("nightly", "m");
   EXPECT_NO_THROW(static_cast<void>(
       coordinator_->submissions().submit("nightly", specification_, {.model = "m"})));
@@ -90,7 +90,7 @@ TEST_F(RepeatedCalls, SubmitTheSameJobOnlyIfAllThatIsAskedForIsTheSame) {
       coordinator_->submissions().submit("nightly", specification_, {.model = "m"})));
 }
 
-TEST_F(RepeatedCalls, RunNoJobAgainThatIsGoneByNow) {
+TEST_F(RepeatedCalls, DoNotResubmitADeletedJob) {
   const auto try_once = [&](const std::string& call) {
     for (const Blob& blob : blobs_) {
       coordinator_->blobs().put(blob);
@@ -113,14 +113,14 @@ TEST_F(RepeatedCalls, RunNoJobAgainThatIsGoneByNow) {
   EXPECT_EQ(finish("mine").registered, "m@2");
 }
 
-TEST_F(RepeatedCalls, FindNewsOfAJobAfterARestart) {
+TEST_F(RepeatedCalls, SeeAHigherRevisionAfterARestart) {
   train("job", "");
   const std::int64_t before = finish("job").revision;
   restart();
   EXPECT_GT(finish("job").revision, before);
 }
 
-TEST_F(RepeatedCalls, DeleteNoModelThatHasTheNameByNow) {
+TEST_F(RepeatedCalls, DoNotDeleteANewModelWithTheSameName) {
   train("a", "m");
   coordinator_->models().delete_model("m", "call");
   train("b", "m");
@@ -133,7 +133,7 @@ TEST_F(RepeatedCalls, DeleteNoModelThatHasTheNameByNow) {
   EXPECT_EQ(champion(), 1U);
 }
 
-TEST_F(RepeatedCalls, LeaveTheChampionThatOthersHaveChosenSince) {
+TEST_F(RepeatedCalls, DoNotUndoLaterPromotions) {
   for (std::uint64_t seed = 1; seed <= 3; ++seed) {
     train("job" + std::to_string(seed), "m", seed);
   }
@@ -155,7 +155,7 @@ TEST_F(RepeatedCalls, LeaveTheChampionThatOthersHaveChosenSince) {
   EXPECT_EQ(champion(), back.to);
 }
 
-TEST_F(RepeatedCalls, LeaveSettingsThatOthersHaveChangedSince) {
+TEST_F(RepeatedCalls, DoNotUndoLaterSettings) {
   coordinator_->set_scheduling(SchedulingMode::kLocal, "local");
   coordinator_->set_scheduling(SchedulingMode::kGlobal, "global");
   coordinator_->set_scheduling(SchedulingMode::kLocal, "local");
@@ -170,7 +170,7 @@ TEST_F(RepeatedCalls, LeaveSettingsThatOthersHaveChangedSince) {
   EXPECT_NE(coordinator_->membership().nodes().at(0).state, wire::NodeState::LEFT);
 }
 
-TEST_F(RepeatedCalls, ThatChangedNothingChangeNothingAfterARestart) {
+TEST_F(RepeatedCalls, RememberNoOpsAcrossARestart) {
   train("a", "m", 1);
   train("b", "m", 2);
   specification_.training().rounds = 100'000;
@@ -195,7 +195,7 @@ TEST_F(RepeatedCalls, ThatChangedNothingChangeNothingAfterARestart) {
   EXPECT_EQ(coordinator_->jobs().details("job").status.state, wire::JobState::PAUSED);
 }
 
-TEST_F(RepeatedCalls, ThatWaitedForAnotherChangeAreKnownAfterARestart) {
+TEST_F(RepeatedCalls, RememberOverlappingCommandsAcrossARestart) {
   specification_.training().rounds = 100'000;
   submit("job", specification_);
   store_->held = true;
@@ -209,16 +209,16 @@ TEST_F(RepeatedCalls, ThatWaitedForAnotherChangeAreKnownAfterARestart) {
             wire::JobState::PAUSED);
 }
 
-TEST_F(RepeatedCalls, ThatWereOverriddenWhileANodeWasAwaitedAreKnownAfterARestart) {
-  nodes_[0]->fault = Fault::kAnswersNoOffer;
+TEST_F(RepeatedCalls, RememberSupersededCommandsAcrossARestart) {
+  nodes_[0]->fault = Fault::kHangs;
   submit("job", specification_);
-  nodes_[0]->has_unanswered_offer.wait(false);
+  nodes_[0]->is_hanging.wait(false);
   const auto control = [&](JobCommand command, const std::string& call) {
     return coordinator_->jobs().control("job", command, milliseconds(0), call);
   };
   control(JobCommand::kPause, "first");
   ASSERT_EQ(control(JobCommand::kPause, "second").asked, "pause");
-  coordinator_->set_scheduling(SchedulingMode::kLocal);  // Returns when all before is durable.
+  coordinator_->set_scheduling(SchedulingMode::kLocal);  // Waits for all earlier records.
   control(JobCommand::kResume, "resume");
   coordinator_->set_scheduling(SchedulingMode::kGlobal);
   restart();
@@ -227,7 +227,7 @@ TEST_F(RepeatedCalls, ThatWereOverriddenWhileANodeWasAwaitedAreKnownAfterARestar
   EXPECT_EQ(job.asked, "");
 }
 
-TEST_F(RepeatedCalls, LeaveAJobThatOthersHaveResumedSince) {
+TEST_F(RepeatedCalls, DoNotUndoLaterCommands) {
   specification_.training().rounds = 100'000;
   submit("job", specification_);
   coordinator_->jobs().control("job", JobCommand::kPause, seconds(5), "pause");

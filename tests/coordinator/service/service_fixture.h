@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -19,14 +20,14 @@
 #include "compute_node/worker/worker.h"
 #include "coordinator/service/coordinator.h"
 #include "coordinator/service/memory_store.h"
-#include "formats/shard_blob.h"
+#include "model/formats/shard_blob.h"
 #include "sanitized.h"
 #include "wire/status_convert.h"
 #include "wire/wire_convert.h"
 
 namespace gradmill::coordinator {
 
-/// What a node does wrong.
+/// The ways in which a test node can misbehave.
 enum class Fault {
   kNone,
   kDead,
@@ -38,7 +39,7 @@ enum class Fault {
   kFlipsABit,
   kReturnsTheRoundBefore,
   kOtherKernel,
-  kAnswersNoOffer,
+  kHangs,
 };
 
 /// A node in this process.
@@ -49,59 +50,37 @@ struct InProcessNode {
   node::Worker worker;
   std::atomic<Fault> fault;
   std::atomic<unsigned> calls{0};
-  std::atomic<bool> has_unanswered_offer = false;
+  std::atomic<bool> is_hanging = false;
 };
 
-/// Calls the worker without a wire between.
+/// Calls the worker directly, without serialization.
 class InProcessLink final : public NodeLink {
  public:
   InProcessLink(InProcessNode& node, Fence fence) : node_(node), fence_(std::move(fence)) {}
 
-  Heartbeat heartbeat(std::span<const std::string> live) override {
+  Heartbeat heartbeat() override {
     if (node_.fault == Fault::kGone) {
       throw ConnectionRefused("connection refused");
     }
     check();
-    static_cast<void>(node_.worker.heartbeat(fence_, {live.begin(), live.end()}));
-    NodeHello hello = node_.worker.hello();
+    Heartbeat beat = node_.worker.heartbeat(fence_);
     if (node_.fault == Fault::kOtherKernel) {
-      hello.kernel_id = "another";
+      beat.hello.kernel_id = "another";
     }
-    return {.hello = hello, .leaving = node_.worker.leaving()};
+    return beat;
   }
-  TaskAnswer run_task(const TaskOffer& offer,
-                      const Enclosure& enclosed,
-                      std::chrono::milliseconds wait) override {
-    if (node_.fault == Fault::kAnswersNoOffer) {
-      node_.has_unanswered_offer = true;
-      node_.has_unanswered_offer.notify_all();
+  TaskResponse run_task(const TaskRequest& request, std::chrono::milliseconds wait) override {
+    if (node_.fault == Fault::kHangs) {
+      node_.is_hanging = true;
+      node_.is_hanging.notify_all();
       interrupted_.wait(false);
     }
     check();
-    node::TaskRequest request;
-    request.task = offer.id;
-    request.job_digest = offer.job_digest;
-    if (offer.rows) {
-      node::RowBatch& batch = request.batch.emplace();
-      batch.first_row = offer.rows->first;
-      batch.values = std::make_shared<const std::string>(enclosed.rows->values);
-      batch.rows = *enclosed.rows;
-      batch.rows.values = *batch.values;
-    } else {
-      request.rule = offer.job->training().rule;
-      request.rounds = offer.job->training().rounds;
-    }
-    request.weights = offer.weights.ref;
-    request.shard = offer.shard;
-    request.load_rule = offer.load_rule;
-    if (enclosed.weights) {
-      request.weights_blob = offer.weights;
-    }
-    return spoiled(node_.worker.run(fence_, std::move(request), wait));
+    return with_fault(node_.worker.run(fence_, request, wait));
   }
-  TaskAnswer poll_task(const TaskId& task, std::chrono::milliseconds wait) override {
+  TaskResponse poll_task(const TaskId& task, bool yield, std::chrono::milliseconds wait) override {
     check();
-    return spoiled(node_.worker.poll(fence_, task, wait));
+    return with_fault(node_.worker.poll(fence_, task, yield, wait));
   }
   void cancel_task(const TaskId& task) override { node_.worker.cancel(fence_, task); }
   void put_blob(const Blob& blob) override { node_.worker.put_blob(fence_, blob); }
@@ -130,11 +109,11 @@ class InProcessLink final : public NodeLink {
       throw Error(ErrorCode::kUnreachable, "broke");
     }
   }
-  [[nodiscard]] TaskAnswer spoiled(TaskAnswer answer) const {
-    if (answer.state != TaskState::kDone) {
-      return answer;
+  [[nodiscard]] TaskResponse with_fault(TaskResponse response) const {
+    if (response.state != TaskState::kDone) {
+      return response;
     }
-    std::string delta(*answer.delta_bytes);
+    std::string delta(*response.result.output.bytes);
     switch (node_.fault) {
       case Fault::kReturnsNonsense:
         delta.assign(delta.size(), '\xff');
@@ -147,31 +126,31 @@ class InProcessLink final : public NodeLink {
         break;
       case Fault::kFlipsABit:
         delta.front() = static_cast<char>(delta.front() ^ 1);
-        answer.delta_bytes = share_bytes(std::move(delta));
-        return answer;
+        response.result.output.bytes = share_bytes(std::move(delta));
+        return response;
       case Fault::kReturnsTheRoundBefore:
-        --answer.task.round;
-        return answer;
+        --response.task.round;
+        return response;
       default:
-        return answer;
+        return response;
     }
-    answer.delta.bytes = delta.size();
-    answer.delta_checksum = checksum(delta);
-    answer.delta_bytes = share_bytes(std::move(delta));
-    return answer;
+    response.result.output.ref.bytes = delta.size();
+    response.output_checksum = checksum(delta);
+    response.result.output.bytes = share_bytes(std::move(delta));
+    return response;
   }
   InProcessNode& node_;
   const Fence fence_;
   std::atomic<bool> interrupted_{false};
 };
 
-/// The weights that a job has left.
+/// Returns a job's result weights.
 inline BlobRef result_of(const wire::JobStatus& job) {
   return {wire::digest_from(job.parameters_sha256, "the weights"),
           static_cast<std::uint64_t>(job.parameters_bytes)};
 }
 
-/// So many keep a task of ServiceTest at work for about a millisecond.
+/// With this many epochs, a task of ServiceTest takes about a millisecond.
 inline constexpr std::uint32_t kEpochsOfShortTask = kSanitized ? 8 : 200;
 
 class ServiceTest : public testing::Test {
@@ -216,13 +195,12 @@ class ServiceTest : public testing::Test {
     start_coordinator(policy, addresses);
   }
 
-  /// Starts a coordinator on what the one before left.
+  /// Starts or restarts the coordinator on the same store.
   void start_coordinator(const std::string& policy, const std::vector<Address>& addresses) {
     coordinator_.reset();
     StoredState state = store_->load();
     const Fence fence{state.coordinator, state.epoch};
     CoordinatorOptions options = options_;
-    options.scheduler.capacity_timeout = std::chrono::seconds(1);
     options.scheduler.detection.suspect_after = std::chrono::milliseconds(300);
     options.scheduler.detection.failed_after = std::chrono::milliseconds(500);
     options.heartbeat_interval = std::chrono::milliseconds(50);
@@ -235,43 +213,54 @@ class ServiceTest : public testing::Test {
         },
         *store_,
         std::move(state));
+    if (listener_ != nullptr) {
+      coordinator_->add_work_listener(*listener_);
+    }
     coordinator_->start();
   }
 
-  /// Ends everything, for another start().
+  /// Discards the cluster and its store, before another start().
   void reset() {
     coordinator_.reset();
     nodes_.clear();
     store_ = std::make_unique<MemoryStore>();
   }
 
-  void submit(const std::string& id, const JobSpecification& specification) {
-    for (const Digest& digest : coordinator_->submissions().submit(id, specification)) {
+  void submit(const std::string& id,
+              const JobSpecification& specification,
+              const SubmitOptions& options = {}) {
+    for (const Digest& digest : coordinator_->submissions().submit(id, specification, options)) {
       for (const Blob& blob : blobs_) {
         if (blob.ref.digest == digest) {
           coordinator_->blobs().put(blob);
         }
       }
     }
-    ASSERT_TRUE(coordinator_->submissions().submit(id, specification).empty());
+    ASSERT_TRUE(coordinator_->submissions().submit(id, specification, options).empty());
   }
 
-  wire::JobStatus finish(const std::string& id) {
+  /// Follows a job until `holds` is true or the job has ended, and returns that status.
+  wire::JobStatus await_status(const std::string& id,
+                               const std::function<bool(const wire::JobStatus&)>& holds) {
     JobQuery query{.job = id};
     const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(60);
     while (std::chrono::steady_clock::now() < end) {
       const wire::JobStatus status =
           coordinator_->jobs().follow(query, std::chrono::milliseconds(100));
-      if (has_ended(status.state)) {
+      if (has_ended(status.state) || holds(status)) {
         return status;
       }
       query.version = static_cast<std::uint64_t>(status.revision);
     }
-    ADD_FAILURE() << "job " << id << " does not end";
+    ADD_FAILURE() << "timed out waiting for job " << id;
     return {};
   }
 
-  /// Starts the coordinator again, long after these jobs ended.
+  wire::JobStatus finish(const std::string& id) {
+    return await_status(id, [](const wire::JobStatus& /*status*/) { return false; });
+  }
+
+  /// Restarts the coordinator as if these jobs had ended long ago.
   void restart_long_after(const std::vector<std::string>& jobs) {
     coordinator_.reset();
     for (const std::string& job : jobs) {
@@ -281,8 +270,8 @@ class ServiceTest : public testing::Test {
     }
     start_coordinator("load-balancing", {{"node", 1}});
   }
-  /// Waits until the coordinator has forgotten all jobs but `count`, one of which is `kept`.
-  void await_forgetting(std::size_t count, const std::string& kept) {
+  /// Waits until only `count` jobs remain, including `kept`.
+  void await_expiry(std::size_t count, const std::string& kept) {
     const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(60);
     while (coordinator_->jobs().list(0).size() > count && std::chrono::steady_clock::now() < end) {
       static_cast<void>(coordinator_->jobs().follow({.job = kept, .version = ~0ULL >> 1U},
@@ -291,12 +280,13 @@ class ServiceTest : public testing::Test {
     EXPECT_EQ(coordinator_->jobs().list(0).size(), count);
   }
 
-  CoordinatorOptions options_;  // but for its times
+  CoordinatorOptions options_;  // start_coordinator() overrides the failure detection.
+  std::shared_ptr<WorkListener> listener_;
   JobSpecification specification_;
   std::vector<Blob> blobs_;
   std::vector<std::unique_ptr<InProcessNode>> nodes_;
   std::unique_ptr<MemoryStore> store_ = std::make_unique<MemoryStore>();
-  std::unique_ptr<Coordinator> coordinator_;  // ends before the nodes do
+  std::unique_ptr<Coordinator> coordinator_;  // Destroyed before the nodes.
 };
 
 }  // namespace gradmill::coordinator

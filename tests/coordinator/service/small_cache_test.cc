@@ -6,6 +6,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/cache_corruption.h"
 #include "coordinator/service/service_fixture.h"
 
 namespace gradmill::coordinator {
@@ -27,7 +28,7 @@ class SmallCache : public ServiceTest {
 
   /// Submits a job that makes no progress, and stops the coordinator.
   void submit_and_stop() {
-    nodes_[0]->fault = Fault::kAnswersNoOffer;
+    nodes_[0]->fault = Fault::kHangs;
     submit("job", specification_);
     coordinator_.reset();
     nodes_[0]->fault = Fault::kNone;
@@ -36,6 +37,7 @@ class SmallCache : public ServiceTest {
   /// Restarts during an outage, and waits until reads have failed for longer than the capacity
   /// timeout.
   void restart_during_outage() {
+    options_.scheduler.capacity_timeout = std::chrono::seconds(1);
     store_->unavailable = true;
     store_->blob_reads = 0;
     restart();
@@ -68,6 +70,25 @@ TEST_F(SmallCache, StoredBlobsAreNotRequestedAgain) {
   submit_and_stop();
   restart();
   EXPECT_THAT(coordinator_->submissions().submit("again", specification_), testing::IsEmpty());
+}
+
+TEST_F(SmallCache, ACorruptWeightUpdateFailsItsJob) {
+  struct Corrupter final : WorkListener {
+    void attempt_ended(const TaskId& /*task*/,
+                       const Address& /*node*/,
+                       const AttemptOutcome& outcome) override {
+      if (outcome.status == AttemptStatus::kDone) {
+        corrupt_cache_file(outcome.result.output.bytes);
+      }
+    }
+    void recorded(const Record& /*record*/, std::string_view /*kind*/) override {}
+  };
+  listener_ = std::make_shared<Corrupter>();
+  restart();
+  submit("job", specification_);
+  const wire::JobStatus status = finish("job");
+  EXPECT_EQ(status.state, wire::JobState::FAILED);
+  EXPECT_THAT(status.message, testing::HasSubstr("--cache-dir"));
 }
 
 TEST_F(SmallCache, ALostTrainingShardFailsItsJob) {

@@ -59,7 +59,7 @@ TEST_F(StoreOutage, RefusesChangesAsRetryableAndStillReportsTheStatus) {
 }
 
 TEST_F(StoreOutage, DelaysTheLoadingOfDataWithoutFailingTheJob) {
-  nodes_[0]->fault = Fault::kAnswersNoOffer;
+  nodes_[0]->fault = Fault::kHangs;
   submit_job();
   coordinator_.reset();
   nodes_[0]->fault = Fault::kNone;

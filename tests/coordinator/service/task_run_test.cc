@@ -10,207 +10,207 @@
 #include <string>
 #include <thread>
 #include <utility>
-#include <variant>
 
 #include <gtest/gtest.h>
 
+#include "base/checksum.h"
 #include "base/error.h"
+#include "coordinator/service/null_link.h"
 
 namespace gradmill::coordinator {
 namespace {
 
-/// A node that has done its task already, whose delta is fetched as `get` says.
-class DoneLink final : public NodeLink {
+/// Returns `response` to every task call, after running the test's callback.
+class ScriptedTaskLink final : public NullLink {
  public:
-  Heartbeat heartbeat(std::span<const std::string> /*live*/) override { return {}; }
-  TaskAnswer run_task(const TaskOffer& /*offer*/,
-                      const Enclosure& /*enclosed*/,
-                      std::chrono::milliseconds wait) override {
-    offer_waits = wait;
-    return answer;
+  TaskResponse run_task(const TaskRequest& request, std::chrono::milliseconds wait) override {
+    last_wait = wait;
+    inlined += request.input.weights.bytes != nullptr ? 1 : 0;
+    on_run();
+    return response;
   }
-  TaskAnswer poll_task(const TaskId& /*task*/, std::chrono::milliseconds /*wait*/) override {
-    return answer;
+  TaskResponse poll_task(const TaskId& /*task*/,
+                         bool yield,
+                         std::chrono::milliseconds /*wait*/) override {
+    on_poll(yield);
+    return response;
   }
-  void cancel_task(const TaskId& /*task*/) override {}
-  void put_blob(const Blob& /*blob*/) override { put(); }
-  std::optional<Predictions> predict(const Digest& /*model*/,
-                                     std::span<const RawRows> /*parts*/,
-                                     std::chrono::milliseconds /*deadline*/) override {
-    return {};
-  }
-  void put_model(const Blob& /*file*/) override {}
-  Blob get_blob(const BlobRef& blob) override {
+  void cancel_task(const TaskId& /*task*/) override { ++cancelled; }
+  void put_blob(const Blob& /*blob*/) override { on_put(); }
+  Blob get_blob(const BlobRef& /*blob*/) override {
     ++fetched;
-    return get(blob);
+    return on_get();
   }
-  std::optional<wire::FaultState> set_faults(const FaultSettings& /*faults*/) override {
-    return {};
-  }
-  std::optional<wire::FaultState> faults() override { return {}; }
-  void interrupt() override {}
-  [[nodiscard]] LinkBytes bytes() const override { return {}; }
 
-  TaskAnswer answer;
-  std::function<Blob(const BlobRef&)> get;
-  std::function<void()> put = [] {};
+  TaskResponse response;
+  std::function<void()> on_run = [] {};
+  std::function<void(bool)> on_poll;
+  std::function<void()> on_put = [] {};
+  std::function<Blob()> on_get;
+  int inlined = 0;
   int fetched = 0;
-  std::chrono::milliseconds offer_waits{};
+  int cancelled = 0;
+  std::chrono::milliseconds last_wait{};
 };
 
 class TaskRunTest : public testing::Test {
  protected:
   TaskRunTest() {
-    offer_.id = {.job = "job", .round = 2, .shard = 0, .offer = 5};
-    offer_.job = std::make_shared<const JobSpecification>();
-    offer_.weights = make_blob(std::string(16, '\1'));
-    link_.answer.task = offer_.id;
-    link_.answer.state = TaskState::kDone;
-    link_.answer.weights = offer_.weights.ref.digest;
-    link_.answer.delta = delta_.ref;
-    link_.get = [this](const BlobRef& /*blob*/) { return delta_; };
+    task_->output_bytes_max = output_.ref.bytes;
+    attempt_.task = task_;
+    attempt_.request.id = {"job", 2, 0, 5};
+    input_.weights = make_blob("weights");
+    input_.shard = make_blob("shard").ref;
+    link_.response = {.task = attempt_.request.id,
+                      .state = TaskState::kDone,
+                      .weights = input_.weights.ref.digest,
+                      .result = {.output = {output_.ref, nullptr}}};
+    link_.on_get = [this] { return output_; };
   }
 
-  TaskOutcome run() {
-    return run_task(link_,
-                    offer_,
-                    sent_,
-                    {.taken = [] {},
-                     .accepted = [] {},
-                     .wanted = wanted_,
-                     .load_shard = []() -> Blob { throw Error(ErrorCode::kNotFound, "lost"); }});
+  AttemptOutcome run() { return run_attempt(link_, attempt_, uploads_, hooks_); }
+  void expect_invalid(const std::string& message) {
+    const AttemptOutcome outcome = run();
+    EXPECT_EQ(outcome.status, AttemptStatus::kInvalidResult);
+    EXPECT_EQ(outcome.message, message);
   }
-  void expect_invalid(const std::string& why) {
-    const TaskOutcome outcome = run();
-    const auto* const failed = std::get_if<TaskFailed>(&outcome);
-    ASSERT_NE(failed, nullptr);
-    EXPECT_EQ(failed->reason, LossReason::kInvalidResult);
-    EXPECT_EQ(failed->why, why);
+  void report_missing(const Digest& blob) {
+    link_.response.state = TaskState::kMissing;
+    link_.response.missing = {blob};
   }
+  static Error reset() { return {ErrorCode::kUnreachable, "connection reset"}; }
 
-  Blob delta_ = make_blob(std::string(16, '\0'));
-  TaskOffer offer_;
-  DoneLink link_;
-  SentBlobs sent_;
-  std::function<bool()> wanted_ = [] { return true; };
+  Blob output_ = make_blob(std::string(16, '\0'));
+  std::shared_ptr<job::Task> task_ = std::make_shared<job::Task>();
+  StartAttempt attempt_;
+  TaskInput& input_ = attempt_.request.input;
+  ScriptedTaskLink link_;
+  UploadTracker uploads_;
+  AttemptIntent intent_ = AttemptIntent::kRun;
+  AttemptHooks hooks_ = {.intent = [this] { return intent_; },
+                         .on_running = [](const ml::FitProgress&) {},
+                         .load = [](const BlobRef&) { return make_blob("shard"); }};
 };
 
-TEST_F(TaskRunTest, FetchesTheDeltaByItsName) {
-  const TaskOutcome outcome = run();
-  const auto* const result = std::get_if<TaskResult>(&outcome);
-  ASSERT_NE(result, nullptr);
-  EXPECT_EQ(result->delta.ref, delta_.ref);
-}
-
-TEST_F(TaskRunTest, ALargeOfferHoldsNoRoomAtItsNodeWhileTheTaskRuns) {
-  run();
-  EXPECT_GT(link_.offer_waits.count(), 0) << "a small task takes one call";
-  offer_.weights = make_blob(std::string(kInlineBytesMax, '\1'));
-  run();
-  EXPECT_EQ(link_.offer_waits.count(), 0);
-}
-
-TEST_F(TaskRunTest, BytesThatAreNotThoseOfTheirNameAreAnInvalidResult) {
-  link_.get = [](const BlobRef& /*blob*/) -> Blob { throw invalid_input("its digest is wrong"); };
-  expect_invalid("sent a delta that does not match its checksum");
-  link_.get = [](const BlobRef& /*blob*/) { return make_blob(std::string(16, '\2')); };
+TEST_F(TaskRunTest, DownloadsAndVerifiesTheOutput) {
+  EXPECT_EQ(run().result.output.bytes, output_.bytes);
+  task_->verify = [](const TaskResult&) { return "a defect"; };
+  expect_invalid("a defect");
+  link_.on_get = []() -> Blob { throw invalid_input("wrong digest"); };
   expect_invalid("sent a delta that does not match its checksum");
 }
 
-TEST_F(TaskRunTest, AConnectionThatBreaksOnTheWayIsALoss) {
-  link_.get = [](const BlobRef& /*blob*/) -> Blob {
-    throw Error(ErrorCode::kUnreachable, "connection reset");
-  };
-  const TaskOutcome outcome = run();
-  const auto* const lost = std::get_if<TaskLost>(&outcome);
-  ASSERT_NE(lost, nullptr);
-  EXPECT_EQ(lost->reason, LossReason::kConnectionLost);
-  EXPECT_EQ(lost->fault, "connection reset");
+TEST_F(TaskRunTest, ChecksAnInlineOutputAndIgnoresItsDigest) {
+  link_.response.result.output = output_;
+  expect_invalid("sent a delta that does not match its checksum");
+  link_.response.output_checksum = checksum(*output_.bytes);
+  EXPECT_EQ(run().result.output.ref, (BlobRef{{}, 16}));
 }
 
-TEST_F(TaskRunTest, WantOfRoomHereIsNoFaultOfTheNode) {
-  link_.get = [](const BlobRef& /*blob*/) -> Blob {
-    throw OutOfResources("no room for a message: too many large ones at a time");
-  };
-  const TaskOutcome outcome = run();
-  const auto* const lost = std::get_if<TaskLost>(&outcome);
-  ASSERT_NE(lost, nullptr);
-  EXPECT_EQ(lost->reason, LossReason::kOutOfMemory);
-  EXPECT_FALSE(lost->fault);
-}
-
-TEST_F(TaskRunTest, AShardThatIsNoLongerHereIsNoFaultOfTheNode) {
-  offer_.shard = make_blob("shard").ref;
-  link_.answer.state = TaskState::kMissing;
-  link_.answer.missing = {offer_.shard.digest};
-  const TaskOutcome outcome = run();
-  const auto* const lost = std::get_if<TaskLost>(&outcome);
-  ASSERT_NE(lost, nullptr);
-  EXPECT_FALSE(lost->fault);
-}
-
-TEST_F(TaskRunTest, NothingIsSentForATaskThatEndsBeforeItsBlobHasItsTurn) {
-  offer_.weights = make_blob(std::string(kInlineBytesMax + 1, '\1'));
-  link_.answer.state = TaskState::kMissing;
-  link_.answer.missing = {offer_.weights.ref.digest};
-  link_.put = [] { ADD_FAILURE() << "sent"; };
-  wanted_ = [is_first = true]() mutable { return std::exchange(is_first, false); };
-  const TaskOutcome outcome = run();
-  const auto* const lost = std::get_if<TaskLost>(&outcome);
-  ASSERT_NE(lost, nullptr);
-  EXPECT_EQ(lost->reason, LossReason::kCancelled);
-}
-
-TEST_F(TaskRunTest, LargeWeightsGoToANodeOnceForAllItsSlotsOrAgainIfThatFails) {
-  constexpr int kSlots = 6;
-  offer_.weights = make_blob(std::string(kInlineBytesMax + 1, '\1'));
-  std::latch all_lack_them(kSlots);
-  std::atomic<int> puts = 0;
-  std::atomic<int> delivered = 0;
-  const auto slot = [&] {
-    DoneLink link;
-    link.answer = link_.answer;
-    link.answer.state = TaskState::kMissing;
-    link.answer.missing = {offer_.weights.ref.digest};
-    link.put = [&] {
-      std::this_thread::sleep_for(
-          std::chrono::milliseconds(50));  // Nothing tells that others wait.
-      if (++puts == 1) {
-        throw Error(ErrorCode::kUnreachable, "connection reset");
-      }
-    };
-    const auto taken = [&] {
-      link.answer.state = TaskState::kRefused;  // The answer to the second offer.
-      all_lack_them.arrive_and_wait();
-    };
-    const TaskOutcome outcome =
-        run_task(link,
-                 offer_,
-                 sent_,
-                 {.taken = taken, .accepted = {}, .wanted = [] { return true; }, .load_shard = {}});
-    delivered += std::holds_alternative<TaskRefused>(outcome) ? 1 : 0;
-  };
-  {
-    std::array<std::jthread, kSlots> slots;
-    std::ranges::generate(slots, [&] { return std::jthread(slot); });
-  }
-  EXPECT_EQ(puts, 2);
-  EXPECT_EQ(delivered, kSlots - 1);
-  EXPECT_FALSE(sent_.put(offer_.weights.ref.digest, std::chrono::steady_clock::now(), [] {
-    return false;
-  })) << "a node that lacks them afterwards has lost them";
-}
-
-TEST_F(TaskRunTest, AnAnswerForAnotherRoundIsInvalidAndNothingIsFetchedForIt) {
-  link_.answer.task.round = 1;
+TEST_F(TaskRunTest, RejectsAMismatchedResultWithoutDownloadingIt) {
+  link_.response.result.output.ref.bytes = 17;
+  expect_invalid("sent a result of 17 bytes; the task's limit is 16");
+  link_.response.weights = {};
+  expect_invalid("started from the wrong weights");
+  link_.response.task.round = 1;
   expect_invalid("responded for the wrong task attempt");
   EXPECT_EQ(link_.fetched, 0);
 }
 
-TEST_F(TaskRunTest, ADeltaOfAnotherSizeIsInvalidBeforeItIsFetched) {
-  link_.answer.delta.bytes = std::uint64_t{1} << 40U;
-  expect_invalid("sent a delta of 1099511627776 bytes; the weights have 16");
-  EXPECT_EQ(link_.fetched, 0);
+TEST_F(TaskRunTest, InlinesWeightsOnceAndWaitsOnlyInSmallCalls) {
+  input_.weights = make_blob(std::string(kInlineBytesMax, '\1'));
+  run();
+  EXPECT_EQ(link_.last_wait.count(), 0);
+  run();
+  EXPECT_GT(link_.last_wait.count(), 0);
+  EXPECT_EQ(link_.inlined, 1);
+  attempt_.confirm_start = true;
+  run();
+  EXPECT_EQ(link_.last_wait.count(), 0);
+}
+
+TEST_F(TaskRunTest, ReportsProgressAndForwardsAYieldAndACancellation) {
+  link_.response.state = TaskState::kRunning;
+  link_.response.result.progress.fraction = 0.25;
+  hooks_.on_running = [&](const ml::FitProgress& progress) {
+    EXPECT_EQ(progress.fraction, 0.25);
+    intent_ = intent_ == AttemptIntent::kRun ? AttemptIntent::kYield : AttemptIntent::kCancel;
+  };
+  bool asked_to_yield = false;
+  link_.on_poll = [&](bool yield) { asked_to_yield = yield; };
+  EXPECT_EQ(run().status, AttemptStatus::kCancelled);
+  EXPECT_TRUE(asked_to_yield);
+  EXPECT_EQ(link_.cancelled, 1);
+}
+
+TEST_F(TaskRunTest, RetriesBrokenPollsALimitedNumberOfTimes) {
+  link_.response.state = TaskState::kRunning;
+  int failures = 100;
+  link_.on_poll = [&](bool) {
+    if (failures-- > 0) {
+      throw reset();
+    }
+    link_.response.state = TaskState::kDone;
+  };
+  EXPECT_EQ(run().status, AttemptStatus::kConnectionLost);
+  failures = 3;
+  EXPECT_EQ(run().status, AttemptStatus::kDone);
+}
+
+TEST_F(TaskRunTest, DistinguishesTheNodesErrorsFromTheCoordinators) {
+  link_.on_get = []() -> Blob { throw reset(); };
+  EXPECT_EQ(run().status, AttemptStatus::kConnectionLost);
+  link_.on_get = []() -> Blob { throw OutOfResources("too many large messages"); };
+  EXPECT_EQ(run().status, AttemptStatus::kUnavailable);
+  report_missing(input_.shard.digest);
+  EXPECT_EQ(run().message, "still reports blobs as missing after receiving them");
+  link_.on_put = [] { throw PeerOutOfMemory("out of memory"); };
+  EXPECT_EQ(run().status, AttemptStatus::kNodeError);
+  hooks_.load = [](const BlobRef&) -> Blob { throw Error(ErrorCode::kUnavailable, "outage"); };
+  EXPECT_EQ(run().status, AttemptStatus::kUnavailable);
+  hooks_.load = [](const BlobRef&) -> Blob { throw Error(ErrorCode::kFailed, "corrupt"); };
+  EXPECT_EQ(run().status, AttemptStatus::kInputLost);
+}
+
+TEST_F(TaskRunTest, UploadsNeitherForeignBlobsNorInputsOfACancelledAttempt) {
+  link_.on_put = [] { ADD_FAILURE() << "uploaded"; };
+  report_missing(sha256("another job's shard"));
+  EXPECT_EQ(run().message, "requested a blob that does not belong to its task");
+  report_missing(input_.shard.digest);
+  intent_ = AttemptIntent::kCancel;
+  EXPECT_EQ(run().status, AttemptStatus::kCancelled);
+}
+
+TEST_F(TaskRunTest, SlotsShareAnUploadAndRepeatItOnlyIfItFails) {
+  constexpr int kSlots = 6;
+  report_missing(input_.shard.digest);
+  std::latch all_started(kSlots);
+  std::atomic<int> puts = 0;
+  std::atomic<int> done = 0;
+  const auto run_slot = [&] {
+    ScriptedTaskLink link = link_;
+    link.on_put = [&] {
+      if (++puts == 1) {
+        throw reset();
+      }
+    };
+    link.on_run = [&, is_first = true]() mutable {
+      if (std::exchange(is_first, false)) {
+        all_started.arrive_and_wait();
+      } else {
+        link.response.state = TaskState::kDone;
+      }
+    };
+    done += run_attempt(link, attempt_, uploads_, hooks_).status == AttemptStatus::kDone ? 1 : 0;
+  };
+  {
+    std::array<std::jthread, kSlots> slots;
+    std::ranges::generate(slots, [&] { return std::jthread(run_slot); });
+  }
+  EXPECT_EQ(puts, 2);
+  EXPECT_EQ(done, kSlots - 1);
+  uploads_.upload(input_.shard.digest, uploads_.sequence(), [&] { ++puts; });
+  EXPECT_EQ(puts, 3) << "a node that lacks the blob later has evicted it";
 }
 
 }  // namespace

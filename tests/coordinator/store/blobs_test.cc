@@ -16,6 +16,14 @@ TEST_P(StoreContract, SupersededCheckpointsAreDeletedByTheCommit) {
   EXPECT_THAT(jobs().collect_garbage().files, IsEmpty());
 }
 
+TEST_P(StoreContract, ReplacingAnEntryKeepsTheBlobsOfOtherEntriesAndJobs) {
+  commit({added("a"), fitted("a", 4), finished_large("a", 1), added("b"), finished_large("b", 1)});
+  commit({finished_large("a", 2)});
+  jobs().collect_garbage();
+  EXPECT_TRUE(leader_->has(large_blob(1)));
+  EXPECT_TRUE(leader_->has(make_blob("fit 4")));
+}
+
 TEST_P(StoreContract, ASharedBlobIsCollectedAfterItsLastReference) {
   const Blob shard = large_blob(1);
   commit({added_with("a", shard), added_with("b", shard)});
@@ -95,14 +103,14 @@ TEST_P(StoreContract, ACorruptBlobIsNotServedAndIsRepairedByStoringItAgain) {
 }
 
 TEST_P(StoreContract, ACorruptCheckpointFailsOnlyItsJob) {
-  commit({added("a"), finished_large("a", 1), added("b"), finished("b", 1), fitted("b", 3)});
+  commit({added("a"), finished_large("a", 1), added("b"), fitted("b", 3), finished("b", 1)});
   sandbox_.corrupt(large_blob(1));
-  sandbox_.corrupt(fitted("b", 3).fit.result);
+  sandbox_.corrupt(make_blob("fit 3"));
   const StoredState state = restart();
   EXPECT_EQ(state.jobs.at(0).state, JobState::kFailed);
   EXPECT_THAT(state.jobs.at(0).end.message, HasSubstr("checkpoint is missing or corrupt"));
   EXPECT_EQ(state.jobs.at(1).state, JobState::kPending);
-  EXPECT_THAT(state.jobs.at(1).fits, IsEmpty());
+  EXPECT_THAT(state.jobs.at(1).durable.entries, ElementsAre(testing::Key(0U)));
   EXPECT_EQ(restart().jobs.at(0).ended_ms, state.jobs.at(0).ended_ms);
 }
 

@@ -53,9 +53,10 @@ TEST(StoreCodec, StoresEveryHyperparameter) {
       plan.validation = job.shards;
     }
     JobAdded record;
-    record.specification = std::make_shared<const JobSpecification>(job);
+    record.definition.specification = std::make_shared<const JobSpecification>(job);
     if (parameter.applies_to(plan.rule.optimizer)) {
-      EXPECT_EQ(deserialize<JobAdded>(serialize(record)).specification->training().rule, plan.rule)
+      EXPECT_EQ(deserialize<JobAdded>(serialize(record)).definition.specification->training().rule,
+                plan.rule)
           << parameter.name;
     }
   }

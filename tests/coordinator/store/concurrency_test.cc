@@ -54,7 +54,7 @@ TEST_P(StoreContract, BackupsAreConsistentWhileCheckpointsAreReplaced) {
     restore_backup(sandbox_.path(name), target.location);
     const StoredJob job = Leader(target).state.jobs.at(0);
     EXPECT_EQ(job.state, JobState::kPending);
-    EXPECT_EQ(job.checkpoint.weights.ref, large_blob(job.checkpoint.round).ref);
+    EXPECT_EQ(job.durable.entries.at(0).blobs.at(0).ref, large_blob(job.durable.summary.round).ref);
   }
 }
 

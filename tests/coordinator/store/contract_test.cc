@@ -15,59 +15,59 @@ TEST_P(StoreContract, KeepsItsIdAndLargestKeepJobsAndIncrementsTheEpoch) {
 }
 
 TEST_P(StoreContract, ResumesARunningJobExactly) {
-  JobAdded submitted = added("a", UINT64_MAX);
-  submitted.model = "letters";
+  const JobAdded submitted = added("a", UINT64_MAX);
   commit({submitted, finished("a", 1)});
   commit({finished("a", 2), finished("a", 3), finished_large("a", 4)});
   const StoredJob job = restart().jobs.at(0);
-  EXPECT_EQ(job_digest(*job.specification), job_digest(*submitted.specification));
-  EXPECT_EQ(job.shard_rows, submitted.shard_rows);
+  EXPECT_EQ(job_digest(*job.definition.specification),
+            job_digest(*submitted.definition.specification));
+  EXPECT_EQ(job.definition.shard_rows, submitted.definition.shard_rows);
   EXPECT_EQ(job.submitted_ms, submitted.submitted_ms);
-  EXPECT_EQ(job.priority.level, -3);
-  EXPECT_EQ(job.model, "letters");
-  const Checkpoint expected = finished_large("a", 4).checkpoint;
-  EXPECT_EQ(job.checkpoint.round, 4U);
-  EXPECT_TRUE(*job.checkpoint.weights.bytes == *expected.weights.bytes);
-  EXPECT_EQ(*job.checkpoint.best_weights.bytes, *expected.best_weights.bytes);
-  EXPECT_EQ(job.checkpoint.best_round, 3U);
-  EXPECT_EQ(job.checkpoint.best_error, expected.best_error);
-  EXPECT_EQ(job.checkpoint.rows_left_out, 2U);
-  EXPECT_FALSE(job.checkpoint.exact);
-  EXPECT_EQ(job.checkpoint.server->first, expected.server->first);
-  EXPECT_EQ(job.checkpoint.server->second, expected.server->second);
+  EXPECT_EQ(job.options.priority.level, -3);
+  EXPECT_EQ(job.options.model, "letters");
+  EXPECT_THAT(job.options.nodes, ElementsAre("left", "node:2"));
+  EXPECT_EQ(job.options.inputs.at(0).name, "data.csv");
+  EXPECT_EQ(job.durable.summary.kind, "training");
+  EXPECT_EQ(job.durable.summary.round, 4U);
+  EXPECT_EQ(job.durable.summary.rounds, 100U);
+  EXPECT_EQ(job.durable.summary.best_round, 3U);
+  EXPECT_FALSE(job.durable.summary.exact);
+  const job::Entry expected = finished_large("a", 4).commit.entries.at(0).value();
+  const job::Entry& entry = job.durable.entries.at(0);
+  EXPECT_EQ(entry.document, expected.document);
+  ASSERT_THAT(entry.blobs, SizeIs(3));
+  for (std::size_t i = 0; i < entry.blobs.size(); ++i) {
+    EXPECT_TRUE(*entry.blobs[i].bytes == *expected.blobs[i].bytes) << i;
+    EXPECT_EQ(entry.blobs[i].ref.digest, sha256(*expected.blobs[i].bytes)) << i;
+  }
   EXPECT_THAT(job.rounds, SizeIs(4));
   EXPECT_EQ(job.tallies.at("node:1").tasks, 4U);
 }
 
 TEST_P(StoreContract, LoadsAnEndedJobWithoutWeightsOrRounds) {
-  RoundFinished unvalidated = finished("a", 2);
-  unvalidated.report.validation_error.reset();
-  commit({added("a"), finished("a", 1), unvalidated, ended("a"), ResultTaken{"a"}});
+  commit({added("a"), finished("a", 1), finished_large("a", 2), ended("a"), ResultTaken{"a"}});
   const StoredJob job = restart().jobs.at(0);
   EXPECT_EQ(job.state, JobState::kSucceeded);
   EXPECT_EQ(job.end.reason, "succeeded");
   EXPECT_EQ(job.ended_ms, 99);
   EXPECT_EQ(job.statistics, statistics());
-  EXPECT_EQ(job.validation_error, 1.0);
+  EXPECT_EQ(job.durable.summary.validation_error, 0.5);
   EXPECT_TRUE(job.result_taken);
   EXPECT_THAT(job.rounds, IsEmpty());
-  EXPECT_EQ(job.checkpoint.result().bytes, nullptr);
-  EXPECT_TRUE(leader_->has(unvalidated.checkpoint.result()));
+  EXPECT_THAT(job.durable.entries, IsEmpty());
+  EXPECT_EQ(job.durable.outputs.at(job::kWeightsOutput), large_blob(2).ref);
+  EXPECT_TRUE(leader_->has(large_blob(2)));
 }
 
-TEST_P(StoreContract, KeepsSubmissionOrderAndQueuePositions) {
-  std::vector<Record> records;
-  for (std::uint64_t place = 1; place <= 70; ++place) {
-    JobAdded job = added(std::to_string(place));
-    job.place = place;
-    records.emplace_back(job);
+TEST_P(StoreContract, KeepsSubmissionOrder) {
+  std::vector<Record> records(70);
+  for (std::size_t i = 0; i < records.size(); ++i) {
+    records[i] = added(std::to_string(i));
   }
   commit(records);
-  commit({JobStarted{"1"}});
-  ASSERT_THAT(restart().jobs, SizeIs(70));
-  for (std::uint64_t i = 0; i < 70; ++i) {
-    EXPECT_EQ(leader_->state.jobs[i].job, std::to_string(i + 1));
-    EXPECT_EQ(leader_->state.jobs[i].place, i == 0 ? 0 : i + 1);
+  ASSERT_THAT(restart().jobs, SizeIs(records.size()));
+  for (std::size_t i = 0; i < records.size(); ++i) {
+    EXPECT_EQ(leader_->state.jobs[i].id, std::to_string(i));
   }
 }
 
@@ -81,6 +81,7 @@ TEST_P(StoreContract, PagesThroughRoundsAndEvents) {
   ASSERT_THAT(page, SizeIs(3));
   EXPECT_EQ(page[0].round, 3U);
   EXPECT_EQ(page[0].tasks.at(1).loss, 6.5 / 3);
+  EXPECT_THAT(page[0].tasks.at(1).curve, ElementsAre(ml::EpochMetrics{1, 0.75, 1.0 / 3}));
   EXPECT_THAT(jobs().rounds("a", 39, UINT32_MAX, false).at(0).tasks, IsEmpty());
   EXPECT_THAT(jobs().rounds("other", 0, 9, true), IsEmpty());
   EXPECT_THAT(jobs().events("a", jobs().before_last_events("a", 5), 99), SizeIs(5));
@@ -89,34 +90,35 @@ TEST_P(StoreContract, PagesThroughRoundsAndEvents) {
   EXPECT_EQ(jobs().before_last_events("a", 40), 0U);
 }
 
-TEST_P(StoreContract, KeepsFitsUntilACheckpointIncludesThem) {
+TEST_P(StoreContract, KeepsEntriesUntilDeletedOrTheJobEnds) {
   commit({added("a"), fitted("a", 0), fitted("a", 1)});
   commit({finished("a", 1)});
-  EXPECT_FALSE(leader_->has(fitted("a", 0).fit.result));
-  const std::vector<FinishedFit> fits = restart().jobs.at(0).fits;
-  ASSERT_THAT(fits, SizeIs(1));
-  EXPECT_EQ(*fits[0].result.bytes, "fit 1");
+  EXPECT_FALSE(leader_->has(make_blob("fit 0")));
+  const auto entries = restart().jobs.at(0).durable.entries;
+  ASSERT_THAT(entries, ElementsAre(testing::Key(0U), testing::Key(2U)));
+  EXPECT_EQ(*entries.at(2).blobs.at(0).bytes, "fit 1");
   commit({ended("a")});
-  EXPECT_FALSE(leader_->has(fits[0].result));
+  EXPECT_FALSE(leader_->has(make_blob("fit 1")));
 }
 
-TEST_P(StoreContract, KeepsContiguousPredictionsAndTheirDeletedModel) {
+TEST_P(StoreContract, KeepsPredictionsAndTheirDeletedModel) {
   commit({registered("letters", 3),
           predicting("p"),
           predicted("p", 0, 8),
-          predicted("p", 20, 2),
           predicted("p", 8, 4),
-          BatchSizeChanged{"p", 4},
           ModelRemoved{"letters"}});
   jobs().collect_garbage();
   const StoredJob job = restart().jobs.at(0);
-  EXPECT_EQ(job_digest(*job.specification), job_digest(*predicting("p").specification));
-  EXPECT_EQ(*job.checkpoint.weights.bytes, "file 3 of letters");
-  EXPECT_THAT(job.predicted, SizeIs(2));
-  EXPECT_EQ(job.batch_rows, 4U);
-  EXPECT_EQ(jobs().predictions("p", 8).value_or(Blob()).ref,
-            predicted("p", 8, 4).range.predictions.ref);
-  EXPECT_FALSE(jobs().predictions("p", 20));
+  EXPECT_EQ(job_digest(*job.definition.specification),
+            job_digest(*predicting("p").definition.specification));
+  EXPECT_TRUE(leader_->has(make_blob("file 3 of letters")));
+  const job::Summary& summary = job.durable.summary;
+  EXPECT_THAT(std::tie(summary.rows, summary.rows_done, summary.wrong, summary.unlabelled),
+              testing::FieldsAre(30U, 12U, 1U, 2U));
+  EXPECT_EQ(summary.batch_rows, 4U);
+  const Blob output = predicted("p", 8, 4).commit.outputs.at(8);
+  EXPECT_THAT(job.durable.outputs, ElementsAre(testing::Key(0U), testing::Pair(8U, output.ref)));
+  EXPECT_TRUE(leader_->has(output));
 }
 
 TEST_P(StoreContract, KeepsModelsNodesAndSettings) {
@@ -147,8 +149,8 @@ TEST_P(StoreContract, AReusedJobIdStartsAfresh) {
   commit({finished("a", 2), JobRemoved{"a"}, logged("a", 2), ResultTaken{"a"}, added("a", 2)});
   const StoredJob job = restart().jobs.at(0);
   EXPECT_EQ(job.state, JobState::kPending);
-  EXPECT_EQ(job.specification->training().rule.seed, 2U);
-  EXPECT_EQ(job.checkpoint.round, 0U);
+  EXPECT_EQ(job.definition.specification->training().rule.seed, 2U);
+  EXPECT_EQ(job.durable.summary.round, 0U);
   EXPECT_THAT(jobs().events("a", 0, 9), IsEmpty());
 }
 

@@ -24,30 +24,30 @@ std::unique_ptr<SqlConnection> connect_to(const std::string& url) {
 }
 
 void describe_job(std::ostream& text, const StoredJob& job, JobStore& store) {
-  text << job.job << job_digest(*job.specification).hex() << name_of(job.state) << job.place
-       << job.batch_rows << job.result_taken << job.checkpoint.round
-       << job.checkpoint.weights.ref.digest.hex() << job.checkpoint.server->first.size()
-       << job.validation_error.value_or(-1) << "\n";
+  JobProgress progress;
+  progress.state = job.state;
+  progress.summary = job.durable.summary;
+  text << serialize(JobAdded{job.id, job.definition, job.options}) << job.result_taken
+       << serialize(progress) << "\n";
   for (const auto& [node, tally] : job.tallies) {
     text << node << " " << tally.tasks << "\n";
   }
-  for (const RoundReport& report : store.rounds(job.job, 0, 1000, true)) {
+  for (const RoundReport& report : store.rounds(job.id, 0, 1000, true)) {
     text << serialize(report) << serialize(report.tasks) << "\n";
   }
-  for (const JobEvent& event : store.events(job.job, 0, 1000)) {
+  for (const JobEvent& event : store.events(job.id, 0, 1000)) {
     text << serialize(event) << "\n";
   }
-  for (const FinishedFit& fit : job.fits) {
-    text << serialize(fit) << "\n";
+  for (const auto& [key, entry] : job.durable.entries) {
+    text << key << serialize(entry) << "\n";
   }
-  for (const PredictedRange& range : job.predicted) {
-    text << serialize(range) << "\n";
-    EXPECT_TRUE(store.predictions(job.job, range.first_row));
+  for (const auto& [key, output] : job.durable.outputs) {
+    text << key << serialize(output) << "\n";
+    EXPECT_TRUE(store.blob(output));
   }
-  for (const BlobRef& ref : job.specification->stored_blobs()) {
+  for (const BlobRef& ref : job.definition.specification->stored_blobs()) {
     EXPECT_TRUE(store.blob(ref));
   }
-  EXPECT_TRUE(store.blob(job.checkpoint.result().ref));
 }
 
 }  // namespace
@@ -138,6 +138,16 @@ Leader::Leader(const Sandbox& sandbox, std::uint32_t keep_jobs)
   jobs = store->jobs(keep_jobs);
   files = store->files();
   state = jobs->load();
+}
+
+void Leader::commit(const std::vector<Record>& records) const {
+  std::vector<BlobPin> pins;
+  for (const Record& record : records) {
+    if (const auto* const submitted = std::get_if<JobAdded>(&record)) {
+      pins.push_back(jobs->put_blobs(inputs_of(*submitted)));
+    }
+  }
+  jobs->commit(records);
 }
 
 bool Leader::has(const Blob& expected) const {

@@ -65,7 +65,8 @@ class Sandbox {
 struct Leader {
   explicit Leader(const Sandbox& sandbox, std::uint32_t keep_jobs = 0);
 
-  void commit(const std::vector<Record>& records) const { jobs->commit(records); }
+  /// Stores the inputs of the new jobs, as a submission does, and commits the records.
+  void commit(const std::vector<Record>& records) const;
   [[nodiscard]] bool has(const Blob& expected) const;
   [[nodiscard]] FileRef upload(const std::string& name, const std::string& content) const;
   [[nodiscard]] std::string download(const FileRef& file) const;

@@ -21,7 +21,7 @@ TEST(StoreDisk, WhenFullLosesNothingAndRecovers) {
     EXPECT_THAT(failure(ErrorCode::kFailed, [&] { std::ignore = leader.upload("t", "x"); }),
                 HasSubstr("too little disk space"));
     disk.fill();
-    for (const RoundFinished& round : {finished("a", 2), finished_large("a", 2)}) {
+    for (const JobCommitted& round : {finished("a", 2), finished_large("a", 2)}) {
       EXPECT_THAT(failure(ErrorCode::kFailed, [&] { leader.commit({round}); }),
                   AllOf(HasSubstr("is out of disk space"), Not(HasSubstr(sandbox.path("")))));
     }

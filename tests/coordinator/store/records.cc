@@ -9,7 +9,16 @@ Blob weights(std::uint32_t round) {
   return make_blob(std::string(ml::parameter_count({{2, 3, 2}}) * 4, static_cast<char>(round)));
 }
 
+/// A sample job's pin owns its inputs.
+std::shared_ptr<void> pin_inputs(std::vector<Blob> inputs) {
+  return std::make_shared<std::vector<Blob>>(std::move(inputs));
+}
+
 }  // namespace
+
+const std::vector<Blob>& inputs_of(const JobAdded& job) {
+  return *static_cast<const std::vector<Blob>*>(job.blob_pin.get());
+}
 
 Blob large_blob(std::uint32_t seed) {
   return make_blob(std::to_string(seed) + "\xff" + std::string(kInlineBlobBytes, '\0'));
@@ -43,45 +52,44 @@ std::vector<Blob> blobs() {
 }
 
 JobAdded added(const std::string& job, std::uint64_t seed) {
-  return {job,
-          std::make_shared<const JobSpecification>(specification(seed)),
-          {10, 20},
-          weights(0),
-          blobs(),
-          1234567890123,
-          {.level = -3, .weight = 7}};
+  JobAdded record;
+  record.job = job;
+  record.definition = {std::make_shared<const JobSpecification>(specification(seed)), {10, 20}};
+  record.options = {"letters", {.level = -3, .weight = 7}, {{"data.csv", 2}}, {"left", "node:2"}};
+  record.initial.summary = {.kind = "training", .rounds = 100};
+  record.initial.entries[0] = job::Entry{"{}", {weights(0)}};
+  record.initial.outputs[job::kWeightsOutput] = weights(0);
+  record.blob_pin = pin_inputs(blobs());
+  record.submitted_ms = 1234567890123;
+  return record;
 }
 
 JobAdded added_with(const std::string& name, const Blob& shard) {
   JobAdded job = added(name);
-  auto specification = std::make_shared<JobSpecification>(*job.specification);
+  auto specification = std::make_shared<JobSpecification>(*job.definition.specification);
   specification->shards = {shard.ref};
   specification->training().validation = {shard.ref};
   specification->training().initial_weights.reset();
-  job.specification = specification;
-  job.shard_rows = {1};
-  job.blobs = {shard};
+  job.definition.specification = specification;
+  job.definition.shard_rows = {1};
+  job.blob_pin = pin_inputs({shard});
   return job;
 }
 
-RoundFinished finished(const std::string& job, std::uint32_t round) {
-  RoundFinished record;
+JobCommitted finished(const std::string& job, std::uint32_t round) {
+  JobCommitted record;
   record.job = job;
-  record.report = {round, 1.0 / round, 0.1 * round, 0.01, 0.001, {}, {1}};
-  record.report.tasks = {{0, "node:1", 0.1, 0.2, 0.3, 4, 5.5 / round, 1},
-                         {1, "node:2", 0.3, 0.2, 0.1, 4, 6.5 / round, 2}};
-  Checkpoint& checkpoint = record.checkpoint;
-  checkpoint.round = round;
-  checkpoint.weights = weights(round);
-  ml::ServerState server;
-  server.first.assign(ml::parameter_count({{2, 3, 2}}), 1.0 / 3 + round);
-  server.second.assign(server.first.size(), 1e-300 * round);
-  checkpoint.server = std::make_shared<const ml::ServerState>(std::move(server));
-  checkpoint.best_round = round % 2 == 0 ? round - 1 : round;
-  checkpoint.best_error = 1.0 / checkpoint.best_round;
-  checkpoint.rows_left_out = checkpoint.best_round - 1;
-  checkpoint.best_weights = weights(checkpoint.best_round);
-  checkpoint.exact = round < 3;
+  job::Commit& commit = record.commit;
+  commit.report = RoundReport{round, 1.0 / round, 0.1 * round, 0.01, 0.001, {}, {1}};
+  commit.report->tasks = {{0, "node:1", 0.1, 0.2, 0.3, 4, 5.5 / round, 1},
+                          {1, "node:2", 0.3, 0.2, 0.1, 4, 6.5 / round, 2, {{1, 0.75, 1.0 / 3}}}};
+  const std::uint32_t best = round % 2 == 0 ? round - 1 : round;
+  commit.summary = {"training", round, 100, best, 1.0 / round, round < 3};
+  Blob moment = make_blob("moment " + std::to_string(round));
+  moment.ref.digest = {};
+  commit.entries[0] = job::Entry{R"({"cost":0.5})", {weights(round), weights(best), moment}};
+  commit.entries[round] = std::nullopt;
+  commit.outputs[job::kWeightsOutput] = weights(best);
   record.tallies = {{"node:1", {round, 2, 3}}, {"node:2", {round, 0, 0}}};
   return record;
 }
@@ -110,27 +118,32 @@ JobAdded predicting(const std::string& job) {
   const std::vector<Blob> all = blobs();
   JobAdded record;
   record.job = job;
-  record.weights = make_blob("file 3 of letters");
+  const Blob file = make_blob("file 3 of letters");
   JobSpecification specification;
   specification.shards = {all[0].ref, all[1].ref};
   PredictionPlan& plan = specification.plan.emplace<PredictionPlan>();
-  plan.model = {"letters", 3, record.weights.ref, 2, {"zero", "\xC3\xA4 \"\n\t"}};
+  plan.model = {"letters", 3, file.ref, 2, {"zero", "\xC3\xA4 \"\n\t"}};
   plan.batch_rows = 8;
   plan.labelled = true;
-  record.specification = std::make_shared<const JobSpecification>(std::move(specification));
-  record.shard_rows = {10, 20};
-  record.blobs = {all[0], all[1], record.weights};
+  record.definition.specification =
+      std::make_shared<const JobSpecification>(std::move(specification));
+  record.definition.shard_rows = {10, 20};
+  record.blob_pin = pin_inputs({all[0], all[1], file});
+  record.initial.summary = {.kind = "prediction", .rows = 30, .batch_rows = 8};
   record.submitted_ms = 1234567890123;
   return record;
 }
 
-RowsPredicted predicted(const std::string& job, std::uint64_t first_row, std::uint64_t rows) {
-  RowsPredicted record;
+JobCommitted predicted(const std::string& job, std::uint64_t first_row, std::uint64_t rows) {
+  JobCommitted record;
   record.job = job;
-  record.range.first_row = first_row;
-  record.range.rows = rows;
-  record.range.wrong = 1;
-  record.range.predictions =
+  record.commit.summary = {.kind = "prediction",
+                           .rows = 30,
+                           .rows_done = first_row + rows,
+                           .wrong = 1,
+                           .unlabelled = 2,
+                           .batch_rows = static_cast<std::uint32_t>(rows)};
+  record.commit.outputs[first_row] =
       make_blob(std::string(6 * rows, static_cast<char>('a' + first_row % 26)));
   record.tallies = {{"node:1", {first_row + rows, 2, 3}}};
   return record;
@@ -182,21 +195,22 @@ JobLogged logged(const std::string& job, std::uint64_t sequence) {
   return {job, event};
 }
 
-RoundFinished finished_large(const std::string& job, std::uint32_t round) {
-  RoundFinished record = finished(job, round);
-  record.checkpoint.weights = large_blob(round);
+JobCommitted finished_large(const std::string& job, std::uint32_t round) {
+  JobCommitted record = finished(job, round);
+  record.commit.entries.at(0)->blobs.at(0) = large_blob(round);
+  record.commit.outputs[job::kWeightsOutput] = large_blob(round);
   return record;
 }
 
-FitFinished fitted(const std::string& job, std::uint32_t fit) {
-  return {job,
-          {{.shard = fit, .node = "node:1"}, make_blob("fit " + std::to_string(fit))},
-          {{"node:3", {fit, 0, 0}}}};
+JobCommitted fitted(const std::string& job, std::uint32_t fit) {
+  JobCommitted record = {job, {}, {{"node:3", {fit, 0, 0}}}};
+  record.commit.entries[1 + fit] =
+      job::Entry{"{}", {make_blob("fit " + std::to_string(fit))}, /*recomputable=*/true};
+  return record;
 }
 
 std::vector<Record> sample_history() {
   return {added_with("running", large_blob(100)),
-          JobStarted{"running"},
           fitted("running", 0),
           fitted("running", 5),
           finished("running", 1),
@@ -212,7 +226,6 @@ std::vector<Record> sample_history() {
           predicting("batch"),
           predicted("batch", 0, 8),
           moved("batch", JobState::kPaused),
-          BatchSizeChanged{"batch", 4},
           predicted("batch", 8, 4),
           NodeAdded{{"::1", 1}},
           NodeAdded{{"b", 2}},

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "coordinator/core/record.h"
+#include "coordinator/scheduler/record.h"
 
 namespace gradmill::coordinator::storage {
 
@@ -18,18 +18,22 @@ namespace gradmill::coordinator::storage {
 [[nodiscard]] JobAdded added(const std::string& job, std::uint64_t seed = 1);
 /// Returns a job whose only input is `shard`.
 [[nodiscard]] JobAdded added_with(const std::string& job, const Blob& shard);
-[[nodiscard]] RoundFinished finished(const std::string& job, std::uint32_t round);
+/// Returns the input blobs of a sample job, which must be stored before the job is committed.
+[[nodiscard]] const std::vector<Blob>& inputs_of(const JobAdded& job);
+/// Returns a round that replaces entry 0 and the weights output, and deletes the entry `round`.
+[[nodiscard]] JobCommitted finished(const std::string& job, std::uint32_t round);
 /// Returns a round whose weights are large_blob(round).
-[[nodiscard]] RoundFinished finished_large(const std::string& job, std::uint32_t round);
-[[nodiscard]] FitFinished fitted(const std::string& job, std::uint32_t fit);
+[[nodiscard]] JobCommitted finished_large(const std::string& job, std::uint32_t round);
+/// Returns a commit before round 1 that stores "fit N" in the recomputable entry 1 + `fit`.
+[[nodiscard]] JobCommitted fitted(const std::string& job, std::uint32_t fit);
 [[nodiscard]] QueryStatistics statistics();
 [[nodiscard]] StateChanged ended(const std::string& job);
 [[nodiscard]] StateChanged moved(const std::string& job, JobState state);
 /// Returns a prediction job with 30 rows.
 [[nodiscard]] JobAdded predicting(const std::string& job);
-[[nodiscard]] RowsPredicted predicted(const std::string& job,
-                                      std::uint64_t first_row,
-                                      std::uint64_t rows);
+[[nodiscard]] JobCommitted predicted(const std::string& job,
+                                     std::uint64_t first_row,
+                                     std::uint64_t rows);
 [[nodiscard]] ModelAdded registered(const std::string& model, std::uint32_t version);
 [[nodiscard]] ModelAliases aliased(const std::string& model, std::uint32_t champion);
 [[nodiscard]] JobLogged logged(const std::string& job, std::uint64_t sequence);

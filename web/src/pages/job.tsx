@@ -5,6 +5,7 @@ import { useAction, useQuery, useMayOperate } from "../api/hooks";
 import { loadStored } from "../api/storage";
 import { Badge, Card, KeyValues, Collapsible, Pager, Table, Title, ErrorMessage, Warning } from "../parts/basics";
 import { Chart } from "../parts/chart";
+import { LearningCurves } from "../parts/learning_curves";
 import { Percentiles, Progress, rateText, stepOf, timeText } from "../parts/progress";
 import { Quality } from "../parts/quality";
 import { Timeline } from "../parts/timeline";
@@ -16,11 +17,17 @@ type Props = { job: Job };
 
 const slowRefetch = (job: Job) => ({ topic: "jobs", key: job.job_id, pause: 1000 }) as const;
 
+const hasFits = (job?: Job) => job?.kind === "ensemble" || job?.kind === "search";
+
 /** Fetches a job and appends its new rounds to `before`. Sets `round` to the last finished round. */
-async function follow(job_id: string, before?: Job): Promise<Job> {
+async function follow(job_id: string, before?: Job, with_tasks = hasFits(before)): Promise<Job> {
   const rounds_known = before?.finished.at(-1)?.round ?? 0;
-  const now = await unwrap(api.GET("/api/v1/jobs/{job_id}", { params: { path: { job_id }, query: { rounds_known } } }));
+  const now = await unwrap(
+    api.GET("/api/v1/jobs/{job_id}", { params: { path: { job_id }, query: { rounds_known, with_tasks } } }),
+  );
   if (before && before.submitted !== now.submitted) return follow(job_id);
+  // Learning curves are part of the task reports.
+  if (hasFits(now) && !with_tasks) return follow(job_id, undefined, true);
   const finished = (before?.finished ?? []).concat(now.finished);
   const job = { ...now, finished, round: finished.at(-1)?.round ?? 0 };
   // A response this long may have been truncated.
@@ -117,40 +124,43 @@ function Curves({ job }: Props) {
   const steps = Math.min(job.rounds, 2 ** Math.ceil(Math.log2(job.round + 32)));
   const isPooled = !data.specification.training?.validation.length;
   return (
-    <div class="pair">
-      <Card
-        title="Validation error"
-        hint={
-          isPooled
-            ? "Out-of-fold error. The estimate stabilises as more ensemble members finish."
-            : "Measured on the validation set; lower is better."
-        }
-      >
-        <Chart
-          x={stepOf(job)}
-          y={hasClasses ? "error rate" : "RMSE"}
-          steps={steps}
-          points={errors}
-          format={hasClasses ? percent : number}
-        />
-      </Card>
-      <Card
-        title="Time"
-        hint={
-          job.kind === "training"
-            ? "Duration of each round."
-            : `Time between completed ${stepOf(job)}s; several run in parallel.`
-        }
-      >
-        <Chart
-          x={stepOf(job)}
-          y="time"
-          steps={steps}
-          points={job.finished.map((one) => [one.round, one.seconds])}
-          format={duration}
-        />
-      </Card>
-    </div>
+    <>
+      {hasFits(job) && <LearningCurves job={job} hasClasses={hasClasses} />}
+      <div class="pair">
+        <Card
+          title="Validation error"
+          hint={
+            isPooled
+              ? "Out-of-fold error. The estimate stabilises as more ensemble members finish."
+              : "Measured on the validation set; lower is better."
+          }
+        >
+          <Chart
+            x={stepOf(job)}
+            y={hasClasses ? "error rate" : "RMSE"}
+            steps={steps}
+            points={errors}
+            format={hasClasses ? percent : number}
+          />
+        </Card>
+        <Card
+          title="Time"
+          hint={
+            job.kind === "training"
+              ? "Duration of each round."
+              : `Time between completed ${stepOf(job)}s; several run in parallel.`
+          }
+        >
+          <Chart
+            x={stepOf(job)}
+            y="time"
+            steps={steps}
+            points={job.finished.map((one) => [one.round, one.seconds])}
+            format={duration}
+          />
+        </Card>
+      </div>
+    </>
   );
 }
 
@@ -267,7 +277,15 @@ function Log({ job }: Props) {
 export function JobPage({ id }: { id: string }) {
   // Rendering competes with local nodes for CPU, so refresh less often after the first ten seconds.
   const [pause, setPause] = useState(400);
-  const { data: job, error } = useQuery<Job>((before) => follow(id, before), [], { topic: "jobs", key: id, pause });
+  // Epochs cause no change events, so running fits are polled.
+  const [always, setAlways] = useState(false);
+  const { data: job, error } = useQuery<Job>((before) => follow(id, before), [], {
+    topic: "jobs",
+    key: id,
+    pause,
+    always,
+  });
+  useEffect(() => setAlways(hasFits(job) && job?.state === "running"), [job]);
   useEffect(() => setPause(job && Date.now() - Date.parse(job.submitted!) > 10_000 ? 1500 : 400), [job]);
   const mayOperate = useMayOperate();
   if (!job)

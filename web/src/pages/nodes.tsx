@@ -4,7 +4,7 @@ import { api, unwrap, type Api } from "../api/client";
 import { useAction, useQuery, useMayOperate, usePages } from "../api/hooks";
 import { Badge, Card, Form, Pager, Select, Table, Title, ErrorMessage, Warning } from "../parts/basics";
 import { Timeline } from "../parts/timeline";
-import { duration, link, number, percent } from "../text";
+import { bytes, duration, link, number, percent } from "../text";
 
 type Node = Api["NodeStatus"];
 const DROPS = { none: 0, low: 0.03, mid: 0.3, high: 0.9 };
@@ -72,6 +72,18 @@ function currentTasks(node: Node) {
   ));
 }
 
+function usage(node: Node) {
+  if (node.state !== "alive") return "–";
+  return (
+    <>
+      {Math.round(node.cpu_percent)}%&nbsp;CPU
+      <small>
+        {bytes(node.memory_bytes)}, {bytes(node.bytes_per_second)}/s
+      </small>
+    </>
+  );
+}
+
 export function NodesPage() {
   const pages = usePages((query) => unwrap(api.GET("/api/v1/nodes", { params: { query } })), {
     always: true,
@@ -102,10 +114,22 @@ export function NodesPage() {
           id={(one) => one.node}
           empty="No nodes have joined. Training and prediction require at least one node."
           columns={{
-            Node: (one) => one.node,
+            Node: (one) => (
+              <>
+                {one.name || one.node}
+                {one.name && <small>{one.node}</small>}
+              </>
+            ),
             State: (one) => <Badge word={one.state} />,
             "#Slots busy": (one) => `${one.running} of ${one.slots}`,
             "Current tasks": currentTasks,
+            "#Usage": usage,
+            Models: (one) =>
+              one.models.map((model) => (
+                <div>
+                  <a href={link("models", model)}>{model}</a>
+                </div>
+              )),
             "#Simulated load": (one) => percent(one.load_probability),
             "#Heartbeat": (one) => (
               <>

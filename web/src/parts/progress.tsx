@@ -3,17 +3,22 @@ import type { Api } from "../api/client";
 import { duration, number } from "../text";
 import { KeyValues, Table } from "./basics";
 
-type Job = Pick<Api["JobSummary"], "job_id" | "kind" | "state" | "prediction" | "round" | "rounds" | "seconds">;
+type Job = Pick<Api["JobSummary"], "job_id" | "kind" | "state" | "prediction" | "round" | "rounds" | "seconds"> & {
+  progress?: number;
+};
 
 export const stepOf = (job: Job) => ({ prediction: "row", ensemble: "member", search: "fit" })[job.kind] ?? "round";
 const countsOf = (job: Job) =>
   job.prediction ? [job.prediction.rows_done, job.prediction.rows] : [job.round, job.rounds];
+/** Counts the finished steps, including the finished parts of running fits if `job` reports them. */
+const workDone = (job: Job) =>
+  job.progress != null && job.state !== "succeeded" ? job.progress * countsOf(job)[1] : countsOf(job)[0];
 
 // Progress samples by job ID. A rate based on submission time would include paused and queued time.
 const seen = new Map<string, { at: number; done: number }[]>();
 
 function rateOf(job: Job): number | undefined {
-  const [done] = countsOf(job);
+  const done = workDone(job);
   if (job.state !== "running") {
     seen.delete(job.job_id);
     return job.seconds ? done / job.seconds : undefined;
@@ -30,12 +35,12 @@ export function rateText(job: Job) {
 }
 
 export function timeText(job: Job) {
-  const [done, all] = countsOf(job);
+  const remaining = countsOf(job)[1] - workDone(job);
   const rate = rateOf(job);
   return job.seconds != null
     ? `took ${duration(job.seconds)}`
     : rate
-      ? `${duration(Math.max(1, Math.round((all - done) / rate)))} left`
+      ? `${duration(Math.max(1, Math.round(remaining / rate)))} left`
       : "–";
 }
 
@@ -43,7 +48,7 @@ export function Progress({ job }: { job: Job }) {
   const [done, all] = countsOf(job);
   return (
     <span class="progress">
-      <progress aria-label="Progress" value={done} max={all} />
+      <progress aria-label="Progress" value={workDone(job)} max={all} />
       {number(done)} of {number(all)} {stepOf(job)}s
     </span>
   );

@@ -16,6 +16,7 @@ const KINDS = {
   refused: "refused",
   failed: "failed",
   repeated: "retried after a failure",
+  yielded: "yielded with a checkpoint",
   cancelled: "cancelled",
 };
 

@@ -20,12 +20,12 @@ using Axis = histogram::axis::regular<double, histogram::axis::transform::log>;
 
 constexpr double kShortest = 1e-8;
 constexpr double kLongest = 1e5;
-// The thirteen decades between them, in steps of less than 2 %.
+// Covers the thirteen decades in steps of less than 2 %.
 constexpr unsigned kCells = 1520;
 
 }  // namespace
 
-/// Cells grow from a byte each to what their counts need.
+/// Counters start at one byte each and widen as needed.
 struct DurationSketch::Cells {
   using Histogram = decltype(histogram::make_histogram_with(histogram::unlimited_storage<>(),
                                                             Axis(kCells, kShortest, kLongest)));
@@ -37,7 +37,7 @@ struct DurationSketch::Cells {
   double least = 0;
   double greatest = 0;
 
-  /// The values of these ranks, counted from 1 and ascending.
+  /// Returns the values at the given one-based, ascending ranks.
   template <std::size_t kSize>
   [[nodiscard]] std::array<double, kSize> at_ranks(const std::array<double, kSize>& ranks) const {
     std::array<double, kSize> values{};
@@ -53,7 +53,7 @@ struct DurationSketch::Cells {
     return values;
   }
 
-  /// At this fraction of the cell, as far as there are values.
+  /// Interpolates within a bin, clamped to the observed range.
   [[nodiscard]] double value_at(int cell, double fraction) const {
     if (cell < 0 || cell >= static_cast<int>(kCells)) {
       return cell < 0 ? least : greatest;

@@ -4,13 +4,13 @@
 #include <chrono>
 #include <memory>
 
-#include "coordinator/core/query_statistics.h"
+#include "coordinator/scheduler/query_statistics.h"
 
 namespace gradmill::coordinator {
 
-/// Counts durations in cells of 2 % width from 10 ns to 100,000 s, so that a quantile is off by no
-/// more than that; those outside are taken for the shortest and the longest one seen. Some 12 kB at
-/// most, however many there are. A single-threaded value that cannot be copied.
+/// A histogram with logarithmic bins from 10 ns to 100,000 s, whose quantiles are accurate to 2 %.
+/// Quantiles outside that range are the observed minimum or maximum. Takes at most about 12 kB. Not
+/// thread-safe.
 class DurationSketch {
  public:
   DurationSketch();
@@ -18,9 +18,9 @@ class DurationSketch {
   DurationSketch& operator=(DurationSketch&& other) noexcept;
   ~DurationSketch();
 
-  /// Negative ones count as 0.
+  /// Adds a duration; negative values count as zero.
   void add(std::chrono::nanoseconds duration);
-  /// All zero if there are none.
+  /// Returns all zeros if the histogram is empty.
   [[nodiscard]] DurationStatistics statistics() const;
 
  private:

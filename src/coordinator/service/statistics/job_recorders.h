@@ -1,26 +1,26 @@
-// What is remembered of the tasks of each job.
+// Task statistics per job.
 #pragma once
 
 #include <map>
 #include <optional>
 #include <string>
 
-#include "coordinator/core/query_statistics.h"
+#include "coordinator/scheduler/query_statistics.h"
 #include "coordinator/service/statistics/query_recorder.h"
 
 namespace gradmill::coordinator {
 
-/// A single-threaded value; the coordinator's lock guards it.
+/// Not thread-safe: the scheduler's lock guards it.
 class JobRecorders {
  public:
-  /// A task of the job, which has not ended, was done.
+  /// Records a finished task of an unfinished job.
   void add(const std::string& job, const QueryTiming& timing, TimePoint now);
-  /// The job has ended: what is known of it is final, and small from now on.
+  /// Freezes an ended job's statistics and frees its histograms.
   const QueryStatistics& end(const std::string& job, TimePoint now);
-  /// It had ended before the coordinator's start.
+  /// Loads the stored statistics of an ended job.
   void restore(const std::string& job, const QueryStatistics& statistics);
   void forget(const std::string& job);
-  /// None if nothing is known of the job.
+  /// Returns nullopt if nothing was recorded for the job.
   [[nodiscard]] std::optional<QueryStatistics> statistics(const std::string& job,
                                                           TimePoint now) const;
 

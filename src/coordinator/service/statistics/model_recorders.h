@@ -1,4 +1,4 @@
-// What is remembered of queries to each model.
+// Prediction statistics per model version.
 #pragma once
 
 #include <cstdint>
@@ -16,17 +16,16 @@ class ModelStatisticsResponse;
 
 namespace gradmill::coordinator {
 
-/// Of each version that was asked, until it is deleted: none pushes out another. That takes some
-/// 5 kB for the requests of a version, and as much for its batches. Thread-safe; its lock is a
-/// leaf.
+/// Keeps a version's statistics until the version is deleted. Requests and batches take about 5 kB
+/// each per version. Thread-safe; its mutex is a leaf lock.
 class ModelRecorders {
  public:
-  /// A request was answered at once. Returns whether it is the first one of that version.
+  /// Records an online request. Returns whether it is the version's first.
   bool add_request(const std::string& model,
                    std::uint32_t version,
                    const QueryTiming& timing,
                    TimePoint now);
-  /// A batch of a prediction job was done.
+  /// Records a batch of a prediction job.
   void add_batch(const std::string& model,
                  std::uint32_t version,
                  const QueryTiming& timing,
@@ -35,14 +34,14 @@ class ModelRecorders {
                                                          std::uint32_t version,
                                                          TimePoint now) const;
   void forget(const std::string& model, std::uint32_t version);
-  /// All versions.
+  /// Forgets all versions of a model.
   void forget(const std::string& model);
 
  private:
   using Recorders = std::map<std::pair<std::string, std::uint32_t>, QueryRecorder>;
 
   mutable std::mutex mutex_;
-  Recorders requests_;  // by model and version; guarded by mutex_, as the next
+  Recorders requests_;  // By model and version.
   Recorders batches_;
 };
 

@@ -1,35 +1,35 @@
-// What is remembered of queries: no more of a million than of one.
+// Latency and throughput statistics in constant memory.
 #pragma once
 
 #include <cstdint>
 
-#include "coordinator/core/nodes/node_registry.h"
-#include "coordinator/core/query_statistics.h"
+#include "base/time.h"
+#include "coordinator/scheduler/query_statistics.h"
 #include "coordinator/service/statistics/duration_sketch.h"
 #include "coordinator/service/statistics/rate_window.h"
 
 namespace gradmill::coordinator {
 
-/// A query that was answered.
+/// The timing of a completed query: a task or a prediction request.
 struct QueryTiming {
-  Duration queue{};    ///< From when it could go to a node until it went.
-  Duration compute{};  ///< As the node measured it.
-  Duration total{};    ///< From when it could go to a node to the answer.
+  Duration queue{};    ///< From becoming ready to being sent to a node.
+  Duration compute{};  ///< As measured by the node.
+  Duration total{};    ///< From becoming ready to the result.
   std::uint64_t rows = 0;
 };
 
-/// A single-threaded value; the time comes in as an argument.
+/// Not thread-safe.
 class QueryRecorder {
  public:
-  /// The query was answered at `now`.
+  /// Records a query that completed at `now`.
   void add(const QueryTiming& timing, TimePoint now);
   [[nodiscard]] QueryStatistics statistics(TimePoint now) const;
 
  private:
   std::uint64_t queries_ = 0;
   std::uint64_t rows_ = 0;
-  TimePoint begun_{};  // when the first one came
-  TimePoint ended_{};  // of the last answer
+  TimePoint begun_{};  // The arrival of the first query.
+  TimePoint ended_{};  // The completion of the last query.
   RateWindow recent_queries_;
   RateWindow recent_rows_;
   DurationSketch queue_;

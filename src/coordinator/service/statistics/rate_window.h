@@ -1,4 +1,4 @@
-// How many a second, lately.
+// A rate over a sliding window.
 #pragma once
 
 #include <array>
@@ -6,27 +6,27 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "coordinator/core/nodes/node_registry.h"
+#include "base/time.h"
 
 namespace gradmill::coordinator {
 
-/// Counts the last 10 s by the second. A single-threaded value.
+/// Counts the events of the last 10 s in one-second buckets. Not thread-safe.
 class RateWindow {
  public:
   static constexpr std::chrono::seconds kLength{10};
 
-  /// `now` may be a little before that of the last call.
+  /// Adds `count` events. `now` may be slightly earlier than in the previous call.
   void add(TimePoint now, std::uint64_t count);
-  /// Over the last 10 s, of which the oldest second counts by what of it is no older, or since
-  /// `begun` if that is less, but not less than a second.
+  /// Returns the rate over the last 10 s, prorating the oldest bucket. The window starts no earlier
+  /// than `begun`, but is at least one second long.
   [[nodiscard]] double per_second(TimePoint now, TimePoint begun) const;
 
  private:
-  // With the one that is still going on.
+  // Includes the current, incomplete second.
   static constexpr std::size_t kSeconds = kLength.count() + 1;
 
-  std::array<std::uint64_t, kSeconds> counts_{};  // of second s at s % kSeconds
-  std::int64_t newest_ = 0;                       // the last second that has a count
+  std::array<std::uint64_t, kSeconds> counts_{};  // Second s is at index s % kSeconds.
+  std::int64_t newest_ = 0;                       // The last second with a count.
 };
 
 }  // namespace gradmill::coordinator

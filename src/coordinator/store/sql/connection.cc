@@ -3,6 +3,8 @@
 #include <cerrno>
 #include <system_error>
 
+#include <fmt/core.h>
+
 #include "base/plain_text.h"
 
 namespace gradmill::coordinator::storage {
@@ -13,9 +15,11 @@ Error DatabaseName::error(ErrorCode code, const std::string& predicate) const {
 }
 
 Error DatabaseName::refusal(const std::string& predicate, const std::string& remedy) const {
-  return invalid_input(text() + " " + plain_line(predicate) + "; " +
-                       (remedy.empty() ? "" : remedy + ", or ") + "use another " +
-                       (option.empty() ? "file" : option));
+  return invalid_input(fmt::format("{} {}; {}use another {}",
+                                   text(),
+                                   plain_line(predicate),
+                                   remedy.empty() ? "" : remedy + ", or ",
+                                   option.empty() ? "file" : option));
 }
 
 Error DatabaseName::corrupt(const std::string& detail) const {

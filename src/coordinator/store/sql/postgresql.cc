@@ -8,6 +8,7 @@
 #include <map>
 #include <string_view>
 
+#include <fmt/core.h>
 #include <libpq-fe.h>
 
 namespace gradmill::coordinator::storage {
@@ -160,7 +161,7 @@ class PostgresqlConnection final : public SqlConnection {
     pollfd socket{PQsocket(handle_.get()), events, 0};
     require(socket.fd >= 0);
     if (::poll(&socket, 1, static_cast<int>(std::chrono::milliseconds(timeout_).count())) == 0) {
-      throw unavailable("no response within " + std::to_string(timeout_.count()) + " s");
+      throw unavailable(fmt::format("no response within {} s", timeout_.count()));
     }
     require(PQconsumeInput(handle_.get()) == 1);
   }

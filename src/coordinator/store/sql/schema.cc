@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <span>
 
-#include <spdlog/fmt/fmt.h>
+#include <fmt/core.h>
 
 #include "base/random_id.h"
 
@@ -25,8 +25,8 @@ void migration_1(SqlConnection& sql) {
                                   "rounds",
                                   "round_tasks",
                                   "events",
-                                  "fits",
-                                  "predictions",
+                                  "entries",
+                                  "outputs",
                                   "models",
                                   "aliases",
                                   "nodes",

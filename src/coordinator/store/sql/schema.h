@@ -16,16 +16,16 @@ inline constexpr DocumentTable kProgress("progress");       ///< Job: JobProgres
 inline constexpr DocumentTable kRounds("rounds");           ///< Job, round: RoundReport.
 inline constexpr DocumentTable kRoundTasks("round_tasks");  ///< Job, round: its TaskReports.
 inline constexpr DocumentTable kEvents("events");           ///< Job, sequence number: JobEvent.
-inline constexpr DocumentTable kFits("fits");               ///< Job, fit: FinishedFit.
-inline constexpr DocumentTable kPredictions("predictions");  ///< Job, first row: PredictedRange.
-inline constexpr DocumentTable kModels("models");            ///< Model, version: ModelVersion.
-inline constexpr DocumentTable kAliases("aliases");          ///< Model: ModelAliases.
-inline constexpr DocumentTable kNodes("nodes");              ///< Hash of the address: StoredNode.
-inline constexpr DocumentTable kCalls("calls");        ///< Its hash, time: an idempotency key.
-inline constexpr DocumentTable kSettings("settings");  ///< Setting: its value.
-inline constexpr DocumentTable kAccounts("accounts");  ///< Empty: all accounts.
-inline constexpr DocumentTable kAudit("audit");        ///< Empty, line number: the line.
-inline constexpr DocumentTable kFiles("files");        ///< File, version: FileVersion.
+inline constexpr DocumentTable kEntries("entries");         ///< Job, key: job::Entry.
+inline constexpr DocumentTable kOutputs("outputs");         ///< Job, key: BlobRef.
+inline constexpr DocumentTable kModels("models");           ///< Model, version: ModelVersion.
+inline constexpr DocumentTable kAliases("aliases");         ///< Model: ModelAliases.
+inline constexpr DocumentTable kNodes("nodes");             ///< Hash of the address: StoredNode.
+inline constexpr DocumentTable kCalls("calls");             ///< Its hash, time: an idempotency key.
+inline constexpr DocumentTable kSettings("settings");       ///< Setting: its value.
+inline constexpr DocumentTable kAccounts("accounts");       ///< Empty: all accounts.
+inline constexpr DocumentTable kAudit("audit");             ///< Empty, line number: the line.
+inline constexpr DocumentTable kFiles("files");             ///< File, version: FileVersion.
 inline constexpr DocumentTable kFileExtents("file_extents");  ///< File, version: its FileExtents.
 inline constexpr DocumentTable kFileNames("file_names");      ///< File: its last version number.
 inline constexpr DocumentTable kFileCalls("file_calls");      ///< Key's hash, time: FileVersions.
@@ -37,8 +37,8 @@ inline constexpr std::array kDocumentTables = {kJobs,
                                                kRounds,
                                                kRoundTasks,
                                                kEvents,
-                                               kFits,
-                                               kPredictions,
+                                               kEntries,
+                                               kOutputs,
                                                kModels,
                                                kAliases,
                                                kNodes,

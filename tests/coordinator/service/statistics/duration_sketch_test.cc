@@ -20,7 +20,7 @@ constexpr double kWidth = 0.02;
 
 double seconds_of(std::int64_t ns) { return static_cast<double>(ns) * 1e-9; }
 
-/// The quantile by definition: the least sample that so many are not above.
+/// Returns the exact nearest-rank quantile.
 double exact(const std::vector<std::int64_t>& sorted, double share) {
   const auto rank = static_cast<std::size_t>(std::ceil(share * static_cast<double>(sorted.size())));
   return seconds_of(sorted[std::max<std::size_t>(rank, 1) - 1]);
@@ -30,7 +30,7 @@ void expect_close(double found, double wanted, const std::string& what) {
   EXPECT_NEAR(found, wanted, kWidth * wanted) << what;
 }
 
-TEST(DurationSketch, IsAsExactAsItSaysOnKnownDistributions) {
+TEST(DurationSketch, MeetsItsErrorBoundOnKnownDistributions) {
   using Draw = std::function<double(std::mt19937_64&)>;
   const std::vector<std::pair<std::string, Draw>> distributions = {
       {"uniform", std::uniform_real_distribution<double>(1e3, 1e9)},
@@ -72,7 +72,7 @@ TEST(DurationSketch, IsZeroWhileItIsEmpty) {
   EXPECT_EQ(DurationSketch().statistics(), DurationStatistics{});
 }
 
-TEST(DurationSketch, OfOneKnowsJustThat) {
+TEST(DurationSketch, IsExactForOneSample) {
   DurationSketch sketch;
   sketch.add(nanoseconds(1'234'567));
   const DurationStatistics found = sketch.statistics();
@@ -82,7 +82,7 @@ TEST(DurationSketch, OfOneKnowsJustThat) {
   EXPECT_EQ(found.sd, 0);
 }
 
-TEST(DurationSketch, TakesWhatIsOutsideOfItsCells) {
+TEST(DurationSketch, AcceptsValuesOutOfRange) {
   DurationSketch sketch;
   sketch.add(nanoseconds(0));
   sketch.add(nanoseconds(-5));
@@ -93,7 +93,7 @@ TEST(DurationSketch, TakesWhatIsOutsideOfItsCells) {
   EXPECT_TRUE(std::isfinite(found.sd));
 }
 
-TEST(DurationSketch, KeepsTheOrderOfQuantilesWhateverItSaw) {
+TEST(DurationSketch, KeepsQuantilesOrdered) {
   std::mt19937_64 random(1);
   DurationSketch sketch;
   for (int n = 0; n < 10'000; ++n) {

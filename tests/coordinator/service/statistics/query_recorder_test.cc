@@ -29,7 +29,7 @@ QueryTiming timing(int ms, std::uint64_t rows = 1) {
           .rows = rows};
 }
 
-TEST(RateWindow, ForgetsWhatIsOlderThanTenSeconds) {
+TEST(RateWindow, DropsEventsOlderThanTenSeconds) {
   RateWindow window;
   EXPECT_EQ(window.per_second(at(100), at(0)), 0);
   window.add(at(100.0), 50);
@@ -40,7 +40,7 @@ TEST(RateWindow, ForgetsWhatIsOlderThanTenSeconds) {
   EXPECT_EQ(window.per_second(at(100'000), at(0)), 0);
 }
 
-TEST(RateWindow, OfTheFirstSecondsIsNotDiluted) {
+TEST(RateWindow, IsNotDilutedAtTheStart) {
   RateWindow window;
   window.add(at(100.2), 6);
   window.add(at(102.0), 6);
@@ -48,7 +48,7 @@ TEST(RateWindow, OfTheFirstSecondsIsNotDiluted) {
   EXPECT_DOUBLE_EQ(window.per_second(at(103), at(102.9)), 12) << "a second at least";
 }
 
-TEST(RateWindow, IsCloseToThatOfAllTimes) {
+TEST(RateWindow, ApproximatesTheExactRate) {
   std::mt19937_64 random(7);
   RateWindow window;
   std::deque<std::pair<double, std::uint64_t>> all;
@@ -65,12 +65,12 @@ TEST(RateWindow, IsCloseToThatOfAllTimes) {
     for (const auto& [when, one] : all) {
       sum += one;
     }
-    // Of the oldest second only its share is known: some 300 of 3000, give or take.
+    // The oldest second, about 300 of 3000 events, is prorated.
     ASSERT_NEAR(window.per_second(at(now), at(0)), static_cast<double>(sum) / 10, 12) << now;
   }
 }
 
-TEST(QueryRecorder, CountsWhatItIsTold) {
+TEST(QueryRecorder, SummarizesQueries) {
   QueryRecorder recorder;
   EXPECT_EQ(recorder.statistics(at(5)), QueryStatistics{});
   recorder.add(timing(100, 3), at(10));
@@ -88,7 +88,7 @@ TEST(QueryRecorder, CountsWhatItIsTold) {
   EXPECT_NEAR(found.total.p99, 1.2, 0.024);
 }
 
-TEST(JobRecorders, KeepWhatAJobWasAtItsEnd) {
+TEST(JobRecorders, FreezeTheStatisticsOfAnEndedJob) {
   JobRecorders jobs;
   EXPECT_FALSE(jobs.statistics("j", at(1)));
   jobs.add("j", timing(10), at(1));
@@ -105,7 +105,7 @@ TEST(JobRecorders, KeepWhatAJobWasAtItsEnd) {
   EXPECT_EQ(jobs.end("idle", at(2)).queries, 0U);
 }
 
-TEST(ModelRecorders, TellRequestsFromBatchesAndVersionsFromEachOther) {
+TEST(ModelRecorders, SeparateRequestsBatchesAndVersions) {
   ModelRecorders models;
   models.add_request("m", 1, timing(1), at(1));
   models.add_request("m", 2, timing(1), at(1));
@@ -122,7 +122,7 @@ TEST(ModelRecorders, TellRequestsFromBatchesAndVersionsFromEachOther) {
   EXPECT_EQ(models.statistics("m", 1, at(1)).requests.queries, 0U);
 }
 
-TEST(ModelRecorders, KeepTheVersionInUseThroughASweepOverAllOthers) {
+TEST(ModelRecorders, NeverEvictAVersion) {
   ModelRecorders models;
   for (int n = 0; n < 50; ++n) {
     models.add_request("champion", 1, timing(1), at(0));
@@ -136,7 +136,7 @@ TEST(ModelRecorders, KeepTheVersionInUseThroughASweepOverAllOthers) {
   EXPECT_EQ(models.statistics("old", 1, at(1000)).requests.queries, 60U);
 }
 
-TEST(ModelRecorders, LoseNothingOfManyThreads) {
+TEST(ModelRecorders, AreThreadSafe) {
   constexpr int kThreads = 4;
   constexpr int kEach = 5000;
   ModelRecorders models;

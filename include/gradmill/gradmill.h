@@ -1,0 +1,7 @@
+// The public C++ API of gradmill. Link the CMake target gradmill::gradmill; C++20 is required.
+#pragma once
+
+#include "gradmill/dataset.h"
+#include "gradmill/error.h"
+#include "gradmill/model.h"
+#include "gradmill/train.h"

@@ -1,0 +1,88 @@
+// Trained models: prediction, evaluation and serialisation.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <stop_token>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "gradmill/dataset.h"
+
+namespace gradmill {
+
+/// Options that do not affect the values in a completed result.
+struct RunOptions {
+  int threads = 0;         ///< From 1 to 1024, or 0 for all usable cores.
+  std::stop_token stop{};  ///< Interrupts the operation from another thread.
+};
+
+/// The predictions for a batch, in row order.
+struct PredictionResult {
+  std::size_t rows = 0;
+  std::size_t outputs = 0;  ///< The number of classes or regression targets.
+  /// Class probabilities or predicted values, row-major [rows, outputs]. NaN in rows with an error.
+  std::vector<double> values;
+  /// Each row's index into Model::labels(), or -1 if it has an error. Empty for regression.
+  std::vector<std::int32_t> classes;
+  std::map<std::size_t, std::string> errors;  ///< Why a row has no prediction, by row index.
+  std::vector<std::string> warnings;          ///< Such as categories that were unseen in training.
+};
+
+/// A classifier or regressor, including its preprocessing. It reads and writes the files of the
+/// `gradmill` command and gives bit-identical predictions.
+///
+/// Immutable, thread-safe and cheap to copy. Methods throw Error(kInvalidInput) for an unusable
+/// file or table, and Error(kCancelled) if they are stopped.
+class Model {
+ public:
+  /// Loads a .safetensors or .npz file.
+  [[nodiscard]] static Model load(const std::string& path);
+  /// Saves the model atomically. The extension selects .npz, .onnx or, by default, safetensors.
+  void save(const std::string& path) const;
+
+  /// Loads the contents of a safetensors file.
+  [[nodiscard]] static Model from_bytes(std::string_view bytes);
+  /// Returns the contents of a safetensors file.
+  [[nodiscard]] std::string to_bytes() const;
+
+  /// Returns the class labels by class index; empty for regression.
+  [[nodiscard]] const std::vector<std::string>& labels() const;
+  /// Returns the names of the training table's columns in order, without the targets.
+  [[nodiscard]] std::vector<std::string> input_names() const;
+  /// Returns the names of the predicted columns.
+  [[nodiscard]] const std::vector<std::string>& target_names() const;
+  /// Returns the validation metrics from training by name, such as "accuracy" or "rmse".
+  [[nodiscard]] std::map<std::string, double> metrics() const;
+  /// Returns the SHA-256 of the weights, in hexadecimal.
+  [[nodiscard]] std::string parameters_sha256() const;
+
+  /// Reads a table like Dataset::read(), but uses the training columns to recognise its header and
+  /// decimal separator. This is reliable even for a single row.
+  [[nodiscard]] Dataset read(const std::string& path) const;
+
+  /// Predicts every row. A few unusable rows get an error each; if there are many, it throws. Move
+  /// `data` in to avoid a copy.
+  [[nodiscard]] PredictionResult predict(Dataset data, const RunOptions& options = {}) const;
+  /// Predicts a matrix with the columns of input_names(). This is faster than building a Dataset,
+  /// but gives no warnings, and throws for any unusable value.
+  [[nodiscard]] PredictionResult predict(const MatrixView& matrix,
+                                         const RunOptions& options = {}) const;
+
+  /// Computes metrics on the labelled rows of a table that includes the target columns.
+  [[nodiscard]] std::map<std::string, double> evaluate(Dataset data,
+                                                       const RunOptions& options = {}) const;
+
+ private:
+  friend struct engine::ApiAccess;
+  struct Impl;
+
+  explicit Model(std::shared_ptr<const Impl> impl);
+
+  std::shared_ptr<const Impl> impl_;
+};
+
+}  // namespace gradmill

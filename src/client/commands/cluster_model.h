@@ -1,0 +1,35 @@
+// A registered model version as seen by a client.
+#pragma once
+
+#include <mutex>
+
+#include "client/link/coordinator_client.h"
+#include "model/tabular_model.h"
+#include "protocol/node_filter.h"
+
+namespace gradmill::client {
+
+/// Encodes rows in this process and predicts them on the cluster, one call at a time.
+class ClusterModel final : public model::TabularModel {
+ public:
+  /// Downloads the signature. `link` must outlive the model. Only `nodes` compute predictions.
+  ClusterModel(CoordinatorClient& link, ServedModel version, NodeFilter nodes);
+
+  [[nodiscard]] const model::Signature& signature() const override { return signature_; }
+  [[nodiscard]] PredictionLayout layout() const override { return version_.layout; }
+  [[nodiscard]] std::uint64_t bytes() const override { return sizeof *this; }
+
+ private:
+  [[nodiscard]] std::size_t chunk_rows(const model::Batch& /*batch*/) const override {
+    return rows_of_part(version_);
+  }
+  [[nodiscard]] Predictions predict_features(const RawRows& rows) const override;
+
+  mutable std::mutex mutex_;
+  CoordinatorClient& link_;  // Guarded by mutex_.
+  ServedModel version_;
+  NodeFilter nodes_;
+  model::Signature signature_;
+};
+
+}  // namespace gradmill::client

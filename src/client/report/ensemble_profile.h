@@ -1,0 +1,25 @@
+// The timing of an ensemble or a search. Its fits overlap, so their times add up to slot time
+// instead of elapsed time. A fit that has moved counts for the node that finished it.
+#pragma once
+
+#include <iosfwd>
+#include <string>
+#include <vector>
+
+#include "client/report/profile.h"
+#include "client/request/request.h"
+
+namespace gradmill::client {
+
+/// Returns the compute and transfer times per fit and node, and the elapsed time. `fits` must
+/// include task reports. Row counts, rates, shares and waiting times stay zero.
+[[nodiscard]] JobProfile compute_ensemble_profile(const std::vector<wire::RoundReport>& fits);
+
+/// Prints the times of each fit and node, and the mean number of busy slots. A queued fit occupies
+/// no slot, so queueing time is shown per fit but is not part of any total.
+void write_ensemble_profile(std::ostream& to,
+                            const std::string& job,
+                            const std::vector<wire::RoundReport>& fits,
+                            Format format);
+
+}  // namespace gradmill::client

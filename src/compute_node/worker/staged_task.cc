@@ -1,0 +1,105 @@
+#include "compute_node/worker/staged_task.h"
+
+#include <optional>
+
+#include "base/error.h"
+
+namespace gradmill::node {
+
+StagedTask::StagedTask(TaskKey key, TaskInput input, NodeCaches& caches)
+    : key_(key), input_(std::move(input)), caches_(caches), shard_{input_.shard, nullptr} {
+  if (input_.operation == Operation::kPredict) {
+    model_ = caches_.models.find(input_.weights.ref.digest);
+  } else {
+    sample_key_ = {input_.shard.digest, ml::samples_key(*input_.rule)};
+    samples_ = caches_.samples.find(sample_key_);
+  }
+}
+
+std::vector<Blob*> StagedTask::needed_blobs() {
+  std::vector<Blob*> blobs;
+  if (input_.operation != Operation::kPredict && samples_ == nullptr) {
+    blobs.push_back(&shard_);
+  }
+  if (model_ == nullptr) {
+    blobs.push_back(&input_.weights);
+  }
+  if (input_.checkpoint) {
+    blobs.push_back(&*input_.checkpoint);
+  }
+  return blobs;
+}
+
+std::vector<Digest> StagedTask::gather() {
+  std::vector<Digest> missing;
+  for (Blob* const blob : needed_blobs()) {
+    if (blob->bytes != nullptr) {
+      continue;
+    }
+    if (const std::optional<Blob> cached = caches_.blobs.find(blob->ref.digest)) {
+      *blob = *cached;
+    } else {
+      missing.push_back(blob->ref.digest);
+    }
+  }
+  return missing;
+}
+
+job::RunResult StagedTask::run(job::TaskRunner& runner, const job::TaskControl& control) {
+  for (const Blob* const blob : needed_blobs()) {
+    if (!caches_.blobs.verify(*blob)) {  // That evicts the blob, so the next attempt uploads it.
+      throw Error(ErrorCode::kFailed,
+                  "a cached blob is corrupt; check the disk of the node's --cache-dir");
+    }
+  }
+  const job::TaskResources resources = {
+      .shard = [this] { return decoded_shard(); },
+      .model = [this] { return model_ != nullptr ? model_ : caches_.models.put(input_.weights); }};
+  job::RunResult outcome = runner.run(key_, input_, resources, control);
+  if (outcome.state == TaskState::kCancelled) {
+    outcome.result = {};
+  }
+  if (Blob& output = outcome.result.output; output.ref.bytes > kInlineBytesMax) {
+    output.ref.digest = sha256(*output.bytes);
+  }
+  if (input_.is_resumable()) {
+    update_fit_caches(outcome);
+  }
+  return outcome;
+}
+
+PreparedShardPtr StagedTask::decoded_shard() {
+  if (samples_ == nullptr) {
+    samples_ = job::prepare_shard(shard_, *input_.rule);
+    if (samples_->bytes <= caches_.samples.capacity()) {
+      caches_.samples.put(sample_key_, samples_, samples_->bytes);
+    }
+    shard_.bytes.reset();
+  }
+  return samples_;
+}
+
+void StagedTask::update_fit_caches(job::RunResult& outcome) {
+  if (input_.checkpoint) {
+    caches_.blobs.erase(input_.checkpoint->ref.digest);
+  }
+  const bool has_yielded = outcome.state == TaskState::kYielded;
+  // A shard that exceeds the cache takes all of it until the fit ends. Otherwise the fit would
+  // decode the shard again after every checkpoint.
+  if (samples_->bytes > caches_.samples.capacity()) {
+    if (has_yielded) {
+      caches_.samples.put(sample_key_, samples_, samples_->bytes);
+    } else {
+      caches_.samples.erase(sample_key_);
+    }
+  }
+  if (Blob& checkpoint = outcome.result.output;
+      has_yielded && checkpoint.ref.bytes > kInlineBytesMax) {
+    try {
+      checkpoint = caches_.blobs.put(checkpoint);
+    } catch (const CacheError&) {  // The coordinator can still fetch it and resume elsewhere.
+    }
+  }
+}
+
+}  // namespace gradmill::node

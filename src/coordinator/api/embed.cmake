@@ -1,0 +1,11 @@
+# Makes the source behind embedded.h: cmake "-DFILES=…;…" -DTO=… -P embed.cmake
+set(text "#include \"coordinator/api/embedded.h\"\n#pragma GCC diagnostic ignored \"-Woverlength-strings\"\n")
+string(APPEND text "std::string_view gradmill::coordinator::web::embedded_file(std::string_view name) {\n")
+foreach(path IN LISTS FILES)
+  cmake_path(GET path FILENAME name)
+  file(SIZE "${path}" size)
+  file(READ "${path}" bytes HEX)
+  string(REGEX REPLACE "(..)" "\\\\x\\1" bytes "${bytes}")
+  string(APPEND text "  if (name == \"${name}\") return {\"${bytes}\", ${size}};\n")
+endforeach()
+file(WRITE "${TO}" "${text}  return {};\n}\n")

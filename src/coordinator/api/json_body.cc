@@ -1,0 +1,189 @@
+#include "coordinator/api/json_body.h"
+
+#include <array>
+#include <charconv>
+#include <iterator>
+#include <utility>
+#include <vector>
+
+#include <fmt/core.h>
+
+#include "base/error.h"
+#include "base/plain_text.h"
+#include "net/rpc/limits.h"
+
+namespace gradmill::coordinator::web {
+namespace {
+
+using nlohmann::json;
+
+/// A SAX handler that limits the depth. The library's own callback takes quadratic time.
+class BoundedEvents {
+ public:
+  explicit BoundedEvents(JsonListener& listener) : listener_(listener) {}
+
+  bool null() { return scalar(nullptr); }
+  bool boolean(bool value) { return scalar(value); }
+  bool number_integer(std::int64_t value) { return scalar(value); }
+  bool number_unsigned(std::uint64_t value) { return scalar(value); }
+  bool number_float(double value, const std::string& /*text*/) { return scalar(value); }
+  bool string(std::string& value) { return scalar(value); }
+  static bool binary(json::binary_t& /*bytes*/) { return false; }  // Never occurs in JSON text.
+  bool key(std::string& name) {
+    key_.swap(name);
+    return true;
+  }
+  bool start_object(std::size_t /*size*/) { return begin(json::value_t::object); }
+  bool start_array(std::size_t /*size*/) { return begin(json::value_t::array); }
+  bool end_object() { return end_array(); }
+  bool end_array() {
+    --depth_;
+    listener_.end();
+    return true;
+  }
+  static bool parse_error(std::size_t byte,
+                          const std::string& token,
+                          const json::exception& error) {
+    if (dynamic_cast<const json::out_of_range*>(&error) != nullptr) {
+      throw invalid_input(fmt::format(
+          "the number {} at byte {} is out of range for a double; use null for a missing value",
+          quoted_value(token, 40),
+          byte));
+    }
+    const bool is_no_number = token.ends_with('N') || token.ends_with('I');
+    throw invalid_input(fmt::format(
+        "the request body is not valid JSON at byte {}{}",
+        byte,
+        is_no_number ? "; JSON has no NaN or Infinity, so use null for a missing value" : ""));
+  }
+  [[nodiscard]] bool is_object() const { return is_object_; }
+
+ private:
+  template <class Value>
+  bool scalar(const Value& value) {
+    listener_.scalar(key_, json(value));
+    return true;
+  }
+
+  bool begin(json::value_t type) {
+    if (++depth_ > rpc::kRecursionMax) {
+      throw invalid_input("the request body is nested too deeply");
+    }
+    is_object_ = depth_ == 1 ? type == json::value_t::object : is_object_;
+    listener_.begin(key_, type);
+    return true;
+  }
+
+  JsonListener& listener_;
+  std::string key_;
+  int depth_ = 0;
+  bool is_object_ = false;
+};
+
+class TreeBuilder final : public JsonListener {
+ public:
+  explicit TreeBuilder(json& root) : root_(root) {
+    constexpr std::size_t kUsualDepth = 4;
+    open_.reserve(kUsualDepth);
+  }
+
+  void scalar(const std::string& key, json value) override {
+    if (open_.empty() || !open_.back()->is_array()) {
+      put(key, std::move(value));
+      return;
+    }
+    elements_[waiting_++] = std::move(value);
+    if (waiting_ == elements_.size()) {
+      append_elements();
+    }
+  }
+  void begin(const std::string& key, json::value_t type) override {
+    append_elements();
+    open_.push_back(&put(key, json(type)));
+  }
+  void end() override {
+    append_elements();
+    open_.pop_back();
+  }
+
+ private:
+  void append_elements() {
+    if (waiting_ > 0) {
+      auto& array = open_.back()->get_ref<json::array_t&>();
+      const auto first = std::make_move_iterator(elements_.data());
+      array.insert(
+          array.end(), first, first + static_cast<std::ptrdiff_t>(std::exchange(waiting_, 0)));
+    }
+  }
+
+  json& put(const std::string& key, json value) {
+    if (open_.empty()) {
+      return root_ = std::move(value);
+    }
+    json& outer = *open_.back();
+    return outer.is_array() ? outer.get_ref<json::array_t&>().emplace_back(std::move(value))
+                            : outer[key] = std::move(value);
+  }
+
+  json& root_;
+  std::vector<json*> open_;  // From the root inwards.
+  // Buffers the innermost array's elements, so that a short row needs only one allocation.
+  std::array<json, 32> elements_;
+  std::size_t waiting_ = 0;
+};
+
+/// Returns the UTF-16 code unit of an escape at the start of `text`, or 0.
+unsigned escaped_unit(std::string_view text) {
+  unsigned unit = 0;
+  if (text.size() >= 6 && text.starts_with("\\u")) {
+    std::from_chars(text.data() + 2, text.data() + 6, unit, 16);
+  }
+  return unit;
+}
+
+/// Replaces unpaired surrogates with U+FFFD. JavaScript and Python write them for a truncated
+/// emoji, and the parser would reject the whole request.
+std::string replace_lone_surrogates(std::string text) {
+  const auto half_at = [&](std::size_t at) {
+    return escaped_unit(std::string_view(text).substr(at)) & 0xFC00U;
+  };
+  for (std::size_t at = 0; (at = text.find('\\', at)) != std::string::npos; at += 2) {
+    const unsigned half = half_at(at);
+    if (half == 0xD800 && half_at(at + 6) == 0xDC00) {
+      at += 6;
+    } else if (half == 0xD800 || half == 0xDC00) {
+      text.replace(at + 2, 4, "fffd");
+    }
+  }
+  return text;
+}
+
+}  // namespace
+
+void read_object(std::string_view text, JsonListener& listener) {
+  std::string repaired;
+  if (text.find("\\u") != std::string_view::npos) {
+    text = repaired = replace_lone_surrogates(std::string(text));
+  }
+  BoundedEvents events(listener);
+  // Unlike json::sax_parse(), this does not compile readers of four binary formats.
+  nlohmann::detail::parser<json, nlohmann::detail::iterator_input_adapter<const char*>>(
+      {text.data(), text.data() + text.size()})
+      .sax_parse(&events);
+  if (!events.is_object()) {
+    throw invalid_input("the request body must be a JSON object");
+  }
+}
+
+json parse_object(std::string_view text) {
+  json value;
+  TreeBuilder builder(value);
+  read_object(text, builder);
+  return value;
+}
+
+std::string json_line(const nlohmann::ordered_json& json) {
+  return plain_line(json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
+}
+
+}  // namespace gradmill::coordinator::web

@@ -1,0 +1,134 @@
+#include "coordinator/api/live/timeline.h"
+
+#include <algorithm>
+
+namespace gradmill::coordinator::web {
+namespace {
+
+wire::OfferOutcome::type outcome_of(const AttemptOutcome& outcome) {
+  switch (outcome.status) {
+    case AttemptStatus::kDone:
+      return wire::OfferOutcome::DONE;
+    case AttemptStatus::kYielded:
+      return wire::OfferOutcome::YIELDED;
+    case AttemptStatus::kRefused:
+    case AttemptStatus::kBusy:
+      return wire::OfferOutcome::REFUSED;
+    case AttemptStatus::kCancelled:
+      return wire::OfferOutcome::CANCELLED;
+    default:
+      return wire::OfferOutcome::FAILED;
+  }
+}
+
+}  // namespace
+
+std::string_view reason_of(const AttemptOutcome& outcome) {
+  switch (outcome.status) {
+    case AttemptStatus::kDone:
+    case AttemptStatus::kYielded:
+      return "";
+    case AttemptStatus::kRefused:
+      return "simulated_load";
+    default:
+      return name_of(outcome.status);
+  }
+}
+
+void Timeline::attempt_started(const StartAttempt& attempt, const Address& node) {
+  const TaskId& task = attempt.request.id;
+  constexpr std::size_t kJobsKept = 64;
+  constexpr std::size_t kAttemptsKept = 1000;
+  const std::lock_guard lock(mutex_);
+  if (jobs_.size() >= kJobsKept && !jobs_.contains(task.job)) {
+    // Evict idle jobs first, so that a stream of short jobs cannot hide a long task.
+    jobs_.erase(std::ranges::min_element(jobs_, {}, [](const auto& one) {
+      const std::deque<Entry>& attempts = one.second.attempts;
+      const bool is_running = std::ranges::any_of(attempts, [](const Entry& entry) {
+        return entry.span.outcome == wire::OfferOutcome::RUNNING;
+      });
+      return std::pair(is_running, attempts.back().span.start);
+    }));
+  }
+  JobAttempts& job = jobs_[task.job];
+  if (job.attempts.size() >= kAttemptsKept) {
+    job.attempts.pop_front();
+  }
+  job.failed.erase(job.failed.begin(), job.failed.lower_bound({task.round, 0}));
+  job.attempts.emplace_back().number = task.attempt;
+  wire::TaskSpan& span = job.attempts.back().span;
+  span.job_id = task.job;
+  span.node = node.text();
+  span.round = static_cast<std::int32_t>(task.round);
+  span.shard = static_cast<std::int32_t>(task.shard) + 1;
+  span.start = seconds_at(TimePoint::clock::now());
+  span.queued = span.start - seconds_at(attempt.ready_at);
+  span.outcome = wire::OfferOutcome::RUNNING;
+  span.repeated = job.failed.contains({task.round, task.shard});
+}
+
+void Timeline::attempt_ended(const TaskId& task,
+                             const Address& /*node*/,
+                             const AttemptOutcome& outcome) {
+  const std::lock_guard lock(mutex_);
+  const auto job = jobs_.find(task.job);
+  if (job == jobs_.end()) {
+    return;
+  }
+  std::deque<Entry>& attempts = job->second.attempts;
+  const auto entry = std::find_if(attempts.rbegin(), attempts.rend(), [&](const Entry& one) {
+    return one.number == task.attempt && std::cmp_equal(one.span.round, task.round) &&
+           std::cmp_equal(one.span.shard, task.shard + 1);
+  });
+  if (entry == attempts.rend()) {
+    return;
+  }
+  wire::TaskSpan& span = entry->span;
+  span.seconds = seconds_at(TimePoint::clock::now()) - span.start;
+  span.outcome = outcome_of(outcome);
+  span.reason = reason_of(outcome);
+  if (span.reason.empty()) {
+    // Bound the node's own timings by the observed duration.
+    span.compute = std::min(span.seconds, std::max(0.0, outcome.result.compute_seconds));
+    span.delay = std::min(span.seconds - span.compute, std::max(0.0, outcome.result.delay_seconds));
+    job->second.failed.erase({task.round, task.shard});
+  } else if (span.outcome == wire::OfferOutcome::FAILED) {
+    job->second.failed.emplace(task.round, task.shard);
+  }
+}
+
+void Timeline::recorded(const Record& record, std::string_view /*kind*/) {
+  if (std::holds_alternative<JobAdded>(record)) {  // An earlier job may have had its id.
+    const std::lock_guard lock(mutex_);
+    jobs_.erase(job_of(record));
+  }
+}
+
+wire::Timeline Timeline::recent(const std::string& job, std::size_t limit) const {
+  std::multimap<double, const wire::TaskSpan*> newest;
+  const std::lock_guard lock(mutex_);
+  for (const auto& [id, one] : jobs_) {
+    for (auto entry = one.attempts.rbegin();
+         entry != one.attempts.rend() && (job.empty() || id == job);
+         ++entry) {
+      if (newest.size() == limit) {
+        if (entry->span.start <= newest.begin()->first) {
+          break;
+        }
+        newest.erase(newest.begin());
+      }
+      newest.emplace(entry->span.start, &entry->span);
+    }
+  }
+  wire::Timeline timeline;
+  timeline.spans.reserve(newest.size());
+  for (const auto& [start, span] : newest) {
+    timeline.spans.push_back(*span);
+    if (span->outcome == wire::OfferOutcome::RUNNING) {
+      timeline.spans.back().seconds = seconds_at(TimePoint::clock::now()) - start;
+    }
+  }
+  return timeline;
+}
+
+}  // namespace gradmill::coordinator::web

@@ -1,0 +1,86 @@
+#include "coordinator/api/prediction_csv.h"
+
+#include <algorithm>
+#include <functional>
+
+#include "base/number_text.h"
+#include "base/plain_text.h"
+#include "table/cell_text.h"
+#include "table/text_input.h"
+
+namespace gradmill::coordinator::web {
+namespace {
+
+void append_row(std::string& to, const table::Fields& fields, char delimiter) {
+  for (const std::string& field : fields) {
+    const bool is_quoted =
+        field.find_first_of(std::string("\"\r\n") + delimiter) != std::string::npos;
+    to += is_quoted ? "\"" : "";
+    for (const char byte : table::to_utf8(field)) {
+      to.append(byte == '"' ? 2 : 1, byte);
+    }
+    to.append(is_quoted ? "\"" : "") += delimiter;
+  }
+  to.back() = '\r';
+  to += '\n';
+}
+
+std::string with_sign(std::string number, char decimal) {
+  std::replace(number.begin(), number.end(), '.', decimal);
+  return number;
+}
+
+void append_prediction(table::Fields& fields,
+                       const TableModel& model,
+                       const std::optional<RowPrediction>& predictions,
+                       char decimal) {
+  const std::size_t amounts = model.served->layout.amounts;
+  if (!predictions) {
+    fields.insert(fields.end(), amounts > 0 ? amounts : 2, "NA");
+  } else if (amounts == 0) {
+    fields.push_back(table::escape_for_spreadsheet(model.served->labels.at(predictions->index)));
+    fields.push_back(with_sign(number_text(predictions->probability), decimal));
+  } else {
+    for (const double amount : predictions->amounts) {
+      fields.push_back(with_sign(number_text(amount), decimal));
+    }
+  }
+}
+
+/// Returns the input's column names, numbered if it has none, followed by the output names.
+table::Fields names_of(table::Fields names, const TableModel& model) {
+  if (std::all_of(names.begin(), names.end(), std::mem_fn(&std::string::empty))) {
+    for (std::size_t k = 0; k < names.size(); ++k) {
+      names[k] = "column " + std::to_string(k + 1);
+    }
+  }
+  const bool has_classes = model.served->layout.amounts == 0;
+  for (const std::string& target :
+       model.signature->encoder.header().target_names(has_classes ? "label" : "value")) {
+    names.push_back("predicted " + plain_line(target));
+  }
+  if (has_classes) {
+    names.emplace_back("probability");
+  }
+  return names;
+}
+
+}  // namespace
+
+std::string prediction_csv(const table::RawRows& rows,
+                           const TableModel& model,
+                           const PredictionsView& predictions) {
+  const char delimiter = rows.dialect.delimiter == ' ' ? ',' : rows.dialect.delimiter;
+  const char decimal = rows.decimal.value_or(delimiter == ';' ? ',' : '.');
+  table::Fields fields = names_of(rows.names, model);
+  std::string csv = "\xEF\xBB\xBF";
+  append_row(csv, fields, delimiter);
+  for (std::size_t row = 0; row < rows.starts.size(); ++row) {
+    fields = rows.fields_of(row);
+    append_prediction(fields, model, predictions.at(row), decimal);
+    append_row(csv, fields, delimiter);
+  }
+  return csv;
+}
+
+}  // namespace gradmill::coordinator::web

@@ -1,0 +1,135 @@
+#include "base/number.h"
+#include "coordinator/api/routes/routes.h"
+#include "model/evaluation/measurement.h"
+#include "wire/job_convert.h"
+
+namespace gradmill::coordinator::web {
+namespace {
+
+wire::JobPage list_jobs(Call& call, const wire::PageRequest& request) {
+  std::optional<JobCursor> after;
+  if (!request.cursor.empty()) {
+    const std::size_t dot = request.cursor.find('.');
+    const auto time = parse_integer<std::int64_t>(request.cursor.substr(0, dot));
+    if (!time || dot == std::string::npos) {
+      throw invalid_input("invalid 'cursor'; use the next_cursor of the previous page of jobs");
+    }
+    after = {request.cursor.substr(dot + 1), *time};
+  }
+  const auto limit = static_cast<std::uint32_t>(limit_of(request.limit));
+  wire::JobPage page;
+  page.jobs = call.backend.coordinator.jobs().list(limit + 1, after);
+  if (page.jobs.size() > limit) {
+    page.jobs.pop_back();
+    page.__set_next_cursor(std::to_string(page.jobs.back().submitted) + '.' +
+                           page.jobs.back().job_id);
+  }
+  return page;
+}
+
+template <JobCommand kCommand>
+wire::ControlJobResponse control(Call& call, const wire::JobChangeRequest& request) {
+  return call.backend.coordinator.jobs().control(
+      request.job_id, kCommand, std::chrono::seconds(1), wire::call_from(request.call_id));
+}
+
+wire::Timeline timeline(Call& call, const wire::TimelineRequest& request) {
+  return call.backend.timeline.recent(request.job_id, limit_of(request.limit));
+}
+
+/// Evaluates the result again, because per-row predictions are not stored.
+wire::Residuals residuals(Call& call, const wire::GetJobRequest& request) {
+  constexpr std::uint64_t kSampleRows = 1000;
+  Coordinator& coordinator = call.backend.coordinator;
+  const wire::GetJobResponse job = coordinator.jobs().details(request.job_id);
+  const wire::JobStatus& status = job.status;
+  if (status.state != wire::JobState::SUCCEEDED ||
+      job.specification.training.rule.objective != wire::Objective::SQUARED_ERROR) {
+    throw invalid_input("job '" + request.job_id +
+                        "' is not a successfully completed regression job");
+  }
+  const auto specification =
+      std::make_shared<const JobSpecification>(wire::specification_from(job.specification));
+  std::vector<BlobRef> shards = specification->training().validation;
+  if (shards.empty()) {
+    shards = {specification->shards.front()};
+  }
+  const Uploads::Reservation reservation(
+      call.backend.uploads, call.caller(), shards.size() * shards.front().bytes);
+  const BlobRef weights = {wire::digest_from(status.parameters_sha256, "the weights"),
+                           static_cast<std::uint64_t>(status.parameters_bytes)};
+  evaluation::Measurement measurement(
+      specification,
+      [&](const BlobRef& shard) { return coordinator.blobs().get(shard); },
+      static_cast<std::uint32_t>(status.round),
+      coordinator.results().get_blob(weights),
+      kSampleRows);
+  while (measurement.advance()) {
+  }
+  wire::Residuals all;
+  for (const auto& [actual, predicted] : measurement.scores().examples()) {
+    all.actual.push_back(actual);
+    all.predicted.push_back(predicted);
+  }
+  return all;
+}
+
+}  // namespace
+
+Routes job_routes() {
+  return {
+      route("GET /api/v1/jobs", "listJobs", "List jobs, newest first.", list_jobs),
+      route("GET /api/v1/jobs/{job_id}",
+            "followJob",
+            "Get a job's status and round reports.",
+            &Service::followJob),
+      route("GET /api/v1/jobs/{job_id}/specification",
+            "getJob",
+            "Get a job's specification.",
+            &Service::getJob),
+      route(
+          "GET /api/v1/jobs/{job_id}/logs", "jobLogs", "Get a job's event log.", &Service::jobLogs),
+      route("GET /api/v1/jobs/{job_id}/explanation",
+            "explainJob",
+            "Explain the placement of a job's tasks on nodes.",
+            &Service::explainJob),
+      route("GET /api/v1/jobs/{job_id}/statistics",
+            "jobStatistics",
+            "Get a job's task throughput and latency.",
+            &Service::jobStatistics),
+      route("GET /api/v1/jobs/{job_id}/residuals",
+            "jobResiduals",
+            "Get actual and predicted values for a regression job's validation rows.",
+            residuals),
+      route("POST /api/v1/jobs/{job_id}:pause",
+            "controlJob.pause",
+            "Pause a job.",
+            &control<JobCommand::kPause>),
+      route("POST /api/v1/jobs/{job_id}:resume",
+            "controlJob.resume",
+            "Resume a paused job.",
+            &control<JobCommand::kResume>),
+      route("POST /api/v1/jobs/{job_id}:cancel",
+            "controlJob.cancel",
+            "Cancel a job.",
+            &control<JobCommand::kCancel>),
+      route("PATCH /api/v1/jobs/{job_id}",
+            "setBatchRows",
+            "Change the batch size of a prediction job.",
+            &Service::setBatchRows),
+      route("DELETE /api/v1/jobs/{job_id}",
+            "deleteJob",
+            "Delete a job that has ended.",
+            &Service::deleteJob),
+      route("POST /api/v1/jobs:collect",
+            "collectGarbage",
+            "Delete expired jobs and unreferenced files.",
+            &Service::collectGarbage),
+      route("GET /api/v1/timeline",
+            "getTimeline",
+            "List recent task attempts and their outcomes.",
+            timeline),
+  };
+}
+
+}  // namespace gradmill::coordinator::web

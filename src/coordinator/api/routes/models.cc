@@ -1,0 +1,168 @@
+#include <ctime>
+
+#include "base/number_text.h"
+#include "coordinator/api/routes/routes.h"
+#include "model/exchange/onnx_file.h"
+#include "model/formats/npz_file.h"
+
+namespace gradmill::coordinator::web {
+namespace {
+
+wire::ModelPage list_models(Call& call, const wire::PageRequest& request) {
+  return page_of(
+      &wire::ModelPage::models,
+      call.backend.coordinator.models().champions(request.cursor, limit_of(request.limit) + 1),
+      request,
+      &wire::ModelSummary::model);
+}
+
+wire::ModelPage list_versions(Call& call, const wire::VersionPageRequest& request) {
+  return page_of(&wire::ModelPage::models,
+                 call.backend.coordinator.models().versions(request.model),
+                 request,
+                 [](const wire::ModelSummary& one) { return descending(one.version); });
+}
+
+wire::ModelDetails model_details(Call& call, const wire::ServedModelRequest& request) {
+  return call.backend.coordinator.models().details(request.model);
+}
+
+/// Formats the median as a table cell.
+std::string typical_of(const table::NumericInput& input) {
+  const double middle = input.median.value_or(0);
+  const auto seconds = static_cast<std::time_t>(std::clamp(middle, -1e12, 1e12));
+  std::tm time{};
+  if (input.date_format.empty() || ::gmtime_r(&seconds, &time) == nullptr) {
+    return number_text(middle);
+  }
+  std::array<char, 64> text{};
+  return {text.data(), std::strftime(text.data(), text.size(), input.date_format.c_str(), &time)};
+}
+
+wire::ModelColumns model_columns(Call& call, const wire::ServedModelRequest& request) {
+  const std::shared_ptr<const TableModel> model = call.backend.models.find(request.model);
+  wire::ModelColumns all;
+  all.model = model->served->model;
+  all.version = model->served->version;
+  all.targets = model->signature->encoder.header().targets;
+  all.labels = model->served->labels;
+  for (const table::EncodedColumn& encoded : model->signature->encoder.columns()) {
+    wire::ModelColumn& column = all.columns.emplace_back();
+    column.name = encoded.name;
+    if (const auto* const number = std::get_if<table::NumericInput>(&encoded.input)) {
+      column.type = number->date_format.empty() ? "number" : "date";
+      column.typical = typical_of(*number);
+      if (number->date_format.empty() && !number->edges.empty()) {
+        column.range = {number->edges.front(), number->edges.back()};
+      }
+    } else {
+      column.type = "category";
+      column.values = std::get<table::CategoricalInput>(encoded.input).values;
+      column.typical = column.values.empty() ? "" : column.values.front();
+    }
+  }
+  return all;
+}
+
+http::Response model_file(Call& call, const wire::ModelFileRequest& request) {
+  using Format = wire::FileFormat;
+  const Format::type format =
+      request.format == Format::UNKNOWN ? Format::SAFETENSORS : request.format;
+  const std::shared_ptr<const ModelVersion> version =
+      call.backend.coordinator.models().resolve(request.model);
+  call.exchange.reserve_memory(4 * version->file.bytes);
+  std::string bytes(*call.backend.coordinator.results().get_blob(version->file).bytes);
+  if (format != Format::SAFETENSORS) {
+    const formats::ModelFile model = formats::decode_model(bytes, request.model);
+    bytes = format == Format::ONNX ? exchange::encode_onnx(model) : formats::encode_npz(model);
+  }
+  const std::string name =
+      version->model + '-' + std::to_string(version->version) + '.' + wire::word_of(format);
+  return {.type = kBytes,
+          .body = std::move(bytes),
+          .headers = {{"Content-Disposition",
+                       "attachment; filename*=UTF-8''" + http::percent_encode(name)}}};
+}
+
+void check_signature(const Blob& file) {
+  formats::ModelFile model = formats::decode_model(*file.bytes, "the body");
+  formats::convert_logistic_to_softmax(model, "the body");
+  static_cast<void>(model::Signature::of(model, "the body"));
+}
+
+http::Response import_model(Call& call) {
+  constexpr std::uint64_t kFileBytesMax = 96 << 20;
+  if (call.request().media_type() != kBytes) {
+    throw wrong_type(call.request(), kBytes);
+  }
+  wire::ImportModelRequest request;
+  request.model = call.subject = parse_url<wire::ServedModelRequest>(call).model;
+  const Blob file = make_blob(call.read_change(kFileBytesMax));
+  check_signature(file);
+  request.file = wire::to_wire(file.ref);
+  const BlobPin pin = call.backend.coordinator.blobs().put(file);
+  return json_response(wire::to_json(call.invoke(&Service::importModel, request)));
+}
+
+/// Rejects an explicit version 0, which would delete all versions.
+wire::DeleteModelResponse delete_model(Call& call, const wire::DeleteModelRequest& request) {
+  if (request.version == 0 &&
+      fields_in_url(call, wire::describe<wire::DeleteModelRequest>()).contains("version")) {
+    throw invalid_input("'version' must be at least 1; omit it to delete all versions");
+  }
+  return call.invoke(&Service::deleteModel, request);
+}
+
+}  // namespace
+
+Routes model_routes() {
+  Route import_route =
+      body_route<wire::ServedModelRequest>("POST /api/v1/models",
+                                           "importModel",
+                                           "Import a safetensors file as a model version.",
+                                           import_model)
+          .taking({kBytes});
+  import_route.response = &wire::describe<wire::ImportModelResponse>();
+  return {
+      route("GET /api/v1/models",
+            "listModels",
+            "List models with their champion versions.",
+            list_models),
+      import_route,
+      route("GET /api/v1/models/{model}",
+            "getModel",
+            "Get a model version's lineage and metrics.",
+            model_details),
+      route("GET /api/v1/models/{model}/versions",
+            "listModels.versions",
+            "List a model's versions.",
+            list_versions),
+      route("GET /api/v1/models/{model}/columns",
+            "servedModel",
+            "Get a model version's input and output columns.",
+            model_columns),
+      route("GET /api/v1/models/{model}/file",
+            "getModelFile",
+            "Download a model version.",
+            model_file)
+          .giving({kBytes}),
+      route("GET /api/v1/models/{reference}/statistics",
+            "modelStatistics",
+            "Get a model version's prediction throughput and latency.",
+            &Service::modelStatistics),
+      route("POST /api/v1/models/{reference}:promote",
+            "promoteModel",
+            "Promote a version to champion or to another alias.",
+            &Service::promoteModel),
+      route("POST /api/v1/models/{model}:rollback",
+            "rollbackModel",
+            "Roll an alias back to its previous version.",
+            &Service::rollbackModel),
+      route("DELETE /api/v1/models/{model}",
+            "deleteModel",
+            "Delete one version or all versions of a model.",
+            delete_model),
+  };
+}
+
+}  // namespace gradmill::coordinator::web

@@ -1,0 +1,79 @@
+#include "base/plain_text.h"
+#include "coordinator/api/routes/routes.h"
+
+namespace gradmill::coordinator::web {
+namespace {
+
+Address address_in(const std::string& node) {
+  const std::optional<Address> address = parse_address(node);
+  if (!address) {
+    throw invalid_input(quoted_value(node, 100) + " is not HOST:PORT");
+  }
+  return wire::address_from(address->host, address->port);
+}
+
+wire::NodePage list_nodes(Call& call, const wire::PageRequest& request) {
+  std::vector<wire::NodeStatus> nodes = call.backend.coordinator.membership().nodes();
+  call.backend.predictor.add_last_predictions(nodes);
+  return page_of(&wire::NodePage::nodes, nodes, request, &wire::NodeStatus::node);
+}
+
+wire::NodeStatus add_node(Call& call, const wire::NodeRequest& request) {
+  return call.backend.coordinator.membership().add_node(address_in(request.node),
+                                                        wire::call_from(request.call_id));
+}
+
+wire::NodeStatus remove_node(Call& call, const wire::NodeRequest& request) {
+  return call.backend.coordinator.membership().remove_node(
+      address_in(request.node), std::chrono::seconds(1), wire::call_from(request.call_id));
+}
+
+wire::CoordinatorStatus set_policy(Call& call, const wire::PolicyChoice& request) {
+  call.backend.coordinator.set_policy(request.policy);
+  return call.backend.coordinator.status();
+}
+
+wire::SetFaultsResponse set_fault_preset(Call& call, const wire::FaultPresetRequest& request) {
+  wire::SetFaultsResponse response;
+  response.reports = call.backend.faults.set(
+      request.node.empty() ? FaultTarget()
+                           : FaultTarget{FaultScope::kNode, address_in(request.node)},
+      request.preset == "none" ? FaultSettings() : fault_preset(request.preset));
+  return response;
+}
+
+}  // namespace
+
+Routes node_routes() {
+  return {
+      route("GET /api/v1/nodes", "listNodes", "List nodes and their status.", list_nodes),
+      route("POST /api/v1/nodes", "addNode", "Add a running node.", add_node),
+      route("DELETE /api/v1/nodes/{node}",
+            "removeNode",
+            "Remove a node after it finishes its current tasks.",
+            remove_node),
+      route("PUT /api/v1/policy",
+            "setPolicy",
+            "Set the scheduling policy until the coordinator restarts.",
+            set_policy),
+      route("GET /api/v1/scheduling",
+            "getScheduling",
+            "Get the scheduling mode.",
+            &Service::getScheduling),
+      route("PUT /api/v1/scheduling",
+            "setScheduling",
+            "Set the scheduling mode: shared nodes (global) or dedicated nodes (local).",
+            &Service::setScheduling),
+      route("GET /api/v1/faults",
+            "listFaults",
+            "List fault injection settings and counts.",
+            &Service::listFaults),
+      route("PUT /api/v1/faults", "setFaults", "Configure fault injection.", &Service::setFaults),
+      route("POST /api/v1/faults:preset",
+            "setFaults.preset",
+            "Make nodes drop RPCs at a preset rate, or clear their faults.",
+            set_fault_preset),
+  };
+}
+
+}  // namespace gradmill::coordinator::web

@@ -1,0 +1,278 @@
+#include "base/plain_text.h"
+#include "coordinator/api/json_body.h"
+#include "coordinator/api/json_rows.h"
+#include "coordinator/api/prediction_csv.h"
+#include "coordinator/api/routes/routes.h"
+#include "engine/decimal_separator.h"
+#include "engine/prediction_json.h"
+#include "model/tabular_model.h"
+#include "table/read_table.h"
+#include "wire/job_convert.h"
+#include "wire/prediction_convert.h"
+
+namespace gradmill::coordinator::web {
+namespace {
+
+/// Formats predictions like `predict --format json`.
+http::Response predictions_response(const TableModel& model,
+                                    const Predictions& predictions,
+                                    const std::vector<std::string>& notes = {}) {
+  const PredictionLayout& layout = model.served->layout;
+  const std::size_t rows = predictions.values.size() / layout.value_bytes();
+  std::string text;
+  text.reserve(128 + rows * model.json_row_bytes);
+  text.append("{\"model\": ")
+      .append(model.name_in_json)
+      .append(", \"version\": ")
+      .append(std::to_string(model.served->version))
+      .append(", \"predictions\": [");
+  for (std::size_t row = 0; row < rows; ++row) {
+    text += row == 0 ? "" : ",\n";
+    engine::append_json(text, predictions.view(layout), row, model.labels_in_json);
+  }
+  text += notes.empty() ? "]}\n" : "], \"notes\": " + json_line(notes) + "}\n";
+  return {.type = kJson, .body = std::move(text)};
+}
+
+/// Parses a CSV body and keeps only the model's columns. Parsing needs a reservation, because every
+/// byte may start a column, which takes far more memory than a cell.
+table::Table table_for(const Call& call,
+                       const model::Signature& signature,
+                       const std::string& body,
+                       table::RawRows& written,
+                       model::Rows& incomplete) {
+  constexpr std::size_t kSmallBodyBytes = 2048;
+  std::optional<Uploads::Reservation> reservation;
+  if (body.size() > kSmallBodyBytes) {
+    reservation.emplace(call.backend.uploads, call.caller(), body.size());
+  }
+  table::Table whole =
+      engine::read_like_training_data(signature.encoder, [&](table::DecimalSeparator sign) {
+        return table::read_untrusted_table(
+            {body, "the file"}, signature.encoder.header().names, written, sign);
+      });
+  try {
+    signature.encoder.name_columns(whole);
+  } catch (const Error& error) {
+    throw invalid_input(std::string("the file ") + error.what());
+  }
+  std::set<std::string_view> names;
+  for (const table::EncodedColumn& column : signature.encoder.columns()) {
+    names.insert(column.name);
+  }
+  std::erase_if(whole.columns,
+                [&](const table::Column& column) { return !names.contains(column.name); });
+  whole.columns.shrink_to_fit();
+  reservation.reset();
+  signature.prepare_table(whole, "the file", &incomplete);
+  return whole;
+}
+
+/// Returns the first few notes as headers. CSV cannot carry them, and proxies limit header sizes.
+http::Fields as_headers(std::span<const std::string> notes) {
+  http::Fields headers;
+  for (const std::string& note : notes.first(std::min<std::size_t>(notes.size(), 6))) {
+    headers.emplace_back("Gradmill-Note", plain_line(note));
+  }
+  return headers;
+}
+
+http::Response predict_table(Call& call,
+                             const TableModel& model,
+                             const std::string& body,
+                             std::vector<std::string> notes) {
+  model::Rows incomplete;
+  table::RawRows written;
+  const table::Table table = table_for(call, *model.signature, body, written, incomplete);
+  const model::Rows rows = model::rows_from(0, table.rows());
+  const bool wants_table = call.request().header("accept") == kCsv;
+  const std::uint64_t response_row_bytes = wants_table ? model.csv_row_bytes : model.json_row_bytes;
+  const Predictions predictions = predict_batch(
+      call, model, model::TableRows{&table, rows, incomplete}, body.size(), response_row_bytes);
+  notes.insert(notes.end(), table.notes.begin(), table.notes.end());
+  if (wants_table) {
+    return {.type = "text/csv; charset=utf-8",
+            .body = prediction_csv(written, model, predictions.view(model.served->layout)),
+            .headers = as_headers(notes)};
+  }
+  return predictions_response(model, predictions, notes);
+}
+
+/// Decodes rows, and throws Error(kInvalidInput) if one cannot be encoded. A single row is checked
+/// later, when it is predicted.
+table::CellRows checked_rows(const nlohmann::json& rows, const table::Encoder& encoder) {
+  constexpr std::size_t kAtOnce = 64;
+  table::CellRows cells = rows_in(rows, encoder);
+  for (std::size_t first = 0; rows.size() > 1 && first < rows.size(); first += kAtOnce) {
+    static_cast<void>(encoder.encode(cells, first, std::min(kAtOnce, rows.size() - first)));
+  }
+  return cells;
+}
+
+/// Predicts JSON rows. A few invalid rows get an error each, without failing the request.
+http::Response predict_json(Call& call,
+                            const TableModel& model,
+                            nlohmann::json rows,
+                            std::size_t body_bytes,
+                            std::vector<std::string> notes) {
+  const table::Encoder& encoder = model.signature->encoder;
+  check_response_size(model.json_row_bytes, rows.size());
+  table::CellRows cells;
+  model::Rows invalid_rows;
+  try {
+    cells = checked_rows(rows, encoder);
+  } catch (const Error& error) {
+    invalid_rows = error.code() == ErrorCode::kInvalidInput ? replace_invalid_rows(rows, encoder)
+                                                            : invalid_rows;
+    if (invalid_rows.empty()) {
+      throw;
+    }
+    cells = rows_in(rows, encoder);
+    notes.emplace_back(error.what());
+  }
+  for (nlohmann::json& row : rows) {
+    row.clear();  // The destructor would first move all cells to a stack of its own.
+  }
+  const std::size_t count = std::exchange(rows, nullptr).size();
+  const Predictions predictions = predict_batch(call,
+                                                model,
+                                                model::RecordRows{&cells, count, invalid_rows},
+                                                body_bytes,
+                                                model.json_row_bytes);
+  return predictions_response(model, predictions, notes);
+}
+
+http::Response predict_rows(Call& call) {
+  const std::string type = call.request().media_type();
+  if (type != kJson && type != kCsv) {
+    throw wrong_type(call.request(), "application/json or text/csv");
+  }
+  std::string reference =
+      call.request().query.empty() ? "" : parse_url<wire::PredictModelRequest>(call).model;
+  const std::string body = call.exchange.read_all(kRowsBytesMax, kParsedFactor);
+  nlohmann::json fields = type == kJson ? parse_object(body) : nlohmann::json::object();
+  for (const auto& [name, value] : fields.get_ref<const nlohmann::json::object_t&>()) {
+    if (name == "model" && value.is_string() && reference.empty()) {
+      reference = value;
+    } else if (name != "rows") {
+      throw invalid_input(name == "model" ? "'model' must be a string and be given only once"
+                                          : quoted_value(name, 100) +
+                                                " is unknown; expected 'model' and 'rows'");
+    }
+  }
+  if (reference.empty()) {
+    throw invalid_input(
+        "'model' is missing; give NAME, NAME@VERSION or NAME@ALIAS in the body or query string");
+  }
+  const std::shared_ptr<const TableModel> model = call.backend.models.find(reference);
+  call.requested_model = model->served;
+  std::vector<std::string> notes = call.backend.models.notes_on(reference, *model);
+  if (type == kCsv) {
+    return predict_table(call, *model, body, std::move(notes));
+  }
+  return predict_json(call, *model, std::move(fields["rows"]), body.size(), std::move(notes));
+}
+
+/// Collects up to `rows` finished predictions, which may span several output blobs.
+JobPredictions known_predictions(const Call& call,
+                                 const wire::JobStatus& job,
+                                 std::uint64_t first_row,
+                                 std::uint32_t rows) {
+  JobPredictions all;
+  all.first_row = first_row;
+  for (bool has_more = true; has_more && all.rows < rows;) {
+    const JobPredictions part = call.backend.coordinator.jobs().predictions(
+        job.job_id, first_row + all.rows, rows - all.rows, {});
+    if (part.submitted_ms != job.submitted) {
+      throw Error(ErrorCode::kNotFound,
+                  "job '" + job.job_id + "' was deleted and its ID has been reused");
+    }
+    all.predictions.classes += part.predictions.classes;
+    all.predictions.values += part.predictions.values;
+    all.rows += part.rows;
+    all.ended = part.ended;
+    has_more = part.rows > 0 && !part.ended;
+  }
+  return all;
+}
+
+http::Response job_output(Call& call, const wire::JobOutputRequest& request) {
+  const wire::GetJobResponse job = call.backend.coordinator.jobs().details(request.job_id);
+  if (!job.specification.__isset.prediction) {
+    throw invalid_input("job '" + request.job_id + "' is not a prediction job");
+  }
+  const TableModel model = describe_outputs(
+      std::make_shared<ServedModel>(wire::plan_from(job.specification.prediction).model));
+  const auto rows = static_cast<std::uint32_t>(std::clamp<std::uint64_t>(
+      kResponseBytesMax / model.json_row_bytes, 1, wire::rows_max_from(request.rows_max)));
+  call.exchange.reserve_memory(rows * model.json_row_bytes);
+  const JobPredictions known =
+      known_predictions(call,
+                        job.status,
+                        wire::unsigned_from<std::uint64_t>(request.first_row, "the first row"),
+                        rows);
+  if (request.has_all && known.ended && call.principal.role >= Role::OPERATOR) {
+    call.backend.coordinator.results().note_taken(request.job_id);
+  }
+  http::Response response = predictions_response(model, known.predictions);
+  response.body.insert(
+      response.body.rfind('}'),
+      ", \"next_row\": " + (known.ended ? "null" : std::to_string(known.first_row + known.rows)));
+  return response;
+}
+
+}  // namespace
+
+Predictions predict_batch(const Call& call,
+                          const TableModel& model,
+                          const model::Batch& batch,
+                          std::size_t body_bytes,
+                          std::uint64_t response_row_bytes) {
+  const std::size_t rows = model::row_count(batch);
+  check_response_size(response_row_bytes, rows);
+  // While it waits for nodes, a request holds its text, cells, predictions and one encoded chunk.
+  const ServedModel& version = *model.served;
+  const std::size_t row_bytes =
+      (model.signature->encoder.columns().size() + 1) * sizeof(table::Cell) +
+      2 * version.layout.value_bytes();
+  const std::size_t chunk_rows = std::min<std::size_t>(rows, rows_of_part(version));
+  call.exchange.resize_reservation(3 * body_bytes + rows * row_bytes +
+                                   chunk_rows * version.features * sizeof(float));
+  call.exchange.abort_if_abandoned();
+
+  PredictionCaller caller = {.has_left = [&] { return call.exchange.has_hung_up(); }};
+  for (const auto& [name, value] : call.request().parameters()) {
+    if (name == "node") {
+      const std::vector<std::string_view> names = http::split(value, ',');
+      caller.nodes.assign(names.begin(), names.end());
+    }
+  }
+  Predictions predictions = call.backend.predictor.predict(model.served, batch, caller).rows;
+  call.exchange.reserve_memory(rows * response_row_bytes);
+  return predictions;
+}
+
+Routes prediction_routes() {
+  return {
+      body_route<wire::PredictModelRequest>(
+          "POST /api/v1/predictions",
+          "predict",
+          "Predict JSON rows or a CSV table of up to 8 MiB. With Accept: text/csv, the response is "
+          "the table with predictions appended.",
+          predict_rows)
+          .taking({kJson, "PredictionRequest"})
+          .taking({kCsv})
+          .giving({kJson, "Predictions"})
+          .giving({kCsv})
+          .failing(404)
+          .failing(503)
+          .reading(),
+      route("GET /api/v1/jobs/{job_id}/predictions",
+            "jobPredictions",
+            "Get a prediction job's output so far, in input order.",
+            job_output)
+          .giving({kJson, "Predictions"}),
+  };
+}
+
+}  // namespace gradmill::coordinator::web

@@ -1,0 +1,62 @@
+#include "coordinator/api/table_models.h"
+
+#include <fmt/core.h>
+
+#include "coordinator/api/json_body.h"
+#include "net/http/message.h"
+
+namespace gradmill::coordinator::web {
+
+TableModel describe_outputs(std::shared_ptr<const ServedModel> served) {
+  constexpr std::uint64_t kNumberBytesMax = 26;
+  TableModel model;
+  model.name_in_json = json_line(served->model);
+  model.json_row_bytes = (3 + served->layout.amounts) * kNumberBytesMax;
+  std::size_t longest = 0;
+  for (const std::string& label : served->labels) {
+    const std::size_t bytes = model.labels_in_json.emplace_back(json_line(label)).size();
+    model.json_row_bytes += served->layout.probabilities > 0 ? bytes + kNumberBytesMax : 0;
+    longest = std::max(longest, bytes);
+  }
+  model.json_row_bytes += longest;
+  // All probabilities are in memory until the table is written.
+  model.csv_row_bytes = std::min<std::uint64_t>(model.json_row_bytes,
+                                                3 * kNumberBytesMax + longest +
+                                                    served->layout.amounts * kNumberBytesMax +
+                                                    served->layout.value_bytes());
+  model.served = std::move(served);
+  return model;
+}
+
+void check_response_size(std::uint64_t row_bytes, std::size_t rows) {
+  if (const std::uint64_t most = std::max<std::uint64_t>(1, kResponseBytesMax / row_bytes);
+      rows > most) {
+    throw http::HttpError(
+        413,
+        fmt::format(
+            "the response would be too large; send at most {} rows or submit a prediction job",
+            most));
+  }
+}
+
+std::shared_ptr<const TableModel> TableModels::find(const std::string& reference) {
+  const std::shared_ptr<const ServedModel> served = predictor_.served(reference);
+  if (auto cached = cache_.find(served.get())) {
+    return cached;
+  }
+  auto model = std::make_shared<TableModel>(describe_outputs(served));
+  model->signature = predictor_.signature(*served);
+  model->inputs = exchange::graph_inputs(model->signature->encoder);
+  cache_.put(served.get(), model, 3 * metadata_bytes(*served));
+  return model;
+}
+
+std::vector<std::string> TableModels::notes_on(const std::string& reference,
+                                               const TableModel& model) const {
+  if (reference != model.served->model || coordinator_.models().champion_of(reference) > 0) {
+    return {};
+  }
+  return {reference + " has no champion; using its newest version"};
+}
+
+}  // namespace gradmill::coordinator::web

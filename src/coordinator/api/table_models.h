@@ -1,0 +1,56 @@
+// The metadata that the HTTP codecs need to decode a model's inputs and encode its predictions.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/lru_cache.h"
+#include "coordinator/service/coordinator.h"
+#include "coordinator/serving/remote_predictor.h"
+#include "model/exchange/onnx_file.h"
+
+namespace gradmill::coordinator::web {
+
+/// The maximum size of a response with predictions.
+inline constexpr std::uint64_t kResponseBytesMax = 64 << 20;
+
+/// A model version with its names already escaped for responses. Immutable.
+struct TableModel {
+  std::shared_ptr<const ServedModel> served;
+  std::shared_ptr<const model::Signature> signature;
+  std::vector<exchange::GraphInput> inputs;  ///< The same as in the model's ONNX export.
+  std::string name_in_json;
+  std::vector<std::string> labels_in_json;
+  std::uint64_t json_row_bytes = 0;  ///< An upper bound for one prediction in JSON.
+  std::uint64_t csv_row_bytes = 0;   ///< The same for CSV, which has only the top class.
+};
+
+/// Returns what is needed to write predictions: everything except `signature` and `inputs`.
+[[nodiscard]] TableModel describe_outputs(std::shared_ptr<const ServedModel> served);
+
+/// Throws http::HttpError(413) if `rows` predictions could exceed kResponseBytesMax.
+void check_response_size(std::uint64_t row_bytes, std::size_t rows);
+
+/// A cache of TableModels. Thread-safe.
+class TableModels {
+ public:
+  /// Both arguments must outlive this object.
+  TableModels(Coordinator& coordinator, RemotePredictor& predictor)
+      : coordinator_(coordinator), predictor_(predictor) {}
+
+  /// Resolves a model reference. Throws as ModelSource::resolve() does.
+  [[nodiscard]] std::shared_ptr<const TableModel> find(const std::string& reference);
+  /// Returns a note if `reference` fell back to the newest version for lack of a champion.
+  [[nodiscard]] std::vector<std::string> notes_on(const std::string& reference,
+                                                  const TableModel& model) const;
+
+ private:
+  Coordinator& coordinator_;
+  RemotePredictor& predictor_;
+  // A value keeps its key's object alive, so the address cannot be reused.
+  LruCache<const ServedModel*, TableModel> cache_{std::uint64_t{64} << 20U};
+};
+
+}  // namespace gradmill::coordinator::web

@@ -1,0 +1,126 @@
+// Models in the registry: versions with their lineage, and aliases with their history.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/blob.h"
+#include "ml/topology.h"
+#include "ml/training_rule.h"
+#include "protocol/file_name.h"
+#include "protocol/metric.h"
+
+namespace gradmill::coordinator {
+
+/// The validation error of one round.
+struct RoundError {
+  std::uint32_t round = 0;  ///< From 1.
+  double error = 0;
+
+  friend bool operator==(const RoundError&, const RoundError&) = default;
+};
+
+/// One cell of a confusion matrix.
+struct ConfusionCount {
+  std::uint32_t label = 0;      ///< The actual class.
+  std::uint32_t predicted = 0;  ///< The predicted class.
+  std::uint64_t rows = 0;       ///< >= 1.
+
+  friend bool operator==(const ConfusionCount&, const ConfusionCount&) = default;
+};
+
+/// A confusion matrix over the validation rows that the model has a prediction for.
+struct Confusion {
+  std::uint32_t classes = 0;
+  std::vector<ConfusionCount> counts;  ///< The nonzero cells, in row-major order.
+
+  friend bool operator==(const Confusion&, const Confusion&) = default;
+};
+
+/// Where a version comes from. For an import, the values come from the file's metadata.
+struct ModelLineage {
+  std::string job;     ///< Empty: imported.
+  Digest job_digest;   ///< Zero if imported.
+  Digest data_digest;  ///< SHA-256 over the training shards' digests, in order; zero: unknown.
+  /// The name and value of each hyperparameter; see hyperparameters().
+  std::vector<std::pair<std::string, std::string>> rule;
+  std::uint64_t seed = 0;
+  std::uint32_t round = 0;         ///< The round of the weights, from 1; 0 if unknown.
+  std::vector<RoundError> errors;  ///< Of the validated rounds, ascending.
+  // Measured after `round` on the job's validation data.
+  std::optional<double> validation_error;
+  std::optional<Confusion> confusion;
+  Metrics metrics{};
+  std::string metric{};           ///< The selection metric; see TrainingPlan.
+  Digest validation_rows{};       ///< As in TableOrigin.
+  std::string doubt{};            ///< A quality warning that prevents automatic promotion, if any.
+  std::vector<FileRef> inputs{};  ///< The stored files that the data came from.
+
+  friend bool operator==(const ModelLineage&, const ModelLineage&) = default;
+};
+
+/// One version of a named model. Immutable.
+struct ModelVersion {
+  std::string model;
+  std::uint32_t version = 0;  ///< From 1.
+  BlobRef file;               ///< The model file (safetensors), which describes itself.
+  Digest parameters;          ///< Of the file's data section: the flat parameter block.
+  ml::Topology topology;
+  ml::Objective objective = ml::Objective::kCrossEntropy;
+  ml::Activation activation = ml::Activation::kRelu;
+  ml::Precision precision = ml::Precision::kFloat;
+  bool standardized = false;        ///< The file has a mean and a standard deviation per column.
+  std::vector<std::string> labels;  ///< The class names by index; empty for regression.
+  ModelLineage lineage;
+  std::int64_t created_ms = 0;  ///< Unix time.
+  std::uint32_t members = 1;
+  bool has_encoder = false;  ///< Whether the file includes a feature encoder.
+
+  friend bool operator==(const ModelVersion&, const ModelVersion&) = default;
+};
+
+/// Two versions measured on the same rows, by the metric of the candidate for promotion.
+struct Remeasurement {
+  std::uint32_t against = 0;  ///< The version that the alias points to.
+  double ours = 0;
+  double theirs = 0;
+};
+
+/// Why an alias moved.
+enum class AliasChange {
+  kRegistered,  ///< The first version without a quality warning became the champion.
+  kPromoted,    ///< Its validation error is lower.
+  kForced,      ///< A user promoted it regardless of its validation error.
+  kRolledBack,  ///< To where it pointed before.
+  kDeleted,     ///< No alias: version `from` is gone.
+};
+
+/// The displayed and stored name of each AliasChange.
+inline constexpr std::array<std::string_view, 5> kAliasChangeNames = {
+    "registered", "promoted", "forced", "rolled_back", "deleted"};
+
+/// One entry of the history of a model's aliases.
+struct AliasMove {
+  std::int64_t time_ms = 0;  ///< Unix time.
+  std::string alias;
+  // Versions; 0: none.
+  std::uint32_t from = 0;
+  std::uint32_t to = 0;
+  AliasChange change = AliasChange::kRegistered;
+
+  [[nodiscard]] std::string_view change_name() const {
+    return kAliasChangeNames[static_cast<std::size_t>(change)];
+  }
+  friend bool operator==(const AliasMove&, const AliasMove&) = default;
+};
+
+/// The number of recent entries that a model's history keeps.
+inline constexpr std::size_t kHistoryMax = 1000;
+
+}  // namespace gradmill::coordinator

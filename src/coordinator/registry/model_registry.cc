@@ -1,0 +1,387 @@
+#include "coordinator/registry/model_registry.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/error.h"
+#include "base/number_text.h"
+#include "protocol/model_name.h"
+#include "protocol/promotion.h"
+
+namespace gradmill::coordinator {
+namespace {
+
+constexpr std::size_t kNamedMax = 8;
+
+Error not_found(const std::string& message) { return {ErrorCode::kNotFound, message}; }
+
+/// Returns "; available: A, B, ...", or the text `none` if there are no items.
+template <class Items, class Name>
+std::string list_available(const Items& items, const std::string& none, const Name& name) {
+  if (items.empty()) {
+    return "; " + none;
+  }
+  std::string text;
+  std::size_t count = 0;
+  for (const auto& item : items) {
+    if (count++ == kNamedMax) {
+      return "; available:" + text + ", ...";
+    }
+    text += (text.empty() ? " " : ", ") + name(item);
+  }
+  return "; available:" + text;
+}
+
+std::string error_text(const std::optional<double>& error) {
+  return error ? number_text(*error) : "none";
+}
+
+/// Returns the value that `of` has recorded for the selection metric of `judge`. An imported
+/// version's metrics are ignored, because they were measured on unknown rows.
+std::optional<double> recorded(const ModelVersion& of, const ModelVersion& judge) {
+  const std::string& metric = judge.lineage.metric;
+  return metric.empty() || !of.lineage.validation_error
+             ? of.lineage.validation_error
+             : value_of(metric_called(metric, judge.objective), of.lineage.metrics);
+}
+
+/// Throws unless `version` is compatible with the alias's holder, is better by its own metric, and
+/// is no worse by the holder's metric.
+void check_is_better(const ModelVersion& version,
+                     const ModelVersion& before,
+                     const std::string& alias,
+                     const std::optional<Remeasurement>& measured) {
+  const std::string name = version_reference(version.model, version.version);
+  const std::string other = version_reference(version.model, before.version);
+  const std::string ending = ", which is " + alias + "; use --force to promote it anyway";
+  const bool takes_tables = version.has_encoder || before.has_encoder;
+  if (version.objective != before.objective || version.labels != before.labels ||
+      (!takes_tables && version.topology.features() != before.topology.features()) ||
+      version.topology.outputs() != before.topology.outputs()) {
+    throw invalid_input(
+        fmt::format("{} differs in its features or outputs from {}{}", name, other, ending));
+  }
+  const bool is_by_error = version.lineage.metric.empty();
+  const Metric& metric = metric_called(version.lineage.metric, version.objective);
+  std::optional<double> ours = recorded(version, version);
+  std::optional<double> theirs = recorded(before, version);
+  const bool is_measured = measured && measured->against == before.version;
+  if (is_measured) {
+    ours = measured->ours;
+    theirs = measured->theirs;
+  } else if (ours && theirs && version.lineage.validation_rows != before.lineage.validation_rows) {
+    throw invalid_input(
+        fmt::format("{} was not validated on the same rows as {}{}", name, other, ending));
+  }
+  if (!ours || !theirs || !(metric.cost(*ours) < metric.cost(*theirs))) {
+    throw invalid_input(fmt::format("the {} of {} ({}) is not {} than that of {} ({}){}",
+                                    is_by_error ? "validation error" : version.lineage.metric,
+                                    name,
+                                    error_text(ours),
+                                    metric.higher_is_better ? "higher" : "lower",
+                                    other,
+                                    error_text(theirs),
+                                    ending));
+  }
+  ours = recorded(version, before);
+  theirs = recorded(before, before);
+  // A remeasurement has only one metric; the client has already compared the holder's.
+  if (!is_measured && ours && theirs && before.lineage.doubt.empty()) {
+    const Metric& of_holder = metric_called(before.lineage.metric, before.objective);
+    check_is_no_worse(of_holder, {name, *ours}, {other, *theirs}, alias);
+  }
+}
+
+}  // namespace
+
+ModelRegistry::Models::const_iterator ModelRegistry::position_of(const std::string& name) const {
+  return std::partition_point(
+      models_.begin(), models_.end(), [&](const auto& model) { return model->name < name; });
+}
+
+const ModelRegistry::Model* ModelRegistry::find(const std::string& name) const {
+  const auto place = position_of(name);
+  return place != models_.end() && (*place)->name == name ? place->get() : nullptr;
+}
+
+ModelRegistry::Model& ModelRegistry::edit(const std::string& name) {
+  auto place = models_.begin() + (position_of(name) - models_.cbegin());
+  if (find(name) == nullptr) {
+    const auto model = std::make_shared<Model>();
+    model->name = name;
+    place = models_.insert(place, model);
+  } else if (place->use_count() > 1) {
+    *place = std::make_shared<Model>(**place);
+  }
+  return *std::const_pointer_cast<Model>(*place);  // No Model is created const.
+}
+
+void ModelRegistry::restore(ModelVersion version) {
+  Model& model = edit(version.model);
+  model.last = std::max(model.last, version.version);
+  put(model, std::move(version));
+}
+
+void ModelRegistry::put(Model& model, ModelVersion version) {
+  const std::uint32_t number = version.version;
+  if (!version.lineage.job.empty()) {
+    model.by_job[{version.lineage.job, version.created_ms}] = number;
+  }
+  model.versions.insert_or_assign(number, std::make_shared<const ModelVersion>(std::move(version)));
+}
+
+void ModelRegistry::restore(ModelAliases aliases) {
+  if (find(aliases.model) == nullptr) {
+    return;
+  }
+  Model& model = edit(aliases.model);
+  model.last = std::max(model.last, aliases.last_version);
+  model.aliases = std::move(aliases.stations);
+  model.history = std::move(aliases.history);
+}
+
+void ModelRegistry::apply(Model& model, const AliasMove& move) {
+  AliasStations& stations = model.aliases[move.alias];
+  std::erase(stations, move.to);
+  stations.push_back(move.to);
+  add_to_history(model, move);
+}
+
+void ModelRegistry::add_to_history(Model& model, const AliasMove& move) {
+  model.history.push_back(move);
+  if (model.history.size() > kHistoryMax) {
+    model.history.erase(model.history.begin());
+  }
+}
+
+ModelAliases ModelRegistry::aliases(const std::string& name) const {
+  const Model& model = at(name);
+  return {name, model.last, model.history, model.aliases};
+}
+
+void ModelRegistry::check_room(const std::string& name) const {
+  check_model_name(name);
+  const Model* const model = find(name);
+  if (model == nullptr && models_.size() >= kModelsMax) {
+    throw Error(ErrorCode::kUnavailable,
+                fmt::format("the registry has reached its limit of {} models; delete some first",
+                            kModelsMax));
+  }
+  if (model != nullptr && model->versions.size() >= kVersionsMax) {
+    throw Error(ErrorCode::kUnavailable,
+                fmt::format("the model {} has reached its limit of {} versions; delete some first",
+                            quoted_name(name),
+                            kVersionsMax));
+  }
+}
+
+std::optional<AliasMove> ModelRegistry::add(ModelVersion& version) {
+  check_room(version.model);
+  Model& model = edit(version.model);
+  version.version = ++model.last;
+  put(model, version);
+  if (model.aliases.contains(std::string(kChampion)) || !version.lineage.doubt.empty()) {
+    return std::nullopt;
+  }
+  AliasMove move{
+      version.created_ms, std::string(kChampion), 0, version.version, AliasChange::kRegistered};
+  apply(model, move);
+  return move;
+}
+
+const ModelRegistry::Model& ModelRegistry::at(const std::string& name) const {
+  check_model_name(name);
+  const Model* const found = find(name);
+  if (found == nullptr) {
+    throw not_found(
+        fmt::format("no such model {}{}",
+                    quoted_name(name),
+                    list_available(models_, "no model is registered yet", [](const auto& one) {
+                      return quoted_name(one->name);
+                    })));
+  }
+  return *found;
+}
+
+const std::shared_ptr<const ModelVersion>& ModelRegistry::version_at(const Model& model,
+                                                                     const std::string& name,
+                                                                     std::uint32_t version) {
+  const auto found = model.versions.find(version);
+  if (found == model.versions.end()) {
+    throw not_found(fmt::format("the model {} has no version {}{}",
+                                quoted_name(name),
+                                version,
+                                list_available(model.versions, "it has none", [](const auto& one) {
+                                  return std::to_string(one.first);
+                                })));
+  }
+  return found->second;
+}
+
+std::uint32_t ModelRegistry::alias_at(const Model& model,
+                                      const std::string& name,
+                                      const std::string& alias) {
+  check_model_alias(alias);
+  const auto found = model.aliases.find(alias);
+  if (found == model.aliases.end()) {
+    throw not_found(fmt::format(
+        "the model {} has no alias {}{}",
+        quoted_name(name),
+        quoted_name(alias),
+        list_available(model.aliases, "it has none", [](const auto& one) { return one.first; })));
+  }
+  return found->second.back();
+}
+
+std::shared_ptr<const ModelVersion> ModelRegistry::share(std::string_view text) const {
+  const ModelReference reference = parse_model_reference(text);
+  const Model& model = at(reference.model);
+  if (text == reference.model && !model.aliases.contains(reference.alias)) {
+    return model.versions.rbegin()->second;
+  }
+  return version_at(model,
+                    reference.model,
+                    reference.version > 0 ? reference.version
+                                          : alias_at(model, reference.model, reference.alias));
+}
+
+std::uint32_t ModelRegistry::champion_of(const std::string& name) const {
+  const Model* const model = find(name);
+  if (model == nullptr) {
+    return 0;
+  }
+  const auto found = model->aliases.find(std::string(kChampion));
+  return found == model->aliases.end() ? 0 : found->second.back();
+}
+
+std::vector<const ModelVersion*> ModelRegistry::with_file(const BlobRef& file) const {
+  std::vector<const ModelVersion*> found;
+  for (const auto& model : models_) {
+    for (const auto& [number, version] : model->versions) {
+      if (version->file == file) {
+        found.push_back(version.get());
+      }
+    }
+  }
+  return found;
+}
+
+const ModelVersion* ModelRegistry::with_file(const std::string& name, const BlobRef& file) const {
+  const Model* const model = find(name);
+  if (model == nullptr) {
+    return nullptr;
+  }
+  const auto& versions = model->versions;
+  const auto found = std::find_if(
+      versions.begin(), versions.end(), [&](const auto& one) { return one.second->file == file; });
+  return found == versions.end() ? nullptr : found->second.get();
+}
+
+std::optional<std::uint32_t> ModelRegistry::version_by(const std::string& model,
+                                                       const std::string& job,
+                                                       std::int64_t ended_ms) const {
+  const Model* const found = find(model);
+  if (found == nullptr) {
+    return std::nullopt;
+  }
+  const auto version = found->by_job.find({job, ended_ms});
+  return version != found->by_job.end() && found->versions.contains(version->second)
+             ? std::optional(version->second)
+             : std::nullopt;
+}
+
+AliasMove ModelRegistry::promote(std::string_view reference,
+                                 const std::string& alias,
+                                 bool force,
+                                 std::int64_t now_ms,
+                                 const std::optional<Remeasurement>& measured) {
+  check_model_alias(alias);
+  const ModelVersion& version = resolve(reference);
+  Model& model = edit(version.model);
+  const auto present = model.aliases.find(alias);
+  const std::uint32_t from = present == model.aliases.end() ? 0 : present->second.back();
+  AliasMove move{
+      now_ms, alias, from, version.version, force ? AliasChange::kForced : AliasChange::kPromoted};
+  if (from == version.version) {
+    return move;
+  }
+  if (from == 0 && model.aliases.size() >= kAliasesMax) {
+    throw Error(
+        ErrorCode::kUnavailable,
+        fmt::format("the model {} has reached its limit of {} aliases; move one of them instead",
+                    quoted_name(version.model),
+                    kAliasesMax));
+  }
+  if (from > 0 && !force) {
+    check_is_better(version, *model.versions.at(from), alias, measured);
+  }
+  apply(model, move);
+  return move;
+}
+
+AliasMove ModelRegistry::roll_back(const std::string& name,
+                                   const std::string& alias,
+                                   std::uint32_t from,
+                                   std::int64_t now_ms) {
+  const std::uint32_t present = alias_at(at(name), name, alias);
+  if (present != from) {
+    throw invalid_input(fmt::format("the alias {} of the model {} now points to version {}, not {}",
+                                    alias,
+                                    quoted_name(name),
+                                    present,
+                                    from));
+  }
+  Model& model = edit(name);
+  AliasStations& stations = model.aliases.at(alias);
+  if (stations.size() < 2) {
+    throw invalid_input(
+        fmt::format("the alias {} of the model {} has no remaining version from before version {} "
+                    "to roll back to",
+                    alias,
+                    quoted_name(name),
+                    present));
+  }
+  stations.pop_back();
+  AliasMove move{now_ms, alias, present, stations.back(), AliasChange::kRolledBack};
+  add_to_history(model, move);
+  return move;
+}
+
+AliasMove ModelRegistry::remove_version(const std::string& name,
+                                        std::uint32_t number,
+                                        std::int64_t now_ms) {
+  static_cast<void>(version_at(at(name), name, number));
+  Model& model = edit(name);
+  for (const auto& [alias, stations] : model.aliases) {
+    if (stations.back() == number) {
+      throw invalid_input(
+          fmt::format("version {} of the model {} has the alias {}; promote another version to "
+                      "that alias first, or delete the whole model",
+                      number,
+                      quoted_name(name),
+                      alias));
+    }
+  }
+  if (model.versions.size() == 1) {
+    throw invalid_input(fmt::format(
+        "version {} of the model {} is its only version; delete the whole model instead",
+        number,
+        quoted_name(name)));
+  }
+  model.versions.erase(number);
+  for (auto& [alias, stations] : model.aliases) {
+    std::erase(stations, number);
+  }
+  AliasMove move{now_ms, "", number, 0, AliasChange::kDeleted};
+  add_to_history(model, move);
+  return move;
+}
+
+void ModelRegistry::remove_model(const std::string& name) {
+  static_cast<void>(at(name));
+  models_.erase(position_of(name));
+}
+
+}  // namespace gradmill::coordinator

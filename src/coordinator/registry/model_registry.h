@@ -1,0 +1,112 @@
+// The registry of models: versions, aliases and their history, as a value.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "coordinator/registry/model.h"
+#include "coordinator/scheduler/record.h"
+
+namespace gradmill::coordinator {
+
+/// The limits on versions per model, and on models.
+inline constexpr std::size_t kVersionsMax = 20'000;
+inline constexpr std::size_t kModelsMax = 10'000;
+/// The limit on aliases per model.
+inline constexpr std::size_t kAliasesMax = 10'000;
+
+/// Maps references to versions; it does not store model files. References are NAME,
+/// NAME@VERSION or NAME@ALIAS; a bare name means the champion, or else the newest version.
+/// Every call may throw Error(kInvalidInput) or Error(kNotFound), and then changes nothing. Not
+/// thread-safe. Models are copy-on-write, so a transaction can cheaply work on its own copy.
+class ModelRegistry {
+ public:
+  struct Model {
+    std::string name;
+    std::uint32_t last = 0;  ///< The highest version number ever assigned.
+    std::map<std::uint32_t, std::shared_ptr<const ModelVersion>> versions;
+    /// Versions by the job that registered them and by when it ended.
+    std::map<std::pair<std::string, std::int64_t>, std::uint32_t> by_job;
+    std::map<std::string, AliasStations> aliases;
+    std::vector<AliasMove> history;
+  };
+
+  /// Loads stored state. A model's versions must be restored before its aliases.
+  void restore(ModelVersion version);
+  void restore(ModelAliases aliases);
+
+  /// Registers `version` and assigns its number. A model's first version without a quality warning
+  /// becomes the champion, in which case the alias change is returned.
+  std::optional<AliasMove> add(ModelVersion& version);
+  /// Throws if add() would exceed a limit.
+  void check_room(const std::string& model) const;
+
+  /// In the order of their names.
+  using Models = std::vector<std::shared_ptr<const Model>>;
+  [[nodiscard]] const Models& models() const { return models_; }
+  [[nodiscard]] const Model& at(const std::string& name) const;
+  /// Returns the record that stores a model's aliases and history.
+  [[nodiscard]] ModelAliases aliases(const std::string& model) const;
+  [[nodiscard]] const ModelVersion& resolve(std::string_view reference) const {
+    return *share(reference);
+  }
+  /// Like resolve(), but shares ownership.
+  [[nodiscard]] std::shared_ptr<const ModelVersion> share(std::string_view reference) const;
+  /// The number of the model's champion; 0 if it has none, or there is no such model.
+  [[nodiscard]] std::uint32_t champion_of(const std::string& model) const;
+  /// Returns the versions with this file. Copies of the registry return the same pointers.
+  [[nodiscard]] std::vector<const ModelVersion*> with_file(const BlobRef& file) const;
+  /// The version of the model that has this file; null if there is none.
+  [[nodiscard]] const ModelVersion* with_file(const std::string& model, const BlobRef& file) const;
+  /// The version of `model` that this job registered when it ended, if it is still there. Another
+  /// job may have had the same id before.
+  [[nodiscard]] std::optional<std::uint32_t> version_by(const std::string& model,
+                                                        const std::string& job,
+                                                        std::int64_t ended_ms) const;
+
+  /// Points an alias to a version. Unless the alias is new or `force` is set, the version must beat
+  /// the current holder on the same rows, as recorded or as `measured`, and be no worse by the
+  /// holder's metric. If the alias already points there, the result has `from` equal to `to`.
+  AliasMove promote(std::string_view reference,
+                    const std::string& alias,
+                    bool force,
+                    std::int64_t now_ms,
+                    const std::optional<Remeasurement>& measured = {});
+  /// Moves an alias from version `from` back to its latest previous version that still exists.
+  AliasMove roll_back(const std::string& model,
+                      const std::string& alias,
+                      std::uint32_t from,
+                      std::int64_t now_ms);
+  /// Removes a version that has no alias, and returns the history entry.
+  AliasMove remove_version(const std::string& model, std::uint32_t version, std::int64_t now_ms);
+  /// Removes the model and all of its versions.
+  void remove_model(const std::string& model);
+
+ private:
+  /// Returns the position of the model, or its insertion point.
+  [[nodiscard]] Models::const_iterator position_of(const std::string& name) const;
+  /// Null if there is none.
+  [[nodiscard]] const Model* find(const std::string& name) const;
+  /// Returns an unshared model for modification, creating it if necessary.
+  [[nodiscard]] Model& edit(const std::string& name);
+  [[nodiscard]] static const std::shared_ptr<const ModelVersion>& version_at(
+      const Model& model, const std::string& name, std::uint32_t version);
+  [[nodiscard]] static std::uint32_t alias_at(const Model& model,
+                                              const std::string& name,
+                                              const std::string& alias);
+  /// Moves the version to the top of the alias's rollback stack and records the change.
+  static void apply(Model& model, const AliasMove& move);
+  static void add_to_history(Model& model, const AliasMove& move);
+  static void put(Model& model, ModelVersion version);
+
+  Models models_;
+};
+
+}  // namespace gradmill::coordinator

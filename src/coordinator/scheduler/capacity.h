@@ -1,0 +1,17 @@
+// The capacity timeout, which fails a job that no node accepts (rule 6).
+#pragma once
+
+#include <string>
+
+#include "coordinator/scheduler/state.h"
+
+namespace gradmill::coordinator::sched {
+
+/// Fails the jobs that have been stalled for the capacity timeout. Waiting for nodes that are doing
+/// other work is not a stall. Follows place_tasks().
+void enforce_capacity_timeout(ClusterState& state);
+
+/// Explains for each node why it takes none of the run's tasks.
+[[nodiscard]] std::string describe_capacity(const ClusterState& state, const Run& run);
+
+}  // namespace gradmill::coordinator::sched

@@ -1,0 +1,352 @@
+#include "coordinator/scheduler/job_lifecycle.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <exception>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "base/number_text.h"
+#include "coordinator/scheduler/attempts.h"
+#include "job/planted.h"
+
+namespace gradmill::coordinator::sched {
+namespace {
+
+/// How long an ended job is kept in any case, so that its followers can fetch the result.
+constexpr std::int64_t kFollowerGraceMs = 60'000;
+/// Removals delay the commits of running jobs, so they are spread out.
+constexpr std::size_t kRemovalsAtOnce = 8;
+
+/// Returns a number above the attempt ids and revisions of all earlier epochs.
+std::uint64_t epoch_base(const ClusterState& state) { return (state.options.epoch - 1) << 32U; }
+
+JobEntry& add_job(ClusterState& state, StoredJob stored) {
+  JobEntry& job = state.jobs.add(std::move(stored));
+  job.digest = job_digest(*job.definition.specification);
+  job.revision += epoch_base(state);
+  job.highest_attempt = planted("attempt-id-ignores-epoch") ? 0 : epoch_base(state);
+  job.latest_summary = job.durable.summary;
+  job.end_visible_ms = job.ended_ms;
+  return job;
+}
+
+/// Admits the next queued job, if there is capacity, and returns it.
+JobEntry* admit_next(ClusterState& state, JobState as) {
+  JobEntry* const job = state.jobs.next_to_admit(state.options.running_jobs_max);
+  if (job != nullptr) {
+    state.jobs.set_state(*job, as);
+    state.unsettled.emplace(job->number, job);
+  }
+  return job;
+}
+
+void start_run(ClusterState& state, JobEntry& job) {
+  std::unique_ptr<job::Kind> kind;
+  try {
+    kind = state.make_kind(job.definition, job.durable);
+  } catch (const std::exception& error) {
+    fail_job(state, job, {"internal", fmt::format("cannot start the job: {}", error.what())});
+    return;
+  }
+  Run& run = state.runs[job.number];
+  run.id = ++state.last_run;
+  run.job = &job;
+  run.kind = std::move(kind);
+  run.attempt_base = job.highest_attempt;
+  const JobPriority priority{planted("priority-ignored") ? 0 : job.options.priority.level,
+                             planted("weight-ignored") ? 1 : job.options.priority.weight};
+  run.share = {job.number, priority, run.kind->share_unit()};
+  state.shares.add(run.share);
+  state.filters_expire_at = state.now;
+  deliver(state, run, job::Started{});
+}
+
+void stop_run(ClusterState& state, Run& run) {
+  while (!run.tasks.in_flight().empty()) {
+    cancel_attempts(state, run, *run.tasks.in_flight().begin()->second);
+  }
+  state.outbox.send(StopComputations{run.id});
+  state.shares.remove(run.share);
+  state.filters_expire_at = state.now;
+  state.runs.erase(run.job->number);
+}
+
+/// Returns the tallies to store with `round`. Later rounds are left out, because a restart would
+/// count them again. Fits and batches all belong to round 1, and are stored as they finish.
+NodeTallies commit_tallies(Run& run, std::uint32_t round) {
+  auto& results = run.uncommitted_results;
+  results.erase(results.begin(), results.upper_bound(std::max(round, 1U)));
+  NodeTallies tallies = run.job->tallies;
+  for (const auto& [later_round, by_node] : results) {
+    for (const auto& [node, count] : by_node) {
+      tallies[node].tasks -= count;
+    }
+  }
+  return tallies;
+}
+
+void save_commit(ClusterState& state, JobEntry& job, job::Commit commit) {
+  Run* const run = state.run_of(job);
+  NodeTallies tallies = run != nullptr ? commit_tallies(*run, commit.summary.round) : job.tallies;
+  job.latest_summary = commit.summary;
+  job.last_ticket = state.outbox.save(JobCommitted{job.id, commit, std::move(tallies)});
+  ++job.unsaved_commits;
+  state.unsaved.push_back({job.last_ticket, &job, std::move(commit), state.now});
+}
+
+void publish_round(ClusterState& state, JobEntry& job, RoundReport report) {
+  for (const TaskReport& task : std::exchange(report.tasks, {})) {
+    std::erase_if(job.fits, [&](const auto& fit) { return fit.first.shard == task.shard; });
+  }
+  JobEvent event{.event = "round_finished", .round = report.round};
+  if (report.validation_error) {
+    event.message = "validation error " + number_text(*report.validation_error);
+  }
+  if (!report.missing.empty()) {
+    event.warning = true;
+    event.reason = "incomplete";
+    event.message += fmt::format(
+        "{}without {} shards", event.message.empty() ? "" : ", ", report.missing.size());
+  }
+  state.outbox.log(job.id, std::move(event));
+  job.rounds.push_back(std::move(report));
+}
+
+void save_transition(ClusterState& state, JobEntry& job) {
+  Transition& transition = *job.transition;
+  job.last_ticket = state.outbox.save(
+      StateChanged{job.id, transition.to, transition.end, transition.ended_ms, job.tallies});
+  transition.ticket = job.last_ticket;
+}
+
+/// Stops the job's run and supersedes any earlier transition.
+void begin_transition(ClusterState& state, JobEntry& job, JobState to, const EndReason& why) {
+  job.transition = Transition{to, why, has_ended(to) ? state.wall_ms(state.now) : 0};
+  job.changing_state = true;
+  job.command.reset();
+  ++job.revision;
+  state.unsettled.emplace(job.number, &job);
+  if (Run* const run = state.run_of(job)) {
+    stop_run(state, *run);
+  }
+  if (to != JobState::kSucceeded) {  // A success is saved after Finalize.
+    save_transition(state, job);
+  }
+}
+
+void complete_transition(ClusterState& state, JobEntry& job) {
+  const Transition transition = *std::exchange(job.transition, std::nullopt);
+  state.unsettled.erase(job.number);
+  job.changing_state = false;
+  job.command.reset();
+  job.end = transition.end;
+  job.ended_ms = transition.ended_ms;
+  state.jobs.set_state(job, transition.to);
+  state.outbox.log(job.id,
+                   {.warning = job.state == JobState::kFailed,
+                    .event = std::string(name_of(job.state)),
+                    .reason = job.end.reason,
+                    .message = job.end.message});
+  if (has_ended(job.state)) {
+    job.end_visible_ms = state.wall_ms(state.now);
+    job.durable.entries.clear();
+    job.fits.clear();
+    state.outbox.send(JobEnded{job.id});
+    remove_old_jobs(state);
+  }
+}
+
+/// Takes the next step of an unsettled job whose commits are durable.
+void settle(ClusterState& state, JobEntry& job) {
+  if (!job.transition) {
+    state.unsettled.erase(job.number);
+    start_run(state, job);
+  }
+  if (!job.transition || job.unsaved_commits > 0) {
+    return;
+  }
+  Transition& transition = *job.transition;
+  if (!transition.ticket) {
+    if (!std::exchange(transition.finalizing, true)) {
+      state.outbox.send(Finalize{job.id});
+    }
+    return;
+  }
+  const bool is_durable =
+      *transition.ticket <= state.saved_ticket || planted("visible-before-durable");
+  const bool awaits_attempts =
+      transition.to == JobState::kPaused || transition.to == JobState::kCancelled;
+  if (is_durable && (!awaits_attempts || job.occupied_slots == 0)) {
+    complete_transition(state, job);
+  }
+}
+
+void settle_jobs(ClusterState& state) {
+  for (auto next = state.unsettled.begin(); next != state.unsettled.end();) {
+    if (JobEntry& job = *(next++)->second; job.unsaved_commits == 0) {
+      settle(state, job);
+    }
+  }
+}
+
+}  // namespace
+
+void restore_jobs(ClusterState& state, std::vector<StoredJob> jobs) {
+  for (StoredJob& stored : jobs) {
+    add_job(state, std::move(stored));
+  }
+  while (const JobEntry* const job = admit_next(state, JobState::kRecovering)) {
+    const job::Summary& summary = job->durable.summary;
+    const std::string position = summary.rows > 0 ? fmt::format("row {}", summary.rows_done)
+                                                  : fmt::format("round {}", summary.round);
+    state.outbox.log(job->id, {.event = "recovering", .message = "resuming after " + position});
+  }
+}
+
+void submit_job(ClusterState& state, JobAdded submission) {
+  submission.submitted_ms = state.wall_ms(state.now);
+  StoredJob stored{
+      submission.job, submission.definition, submission.options, submission.submitted_ms};
+  stored.durable.apply(submission.initial);
+  JobEntry& job = add_job(state, std::move(stored));
+  job.submit_ticket = job.last_ticket = state.outbox.save(std::move(submission));
+  state.outbox.log(job.id, {.event = "submitted", .message = job.durable.summary.kind + " job"});
+}
+
+void control_job(ClusterState& state, JobEntry& job, JobCommand command) {
+  if (job.is_end_decided()) {
+    return;
+  }
+  const bool is_paused = (job.transition ? job.transition->to : job.state) == JobState::kPaused;
+  if (command == JobCommand::kCancel) {
+    begin_transition(state, job, JobState::kCancelled, {"cancelled", "the job was cancelled"});
+  } else if (command == JobCommand::kPause && !is_paused) {
+    begin_transition(state, job, JobState::kPaused, {});
+  } else if (command == JobCommand::kResume && is_paused) {
+    begin_transition(state, job, JobState::kPending, {});
+  } else {
+    return;
+  }
+  job.command = command;
+}
+
+void fail_job(ClusterState& state, JobEntry& job, const EndReason& why) {
+  if (!job.is_end_decided() || (job.transition && !job.transition->ticket)) {
+    begin_transition(state, job, JobState::kFailed, why);
+  }
+}
+
+void resize_batches(ClusterState& state, JobEntry& job, std::uint32_t rows) {
+  if (Run* const run = state.run_of(job)) {
+    deliver(state, *run, job::BatchSizeChanged{rows});
+  } else if (!job.is_end_decided()) {
+    job::Commit commit{job.latest_summary};
+    commit.summary.batch_rows = rows;
+    save_commit(state, job, std::move(commit));
+  }
+}
+
+void job_finalized(ClusterState& state, JobEntry& job) {
+  if (job.transition && job.transition->finalizing && !job.transition->ticket) {
+    save_transition(state, job);
+  }
+}
+
+void records_saved(ClusterState& state, std::uint64_t ticket) {
+  state.saved_ticket = std::max(state.saved_ticket, ticket);
+  while (!state.unsaved.empty() && state.unsaved.front().ticket <= ticket) {
+    UnsavedCommit saved = std::move(state.unsaved.front());
+    state.unsaved.pop_front();
+    JobEntry& job = *saved.job;
+    --job.unsaved_commits;
+    ++job.revision;
+    job.durable.apply(saved.commit);
+    if (saved.commit.report) {
+      publish_round(state, job, std::move(*saved.commit.report));
+    }
+    // A run starts only when the job has no unsaved commits, so this commit is the run's own.
+    if (Run* const run = state.run_of(job)) {
+      deliver(state, *run, job::Committed{});
+    }
+  }
+}
+
+void deliver(ClusterState& state, Run& run, job::Event event) {
+  job::Effects effects;
+  run.kind->handle(std::move(event), state.now, effects);
+  apply_effects(state, run, std::move(effects));
+}
+
+void apply_effects(ClusterState& state, Run& run, job::Effects effects) {
+  JobEntry& job = *run.job;
+  ++job.revision;
+  for (const TaskKey key : effects.cancelled) {
+    if (ScheduledTask* const task = run.tasks.find(key)) {
+      cancel_attempts(state, run, *task);
+      run.tasks.erase(*task);
+      job.fits.erase(key);
+    }
+  }
+  for (job::Task& task : effects.tasks) {
+    run.tasks.add(std::move(task), state.now);
+  }
+  for (job::Computation& computation : effects.computations) {
+    state.outbox.send(Compute{run.id, std::move(computation), job.id});
+  }
+  for (job::Commit& commit : effects.commits) {
+    save_commit(state, job, std::move(commit));
+  }
+  run.timer = effects.timer.value_or(run.timer);
+  state.wake_at(std::max(run.timer, state.now + Duration(1)));
+  if (const std::optional<job::Outcome>& outcome = effects.outcome) {
+    begin_transition(state,
+                     job,
+                     outcome->succeeded ? JobState::kSucceeded : JobState::kFailed,
+                     {outcome->reason, outcome->message});
+  }
+}
+
+void advance_jobs(ClusterState& state) {
+  state.for_each_run([&](Run& run) {
+    if (state.is_due(run.timer)) {
+      run.timer = kNever;
+      deliver(state, run, job::TimerExpired{});
+    }
+  });
+  settle_jobs(state);
+  while (const JobEntry* const job = admit_next(state, JobState::kRunning)) {
+    state.outbox.log(job->id, {.event = "started"});
+    settle_jobs(state);
+  }
+}
+
+void remove_old_jobs(ClusterState& state) {
+  const std::uint32_t keep = state.options.retention.jobs;
+  std::vector<const JobEntry*> jobs = state.jobs.surplus(keep, [&](const JobEntry& job) {
+    const std::int64_t age_ms = state.wall_ms(state.now) - job.end_visible_ms;
+    // The age is negative if the system clock has been set back.
+    return !job.is_removable() || (age_ms >= 0 && age_ms < kFollowerGraceMs);
+  });
+  jobs.resize(std::min(jobs.size(), kRemovalsAtOnce));
+  for (const JobEntry* const job : jobs) {
+    if (job->has_unfetched_result()) {
+      const std::string message = fmt::format(
+          "job {} was deleted before its result was fetched: only {} such jobs are retained; "
+          "restart the coordinator with --keep-jobs N to retain more",
+          job->id,
+          keep);
+      state.outbox.log("", {.warning = true, .event = "result_removed", .message = message});
+    }
+    state.outbox.save(JobRemoved{job->id});
+    state.jobs.erase(*job);
+  }
+}
+
+}  // namespace gradmill::coordinator::sched

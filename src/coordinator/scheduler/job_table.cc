@@ -1,0 +1,118 @@
+#include "coordinator/scheduler/job_table.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/check.h"
+
+namespace gradmill::coordinator::sched {
+
+JobEntry& JobTable::add(StoredJob stored) {
+  JobEntry& job = by_id_[stored.id];
+  GRADMILL_CHECK(job.number == 0);
+  static_cast<StoredJob&>(job) = std::move(stored);
+  job.number = ++last_number_;
+  job.expiry_order = job.ended_ms;
+  all_.emplace(job.number, &job);
+  index(job);
+  return job;
+}
+
+void JobTable::erase(const JobEntry& job) {
+  GRADMILL_CHECK(job.is_removable());
+  ended_.erase({job.expiry_order, job.number});
+  all_.erase(job.number);
+  by_id_.erase(by_id_.find(job.id));
+}
+
+void JobTable::set_state(JobEntry& job, JobState state) {
+  Level& level = levels_[job.options.priority.level];
+  level.admitted -= job.is_admitted() ? 1U : 0U;
+  level.queued.erase(job.number);
+  for (const auto& [number, queued] : level.queued) {
+    ++queued->revision;
+  }
+  job.state = state;
+  // A job that ends now is the newest, even if the system clock has been set back.
+  job.expiry_order = std::max(job.ended_ms, ended_.empty() ? 0 : ended_.rbegin()->first.first + 1);
+  ++job.revision;
+  index(job);
+}
+
+JobEntry* JobTable::find(const std::string& id) {
+  const auto found = by_id_.find(id);
+  return found == by_id_.end() ? nullptr : &found->second;
+}
+
+JobEntry* JobTable::next_to_admit(std::size_t limit) const {
+  for (const auto& [priority, level] : levels_) {
+    if (level.admitted >= limit) {
+      continue;
+    }
+    for (const auto& [number, job] : level.queued) {
+      if (!job->transition) {
+        return job;
+      }
+    }
+  }
+  return nullptr;
+}
+
+std::size_t JobTable::ahead_of(const Job& job) const {
+  if (job.state != JobState::kPending) {
+    return 0;
+  }
+  const Level& level = levels_.at(job.options.priority.level);
+  return level.admitted + static_cast<std::size_t>(
+                              std::distance(level.queued.begin(), level.queued.find(job.number)));
+}
+
+std::vector<const JobEntry*> JobTable::surplus(std::size_t keep,
+                                               const Predicate& is_protected) const {
+  if (ended_.size() <= keep) {
+    return {};
+  }
+  std::vector<const JobEntry*> fetched;
+  std::vector<const JobEntry*> unfetched;
+  std::vector<const JobEntry*> unsuccessful;  // A subset of `unfetched`.
+  for (const auto& [order, job] : ended_) {
+    if (!job->has_unfetched_result()) {
+      fetched.push_back(job);
+    } else if (!is_protected(*job)) {
+      unfetched.push_back(job);
+      if (job->state != JobState::kSucceeded) {
+        unsuccessful.push_back(job);
+      }
+    }
+  }
+  const auto excess = [](const auto& jobs, std::size_t limit) {
+    return jobs.size() - std::min(jobs.size(), limit);
+  };
+  fetched.resize(std::min(excess(ended_, keep), excess(fetched, keep / 10)));
+  std::erase_if(fetched, [&](const JobEntry* job) { return is_protected(*job); });
+  unsuccessful.resize(std::min(excess(unfetched, keep), excess(unsuccessful, (keep + 9) / 10)));
+  const std::set<const JobEntry*> chosen(unsuccessful.begin(), unsuccessful.end());
+  std::erase_if(unfetched, [&](const JobEntry* job) { return chosen.contains(job); });
+  unfetched.resize(excess(unfetched, keep));
+
+  std::vector<const JobEntry*> result = std::move(fetched);
+  result.insert(result.end(), unsuccessful.begin(), unsuccessful.end());
+  result.insert(result.end(), unfetched.begin(), unfetched.end());
+  return result;
+}
+
+void JobTable::index(JobEntry& job) {
+  if (has_ended(job.state)) {
+    ended_.emplace(std::pair(job.expiry_order, job.number), &job);
+  } else if (job.state == JobState::kPending) {
+    levels_[job.options.priority.level].queued.emplace(job.number, &job);
+  } else if (job.is_admitted()) {
+    ++levels_[job.options.priority.level].admitted;
+  }
+}
+
+}  // namespace gradmill::coordinator::sched

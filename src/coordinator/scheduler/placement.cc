@@ -1,0 +1,213 @@
+#include "coordinator/scheduler/placement.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <limits>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "coordinator/scheduler/attempts.h"
+
+namespace gradmill::coordinator::sched {
+namespace {
+
+constexpr Duration kPostponementMax = std::chrono::milliseconds(250);
+constexpr Duration kStragglerMin = std::chrono::seconds(1);
+
+Duration straggler_threshold(const Run& run) {
+  return std::max(kStragglerMin, 2 * run.task_times.median().value_or(Duration::zero()));
+}
+
+bool has_available_slot(const ClusterState& state, const Run& run) {
+  return std::ranges::any_of(run.eligible, [&](NodeId id) {
+    const Member& node = state.nodes.at(id);
+    return available_slots(state, run, node) > 0 && !run.skips(node, state.now);
+  });
+}
+
+/// Returns the nodes among which the policy picks for a task: those with an available slot and, if
+/// the task `may_wait`, those busy with the job's own non-resumable tasks. The result is empty if
+/// no node has an available slot.
+std::vector<NodeView> candidates(const ClusterState& state,
+                                 const Run& run,
+                                 const ScheduledTask& task,
+                                 bool may_wait) {
+  std::vector<NodeId> nodes = usable_nodes(state, run);
+  for (const LiveAttempt& attempt : task.attempts) {
+    std::erase(nodes, attempt.node);
+  }
+  if (!task.budget.is_untouched()) {
+    nodes = task.budget.preferred(std::move(nodes));
+  }
+  std::vector<NodeView> views;
+  views.reserve(nodes.size());
+  double fastest = std::numeric_limits<double>::infinity();
+  for (const NodeId id : nodes) {
+    const Member& node = state.nodes.at(id);
+    const std::uint32_t available = available_slots(state, run, node);
+    if (available > 0 || (may_wait && run.tasks.has_non_resumable_attempt(id))) {
+      const double speed = run.node_speeds[id].seconds_per_row();
+      views.push_back({id, node.slots() - available, node.slots(), speed, node.refusal_share});
+      fastest = speed > 0 ? std::min(fastest, speed) : fastest;
+    }
+  }
+  if (std::ranges::none_of(views, &NodeView::has_free_slot)) {
+    return {};
+  }
+  for (NodeView& view : views) {
+    if (!run.tasks.has_non_resumable_attempt(view.id)) {
+      view.seconds_per_row =
+          run.node_speeds[view.id].optimistic_seconds_per_row(fastest, state.now);
+    }
+  }
+  return views;
+}
+
+/// Releases the tasks that are queued for a node that is slow or is no longer a candidate.
+void review_queues(ClusterState& state, Run& run) {
+  const auto& queues = run.tasks.queues();
+  for (auto next = queues.begin(); next != queues.end();) {
+    const auto& [id, queue] = *next++;
+    const Member& node = state.nodes.at(id);
+    const bool is_full = available_slots(state, run, node) == 0;
+    if (!run.can_use(node, state.now) || (is_full && !run.tasks.has_non_resumable_attempt(id))) {
+      run.tasks.dissolve_queue(id);
+    } else if (is_full && state.is_due(queue.advanced_at + straggler_threshold(run))) {
+      for (const auto& [key, task] : queue.tasks) {
+        task->moved_from = id;
+      }
+      run.tasks.dissolve_queue(id);
+    }
+  }
+}
+
+bool start_queued_task(ClusterState& state, Run& run) {
+  for (const auto& [id, queue] : run.tasks.queues()) {
+    if (Member& node = state.nodes.at(id); available_slots(state, run, node) > 0) {
+      start_attempt(state, run, *queue.tasks.begin()->second, node);
+      return true;
+    }
+  }
+  return false;
+}
+
+std::optional<NodeId> pick_node(ClusterState& state,
+                                const Run& run,
+                                const ScheduledTask& task,
+                                const std::vector<NodeView>& views) {
+  // The node on which a task has yielded already has its data and its checkpoint.
+  const bool can_stay = task.yielded_on && std::ranges::any_of(views, [&](const NodeView& view) {
+                          return view.id == task.yielded_on && view.has_free_slot();
+                        });
+  return can_stay ? task.yielded_on : state.policy->pick(views, run.tasks.waiting().size());
+}
+
+void start_and_log_move(ClusterState& state, Run& run, ScheduledTask& task, Member& node) {
+  const NodeId origin = task.moved_from.value_or(node.id);
+  start_attempt(state, run, task, node);
+  if (origin != node.id) {
+    log_attempt(state,
+                run,
+                task.key(),
+                task.attempts.back(),
+                {.event = "task_moved",
+                 .message = fmt::format("takes over the task because {} is slow",
+                                        state.nodes.at(origin).address.text())});
+  }
+}
+
+/// Offers the waiting tasks to the policy, in order, until one starts. Returns whether one did.
+bool start_waiting_task(ClusterState& state, Run& run) {
+  const TaskSet::Index& waiting = run.tasks.waiting();
+  if (waiting.empty() || !has_available_slot(state, run)) {
+    return false;
+  }
+  const bool is_overdue = run.postponed_until.value_or(kNever) <= state.now;
+  for (auto next = waiting.begin(); next != waiting.end();) {
+    ScheduledTask& task = *(next++)->second;
+    const std::vector<NodeView> views =
+        candidates(state, run, task, !is_overdue && !task.moved_from);
+    if (views.empty()) {
+      continue;  // It has failed on the free nodes, and waits for another one.
+    }
+    const std::optional<NodeId> picked = pick_node(state, run, task, views);
+    if (!picked) {
+      run.postponed_until = run.postponed_until.value_or(state.now + kPostponementMax);
+      return false;
+    }
+    if (Member& node = state.nodes.at(*picked); available_slots(state, run, node) > 0) {
+      start_and_log_move(state, run, task, node);
+      run.postponed_until.reset();
+      return true;
+    }
+    run.tasks.enqueue(task, *picked, state.now);
+  }
+  return false;
+}
+
+bool start_next_task(ClusterState& state) {
+  for (Run* const run : state.ranked_runs([](const Run& one) { return one.tasks.wants_slots(); })) {
+    review_queues(state, *run);
+    if (start_queued_task(state, *run) || start_waiting_task(state, *run)) {
+      return true;
+    }
+  }
+  return false;
+}
+
+void start_copy(ClusterState& state, Run& run, ScheduledTask& task) {
+  const std::optional<NodeId> picked = state.policy->pick(candidates(state, run, task, false), 1);
+  if (!picked) {
+    return;
+  }
+  const Member& slow = state.nodes.at(task.attempts.front().node);
+  Member& node = state.nodes.at(*picked);
+  start_attempt(state, run, task, node);
+  ++node.copies;
+  log_attempt(
+      state,
+      run,
+      task.key(),
+      task.attempts.back(),
+      {.event = "straggler_copied",
+       .message = fmt::format("runs a speculative copy because {} is slow", slow.address.text())});
+}
+
+}  // namespace
+
+void place_tasks(ClusterState& state) {
+  for (auto& [number, run] : state.runs) {
+    if (state.is_due(run.backoff.retry_at())) {
+      run.backoff.expire();
+    }
+  }
+  while (start_next_task(state)) {
+  }
+  for (auto& [number, run] : state.runs) {
+    state.wake_at(run.postponed_until.value_or(kNever));
+    for (const auto& [node, queue] : run.tasks.queues()) {
+      state.wake_at(queue.advanced_at + straggler_threshold(run));
+    }
+  }
+}
+
+void copy_stragglers(ClusterState& state) {
+  const auto can_copy = [&](const Run& run) {
+    return run.task_times.median() && run.tasks.attempts() > 0 && has_available_slot(state, run);
+  };
+  for (Run* const run : state.ranked_runs(can_copy)) {
+    const Duration threshold = straggler_threshold(*run);
+    for (const auto& [key, task] : run->tasks.in_flight()) {
+      if (task->attempts.size() == 1 &&
+          state.is_due(task->attempts.front().started_at + threshold - task->slot_time)) {
+        start_copy(state, *run, *task);
+      }
+    }
+  }
+}
+
+}  // namespace gradmill::coordinator::sched

@@ -1,0 +1,193 @@
+// The changes that the coordinator makes durable, and the state that it loads at start-up.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "base/address.h"
+#include "base/blob.h"
+#include "coordinator/registry/model.h"
+#include "coordinator/scheduler/job_event.h"
+#include "coordinator/scheduler/query_statistics.h"
+#include "job/durable.h"
+#include "job/kinds.h"
+#include "protocol/job_priority.h"
+#include "protocol/job_status.h"
+#include "protocol/node_status.h"
+#include "protocol/submit_options.h"
+
+namespace gradmill::coordinator {
+
+using job::RoundReport;
+using job::TaskReport;
+
+/// Counts one node's attempts.
+struct NodeTally {
+  std::uint64_t tasks = 0;    ///< Accepted results.
+  std::uint64_t refused = 0;  ///< Refusals by simulated load.
+  std::uint64_t failed = 0;
+};
+
+/// A job's attempts since its submission, by HOST:PORT.
+using NodeTallies = std::map<std::string, NodeTally>;
+
+/// Why a job ended.
+struct EndReason {
+  /// A code, such as succeeded, cancelled, no_capacity, shard_failed, poison_shard or internal.
+  std::string reason;
+  std::string message;
+};
+
+/// A job was submitted. Its input blobs are already in the store.
+struct JobAdded {
+  std::string job;
+  job::Definition definition;
+  SubmitOptions options{};
+  job::Commit initial{};
+  std::shared_ptr<void> blob_pin{};  ///< Protects the inputs from garbage collection.
+  std::int64_t submitted_ms = 0;     ///< Unix time; set by the scheduler.
+};
+
+/// A job made progress.
+struct JobCommitted {
+  std::string job;
+  job::Commit commit;
+  NodeTallies tallies{};
+};
+
+/// A model version was registered.
+struct ModelAdded {
+  ModelVersion version;
+  Blob file;
+};
+
+/// A job was paused, was resumed (kPending) or has ended. An end deletes its entries.
+struct StateChanged {
+  std::string job;
+  JobState state = JobState::kPending;
+  EndReason end;
+  std::int64_t ended_ms = 0;
+  NodeTallies tallies;
+  std::optional<QueryStatistics> statistics{};  ///< Added by the service when a job ends.
+  /// The version to register in the same transaction. Added by the service; the store ignores it.
+  std::shared_ptr<const ModelAdded> version{};
+};
+
+/// A job's result was fetched, so the job is among the first to expire. May be lost in a crash.
+struct ResultTaken {
+  std::string job;
+};
+
+struct JobRemoved {
+  std::string job;
+};
+
+/// An entry for a job's event log. May be lost in a crash.
+struct JobLogged {
+  std::string job;
+  JobEvent event;
+};
+
+/// A node that is not in the node list became a member, or restarted.
+struct NodeAdded {
+  Address address;
+  NodeSource source = NodeSource::kJoined;
+  std::string incarnation{};
+};
+
+/// A node was forgotten.
+struct NodeRemoved {
+  Address address;
+};
+
+/// A user removed a node. It stays out until a user adds it or a new process joins from there.
+struct NodeTakenOut {
+  Address address;
+  std::string incarnation;
+};
+
+struct SchedulingSet {
+  SchedulingMode mode = SchedulingMode::kGlobal;
+};
+
+/// The existing versions that an alias has pointed to: a rollback stack with the current one last.
+using AliasStations = std::vector<std::uint32_t>;
+
+/// A model's aliases changed.
+struct ModelAliases {
+  std::string model;
+  std::uint32_t last_version = 0;  ///< The highest number ever assigned.
+  std::vector<AliasMove> history;  ///< The last kHistoryMax changes, oldest first.
+  std::map<std::string, AliasStations> stations{};
+};
+
+struct ModelRemoved {
+  std::string model;
+  std::uint32_t version = 0;  ///< 0 removes the whole model.
+};
+
+/// The idempotency key of a request whose changes are in the same transaction.
+struct CallMade {
+  std::string call;
+  std::int64_t made_ms = 0;
+};
+
+using Record = std::variant<JobAdded,
+                            JobCommitted,
+                            StateChanged,
+                            ResultTaken,
+                            JobRemoved,
+                            JobLogged,
+                            NodeAdded,
+                            NodeRemoved,
+                            NodeTakenOut,
+                            SchedulingSet,
+                            ModelAdded,
+                            ModelAliases,
+                            ModelRemoved,
+                            CallMade>;
+
+/// Returns the id of the job that a record concerns, or an empty string.
+[[nodiscard]] inline std::string job_of(const Record& record) {
+  return std::visit(
+      [](const auto& alternative) -> std::string {
+        if constexpr (requires { alternative.job; }) {
+          return alternative.job;
+        } else {
+          return "";
+        }
+      },
+      record);
+}
+
+/// A job as loaded from the store.
+struct StoredJob {
+  std::string id;
+  job::Definition definition;
+  SubmitOptions options{};
+  std::int64_t submitted_ms = 0;
+  JobState state = JobState::kPending;  ///< A running job is stored as pending.
+  EndReason end{};
+  std::int64_t ended_ms = 0;
+  job::DurableState durable{};
+  /// The durable reports, without tasks. Those of an ended job may be only in the store.
+  std::vector<RoundReport> rounds{};
+  NodeTallies tallies{};
+  std::optional<QueryStatistics> statistics{};
+  bool result_taken = false;
+};
+
+/// A member as loaded from the store.
+struct StoredNode {
+  Address address;
+  NodeSource source = NodeSource::kJoined;
+  bool taken_out = false;
+  std::string incarnation{};
+};
+
+}  // namespace gradmill::coordinator

@@ -1,0 +1,34 @@
+// The scheduler's configuration. docs/design/scheduling.md explains the rules.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+
+#include "base/time.h"
+#include "protocol/job_priority.h"
+#include "protocol/retention.h"
+
+namespace gradmill::coordinator {
+
+/// How long a node may be silent. Duration::max() means forever.
+struct FailureDetection {
+  Duration suspect_after = std::chrono::seconds(3);  ///< Then it gets no new tasks.
+  Duration failed_after = std::chrono::seconds(5);   ///< Then its tasks are reassigned.
+  Duration forget_after = std::chrono::minutes(10);  ///< Then a joined node is forgotten.
+};
+
+struct SchedulerOptions {
+  Duration capacity_timeout = std::chrono::seconds(60);
+  FailureDetection detection{};
+  Duration lease = std::chrono::seconds(1);
+  Duration checkpoint_interval = std::chrono::seconds(8);
+  Retention retention{};              ///< The scheduler removes ended jobs beyond `retention.jobs`.
+  std::size_t running_jobs_max = 16;  ///< Per priority.
+  SchedulingMode scheduling = SchedulingMode::kGlobal;
+  std::uint64_t epoch = 1;   ///< The leader's epoch, which is part of every attempt id.
+  std::int64_t wall_ms = 0;  ///< The Unix time at TimePoint{}.
+  std::uint64_t seed = 1;    ///< For backoff jitter.
+};
+
+}  // namespace gradmill::coordinator

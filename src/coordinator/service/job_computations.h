@@ -1,0 +1,74 @@
+// The work that the coordinator itself does for jobs: aggregation, validation and model files.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <stop_token>
+#include <string>
+
+#include "coordinator/service/model_building.h"
+#include "coordinator/service/shared_scheduler.h"
+
+namespace boost::asio {
+class thread_pool;  // NOLINT(readability-identifier-naming)
+}
+
+namespace gradmill::coordinator {
+
+/// Performs the Compute and Finalize actions on a thread pool, and reports their results to the
+/// scheduler. Work is retried while the store is unavailable.
+///
+/// All methods except run() and stop() require the scheduler's lock.
+class JobComputations {
+ public:
+  /// Starts the threads. `scheduler` must outlive this object.
+  JobComputations(SharedScheduler& scheduler, job::BlobLoader load);
+  JobComputations(const JobComputations&) = delete;
+  JobComputations& operator=(const JobComputations&) = delete;
+  ~JobComputations();
+
+  /// Queues a computation.
+  void start(Compute action);
+  /// Runs a computation on the calling thread, which must not hold the lock.
+  void run(const Compute& action, const std::stop_token& token = {});
+  /// Interrupts a run's computations and discards their results.
+  void cancel(RunId id);
+
+  /// Builds the job's model version, if it registers one, and then calls Scheduler::finalized().
+  void finalize(const Job& job);
+  /// Ends a job's finalization, and attaches the model version if `change` records the success.
+  void attach_version(StateChanged& change);
+
+  /// Returns freed memory to the operating system, in the background.
+  void trim_memory();
+
+  /// Interrupts all work and joins the threads. Call it after SharedScheduler::stop().
+  void stop();
+
+ private:
+  struct Finalization {
+    std::stop_source stop;
+    std::optional<ModelAdded> version;
+  };
+
+  void run_finalization(const std::string& id,
+                        const std::optional<TrainedJob>& trained,
+                        const std::stop_token& token);
+  /// Calls `work` until it no longer throws Error(kUnavailable) or `token` requests a stop. Fails
+  /// the job after InputLost; other exceptions propagate.
+  void run_with_retries(const std::string& id,
+                        const std::stop_token& token,
+                        const std::function<void()>& work);
+  /// Passes an event to the scheduler, unless `token` requests a stop.
+  void report(const std::stop_token& token, const std::function<Actions(TimePoint)>& event);
+
+  SharedScheduler& scheduler_;
+  const job::BlobLoader load_;
+  std::map<RunId, std::stop_source> runs_;
+  std::map<std::string, Finalization> finalizations_;  // By job.
+  const std::unique_ptr<boost::asio::thread_pool> pool_;
+};
+
+}  // namespace gradmill::coordinator

@@ -1,0 +1,1 @@
+gradmill_sources(gradmill_engine SOURCES dataset.cc model.cc train.cc train_options.cc)

@@ -1,0 +1,96 @@
+#include "gradmill/train.h"
+
+#include <algorithm>
+#include <numeric>
+#include <utility>
+
+#include "engine/api/api_access.h"
+#include "engine/budget.h"
+#include "engine/local_training.h"
+
+namespace gradmill {
+namespace {
+
+/// Combines the progress of a job's fits. A job that trains in rounds counts as one fit, and each
+/// of its rounds as an epoch.
+class ProgressTracker {
+ public:
+  ProgressTracker(const engine::TrainingJob& job, const TrainOptions& options)
+      : plan_(job.specification.training()),
+        callback_(options.on_progress),
+        costs_(plan_.is_ensemble() ? engine::estimate_fit_costs(plan_.rule, job.schema.rows)
+                                   : std::vector{1.0}),
+        fractions_(costs_.size()),
+        latest_(costs_.size()) {}
+
+  void fit_advanced(std::uint32_t fit, const ml::FitProgress& progress) {
+    if (!progress.curve.empty()) {
+      latest_.at(fit) = progress.curve.back();
+    }
+    report(fit, progress.fraction);
+  }
+
+  void round_finished(const engine::LocalRound& round) {
+    if (plan_.is_ensemble()) {
+      report(round.round - 1, 1);
+      return;
+    }
+    if (round.validation_error) {
+      latest_.front() = {round.round, round.loss, *round.validation_error};
+    }
+    report(0, static_cast<double>(round.round) / plan_.rounds);
+  }
+
+ private:
+  void report(std::uint32_t fit, double fraction) {
+    fractions_.at(fit) = std::max(fractions_.at(fit), fraction);
+    const double done = std::inner_product(costs_.begin(), costs_.end(), fractions_.begin(), 0.0);
+    callback_({.fraction = done / std::accumulate(costs_.begin(), costs_.end(), 0.0),
+               .fit = fit,
+               .fits = static_cast<std::uint32_t>(costs_.size()),
+               .epoch = latest_[fit].epoch,
+               .training_loss = latest_[fit].training_loss,
+               .validation_error = latest_[fit].validation_error});
+  }
+
+  const TrainingPlan& plan_;
+  const std::function<void(const TrainProgress&)>& callback_;
+  std::vector<double> costs_;  // By fit, like the members below.
+  std::vector<double> fractions_;
+  std::vector<ml::EpochMetrics> latest_;
+};
+
+}  // namespace
+
+TrainResult train(Dataset data, const TrainOptions& options, const RunOptions& run) {
+  engine::LocalOptions local;
+  local.threads = engine::thread_count(run);
+  local.stop = run.stop;
+  engine::TrainingJob job = engine::plan_training(std::move(data), options);
+  ProgressTracker tracker(job, options);
+  if (options.on_progress) {
+    local.finished = std::bind_front(&ProgressTracker::round_finished, &tracker);
+    local.fit_progress = std::bind_front(&ProgressTracker::fit_advanced, &tracker);
+  }
+  const engine::LocalResult result =
+      engine::train_locally({job.specification, std::exchange(job.blobs, {}), {}}, local);
+  if (result.diverged) {
+    throw Error(ErrorCode::kFailed,
+                "training diverged: the loss is not finite; try a smaller learning_rate");
+  }
+  if (result.outcome.round == 0) {
+    throw Error(ErrorCode::kCancelled, "training stopped before producing a model");
+  }
+  if (!result.warning.empty()) {
+    job.schema.warnings.push_back(result.warning);
+  }
+  formats::ModelFile file = evaluation::model_without_weights(job.specification, result.outcome);
+  file.parameters = evaluation::trained_weights(
+      job.specification.training(), result.outcome.round, *result.weights.bytes);
+  return {.model = engine::ApiAccess::make_model(std::move(file), "the model"),
+          .notes = std::move(job.schema.notes),
+          .warnings = std::move(job.schema.warnings),
+          .interrupted = run.stop.stop_requested()};
+}
+
+}  // namespace gradmill

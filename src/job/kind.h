@@ -1,0 +1,122 @@
+// The interface between a kind of job and the executors that run it: the in-process executor and
+// the coordinator's scheduler.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "base/time.h"
+#include "job/durable.h"
+#include "job/task.h"
+
+namespace gradmill::job {
+
+struct Effects;
+
+/// Delivers a computation's result. The executor calls it like Kind::handle(), and only while the
+/// kind still receives events, so it may point to the kind.
+using Continuation = std::function<void(TimePoint now, Effects& effects)>;
+
+/// Work that is too slow for an event handler, such as aggregation or validation. Computations run
+/// concurrently, outside the executor's lock, and finish in any order.
+struct Computation {
+  /// Must own its inputs, because it may outlive the kind. It is run again after
+  /// Error(kUnavailable); any other exception fails the job. Once `stop` is requested, its result
+  /// is ignored.
+  std::function<Continuation(const BlobLoader& load, const std::stop_token& stop)> run;
+  /// It needs no I/O and well under a millisecond, so a thread handoff is not worthwhile.
+  bool is_short = false;
+};
+
+/// How a job ended.
+struct Outcome {
+  bool succeeded = false;
+  std::string reason;  ///< A code, such as succeeded or diverged.
+  std::string message;
+};
+
+/// What a kind asks of its executor, which applies the members in this order.
+struct Effects {
+  std::vector<TaskKey> cancelled;  ///< No further events follow for these tasks.
+  std::vector<Task> tasks;         ///< Lower keys start first. A kind never reuses a key.
+  std::vector<Computation> computations;
+  std::vector<Commit> commits;     ///< Each is acknowledged, in order, by one Committed.
+  std::optional<TimePoint> timer;  ///< Requests TimerExpired, replacing any earlier request.
+  /// Ends the job after its commits, and cancels its other work. No further events follow.
+  std::optional<Outcome> outcome;
+};
+
+/// The first event, also when a job resumes. The kind may find that it has already finished.
+struct Started {};
+
+/// A task has a valid result. Occurs at most once per task.
+struct TaskFinished {
+  TaskKey key;
+  TaskResult result;
+  TaskReport report;
+};
+
+/// A task has yielded. The executor resumes it; the kind may commit the checkpoint.
+struct TaskCheckpointed {
+  TaskKey key;
+  Blob checkpoint;
+};
+
+/// A task has ended because its loss is not finite.
+struct TaskDiverged {
+  TaskKey key;
+};
+
+/// The oldest unacknowledged commit is durable.
+struct Committed {};
+
+struct TimerExpired {};
+
+/// A user has set the batch size. Kinds that have one must commit the change at once.
+struct BatchSizeChanged {
+  std::uint32_t rows = 0;
+};
+
+using Event = std::variant<Started,
+                           TaskFinished,
+                           TaskCheckpointed,
+                           TaskDiverged,
+                           Committed,
+                           TimerExpired,
+                           BatchSizeChanged>;
+
+/// Progress that need not be durable yet.
+struct Progress {
+  std::uint32_t round = 0;       ///< The current round, from 1.
+  std::uint32_t tasks_done = 0;  ///< In the current round or rung.
+};
+
+/// The resource that jobs of equal priority share in proportion to their weights.
+enum class ShareUnit { kSlotTime, kRows };
+
+/// A job's logic as a state machine without a clock, threads or I/O. It knows nothing about nodes,
+/// retries or other jobs. Not thread-safe.
+///
+/// An executor pauses or cancels a job by destroying its kind, and resumes it by constructing a new
+/// one from the DurableState, exactly as after a crash.
+class Kind {
+ public:
+  virtual ~Kind() = default;
+
+  /// Handles an event and appends to `effects`. Must be quick and must not throw.
+  virtual void handle(Event event, TimePoint now, Effects& effects) = 0;
+
+  [[nodiscard]] virtual Progress progress() const = 0;
+
+  /// Names an unfinished task for messages, as in "shard 1 of round 3".
+  [[nodiscard]] virtual std::string task_name(TaskKey key) const = 0;
+
+  [[nodiscard]] virtual ShareUnit share_unit() const { return ShareUnit::kSlotTime; }
+};
+
+}  // namespace gradmill::job

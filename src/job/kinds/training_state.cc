@@ -1,0 +1,167 @@
+#include "job/kinds/training_state.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <fmt/core.h>
+#include <nlohmann/json.hpp>
+
+#include "job/planted.h"
+#include "ml/parameter_bytes.h"
+
+namespace gradmill::job {
+namespace {
+
+constexpr std::uint32_t kTrainingEntryKey = 0;
+
+/// The blobs of the training entry. The moments are present only if the optimiser uses them.
+enum TrainingBlob : std::size_t { kLastWeights, kResultWeights, kFirstMoment, kSecondMoment };
+
+/// Views `moment`, a member of `server`, as a blob without copying it.
+Blob moment_blob(const std::shared_ptr<const ml::ServerState>& server,
+                 const std::vector<double>& moment) {
+  const std::string_view bytes(reinterpret_cast<const char*>(moment.data()),
+                               moment.size() * sizeof(double));
+  const auto owner =
+      std::make_shared<std::pair<std::shared_ptr<const ml::ServerState>, std::string_view>>(server,
+                                                                                            bytes);
+  return {{{}, bytes.size()}, SharedBytes(owner, &owner->second)};
+}
+
+std::vector<double> restore_moment(const Entry& entry, TrainingBlob index) {
+  return index < entry.blobs.size() && !planted("restore-forgets-server")
+             ? ml::parameters_from<double>(*entry.blobs[index].bytes)
+             : std::vector<double>();
+}
+
+/// Calls visit(name, member) for each scalar of a TaskReport.
+template <class Report, class Visitor>
+void visit_report_scalars(Report& report, const Visitor& visit) {
+  visit("shard", report.shard);
+  visit("node", report.node);
+  visit("transfer", report.transfer);
+  visit("compute", report.compute);
+  visit("wait", report.wait);
+  visit("epochs", report.epochs);
+  visit("loss", report.loss);
+  visit("attempts", report.attempts);
+}
+
+}  // namespace
+
+TrainingState TrainingState::restore(const DurableState& durable) {
+  const Entry& entry = durable.entries.at(kTrainingEntryKey);
+  TrainingState state;
+  state.summary = durable.summary;
+  state.model.weights = entry.blobs.at(kLastWeights);
+  state.model.server = std::make_shared<const ml::ServerState>(
+      ml::ServerState{restore_moment(entry, kFirstMoment), restore_moment(entry, kSecondMoment)});
+  state.result = entry.blobs.at(kResultWeights);
+  const auto document = nlohmann::json::parse(entry.document);
+  document.at("rows_left_out").get_to(state.rows_left_out);
+  document.at("best_cost").get_to(state.best_cost);
+  document.at("lowest_error").get_to(state.lowest_error);
+  return state;
+}
+
+Commit TrainingState::to_commit() const {
+  const nlohmann::json document = {
+      {"rows_left_out", rows_left_out}, {"best_cost", best_cost}, {"lowest_error", lowest_error}};
+  Entry entry = {.document = document.dump(), .blobs = {model.weights, result}};
+  for (const std::vector<double>* moment : {&model.server->first, &model.server->second}) {
+    if (!moment->empty()) {
+      entry.blobs.push_back(moment_blob(model.server, *moment));
+    }
+  }
+  Commit commit = {.summary = summary};
+  commit.entries[kTrainingEntryKey] = std::move(entry);
+  commit.outputs[kWeightsOutput] = result;
+  return commit;
+}
+
+void TrainingState::add_round(const TrainingPlan& plan,
+                              const RoundReport& report,
+                              ModelState next,
+                              const ValidationResult& validation) {
+  summary.round = report.round;
+  summary.exact = summary.exact && (report.missing.empty() || planted("exact-flag-stays"));
+  model = std::move(next);
+  if (validation.error) {
+    summary.validation_error = validation.error;
+    lowest_error = std::min(lowest_error, *validation.error);
+    const std::pair rank = validation.rank();
+    const std::pair best(rows_left_out, best_cost);
+    if (summary.best_round == 0 || rank < best ||
+        (planted("tie-takes-later-round") && rank == best)) {
+      summary.best_round = plan.takes_best_round() ? summary.round : 0;
+      rows_left_out = rank.first;
+      best_cost = rank.second;
+    }
+  }
+  if (summary.best_round == 0 || summary.best_round == summary.round) {
+    result = model.weights;
+  }
+}
+
+std::optional<Outcome> TrainingState::outcome(const TrainingPlan& plan) const {
+  const std::uint32_t best = summary.best_round;
+  std::string message;
+  if (summary.round == plan.rounds) {
+    message = plan.is_ensemble() ? "all members trained" : "all rounds completed";
+    if (best > 0) {
+      message +=
+          fmt::format("; round {} has the {}",
+                      best,
+                      plan.metric.empty() ? "lowest validation error" : "best " + plan.metric);
+    }
+  } else if (plan.early_stop > 0 && summary.round - best >= plan.early_stop) {
+    message = fmt::format("stopped early: {} {} without a {} than in round {}",
+                          plan.early_stop,
+                          plan.early_stop == 1 ? "round" : "rounds",
+                          plan.metric.empty() ? "lower validation error" : "better " + plan.metric,
+                          best);
+  } else {
+    return std::nullopt;
+  }
+  if (best > 0 && plan.metric.empty() && lowest_error < best_cost) {
+    message += " on the same number of rows";
+  }
+  if (rows_left_out == 0) {
+    return Outcome{true, "succeeded", message};
+  }
+  message += fmt::format("; validation rows skipped: {}; their values are too large for the model",
+                         rows_left_out);
+  return Outcome{true, "rows_left_out", message};
+}
+
+SavedFit SavedFit::restore(const Entry& entry) {
+  const auto document = nlohmann::json::parse(entry.document);
+  if (document.empty()) {
+    return {entry.blobs.at(0)};
+  }
+  TaskReport task;
+  visit_report_scalars(task,
+                       [&](const char* name, auto& value) { document.at(name).get_to(value); });
+  for (const nlohmann::json& point : document.at("curve")) {
+    task.curve.push_back(
+        {point.at(0).get<std::uint32_t>(), point.at(1).get<double>(), point.at(2).get<double>()});
+  }
+  return {entry.blobs.at(0), std::move(task)};
+}
+
+Entry SavedFit::to_entry() const {
+  auto document = nlohmann::json::object();
+  if (report) {
+    visit_report_scalars(*report,
+                         [&](const char* name, const auto& value) { document[name] = value; });
+    nlohmann::json& curve = document["curve"] = nlohmann::json::array();
+    for (const ml::EpochMetrics& point : report->curve) {
+      curve.push_back({point.epoch, point.training_loss, point.validation_error});
+    }
+  }
+  return {.document = document.dump(), .blobs = {data}, .recomputable = true};
+}
+
+}  // namespace gradmill::job

@@ -1,0 +1,50 @@
+#include "job/task.h"
+
+#include <algorithm>
+#include <cmath>
+
+#include "ml/resumable_fit.h"
+
+namespace gradmill::job {
+namespace {
+
+/// The bound keeps sums of durations finite.
+bool is_plausible_duration(double seconds) {
+  constexpr double kLongest = 1e9;
+  return seconds >= 0 && seconds <= kLongest;
+}
+
+bool is_valid_curve(const std::vector<ml::EpochMetrics>& curve) {
+  return curve.size() <= ml::kCurvePointsMax &&
+         std::all_of(curve.begin(), curve.end(), [](const ml::EpochMetrics& point) {
+           return std::isfinite(point.training_loss) && std::isfinite(point.validation_error);
+         });
+}
+
+}  // namespace
+
+std::string check_result(const Task& task, TaskState state, TaskResult& result) {
+  if (!is_plausible_duration(result.compute_seconds) ||
+      !is_plausible_duration(result.delay_seconds)) {
+    return "sent invalid timings";
+  }
+  if (!is_valid_curve(result.progress.curve)) {
+    return "sent an invalid learning curve";
+  }
+  if (state != TaskState::kYielded) {
+    return task.verify ? task.verify(result) : "";
+  }
+  if (!task.input.is_resumable()) {
+    return "sent a checkpoint for a task that is not resumable";
+  }
+  Blob& checkpoint = result.output;
+  if (!ml::is_intact_checkpoint(*checkpoint.bytes)) {
+    return "sent a corrupt checkpoint";
+  }
+  if (checkpoint.ref.digest == Digest{}) {
+    checkpoint.ref.digest = sha256(*checkpoint.bytes);
+  }
+  return "";
+}
+
+}  // namespace gradmill::job

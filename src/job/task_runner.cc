@@ -1,0 +1,106 @@
+#include "job/task_runner.h"
+
+#include <utility>
+
+#include "base/error.h"
+#include "job/task_output.h"
+#include "ml/resumable_fit.h"
+#include "model/formats/shard_blob.h"
+#include "model/model.h"
+
+namespace gradmill::job {
+namespace {
+
+void check_training_input(const TaskInput& input, const PreparedShard& shard) {
+  const ml::TrainingRule& rule = *input.rule;
+  if (shard.features != rule.topology.features() || shard.classes > rule.topology.outputs() ||
+      shard.targets != ml::regression_target_count(rule.objective, rule.topology) ||
+      input.weights.bytes->size() != ml::weight_bytes(rule)) {
+    throw invalid_input("the shard or the weights do not match the topology");
+  }
+  if ((input.operation == Operation::kFit) != (rule.members > 0)) {
+    throw invalid_input("the task's operation does not match its number of members");
+  }
+}
+
+RunResult to_run_result(ml::TrainingResult training) {
+  if (training.diverged && !training.cancelled) {
+    return {.state = TaskState::kDiverged};
+  }
+  RunResult run = {.state = training.cancelled ? TaskState::kCancelled : TaskState::kDone};
+  if (!training.delta.empty()) {
+    run.result = {.output = unhashed_blob(std::move(training.delta)),
+                  .loss = training.loss,
+                  .epochs = training.epochs};
+  }
+  return run;
+}
+
+RunResult to_run_result(ml::FitResult fit) {
+  RunResult run =
+      fit.checkpoint.empty()
+          ? to_run_result(std::move(fit.training))
+          : RunResult{TaskState::kYielded, {.output = unhashed_blob(std::move(fit.checkpoint))}};
+  run.result.progress = std::move(fit.progress);
+  return run;
+}
+
+RunResult run_prediction(const model::Model& model,
+                         const RawRows& rows,
+                         const std::stop_token& stop) {
+  check_call(rows, model.layout());
+  try {
+    return {.result = {.output = unhashed_blob(packed(model.predict(rows, {.stop = stop})))}};
+  } catch (const Error& error) {
+    if (error.code() != ErrorCode::kCancelled) {
+      throw;
+    }
+    return {.state = TaskState::kCancelled};
+  }
+}
+
+}  // namespace
+
+std::shared_ptr<const PreparedShard> prepare_shard(const Blob& shard,
+                                                   const ml::TrainingRule& rule) {
+  const ml::BorrowedShard rows = formats::borrow_shard(*shard.bytes);
+  if (rows.features != rule.topology.features() ||
+      rows.target_count != ml::regression_target_count(rule.objective, rule.topology)) {
+    throw invalid_input("the shard does not match the topology");
+  }
+  ml::Samples samples = ml::prepare_samples(rows, rule);
+  const std::uint64_t bytes = samples.bytes();
+  return std::make_shared<const PreparedShard>(
+      PreparedShard{std::move(samples), rows.features, rows.classes, rows.target_count, bytes});
+}
+
+RunResult TaskRunner::run(TaskKey key,
+                          const TaskInput& input,
+                          const TaskResources& resources,
+                          const TaskControl& control) {
+  if (input.operation == Operation::kPredict) {
+    if (!input.batch) {
+      throw invalid_input("the prediction task has no rows");
+    }
+    return run_prediction(*resources.model(), *input.batch, control.stop);
+  }
+  if (input.rule == nullptr) {
+    throw invalid_input("the training task has no hyperparameters");
+  }
+  const std::shared_ptr<const PreparedShard> shard = resources.shard();
+  check_training_input(input, *shard);
+  const std::string_view weights = *input.weights.bytes;
+  if (input.operation == Operation::kTrainShard) {
+    const ml::TaskPosition position = {key.round, input.rounds, key.shard};
+    return to_run_result(
+        trainer_.train(*input.rule, shard->samples, weights, position, control.stop));
+  }
+  return to_run_result(ml::run_fit(*input.rule,
+                                   shard->samples,
+                                   weights,
+                                   key.shard,
+                                   input.checkpoint ? *input.checkpoint->bytes : std::string_view(),
+                                   {threads_, control.stop, control.yield, control.on_progress}));
+}
+
+}  // namespace gradmill::job

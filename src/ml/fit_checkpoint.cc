@@ -1,0 +1,126 @@
+#include "ml/fit_checkpoint.h"
+
+#include <cstring>
+
+#include "base/checksum.h"
+#include "base/error.h"
+#include "ml/parameter_bytes.h"
+#include "ml/resumable_fit.h"
+
+namespace gradmill::ml {
+namespace {
+
+constexpr std::string_view kCheckpointMagic = "GMFIT001";
+
+/// A checkpoint has up to four vectors: the parameters, two moments and the best parameters.
+std::uint64_t checkpoint_size_bound(std::uint64_t vector_bytes) {
+  constexpr std::uint64_t kScalarBytesMax = 256;
+  return kScalarBytesMax + 4 * vector_bytes + kCurvePointsMax * sizeof(EpochMetrics);
+}
+
+void require_valid_checkpoint(bool condition) {
+  if (!condition) {
+    throw invalid_input("the checkpoint is corrupt");
+  }
+}
+
+struct CheckpointWriter {
+  std::string bytes;
+
+  template <class T>
+  void field(const T& value) {
+    bytes.append(reinterpret_cast<const char*>(&value), sizeof value);
+  }
+  template <class T>
+  void field(const std::vector<T>& values) {
+    field(std::uint64_t{values.size()});
+    bytes +=
+        std::string_view(reinterpret_cast<const char*>(values.data()), values.size() * sizeof(T));
+  }
+  void length(const std::vector<EpochMetrics>& curve) { field(std::uint64_t{curve.size()}); }
+};
+
+struct CheckpointReader {
+  std::string_view rest;
+
+  std::string_view take(std::uint64_t count, std::size_t size) {
+    require_valid_checkpoint(count <= rest.size() / size);
+    const std::string_view taken = rest.substr(0, count * size);
+    rest.remove_prefix(taken.size());
+    return taken;
+  }
+  template <class T>
+  void field(T& value) {
+    std::memcpy(&value, take(1, sizeof value).data(), sizeof value);
+  }
+  template <class T>
+  void field(std::vector<T>& values) {
+    std::uint64_t count = 0;
+    field(count);
+    values = parameters_from<T>(take(count, sizeof(T)));
+  }
+  void length(std::vector<EpochMetrics>& curve) {
+    std::uint64_t count = 0;
+    field(count);
+    require_valid_checkpoint(count <= kCurvePointsMax);
+    curve.resize(count);
+  }
+};
+
+/// Defines the order of the fields for both reading and writing.
+template <class Archive, class Checkpoint>
+void serialize_checkpoint(Archive& archive, Checkpoint& checkpoint) {
+  const auto fields = [&](auto&... values) { (archive.field(values), ...); };
+  auto& state = checkpoint.state;
+  auto& trainer = checkpoint.trainer;
+  fields(checkpoint.fingerprint, state.step, state.epoch_loss);
+  fields(state.best_epoch, state.best_score, state.best_loss, checkpoint.best_parameters);
+  fields(trainer.parameters, trainer.first, trainer.second);
+  fields(trainer.beta1_power, trainer.beta2_power);
+  archive.length(checkpoint.curve);
+  for (auto& point : checkpoint.curve) {
+    fields(point.epoch, point.training_loss, point.validation_error);
+  }
+}
+
+}  // namespace
+
+std::uint64_t checkpoint_bytes_max(const TrainingRule& rule) {
+  return checkpoint_size_bound(network_bytes(rule));
+}
+
+bool is_intact_checkpoint(std::string_view checkpoint) {
+  std::uint64_t stored = 0;
+  if (checkpoint.size() < kCheckpointMagic.size() + sizeof stored) {
+    return false;
+  }
+  const std::string_view body = checkpoint.substr(0, checkpoint.size() - sizeof stored);
+  std::memcpy(&stored, checkpoint.data() + body.size(), sizeof stored);
+  return body.starts_with(kCheckpointMagic) && checksum(body) == stored;
+}
+
+template <class T>
+std::string encode_checkpoint(const FitCheckpoint<T>& checkpoint) {
+  CheckpointWriter writer = {std::string(kCheckpointMagic)};
+  writer.bytes.reserve(checkpoint_size_bound(checkpoint.trainer.parameters.size() * sizeof(T)));
+  serialize_checkpoint(writer, checkpoint);
+  writer.field(checksum(writer.bytes));
+  return std::move(writer.bytes);
+}
+
+template <class T>
+FitCheckpoint<T> decode_checkpoint(std::string_view bytes) {
+  require_valid_checkpoint(is_intact_checkpoint(bytes));
+  CheckpointReader reader = {bytes.substr(kCheckpointMagic.size())};
+  FitCheckpoint<T> checkpoint;
+  serialize_checkpoint(reader, checkpoint);
+  require_valid_checkpoint(reader.rest.size() == sizeof(std::uint64_t));  // The checksum.
+  return checkpoint;
+}
+
+template std::string encode_checkpoint(const FitCheckpoint<float>&);
+template std::string encode_checkpoint(const FitCheckpoint<double>&);
+template FitCheckpoint<float> decode_checkpoint(std::string_view);
+template FitCheckpoint<double> decode_checkpoint(std::string_view);
+
+}  // namespace gradmill::ml

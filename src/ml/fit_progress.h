@@ -1,0 +1,28 @@
+// The progress of a fit: the training of one ensemble member or search trial.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+namespace gradmill::ml {
+
+/// One point of a learning curve. All values are finite.
+struct EpochMetrics {
+  std::uint32_t epoch = 0;   ///< One-based.
+  double training_loss = 0;  ///< The mean per row over the epoch's batches.
+  /// The misclassification rate on the held-out fold, or the RMSE in the target's units.
+  double validation_error = 0;
+
+  friend bool operator==(const EpochMetrics&, const EpochMetrics&) = default;
+};
+
+/// The curve of a fit with more epochs than this has every n-th epoch.
+inline constexpr std::size_t kCurvePointsMax = 512;
+
+struct FitProgress {
+  double fraction = 0;  ///< Completed steps over planned steps. Early stopping may end below 1.
+  std::vector<EpochMetrics> curve{};  ///< From the first epoch on, also after resuming.
+};
+
+}  // namespace gradmill::ml

@@ -1,0 +1,190 @@
+#include "model/evaluation/scores.h"
+
+#include <algorithm>
+#include <cmath>
+#include <cstddef>
+#include <limits>
+
+#include "ml/exact_math.h"
+
+namespace gradmill::evaluation {
+namespace {
+
+constexpr std::uint64_t kProbabilitiesKept = 1U << 20U;
+constexpr std::uint64_t kExamplesKept = 1000;
+
+/// A running mean, which is NaN until a value is added.
+struct Mean {
+  double sum = 0;
+  double count = 0;
+
+  void add(double value) {
+    sum += value;
+    ++count;
+  }
+  [[nodiscard]] double value() const {
+    return count > 0 ? sum / count : std::numeric_limits<double>::quiet_NaN();
+  }
+};
+
+Metrics finite_metrics(Metrics metrics) {
+  std::erase_if(metrics, [](const auto& one) { return !std::isfinite(one.second); });
+  return metrics;
+}
+
+}  // namespace
+
+Scores::Scores(std::vector<std::string> labels, std::uint64_t rows)
+    : labels_(std::move(labels)),
+      sampled_every_(1 + rows * labels_.size() / kProbabilitiesKept),
+      example_every_(1 + rows / kExamplesKept),
+      classes_(labels_.size()) {}
+
+void Scores::add(std::uint32_t label,
+                 std::uint32_t predicted,
+                 std::span<const double> probabilities) {
+  constexpr double kLeast = 1e-15;
+  const bool is_known = label < classes_.size();
+  ++rows_;
+  if (is_known) {
+    ++classes_[label].rows;
+    classes_[label].correct += label == predicted ? 1 : 0;
+  }
+  if (predicted < classes_.size()) {
+    ++classes_[predicted].predictions;
+    if (is_known) {
+      ++confusions_[{label, predicted}];
+    }
+  }
+  if (probabilities.empty()) {
+    return;
+  }
+  const bool is_sampled = rows_with_probabilities_++ % sampled_every_ == 0;
+  log_loss_ -= ml::exact_log(is_known ? std::max(probabilities[label], kLeast) : kLeast);
+  for (std::size_t k = 0; k < classes_.size(); ++k) {
+    if (k == label) {
+      classes_[k].roc.add_positive(static_cast<float>(probabilities[k]));
+    } else if (is_sampled) {
+      classes_[k].roc.add_negative(static_cast<float>(probabilities[k]));
+    }
+  }
+}
+
+void Scores::add(std::span<const double> targets, std::span<const double> predicted) {
+  targets_.resize(targets.size());
+  if (rows_++ % example_every_ == 0) {
+    examples_.emplace_back(targets.front(), predicted.front());
+  }
+  for (std::size_t k = 0; k < targets.size(); ++k) {
+    TargetSums& sums = targets_[k];
+    const long double target = targets[k];
+    const long double from_mean = target - sums.mean;  // Welford, 1962.
+    sums.mean += from_mean / static_cast<long double>(rows_);
+    sums.spread += from_mean * (target - sums.mean);
+    sums.squares += (predicted[k] - target) * (predicted[k] - target);
+    sums.absolute_errors += std::abs(predicted[k] - target);
+  }
+}
+
+bool Scores::advance_auc() {
+  if (ranked_ < classes_.size() && !classes_[ranked_].roc.advance()) {
+    ++ranked_;
+  }
+  return ranked_ < classes_.size();
+}
+
+Metrics Scores::metrics() const {
+  return rows_ == 0
+             ? Metrics()
+             : finite_metrics(classes_.empty() ? regression_metrics() : classification_metrics());
+}
+
+Metrics Scores::classification_metrics() const {
+  Metrics all;
+  double correct = 0;
+  Mean recall;
+  Mean f1;
+  Mean auc;
+  for (std::size_t k = 0; k < classes_.size(); ++k) {
+    const ClassCounts& one = classes_[k];
+    correct += one.correct;
+    if (one.rows > 0) {
+      recall.add(one.correct / one.rows);
+    }
+    if (one.rows + one.predictions > 0) {
+      const double own_f1 = 2 * one.correct / (one.rows + one.predictions);
+      f1.add(own_f1);
+      if (classes_.size() <= kClassesNamed) {
+        all[std::string(kF1Of) + labels_[k]] = own_f1;
+      }
+    }
+    if (const std::optional<double> area = one.roc.value()) {
+      auc.add(*area);
+    }
+  }
+  const auto rows = static_cast<double>(rows_);
+  all["error"] = (rows - correct) / rows;
+  all["accuracy"] = correct / rows;
+  all["balanced_accuracy"] = recall.value();
+  all["f1"] = f1.value();
+  all["auc"] = auc.value();
+  all["log_loss"] = Mean{log_loss_, static_cast<double>(rows_with_probabilities_)}.value();
+  return all;
+}
+
+Metrics Scores::regression_metrics() const {
+  const auto count = static_cast<long double>(rows_ * targets_.size());
+  long double squares = 0;
+  long double absolute_errors = 0;
+  Mean r2;
+  for (const TargetSums& one : targets_) {
+    squares += one.squares;
+    absolute_errors += one.absolute_errors;
+    r2.add(one.spread > 0 ? static_cast<double>(1 - one.squares / one.spread) : 0);
+  }
+  return {{"rmse", static_cast<double>(std::sqrt(squares / count))},
+          {"mae", static_cast<double>(absolute_errors / count)},
+          {"r2", r2.value()}};
+}
+
+double Scores::auc_null_standard_error() const {
+  Mean mean;
+  for (const ClassCounts& one : classes_) {
+    if (const std::optional<double> error = one.roc.null_standard_error()) {
+      mean.add(*error);
+    }
+  }
+  return mean.value();
+}
+
+Metrics Scores::baseline() const {
+  const auto rows = static_cast<double>(rows_);
+  if (!targets_.empty()) {
+    long double spread = 0;
+    for (const TargetSums& one : targets_) {
+      spread += one.spread / static_cast<long double>(targets_.size());
+    }
+    return finite_metrics({{"rmse", static_cast<double>(std::sqrt(spread / rows))}, {"r2", 0}});
+  }
+  double majority = 0;
+  double entropy = 0;
+  double classes = 0;
+  for (const ClassCounts& one : classes_) {
+    if (one.rows > 0) {
+      majority = std::max(majority, one.rows / rows);
+      entropy -= one.rows / rows * ml::exact_log(one.rows / rows);
+      ++classes;
+    }
+  }
+  if (classes == 0) {
+    return {};
+  }
+  return {{"error", 1 - majority},
+          {"accuracy", majority},
+          {"balanced_accuracy", 1 / classes},
+          {"f1", 2 * majority / (1 + majority) / classes},
+          {"auc", 0.5},
+          {"log_loss", entropy}};
+}
+
+}  // namespace gradmill::evaluation

@@ -1,0 +1,87 @@
+// Classification and regression metrics, following the definitions of scikit-learn.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "model/evaluation/roc_auc.h"
+#include "protocol/metric.h"
+
+namespace gradmill::evaluation {
+
+/// Accumulates a model's predictions row by row and computes metrics from them. Results are
+/// reproducible across machines. Not thread-safe.
+class Scores {
+ public:
+  /// A sparse confusion matrix: row counts keyed by (actual class, predicted class).
+  using Confusions = std::map<std::pair<std::uint32_t, std::uint32_t>, std::uint64_t>;
+
+  /// Creates a metrics accumulator for the class `labels` (empty for regression). `rows` is the
+  /// expected number of rows and determines the subsampling rates.
+  Scores(std::vector<std::string> labels, std::uint64_t rows);
+
+  /// Adds one classification result. An out-of-range index denotes an unknown label or a missing
+  /// prediction and counts as an error. `probabilities` has one entry per class, or is empty.
+  void add(std::uint32_t label, std::uint32_t predicted, std::span<const double> probabilities);
+  /// Adds one row's actual and predicted regression values to the metrics. Both spans have one
+  /// entry per target.
+  void add(std::span<const double> targets, std::span<const double> predicted);
+
+  /// Performs a bounded part of the AUC computation, so that a later metrics() call is fast. Call
+  /// it, optionally, after adding the last row. Returns true while work remains.
+  [[nodiscard]] bool advance_auc();
+
+  [[nodiscard]] std::uint64_t rows() const { return rows_; }
+  [[nodiscard]] const Confusions& confusions() const { return confusions_; }
+
+  /// Returns (actual, predicted) pairs of the first regression target for up to 1000 sampled rows.
+  [[nodiscard]] const std::vector<std::pair<double, double>>& examples() const { return examples_; }
+  /// Returns all metrics that are defined for the rows added so far.
+  ///
+  /// `auc` (one-vs-rest), `f1` and `balanced_accuracy` are macro averages; `r2` is averaged over
+  /// the targets. Beyond a million probabilities, `auc` subsamples the negative examples.
+  [[nodiscard]] Metrics metrics() const;
+  /// Returns an upper bound on the standard error of `auc` for an uninformative model, exact for
+  /// two classes without ties. Returns NaN if `auc` is undefined.
+  [[nodiscard]] double auc_null_standard_error() const;
+  /// Returns the metrics, except `mae`, of a baseline that ignores the features and predicts the
+  /// majority class or the mean.
+  [[nodiscard]] Metrics baseline() const;
+
+ private:
+  struct ClassCounts {
+    double rows = 0;
+    double predictions = 0;
+    double correct = 0;
+    RocAuc roc;  // Scored by the predicted probability of this class.
+  };
+  /// Running sums for one regression target, in long double because squares can overflow a double.
+  struct TargetSums {
+    long double mean = 0;
+    long double spread = 0;   // Sum of squared deviations from the mean.
+    long double squares = 0;  // Sum of squared errors.
+    long double absolute_errors = 0;
+  };
+
+  [[nodiscard]] Metrics classification_metrics() const;
+  [[nodiscard]] Metrics regression_metrics() const;
+
+  std::vector<std::string> labels_;
+  std::uint64_t sampled_every_;
+  std::uint64_t example_every_;
+  std::uint64_t rows_ = 0;
+  std::uint64_t rows_with_probabilities_ = 0;
+  double log_loss_ = 0;
+  std::vector<ClassCounts> classes_;
+  std::size_t ranked_ = 0;  // Number of classes whose AUC is complete.
+  std::vector<TargetSums> targets_;
+  Confusions confusions_;
+  std::vector<std::pair<double, double>> examples_;
+};
+
+}  // namespace gradmill::evaluation

@@ -1,0 +1,257 @@
+#include "model/evaluation/trained_model.h"
+
+#include <cmath>
+#include <cstddef>
+#include <sstream>
+
+#include <nlohmann/json.hpp>
+
+#include "base/error.h"
+#include "base/formats/strict_json.h"
+#include "base/number_text.h"
+#include "ml/ensemble.h"
+#include "protocol/model_metadata.h"
+#include "protocol/rule_names.h"
+
+namespace gradmill::evaluation {
+namespace {
+
+std::string hyperparameters_text(const TrainingPlan& plan) {
+  std::string text;
+  for (const auto& [name, value] : hyperparameters(plan)) {
+    text.append(text.empty() ? "" : ", ").append(name).append(" ").append(value);
+  }
+  return text;
+}
+
+std::string rounded_text(double value) {
+  std::ostringstream text;
+  text.precision(3);
+  text << value;
+  return text.str();
+}
+
+/// Returns the gain over the baseline that chance can explain: one binomial standard error for a
+/// proportion, and 1% for other metrics.
+double chance_margin(const Metric& metric, double baseline_value, std::uint64_t rows) {
+  if (ml::has_classes(metric.objective) && metric.name != "log_loss") {
+    return std::sqrt(baseline_value * (1 - baseline_value) / static_cast<double>(rows));
+  }
+  return baseline_value / 100;
+}
+
+/// Returns the chance margin for out-of-fold metrics. They are optimistic because each member keeps
+/// the best epoch on its own fold; on random labels this gained up to three standard errors.
+double out_of_fold_margin(const Metric& metric, double baseline_value, std::uint64_t rows) {
+  const double of_epochs = ml::has_classes(metric.objective) && metric.name != "log_loss"
+                               ? 3 * chance_margin(metric, baseline_value, rows)
+                               : baseline_value * std::max(0.01, 8 / static_cast<double>(rows));
+  const double to_perfect = metric.higher_is_better ? 1 - baseline_value : baseline_value;
+  return std::min(of_epochs, 0.75 * to_perfect);
+}
+
+/// Returns whether the classes are imbalanced and the AUC is clearly above chance. A calibrated
+/// model may never predict a rare class, so its error rate can equal the baseline's even though its
+/// probabilities are useful.
+bool ranks_rare_classes_well(const Scores& scores, const Metrics& metrics, double baseline_error) {
+  constexpr double kMinorityShareMax = 1.0 / 3;
+  constexpr double kAucGainMin = 0.1;
+  constexpr double kStandardErrors = 4;  // Allows for selecting the best epoch on the same rows.
+  const auto auc = metrics.find("auc");
+  return auc != metrics.end() && baseline_error < kMinorityShareMax &&
+         auc->second - 0.5 >
+             std::max(kAucGainMin, kStandardErrors * scores.auc_null_standard_error());
+}
+
+const char* poor_model_advice(const TrainingPlan& plan, double baseline_error) {
+  constexpr double kRare = 0.2;
+  if (plan.rule.optimizer == ml::Optimizer::kGd && plan.rule.min_loss_change > 0) {
+    return "try more rounds, or --min-loss-change 0 so that tasks do not stop early";
+  }
+  if (!plan.is_ensemble()) {
+    return "try the default hyperparameters";
+  }
+  const bool has_rare_classes = ml::has_classes(plan.rule.objective) && baseline_error < kRare;
+  return has_rare_classes && plan.metric.empty()
+             ? "for rare classes try --class-weight balanced"
+             : "check that the features are related to the label";
+}
+
+}  // namespace
+
+std::vector<std::string> labels_of(const TrainingPlan& plan) {
+  return ml::has_classes(plan.rule.objective) && plan.table.labels.empty()
+             ? formats::numbered_labels(plan.rule.topology.classes())
+             : plan.table.labels;
+}
+
+std::string_view trained_weights(const TrainingPlan& plan,
+                                 std::uint32_t round,
+                                 std::string_view weights) {
+  return plan.is_ensemble()
+             ? weights.substr(0,
+                              ml::networks_after(plan.rule, round) * ml::network_bytes(plan.rule))
+             : weights;
+}
+
+formats::ModelFile model_without_weights(const JobSpecification& specification,
+                                         const Outcome& outcome) {
+  const TrainingPlan& plan = specification.training();
+  const ml::TrainingRule& rule = plan.rule;
+  formats::ModelFile model;
+  model.topology = rule.topology;
+  model.precision = rule.precision;
+  model.standardization = rule.standardization;
+  model.members = plan.is_ensemble() ? ml::networks_after(rule, outcome.round) : 1;
+  if (model.members == 0) {
+    throw Error(ErrorCode::kNotFound, "the search ended before it produced a model");
+  }
+  const bool is_bare =
+      model.members == 1 && plan.table.encoder.empty() && plan.table.labels.empty();
+  auto& metadata = model.metadata;
+  metadata["format"] = is_bare ? formats::kNetworkFormat : formats::kTableModelFormat;
+  metadata["topology"] = topology_text(rule.topology);
+  metadata["activation"] = name_of(rule.activation);
+  metadata["job"] = outcome.job;
+  metadata["round"] = std::to_string(outcome.round);
+  metadata["optimizer"] = name_of(rule.optimizer);
+  metadata["hyperparameters"] = hyperparameters_text(plan);
+  metadata["seed"] = std::to_string(rule.seed);
+  metadata["data_sha256"] = data_digest(specification).hex();
+  metadata["validation_error"] =
+      outcome.validation_error ? number_text(*outcome.validation_error) : "unknown";
+  if (!outcome.metrics.empty()) {
+    metadata["metrics"] = nlohmann::json(outcome.metrics).dump();
+  }
+  if (!plan.table.encoder.empty()) {
+    metadata["encoder"] = plan.table.encoder;
+  }
+  if (!ml::has_classes(rule.objective)) {
+    metadata["objective"] = name_of(rule.objective);
+  } else if (!plan.table.labels.empty()) {
+    metadata["labels"] = nlohmann::json(plan.table.labels).dump();
+  } else {
+    std::string& list = metadata["class_labels"];
+    for (const std::string& label : labels_of(plan)) {
+      list += (list.empty() ? "" : ",") + label;
+    }
+  }
+  return model;
+}
+
+void check_model_fits_file(const JobSpecification& specification) {
+  if (specification.prediction() != nullptr) {
+    return;
+  }
+  // Reserve header space for the remaining metrics and for the layers that a search may choose.
+  constexpr std::size_t kSpareBytes = 256U << 10U;
+  const TrainingPlan& plan = specification.training();
+  Outcome last = {.job = std::string(kSpareBytes, ' '), .round = plan.rounds};
+  if (plan.table.labels.size() <= kClassesNamed) {
+    for (const std::string& label : plan.table.labels) {
+      last.metrics[std::string(kF1Of) + label] = 0;
+    }
+  }
+  const formats::ModelFile model = model_without_weights(specification, last);
+  try {
+    static_cast<void>(formats::encode_model_header(model));
+  } catch (const Error&) {
+    throw invalid_input(
+        "the class labels, column names and categories are together too long "
+        "for a model file; shorten them, or use --ignore to exclude columns");
+  }
+}
+
+Metrics stored_metrics(const formats::ModelFile& model) try {
+  constexpr std::size_t kBytesMax = 1U << 20U;  // The metrics must fit in an RPC response.
+  return formats::parse_strict_json(model.metadata_value("metrics").substr(0, kBytesMax), "metrics")
+      .get<Metrics>();
+} catch (const Error&) {
+  return {};
+} catch (const nlohmann::json::exception&) {
+  return {};
+}
+
+std::vector<std::pair<std::string, std::string>> stored_hyperparameters(
+    const formats::ModelFile& model) {
+  // The hyperparameters must fit in an RPC response.
+  constexpr std::size_t kPartsMax = 64;
+  constexpr std::size_t kPartBytesMax = 1'000;
+  std::vector<std::pair<std::string, std::string>> rule;
+  const std::string text = model.metadata_value("hyperparameters");
+  for (std::size_t begin = 0; begin < text.size() && rule.size() < kPartsMax;) {
+    const std::string part = text.substr(begin, text.find(", ", begin) - begin);
+    begin += part.size() + 2;
+    if (const std::size_t blank = part.find(' ');
+        blank != std::string::npos && part.size() <= kPartBytesMax) {
+      rule.emplace_back(part.substr(0, blank), part.substr(blank + 1));
+    }
+  }
+  return rule;
+}
+
+std::string stored_selection_metric(const formats::ModelFile& model, ml::Objective objective) {
+  for (const auto& [name, value] : stored_hyperparameters(model)) {
+    for (const Metric& metric : kMetrics) {
+      if (name == "metric" && metric.name == value && metric.objective == objective) {
+        return value;
+      }
+    }
+  }
+  return "";
+}
+
+std::string quality_warning(const TrainingPlan& plan,
+                            const Scores& scores,
+                            const Metrics& metrics,
+                            std::span<const double> errors) {
+  const bool has_classes = ml::has_classes(plan.rule.objective);
+  const Metrics baseline = scores.baseline();
+  const Metric& error = metric_called("", plan.rule.objective);
+  const double baseline_error = value_of(error, baseline).value_or(0);
+  if (has_classes && plan.rule.topology.classes() == 1) {
+    return "the model has only one class; use --label NAME if the label is in another column";
+  }
+  if (has_classes && baseline.empty() && scores.rows() > 0) {
+    return "no validation row has a label that the model knows; check the spelling of the labels";
+  }
+  if (baseline_error == 0) {
+    return "";  // No model can beat the baseline on constant validation labels.
+  }
+  constexpr double kFar = 0.2;  // Tolerated deterioration, as a fraction of the baseline error.
+  const auto best = std::min_element(errors.begin(), errors.end());
+  if (!plan.is_ensemble() && (plan.metric.empty() || !plan.takes_best_round()) && !errors.empty() &&
+      errors.back() - *best > kFar * std::max(baseline_error, *best) +
+                                  chance_margin(error, baseline_error, scores.rows())) {
+    return "training ended far worse than its best round: final validation error " +
+           rounded_text(errors.back()) + ", best " + rounded_text(*best) +
+           (plan.takes_best_round() ? " (the best round is kept)"
+                                    : "; use --early-stop N to keep the best round") +
+           "; a smaller --learning-rate may help";
+  }
+  if (!has_classes && value_of(error, metrics) > 10 * baseline_error) {
+    return "the model is far worse than always guessing the mean; try a smaller --learning-rate, "
+           "and check that the validation data resembles the training data";
+  }
+  const Metric& asked = metric_called(plan.metric, plan.rule.objective);
+  const Metric& metric = has_classes && value_of(asked, metrics) ? asked : error;
+  const double baseline_value = *value_of(metric, baseline);
+  const double reached = value_of(metric, metrics).value_or(baseline_value);
+  const double gain = metric.cost(baseline_value) - metric.cost(reached);
+  const bool seems_better = gain > chance_margin(metric, baseline_value, scores.rows());
+  if (seems_better && (!plan.validation.empty() || !plan.is_ensemble() ||
+                       gain > out_of_fold_margin(metric, baseline_value, scores.rows()))) {
+    return "";
+  }
+  // A good ranking does not excuse predictions that are significantly worse than the baseline.
+  if (gain > -3 * chance_margin(metric, baseline_value, scores.rows()) &&
+      ranks_rare_classes_well(scores, metrics, baseline_error)) {
+    return "";
+  }
+  return std::string(seems_better ? "with so few rows, the model may be" : "the model is") +
+         " no better than always guessing the " + (has_classes ? "majority class: " : "mean: ") +
+         std::string(metric.name) + ' ' + rounded_text(reached) + " versus " +
+         rounded_text(baseline_value) + "; " + poor_model_advice(plan, baseline_error);
+}
+
+}  // namespace gradmill::evaluation

@@ -1,0 +1,105 @@
+#include "model/exchange/model_format.h"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <span>
+#include <string_view>
+#include <utility>
+
+#include "base/durable_file.h"
+#include "base/error.h"
+#include "model/exchange/onnx_file.h"
+#include "model/formats/npz_file.h"
+
+namespace gradmill::exchange {
+namespace {
+
+constexpr std::size_t kModelBytesMax = std::size_t{1} << 30U;
+
+constexpr std::array<std::pair<std::string_view, ModelFormat>, 3> kExtensions = {{
+    {".safetensors", ModelFormat::kSafetensors},
+    {".npz", ModelFormat::kNpz},
+    {".onnx", ModelFormat::kOnnx},
+}};
+
+/// A serialised model: the whole file, or only the header that precedes the parameters.
+struct Encoded {
+  std::string bytes;
+  bool whole = true;
+};
+
+Encoded encoded(const formats::ModelFile& model, ModelFormat format) {
+  switch (format) {
+    case ModelFormat::kNpz:
+      return {formats::encode_npz(model)};
+    case ModelFormat::kOnnx:
+      return {encode_onnx(model)};
+    case ModelFormat::kSafetensors:
+      break;
+  }
+  return {.bytes = formats::encode_model_header(model), .whole = false};
+}
+
+}  // namespace
+
+bool has_model_extension(const std::string& path) {
+  return std::any_of(kExtensions.begin(), kExtensions.end(), [&](const auto& one) {
+    return path.ends_with(one.first);
+  });
+}
+
+bool is_gradmill_model(const std::string& path) try {
+  const std::string bytes = read_file(path, kModelBytesMax);
+  switch (model_format_of(path)) {
+    case ModelFormat::kNpz:
+      return formats::decode_npz(bytes, path).metadata_value("format").starts_with("gradmill ");
+    case ModelFormat::kOnnx:  // The second protobuf field is producer_name.
+      return bytes.find("\x12\x08gradmill") == 2;
+    case ModelFormat::kSafetensors:
+      break;
+  }
+  return bytes.find(R"({"__metadata__":)") == sizeof(std::uint64_t) &&
+         bytes.find(R"("format":"gradmill )") != std::string::npos;
+} catch (const Error&) {
+  return false;
+}
+
+ModelFormat model_format_of(const std::string& path) {
+  for (const auto& [extension, format] : kExtensions) {
+    if (path.ends_with(extension)) {
+      return format;
+    }
+  }
+  return ModelFormat::kSafetensors;
+}
+
+void write_model_file(const std::string& path, const formats::ModelFile& model) {
+  const ModelFormat format = model_format_of(path);
+  Encoded file;
+  try {
+    file = encoded(model, format);
+  } catch (const Error& error) {
+    throw invalid_input(path + " cannot be written: " + error.what());
+  }
+  const std::array<std::string_view, 2> parts = {file.bytes, model.parameters};
+  write_file_durably(path, std::span(parts).first(file.whole ? 1 : 2));
+}
+
+formats::ModelFile read_model_file(const std::string& path) {
+  formats::ModelFile model = read_model_as_written(path);
+  formats::convert_logistic_to_softmax(model, path);
+  return model;
+}
+
+formats::ModelFile read_model_as_written(const std::string& path) {
+  const ModelFormat format = model_format_of(path);
+  if (format == ModelFormat::kOnnx) {
+    throw invalid_input(path + ": ONNX is export-only; use a .safetensors or .npz file");
+  }
+  const std::string bytes = read_file(path, kModelBytesMax);
+  return format == ModelFormat::kNpz ? formats::decode_npz(bytes, path)
+                                     : formats::decode_model(bytes, path);
+}
+
+}  // namespace gradmill::exchange

@@ -1,0 +1,32 @@
+// Reads and writes model files. The extension selects safetensors, npz or ONNX (export only).
+#pragma once
+
+#include <string>
+
+#include "model/formats/model_file.h"
+
+namespace gradmill::exchange {
+
+enum class ModelFormat { kSafetensors, kNpz, kOnnx };
+
+/// Returns whether `path` ends in .safetensors, .npz or .onnx.
+[[nodiscard]] bool has_model_extension(const std::string& path);
+
+/// Returns whether the file is a model written by any version of gradmill; false if unreadable.
+[[nodiscard]] bool is_gradmill_model(const std::string& path);
+
+/// Returns the format implied by the extension of `path`, defaulting to safetensors.
+[[nodiscard]] ModelFormat model_format_of(const std::string& path);
+
+/// Writes `model` to `path` atomically. Throws Error(kInvalidInput), naming `path`, on failure.
+void write_model_file(const std::string& path, const formats::ModelFile& model);
+
+/// Reads a model exactly as stored. Throws Error(kInvalidInput), naming `path`, if the file is
+/// unreadable, malformed, in ONNX format or larger than 1 GiB.
+[[nodiscard]] formats::ModelFile read_model_as_written(const std::string& path);
+
+/// Reads a model for prediction or training, converting a single logistic output to the equivalent
+/// two-class softmax. Throws the same errors as read_model_as_written().
+[[nodiscard]] formats::ModelFile read_model_file(const std::string& path);
+
+}  // namespace gradmill::exchange

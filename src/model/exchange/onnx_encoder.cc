@@ -1,0 +1,264 @@
+// To keep the graph small, all numeric columns form one matrix of doubles. Each kind of feature is
+// computed for all its columns at once, and a final Gather restores the encoder's feature order.
+#include "model/exchange/onnx_encoder.h"
+
+#include <algorithm>
+#include <cmath>
+#include <limits>
+#include <numeric>
+
+#include "ml/parameter_bytes.h"
+#include "model/exchange/onnx_file.h"
+
+namespace gradmill::exchange {
+namespace {
+
+using onnx::TensorProto;
+using Element = GraphInput::Element;
+
+/// Returns whether a float input would lose too much precision. onnx_file.h states the rule.
+bool needs_double(const table::NumericInput& input) {
+  const auto is_coarse = [](double position, double width) {
+    return std::abs(position) > std::min(0x1p24, 1000 * width) || width < 1e-30 || width > 1e30;
+  };
+  for (std::size_t n = 1; n < input.edges.size(); ++n) {
+    if (is_coarse(input.edges[n], input.edges[n] - input.edges[n - 1])) {
+      return true;
+    }
+  }
+  // An unscaled column has an offset only if the encoder found float too coarse for it.
+  return !input.date_format.empty() || is_coarse(input.mean, input.deviation) ||
+         (!input.is_clipped && input.mean != 0);
+}
+
+OnnxGraph::Type type_of(Element element) {
+  return element == Element::kText     ? TensorProto::STRING
+         : element == Element::kDouble ? TensorProto::DOUBLE
+                                       : TensorProto::FLOAT;
+}
+
+Element element_of(const table::EncodedColumn& column) {
+  const auto* const number = std::get_if<table::NumericInput>(&column.input);
+  if (number == nullptr) {
+    return Element::kText;
+  }
+  return needs_double(*number) ? Element::kDouble : Element::kFloat;
+}
+
+/// Returns a column's graph input name, adding underscores if it is empty or names an output.
+std::string input_name(std::string name, const std::vector<table::EncodedColumn>& columns) {
+  if (name.empty() || name == kProbabilities || name == kRegressionOutput || name == kLabel) {
+    do {
+      name += '_';
+    } while (std::any_of(
+        columns.begin(), columns.end(), [&](const auto& one) { return one.name == name; }));
+  }
+  return name;
+}
+
+/// Features of one kind, each a function of (x - offset) / unit.
+struct FeatureGroup {
+  std::vector<std::int64_t> sources;  ///< Column index of each x in the numeric input matrix.
+  std::vector<std::size_t> indices;   ///< Index of each feature in the encoder's output.
+  std::vector<double> offsets;
+  std::vector<double> units;
+
+  void add(std::int64_t source, std::size_t position, double offset = 0, double unit = 1) {
+    sources.push_back(source);
+    indices.push_back(position);
+    offsets.push_back(offset);
+    units.push_back(unit);
+  }
+};
+
+/// Builds the graph nodes that encode columns. `position` is the index of a column's first feature.
+class FeatureNodes {
+ public:
+  FeatureNodes(OnnxGraph& graph, std::size_t features) : graph_(graph), order_(features) {}
+
+  void plan_number(const table::NumericInput& input, std::size_t position) {
+    const std::int64_t source = std::ssize(medians_);
+    medians_.push_back(input.median.value_or(std::numeric_limits<double>::quiet_NaN()));
+    (input.is_clipped ? soft_clipped_ : linear_)
+        .add(source, position++, input.mean, input.deviation);
+    if (input.has_missing_indicator) {
+      missing_.add(source, position++);
+    }
+    for (std::size_t n = 0; n + 1 < input.edges.size(); ++n) {
+      bins_.add(source, position++, input.edges[n], input.edges[n + 1] - input.edges[n]);
+    }
+    for (const double period : input.periods) {
+      periodic_.add(source, position++, 0, period);
+      periodic_.add(source, position++, -period / 4, period);
+    }
+  }
+
+  /// Adds the nodes for all columns passed to plan_number(). `numbers` is double [N, columns].
+  void add_numbers(const std::string& numbers) {
+    // Only NaN differs from itself; older runtimes have no IsNaN for doubles.
+    const std::string known = graph_.node("Equal", "known", {numbers, numbers});
+    const std::string filled =
+        graph_.node("Where", "filled", {known, numbers, graph_.list("medians", medians_)});
+    if (!linear_.indices.empty()) {
+      keep(scaled("straight", filled, linear_), linear_.indices);
+    }
+    if (!soft_clipped_.indices.empty()) {
+      const std::string z = clipped(scaled("bent", filled, soft_clipped_), -1e9, 1e9);
+      const std::string third = with("Div", "bent.third", z, 3);
+      const std::string square = graph_.node("Mul", "bent.square", {third, third});
+      const std::string root =
+          graph_.node("Sqrt", "bent.root", {with("Add", "bent.sum", square, 1)});
+      keep(graph_.node("Div", "bent", {z, root}), soft_clipped_.indices);
+    }
+    if (!missing_.indices.empty()) {
+      keep(graph_.node("Not", "gaps", {gather_columns("gaps.known", known, missing_.sources)}),
+           missing_.indices);
+    }
+    if (!bins_.indices.empty()) {
+      keep(with("Sub", "bins", clipped(scaled("bins", filled, bins_), 0, 1), 0.5), bins_.indices);
+    }
+    if (!periodic_.indices.empty()) {
+      // The triangle wave is written as 1 - 4 |p - round(p)| to avoid Floor on doubles.
+      const std::string p = scaled("turns", filled, periodic_);
+      const std::string rest =
+          graph_.node("Sub", "turns.rest", {p, graph_.node("Round", "turns.whole", {p})});
+      const std::string distance = graph_.node("Abs", "turns.distance", {rest});
+      keep(with("Add", "turns", with("Mul", "turns.fall", distance, -4), 1), periodic_.indices);
+    }
+  }
+
+  void add_category(const table::EncodedColumn& column,
+                    const std::string& categories,
+                    std::size_t position) {
+    const std::vector<std::string>& values = std::get<table::CategoricalInput>(column.input).values;
+    std::vector<std::size_t> indices(column.features());
+    std::iota(indices.begin(), indices.end(), position);
+    if (indices.empty()) {
+      return;
+    }
+    if (values.empty()) {
+      keep(graph_.look_up(categories, {""}, {1}, 1), indices);  // Every category maps to "other".
+    } else if (indices.size() < values.size()) {
+      keep(graph_.look_up(categories, values, {-1, 1}, 0), indices);
+    } else {
+      std::vector<float> codes(indices.size());
+      std::iota(codes.begin(), codes.end(), 0.0F);
+      const std::string all =
+          graph_.tensor(categories + ".codes", {std::ssize(codes)}, ml::bytes_from<float>(codes));
+      codes.resize(values.size());
+      const std::string code =
+          graph_.look_up(categories, values, codes, static_cast<float>(values.size()));
+      keep(graph_.node("Equal", categories + ".one_hot", {code, all}), indices);
+    }
+  }
+
+  std::string joined() {
+    const std::string all = graph_.node("Concat", "encoded", parts_, {{"axis", 1}});
+    return std::is_sorted(order_.begin(), order_.end()) ? all
+                                                        : gather_columns("ordered", all, order_);
+  }
+
+ private:
+  std::string gather_columns(const std::string& name,
+                             const std::string& matrix,
+                             const std::vector<std::int64_t>& columns) {
+    return graph_.node(
+        "Gather", name, {matrix, graph_.list(name + ".columns", columns)}, {{"axis", 1}});
+  }
+
+  std::string scaled(const std::string& name,
+                     const std::string& numbers,
+                     const FeatureGroup& group) {
+    const std::string x = gather_columns(name + ".numbers", numbers, group.sources);
+    const std::string centered =
+        graph_.node("Sub", name + ".centered", {x, graph_.list(name + ".offsets", group.offsets)});
+    return graph_.node(
+        "Div", name + ".scaled", {centered, graph_.list(name + ".units", group.units)});
+  }
+
+  std::string with(const char* type,
+                   const std::string& name,
+                   const std::string& x,
+                   double operand) {
+    return graph_.node(type, name, {x, graph_.scalar(name + ".operand", operand)});
+  }
+
+  std::string clipped(const std::string& x, double low, double high) {
+    return graph_.node("Clip",
+                       x + ".clipped",
+                       {x, graph_.scalar(x + ".low", low), graph_.scalar(x + ".high", high)});
+  }
+
+  void keep(const std::string& part, const std::vector<std::size_t>& indices) {
+    parts_.push_back(graph_.node("Cast", part + ".float", {part}, {{"to", TensorProto::FLOAT}}));
+    for (const std::size_t position : indices) {
+      order_[position] = kept_++;
+    }
+  }
+
+  OnnxGraph& graph_;
+  std::vector<double> medians_;
+  FeatureGroup linear_, soft_clipped_, missing_, bins_, periodic_;
+  std::vector<std::string> parts_;
+  std::vector<std::int64_t> order_;  ///< Column index of each feature in the concatenated parts.
+  std::int64_t kept_ = 0;
+};
+
+std::string as_doubles(OnnxGraph& graph, const std::string& numbers) {
+  return graph.node("Cast", numbers + ".double", {numbers}, {{"to", TensorProto::DOUBLE}});
+}
+
+bool is_plain_numeric(const table::EncodedColumn& column) {
+  const auto* const number = std::get_if<table::NumericInput>(&column.input);
+  return number != nullptr && number->date_format.empty();
+}
+
+}  // namespace
+
+std::vector<GraphInput> graph_inputs(const table::Encoder& encoder) {
+  const std::vector<table::EncodedColumn>& columns = encoder.columns();
+  if (std::all_of(columns.begin(), columns.end(), is_plain_numeric)) {
+    const bool is_double = std::any_of(columns.begin(), columns.end(), [](const auto& one) {
+      return element_of(one) == Element::kDouble;
+    });
+    return {{kFeatures, is_double ? Element::kDouble : Element::kFloat, columns.size()}};
+  }
+  std::vector<GraphInput> inputs;
+  inputs.reserve(columns.size());
+  for (const table::EncodedColumn& column : columns) {
+    inputs.push_back({input_name(column.name, columns), element_of(column)});
+  }
+  return inputs;
+}
+
+std::string add_encoder(OnnxGraph& graph, const table::Encoder& encoder) {
+  const std::vector<table::EncodedColumn>& columns = encoder.columns();
+  const bool is_matrix = std::all_of(columns.begin(), columns.end(), is_plain_numeric);
+  std::vector<std::string> inputs;
+  std::vector<std::string> numbers;
+  for (const GraphInput& input : graph_inputs(encoder)) {
+    inputs.push_back(graph.input(input.name, type_of(input.element), input.columns));
+  }
+  if (is_matrix) {
+    numbers.push_back(as_doubles(graph, inputs.front()));
+  }
+  FeatureNodes features(graph, encoder.features());
+  std::size_t position = 0;
+  for (std::size_t n = 0; n < columns.size(); ++n) {
+    if (const auto* const number = std::get_if<table::NumericInput>(&columns[n].input)) {
+      features.plan_number(*number, position);
+      if (!is_matrix) {
+        numbers.push_back(as_doubles(graph, inputs[n]));
+      }
+    } else {
+      features.add_category(columns[n], inputs[n], position);
+    }
+    position += columns[n].features();
+  }
+  if (!numbers.empty()) {
+    features.add_numbers(graph.node("Concat", "numbers", numbers, {{"axis", 1}}));
+  }
+  return features.joined();
+}
+
+}  // namespace gradmill::exchange

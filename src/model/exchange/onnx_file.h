@@ -1,0 +1,45 @@
+// ONNX export: opset 13, IR version 7, and ai.onnx.ml 2 for categorical columns.
+//
+// The graph contains the encoder, the standardization, and the average of the ensemble members. Its
+// output is "probabilities" (classification) or "amounts" (regression), float [N, outputs]. A
+// classifier with an encoder also outputs "label", string [N]. Metadata becomes metadata_props.
+//
+// A purely numeric model has one input, "features" [N, used columns]. A model with categories or
+// dates has one [N, 1] input per column, named after the column; an underscore is appended if that
+// name belongs to an output. Categories are strings and dates are Unix times in seconds. NaN and ""
+// denote missing values.
+//
+// Numeric inputs are float, except that an input is double if any of its columns:
+// - holds dates;
+// - has a mean or bin edge whose magnitude exceeds 2^24, or 1000 standard deviations or bin widths;
+// - has a scale outside [1e-30, 1e30]; or
+// - is unscaled but has an offset.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "model/formats/model_file.h"
+#include "table/encoder.h"
+
+namespace gradmill::exchange {
+
+/// Serialises `model` as an ONNX file, deterministically.
+///
+/// Weights and standardization are rounded to float. Throws Error(kInvalidInput) if a value is out
+/// of float range, the activation is unspecified, the encoder does not match the first layer, or
+/// the metadata is not UTF-8.
+[[nodiscard]] std::string encode_onnx(const formats::ModelFile& model);
+
+/// Describes one input tensor of an exported graph, with shape [N, columns].
+struct GraphInput {
+  enum class Element { kFloat, kDouble, kText };
+  std::string name;
+  Element element = Element::kFloat;
+  std::size_t columns = 1;
+};
+
+/// Returns the graph's inputs: one matrix if all columns are numeric, otherwise one per column.
+[[nodiscard]] std::vector<GraphInput> graph_inputs(const table::Encoder& encoder);
+
+}  // namespace gradmill::exchange

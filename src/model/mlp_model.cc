@@ -1,0 +1,168 @@
+// In-process inference with an MLP or an ensemble of MLPs.
+#include <algorithm>
+#include <chrono>
+#include <cstring>
+#include <list>
+#include <mutex>
+#include <utility>
+#include <vector>
+
+#include <fmt/core.h>
+
+#include "base/error.h"
+#include "ml/predictor.h"
+#include "model/tabular_model.h"
+
+namespace gradmill::model {
+namespace {
+
+/// Keeps the most recently used predictors for reuse. A predictor's buffers can be many times the
+/// size of its network, so all models of the process share one bound. Thread-safe.
+class PredictorPool {
+ public:
+  using Network = std::shared_ptr<const ml::PreparedNetwork>;
+
+  /// Models share ownership of the pool, so that a model may outlive static destruction.
+  [[nodiscard]] static std::shared_ptr<PredictorPool> shared() {
+    static const auto pool = std::make_shared<PredictorPool>();
+    return pool;
+  }
+
+  [[nodiscard]] std::unique_ptr<ml::Predictor> acquire(const Network& network) {
+    std::unique_lock lock(mutex_);
+    const auto found = std::ranges::find(idle_, network.get(), &Entry::network);
+    if (found == idle_.end()) {
+      lock.unlock();
+      return std::make_unique<ml::Predictor>(network);
+    }
+    std::unique_ptr<ml::Predictor> predictor = std::move(found->predictor);
+    idle_.erase(found);
+    return predictor;
+  }
+
+  void release(const Network& network, std::unique_ptr<ml::Predictor> predictor) {
+    constexpr std::size_t kIdleMax = 32;
+    const std::lock_guard lock(mutex_);
+    idle_.push_front({network.get(), std::move(predictor)});
+    if (idle_.size() > kIdleMax) {
+      idle_.pop_back();
+    }
+  }
+
+  void evict(const Network& network) {
+    const std::lock_guard lock(mutex_);
+    idle_.remove_if([&](const Entry& entry) { return entry.network == network.get(); });
+  }
+
+ private:
+  struct Entry {
+    const ml::PreparedNetwork* network = nullptr;
+    std::unique_ptr<ml::Predictor> predictor;
+  };
+
+  std::mutex mutex_;
+  std::list<Entry> idle_;
+};
+
+Predictions run_network(ml::Predictor& predictor,
+                        const RawRows& rows,
+                        const PredictionLayout& layout) {
+  Predictions result;
+  result.classes.resize(rows.rows * layout.class_bytes());
+  result.values.resize(rows.rows * layout.value_bytes());
+  auto* const classes = reinterpret_cast<std::uint16_t*>(result.classes.data());
+  auto* const probabilities = reinterpret_cast<float*>(result.values.data());
+  const auto start = std::chrono::steady_clock::now();
+  if (layout.amounts > 0) {
+    predictor.predict_outputs(view_of(rows), reinterpret_cast<double*>(result.values.data()));
+  } else if (layout.probabilities == 0) {
+    predictor.predict(view_of(rows), classes, probabilities);
+  } else {
+    std::vector<double> all(std::size_t{rows.rows} * layout.probabilities);
+    predictor.predict_outputs(view_of(rows), all.data());
+    std::copy(all.begin(), all.end(), probabilities);
+    for (std::size_t row = 0; row < rows.rows; ++row) {
+      const double* const first = &all[row * layout.probabilities];
+      classes[row] =
+          static_cast<std::uint16_t>(std::max_element(first, first + layout.probabilities) - first);
+    }
+  }
+  result.compute_ns = std::chrono::nanoseconds(std::chrono::steady_clock::now() - start).count();
+  return result;
+}
+
+/// Overwrites each row's top class and its probability in `all` with those from `top_class`.
+void copy_top_class(const Predictions& top_class,
+                    const PredictionLayout& layout,
+                    Predictions& all) {
+  const PredictionsView predicted = top_class.view({});
+  for (std::size_t row = 0; row < predicted.rows(); ++row) {
+    const std::optional<RowPrediction> top = predicted.at(row);
+    if (top && all.view(layout).at(row)) {
+      std::memcpy(&all.classes[row * layout.class_bytes()], &top->index, sizeof top->index);
+      std::memcpy(&all.values[row * layout.value_bytes() + top->index * sizeof(float)],
+                  &top->probability,
+                  sizeof top->probability);
+    }
+  }
+}
+
+class MlpModel final : public TabularModel {
+ public:
+  MlpModel(Signature signature, ml::Network network, Probabilities probabilities)
+      : signature_(std::move(signature)), served_layout_(layout_of(network)) {
+    network.returns_all_probabilities |= probabilities == Probabilities::kAll;
+    layout_ = layout_of(network);
+    network_ = std::make_shared<const ml::PreparedNetwork>(std::move(network));
+  }
+  MlpModel(const MlpModel&) = delete;
+  MlpModel& operator=(const MlpModel&) = delete;
+  ~MlpModel() override { pool_->evict(network_); }
+
+  [[nodiscard]] const Signature& signature() const override { return signature_; }
+  [[nodiscard]] PredictionLayout layout() const override { return layout_; }
+  [[nodiscard]] std::uint64_t bytes() const override { return network_->bytes(); }
+
+ private:
+  [[nodiscard]] std::size_t chunk_rows(const Batch& batch) const override {
+    return std::holds_alternative<RawRows>(batch) ? 4096 : 1024;
+  }
+
+  [[nodiscard]] Predictions predict_features(const RawRows& rows) const override {
+    if (const std::uint32_t features = network_->topology().features(); rows.features != features) {
+      throw invalid_input(
+          fmt::format("the rows have {} features, the model has {}", rows.features, features));
+    }
+    std::unique_ptr<ml::Predictor> predictor = pool_->acquire(network_);
+    Predictions predictions = run_network(*predictor, rows, layout_);
+    if (layout_ != served_layout_) {
+      // Nodes use a faster top-class kernel that rounds differently, and the results must agree.
+      copy_top_class(run_network(*predictor, rows, served_layout_), layout_, predictions);
+    }
+    pool_->release(network_, std::move(predictor));
+    return predictions;
+  }
+
+  Signature signature_;
+  PredictionLayout served_layout_;
+  PredictionLayout layout_;
+  PredictorPool::Network network_;
+  std::shared_ptr<PredictorPool> pool_ = PredictorPool::shared();
+};
+
+}  // namespace
+
+std::shared_ptr<const Model> load_model(formats::ModelFile file,
+                                        const std::string& name,
+                                        Probabilities probabilities) {
+  Signature signature = Signature::of(file, name);
+  return std::make_shared<const MlpModel>(
+      std::move(signature), formats::network_of(std::move(file)), probabilities);
+}
+
+std::shared_ptr<const Model> load_served_model(std::string_view file) {
+  return load_model(
+      formats::decode_model(file, "the model"), "the model", Probabilities::kAsServed);
+}
+
+}  // namespace gradmill::model

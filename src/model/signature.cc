@@ -1,0 +1,490 @@
+#include "model/signature.h"
+
+#include <algorithm>
+#include <map>
+#include <numeric>
+#include <set>
+#include <string_view>
+#include <unordered_map>
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "base/error.h"
+#include "base/formats/text.h"
+#include "base/number_text.h"
+#include "base/secret_hash.h"
+#include "model/formats/model_tensors.h"
+#include "table/cell_text.h"
+#include "table/date_text.h"
+
+namespace gradmill::model {
+namespace {
+
+/// Looks up the target columns by name. Throws Error(kInvalidInput) if one is absent.
+std::vector<const table::Column*> targets_in(const table::Table& table,
+                                             const std::vector<std::string>& names) {
+  std::map<std::string_view, const table::Column*> by_name;
+  for (const table::Column& column : table.columns) {
+    by_name.emplace(column.name, &column);
+  }
+  std::vector<const table::Column*> targets;
+  for (const std::string& name : names) {
+    const auto found = by_name.find(name);
+    if (found == by_name.end()) {
+      throw invalid_input("the table has no column " + formats::in_quotes(name) +
+                          ", which is the model's label column");
+    }
+    targets.push_back(found->second);
+  }
+  return targets;
+}
+
+/// Normalises a label as the table parser does, so that "01" and "1.0" both become "1".
+std::string normalized_label(const std::string& label) {
+  table::Column column;
+  return column.format_cell(table::parse_cell(label, '.', column.texts));
+}
+
+/// Returns a warning if at least 10% of the values are categories, or missing values, that did not
+/// occur in training. Otherwise returns an empty string.
+std::string unseen_values_warning(const table::Column& column, const table::EncodedColumn& known) {
+  const auto* const categorical = std::get_if<table::CategoricalInput>(&known.input);
+  if (categorical == nullptr && std::get<table::NumericInput>(known.input).has_missing_indicator) {
+    return "";
+  }
+  const auto is_new = [&](table::Cell cell) {
+    return categorical == nullptr || cell.is_missing()
+               ? cell.is_missing() && (categorical == nullptr || !categorical->has_others)
+               : !std::binary_search(categorical->values.begin(),
+                                     categorical->values.end(),
+                                     column.format_cell(cell));
+  };
+  const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_new);
+  const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_new));
+  // Unseen categories are expected in a column that had rare categories in training.
+  const std::size_t tenths = categorical != nullptr && categorical->has_others ? 8 : 1;
+  if (count == 0 || 10 * count < tenths * column.cells.size()) {
+    return "";
+  }
+  return fmt::format(
+      "column {}: {} of {} values were not seen in training, e.g. {}, so the model cannot use "
+      "them{}",
+      formats::in_quotes(column.name),
+      count,
+      column.cells.size(),
+      (*first).is_missing() ? "a missing value" : formats::in_quotes(column.format_cell(*first)),
+      categorical == nullptr || categorical->values.empty()
+          ? ""
+          : "; known categories include " + formats::in_quotes(categorical->values.front()));
+}
+
+/// Returns a warning if at least 90% of the values are far outside the training range, or "".
+std::string range_shift_warning(const table::Column& column, const table::EncodedColumn& known) {
+  constexpr std::size_t kMinRows = 10;
+  const auto* const input = std::get_if<table::NumericInput>(&known.input);
+  if (input == nullptr || input->edges.empty() || !input->date_format.empty()) {
+    return "";
+  }
+  const double least = input->edges.front();
+  const double span = input->edges.back() - least;
+  const auto is_beyond = [&](table::Cell cell) {
+    const double x = cell.is_number() ? cell.number() : least;
+    return x < least - span || x > least + 2 * span || (x > 0 && 10 * x < least);
+  };
+  const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_beyond);
+  const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_beyond));
+  if (count < kMinRows || 10 * count < 9 * column.cells.size()) {
+    return "";
+  }
+  return fmt::format(
+      "column {}: {} of {} values, e.g. {}, are far outside the training range of {} to {}; check "
+      "the unit and the decimal separator",
+      formats::in_quotes(column.name),
+      count,
+      column.cells.size(),
+      column.format_cell(*first),
+      number_text(input->edges.front()),
+      number_text(input->edges.back()));
+}
+
+/// Returns the values of the labels that parse as numbers.
+std::set<double> numeric_labels(const std::vector<std::string>& labels) {
+  std::set<double> numbers;
+  table::TextPool texts;
+  for (const std::string& label : labels) {
+    if (const table::Cell cell = table::parse_cell(label, '.', texts); cell.is_number()) {
+      numbers.insert(cell.number());
+    }
+  }
+  return numbers;
+}
+
+/// Returns a warning if a feature column matched by position seems to hold class labels, or "".
+std::string misplaced_label_warning(const table::Column& column,
+                                    const table::EncodedColumn& known,
+                                    const std::set<double>& labels) {
+  constexpr std::size_t kMinRows = 20;
+  const auto* const input = std::get_if<table::NumericInput>(&known.input);
+  if (input == nullptr || !input->median || labels.contains(*input->median) ||
+      column.cells.size() < kMinRows) {
+    return "";
+  }
+  const auto is_label = [&](table::Cell cell) {
+    return cell.is_number() && labels.contains(cell.number());
+  };
+  const auto is_as_first = [&](table::Cell cell) { return cell == column.cells[0]; };
+  const auto edges_of_labels = static_cast<std::size_t>(
+      std::ranges::count_if(input->edges, [&](double edge) { return labels.contains(edge); }));
+  if (2 * edges_of_labels >= input->edges.size() ||
+      !std::all_of(column.cells.begin(), column.cells.end(), is_label) ||
+      std::all_of(column.cells.begin(), column.cells.end(), is_as_first)) {
+    return "";
+  }
+  return "column " + formats::in_quotes(column.name) +
+         " contains only class labels, but its training median was " + number_text(*input->median) +
+         "; columns are matched by position, so check their number and order";
+}
+
+/// Returns the most specific warning about how a column differs from the training data, or "".
+/// `labels` are the numeric class labels used to recognise a misplaced label column.
+std::string column_drift_warning(const table::Column& column,
+                                 const table::EncodedColumn& known,
+                                 const std::set<double>& labels) {
+  std::string line = misplaced_label_warning(column, known, labels);
+  line = line.empty() ? range_shift_warning(column, known) : line;
+  return line.empty() ? unseen_values_warning(column, known) : line;
+}
+
+/// Returns whether there are invalid cells, but at most 25%. More suggest a wrong column.
+bool has_few_invalid_cells(std::size_t invalid, const table::Column& column) {
+  return invalid > 0 && 4 * invalid <= column.cells.size();
+}
+
+/// Replaces a few unusable cells with zero and adds their rows to `rows`. A cell is unusable if it
+/// is too large, or is not a number and cannot be imputed. Returns a warning, or "" if unchanged.
+std::string zero_unusable_cells(table::Column& column,
+                                const table::EncodedColumn& known,
+                                std::set<std::uint32_t>& rows) {
+  const auto* const number = std::get_if<table::NumericInput>(&known.input);
+  if (number == nullptr || !number->date_format.empty()) {
+    return "";
+  }
+  const auto is_unusable = [&](table::Cell cell) {
+    return cell.is_number() ? !number->can_encode(cell.number()) : !number->median;
+  };
+  const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_unusable);
+  const auto count =
+      static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_unusable));
+  if (!has_few_invalid_cells(count, column)) {
+    return "";
+  }
+  std::string line = fmt::format(
+      "column {}: {} of {} values are missing, non-numeric or too large, e.g. in row {}",
+      formats::in_quotes(column.name),
+      count,
+      column.cells.size(),
+      first.row() + 1);
+  std::vector<table::Cell> cells(column.cells.begin(), column.cells.end());
+  for (std::uint32_t row = 0; row < cells.size(); ++row) {
+    if (is_unusable(cells[row])) {
+      cells[row] = table::Cell::of_number(0);
+      rows.insert(row);
+    }
+  }
+  column.cells = table::Cells(cells);
+  return line;
+}
+
+/// Treats a few unparsable or oversized values in a numeric or date column as missing, so that they
+/// do not fail the whole table. Returns a warning, or "" if there are none or too many to replace.
+std::string mark_invalid_cells_missing(table::Column& column, const table::EncodedColumn& known) {
+  const auto* const number = std::get_if<table::NumericInput>(&known.input);
+  if (number == nullptr || !number->median) {
+    return "";
+  }
+  const auto is_invalid = [&](table::Cell cell) {
+    if (!cell.is_text()) {
+      return cell.is_number() && !number->can_encode(cell.number());
+    }
+    const std::string_view text = column.texts.prefix(cell.text());
+    return !number->treats_as_missing(text) &&
+           (number->date_format.empty() || !table::parse_date_seconds(text, number->date_format));
+  };
+  const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_invalid);
+  const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_invalid));
+  if (!has_few_invalid_cells(count, column)) {
+    return "";
+  }
+  std::string line = fmt::format(
+      "column {}: {} of {} values are not valid {}, e.g. {} in row {}; they are treated as missing",
+      formats::in_quotes(column.name),
+      count,
+      column.cells.size(),
+      number->date_format.empty() ? "numbers" : "dates",
+      formats::in_quotes(column.format_cell(*first)),
+      first.row() + 1);
+  std::vector<table::Cell> cells(column.cells.begin(), column.cells.end());
+  std::replace_if(cells.begin(), cells.end(), is_invalid, table::Cell());
+  column.cells = table::Cells(cells);
+  return line;
+}
+
+/// Converts numbers in a date column to text, so that they are handled as invalid dates. Otherwise
+/// 20240517, or the spreadsheet serial date 45429, would be interpreted as a Unix timestamp.
+void convert_numeric_dates_to_text(table::Column& column, const table::EncodedColumn& known) {
+  const auto* const input = std::get_if<table::NumericInput>(&known.input);
+  if (input == nullptr || input->date_format.empty()) {
+    return;
+  }
+  std::vector<table::Cell> cells(column.cells.begin(), column.cells.end());
+  for (table::Cell& cell : cells) {
+    cell = cell.is_number() ? table::Cell::of_text(column.texts.intern(column.format_cell(cell)))
+                            : cell;
+  }
+  column.cells = table::Cells(cells);
+}
+
+std::vector<std::uint16_t> classes_of(const table::Column& column,
+                                      std::span<const std::uint32_t> rows,
+                                      const std::vector<std::string>& labels) {
+  std::unordered_map<std::string, std::uint16_t, SecretHash> class_indices;
+  for (std::size_t n = 0; n < labels.size(); ++n) {
+    class_indices[labels[n]] = static_cast<std::uint16_t>(n);
+    // An imported model may have labels that are not normalised, such as "01".
+    class_indices.emplace(normalized_label(labels[n]), static_cast<std::uint16_t>(n));
+  }
+  std::vector<std::uint16_t> classes;
+  classes.reserve(rows.size());
+  std::optional<table::Cell> last;  // Saves lookups, since rows are usually sorted by label.
+  for (const std::uint32_t row : rows) {
+    const table::Cell cell = column.cells[row];
+    if (std::exchange(last, cell) == cell) {
+      classes.push_back(classes.back());
+      continue;
+    }
+    const auto found = class_indices.find(column.format_cell(cell));
+    if (found == class_indices.end() && labels.size() >= ml::kUnitsMax) {
+      throw invalid_input(fmt::format("row {} has a label that the model does not know", row + 1));
+    }
+    classes.push_back(found == class_indices.end() ? static_cast<std::uint16_t>(labels.size())
+                                                   : found->second);
+  }
+  return classes;
+}
+
+}  // namespace
+
+Rows rows_from(std::size_t first, std::size_t count) {
+  Rows rows(count);
+  std::iota(rows.begin(), rows.end(), static_cast<std::uint32_t>(first));
+  return rows;
+}
+
+Signature Signature::plain(const ServedModel& model) {
+  return {table::Encoder::plain(model.features, std::max(1U, model.layout.amounts)), model.labels};
+}
+
+Signature Signature::of(const formats::ModelFile& model, const std::string& name) try {
+  Signature signature;
+  signature.labels = formats::labels_of(model);
+  const std::size_t targets = signature.labels.empty() ? model.topology.outputs() : 1;
+  signature.encoder = model.metadata.contains("encoder")
+                          ? table::Encoder::from_text(model.metadata_value("encoder"))
+                          : table::Encoder::plain(model.topology.features(), targets);
+  if (signature.encoder.features() != model.topology.features() ||
+      signature.encoder.header().targets.size() != targets) {
+    throw invalid_input("its encoder does not match its tensor shapes");
+  }
+  return signature;
+} catch (const Error& error) {
+  throw formats::not_a_model(name, error.what());
+}
+
+void Signature::prepare_table(table::Table& table, const std::string& name, Rows* incomplete) const
+    try {
+  constexpr std::size_t kFeaturesPerChunk = 1U << 18U;
+  constexpr std::size_t kNotesMax = 5;
+  if (table.has_header && !encoder.header().has_header) {
+    table.notes.push_back(
+        name + ": the first row is treated as a header; this model matches columns by position");
+  }
+  encoder.name_columns(table);
+  std::map<std::string_view, table::Column*> by_name;
+  for (table::Column& column : table.columns) {
+    by_name.emplace(column.name, &column);
+  }
+  const bool is_by_name = table.has_header && encoder.header().has_header;
+  const std::set<double> misplaced = is_by_name ? std::set<double>() : numeric_labels(labels);
+  std::set<std::uint32_t> filled;
+  for (const table::EncodedColumn& known : encoder.columns()) {
+    const auto column = by_name.find(known.name);
+    if (column == by_name.end()) {
+      continue;
+    }
+    if (!table.has_dates_as_seconds) {
+      convert_numeric_dates_to_text(*column->second, known);
+    }
+    const std::string unusable =
+        incomplete == nullptr ? "" : zero_unusable_cells(*column->second, known, filled);
+    std::string line = mark_invalid_cells_missing(*column->second, known);
+    if (line.empty() && table.notes.size() < kNotesMax) {
+      line = unusable.empty() ? column_drift_warning(*column->second, known, misplaced) : unusable;
+    }
+    if (!line.empty()) {
+      table.notes.push_back(std::move(line));
+    }
+  }
+  if (incomplete != nullptr) {
+    incomplete->assign(filled.begin(), filled.end());
+  }
+  // Encode everything once so that invalid cells fail before anything is sent or printed. The loop
+  // also runs for a table without rows, in order to report missing columns.
+  const std::size_t chunk_rows = 64 + kFeaturesPerChunk / encoder.features();
+  for (std::size_t first = 0; first == 0 || first < table.rows(); first += chunk_rows) {
+    static_cast<void>(
+        encoder.encode(table, rows_from(first, std::min(chunk_rows, table.rows() - first))));
+  }
+} catch (const Error& error) {
+  throw invalid_input(name + ": " + error.what());
+}
+
+void Signature::check_encoded_size(std::size_t rows, std::uint64_t bytes_max) const {
+  if (const std::uint64_t bytes = rows * encoder.features() * sizeof(float); bytes > bytes_max) {
+    throw invalid_input(
+        fmt::format("the encoded table needs {} bytes, but the coordinator's limit is {}; submit "
+                    "the job with the gradmill command instead",
+                    bytes,
+                    bytes_max));
+  }
+}
+
+Rows Signature::labelled_rows(const table::Table& table) const {
+  Rows rows = rows_from(0, table.rows());
+  for (const table::Column* const column : targets_in(table, encoder.header().targets)) {
+    std::erase_if(rows, [&](std::uint32_t row) {
+      return labels.empty() ? !column->cells[row].is_number() : column->cells[row].is_missing();
+    });
+  }
+  return rows;
+}
+
+ml::Shard Signature::features(const table::Table& table,
+                              std::span<const std::uint32_t> rows) const {
+  ml::Shard shard;
+  shard.rows = static_cast<std::uint32_t>(rows.size());
+  shard.features = static_cast<std::uint32_t>(encoder.features());
+  std::vector<float> values = encoder.encode(table, rows);
+  const auto is_byte = [](float one) {
+    return one >= 0 && one <= 255 && one == static_cast<float>(static_cast<int>(one));
+  };
+  if (std::all_of(values.begin(), values.end(), is_byte)) {
+    shard.values = std::vector<std::uint8_t>(values.begin(), values.end());
+  } else {
+    shard.values = std::move(values);
+  }
+  return shard;
+}
+
+ml::Shard Signature::ground_truth(const table::Table& table,
+                                  std::span<const std::uint32_t> rows) const {
+  const std::vector<const table::Column*> targets = targets_in(table, encoder.header().targets);
+  ml::Shard shard;
+  shard.rows = static_cast<std::uint32_t>(rows.size());
+  if (!labels.empty()) {
+    shard.labels = classes_of(*targets.front(), rows, labels);
+    shard.classes =
+        rows.empty() ? 0 : *std::max_element(shard.labels.begin(), shard.labels.end()) + 1U;
+    return shard;
+  }
+  shard.target_count = static_cast<std::uint32_t>(targets.size());
+  shard.targets.resize(rows.size() * targets.size());
+  for (std::size_t k = 0; k < targets.size(); ++k) {
+    const table::Column& column = *targets[k];
+    for (std::size_t n = 0; n < rows.size(); ++n) {
+      const table::Cell cell = column.cells[rows[n]];
+      if (!cell.is_number()) {
+        throw invalid_input(fmt::format("row {}: the target {} is not a number",
+                                        rows[n] + 1,
+                                        formats::in_quotes(column.format_cell(cell))));
+      }
+      shard.targets[n * targets.size() + k] = cell.number();
+    }
+  }
+  return shard;
+}
+
+ml::Shard Signature::shard(const table::Table& table, std::span<const std::uint32_t> rows) const {
+  ml::Shard both = ground_truth(table, rows);
+  both.features = static_cast<std::uint32_t>(encoder.features());
+  both.values = features(table, rows).values;
+  return both;
+}
+
+table::Table Signature::decode_shards(std::span<const ml::Shard> shards) const {
+  std::vector<float> all;
+  for (const ml::Shard& one : shards) {
+    std::visit([&](const auto& values) { all.insert(all.end(), values.begin(), values.end()); },
+               one.values);
+  }
+  table::Table table = encoder.decode(all);
+  const std::vector<std::string>& targets = encoder.header().targets;
+  for (std::size_t k = 0; k < targets.size(); ++k) {
+    table::Column& column = table.columns.emplace_back();
+    column.name = targets[k];
+    for (const ml::Shard& one : shards) {
+      for (const std::uint16_t label : one.labels) {
+        column.cells.push_back(
+            table::Cell::of_text(column.texts.intern(label < labels.size() ? labels[label] : "")));
+      }
+      for (std::size_t n = k; n < one.targets.size(); n += targets.size()) {
+        column.cells.push_back(table::Cell::of_number(one.targets[n]));
+      }
+    }
+  }
+  return table;
+}
+
+std::string Signature::unknown_labels(const table::Table& table,
+                                      std::span<const std::uint32_t> rows) const {
+  const std::vector<std::uint16_t> classes = ground_truth(table, rows).labels;
+  const auto first = std::find(classes.begin(), classes.end(), labels.size());
+  if (first == classes.end()) {
+    return "";
+  }
+  const std::uint32_t row = rows[static_cast<std::size_t>(first - classes.begin())];
+  const table::Column& column = *targets_in(table, encoder.header().targets).front();
+  return fmt::format("{} of {}, e.g. row {} with {}; they count as errors",
+                     std::count(first, classes.end(), labels.size()),
+                     rows.size(),
+                     row + 1,
+                     formats::in_quotes(column.format_cell(column.cells[row])));
+}
+
+std::size_t find_class_index(const std::vector<std::string>& labels,
+                             const std::string& label,
+                             const std::string& option) {
+  for (const std::string& spelling : {label, normalized_label(label)}) {
+    if (const auto found = std::find(labels.begin(), labels.end(), spelling);
+        found != labels.end()) {
+      return static_cast<std::size_t>(found - labels.begin());
+    }
+  }
+  throw invalid_input(option + ": unknown label " + formats::in_quotes(label) +
+                      "; labels range from " + formats::in_quotes(labels.front()) + " to " +
+                      formats::in_quotes(labels.back()));
+}
+
+RawRows raw_rows(const ml::Shard& shard) {
+  return std::visit(
+      [&](const auto& values) {
+        return RawRows{.elements = sizeof values[0] == 1 ? ElementType::kByte : ElementType::kFloat,
+                       .rows = shard.rows,
+                       .features = shard.features,
+                       .values = {reinterpret_cast<const char*>(values.data()),
+                                  values.size() * sizeof values[0]}};
+      },
+      shard.values);
+}
+
+}  // namespace gradmill::model

@@ -1,0 +1,84 @@
+// Converts tables to model inputs and targets. Training and prediction share this code.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "ml/shard.h"
+#include "model/formats/model_file.h"
+#include "protocol/prediction.h"
+#include "table/encoder.h"
+
+namespace gradmill::model {
+
+/// A list of zero-based row indices into a table.
+using Rows = std::vector<std::uint32_t>;
+
+/// Returns `count` consecutive row indices, starting at `first`.
+[[nodiscard]] Rows rows_from(std::size_t first, std::size_t count);
+
+/// The inputs and outputs of a model: its feature encoder and its class labels.
+///
+/// Methods throw Error(kInvalidInput), naming the column or cell, if a table is incompatible.
+struct Signature {
+  table::Encoder encoder;
+  std::vector<std::string> labels;  ///< Class labels by class index; empty for regression.
+
+  /// Returns the input and output description of a model that takes raw numeric features without an
+  /// encoder.
+  [[nodiscard]] static Signature plain(const ServedModel& model);
+  /// Reads the feature encoder and class labels from a model's metadata. `name` identifies the
+  /// model in error messages.
+  [[nodiscard]] static Signature of(const formats::ModelFile& model, const std::string& name);
+
+  /// Validates `table` as model input and renames its columns to the names used in training.
+  ///
+  /// Occasional invalid numbers become missing values. Warnings about these, and about data unlike
+  /// the training data, are appended to `table.notes`. `name` identifies the table in messages.
+  ///
+  /// If `incomplete` is not null, a few rows may have values that can be neither used nor imputed.
+  /// These values become zero and the sorted row indices are stored in `incomplete`; the caller
+  /// must discard the predictions for those rows.
+  void prepare_table(table::Table& table,
+                     const std::string& name,
+                     Rows* incomplete = nullptr) const;
+
+  /// Throws Error(kInvalidInput) if `rows` encoded rows would occupy more than `bytes_max` bytes.
+  void check_encoded_size(std::size_t rows, std::uint64_t bytes_max) const;
+
+  /// Returns the rows that have a class label, or a number for every regression target.
+  [[nodiscard]] Rows labelled_rows(const table::Table& table) const;
+
+  /// Encodes `rows` into a shard without targets. Features are stored as bytes if all are integers
+  /// in [0, 255], and as floats otherwise.
+  [[nodiscard]] ml::Shard features(const table::Table& table,
+                                   std::span<const std::uint32_t> rows) const;
+  /// Returns a shard with only the ground truth of `rows`: class indices or regression targets.
+  /// Unknown labels get the index labels.size().
+  [[nodiscard]] ml::Shard ground_truth(const table::Table& table,
+                                       std::span<const std::uint32_t> rows) const;
+  /// Encodes `rows` into a shard with both features and ground truth.
+  [[nodiscard]] ml::Shard shard(const table::Table& table,
+                                std::span<const std::uint32_t> rows) const;
+  /// Reconstructs a table from encoded shards. This is lossy; see Encoder::decode().
+  [[nodiscard]] table::Table decode_shards(std::span<const ml::Shard> shards) const;
+
+  /// Returns a message fragment that counts the rows with a label unknown to the model and shows
+  /// the first such row. Returns an empty string if all labels are known.
+  [[nodiscard]] std::string unknown_labels(const table::Table& table,
+                                           std::span<const std::uint32_t> rows) const;
+};
+
+/// Returns the class index of a user-supplied label; "1", "1.0" and "01" are equivalent. Throws
+/// Error(kInvalidInput), prefixed with `option`, if the label is not in `labels`.
+[[nodiscard]] std::size_t find_class_index(const std::vector<std::string>& labels,
+                                           const std::string& label,
+                                           const std::string& option);
+
+/// Returns a view of a shard's features for a prediction request. The shard must outlive the view.
+[[nodiscard]] RawRows raw_rows(const ml::Shard& shard);
+
+}  // namespace gradmill::model

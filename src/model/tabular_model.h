@@ -1,0 +1,37 @@
+// The prediction path that all models on tables share, wherever their arithmetic runs.
+#pragma once
+
+#include <cstddef>
+
+#include "model/model.h"
+
+namespace gradmill::model {
+
+/// Splits a batch into chunks, encodes each chunk, and adds the per-row errors. A subclass only
+/// maps encoded features to predictions.
+class TabularModel : public Model {
+ public:
+  [[nodiscard]] Predictions predict(const Batch& batch, const PredictOptions& options) const final;
+
+ private:
+  /// Returns the maximum number of rows of `batch` per call of predict_features(), at least 1.
+  [[nodiscard]] virtual std::size_t chunk_rows(const Batch& batch) const = 0;
+
+  /// Predicts one non-empty chunk. Throws Error(kInvalidInput) if its width is wrong. Thread-safe.
+  [[nodiscard]] virtual Predictions predict_features(const RawRows& rows) const = 0;
+
+  [[nodiscard]] Predictions predict_chunk(const RawRows& batch,
+                                          std::size_t first,
+                                          std::size_t count) const;
+  [[nodiscard]] Predictions predict_chunk(const TableRows& batch,
+                                          std::size_t first,
+                                          std::size_t count) const;
+  [[nodiscard]] Predictions predict_chunk(const RecordRows& batch,
+                                          std::size_t first,
+                                          std::size_t count) const;
+};
+
+/// Returns the number of rows in a batch.
+[[nodiscard]] std::size_t row_count(const Batch& batch);
+
+}  // namespace gradmill::model

@@ -1,0 +1,71 @@
+// Mutual TLS for incoming and outgoing connections.
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <set>
+#include <string>
+
+#include "base/descriptor.h"
+#include "base/tls_files.h"
+#include "net/rpc/openssl.h"
+#include "net/rpc/stream.h"
+
+namespace gradmill::rpc {
+
+/// How a program uses its certificate, which determines the key usages that it must permit.
+enum class TlsRole {
+  kClient,
+  /// An RPC server. Its certificate must permit both serverAuth and clientAuth, because servers
+  /// also call each other.
+  kServer,
+  /// The web UI's HTTPS server. It does not request client certificates, because web users sign in
+  /// instead.
+  kWebServer,
+};
+
+/// Creates TLS streams from this process's credentials. A peer's certificate must be signed by the
+/// CA in --tls-ca, and a server's certificate must also match its host name. Thread-safe.
+class TlsContext {
+ public:
+  /// Loads the certificate, key and CA files. Throws Error(kInvalidInput) if any is unusable.
+  TlsContext(TlsFiles files, TlsRole role);
+
+  /// Reloads the TLS credentials for new connections and logs `tls_reloaded`. Open connections are
+  /// unaffected. On failure, logs `tls_reload_failed` and keeps the previous credentials.
+  void reload();
+
+  /// Returns whether this process's certificate is valid for the DNS name `host`.
+  [[nodiscard]] bool matches_host(const std::string& host) const;
+
+  /// Wraps an accepted socket in a server-side TLS stream.
+  [[nodiscard]] std::unique_ptr<Stream> accept(Descriptor fd) const;
+  /// Wraps a connected socket in a client-side TLS stream that verifies the server's certificate
+  /// against `host`, a DNS name or IP address.
+  [[nodiscard]] std::unique_ptr<Stream> connect(Descriptor fd, const std::string& host) const;
+
+ private:
+  [[nodiscard]] openssl::Ssl make_ssl(int fd) const;
+
+  const TlsFiles files_;
+  const TlsRole role_;
+  mutable std::mutex mutex_;
+  openssl::Context context_;  // The pointer is guarded by mutex_; the SSL_CTX is immutable.
+};
+
+/// An allowlist of peer certificate names.
+struct AllowedNames {
+  std::set<std::string> names;
+  /// The command-line option that sets the allowed certificate names, for error messages.
+  std::string option;
+};
+
+/// The TLS settings of a client connection.
+struct ClientTls {
+  /// The client's credentials. If null, TLS is disabled and `names` is ignored.
+  std::shared_ptr<const TlsContext> context{};
+  /// The accepted server names. If null, any valid certificate for the host is accepted.
+  std::shared_ptr<const AllowedNames> names{};
+};
+
+}  // namespace gradmill::rpc

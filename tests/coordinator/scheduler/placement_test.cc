@@ -1,0 +1,125 @@
+// Rules 6 and 8: placement, backoff, the capacity timeout and speculation.
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "coordinator/scheduler/scheduler_fixture.h"
+
+namespace gradmill::coordinator {
+namespace {
+
+using testing::HasSubstr;
+using Placement = SchedulerFixture;
+using CapacityTimeout = SchedulerFixture;
+using Speculation = SchedulerFixture;
+
+TEST_F(Placement, RoundRobinDealsEvenlyToUnequalNodes) {
+  start(2, "round-robin");
+  nodes_[1].slowdown = 4;
+  submit("job", {.rounds = 5, .tasks = 10});
+  finish("job");
+  EXPECT_EQ(node(1).tally.tasks, 25U);
+}
+
+TEST_F(Placement, LoadBalancingAvoidsASlowNodeUntilItRecovers) {
+  start(2);
+  nodes_[1].slowdown = 20;
+  submit("job", {.rounds = kEndless, .tasks = 2, .task_time = 20ms});
+  run_for(10s);
+  EXPECT_GT(node(0).tally.tasks, 10 * node(1).tally.tasks);
+  nodes_[1].slowdown = 1;
+  run_for(10s);
+  EXPECT_GT(node(1).tally.tasks, 100U);
+}
+
+TEST_F(Placement, KeepsAHundredNodesBusy) {
+  start(100);
+  submit("job", {.rounds = 2, .tasks = 200, .task_time = 1s});
+  EXPECT_LT(finish("job"), 4010ms);
+}
+
+TEST_F(Placement, ARefusedTaskGoesToTheNextNodeAtOnce) {
+  start(3, "round-robin");
+  nodes_[0].outcome = nodes_[1].outcome = AttemptStatus::kRefused;
+  submit("job", {});
+  EXPECT_LT(finish("job"), 110ms);
+  EXPECT_EQ(job("job").tallies.at("node:2").refused, 1U);
+}
+
+TEST_F(Placement, BacksOffPerJobFromFiftyMillisecondsToOneSecond) {
+  start(1);
+  nodes_[0].outcome = AttemptStatus::kRefused;
+  submit("job", {.tasks = 1000});
+  run_for(50ms);
+  EXPECT_EQ(node(0).tally.refused, 1U);
+  EXPECT_THAT(idle_reasons("job"), testing::ElementsAre("refused"));
+  run_for(30ms);
+  EXPECT_EQ(node(0).tally.refused, 2U);
+  run_for(20s);
+  EXPECT_GE(node(0).tally.refused, 22U);
+  EXPECT_LE(node(0).tally.refused, 36U);
+}
+
+TEST_F(CapacityTimeout, FailsTheJobAndNamesEachNode) {
+  start(3);
+  nodes_[0].outcome = AttemptStatus::kRefused;
+  nodes_[1].outcome = AttemptStatus::kTooLarge;
+  kill(2);
+  submit("job", {});
+  EXPECT_NEAR(to_seconds(finish("job")), 60, 0.01);
+  EXPECT_EQ(job("job").end.reason, "no_capacity");
+  EXPECT_THAT(job("job").end.message, HasSubstr("for 60 s: node:1 refused"));
+  EXPECT_THAT(job("job").end.message,
+              HasSubstr("node:2 has too little memory: injected; node:3 connection refused"));
+}
+
+TEST_F(CapacityTimeout, IgnoresWaitingForOtherJobs) {
+  options_.capacity_timeout = 1s;
+  start(1);
+  submit("long tasks", {.task_time = 5s, .priority = {.level = 2}});
+  submit("short tasks", {.tasks = 50, .priority = {.level = 1}});
+  submit("job", {});
+  EXPECT_EQ(scheduler_->activity(job("job"), now_).notice, "");
+  finish("job");
+  EXPECT_EQ(job("job").state, JobState::kSucceeded);
+}
+
+TEST_F(CapacityTimeout, IgnoresStoreOutagesAndUploads) {
+  start(1);
+  nodes_[0].outcome = AttemptStatus::kUnavailable;
+  submit("job", {.tasks = 2, .task_time = 90s});
+  run_for(90s);
+  nodes_[0].outcome.reset();
+  nodes_[0].confirms = false;
+  finish("job");
+  EXPECT_EQ(job("job").state, JobState::kSucceeded);
+}
+
+TEST_F(Speculation, CopiesAStragglerAndMovesTheTasksBehindIt) {
+  start(3, "round-robin");
+  nodes_[0].slowdown = 100;
+  submit("job", {.tasks = 6});
+  EXPECT_NEAR(to_seconds(finish("job")), 1.2, 0.01);
+  EXPECT_EQ(logged("straggler_copied"), 1U);
+  EXPECT_EQ(logged("task_moved"), 1U);
+  EXPECT_EQ(all<CancelAttempt>().size(), 1U);
+  EXPECT_EQ(results("job"), 6);
+}
+
+TEST_F(Speculation, ACopyStartsFromTheCheckpointAtTwiceTheMedian) {
+  start(2);
+  nodes_[1].slowdown = 10;
+  submit("job", {.operation = Operation::kFit, .tasks = 2, .task_time = 10s});
+  EXPECT_NEAR(to_seconds(finish("job")), 20 + 10 - 1.6, 0.1);
+}
+
+TEST_F(Speculation, LeavesSlotsToWaitingTasks) {
+  start(2);
+  nodes_[1].slowdown = 100;
+  submit("job", {.tasks = 100});
+  run_for(3s);
+  EXPECT_EQ(logged("straggler_copied"), 0U);
+}
+
+}  // namespace
+}  // namespace gradmill::coordinator

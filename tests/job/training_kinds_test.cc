@@ -1,0 +1,245 @@
+#include <chrono>
+#include <cmath>
+#include <string>
+#include <vector>
+
+#include <gmock/gmock.h>
+
+#include "job/kind_driver.h"
+#include "ml/ensemble.h"
+#include "ml/parameter_bytes.h"
+
+namespace gradmill::job {
+namespace {
+
+using namespace std::chrono_literals;
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::Key;
+
+/// Returns the six parameters of a 2-2 network, all equal to `value`.
+std::string network_of(float value) { return ml::bytes_from<float>(std::vector(6, value)); }
+
+class TrainingKind : public KindDriver {
+ protected:
+  TrainingKind() {
+    plan.rule.topology.units = {2, 2};
+    validate = [this](std::uint32_t round, const Blob&, const std::stop_token&) {
+      return validations.contains(round) ? validations.at(round) : ValidationResult{1.0 / round};
+    };
+  }
+
+  void start(std::uint32_t rounds, const std::vector<std::uint64_t>& shard_rows) {
+    plan.rounds = rounds;
+    definition.shard_rows = shard_rows;
+    specification->shards.resize(shard_rows.size());
+    submit(make_blob(std::string(ml::weight_bytes(plan.rule), '\0')));
+  }
+
+  TrainingPlan& plan = specification->training();
+  std::map<std::uint32_t, ValidationResult> validations;
+};
+
+class Rounds : public TrainingKind {
+ protected:
+  /// Runs a job with one shard to its end, restarting after every round.
+  void run_with_restarts(std::uint32_t rounds, float delta = 1) {
+    start(rounds, {1});
+    for (std::uint32_t round = 1; !outcome; ++round) {
+      restart();
+      finish({round, 0}, network_of(delta));
+      settle();
+    }
+  }
+};
+
+TEST_F(Rounds, AveragesByRowCountAndReportsInShardOrder) {
+  start(1, {1, 3});
+  finish({1, 1}, network_of(8));
+  EXPECT_TRUE(computations.empty());
+  now += 2s;
+  finish({1, 0}, network_of(4));
+  settle();
+  EXPECT_EQ(outputs.at(kWeightsOutput), network_of(7));
+  EXPECT_EQ(reports.at(0).tasks.at(1).shard, 1U);
+  EXPECT_EQ(reports.at(0).seconds, 2);
+  restart();
+  EXPECT_TRUE(outcome.value().succeeded);
+  EXPECT_TRUE(tasks.empty());
+}
+
+TEST_F(Rounds, RestoresTheServerOptimizer) {
+  for (const auto optimizer : {ml::ServerOptimizer::kMomentum, ml::ServerOptimizer::kAdam}) {
+    plan.server = {optimizer, 1, 0.5};
+    run_with_restarts(3);
+    const std::string delta = network_of(1);
+    const std::vector<ml::WeightedDelta> deltas = {{delta, 1}};
+    std::string expected = network_of(0);
+    ml::ServerState state;
+    for (std::uint32_t round = 1; round <= 3; ++round) {
+      expected = ml::server_step(expected, deltas, plan.rule.precision, plan.server, round, state);
+    }
+    EXPECT_EQ(outputs.at(kWeightsOutput), expected);
+  }
+}
+
+TEST_F(Rounds, StopsEarlyAndKeepsTheFirstBestRound) {
+  plan.early_stop = 2;
+  validations = {{2, {0.2}}, {3, {0.2}}, {4, {.error = 0.1, .rows_left_out = 1}}};
+  run_with_restarts(9);
+  EXPECT_EQ(durable.summary.round, 4U);
+  EXPECT_EQ(outputs.at(kWeightsOutput), network_of(2));
+  EXPECT_THAT(outcome->message, HasSubstr("than in round 2 on the same number of rows"));
+}
+
+TEST_F(Rounds, SkipsValidationAsPlanned) {
+  plan.validate_every = 2;
+  run_with_restarts(3);
+  EXPECT_FALSE(reports.at(0).validation_error);
+  EXPECT_TRUE(reports.at(1).validation_error && reports.at(2).validation_error);
+}
+
+TEST_F(Rounds, ValidationLagsByAtMostTwoRounds) {
+  start(9, {1});
+  for (const std::uint32_t round : {1U, 2U}) {
+    finish({round, 0}, network_of(1));
+    compute();
+  }
+  finish({3, 0}, network_of(1));
+  EXPECT_EQ(computations.size(), 1U);  // Only the validation of round 1.
+  settle();
+  EXPECT_EQ(durable.summary.round, 3U);
+}
+
+TEST_F(Rounds, EarlyStoppingWinsOverDivergenceInALaterRound) {
+  plan.early_stop = 1;
+  validations = {{1, {0.1}}};
+  start(9, {1});
+  for (const std::uint32_t round : {1U, 2U}) {
+    finish({round, 0}, network_of(1));
+    compute();
+  }
+  diverge({3, 0});
+  settle();
+  EXPECT_TRUE(outcome.value().succeeded);
+}
+
+TEST_F(Rounds, DivergenceKeepsTheLastGoodRound) {
+  run_with_restarts(9, 3e38F);
+  EXPECT_THAT(outcome->message, HasSubstr("the weights are no longer finite after round 2"));
+  EXPECT_THAT(outcome->message, HasSubstr("the weights of round 1 are kept"));
+  validations = {{3, {NAN}}};
+  run_with_restarts(9);
+  EXPECT_EQ(outcome->reason, "diverged");
+  EXPECT_EQ(outputs.at(kWeightsOutput), network_of(2));
+}
+
+TEST_F(Rounds, WaitsForASlowStore) {
+  start(9, {1});
+  finish({1, 0}, network_of(1));
+  compute();
+  compute();
+  now += 1s;
+  finish({2, 0}, network_of(1));
+  compute();
+  EXPECT_TRUE(tasks.empty());
+  settle();
+  EXPECT_THAT(tasks, ElementsAre(Key(TaskKey{3, 0})));
+}
+
+TEST_F(Rounds, AQuorumEndsTheRoundAtItsDeadline) {
+  plan.quorum = 1;
+  plan.round_deadline = 1s;
+  start(1, {1, 1});
+  finish({1, 1}, network_of(5));
+  EXPECT_TRUE(computations.empty());
+  now = timer.value();
+  send(TimerExpired{});
+  EXPECT_TRUE(tasks.empty());
+  settle();
+  EXPECT_THAT(reports.at(0).missing, ElementsAre(0));
+  EXPECT_FALSE(durable.summary.exact);
+  EXPECT_EQ(outputs.at(kWeightsOutput), network_of(5));
+}
+
+TEST_F(Rounds, RejectsInvalidDeltas) {
+  start(1, {1});
+  const auto& verify = tasks.at({1, 0}).verify;
+  EXPECT_THAT(verify({.output = make_blob("abcd")}), HasSubstr("4 bytes; the weights have 24"));
+  EXPECT_THAT(verify({.output = make_blob(network_of(NAN))}), HasSubstr("not finite"));
+  EXPECT_THAT(verify({.output = make_blob(network_of(1)), .epochs = 9}), HasSubstr("epochs"));
+}
+
+class Ensembles : public TrainingKind {
+ protected:
+  void start_fits(std::uint32_t candidates = 0) {
+    plan.rule.members = 3;
+    plan.rule.search = candidates;
+    start(ml::fit_count(plan.rule), std::vector<std::uint64_t>(ml::fit_count(plan.rule), 10));
+  }
+};
+
+TEST_F(Ensembles, MembersJoinInOrderAndAreNotTrainedAgainAfterARestart) {
+  start_fits();
+  finish({1, 2}, network_of(3));
+  finish({1, 1}, network_of(2));
+  settle();
+  EXPECT_TRUE(reports.empty());
+  restart();
+  EXPECT_THAT(tasks, ElementsAre(Key(TaskKey{1, 0})));
+  finish({1, 0}, network_of(1));
+  settle();
+  EXPECT_TRUE(outcome.value().succeeded);
+  EXPECT_EQ(outputs.at(kWeightsOutput), network_of(1) + network_of(2) + network_of(3));
+  EXPECT_THAT(reports.at(2).tasks.at(0).curve, ElementsAre(ml::EpochMetrics{1, 0.1, 0.2}));
+  EXPECT_EQ(reports.at(2).tasks.at(0).node, "a:1");
+  EXPECT_THAT(durable.entries, ElementsAre(Key(0)));
+}
+
+TEST_F(Ensembles, CommitsCheckpointsAtALimitedRateAndResumesFromThem) {
+  start_fits();
+  const auto checkpoint = [&](const char* bytes) {
+    send(TaskCheckpointed{{1, 1}, make_blob(bytes)});
+  };
+  checkpoint("first");
+  now += 8s;
+  checkpoint("while the first is not durable");
+  EXPECT_EQ(commits.size(), 1U);
+  settle();
+  checkpoint("second");
+  settle();
+  now += 1s;
+  checkpoint("too soon");
+  settle();
+  restart();
+  EXPECT_FALSE(tasks.at({1, 0}).input.checkpoint);
+  EXPECT_EQ(*tasks.at({1, 1}).input.checkpoint.value().bytes, "second");
+}
+
+TEST_F(Ensembles, DivergenceWaitsForEarlierMembersAndCancelsLaterMembers) {
+  start_fits();
+  diverge({1, 1});
+  ASSERT_FALSE(outcome);
+  EXPECT_THAT(tasks, ElementsAre(Key(TaskKey{1, 0})));
+  finish({1, 0}, network_of(1));
+  settle();
+  EXPECT_THAT(outcome.value().message, HasSubstr("the loss of member 2 is no longer finite"));
+  EXPECT_EQ(durable.summary.round, 1U);
+}
+
+TEST_F(Ensembles, ARungStartsWithAllScoresOfThePreviousRung) {
+  start_fits(3);
+  std::string scores;
+  for (std::uint32_t fit = 0; fit < 3; ++fit) {
+    EXPECT_EQ(tasks.size(), 3 - fit);
+    const std::string score = network_of(static_cast<float>(fit + 1)).substr(0, sizeof(float));
+    scores += score;
+    finish({1, fit}, score);
+    settle();
+  }
+  const std::string_view weights = *tasks.at({1, 3}).input.weights.bytes;
+  EXPECT_TRUE(weights.substr(ml::fit_result_range(plan.rule, 0).offset).starts_with(scores));
+}
+
+}  // namespace
+}  // namespace gradmill::job

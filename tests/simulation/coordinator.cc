@@ -1,0 +1,270 @@
+#include "simulation/coordinator.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "simulation/cluster.h"
+
+namespace gradmill::simulation {
+
+using coordinator::AttemptOutcome;
+using coordinator::AttemptStatus;
+using coordinator::NodeId;
+using coordinator::Scheduler;
+
+namespace {
+
+coordinator::SchedulerOptions take_over(Cluster& cluster) {
+  coordinator::SchedulerOptions options = cluster.options.scheduler;
+  options.epoch = ++cluster.store.epoch;
+  options.scheduling = cluster.store.scheduling;
+  options.seed = cluster.seed;
+  return options;
+}
+
+std::unique_ptr<job::Kind> make_simulated_kind(const job::Definition& definition,
+                                               const job::DurableState& state) {
+  return job::make_kind(
+      definition, state, [](std::uint32_t, const Blob& weights, const std::stop_token&) {
+        return validation_of(*weights.bytes);
+      });
+}
+
+}  // namespace
+
+Coordinator::Coordinator(Cluster& cluster)
+    : cluster_(cluster),
+      world_(cluster.world),
+      scheduler_(take_over(cluster),
+                 coordinator::make_policy(cluster.options.policy, cluster.seed),
+                 make_simulated_kind) {
+  world_.trace("coordinator {} starts with {}", scheduler_.epoch(), scheduler_.policy());
+  const auto list = [&](const Address& address) {
+    handle(
+        [&](Scheduler& s, TimePoint now) { return s.add_node(address, NodeSource::kListed, now); });
+  };
+  for (const Node& node : cluster.nodes) {
+    if (!node.conditions.joins) {
+      list(node.address());
+    }
+    if (node.conditions.has_alias) {
+      list({node.address().host, 2});
+    }
+  }
+  handle([&](Scheduler& s, TimePoint now) {
+    return s.restore(cluster.store.load_jobs(), cluster.store.load_nodes(), now);
+  });
+}
+
+void Coordinator::post(Duration delay, Input input) {
+  at(world_.now() + delay, [this, event = std::move(input)] { handle(event); });
+}
+
+void Coordinator::freeze(Duration duration) {
+  if (world_.now() >= frozen_until_) {
+    frozen_until_ = world_.now() + duration;
+    post(duration, [duration](Scheduler& s, TimePoint now) {
+      s.excuse_silence(duration, now);
+      return s.tick(now);
+    });
+  }
+}
+
+void Coordinator::at(TimePoint time, World::Event event) {
+  world_.at(time, [this, due = std::move(event)] {
+    if (world_.now() < frozen_until_) {
+      at(frozen_until_, due);
+    } else if (alive_) {
+      due();
+    }
+  });
+}
+
+void Coordinator::handle(const Input& input) {
+  const TimePoint began = std::chrono::steady_clock::now();
+  const coordinator::Actions actions = input(scheduler_, world_.now());
+  const std::optional<TimePoint> wakeup = scheduler_.wakeup(world_.now());
+  scheduler_time_ += std::chrono::steady_clock::now() - began;
+
+  for (const coordinator::Action& action : actions) {
+    std::visit([this](const auto& alternative) { this->perform(alternative); }, action);
+  }
+  if (cluster_.options.checks_views && scheduler_.epoch() == cluster_.store.epoch) {
+    Monitor::check_views(scheduler_, cluster_.store, cluster_.options.scheduler.running_jobs_max);
+  }
+  if (std::exchange(wakeup_, wakeup) != wakeup && wakeup) {
+    require(*wakeup > world_.now(), "no_busy_loop", "the wakeup is not in the future");
+    at(*wakeup, [this, wakeup] {
+      if (wakeup == wakeup_) {
+        handle(&Scheduler::tick);
+      }
+    });
+  }
+}
+
+TimePoint Coordinator::arrival(const Link& link, TimePoint& previous) {
+  const TimePoint sent = std::max(world_.now(), link.node->conditions.partitioned_until);
+  previous =
+      std::max(previous, sent + world_.random.between(50us, cluster_.options.network_latency));
+  return previous;
+}
+
+// A request arrives even if this process has died in the meantime.
+void Coordinator::send(NodeId id, std::function<void(Node&)> request) {
+  Link& link = links_.at(id);
+  world_.at(arrival(link, link.last_request),
+            [node = link.node, call = std::move(request)] { call(*node); });
+}
+
+void Coordinator::respond(NodeId id, World::Event response) {
+  Link& link = links_.at(id);
+  at(arrival(link, link.last_response), std::move(response));
+}
+
+void Coordinator::send_heartbeat(NodeId id) {
+  if (!links_.at(id).watched) {
+    return;
+  }
+  // The response and the timeout race; the first of them counts.
+  const auto conclude = [this, id, number = links_.at(id).heartbeats, sent = world_.now()](
+                            std::optional<Heartbeat> beat, bool refused) {
+    if (links_.at(id).heartbeats != number) {
+      return;
+    }
+    ++links_.at(id).heartbeats;
+    handle([&](Scheduler& s, TimePoint now) {
+      if (beat) {
+        beat->took = now - sent;
+        return s.heartbeat(id, *beat, now);
+      }
+      return refused ? s.node_gone(id, "refused", now) : s.heartbeat_missed(id, "no response", now);
+    });
+    at(world_.now() + (beat ? 1s : 250ms), [this, id] { send_heartbeat(id); });
+  };
+  send(id, [this, id, conclude](Node& node) {
+    respond(id, [conclude, beat = node.heartbeat(scheduler_.epoch()), up = node.is_up()] {
+      conclude(beat, !up);
+    });
+  });
+  at(world_.now() + 2s, [conclude] { conclude(std::nullopt, false); });
+}
+
+void Coordinator::report(NodeId id,
+                         const TaskId& task,
+                         const std::optional<AttemptOutcome>& outcome) {
+  Link& link = links_.at(id);
+  if (!link.calls.contains(task)) {
+    return;
+  }
+  if (!outcome) {
+    return handle(
+        [&](Scheduler& s, TimePoint now) { return s.attempt_running(id, task, {}, now); });
+  }
+  link.calls.erase(task);
+  world_.trace("{} {} on {}", name_of(outcome->status), describe(task), link.node->hello().name);
+  cluster_.monitor.ended(task, outcome->status);
+  handle([&](Scheduler& s, TimePoint now) { return s.attempt_ended(id, task, *outcome, now); });
+}
+
+void Coordinator::perform(coordinator::StartAttempt start) {
+  Link& link = links_.at(start.node);
+  TaskRequest& request = start.request;
+  world_.trace("start {} on {}", describe(request.id), link.node->hello().name);
+  link.calls.insert(request.id);
+  cluster_.monitor.started(scheduler_, start, link.calls.size(), world_.now());
+  if (start.task->prepare) {
+    start.task->prepare(request.input, cluster_.loader());
+  }
+  const auto reply =
+      [this, id = start.node, task = request.id](const std::optional<AttemptOutcome>& outcome) {
+        respond(id, [this, id, task, outcome] { report(id, task, outcome); });
+      };
+  send(start.node, [this, start, reply](Node& node) {
+    node.run(scheduler_.epoch(), cluster_.workloads.at(start.request.id.job), start, reply);
+  });
+}
+
+void Coordinator::perform(const coordinator::YieldAttempt& yield) {
+  world_.trace("yield {}", describe(yield.task));
+  // The request travels with the next poll.
+  at(world_.now() + world_.random.between(1ms, 200ms), [this, yield] {
+    send(yield.node, [yield](Node& node) { node.end(yield.task, AttemptStatus::kYielded); });
+  });
+}
+
+void Coordinator::perform(const coordinator::CancelAttempt& cancel) {
+  world_.trace("cancel {}", describe(cancel.task));
+  send(cancel.node, [cancel](Node& node) { node.end(cancel.task, AttemptStatus::kCancelled); });
+}
+
+void Coordinator::perform(const coordinator::AbortCalls& abort) {
+  for (const TaskId& task : links_.at(abort.node).calls) {
+    at(world_.now() + world_.random.between(0ms, 100ms), [this, abort, task] {
+      report(abort.node, task, AttemptOutcome{AttemptStatus::kConnectionLost});
+    });
+  }
+}
+
+void Coordinator::perform(const coordinator::Compute& compute) {
+  at(world_.now() + world_.random.between(0ms, cluster_.options.computation_time), [this, compute] {
+    const job::Continuation next = compute.computation.run(cluster_.loader(), {});
+    handle([&](Scheduler& s, TimePoint now) { return s.computed(compute.run, next, now); });
+  });
+}
+
+void Coordinator::perform(const coordinator::Save& save) {
+  if (unsaved_.empty()) {
+    const TimePoint begin = std::max(world_.now(), cluster_.store.stalled_until);
+    at(begin + world_.random.between(0ms, cluster_.options.store_latency), [this] { flush(); });
+  }
+  unsaved_.push_back(save);
+}
+
+// The acknowledgement comes later than the group commit, so that a crash can fall between the two.
+void Coordinator::flush() {
+  if (scheduler_.epoch() != cluster_.store.epoch) {
+    return;
+  }
+  const std::uint64_t ticket = unsaved_.back().ticket;
+  world_.trace("stored up to ticket {}", ticket);
+  for (const coordinator::Save& save : std::exchange(unsaved_, {})) {
+    cluster_.monitor.stored(save.record);
+    cluster_.store.apply(save.record);
+  }
+  post(cluster_.options.store_latency / 2,
+       [ticket](Scheduler& s, TimePoint now) { return s.saved(ticket, now); });
+}
+
+void Coordinator::perform(const coordinator::WatchNode& watch) {
+  links_[watch.node] = {
+      &*std::find_if(cluster_.nodes.begin(), cluster_.nodes.end(), [&](const Node& node) {
+        return node.hello().name == watch.address.host;
+      })};
+  send_heartbeat(watch.node);
+}
+
+void Coordinator::perform(const coordinator::UnwatchNode& unwatch) {
+  Link& link = links_.at(unwatch.node);
+  require(link.calls.empty(), "forgotten_nodes_are_idle", link.node->hello().name);
+  link.watched = false;
+}
+
+void Coordinator::perform(const coordinator::Finalize& finalize) {
+  post(cluster_.options.computation_time,
+       [finalize](Scheduler& s, TimePoint now) { return s.finalized(finalize.job, now); });
+}
+
+void Coordinator::perform(const coordinator::JobEnded& ended) {
+  require(cluster_.is_finished(ended.job), "durable_before_visible", ended.job);
+}
+
+void Coordinator::perform(const coordinator::Note& note) {
+  world_.trace("log {}: {} {} {} {}",
+               scheduler_.epoch(),
+               note.event.event,
+               note.job,
+               note.event.node,
+               note.event.message);
+}
+
+}  // namespace gradmill::simulation

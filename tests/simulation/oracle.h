@@ -1,0 +1,38 @@
+// The sequential reference implementation against which a job's durable records are checked.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "coordinator/scheduler/record.h"
+#include "simulation/workload.h"
+
+namespace gradmill::simulation {
+
+/// Recomputes a job commit by commit. It takes from a commit only what may depend on timing: the
+/// shards that missed a deadline, and the length of a range of predictions.
+class Oracle {
+ public:
+  /// `job` must outlive the oracle.
+  explicit Oracle(const Workload& job);
+
+  void check(const job::Commit& commit);
+  void check(const coordinator::StateChanged& change) const;
+
+ private:
+  void check_range(std::uint64_t first_row, const Blob& output);
+  void check_round(const job::RoundReport& report);
+  void aggregate(const job::RoundReport& report);
+  [[nodiscard]] bool is_complete() const;
+
+  const Workload& job_;
+  job::Summary expected_;
+  std::string features_;  // Of all rows of a prediction job.
+  std::string weights_;
+  std::string result_;
+  ml::ServerState server_;
+  std::pair<std::uint64_t, double> best_rank_{UINT64_MAX, 0};
+};
+
+}  // namespace gradmill::simulation

@@ -1,0 +1,52 @@
+// Jobs of the real kinds whose task outputs are cheap hashes of their inputs.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "job/kinds.h"
+#include "protocol/submit_options.h"
+
+namespace gradmill::simulation {
+
+/// A job and the behaviour of its tasks.
+struct Workload {
+  std::string id;
+  Duration task_time{};  ///< On a node of normal speed.
+  JobSpecification specification{};
+  std::vector<std::uint64_t> shard_rows{};
+  std::vector<Blob> shards{};  ///< Prediction jobs only; no other kind reads its shards.
+  Blob weights{};
+  SubmitOptions options{};
+  std::optional<TaskKey> diverges{};
+  std::optional<TaskKey> poison{};  ///< Crashes every node that runs it.
+};
+
+[[nodiscard]] Workload rounds_job(std::string id,
+                                  Duration task_time,
+                                  std::uint32_t rounds,
+                                  std::uint32_t shards);
+/// `candidates` is the size of the hyperparameter search, or 0 for none.
+[[nodiscard]] Workload ensemble_job(std::string id,
+                                    Duration task_time,
+                                    std::uint32_t members,
+                                    std::uint32_t candidates = 0);
+/// The job has two shards of `shard_rows` rows, each with one byte feature and the label 0.
+[[nodiscard]] Workload prediction_job(std::string id,
+                                      Duration task_time,
+                                      std::uint32_t shard_rows,
+                                      std::uint32_t batch_rows);
+
+/// Returns a shard's update or a fit's result, which depends on the same weights as a real one.
+[[nodiscard]] std::string training_output(const Workload& job,
+                                          TaskKey key,
+                                          std::string_view weights);
+/// Returns packed predictions. A row's class is the parity of its feature.
+[[nodiscard]] std::string prediction_output(std::string_view features);
+/// Returns one of only a few results, so that rounds often tie.
+[[nodiscard]] ValidationResult validation_of(std::string_view weights);
+
+}  // namespace gradmill::simulation
