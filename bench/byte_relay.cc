@@ -109,14 +109,14 @@ bool ByteRelay::pass(int from, int to, Connection& connection, bool from_coordin
   if (got <= 0) {
     return false;
   }
-  const std::string_view piece(buffer.data(), static_cast<std::size_t>(got));
+  const std::string_view chunk(buffer.data(), static_cast<std::size_t>(got));
   if (from_coordinator && connection.start.size() < kStart) {
-    connection.start += piece.substr(0, kStart - connection.start.size());
+    connection.start += chunk.substr(0, kStart - connection.start.size());
     connection.beats = connection.start.find("heartbeat") != std::string::npos;
   }
-  connection.bytes += piece.size();
-  for (std::size_t sent = 0; sent < piece.size();) {
-    const ssize_t count = ::send(to, piece.data() + sent, piece.size() - sent, MSG_NOSIGNAL);
+  connection.bytes += chunk.size();
+  for (std::size_t sent = 0; sent < chunk.size();) {
+    const ssize_t count = ::send(to, chunk.data() + sent, chunk.size() - sent, MSG_NOSIGNAL);
     if (count <= 0) {
       return false;
     }

@@ -21,7 +21,7 @@ namespace {
 
 using system_test::Cluster;
 using system_test::Ended;
-using system_test::Folder;
+using system_test::ScratchDirectory;
 
 constexpr int kRepeats = 5;
 constexpr int kShards = 11;
@@ -69,7 +69,7 @@ double compute_seconds(const std::string& path) {
 double task_overhead_us() {
   constexpr int kShort = 20;
   constexpr int kLong = 420;
-  const Folder data;
+  const ScratchDirectory data;
   for (int shard = 1; shard <= kShards; ++shard) {
     data.write("train_" + std::to_string(shard) + ".txt", "1," + std::to_string(shard % 2) + "\n");
   }
@@ -176,15 +176,15 @@ double heartbeat_cost() {
 }
 
 int run(const std::vector<std::string>& keys) {
-  const std::vector<std::pair<std::string, std::function<double()>>> figures = {
+  const std::vector<std::pair<std::string, std::function<double()>>> measurements = {
       {"task_overhead_us", task_overhead_us},
       {"wire_bytes_ratio", wire_bytes_ratio},
       {"wall_example_s", wall_example_s},
       {"durability_cost", durability_cost},
       {"heartbeat_cost", heartbeat_cost}};
-  for (const auto& [key, figure] : figures) {
+  for (const auto& [key, measurement] : measurements) {
     if (keys.empty() || std::find(keys.begin(), keys.end(), key) != keys.end()) {
-      static_cast<void>(std::printf("%s %.6g\n", key.c_str(), figure()));
+      static_cast<void>(std::printf("%s %.6g\n", key.c_str(), measurement()));
       static_cast<void>(std::fflush(stdout));
     }
   }

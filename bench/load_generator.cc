@@ -155,7 +155,7 @@ bool LoadGenerator::receive(Connection& connection) {
   return true;
 }
 
-std::vector<LoadGenerator::Connection*> LoadGenerator::answered_within(Clock::duration wait) {
+std::vector<LoadGenerator::Connection*> LoadGenerator::responded_within(Clock::duration wait) {
   std::array<epoll_event, 128> events{};
   const auto nanoseconds =
       std::max(std::chrono::nanoseconds(0), std::chrono::nanoseconds(wait)).count();
@@ -166,16 +166,16 @@ std::vector<LoadGenerator::Connection*> LoadGenerator::answered_within(Clock::du
   if (ready < 0 && errno != EINTR) {
     fail("epoll_pwait2");
   }
-  std::vector<Connection*> answered;
+  std::vector<Connection*> responded;
   for (int n = 0; n < ready; ++n) {
     auto& connection = *static_cast<Connection*>(events.at(static_cast<std::size_t>(n)).data.ptr);
     connection.write(call_.frame);
     if ((events.at(static_cast<std::size_t>(n)).events & EPOLLIN) != 0 &&
         connection.due != Clock::time_point{} && receive(connection)) {
-      answered.push_back(&connection);
+      responded.push_back(&connection);
     }
   }
-  return answered;
+  return responded;
 }
 
 LoadResult LoadGenerator::at_rate(double calls_per_second, std::chrono::duration<double> duration) {
@@ -200,12 +200,12 @@ LoadResult LoadGenerator::at_rate(double calls_per_second, std::chrono::duration
     }
     const bool waits_to_send = sent < calls && !idle.empty();
     const auto wait = waits_to_send ? due(sent) - now : Clock::duration(kPatience);
-    const std::vector<Connection*> answered = answered_within(wait);
+    const std::vector<Connection*> responded = responded_within(wait);
     now = Clock::now();
-    if (answered.empty() && !waits_to_send && now - start > duration + kPatience) {
+    if (responded.empty() && !waits_to_send && now - start > duration + kPatience) {
       throw std::runtime_error("no answer");
     }
-    for (Connection* const connection : answered) {
+    for (Connection* const connection : responded) {
       result.latencies_us.push_back(
           std::chrono::duration<double, std::micro>(now - connection->due).count());
       connection->due = {};
@@ -226,11 +226,11 @@ LoadResult LoadGenerator::as_fast_as_possible(std::chrono::duration<double> dura
   }
   std::size_t pending = connections_.size();
   while (pending > 0) {
-    const std::vector<Connection*> answered = answered_within(kPatience);
-    if (answered.empty() && Clock::now() > end + kPatience) {
+    const std::vector<Connection*> responded = responded_within(kPatience);
+    if (responded.empty() && Clock::now() > end + kPatience) {
       throw std::runtime_error("no answer");
     }
-    for (Connection* const connection : answered) {
+    for (Connection* const connection : responded) {
       const auto now = Clock::now();
       result.latencies_us.push_back(
           std::chrono::duration<double, std::micro>(now - connection->due).count());

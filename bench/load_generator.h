@@ -45,7 +45,7 @@ class LoadGenerator {
   void send(Connection& connection, Clock::time_point due);
   /// Returns whether the response is complete.
   bool receive(Connection& connection);
-  [[nodiscard]] std::vector<Connection*> answered_within(Clock::duration wait);
+  [[nodiscard]] std::vector<Connection*> responded_within(Clock::duration wait);
 
   Call call_;
   int poll_;

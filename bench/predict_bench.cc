@@ -237,16 +237,16 @@ void by_http(const Print& print) {
 
 /// Measures a constant response, as a lower bound for the cost of HTTP.
 void by_nginx(const Print& print) {
-  const system_test::Folder folder;
+  const system_test::ScratchDirectory directory;
   const system_test::ReservedPort port;
-  folder.write(
+  directory.write(
       "nginx.conf",
       "daemon off; master_process off; pid nginx.pid; error_log stderr notice; events {} http { "
       "access_log off; keepalive_requests 1000000000; client_body_temp_path .; proxy_temp_path .; "
       "fastcgi_temp_path .; uwsgi_temp_path .; scgi_temp_path .; server { listen 127.0.0.1:" +
           std::to_string(port.number()) + "; return 200 '{}'; } }");
-  Process nginx({GRADMILL_NGINX, "-e", "stderr", "-p", folder.path(), "-c", "nginx.conf"});
-  if (!nginx.says("getrlimit", std::chrono::seconds(10))) {
+  Process nginx({GRADMILL_NGINX, "-e", "stderr", "-p", directory.path(), "-c", "nginx.conf"});
+  if (!nginx.wait_for_output("getrlimit", std::chrono::seconds(10))) {
     throw std::runtime_error("nginx does not start; scripts/bench --serving fetches it: " +
                              nginx.err());
   }
@@ -270,8 +270,8 @@ void batches(const Print& print) {
 void while_training(const Print& print) {
   const Serving serving;
   Process client(system_test::command(
-      "client", serving.cluster.train_words({GRADMILL_LETTERS, "100000", "75", "24", "0.0001"})));
-  if (!client.says("round 2/", std::chrono::seconds(30))) {
+      "client", serving.cluster.train_args({GRADMILL_LETTERS, "100000", "75", "24", "0.0001"})));
+  if (!client.wait_for_output("round 2/", std::chrono::seconds(30))) {
     throw std::runtime_error("the training does not begin: " + client.err());
   }
   print("predict_p99_us_while_training",

@@ -80,20 +80,20 @@ struct DataRequest {
 enum LearningTask { UNKNOWN = 0, CLASSIFICATION = 1, REGRESSION = 2 }
 
 /** A column type that overrides the inferred type. */
-enum ColumnWish { UNKNOWN = 0, NUMBER = 1, CATEGORY = 2 }
+enum ColumnTypeOverride { UNKNOWN = 0, NUMBER = 1, CATEGORY = 2 }
 
 /** Overrides for schema inference. Columns are identified by name or by position, starting at 1. */
-struct ColumnWishes {
+struct ColumnOptions {
   1: string label,                   // The column to predict (--label).
   2: list<string> ignore,            // Columns to exclude (--ignore).
-  3: map<string, ColumnWish> types,  // Column type overrides (--as).
+  3: map<string, ColumnTypeOverride> types,  // Column type overrides (--as).
   4: LearningTask task,              // Classification or regression (--task).
   5: string weight                   // The column that holds sample weights (--weight).
 }
 
 struct DescribeDataRequest {
   1: string data_id,
-  2: ColumnWishes columns
+  2: ColumnOptions columns
 }
 
 struct ValueCount {
@@ -139,7 +139,7 @@ struct TrainDataRequest {
   1: string job_id,         // Chosen by the client, or random if empty. Resubmitting an ID refers
                             // to the existing job.
   2: string data_id,        // The table, as store:NAME or store:NAME@VERSION.
-  3: ColumnWishes columns,
+  3: ColumnOptions columns,
   4: string validation_id,  // Another stored table to use as the validation set.
   5: string model,          // The name under which to register the model. Defaults to the name of
                             // the table.

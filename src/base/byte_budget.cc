@@ -61,10 +61,10 @@ std::shared_ptr<void> ByteBudget::try_take_one(const std::string& caller) {
   if (!take(Request{.bytes = 1, .caller = caller}, {})) {
     return nullptr;
   }
-  return {this, [caller](ByteBudget* budget) { budget->give_back(1, caller); }};
+  return {this, [caller](ByteBudget* budget) { budget->release(1, caller); }};
 }
 
-void ByteBudget::give_back(std::uint64_t bytes, const std::string& caller) noexcept {
+void ByteBudget::release(std::uint64_t bytes, const std::string& caller) noexcept {
   if (bytes == 0) {
     return;
   }
@@ -117,7 +117,7 @@ bool ByteShare::take_first(std::uint64_t bytes, Deadline deadline) {
   if (held > 0 && try_take(bytes)) {
     return true;
   }
-  give_back();
+  release();
   return acquire({.bytes = held + bytes, .goes_first = true}, deadline);
 }
 
@@ -135,10 +135,10 @@ bool ByteShare::acquire(ByteBudget::Request request, Deadline deadline) {
   return true;
 }
 
-void ByteShare::give_back(std::uint64_t bytes) noexcept {
+void ByteShare::release(std::uint64_t bytes) noexcept {
   bytes = std::min(bytes, bytes_);
   if (budget_ != nullptr) {
-    budget_->give_back(bytes, caller_);
+    budget_->release(bytes, caller_);
   }
   bytes_ -= bytes;
 }

@@ -47,7 +47,7 @@ class ByteBudget {
   [[nodiscard]] bool take(std::uint64_t bytes, Clock::time_point deadline) {
     return take(Request{.bytes = bytes}, deadline);
   }
-  void give_back(std::uint64_t bytes, const std::string& caller = "") noexcept;
+  void release(std::uint64_t bytes, const std::string& caller = "") noexcept;
   /// Makes all current and future calls to take() fail.
   void close() noexcept;
   [[nodiscard]] std::uint64_t taken() const;
@@ -91,7 +91,7 @@ class ByteShare {
   explicit ByteShare(std::shared_ptr<ByteBudget> budget) : budget_(std::move(budget)) {}
   ByteShare(const ByteShare&) = delete;
   ByteShare& operator=(const ByteShare&) = delete;
-  ~ByteShare() { give_back(); }
+  ~ByteShare() { release(); }
 
   /// Sets the caller whose threshold applies. Takes effect once the share is empty.
   void set_caller(std::string caller) { next_caller_ = std::move(caller); }
@@ -108,7 +108,7 @@ class ByteShare {
     return acquire({.bytes = bytes, .goes_first = bytes_ > 0}, {});
   }
   /// Releases up to `bytes` bytes.
-  void give_back(std::uint64_t bytes = UINT64_MAX) noexcept;
+  void release(std::uint64_t bytes = UINT64_MAX) noexcept;
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
   /// Returns whether releasing this share would help any waiting request.
   [[nodiscard]] bool is_wanted() const {

@@ -53,7 +53,7 @@ bool write_all(int fd, std::string_view data) {
   return true;
 }
 
-std::string folder_of(const std::string& path) {
+std::string parent_directory(const std::string& path) {
   const std::size_t slash = path.rfind('/');
   if (slash == std::string::npos) {
     return ".";
@@ -71,8 +71,8 @@ std::optional<struct stat> status_of(const std::string& path) {
 /// umask to `mode`; reading the umask here would not be thread-safe.
 int create_temporary(const std::string& path, mode_t mode, std::string& name) {
   constexpr int kAttempts = 100;
-  const std::size_t folder = path.rfind('/') + 1;  // 0 if there is no directory.
-  const std::string start = path.substr(0, folder + NAME_MAX - 1 - kRandomDigits);
+  const std::size_t directory = path.rfind('/') + 1;  // 0 if there is no directory.
+  const std::string start = path.substr(0, directory + NAME_MAX - 1 - kRandomDigits);
   int fd = -1;
   for (int attempt = 0; attempt < kAttempts && fd < 0; ++attempt) {
     name = start + "." + random_id(kRandomDigits);
@@ -109,7 +109,8 @@ bool copy_permissions(int fd, const std::string& path, const struct stat& old) {
 /// open file, and replacing that file would lose its past and future output.
 bool is_in_procfs(const std::string& path) {
   struct statfs system {};
-  return ::statfs(folder_of(path).c_str(), &system) == 0 && system.f_type == PROC_SUPER_MAGIC;
+  return ::statfs(parent_directory(path).c_str(), &system) == 0 &&
+         system.f_type == PROC_SUPER_MAGIC;
 }
 
 /// Returns whether another user created `path` in a shared directory such as /tmp. This mirrors
@@ -117,9 +118,10 @@ bool is_in_procfs(const std::string& path) {
 /// passes the status that it acts on, to avoid a race.
 bool is_untrusted(const std::string& path, const struct stat& own) {
   constexpr mode_t kShared = S_ISVTX | S_IWOTH;
-  struct stat folder {};
-  return ::stat(folder_of(path).c_str(), &folder) == 0 && (folder.st_mode & kShared) == kShared &&
-         own.st_uid != ::geteuid() && own.st_uid != folder.st_uid;
+  struct stat directory {};
+  return ::stat(parent_directory(path).c_str(), &directory) == 0 &&
+         (directory.st_mode & kShared) == kShared && own.st_uid != ::geteuid() &&
+         own.st_uid != directory.st_uid;
 }
 
 /// Returns the target of a link, or an empty string if `path` is not a link that the kernel would
@@ -198,8 +200,9 @@ void write_file_durably(const std::string& name, std::span<const std::string_vie
       !file.close() || ::rename(temporary.c_str(), path.c_str()) != 0) {
     give_up();
   }
-  const Descriptor folder(::open(folder_of(path).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (folder.get() < 0 || ::fsync(folder.get()) != 0) {
+  const Descriptor directory(
+      ::open(parent_directory(path).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (directory.get() < 0 || ::fsync(directory.get()) != 0) {
     throw error_from_errno(path, "cannot sync its directory");
   }
 }
@@ -218,8 +221,9 @@ std::string fault_of_writing(const std::string& name) {
   if (file.get() < 0) {
     return reason();
   }
-  const Descriptor folder(::open(folder_of(path).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  const bool is_fine = folder.get() >= 0 && (!old || copy_permissions(file.get(), path, *old));
+  const Descriptor directory(
+      ::open(parent_directory(path).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  const bool is_fine = directory.get() >= 0 && (!old || copy_permissions(file.get(), path, *old));
   const std::string fault = is_fine ? "" : reason();
   static_cast<void>(::unlink(temporary.c_str()));
   return fault.empty() && old ? rename_problem(path) : fault;

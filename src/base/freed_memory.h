@@ -6,6 +6,6 @@
 namespace gradmill {
 
 /// Returns the allocator's free pages to the operating system. May take milliseconds. Thread-safe.
-inline void give_back_freed_memory() { ::malloc_trim(0); }
+inline void release_freed_memory() { ::malloc_trim(0); }
 
 }  // namespace gradmill

@@ -34,7 +34,7 @@ std::optional<double> NumberRange::parse(std::string_view text) const {
   return number && contains(*number) ? number : std::nullopt;
 }
 
-std::string NumberRange::in_words() const {
+std::string NumberRange::description() const {
   if (whole) {
     return fmt::format("an integer from {} to {}", std::llround(least), std::llround(most));
   }

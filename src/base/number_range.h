@@ -20,7 +20,7 @@ struct NumberRange {
   /// Parses all of `text`. Returns nullopt if it is invalid or out of range.
   [[nodiscard]] std::optional<double> parse(std::string_view text) const;
   /// Returns a description such as "a number of at least 0 and below 1".
-  [[nodiscard]] std::string in_words() const;
+  [[nodiscard]] std::string description() const;
 };
 
 inline constexpr NumberRange kAboveZero = {.without_least = true};

@@ -95,10 +95,11 @@ int serve(const std::vector<std::string>& words) {
   if (request->fault_injection) {
     server_options.faults = {
         .admit = [&](auto method) { return !is_task_call(method) || injector->admit_call(); },
-        .respond = [&](auto method) { return !is_task_call(method) || injector->answer_call(); }};
+        .respond =
+            [&](auto method) { return !is_task_call(method) || injector->admit_response(); }};
     request->options.faults = {
         .begin = [&] { injector->begin_task(); },
-        .hold_back = [&](auto compute) { return injector->hold_back(compute); }};
+        .slowdown_delay = [&](auto compute) { return injector->slowdown_delay(compute); }};
   }
   const auto parts = [&] { return NodeParts{*worker, injector ? &*injector : nullptr}; };
   rpc::Server server(

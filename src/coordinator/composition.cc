@@ -270,7 +270,7 @@ class Application {
       return injector_->admit_call();
     };
     const auto respond = [this, is_exempt](std::string_view method) {
-      return is_exempt(method) || injector_->answer_call();
+      return is_exempt(method) || injector_->admit_response();
     };
     return {.admit = admit, .respond = respond};
   }

@@ -44,7 +44,7 @@ class LocalShards {
     if (prepared_bytes_.fetch_add(shard->bytes) < kSampleCacheBytes) {
       slot.cached = shard;
       slot.blob = {};
-      give_back_freed_memory();
+      release_freed_memory();
     }
     return shard;
   }

@@ -16,11 +16,11 @@ void append_json(std::string& to,
   const std::optional<RowPrediction> predicted = predictions.at(row);
   if (!predicted) {
     to.append("{\"error\": \"").append(prediction_error_message(predictions, row)).append("\"}");
-  } else if (predicted->amounts.size() == 1) {
-    to.append("{\"value\": ").append(number_text(predicted->amounts.front())).append("}");
-  } else if (!predicted->amounts.empty()) {
-    for (std::size_t k = 0; k < predicted->amounts.size(); ++k) {
-      to.append(k == 0 ? "{\"values\": [" : ", ").append(number_text(predicted->amounts[k]));
+  } else if (predicted->values.size() == 1) {
+    to.append("{\"value\": ").append(number_text(predicted->values.front())).append("}");
+  } else if (!predicted->values.empty()) {
+    for (std::size_t k = 0; k < predicted->values.size(); ++k) {
+      to.append(k == 0 ? "{\"values\": [" : ", ").append(number_text(predicted->values[k]));
     }
     to += "]}";
   } else {

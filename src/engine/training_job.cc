@@ -457,7 +457,7 @@ class TrainingJobBuilder {
     std::erase_if(table.columns,
                   [&](const table::Column& one) { return !used.contains(one.name); });
     for (table::Table& part : table::split_table(std::move(table), std::move(shards))) {
-      give_back_freed_memory();
+      release_freed_memory();
       encoded_.push_back(signature_.shard(part, model::rows_from(0, part.rows())));
       part = {};
     }
@@ -515,7 +515,7 @@ class TrainingJobBuilder {
   void add_blobs() {
     std::vector<BlobRef>& shards = job_.specification.shards;
     for (std::size_t n = 0; n < encoded_.size(); ++n) {
-      give_back_freed_memory();
+      release_freed_memory();
       const ml::Shard shard = std::move(encoded_[n]);
       const BlobRef ref = job_.blobs.emplace_back(make_blob(formats::encode_shard(shard))).ref;
       if (n < shards_.size()) {

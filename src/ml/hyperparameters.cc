@@ -160,7 +160,7 @@ void Hyperparameter::set(TrainingRule& rule, double value) const {
 
 void Hyperparameter::check(double value) const {
   if (!range.contains(value)) {
-    throw invalid_input(std::string(name) + " must be " + range.in_words());
+    throw invalid_input(std::string(name) + " must be " + range.description());
   }
 }
 

@@ -73,7 +73,7 @@ Predictions run_network(ml::Predictor& predictor,
   auto* const classes = reinterpret_cast<std::uint16_t*>(result.classes.data());
   auto* const probabilities = reinterpret_cast<float*>(result.values.data());
   const auto start = std::chrono::steady_clock::now();
-  if (layout.amounts > 0) {
+  if (layout.target_count > 0) {
     predictor.predict_outputs(view_of(rows), reinterpret_cast<double*>(result.values.data()));
   } else if (layout.probabilities == 0) {
     predictor.predict(view_of(rows), classes, probabilities);

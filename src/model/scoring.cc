@@ -34,7 +34,7 @@ std::vector<double> absolute_errors(const Model& model,
       all[n] = 0;
       for (std::size_t k = 0; k < truth.target_count; ++k) {
         all[n] = std::max(
-            all[n], std::abs(prediction->amounts[k] - truth.targets[n * truth.target_count + k]));
+            all[n], std::abs(prediction->values[k] - truth.targets[n * truth.target_count + k]));
       }
     }
   }
@@ -46,7 +46,7 @@ void add_score(evaluation::Scores& scores,
                std::size_t row,
                const std::optional<RowPrediction>& predicted) {
   if (truth.target_count > 0 && predicted) {
-    scores.add({&truth.targets[row * truth.target_count], truth.target_count}, predicted->amounts);
+    scores.add({&truth.targets[row * truth.target_count], truth.target_count}, predicted->values);
   } else if (predicted) {
     scores.add(
         truth.labels[row],

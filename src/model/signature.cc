@@ -282,7 +282,8 @@ Rows rows_from(std::size_t first, std::size_t count) {
 }
 
 Signature Signature::plain(const ServedModel& model) {
-  return {table::Encoder::plain(model.features, std::max(1U, model.layout.amounts)), model.labels};
+  return {table::Encoder::plain(model.features, std::max(1U, model.layout.target_count)),
+          model.labels};
 }
 
 Signature Signature::of(const formats::ModelFile& model, const std::string& name) try {

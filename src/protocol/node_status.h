@@ -26,7 +26,7 @@ struct NodeMember {
 };
 
 /// The response to a node's join request.
-struct JoinAnswer {
+struct JoinResult {
   bool accepted = false;
   std::string message;      ///< The reason for a refusal.
   std::string coordinator;  ///< The cluster id that heartbeats will carry.

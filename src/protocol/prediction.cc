@@ -106,12 +106,12 @@ ml::RowsView view_of(const RawRows& rows) {
 std::optional<RowPrediction> PredictionsView::at(std::size_t row) const {
   const std::string_view own = part(row, 1).values;
   RowPrediction prediction;
-  if (layout.amounts > 0) {
-    prediction.amounts.resize(layout.amounts);
-    for (std::size_t k = 0; k < layout.amounts; ++k) {
-      prediction.amounts[k] = element_at<double>(own, k);
+  if (layout.target_count > 0) {
+    prediction.values.resize(layout.target_count);
+    for (std::size_t k = 0; k < layout.target_count; ++k) {
+      prediction.values[k] = element_at<double>(own, k);
     }
-    return std::isnan(prediction.amounts.front()) ? std::nullopt : std::optional(prediction);
+    return std::isnan(prediction.values.front()) ? std::nullopt : std::optional(prediction);
   }
   if (is_error_mark(element_at<std::uint32_t>(own, 0))) {
     return std::nullopt;
@@ -136,9 +136,10 @@ PredictionsView PredictionsView::part(std::size_t first, std::size_t rows) const
 }
 
 PredictionLayout layout_of(const ml::Network& network) {
-  const std::uint32_t amounts = ml::regression_target_count(network.objective, network.topology);
-  return {amounts,
-          network.returns_all_probabilities && amounts == 0 ? network.topology.classes() : 0};
+  const std::uint32_t target_count =
+      ml::regression_target_count(network.objective, network.topology);
+  return {target_count,
+          network.returns_all_probabilities && target_count == 0 ? network.topology.classes() : 0};
 }
 
 void mark_incomplete(Predictions& predictions, const PredictionLayout& layout, std::size_t row) {
@@ -190,14 +191,14 @@ void check_predictions(const PredictionsView& predictions,
       predictions.values.size() != rows * layout.value_bytes()) {
     throw invalid_input("the number of predictions does not match the number of rows");
   }
-  if (layout.amounts == 0) {
+  if (layout.target_count == 0) {
     check_classes(predictions, rows, model.labels.size());
     return;
   }
   for (std::size_t row = 0; row < rows; ++row) {
     const std::optional<RowPrediction> one = predictions.at(row);
-    if (one && !std::all_of(one->amounts.begin(), one->amounts.end(), [](double amount) {
-          return std::isfinite(amount);
+    if (one && !std::all_of(one->values.begin(), one->values.end(), [](double value) {
+          return std::isfinite(value);
         })) {
       throw invalid_input("a predicted value is not finite");
     }
@@ -231,15 +232,15 @@ std::uint32_t rows_of_part(const ServedModel& model) {
 }
 
 void check_served_model(const ServedModel& model) {
-  const std::uint32_t amounts = model.layout.amounts;
-  if (model.features == 0 || model.labels.empty() == (amounts == 0)) {
+  const std::uint32_t target_count = model.layout.target_count;
+  if (model.features == 0 || model.labels.empty() == (target_count == 0)) {
     throw invalid_input("a model must have features, and either classes or regression targets");
   }
   if (model.layout.probabilities != 0 && model.layout.probabilities != model.labels.size()) {
     throw invalid_input("the number of probabilities does not match the number of classes");
   }
   if (model.features > ml::kUnitsMax || model.labels.size() > ml::kUnitsMax ||
-      amounts > ml::kUnitsMax) {
+      target_count > ml::kUnitsMax) {
     throw invalid_input(fmt::format(
         "a model can have at most {} features, classes and regression targets", ml::kUnitsMax));
   }

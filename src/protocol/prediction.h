@@ -33,19 +33,19 @@ void check_rows(const RawRows& rows);
 /// probabilities per row; a regressor has only doubles. Classes and values are separate arrays.
 struct PredictionLayout {
   /// The number of regression targets, or 0 for a classifier.
-  std::uint32_t amounts = 0;
+  std::uint32_t target_count = 0;
   /// The number of class probabilities, or 0 if only the predicted class has one.
   std::uint32_t probabilities = 0;
 
   [[nodiscard]] constexpr std::uint64_t class_bytes() const {
-    return amounts == 0 ? sizeof(std::uint16_t) : 0;
+    return target_count == 0 ? sizeof(std::uint16_t) : 0;
   }
   [[nodiscard]] constexpr std::uint64_t value_bytes() const {
     return output_bytes() == 0 ? sizeof(float) : output_bytes();
   }
   /// Returns the size of a row's outputs, or 0 if only the top probability is included.
   [[nodiscard]] constexpr std::uint64_t output_bytes() const {
-    return amounts * sizeof(double) + probabilities * sizeof(float);
+    return target_count * sizeof(double) + probabilities * sizeof(float);
   }
   [[nodiscard]] constexpr std::uint64_t row_bytes() const { return class_bytes() + value_bytes(); }
 
@@ -58,7 +58,7 @@ struct PredictionLayout {
 struct RowPrediction {
   std::uint16_t index = 0;             ///< The zero-based class index.
   float probability = 0;               ///< The probability of that class.
-  std::vector<double> amounts;         ///< For regression: the predicted values.
+  std::vector<double> values;          ///< For regression: the predicted values.
   std::vector<float> probabilities{};  ///< Of all classes, if the layout has them.
 };
 

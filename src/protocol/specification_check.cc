@@ -154,7 +154,7 @@ void check_rule(const ml::TrainingRule& rule) {
 void check_server_rule(const ml::ServerRule& rule) {
   for (const ml::ServerHyperparameter& one : ml::kServerHyperparameters) {
     require(one.range.contains(rule.*one.field),
-            std::string(one.name) + " must be " + one.range.in_words());
+            std::string(one.name) + " must be " + one.range.description());
     require(one.default_for(rule.optimizer) || rule.*one.field == 0,
             std::string(one.name) + " cannot be used with server-optimizer " +
                 std::string(name_of(rule.optimizer)));
@@ -171,7 +171,7 @@ void check_prediction_plan(const PredictionPlan& plan) {
   require(
       !plan.labelled || plan.model.labels.size() < ml::kUnitsMax,
       fmt::format("labelled rows are not supported for a model with {} classes", ml::kUnitsMax));
-  require(!plan.labelled || plan.model.layout.amounts == 0,
+  require(!plan.labelled || plan.model.layout.target_count == 0,
           "a prediction job can only evaluate classifiers; for regression, use gradmill predict "
           "--labelled");
   require(plan.batch_rows >= 1 && plan.batch_rows <= kBatchRowsMax,

@@ -18,17 +18,17 @@ using Kind = TypeDescription::Kind;
 
 /// Built once from the text. Structs refer to each other by pointers into the map.
 struct Description {
-  std::map<std::string, Words, std::less<>> enumerations;
+  std::map<std::string, EnumNames, std::less<>> enumerations;
   std::map<std::string, StructDescription, std::less<>> structs;
   std::vector<std::string> calls;
 };
 
-Words words_in(const json& enumeration) {
+EnumNames enumerator_names_in(const json& enumeration) {
   const std::string separator =
       enumeration.value("annotations", json::object()).value("separator", "-");
-  Words words;
+  EnumNames words;
   for (const json& member : enumeration.at("members")) {
-    std::string word = word_from(member.at("name"));
+    std::string word = enum_from_name(member.at("name"));
     std::replace(word.begin(), word.end(), '-', separator.front());
     if (const std::int32_t value = member.at("value"); value != 0) {
       words.emplace(value, std::move(word));
@@ -59,7 +59,7 @@ TypeDescription type_in(Description& all,
     type.structure = &all.structs[more.at("class")];
   } else if (const auto words = all.enumerations.find(annotations.at("type").get<std::string>());
              words != all.enumerations.end()) {
-    type.kind = Kind::kWord;
+    type.kind = Kind::kEnum;
     type.words = &words->second;
   } else if (annotations.value("format", "") == "time") {
     type.kind = Kind::kTime;
@@ -89,7 +89,7 @@ Description read_description() {
   Description all;
   const json text = json::parse(kDescriptionText);
   for (const json& one : text.at("enums")) {
-    all.enumerations.emplace(one.at("name"), words_in(one));
+    all.enumerations.emplace(one.at("name"), enumerator_names_in(one));
   }
   for (const json& one : text.at("structs")) {
     StructDescription& structure = all.structs[one.at("name")];
@@ -132,7 +132,7 @@ const FieldDescription* StructDescription::find(std::string_view field) const {
   return found == fields.end() ? nullptr : &*found;
 }
 
-std::string word_from(std::string name) {
+std::string enum_from_name(std::string name) {
   std::transform(name.begin(), name.end(), name.begin(), [](char letter) {
     return letter >= 'A' && letter <= 'Z' ? static_cast<char>(letter - 'A' + 'a')
            : letter == '_'                ? '-'
@@ -147,7 +147,7 @@ const StructDescription& describe(std::string_view name) {
   return found->second;
 }
 
-const Words& words_of(std::string_view enumeration) {
+const EnumNames& enumerator_names(std::string_view enumeration) {
   const auto found = description().enumerations.find(enumeration);
   GRADMILL_CHECK(found != description().enumerations.end());
   return found->second;

@@ -12,9 +12,9 @@ namespace gradmill::wire {
 
 struct StructDescription;
 
-/// Maps an enumeration's nonzero values to their names, formatted by word_from(). An IDL annotation
-/// can replace the hyphen with another separator.
-using Words = std::map<std::int32_t, std::string>;
+/// Maps an enumeration's nonzero values to their names, formatted by enum_from_name(). An IDL
+/// annotation can replace the hyphen with another separator.
+using EnumNames = std::map<std::int32_t, std::string>;
 
 /// The type of a field or of an element of a list.
 struct TypeDescription {
@@ -25,14 +25,14 @@ struct TypeDescription {
     kText,
     kBytes,  ///< Hexadecimal in JSON.
     kTime,   ///< Unix time in milliseconds, or 0 if unset; RFC 3339 in JSON.
-    kWord,   ///< An enumeration; 0 means unset.
+    kEnum,   ///< An enumeration; 0 means unset.
     kStruct,
     kList,
     kMap  ///< With string keys.
   };
   Kind kind = Kind::kText;
   std::uint8_t bits = 64;                          ///< Of an integer.
-  const Words* words = nullptr;                    ///< Of an enumeration.
+  const EnumNames* words = nullptr;                ///< Of an enumeration.
   const StructDescription* structure = nullptr;    ///< Of a struct.
   std::shared_ptr<const TypeDescription> element;  ///< Of a list, or the values of a map.
 };
@@ -58,17 +58,17 @@ struct StructDescription {
 
 /// Looks up a struct or an enumeration, which must exist. Thread-safe.
 [[nodiscard]] const StructDescription& describe(std::string_view name);
-[[nodiscard]] const Words& words_of(std::string_view enumeration);
+[[nodiscard]] const EnumNames& enumerator_names(std::string_view enumeration);
 /// The names of CoordinatorService's calls.
 [[nodiscard]] const std::vector<std::string>& calls();
 
 /// Converts an enumerator to its user-facing form: ONE_CYCLE becomes one-cycle.
-[[nodiscard]] std::string word_from(std::string name);
+[[nodiscard]] std::string enum_from_name(std::string name);
 
 /// Returns the user-facing name of a generated enumerator.
 template <class Enumeration>
-[[nodiscard]] std::string word_of(Enumeration value) {
-  return word_from(to_string(value));
+[[nodiscard]] std::string enum_name(Enumeration value) {
+  return enum_from_name(to_string(value));
 }
 
 }  // namespace gradmill::wire

@@ -49,7 +49,7 @@ TType mark_of(const TypeDescription& type) {
       return T_STRING;
     case Kind::kTime:
       return T_I64;
-    case Kind::kWord:
+    case Kind::kEnum:
       return T_I32;
     case Kind::kStruct:
       return T_STRUCT;
@@ -106,7 +106,7 @@ class Writer {
         const std::int64_t ms = integer(64);
         return ms == 0 ? ordered_json() : ordered_json(utc_time_text(ms));
       }
-      case Kind::kWord:
+      case Kind::kEnum:
         return word(*type.words);
       case Kind::kStruct:
         return structure(*type.structure);
@@ -141,7 +141,7 @@ class Writer {
     return value;
   }
 
-  ordered_json word(const Words& words) {
+  ordered_json word(const EnumNames& words) {
     const auto value = read<std::int32_t>(&TProtocol::readI32);
     const auto found = words.find(value);
     if (found == words.end() && value != 0) {
@@ -246,7 +246,7 @@ class Reader {
       case Kind::kTime:
         time(given, path);
         return;
-      case Kind::kWord:
+      case Kind::kEnum:
         to_.writeI32(given.is_null() ? 0 : value_of(text(given, path), *type.words, path));
         return;
       case Kind::kStruct:
@@ -309,7 +309,7 @@ class Reader {
   }
 
   static std::int32_t value_of(const std::string& text,
-                               const Words& words,
+                               const EnumNames& words,
                                const std::string& path) {
     std::string all;
     for (const auto& [value, word] : words) {

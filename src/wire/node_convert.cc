@@ -27,16 +27,16 @@ constexpr EnumTable<gradmill::NodeSource, NodeSource::type, 3> kSources = {{
 NodeState::type to_wire(gradmill::NodeState state) { return to_wire(state, kNodeStates); }
 NodeSource::type to_wire(gradmill::NodeSource source) { return to_wire(source, kSources); }
 
-JoinResponse to_wire(const gradmill::JoinAnswer& answer) {
+JoinResponse to_wire(const gradmill::JoinResult& result) {
   JoinResponse to;
-  to.accepted = answer.accepted;
-  to.message = answer.message;
-  to.coordinator_id = answer.coordinator;
-  to.heartbeat_interval_ms = answer.heartbeat_interval.count();
+  to.accepted = result.accepted;
+  to.message = result.message;
+  to.coordinator_id = result.coordinator;
+  to.heartbeat_interval_ms = result.heartbeat_interval.count();
   return to;
 }
 
-gradmill::JoinAnswer join_answer_from(const JoinResponse& response) {
+gradmill::JoinResult join_result_from(const JoinResponse& response) {
   if (response.coordinator_id.size() > kNameMax ||
       (response.accepted && response.coordinator_id.empty())) {
     throw invalid_input("the coordinator's id is missing or too long");

@@ -12,8 +12,8 @@ namespace gradmill::wire {
 [[nodiscard]] NodeState::type to_wire(gradmill::NodeState state);
 [[nodiscard]] NodeSource::type to_wire(gradmill::NodeSource source);
 
-[[nodiscard]] JoinResponse to_wire(const gradmill::JoinAnswer& answer);
-[[nodiscard]] gradmill::JoinAnswer join_answer_from(const JoinResponse& response);
+[[nodiscard]] JoinResponse to_wire(const gradmill::JoinResult& result);
+[[nodiscard]] gradmill::JoinResult join_result_from(const JoinResponse& response);
 
 /// Validates the incarnation that a node reports.
 [[nodiscard]] std::string incarnation_from(const std::string& incarnation);

@@ -96,7 +96,7 @@ ServedModelResponse to_wire(const ServedModel& model) {
   to.version = static_cast<std::int32_t>(model.version);
   to.features = static_cast<std::int32_t>(model.features);
   to.labels = model.labels;
-  to.amounts = static_cast<std::int32_t>(model.layout.amounts);
+  to.amounts = static_cast<std::int32_t>(model.layout.target_count);
   to.probabilities = static_cast<std::int32_t>(model.layout.probabilities);
   to.has_encoder = model.has_encoder;
   to.stand_in = model.is_stand_in;
@@ -126,7 +126,7 @@ PredictionPlan to_wire(const gradmill::PredictionPlan& plan) {
   to.file = to_wire(plan.model.file);
   to.features = static_cast<std::int32_t>(plan.model.features);
   to.labels = plan.model.labels;
-  to.amounts = static_cast<std::int32_t>(plan.model.layout.amounts);
+  to.amounts = static_cast<std::int32_t>(plan.model.layout.target_count);
   to.probabilities = static_cast<std::int32_t>(plan.model.layout.probabilities);
   to.batch_rows = static_cast<std::int32_t>(plan.batch_rows);
   to.labelled = plan.labelled;

@@ -39,22 +39,22 @@ TableSchema to_wire(const table::Schema& schema) {
   return report;
 }
 
-table::SchemaOptions wishes_from(const ColumnWishes& columns) {
-  table::SchemaOptions wishes;
-  wishes.label = columns.label;
-  wishes.ignored = columns.ignore;
-  wishes.weight = columns.weight;
+table::SchemaOptions schema_options_from(const ColumnOptions& columns) {
+  table::SchemaOptions options;
+  options.label = columns.label;
+  options.ignored = columns.ignore;
+  options.weight = columns.weight;
   for (const auto& [name, type] : columns.types) {
-    if (type != ColumnWish::UNKNOWN) {
-      wishes.types[name] =
-          type == ColumnWish::NUMBER ? table::ColumnType::kNumber : table::ColumnType::kCategory;
+    if (type != ColumnTypeOverride::UNKNOWN) {
+      options.types[name] = type == ColumnTypeOverride::NUMBER ? table::ColumnType::kNumber
+                                                               : table::ColumnType::kCategory;
     }
   }
   if (columns.task != LearningTask::UNKNOWN) {
-    wishes.task = columns.task == LearningTask::REGRESSION ? table::Task::kRegression
-                                                           : table::Task::kClassification;
+    options.task = columns.task == LearningTask::REGRESSION ? table::Task::kRegression
+                                                            : table::Task::kClassification;
   }
-  return wishes;
+  return options;
 }
 
 }  // namespace gradmill::wire

@@ -199,7 +199,7 @@ std::string message_from(const std::string& message) {
   return plain_line(std::string_view(message).substr(0, kBytesMax));
 }
 
-void fill_piece(GetBlobResponse& response, const GetBlobRequest& request, const Blob& blob) {
+void fill_chunk(GetBlobResponse& response, const GetBlobRequest& request, const Blob& blob) {
   constexpr std::int32_t kChunkMax = 4 << 20;
   const auto offset = unsigned_from<std::uint64_t>(request.offset, "the offset");
   if (offset > blob.ref.bytes || request.bytes_max < 1) {

@@ -97,7 +97,7 @@ template <class Ours, class Theirs, std::size_t kSize>
 }
 
 /// Fills a getBlob response with the requested chunk, which must start within `blob`.
-void fill_piece(GetBlobResponse& response, const GetBlobRequest& request, const Blob& blob);
+void fill_chunk(GetBlobResponse& response, const GetBlobRequest& request, const Blob& blob);
 
 /// Throws Error(kInvalidInput) if the protocol version of `peer` differs from this program's.
 void check_version(std::int32_t theirs, const std::string& peer);

@@ -29,7 +29,7 @@ TEST(ByteBudget, ServesWaitersInFifoOrder) {
   EXPECT_FALSE(budget.is_wanted());
   std::future<bool> first = waits_for(budget, 10);
   EXPECT_FALSE(budget.take(1, in(milliseconds(20)))) << "there is room, but not for the first one";
-  budget.give_back(6);
+  budget.release(6);
   EXPECT_TRUE(first.get());
   EXPECT_EQ(budget.taken(), 10U);
   EXPECT_FALSE(budget.is_wanted());
@@ -64,7 +64,7 @@ TEST(ByteBudget, AlwaysLeavesCapacityForANewCaller) {
   EXPECT_EQ(all_that_comes(budget, "bob"), 80U);
   EXPECT_EQ(all_that_comes(budget, "cay"), 40U);
   EXPECT_TRUE(budget.take({.bytes = 40, .caller = "dan"}, in({}))) << "his only request";
-  budget.give_back(160, "ann");
+  budget.release(160, "ann");
   EXPECT_EQ(all_that_comes(budget, "bob"), 40U);
 }
 
@@ -80,7 +80,7 @@ TEST(ByteBudget, ACallerOverItsThresholdDoesNotBlockOthers) {
   EXPECT_FALSE(budget.take({.bytes = 1, .caller = "ann"}, in({}))) << "in the order of her own";
   EXPECT_TRUE(budget.take({.bytes = 60, .caller = "bob"}, in({})));
   EXPECT_FALSE(budget.is_wanted("bob")) << "else she could have his transfers cut";
-  budget.give_back(30, "ann");
+  budget.release(30, "ann");
   EXPECT_TRUE(more.get());
 }
 

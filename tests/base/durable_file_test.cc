@@ -41,16 +41,16 @@ class DurableFile : public testing::Test {
   DurableFile() {
     std::string name = testing::TempDir() + "durable_file_test.XXXXXX";
     EXPECT_NE(::mkdtemp(name.data()), nullptr);
-    folder_ = name;
+    directory_ = name;
   }
   ~DurableFile() override {
     std::error_code ignored;
-    std::filesystem::remove_all(folder_, ignored);
+    std::filesystem::remove_all(directory_, ignored);
   }
 
-  [[nodiscard]] std::string at(const std::string& name) const { return folder_ / name; }
+  [[nodiscard]] std::string at(const std::string& name) const { return directory_ / name; }
   [[nodiscard]] std::ptrdiff_t files() const {
-    return std::distance(std::filesystem::directory_iterator(folder_), {});
+    return std::distance(std::filesystem::directory_iterator(directory_), {});
   }
   static void put(const std::string& file, std::string_view content) {
     std::ofstream(file, std::ios::binary) << content;
@@ -64,7 +64,7 @@ class DurableFile : public testing::Test {
     write_file_durably(file, std::array{text});
   }
 
-  path folder_;
+  path directory_;
 };
 
 template <typename Function>
@@ -241,10 +241,12 @@ TEST_F(DurableFile, PreservesTheAcl) {
   if (::setxattr(at("model").c_str(), "system.posix_acl_access", old.data(), old.size(), 0) != 0) {
     GTEST_SKIP() << "this file system has no access lists";
   }
-  ASSERT_EQ(
-      ::setxattr(
-          folder_.c_str(), "system.posix_acl_default", of_new_files.data(), of_new_files.size(), 0),
-      0);
+  ASSERT_EQ(::setxattr(directory_.c_str(),
+                       "system.posix_acl_default",
+                       of_new_files.data(),
+                       of_new_files.size(),
+                       0),
+            0);
   write(at("model"), "new");
   write(at("plain"), "new");
   std::string found(old.size() + 1, '\0');
@@ -267,7 +269,7 @@ TEST_F(DurableFile, GrantsNoNewAccessWhenTheGroupChanges) {
     GTEST_SKIP() << "this file system has no access lists";
   }
   ASSERT_EQ(::chown(at("model").c_str(), kNobody, 0), 0);
-  ASSERT_EQ(::chown(folder_.c_str(), kNobody, kNobody), 0);
+  ASSERT_EQ(::chown(directory_.c_str(), kNobody, kNobody), 0);
   const pid_t child = ::fork();
   if (child == 0) {
     if (::setgroups(0, nullptr) == 0 && ::setgid(kNobody) == 0 && ::setuid(kNobody) == 0) {
@@ -319,7 +321,7 @@ TEST_F(DurableFile, TheTemporaryFileHasNoExtraPermissions) {
   die_writing(at("new"));
   EXPECT_EQ(content(at("secret")), "old");
   EXPECT_EQ(files(), 3);
-  for (const auto& entry : std::filesystem::directory_iterator(folder_)) {
+  for (const auto& entry : std::filesystem::directory_iterator(directory_)) {
     const std::string name = entry.path().filename();
     const mode_t most = name.starts_with("secret") ? 0400U : 0640U;
     EXPECT_EQ(mode_of(entry.path()) & ~most, 0U) << name;
@@ -328,7 +330,7 @@ TEST_F(DurableFile, TheTemporaryFileHasNoExtraPermissions) {
 
 TEST_F(DurableFile, AcceptsARelativePath) {
   const path before = std::filesystem::current_path();
-  std::filesystem::current_path(folder_);
+  std::filesystem::current_path(directory_);
   write("model", "new");
   std::filesystem::current_path(before);
   EXPECT_EQ(content(at("model")), "new");
@@ -399,7 +401,7 @@ TEST_F(DurableFile, IsInvalidInputWhenMissing) {
 
 TEST_F(DurableFile, IsReadOnlyIfItIsARegularFile) {
   ASSERT_EQ(::mkfifo(at("fifo").c_str(), 0600), 0);
-  for (const std::string& name : {at("fifo"), folder_.string(), std::string("/dev/zero")}) {
+  for (const std::string& name : {at("fifo"), directory_.string(), std::string("/dev/zero")}) {
     const auto error = error_of([&] { static_cast<void>(read_file(name, 10)); });
     ASSERT_TRUE(error) << name;
     EXPECT_EQ(error->code(), ErrorCode::kInvalidInput);

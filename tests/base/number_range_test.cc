@@ -37,11 +37,11 @@ TEST(NumberRange, ParsesIntegers) {
 }
 
 TEST(NumberRange, DescribesItself) {
-  EXPECT_EQ(NumberRange{}.in_words(), "a number of at least 0");
-  EXPECT_EQ(kAboveZero.in_words(), "a number above 0");
-  EXPECT_EQ(kFraction.in_words(), "a number of at least 0 and below 1");
-  EXPECT_EQ((NumberRange{.least = 1, .most = 1000}.in_words()), "a number from 1 to 1000");
-  EXPECT_EQ((NumberRange{.least = 1, .most = 1e9, .whole = true}.in_words()),
+  EXPECT_EQ(NumberRange{}.description(), "a number of at least 0");
+  EXPECT_EQ(kAboveZero.description(), "a number above 0");
+  EXPECT_EQ(kFraction.description(), "a number of at least 0 and below 1");
+  EXPECT_EQ((NumberRange{.least = 1, .most = 1000}.description()), "a number from 1 to 1000");
+  EXPECT_EQ((NumberRange{.least = 1, .most = 1e9, .whole = true}.description()),
             "an integer from 1 to 1000000000");
 }
 

@@ -33,7 +33,7 @@ class Certificates {
   void sign_by_itself(const std::string& name) const;
 
  private:
-  std::filesystem::path folder_;
+  std::filesystem::path directory_;
 };
 
 /// As it comes out of scripts/make-certs, for sign_again().

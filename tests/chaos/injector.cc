@@ -59,7 +59,7 @@ std::vector<std::string> order_of(Fault fault) {
 
 LinkConditions conditions_of(Fault fault) {
   const auto both = [](const LaneConditions& lane) {
-    return LinkConditions{.requests = lane, .answers = lane};
+    return LinkConditions{.requests = lane, .responses = lane};
   };
   switch (fault) {
     case Fault::kPartition:
@@ -67,8 +67,8 @@ LinkConditions conditions_of(Fault fault) {
       return both({.loses_all = true});
     case Fault::kRequestsLost:
       return {.requests = {.loses_all = true}};
-    case Fault::kAnswersLost:
-      return {.answers = {.loses_all = true}};
+    case Fault::kResponsesLost:
+      return {.responses = {.loses_all = true}};
     case Fault::kLostCalls:
       return both({.lost_frames = kLostFrames});
     case Fault::kDelay:

@@ -16,14 +16,14 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 using system_test::Process;
 
-constexpr milliseconds kGlance{200};
+constexpr milliseconds kPollInterval{200};
 constexpr milliseconds kPause{200};
 /// A client that is silent for this long is replaced.
 constexpr seconds kPatience{120};
 
-std::vector<std::string> client_words(const JobKind& kind,
-                                      std::uint16_t port,
-                                      const std::string& id) {
+std::vector<std::string> client_args(const JobKind& kind,
+                                     std::uint16_t port,
+                                     const std::string& id) {
   std::vector<std::string> words = {"127.0.0.1", std::to_string(port), GRADMILL_LETTERS};
   if (!kind.table.empty()) {
     words = {"job",
@@ -96,7 +96,7 @@ std::vector<JobKind> job_kinds() {
 
 void note_hashes(std::vector<JobKind>& kinds, std::uint16_t port) {
   for (JobKind& kind : kinds) {
-    Process client(client_words(kind, port, "fault-free-" + kind.name));
+    Process client(client_args(kind, port, "fault-free-" + kind.name));
     kind.hash = system_test::finish(client);
     if (kind.hash.size() != 64) {
       throw std::runtime_error("the fault-free run of " + kind.name + " failed: " + kind.hash);
@@ -168,11 +168,11 @@ void JobRunner::work(std::uint16_t port) {
 
 bool JobRunner::try_once(const JobKind& kind, std::uint16_t port, JobRun& run) {
   ++run.clients;
-  Process client(client_words(kind, port, run.id));
+  Process client(client_args(kind, port, run.id));
   std::string shown;
   auto quiet_since = std::chrono::steady_clock::now();
   int code = -1;
-  while ((code = client.wait(kGlance)) < 0) {
+  while ((code = client.wait(kPollInterval)) < 0) {
     const auto now = std::chrono::steady_clock::now();
     if (std::string all = client.err(); all != shown) {
       shown = std::move(all);

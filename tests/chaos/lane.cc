@@ -7,11 +7,11 @@ namespace gradmill::chaos {
 
 namespace {
 
-constexpr std::size_t kRoom = 256 * 1024;
+constexpr std::size_t kLaneBufferBytes = 256 * 1024;
 /// Heartbeats queue behind other bytes: half a second of 64 kbit/s.
-constexpr std::size_t kRoomOfSlowLink = 4 * 1024;
+constexpr std::size_t kSlowLinkBufferBytes = 4 * 1024;
 /// Small chunks keep a limited rate smooth.
-constexpr std::size_t kPiece = 512;
+constexpr std::size_t kLaneChunkBytes = 512;
 
 milliseconds jitter_of(const LaneConditions& conditions, simulation::Random& random) {
   const auto width = static_cast<std::uint32_t>(2 * conditions.jitter.count());
@@ -33,7 +33,7 @@ void Lane::take(std::string_view bytes,
   const Clock::time_point delayed = now + conditions.delay + jitter_of(conditions, random);
   while (!passed.empty()) {
     const std::size_t size =
-        conditions.bytes_per_second > 0 ? std::min(kPiece, passed.size()) : passed.size();
+        conditions.bytes_per_second > 0 ? std::min(kLaneChunkBytes, passed.size()) : passed.size();
     Clock::time_point due = delayed;
     if (conditions.bytes_per_second > 0) {
       link_free = std::max(link_free, now) + std::chrono::nanoseconds(std::chrono::seconds(1)) *
@@ -66,7 +66,7 @@ std::optional<Clock::time_point> Lane::next() const {
 }
 
 bool Lane::full(const LaneConditions& conditions) const {
-  return held_ >= (conditions.bytes_per_second > 0 ? kRoomOfSlowLink : kRoom);
+  return held_ >= (conditions.bytes_per_second > 0 ? kSlowLinkBufferBytes : kLaneBufferBytes);
 }
 
 }  // namespace gradmill::chaos

@@ -31,7 +31,7 @@ using namespace gradmill::chaos;
 
 constexpr std::chrono::seconds kLastJobs{300};
 /// Jobs are submitted for this long after the last fault, so that recovery is observable.
-constexpr std::chrono::seconds kAftermath{5};
+constexpr std::chrono::seconds kRecoveryTime{5};
 /// Idle connections are closed by the other end within 30 s.
 constexpr std::chrono::seconds kQuiet{60};
 constexpr int kUsage = 2;
@@ -140,7 +140,7 @@ Record run(const Options& options) {
     return record;
   }
   print_status("all faults have ended; waiting for the last jobs");
-  static_cast<void>(system_test::eventually([] { return interrupted.load(); }, kAftermath));
+  static_cast<void>(system_test::eventually([] { return interrupted.load(); }, kRecoveryTime));
   record.jobs = jobs.finish(kLastJobs);
   record.after = quiet_resources(stage, clock, record.base);
   Observer::Observations seen = observer.stop();

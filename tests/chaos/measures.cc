@@ -30,7 +30,7 @@ bool has(const std::vector<Place>& places, Place place) {
   return std::count(places.begin(), places.end(), place) > 0;
 }
 
-bool tells_of_trouble(const std::string& event) {
+bool reports_failure(const std::string& event) {
   return event == "node_suspect" || event == "node_failed" || event == "node_left" ||
          event == "task_failed";
 }
@@ -110,7 +110,7 @@ std::optional<Seconds> detection(const MadeInjection& injection, std::span<const
   }
   for (const LogEntry& entry : log) {
     if (entry.at + kResolution >= injection.began && entry.at <= injection.ended + kNotice &&
-        tells_of_trouble(entry.event) &&
+        reports_failure(entry.event) &&
         std::count(injection.nodes.begin(), injection.nodes.end(), entry.node) > 0) {
       return std::max(0.0, entry.at - injection.began);
     }

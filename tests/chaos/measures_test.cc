@@ -26,7 +26,7 @@ TEST(ChaosMeasures, ReadTheLog) {
   EXPECT_FALSE(parse_log_line("", 0));
 }
 
-TEST(ChaosMeasures, DetectionIsTheFirstTroubleOfThatNode) {
+TEST(ChaosMeasures, DetectionIsTheFirstFailureOfThatNode) {
   const std::vector<LogEntry> log = {{9, "node_suspect", "a:1", ""},
                                      {10.5, "node_failed", "b:1", ""},
                                      {10.6, "node_alive", "a:1", ""},

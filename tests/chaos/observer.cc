@@ -59,14 +59,14 @@ std::vector<LogEntry> CoordinatorLog::entries() const {
 std::vector<ResourceSample> sample_resources(const Stage& stage, Seconds now) {
   std::vector<ResourceSample> samples;
   for (const Stage::Running& process : stage.running()) {
-    const std::string folder = "/proc/" + std::to_string(process.pid);
+    const std::string directory = "/proc/" + std::to_string(process.pid);
     // If the process exits meanwhile, this yields empty text instead of an exception.
     std::ostringstream text;
-    text << std::ifstream(folder + "/status").rdbuf();
+    text << std::ifstream(directory + "/status").rdbuf();
     const std::string status = text.str();
     std::uint64_t descriptors = 0;
     std::error_code gone;
-    for (auto entry = std::filesystem::directory_iterator(folder + "/fd", gone);
+    for (auto entry = std::filesystem::directory_iterator(directory + "/fd", gone);
          !gone && entry != std::filesystem::directory_iterator();
          entry.increment(gone)) {
       ++descriptors;

@@ -57,7 +57,7 @@ constexpr std::array kServers = {Place::kDirectNode,
                                  Place::kJoinedNode,
                                  Place::kSparedNode,
                                  Place::kCoordinator};
-constexpr std::array kMortals = {Place::kDirectNode, Place::kProxiedNode, Place::kJoinedNode};
+constexpr std::array kKillable = {Place::kDirectNode, Place::kProxiedNode, Place::kJoinedNode};
 constexpr std::array kLinks = {
     Place::kProxiedNode, Place::kJoinedNode, Place::kClient, Place::kJoinLink};
 constexpr std::array kTheCoordinator = {Place::kCoordinator};
@@ -77,7 +77,7 @@ Reach reach_of(Fault fault) {
   switch (fault) {
     case Fault::kKillNode:
     case Fault::kRestartNode:
-      return {kMortals, false, 0, 3000};
+      return {kKillable, false, 0, 3000};
     case Fault::kStopNode:
     case Fault::kCorrupt:
     case Fault::kSlowNode:
@@ -101,7 +101,7 @@ Reach reach_of(Fault fault) {
       return {kTheSpared};
     case Fault::kPartition:
     case Fault::kRequestsLost:
-    case Fault::kAnswersLost:
+    case Fault::kResponsesLost:
     case Fault::kLostCalls:
     case Fault::kDelay:
     case Fault::kSlowLink:

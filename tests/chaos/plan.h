@@ -19,17 +19,17 @@ enum class Fault {
   kKillCoordinator,  ///< It restarts with the same state directory.
   kStopCoordinator,
   kRestartCoordinator,
-  kPowerCut,      ///< SIGKILL for the coordinator and all nodes that may die, at once.
-  kPartition,     ///< A link loses everything in both directions.
-  kRequestsLost,  ///< A link loses everything towards the server.
-  kAnswersLost,   ///< A link loses everything from the server.
-  kSwizzle,       ///< All links are partitioned one by one, and healed in another order.
-  kLostCalls,     ///< A link loses one frame in five, each way.
-  kDelay,         ///< A link adds 25 to 125 ms each way.
-  kReset,         ///< A link resets each connection in the middle of what it next carries.
-  kSlowLink,      ///< A link carries 64 kbit/s each way.
-  kLinkDown,      ///< A network interface goes down between two namespaces.
-  kPresetLow,     ///< A node or the coordinator drops calls itself: `client fault set`.
+  kPowerCut,       ///< SIGKILL for the coordinator and all nodes that may die, at once.
+  kPartition,      ///< A link loses everything in both directions.
+  kRequestsLost,   ///< A link loses everything towards the server.
+  kResponsesLost,  ///< A link loses everything from the server.
+  kSwizzle,        ///< All links are partitioned one by one, and healed in another order.
+  kLostCalls,      ///< A link loses one frame in five, each way.
+  kDelay,          ///< A link adds 25 to 125 ms each way.
+  kReset,          ///< A link resets each connection in the middle of what it next carries.
+  kSlowLink,       ///< A link carries 64 kbit/s each way.
+  kLinkDown,       ///< A network interface goes down between two namespaces.
+  kPresetLow,      ///< A node or the coordinator drops calls itself: `client fault set`.
   kPresetMid,
   kPresetHigh,
   kCorrupt,   ///< A node corrupts every second result.

@@ -52,7 +52,7 @@ int milliseconds_until(Clock::time_point time, Clock::time_point now) {
 }
 
 const LaneConditions& lane_conditions(const LinkConditions& conditions, std::size_t lane) {
-  return lane == 0 ? conditions.requests : conditions.answers;
+  return lane == 0 ? conditions.requests : conditions.responses;
 }
 
 }  // namespace

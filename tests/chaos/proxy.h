@@ -20,7 +20,7 @@ namespace gradmill::chaos {
 /// The current faults of a link. All its connections share the rate limit.
 struct LinkConditions {
   LaneConditions requests{};  ///< From the client to the server.
-  LaneConditions answers{};
+  LaneConditions responses{};
   /// Each connection is reset (RST to both ends) in the middle of what it next carries.
   bool resets = false;
 };

@@ -136,7 +136,7 @@ TEST_F(ChaosProxy, LosesOneDirectionForGood) {
 }
 
 TEST_F(ChaosProxy, LosesTheOtherDirection) {
-  set({.answers = {.loses_all = true}});
+  set({.responses = {.loses_all = true}});
   server_->send(frame("lost"));
   EXPECT_EQ(client_->receive(1, kSilence), "");
   client_->send(frame("kept"));
@@ -144,13 +144,13 @@ TEST_F(ChaosProxy, LosesTheOtherDirection) {
 }
 
 TEST_F(ChaosProxy, LosesTheEndOfAConnectionToo) {
-  set({.requests = {.loses_all = true}, .answers = {.loses_all = true}});
+  set({.requests = {.loses_all = true}, .responses = {.loses_all = true}});
   client_->close();
   EXPECT_EQ(server_->receive(1, kSilence), "");
 }
 
 TEST_F(ChaosProxy, KeepsConnectionsThatCarryNothingWhilePartitioned) {
-  set({.requests = {.loses_all = true}, .answers = {.loses_all = true}});
+  set({.requests = {.loses_all = true}, .responses = {.loses_all = true}});
   proxy_.set(0, {});
   set({});
 }

@@ -79,7 +79,7 @@ void Stage::write_node_list() const {
     address[address.rfind(':')] = ',';
     list += address + "\n";
   }
-  folder_.write("compute_nodes.txt", list);
+  directory_.write("compute_nodes.txt", list);
 }
 
 std::string Stage::address(Place node) const {
@@ -106,7 +106,7 @@ std::vector<std::string> Stage::command_of(Place place) const {
     const std::vector<std::string> words = {std::to_string(coordinator_port_),
                                             "load-balancing",
                                             "--state-dir",
-                                            folder_.path("state"),
+                                            directory_.path("state"),
                                             "--heartbeat-interval",
                                             "250ms",
                                             "--suspect-after",
@@ -148,7 +148,7 @@ std::vector<std::string> Stage::command_of_spared(std::vector<std::string> words
 }
 
 void Stage::start(Place place) {
-  const auto process = std::make_shared<Process>(command_of(place), folder_.path());
+  const auto process = std::make_shared<Process>(command_of(place), directory_.path());
   {
     const std::lock_guard lock(mutex_);
     processes_[index_of(place)] = process;
@@ -156,7 +156,7 @@ void Stage::start(Place place) {
   if (place == Place::kCoordinator && options_.coordinator_started) {
     options_.coordinator_started(process);
   }
-  if (!process->says("listening on ", kStart)) {
+  if (!process->wait_for_output("listening on ", kStart)) {
     throw std::runtime_error(std::string(name_of(place)) + " did not start: " + process->err());
   }
   if (place == Place::kSparedNode && namespace_) {

@@ -76,7 +76,7 @@ class Stage {
   Options options_;
   std::vector<std::string> fault_option_;     // For all servers.
   std::vector<std::string> insecure_option_;  // For servers that are not on loopback.
-  system_test::Folder folder_;
+  system_test::ScratchDirectory directory_;
   Proxy proxy_;
   std::optional<NetworkNamespace> namespace_;
   std::uint16_t coordinator_port_ = 0;

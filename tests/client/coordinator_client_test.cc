@@ -54,7 +54,7 @@ class FlakyChannel final : public wire::CoordinatorServiceNull, public CallChann
   [[nodiscard]] bool is_alive(milliseconds /*deadline*/) override { return alive; }
   void drop() noexcept override { is_dropped = true; }
   void interrupt() override { interrupted = true; }
-  [[nodiscard]] bool reached() const override { return has_answered; }
+  [[nodiscard]] bool reached() const override { return has_responded; }
 
   void deleteJob(wire::DeleteJobResponse& response,
                  const wire::DeleteJobRequest& request) override {
@@ -75,7 +75,7 @@ class FlakyChannel final : public wire::CoordinatorServiceNull, public CallChann
     }
   }
 
-  bool has_answered = false;
+  bool has_responded = false;
   int evictions = 0;  // Submissions that report missing blobs regardless of uploads.
   std::deque<ErrorCode> failures;
   int refused = 0;        // Calls refused before `failures` applies.
@@ -123,7 +123,7 @@ TEST_F(CoordinatorClientTest, DoesNotRetryBeforeFirstContact) {
 }
 
 TEST_F(CoordinatorClientTest, RetriesFirstCallAfterSuccessfulHandshake) {
-  inner_.has_answered = true;
+  inner_.has_responded = true;
   inner_.failures = {ErrorCode::kUnreachable, ErrorCode::kUnavailable};
   EXPECT_NO_THROW(link_.call(&Service::submitJob));
 }

@@ -340,7 +340,7 @@ class FakeCoordinator final : public wire::CoordinatorServiceNull, public CallCh
     if (found == blobs.end()) {
       throw Error(ErrorCode::kNotFound, "the blob is gone");
     }
-    wire::fill_piece(response, request, found->second);
+    wire::fill_chunk(response, request, found->second);
     response.digest = request.blob.digest;
   }
 

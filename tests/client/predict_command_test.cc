@@ -168,14 +168,15 @@ TEST_F(PredictCommandTest, PrintsErrorInPlaceOfFailedRow) {
 
 // Targets such as nanosecond timestamps differ only in their last digits.
 TEST(PredictionOutput, PredictedValuesRoundTripExactly) {
-  const std::array<double, 3> amounts = {1'700'000'000'123'456'768, -1.0 / 3, 5e-324};
-  const std::string_view values(reinterpret_cast<const char*>(amounts.data()), sizeof amounts);
+  const std::array<double, 3> predicted_values = {1'700'000'000'123'456'768, -1.0 / 3, 5e-324};
+  const std::string_view values(reinterpret_cast<const char*>(predicted_values.data()),
+                                sizeof predicted_values);
   const ServedModel model{.model = "m",
                           .version = 1,
                           .file = {},
                           .features = 1,
                           .labels = {},
-                          .layout = {.amounts = 3}};
+                          .layout = {.target_count = 3}};
   std::ostringstream text;
   PredictionOutput(text, model, Format::kText).write({"", values, model.layout}, 1);
   std::istringstream words(text.str());
@@ -190,9 +191,9 @@ TEST(PredictionOutput, PredictedValuesRoundTripExactly) {
   output.end({});
   const nlohmann::json reported =
       nlohmann::json::parse(object.str()).at("predictions")[0].at("values");
-  for (std::size_t n = 0; n < amounts.size(); ++n) {
-    EXPECT_EQ(std::strtod(read.at(n).c_str(), nullptr), amounts.at(n));
-    EXPECT_EQ(reported[n].get<double>(), amounts.at(n));
+  for (std::size_t n = 0; n < predicted_values.size(); ++n) {
+    EXPECT_EQ(std::strtod(read.at(n).c_str(), nullptr), predicted_values.at(n));
+    EXPECT_EQ(reported[n].get<double>(), predicted_values.at(n));
   }
 }
 
@@ -200,7 +201,7 @@ TEST(PredictionOutput, WritesHeaderOnceWithTheFirstRow) {
   const double value = 2.5;
   const std::string_view bytes(reinterpret_cast<const char*>(&value), sizeof value);
   ServedModel model;
-  model.layout.amounts = 1;
+  model.layout.target_count = 1;
   std::ostringstream text;
   PredictionOutput output(text, model, Format::kText);
   output.write({"", "", model.layout}, 0);

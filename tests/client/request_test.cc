@@ -233,7 +233,7 @@ TEST(Request, HasAnOptionForEachHyperparameter) {
     EXPECT_EQ(one.get(read(positional_args({"--optimizer", optimizer})).rule), *one.default_value)
         << option;
     EXPECT_EQ(parse_error(positional_args({"--optimizer", optimizer, option, "-1"})),
-              option + ": '-1' is not " + one.range.in_words());
+              option + ": '-1' is not " + one.range.description());
   }
 }
 

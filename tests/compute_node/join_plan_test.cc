@@ -40,20 +40,20 @@ class PlanTest : public testing::Test {
   void fail(ErrorCode code = ErrorCode::kUnreachable) {
     note(plan_.failed(Error(code, "a:1: why"), now_));
   }
-  void accept(const std::string& id) { note(plan_.answered({true, "", id}, now_)); }
-  void refuse() { note(plan_.answered({false, "was taken out", ""}, now_)); }
+  void accept(const std::string& id) { note(plan_.responded({true, "", id}, now_)); }
+  void refuse() { note(plan_.responded({false, "was taken out", ""}, now_)); }
   void beat() { heard_ = now_ += milliseconds(10); }
   void note(const std::optional<LogEvent>& news) {
     if (news) {
       EXPECT_EQ(news->fields.back().name, "coordinator");
-      told_.push_back(news->event + ' ' + std::get<std::string>(news->fields.back().value));
+      reported_.push_back(news->event + ' ' + std::get<std::string>(news->fields.back().value));
     }
   }
 
   JoinPlan plan_;
   JoinPlan::TimePoint now_{seconds(1000)};
   JoinPlan::TimePoint heard_{};
-  std::vector<std::string> told_;
+  std::vector<std::string> reported_;
 };
 
 class PlanOfTwoTest : public PlanTest {
@@ -63,12 +63,12 @@ class PlanOfTwoTest : public PlanTest {
 
 TEST_F(PlanOfTwoTest, StaysWithOneWhoseHeartbeatsAreRare) {
   ASSERT_EQ(announced(), 0U);
-  note(plan_.answered({true, "", "a", seconds(5)}, now_));
+  note(plan_.responded({true, "", "a", seconds(5)}, now_));
   for (int n = 0; n < 5; ++n) {
     beat();
     ASSERT_FALSE(announced(seconds(5)));
   }
-  EXPECT_EQ(told_, std::vector<std::string>{"joined a:1"});
+  EXPECT_EQ(reported_, std::vector<std::string>{"joined a:1"});
   EXPECT_EQ(announced(seconds(11)), 1U);
 }
 
@@ -88,7 +88,7 @@ TEST_F(PlanTest, PausesGrowFrom250MillisecondsToTwoSecondsWithOneLine) {
                                        milliseconds(2000),
                                        milliseconds(2000),
                                        milliseconds(2000)}));
-  EXPECT_EQ(told_, std::vector<std::string>{"join_failed a:1"});
+  EXPECT_EQ(reported_, std::vector<std::string>{"join_failed a:1"});
 }
 
 TEST_F(PlanTest, IsSilentWhileHeartbeatsCome) {
@@ -99,7 +99,7 @@ TEST_F(PlanTest, IsSilentWhileHeartbeatsCome) {
     beat();
     EXPECT_EQ(announced(milliseconds(1000)), std::nullopt);
   }
-  EXPECT_EQ(told_, std::vector<std::string>{"joined a:1"});
+  EXPECT_EQ(reported_, std::vector<std::string>{"joined a:1"});
 }
 
 TEST_F(PlanTest, AnnouncesAgainAfterThreeSecondsWithoutAHeartbeat) {
@@ -116,7 +116,8 @@ TEST_F(PlanTest, AnnouncesAgainAfterThreeSecondsWithoutAHeartbeat) {
   accept("restarted");
   beat();
   static_cast<void>(next());
-  EXPECT_EQ(told_, (std::vector<std::string>{"joined a:1", "coordinator_quiet a:1", "joined a:1"}));
+  EXPECT_EQ(reported_,
+            (std::vector<std::string>{"joined a:1", "coordinator_quiet a:1", "joined a:1"}));
 }
 
 TEST_F(PlanTest, ANodeThatDidNotRunAnnouncesAgainAndBlamesNoCoordinator) {
@@ -129,7 +130,7 @@ TEST_F(PlanTest, ANodeThatDidNotRunAnnouncesAgainAndBlamesNoCoordinator) {
   accept("c");
   beat();
   static_cast<void>(next());
-  EXPECT_EQ(told_, std::vector<std::string>{"joined a:1"});
+  EXPECT_EQ(reported_, std::vector<std::string>{"joined a:1"});
 }
 
 TEST_F(PlanTest, LogsOnceThatAnAcknowledgementWasNotFollowedByHeartbeats) {
@@ -137,10 +138,10 @@ TEST_F(PlanTest, LogsOnceThatAnAcknowledgementWasNotFollowedByHeartbeats) {
     ASSERT_EQ(announced(), 0U);
     accept("c");
   }
-  EXPECT_EQ(told_, std::vector<std::string>{"join_unheard a:1"});
+  EXPECT_EQ(reported_, std::vector<std::string>{"join_unheard a:1"});
   beat();
   static_cast<void>(next());
-  EXPECT_EQ(told_.back(), "joined a:1");
+  EXPECT_EQ(reported_.back(), "joined a:1");
 }
 
 TEST_F(PlanTest, AHeartbeatFromBeforeTheAcknowledgementIsNoProof) {
@@ -148,7 +149,7 @@ TEST_F(PlanTest, AHeartbeatFromBeforeTheAcknowledgementIsNoProof) {
   ASSERT_EQ(announced(), 0U);
   accept("c");
   EXPECT_EQ(announced(milliseconds(2500)), std::nullopt);
-  EXPECT_TRUE(told_.empty());
+  EXPECT_TRUE(reported_.empty());
 }
 
 TEST_F(PlanTest, LogsARefusalOnceAndRetriesEvery30Seconds) {
@@ -159,11 +160,11 @@ TEST_F(PlanTest, LogsARefusalOnceAndRetriesEvery30Seconds) {
     ASSERT_EQ(announced(), 0U);
     EXPECT_EQ(now_ - before, seconds(30));
   }
-  EXPECT_EQ(told_, std::vector<std::string>{"join_refused a:1"});
+  EXPECT_EQ(reported_, std::vector<std::string>{"join_refused a:1"});
   accept("c");
   beat();
   static_cast<void>(next());
-  EXPECT_EQ(told_.back(), "joined a:1");
+  EXPECT_EQ(reported_.back(), "joined a:1");
 }
 
 TEST_F(PlanTest, LogEventsNameTheCoordinatorOnce) {
@@ -179,7 +180,7 @@ TEST_F(PlanTest, APermanentErrorIsARefusal) {
   const auto before = now_;
   ASSERT_EQ(announced(), 0U);
   EXPECT_EQ(now_ - before, seconds(30));
-  EXPECT_EQ(told_, std::vector<std::string>{"join_refused a:1"});
+  EXPECT_EQ(reported_, std::vector<std::string>{"join_refused a:1"});
 }
 
 TEST_F(PlanOfTwoTest, TakesTurnsUntilOneAcknowledges) {
@@ -193,7 +194,8 @@ TEST_F(PlanOfTwoTest, TakesTurnsUntilOneAcknowledges) {
     beat();
     EXPECT_EQ(announced(milliseconds(1000)), std::nullopt) << "one is enough";
   }
-  EXPECT_EQ(told_, (std::vector<std::string>{"join_failed a:1", "join_failed b:2", "joined a:1"}));
+  EXPECT_EQ(reported_,
+            (std::vector<std::string>{"join_failed a:1", "join_failed b:2", "joined a:1"}));
 }
 
 TEST_F(PlanOfTwoTest, TriesTheNextOneWhenItsCoordinatorGoesQuiet) {

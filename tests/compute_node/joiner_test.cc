@@ -26,7 +26,7 @@ class FakeLink final : public JoinLink {
  public:
   explicit FakeLink(FakeCoordinator& coordinator) : coordinator_(coordinator) {}
 
-  JoinAnswer join(const Announcement& announcement) override {
+  JoinResult join(const Announcement& announcement) override {
     const int call = ++coordinator_.calls;
     if (coordinator_.hangs) {
       coordinator_.announced.set_value(announcement);

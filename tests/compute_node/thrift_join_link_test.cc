@@ -67,7 +67,7 @@ class ThriftJoinLinkTest : public testing::Test {
     options.address = {"127.0.0.1", 0};
     return options;
   }
-  JoinAnswer join() { return link_->join(announcement_); }
+  JoinResult join() { return link_->join(announcement_); }
   std::string error(ErrorCode code) {
     try {
       static_cast<void>(join());
@@ -86,11 +86,11 @@ class ThriftJoinLinkTest : public testing::Test {
   std::unique_ptr<JoinLink> link_;
 };
 
-TEST_F(ThriftJoinLinkTest, SaysHelloAsANodeAndPassesTheAnswerOn) {
+TEST_F(ThriftJoinLinkTest, IdentifiesAsANodeAndReturnsTheResponse) {
   script_.response.accepted = true;
   script_.response.coordinator_id = "c";
   script_.response.heartbeat_interval_ms = 5000;
-  const JoinAnswer answer = join();
+  const JoinResult answer = join();
   EXPECT_TRUE(answer.accepted);
   EXPECT_EQ(answer.heartbeat_interval.count(), 5000);
   EXPECT_EQ(answer.coordinator, "c");
@@ -102,7 +102,7 @@ TEST_F(ThriftJoinLinkTest, SaysHelloAsANodeAndPassesTheAnswerOn) {
 
 TEST_F(ThriftJoinLinkTest, ARefusalIsNoError) {
   script_.response.message = std::string(1000, 'x');
-  const JoinAnswer answer = join();
+  const JoinResult answer = join();
   EXPECT_FALSE(answer.accepted);
   EXPECT_EQ(answer.message, std::string(240, 'x'));
 }

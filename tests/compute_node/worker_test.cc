@@ -115,8 +115,8 @@ TEST_F(WorkerTest, AppliesTheLoadRule) {
 }
 
 TEST_F(WorkerTest, CancellationEndsAnInjectedSlowdown) {
-  Worker& worker =
-      start({.faults = {.begin = {}, .hold_back = [](auto) { return std::chrono::hours(1); }}});
+  Worker& worker = start(
+      {.faults = {.begin = {}, .slowdown_delay = [](auto) { return std::chrono::hours(1); }}});
   EXPECT_EQ(run(request(1), milliseconds(50)).state, TaskState::kRunning);
   worker.cancel(kFence, request(1).id);
   EXPECT_TRUE(worker.drain(kPatience));
@@ -173,7 +173,7 @@ class GatedWorkerTest : public WorkerTest {
  protected:
   GatedWorkerTest() {
     start({.faults = {.begin = [this] { EXPECT_TRUE(gate_.try_acquire_for(kPatience)); },
-                      .hold_back = {}}});
+                      .slowdown_delay = {}}});
   }
   ~GatedWorkerTest() override { worker_.reset(); }
 

@@ -115,13 +115,13 @@ std::string stream_of(std::string_view input) {
 
 /// Reads the bytes that are available.
 void receive(const Descriptor& client, std::string& bytes) {
-  std::array<char, 4096> piece{};
+  std::array<char, 4096> chunk{};
   for (;;) {
-    const auto got = ::recv(client.get(), piece.data(), piece.size(), 0);
+    const auto got = ::recv(client.get(), chunk.data(), chunk.size(), 0);
     if (got <= 0) {
       return;
     }
-    bytes.append(piece.data(), static_cast<std::size_t>(got));
+    bytes.append(chunk.data(), static_cast<std::size_t>(got));
   }
 }
 
@@ -143,8 +143,8 @@ bool read_result(TBinaryProtocol& protocol) {
 }
 
 /// Parses `bytes`, which must consist of complete response frames.
-std::vector<Answer> read_answers(std::string_view bytes) {
-  std::vector<Answer> answers;
+std::vector<DecodedReply> read_responses(std::string_view bytes) {
+  std::vector<DecodedReply> responses;
   while (!bytes.empty()) {
     GRADMILL_CHECK(bytes.size() >= 4);
     std::uint32_t length = 0;
@@ -158,7 +158,7 @@ std::vector<Answer> read_answers(std::string_view bytes) {
     const auto buffer = std::make_shared<TMemoryBuffer>(
         reinterpret_cast<std::uint8_t*>(message.data()), length, TMemoryBuffer::OBSERVE);
     TBinaryProtocol protocol(buffer);  // gradmill's protocol rejects unsolicited responses.
-    Answer& answer = answers.emplace_back();
+    DecodedReply& answer = responses.emplace_back();
     TMessageType type{};
     std::int32_t sequence = 0;
     protocol.readMessageBegin(answer.method, type, sequence);
@@ -168,12 +168,13 @@ std::vector<Answer> read_answers(std::string_view bytes) {
     GRADMILL_CHECK(buffer->available_read() == 0);
     answer.is_success = type == apache::thrift::protocol::T_REPLY && has_fields;
   }
-  return answers;
+  return responses;
 }
 
 }  // namespace
 
-std::vector<Answer> serve(apache::thrift::TProcessorFactory& handlers, std::string_view input) {
+std::vector<DecodedReply> serve(apache::thrift::TProcessorFactory& handlers,
+                                std::string_view input) {
   static const auto never = std::make_shared<rpc::Interrupt>();
   Pipe pipe;
   const std::string stream = stream_of(input);
@@ -188,15 +189,15 @@ std::vector<Answer> serve(apache::thrift::TProcessorFactory& handlers, std::stri
   const auto protocol =
       std::make_shared<rpc::Protocol>(std::make_shared<rpc::FramedTransport>(socket, bounds));
   rpc::GuardedProcessor processor(handlers.getProcessor({protocol, protocol, socket}), {});
-  std::string answers;
+  std::string responses;
   try {
     while (processor.process(protocol, protocol, nullptr)) {
-      receive(pipe.client, answers);
+      receive(pipe.client, responses);
     }
   } catch (const apache::thrift::TException&) {  // The connection ends.
   }
-  receive(pipe.client, answers);
-  return read_answers(answers);
+  receive(pipe.client, responses);
+  return read_responses(responses);
 }
 
 }  // namespace gradmill::fuzz

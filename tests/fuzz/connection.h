@@ -13,7 +13,7 @@ namespace gradmill::fuzz {
 inline constexpr std::string_view kBetweenMessages = "\n--\n";
 
 /// How a call was answered.
-struct Answer {
+struct DecodedReply {
   std::string method;
   bool is_success = false;  ///< As opposed to an exception.
 };
@@ -21,7 +21,7 @@ struct Answer {
 /// Serves `input`: a byte of flags, followed by unframed messages or, if bit 1 is set, by the raw
 /// stream. A hello is sent first unless bit 0 is set. Aborts on a malformed response. Calls wait
 /// for at most 1 ms.
-[[nodiscard]] std::vector<Answer> serve(apache::thrift::TProcessorFactory& handlers,
-                                        std::string_view input);
+[[nodiscard]] std::vector<DecodedReply> serve(apache::thrift::TProcessorFactory& handlers,
+                                              std::string_view input);
 
 }  // namespace gradmill::fuzz

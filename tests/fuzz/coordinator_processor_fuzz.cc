@@ -95,7 +95,7 @@ class World {
 };
 
 /// Returns whether the call left the coordinator unchanged, so that it can be reused.
-bool is_read_only(const fuzz::Answer& answer) {
+bool is_read_only(const fuzz::DecodedReply& answer) {
   if (!answer.is_success) {
     return true;
   }
@@ -110,8 +110,8 @@ void check_input(std::string_view input) {
     spdlog::set_level(spdlog::level::off);
     world = std::make_unique<World>();
   }
-  const std::vector<fuzz::Answer> answers = fuzz::serve(*handlers, input);
-  if (!std::all_of(answers.begin(), answers.end(), is_read_only)) {
+  const std::vector<fuzz::DecodedReply> responses = fuzz::serve(*handlers, input);
+  if (!std::all_of(responses.begin(), responses.end(), is_read_only)) {
     world.reset();
   }
 }

@@ -12,11 +12,11 @@ namespace {
 
 class GivenBytes final : public rpc::Stream {
  public:
-  GivenBytes(std::string_view bytes, std::size_t piece) : bytes_(bytes), piece_(piece) {}
+  GivenBytes(std::string_view bytes, std::size_t chunk) : bytes_(bytes), chunk_(chunk) {}
 
   rpc::StreamStep read(std::uint8_t* buffer, std::uint32_t most) override {
     const auto count = static_cast<std::uint32_t>(
-        bytes_.copy(reinterpret_cast<char*>(buffer), std::min<std::size_t>(most, piece_)));
+        bytes_.copy(reinterpret_cast<char*>(buffer), std::min<std::size_t>(most, chunk_)));
     bytes_.remove_prefix(count);
     is_quiet_ = true;
     return {count == 0 ? rpc::StreamStep::State::kEnded : rpc::StreamStep::State::kDone, count};
@@ -33,7 +33,7 @@ class GivenBytes final : public rpc::Stream {
 
  private:
   std::string_view bytes_;
-  const std::size_t piece_;
+  const std::size_t chunk_;
   mutable bool is_quiet_ = false;
 };
 
@@ -77,10 +77,10 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   static http::Echo echo;
   static const auto never = std::make_shared<rpc::Interrupt>();
   std::string_view input = fuzz::text_of(data, size);
-  const std::size_t piece = 1U + fuzz::take_byte(input);
+  const std::size_t chunk = 1U + fuzz::take_byte(input);
   try {
     http::make_protocol([]() -> http::Handler& { return echo; })
-        .serve(std::make_shared<rpc::Socket>(std::make_unique<http::GivenBytes>(input, piece),
+        .serve(std::make_shared<rpc::Socket>(std::make_unique<http::GivenBytes>(input, chunk),
                                              "fuzz:1"),
                {.drain = never, .abort = never},
                nullptr);

@@ -34,14 +34,14 @@ using apache::thrift::transport::TMemoryBuffer;
 // See connection.h.
 const std::string kMessages("\0", 1);
 
-std::string g_folder;
+std::string g_directory;
 
 void write(const std::string& target, const std::string& name, const std::string& bytes) {
-  std::filesystem::create_directories(g_folder + "/" + target);
-  std::ofstream file(g_folder + "/" + target + "/" + name, std::ios::binary | std::ios::trunc);
+  std::filesystem::create_directories(g_directory + "/" + target);
+  std::ofstream file(g_directory + "/" + target + "/" + name, std::ios::binary | std::ios::trunc);
   file << bytes;
   if (!file.flush()) {
-    throw std::runtime_error("cannot write " + g_folder + "/" + target + "/" + name);
+    throw std::runtime_error("cannot write " + g_directory + "/" + target + "/" + name);
   }
 }
 
@@ -409,7 +409,7 @@ int main(int argc, char** argv) {
     std::cerr << "usage: make_seeds FOLDER\n";
     return 2;
   }
-  gradmill::fuzz::g_folder = argv[1];
+  gradmill::fuzz::g_directory = argv[1];
   gradmill::fuzz::write_coordinator_calls();
   gradmill::fuzz::write_prediction_job_calls();
   gradmill::fuzz::write_fault_calls_to_the_coordinator();

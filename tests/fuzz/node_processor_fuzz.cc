@@ -26,9 +26,9 @@ void check_input(std::string_view input) {
     injector = std::make_unique<faults::FaultInjector>(1, "fuzz");
     worker = std::make_unique<Worker>(options, LoadSimulation(0, 1, "fuzz"));
   }
-  const std::vector<fuzz::Answer> answers = fuzz::serve(*handlers, input);
+  const std::vector<fuzz::DecodedReply> responses = fuzz::serve(*handlers, input);
   // Every other successful call changes the worker's state.
-  const bool is_as_before = std::all_of(answers.begin(), answers.end(), [](const auto& answer) {
+  const bool is_as_before = std::all_of(responses.begin(), responses.end(), [](const auto& answer) {
     return !answer.is_success || answer.method == "hello";
   });
   if (!is_as_before) {

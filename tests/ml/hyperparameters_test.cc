@@ -36,7 +36,7 @@ TEST(Hyperparameters, StayInRange) {
         one.set(rule, wrong);
         ADD_FAILURE() << one.name << " took " << wrong;
       } catch (const Error& error) {
-        EXPECT_EQ(error.what(), std::string(one.name) + " must be " + one.range.in_words());
+        EXPECT_EQ(error.what(), std::string(one.name) + " must be " + one.range.description());
       }
     }
   }

@@ -56,6 +56,6 @@ void SmallFileSystem::fill() const {
   ::close(fd);
 }
 
-void SmallFileSystem::make_room() const { std::filesystem::remove(path_ + "/ballast"); }
+void SmallFileSystem::free_up_space() const { std::filesystem::remove(path_ + "/ballast"); }
 
 }  // namespace gradmill::mounts

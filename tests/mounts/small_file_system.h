@@ -20,7 +20,7 @@ class SmallFileSystem {
   [[nodiscard]] bool mounted() const { return mounted_; }
   /// Takes all the room there is, and gives it back.
   void fill() const;
-  void make_room() const;
+  void free_up_space() const;
 
  private:
   std::string path_;

@@ -40,7 +40,7 @@ TEST(FaultSettings, TheLimitsThemselvesAreAllowed) {
 TEST(FaultSettings, NamesWhatIsOutOfRange) {
   const double nan = std::numeric_limits<double>::quiet_NaN();
   const double infinity = std::numeric_limits<double>::infinity();
-  const std::vector<std::pair<std::string, FaultChange>> wrongs = {
+  const std::vector<std::pair<std::string, FaultChange>> invalid_cases = {
       {"dropped requests", [](auto& faults) { faults.drop_requests = -0.1; }},
       {"dropped requests", [=](auto& faults) { faults.drop_requests = nan; }},
       {"dropped replies", [](auto& faults) { faults.drop_replies = 1.1; }},
@@ -52,7 +52,7 @@ TEST(FaultSettings, NamesWhatIsOutOfRange) {
       {"slowdown factor", [=](auto& faults) { faults.slow = infinity; }},
       {"before a crash", [](auto& faults) { faults.crash_after = kCrashAfterMax + 1; }},
   };
-  for (const auto& [what, change] : wrongs) {
+  for (const auto& [what, change] : invalid_cases) {
     EXPECT_NE(refusal(check_faults, change).find(what), std::string::npos) << what;
     EXPECT_NE(refusal(check_coordinator_faults, change).find(what), std::string::npos) << what;
   }

@@ -40,7 +40,7 @@ ServedModel model_of(std::size_t classes) {
 constexpr std::uint32_t kHalf = 0x3F000000;
 constexpr std::uint32_t kOne = 0x3F800000;
 
-TEST(Predictions, SayWhichRowsHaveNone) {
+TEST(Predictions, MarkRowsWithoutAPrediction) {
   // The sign of a NaN depends on the processor that made it.
   const Predictions some = predictions_of({kHalf, kNone, kNone | 0x80000000, kOne});
   EXPECT_NO_THROW(check_predictions(some.view({}), 4, model_of(5)));
@@ -53,13 +53,13 @@ TEST(Predictions, SayWhichRowsHaveNone) {
 }
 
 TEST(Predictions, AreRefusedWithWhatIsNoProbability) {
-  const std::vector<std::uint32_t> wrongs = {0x7F800000,  // infinity
-                                             0xFF800000,  // minus infinity
-                                             0xFFFFFFFF,  // a NaN that no arithmetic makes
-                                             0x7F800001,  // one that signals
-                                             kOne + 1,    // above 1
-                                             kHalf | 0x80000000};
-  for (const std::uint32_t wrong : wrongs) {
+  const std::vector<std::uint32_t> invalid_cases = {0x7F800000,  // infinity
+                                                    0xFF800000,  // minus infinity
+                                                    0xFFFFFFFF,  // a NaN that no arithmetic makes
+                                                    0x7F800001,  // one that signals
+                                                    kOne + 1,    // above 1
+                                                    kHalf | 0x80000000};
+  for (const std::uint32_t wrong : invalid_cases) {
     EXPECT_THROW(check_predictions(predictions_of({kHalf, wrong, kHalf}).view({}), 3, model_of(5)),
                  Error)
         << std::hex << wrong;
@@ -80,9 +80,9 @@ TEST(Predictions, ComeOutOfOneStringAsTheyWentIn) {
   EXPECT_EQ(last.view({}).at(1)->index, 3);
 }
 
-TEST(Predictions, CanBeAmountsInsteadOfClasses) {
+TEST(Predictions, CanBeRegressionValues) {
   ServedModel model;
-  model.layout = {.amounts = 2};
+  model.layout = {.target_count = 2};
   const double nan = std::numeric_limits<double>::quiet_NaN();
   const Predictions three = {.classes = {},
                              .values = bytes_of<double>({1.5, -2e9, nan, nan, 0, 7})};
@@ -90,9 +90,9 @@ TEST(Predictions, CanBeAmountsInsteadOfClasses) {
   EXPECT_THROW(check_predictions(three.view(model.layout), 2, model), Error);
   EXPECT_THROW(check_predictions(three.view({}), 3, model_of(5)), Error);
   const PredictionsView back = unpacked(three.values, model.layout);
-  EXPECT_EQ(back.at(0)->amounts, (std::vector<double>{1.5, -2e9}));
+  EXPECT_EQ(back.at(0)->values, (std::vector<double>{1.5, -2e9}));
   EXPECT_FALSE(back.at(1));
-  EXPECT_EQ(back.part(2, 1).at(0)->amounts, (std::vector<double>{0, 7}));
+  EXPECT_EQ(back.part(2, 1).at(0)->values, (std::vector<double>{0, 7}));
   const double infinity = std::numeric_limits<double>::infinity();
   const Predictions wrong = {.classes = {}, .values = bytes_of<double>({1, infinity})};
   EXPECT_THROW(check_predictions(wrong.view(model.layout), 1, model), Error);

@@ -217,24 +217,24 @@ TEST(SpecificationCheck, ValidatesPredictionJobs) {
                               .batch_rows = 10};
   sound.shards = {{sha256("one"), 1}};
   EXPECT_NO_THROW(check_specification(sound));
-  const std::vector<std::function<void(JobSpecification&)>> wrongs = {
+  const std::vector<std::function<void(JobSpecification&)>> invalid_cases = {
       [](auto& job) { job.shards.clear(); },
       [](auto& job) { job.shards.assign(kShardsMax + 1, job.shards[0]); },
       [](auto& job) { job.prediction()->batch_rows = 0; },
       [](auto& job) { job.prediction()->batch_rows = kBatchRowsMax + 1; },
       [](auto& job) { job.prediction()->model.labels.clear(); }};
-  for (std::size_t n = 0; n < wrongs.size(); ++n) {
+  for (std::size_t n = 0; n < invalid_cases.size(); ++n) {
     JobSpecification job = sound;
-    wrongs[n](job);
+    invalid_cases[n](job);
     EXPECT_THROW(check_specification(job), Error) << n;
   }
 }
 
 TEST(SpecificationCheck, ABatchFitsInACall) {
-  const auto with = [](std::uint32_t features, std::uint32_t amounts = 0) {
+  const auto with = [](std::uint32_t features, std::uint32_t target_count = 0) {
     ServedModel model;
     model.features = features;
-    model.layout.amounts = amounts;
+    model.layout.target_count = target_count;
     return model;
   };
   EXPECT_EQ(batch_rows_max(ElementType::kByte, with(16, 1024)), 512U) << "for their answers";

@@ -64,7 +64,7 @@ void Coordinator::freeze(Duration duration) {
   if (world_.now() >= frozen_until_) {
     frozen_until_ = world_.now() + duration;
     post(duration, [duration](Scheduler& s, TimePoint now) {
-      s.excuse_silence(duration, now);
+      s.extend_timeouts(duration, now);
       return s.tick(now);
     });
   }

@@ -30,7 +30,7 @@ set(sources
 if(NOT GRADMILL_SANITIZE)
   list(APPEND sources
        bad_input_test.cc crash_points_test.cc job_verbs_test.cc kernel_choice_test.cc models_test.cc
-       prediction_test.cc regression_test.cc scheduling_test.cc state_folder_test.cc
+       prediction_test.cc regression_test.cc scheduling_test.cc state_directory_test.cc
        statistics_test.cc training_test.cc)
 endif()
 gradmill_test(system_test system

@@ -25,9 +25,9 @@ using std::chrono::seconds;
 void expect_refused(const std::string& program,
                     const std::vector<std::string>& words,
                     const std::string& culprit,
-                    const std::string& folder = ".",
+                    const std::string& directory = ".",
                     int code = 2) {
-  const Ended result = run(program, words, seconds(30), folder);
+  const Ended result = run(program, words, seconds(30), directory);
   EXPECT_EQ(result.code, code) << program << ": " << culprit << ": " << result.err;
   EXPECT_EQ(result.out, "");
   EXPECT_NE(result.err.find(culprit), std::string::npos) << culprit << ": " << result.err;
@@ -36,7 +36,7 @@ void expect_refused(const std::string& program,
       << result.err;
 }
 
-std::vector<std::string> client_words(std::size_t index, const std::string& value) {
+std::vector<std::string> client_args(std::size_t index, const std::string& value) {
   static const ReservedPort silent;
   std::vector<std::string> words = {
       "127.0.0.1", std::to_string(silent.number()), GRADMILL_LETTERS, "3", "75", "24", "0.0001"};
@@ -52,13 +52,13 @@ TEST(BadInput, ClientNumbers) {
       if (index == 6 && std::string(value) == "1e99") {
         continue;  // A valid learning rate.
       }
-      expect_refused("client", client_words(index, value), names[index]);
+      expect_refused("client", client_args(index, value), names[index]);
     }
   }
 }
 
 TEST(BadInput, ClientOptionsAndArguments) {
-  const std::vector<std::string> good = client_words(3, "3");
+  const std::vector<std::string> good = client_args(3, "3");
   const auto with = [&](const std::vector<std::string>& more) {
     std::vector<std::string> words = good;
     words.insert(words.end(), more.begin(), more.end());
@@ -91,7 +91,7 @@ TEST(BadInput, ClientOptionsAndArguments) {
 
 TEST(BadInput, ClientRecipes) {
   const auto with = [](const std::string& hidden, const std::vector<std::string>& more) {
-    std::vector<std::string> words = client_words(5, hidden);
+    std::vector<std::string> words = client_args(5, hidden);
     words.insert(words.end(), more.begin(), more.end());
     return words;
   };
@@ -129,7 +129,7 @@ TEST(BadInput, ClientRecipes) {
 
 TEST(BadInput, CoordinatorUnreachable) {
   const auto start = std::chrono::steady_clock::now();
-  const std::vector<std::string> words = client_words(3, "3");
+  const std::vector<std::string> words = client_args(3, "3");
   expect_refused("client", words, "127.0.0.1:" + words[1], ".", 4);
   EXPECT_LT(std::chrono::steady_clock::now() - start, seconds(5));
 }
@@ -242,41 +242,41 @@ TEST(BadInput, PortInUse) {
   Process node(command("compute_node", {"0", "0"}));
   const std::string port = std::to_string(announced_port(node));
   expect_refused("compute_node", {port, "0"}, "127.0.0.1:" + port);
-  const Folder folder;
-  folder.write("compute_nodes.txt", "127.0.0.1," + port + "\n");
-  expect_refused("coordinator", {port, "random"}, "127.0.0.1:" + port, folder.path());
+  const ScratchDirectory directory;
+  directory.write("compute_nodes.txt", "127.0.0.1," + port + "\n");
+  expect_refused("coordinator", {port, "random"}, "127.0.0.1:" + port, directory.path());
 }
 
 TEST(BadInput, NodeLists) {
-  const Folder folder;
-  expect_refused("coordinator", {"0", "1", "--nodes", "none.txt"}, "none.txt", folder.path());
-  folder.write("empty.txt", "# nobody\n\n");
-  expect_refused("coordinator", {"0", "1", "--nodes", "empty.txt"}, "empty.txt", folder.path());
-  folder.write("bad.txt", "127.0.0.1,9000\nfoo\n");
-  expect_refused("coordinator", {"0", "1", "--nodes", "bad.txt"}, "bad.txt:2", folder.path());
-  folder.write("long.txt", std::string(1'000'000, '1') + ",9001\n");
-  expect_refused("coordinator", {"0", "1", "--nodes", "long.txt"}, "long.txt:1", folder.path());
+  const ScratchDirectory directory;
+  expect_refused("coordinator", {"0", "1", "--nodes", "none.txt"}, "none.txt", directory.path());
+  directory.write("empty.txt", "# nobody\n\n");
+  expect_refused("coordinator", {"0", "1", "--nodes", "empty.txt"}, "empty.txt", directory.path());
+  directory.write("bad.txt", "127.0.0.1,9000\nfoo\n");
+  expect_refused("coordinator", {"0", "1", "--nodes", "bad.txt"}, "bad.txt:2", directory.path());
+  directory.write("long.txt", std::string(1'000'000, '1') + ",9001\n");
+  expect_refused("coordinator", {"0", "1", "--nodes", "long.txt"}, "long.txt:1", directory.path());
   std::string many;
   for (int node = 1; node <= 10'001; ++node) {
     many += "127.0.0.1," + std::to_string(node) + "\n";
   }
-  folder.write("many.txt", many);
+  directory.write("many.txt", many);
   expect_refused("coordinator",
                  {"0", "1", "--nodes", "many.txt"},
                  "many.txt: lists 10001 nodes; the limit is 4096",
-                 folder.path());
+                 directory.path());
 }
 
 TEST(BadInput, DataDirectories) {
   const auto refused = [](const std::vector<std::pair<std::string, std::string>>& files,
                           const std::string& culprit) {
-    const Folder folder;
+    const ScratchDirectory directory;
     for (const auto& [name, content] : files) {
-      folder.write(name, content);
+      directory.write(name, content);
     }
-    expect_refused("client", client_words(2, folder.path()), culprit);
+    expect_refused("client", client_args(2, directory.path()), culprit);
   };
-  expect_refused("client", client_words(2, "/nonexistent"), "/nonexistent");
+  expect_refused("client", client_args(2, "/nonexistent"), "/nonexistent");
   refused({}, "contains no table files; expected .csv");
   refused({{"train_1.txt", "1,2,0\n"}}, "at least 4 are needed");
   refused({{"validate_1.txt", "1,2,0\n"}}, "contains only validation files");
@@ -294,10 +294,10 @@ TEST(BadInput, DataDirectories) {
 }
 
 TEST(BadInput, DataIsNotARegularFile) {
-  const Folder folder;
-  folder.write("validate_1.txt", "1,2,0\n");
-  const std::string train = folder.path("train_1.txt");
-  const auto words = client_words(2, folder.path());
+  const ScratchDirectory directory;
+  directory.write("validate_1.txt", "1,2,0\n");
+  const std::string train = directory.path("train_1.txt");
+  const auto words = client_args(2, directory.path());
   ASSERT_EQ(::mkfifo(train.c_str(), S_IRUSR | S_IWUSR), 0);
   expect_refused("client", words, "train_1.txt");
   std::filesystem::remove(train);
@@ -309,12 +309,12 @@ TEST(BadInput, DataIsNotARegularFile) {
 }
 
 TEST(BadInput, UnreadableData) {
-  const Folder folder;
-  folder.write("train_1.txt", "1,2,0\n");
-  folder.write("validate_1.txt", "1,2,0\n");
-  std::filesystem::permissions(folder.path(), std::filesystem::perms::all);
-  std::filesystem::permissions(folder.path("train_1.txt"), std::filesystem::perms::none);
-  const Ended result = Unprivileged().run("client", client_words(2, folder.path()));
+  const ScratchDirectory directory;
+  directory.write("train_1.txt", "1,2,0\n");
+  directory.write("validate_1.txt", "1,2,0\n");
+  std::filesystem::permissions(directory.path(), std::filesystem::perms::all);
+  std::filesystem::permissions(directory.path("train_1.txt"), std::filesystem::perms::none);
+  const Ended result = Unprivileged().run("client", client_args(2, directory.path()));
   EXPECT_EQ(result.code, 2);
   EXPECT_NE(result.err.find("train_1.txt"), std::string::npos) << result.err;
   EXPECT_EQ(std::count(result.err.begin(), result.err.end(), '\n'), 1) << result.err;

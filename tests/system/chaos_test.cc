@@ -83,8 +83,8 @@ TEST(Chaos, ResultIsBitIdentical) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     std::mt19937_64 random(seed);
     Cluster cluster(quick_to_judge());
-    Process client(command("client", with(cluster.train_words(job_under_fire()), {"--id", "job"})));
-    ASSERT_TRUE(client.says("round 1/", seconds(60))) << client.err();
+    Process client(command("client", with(cluster.train_args(job_under_fire()), {"--id", "job"})));
+    ASSERT_TRUE(client.wait_for_output("round 1/", seconds(60))) << client.err();
     for (int blow = 0; blow < kBlows; ++blow) {
       if (client.wait(milliseconds(random() % 400)) >= 0) {
         break;
@@ -101,8 +101,8 @@ TEST(Chaos, CoordinatorRecoversFromAHang) {
   Cluster::Options options = quick_to_judge();
   options.load = {"0", "0"};
   Cluster cluster(options);
-  Process client(command("client", cluster.train_words(job_under_fire())));
-  ASSERT_TRUE(client.says("round 1/", seconds(60))) << client.err();
+  Process client(command("client", cluster.train_args(job_under_fire())));
+  ASSERT_TRUE(client.wait_for_output("round 1/", seconds(60))) << client.err();
   cluster.coordinator().signal(SIGSTOP);
   EXPECT_EQ(client.wait(seconds(1)), -1);
   cluster.coordinator().signal(SIGCONT);

@@ -41,7 +41,7 @@ std::vector<std::string> limited(const std::string& limits, const std::vector<st
   return all;
 }
 
-Folder::Folder() {
+ScratchDirectory::ScratchDirectory() {
   std::string name = (std::filesystem::temp_directory_path() / "gradmill-test-XXXXXX").string();
   if (::mkdtemp(name.data()) == nullptr) {
     throw std::runtime_error("mkdtemp");
@@ -49,14 +49,16 @@ Folder::Folder() {
   path_ = name;
 }
 
-Folder::~Folder() {
+ScratchDirectory::~ScratchDirectory() {
   std::error_code ignored;
   std::filesystem::remove_all(path_, ignored);
 }
 
-std::string Folder::path(const std::string& name) const { return (path_ / name).string(); }
+std::string ScratchDirectory::path(const std::string& name) const {
+  return (path_ / name).string();
+}
 
-void Folder::write(const std::string& name, const std::string& content) const {
+void ScratchDirectory::write(const std::string& name, const std::string& content) const {
   std::ofstream(path(name), std::ios::binary) << content;
 }
 
@@ -68,7 +70,7 @@ std::string bytes_in(const std::string& path) {
 
 std::uint16_t announced_port(Process& server) {
   static const std::string kWords = "listening on 127.0.0.1:";
-  if (!server.says(kWords, kStart)) {
+  if (!server.wait_for_output(kWords, kStart)) {
     return 0;
   }
   const std::string err = server.err();
@@ -117,13 +119,13 @@ Cluster::Cluster(const Options& options) : options_(options) {
     list += "127.0.0.1," + std::to_string(port) + "\n";
   }
   if (!node_ports_.empty() || !options_.other_ports.empty()) {
-    folder_.write("compute_nodes.txt", list);
+    directory_.write("compute_nodes.txt", list);
   }
-  state_folder_ = folder_.path("state");
+  state_directory_ = directory_.path("state");
   restart_coordinator();
 }
 
-std::string Cluster::state_folder() const { return state_folder_; }
+std::string Cluster::state_directory() const { return state_directory_; }
 
 void Cluster::kill_coordinator() {
   coordinator_->signal(SIGKILL);
@@ -139,13 +141,13 @@ void Cluster::relaunch_coordinator(const std::vector<std::string>& environment) 
   std::vector<std::string> words = {std::to_string(port()), options_.policy};
   words.insert(
       words.end(), options_.coordinator_options.begin(), options_.coordinator_options.end());
-  words.insert(words.end(), {"--state-dir", state_folder_});
+  words.insert(words.end(), {"--state-dir", state_directory_});
   std::vector<std::string> all = {"/usr/bin/env"};
   all.insert(all.end(), environment.begin(), environment.end());
   const std::vector<std::string> program = command(options_.coordinator, words);
   all.insert(all.end(), program.begin(), program.end());
   coordinator_ =
-      std::make_unique<Process>(limited(options_.coordinator_limits, all), folder_.path());
+      std::make_unique<Process>(limited(options_.coordinator_limits, all), directory_.path());
 }
 
 void Cluster::restart_coordinator(const std::vector<std::string>& environment) {
@@ -223,14 +225,14 @@ void Cluster::submit_endless_job(const std::string& id) const {
   }
 }
 
-std::vector<std::string> Cluster::train_words(std::vector<std::string> arguments) const {
+std::vector<std::string> Cluster::train_args(std::vector<std::string> arguments) const {
   arguments.insert(arguments.begin(), {"127.0.0.1", std::to_string(port())});
   arguments.insert(arguments.end(), {"--format", "json"});
   return with(std::move(arguments), options_.client_options);
 }
 
 Ended Cluster::train(std::vector<std::string> arguments) const {
-  return run("client", train_words(std::move(arguments)), kTrain);
+  return run("client", train_args(std::move(arguments)), kTrain);
 }
 
 std::vector<std::string> short_job() { return {GRADMILL_LETTERS, "2", "10", "24", "0.0001"}; }

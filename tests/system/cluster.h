@@ -16,12 +16,12 @@
 namespace gradmill::system_test {
 
 /// A temporary directory.
-class Folder {
+class ScratchDirectory {
  public:
-  Folder();
-  Folder(const Folder&) = delete;
-  Folder& operator=(const Folder&) = delete;
-  ~Folder();
+  ScratchDirectory();
+  ScratchDirectory(const ScratchDirectory&) = delete;
+  ScratchDirectory& operator=(const ScratchDirectory&) = delete;
+  ~ScratchDirectory();
   [[nodiscard]] std::string path(const std::string& name = "") const;
   void write(const std::string& name, const std::string& content) const;
 
@@ -95,7 +95,7 @@ class Cluster {
   [[nodiscard]] std::string node_address(std::size_t n) const;
 
   /// Returns the coordinator's state directory.
-  [[nodiscard]] std::string state_folder() const;
+  [[nodiscard]] std::string state_directory() const;
   /// Sends SIGKILL and waits for the exit.
   void kill_coordinator();
   /// Kills the coordinator and restarts it with the same port and state. `environment` has
@@ -104,7 +104,7 @@ class Cluster {
   /// Like restart_coordinator(), but does not wait for the coordinator to listen.
   void relaunch_coordinator(const std::vector<std::string>& environment = {});
   /// Sets the state directory for later restarts.
-  void use_state_folder(const std::string& path) { state_folder_ = path; }
+  void use_state_directory(const std::string& path) { state_directory_ = path; }
 
   /// Runs a client command against this cluster.
   [[nodiscard]] Ended client(std::vector<std::string> words) const;
@@ -116,7 +116,7 @@ class Cluster {
   /// Submits a job that outlasts any test.
   void submit_endless_job(const std::string& id) const;
   /// Returns the positional client's arguments for this cluster.
-  [[nodiscard]] std::vector<std::string> train_words(std::vector<std::string> arguments) const;
+  [[nodiscard]] std::vector<std::string> train_args(std::vector<std::string> arguments) const;
   /// Trains to the end with --format json.
   [[nodiscard]] Ended train(std::vector<std::string> arguments) const;
 
@@ -124,8 +124,8 @@ class Cluster {
   [[nodiscard]] nlohmann::json member(const std::string& verb, std::size_t n) const;
 
   Options options_;
-  Folder folder_;
-  std::string state_folder_;
+  ScratchDirectory directory_;
+  std::string state_directory_;
   std::vector<std::unique_ptr<Process>> nodes_;
   std::vector<ReservedPort> node_ports_;
   std::unique_ptr<Process> coordinator_;

@@ -79,7 +79,7 @@ TEST(ConcurrentJobs, AllHaveTheHashesThatTheyHaveAlone) {
   }
   std::vector<std::unique_ptr<Process>> clients;
   for (const auto& job : jobs) {
-    clients.push_back(std::make_unique<Process>(command("client", cluster.train_words(job))));
+    clients.push_back(std::make_unique<Process>(command("client", cluster.train_args(job))));
   }
   for (std::size_t n = 0; n < jobs.size(); ++n) {
     EXPECT_EQ(finish(*clients[n]), alone[n]) << clients[n]->err();
@@ -87,14 +87,14 @@ TEST(ConcurrentJobs, AllHaveTheHashesThatTheyHaveAlone) {
 }
 
 /// Twenty rows: their tasks take microseconds.
-void write_few_rows(const Folder& folder) {
+void write_few_rows(const ScratchDirectory& directory) {
   std::string rows;
   for (int n = 1; n <= 20; ++n) {
     rows += std::to_string(n * 7 % 16) + ',' + std::to_string(n * 5 % 16) + ',' +
             std::to_string(n % 2) + '\n';
   }
-  folder.write("train_1.txt", rows);
-  folder.write("validate_1.txt", rows);
+  directory.write("train_1.txt", rows);
+  directory.write("validate_1.txt", rows);
 }
 
 TEST(ConcurrentJobs, LargeModelProgressesBesideShortTasks) {
@@ -114,7 +114,7 @@ TEST(ConcurrentJobs, LargeModelProgressesBesideShortTasks) {
                                           "--optimizer",
                                           "sgd"};
   const std::string alone = hash_of(cluster.train(large));
-  const Folder few;
+  const ScratchDirectory few;
   write_few_rows(few);
   const Ended submitted = cluster.client({"job",
                                           "submit",

@@ -26,8 +26,8 @@ class CrashPoints : public testing::TestWithParam<const char*> {
   void SetUp() override { ASSERT_EQ(undisturbed_.size(), 64U) << undisturbed_; }
 
   /// Runs a job on a new state directory, with a crash at the injection point.
-  Death die_and_go_on(Cluster& cluster, const std::string& folder, int occurrence) {
-    cluster.use_state_folder(folder);
+  Death die_and_go_on(Cluster& cluster, const std::string& directory, int occurrence) {
+    cluster.use_state_directory(directory);
     cluster.relaunch_coordinator(
         struck_at(cluster, GetParam() + (":" + std::to_string(occurrence))));
     Death death;
@@ -35,7 +35,7 @@ class CrashPoints : public testing::TestWithParam<const char*> {
     if (death.came) {
       cluster.restart_coordinator();
     }
-    Process client(command("client", cluster.train_words(job_)));
+    Process client(command("client", cluster.train_args(job_)));
     const auto has_died = [&] { return cluster.coordinator().wait(milliseconds(0)) >= 0; };
     EXPECT_TRUE(
         eventually([&] { return has_died() || client.wait(milliseconds(0)) >= 0; }, seconds(60)));
@@ -52,7 +52,7 @@ class CrashPoints : public testing::TestWithParam<const char*> {
       cluster.restart_coordinator();
     }
     EXPECT_EQ(cluster.ask({"job", "list"}).size(), 1U);
-    EXPECT_EQ(cluster.client({"job", "output", "job", "--output", folder + ".safetensors"}).code,
+    EXPECT_EQ(cluster.client({"job", "output", "job", "--output", directory + ".safetensors"}).code,
               0);
     return death;
   }
@@ -65,18 +65,18 @@ class CrashPoints : public testing::TestWithParam<const char*> {
     EXPECT_EQ(err.find("corrupt"), std::string::npos) << err;
   }
 
-  const Folder data_;
+  const ScratchDirectory data_;
   const std::vector<std::string> job_ = struck_job(data_, kRounds);
   const std::string undisturbed_ = hash_of(Cluster().train(job_));
 };
 
 TEST_P(CrashPoints, LoseNoAcknowledgedRound) {
-  const Folder folder;
+  const ScratchDirectory directory;
   Cluster cluster(with_paced_rounds());
   int deaths = 0;
   for (int occurrence = 1; !HasFailure(); occurrence += strike_step(GetParam())) {
     SCOPED_TRACE(GetParam() + (":" + std::to_string(occurrence)));
-    if (!die_and_go_on(cluster, folder.path(std::to_string(occurrence)), occurrence).came) {
+    if (!die_and_go_on(cluster, directory.path(std::to_string(occurrence)), occurrence).came) {
       break;  // The injection point is reached fewer times.
     }
     ++deaths;

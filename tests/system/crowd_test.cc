@@ -29,7 +29,7 @@ TEST(Crowd, ConcurrentClientsGetTheirResults) {
   const Base node(cluster.node(0).pid());
   std::vector<std::unique_ptr<Process>> clients;
   for (int n = 0; n < kClients; ++n) {
-    clients.push_back(std::make_unique<Process>(command("client", cluster.train_words(job))));
+    clients.push_back(std::make_unique<Process>(command("client", cluster.train_args(job))));
   }
   for (const auto& client : clients) {
     EXPECT_EQ(client->wait(seconds(150)), 0) << client->err();
@@ -48,7 +48,7 @@ TEST(Crowd, ConcurrentClientsGetTheirResults) {
 #ifndef __SANITIZE_ADDRESS__  // The sanitizer quarantines freed memory.
 
 TEST(Memory, DoesNotGrowWithJobs) {
-  const Folder data;
+  const ScratchDirectory data;
   data.write("train_1.txt", "1,2,0\n3,4,1\n");
   data.write("train_2.txt", "5,2,0\n3,9,1\n");
   data.write("validate_1.txt", "1,2,0\n");

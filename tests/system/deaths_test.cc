@@ -26,8 +26,8 @@ TEST(AllNodes, CrashAndRestartWithoutChangingTheResult) {
   Cluster cluster;
   const std::string undisturbed = hash_of(cluster.train(long_job()));
   ASSERT_EQ(undisturbed.size(), 64U) << undisturbed;
-  Process client(command("client", cluster.train_words(long_job())));
-  ASSERT_TRUE(client.says("round 1/", seconds(60))) << client.err();
+  Process client(command("client", cluster.train_args(long_job())));
+  ASSERT_TRUE(client.wait_for_output("round 1/", seconds(60))) << client.err();
   for (const std::size_t n : {0, 1}) {
     cluster.node(n).signal(SIGKILL);
   }
@@ -57,14 +57,14 @@ std::optional<std::size_t> busy_node(const Cluster& cluster) {
 }
 
 TEST(PoisonShard, FailsTheJobAndIsNamed) {
-  const Folder data;
+  const ScratchDirectory data;
   data.write("train_1.txt", "1,2,0\n3,4,1\n");
   data.write("validate_1.txt", "1,2,0\n");
   Cluster cluster;
   // The task is long enough for every crash to interrupt it.
   const std::vector<std::string> job = {
       data.path(), "1", "1000000000", "4", "0.0001", "--min-loss-change", "0", "--id", "job"};
-  Process client(command("client", cluster.train_words(job)));
+  Process client(command("client", cluster.train_args(job)));
   ASSERT_TRUE(eventually([&] {
     const nlohmann::json jobs = cluster.ask({"job", "list"});
     return !jobs.empty() && jobs[0].at("state") == "running";
@@ -87,16 +87,16 @@ class NodeEnds : public testing::TestWithParam<const char*> {};
 TEST_P(NodeEnds, DuringAnRpcWithoutChangingTheResult) {
   const std::string undisturbed = hash_of(Cluster().train(short_job()));
   ASSERT_EQ(undisturbed.size(), 64U) << undisturbed;
-  const Folder folder;
-  folder.write("once", "");
+  const ScratchDirectory directory;
+  directory.write("once", "");
   Cluster::Options options;
   options.node_limits =
       std::string("export LD_PRELOAD=" GRADMILL_END_AT_RESULT) +
       " ASAN_OPTIONS=verify_asan_link_order=0 GRADMILL_TEST_END_BY=" + GetParam() +
-      " GRADMILL_TEST_END_ONCE=" + folder.path("once");
+      " GRADMILL_TEST_END_ONCE=" + directory.path("once");
   Cluster cluster(options);
   EXPECT_EQ(hash_of(cluster.train(short_job())), undisturbed);
-  EXPECT_FALSE(std::filesystem::exists(folder.path("once")));
+  EXPECT_FALSE(std::filesystem::exists(directory.path("once")));
   EXPECT_TRUE(eventually([&] {
     return (cluster.node(0).wait(milliseconds(0)) < 0) !=
            (cluster.node(1).wait(milliseconds(0)) < 0);

@@ -54,8 +54,8 @@ class DiskFaults : public testing::TestWithParam<const char*> {
   }
 
   /// Trains and deletes a job with an injected failure. Returns whether the failure was triggered.
-  bool survives(const std::string& folder, int call) {
-    cluster_.use_state_folder(folder);
+  bool survives(const std::string& directory, int call) {
+    cluster_.use_state_directory(directory);
     struck_at_start_ = false;
     start(call);
     const Ended result = until_accepted([&] { return cluster_.train(job_); });
@@ -68,7 +68,7 @@ class DiskFaults : public testing::TestWithParam<const char*> {
            cluster_.coordinator().err().find("struck by the test") != std::string::npos;
   }
 
-  const Folder data_;
+  const ScratchDirectory data_;
   const std::vector<std::string> job_ = struck_job(data_, 3);
   Cluster cluster_{with_paced_rounds()};
   const std::string undisturbed_ = hash_of(cluster_.train(job_));
@@ -76,12 +76,12 @@ class DiskFaults : public testing::TestWithParam<const char*> {
 };
 
 TEST_P(DiskFaults, LoseNoData) {
-  const Folder folder;
+  const ScratchDirectory directory;
   const int step = std::max(kStepMin, strike_step(GetParam()));
   int failures = 0;
   for (int call = 1; call <= kMostCalls; call += step) {
     SCOPED_TRACE(GetParam() + (":" + std::to_string(call)));
-    if (!survives(folder.path(std::to_string(call)), call)) {
+    if (!survives(directory.path(std::to_string(call)), call)) {
       break;
     }
     ++failures;

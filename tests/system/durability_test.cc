@@ -34,7 +34,7 @@ void kill_at_moments(std::uint64_t seed, milliseconds longest, const std::string
   SCOPED_TRACE("seed " + std::to_string(seed));
   std::mt19937_64 random(seed);
   Cluster cluster;
-  Process client(command("client", cluster.train_words(many_rounds())));
+  Process client(command("client", cluster.train_args(many_rounds())));
   ASSERT_TRUE(eventually([&] { return !cluster.ask({"job", "list"}).empty(); }));
   std::uniform_int_distribution<int> moment(10, static_cast<int>(longest.count()));
   for (int kill = 0; kill < 4; ++kill) {
@@ -77,7 +77,9 @@ TEST(Ensemble, KeepsMembersThatFinishedBehindAnUnfinishedOneOverACrash) {
   Cluster cluster(options);
   ASSERT_EQ(cluster.client(with(job, {"--no-wait"})).code, 0);
   ASSERT_TRUE(eventually(
-      [&] { return run_sql(cluster.state_folder(), "SELECT 1 FROM entries WHERE number > 6") > 0; },
+      [&] {
+        return run_sql(cluster.state_directory(), "SELECT 1 FROM entries WHERE number > 6") > 0;
+      },
       seconds(45)));
   cluster.kill_coordinator();
   cluster.node(0).signal(SIGKILL);
@@ -90,8 +92,8 @@ TEST(Ensemble, KeepsMembersThatFinishedBehindAnUnfinishedOneOverACrash) {
 
 TEST(Durability, TheFirstTaskIsHandedOutWithinTwoSecondsOfARestart) {
   Cluster cluster;
-  Process client(command("client", cluster.train_words(many_rounds())));
-  ASSERT_TRUE(client.says("round 1/", seconds(60))) << client.err();
+  Process client(command("client", cluster.train_args(many_rounds())));
+  ASSERT_TRUE(client.wait_for_output("round 1/", seconds(60))) << client.err();
   cluster.submit_endless_job("next");
   cluster.kill_coordinator();
   const auto start = Clock::now();
@@ -132,10 +134,10 @@ TEST(Durability, QueuedJobsKeepTheirOrderAcrossARestart) {
   options.coordinator_options = {"--max-running-jobs", "1"};
   Cluster cluster(options);
   cluster.submit_endless_job("first");
-  Process second(command("client", with(cluster.train_words(many_rounds()), {"--id", "second"})));
-  ASSERT_TRUE(second.says("pending, 1 ahead", seconds(30))) << second.err();
-  Process third(command("client", with(cluster.train_words(many_rounds()), {"--id", "third"})));
-  ASSERT_TRUE(third.says("pending, 2 ahead", seconds(30))) << third.err();
+  Process second(command("client", with(cluster.train_args(many_rounds()), {"--id", "second"})));
+  ASSERT_TRUE(second.wait_for_output("pending, 1 ahead", seconds(30))) << second.err();
+  Process third(command("client", with(cluster.train_args(many_rounds()), {"--id", "third"})));
+  ASSERT_TRUE(third.wait_for_output("pending, 2 ahead", seconds(30))) << third.err();
   cluster.restart_coordinator();
   EXPECT_EQ(cluster.ask({"job", "show", "second"}).at("ahead"), 1);
   EXPECT_EQ(cluster.ask({"job", "show", "third"}).at("ahead"), 2);
@@ -154,7 +156,7 @@ TEST(Submission, IsIdempotentAcrossACrash) {
   for (int n = 0; n < 8; n += static_cast<int>(sweep_stride())) {
     SCOPED_TRACE("try " + std::to_string(n));
     Cluster cluster;
-    const std::vector<std::string> words = with(cluster.train_words(job), {"--id", "only"});
+    const std::vector<std::string> words = with(cluster.train_args(job), {"--id", "only"});
     std::optional<Process> client(std::in_place, command("client", words));
     static_cast<void>(client->wait(milliseconds(moment(random))));
     cluster.restart_coordinator();

@@ -20,18 +20,19 @@ TEST(Faults, NodeDownAtTheStartComesLater) {
   Cluster cluster;
   cluster.node(1).signal(SIGKILL);
   ASSERT_EQ(cluster.node(1).wait(seconds(5)), 128 + SIGKILL);
-  Process client(command("client", cluster.train_words(long_job())));
-  ASSERT_TRUE(client.says("round 1/", seconds(60))) << client.err();
+  Process client(command("client", cluster.train_args(long_job())));
+  ASSERT_TRUE(client.wait_for_output("round 1/", seconds(60))) << client.err();
   cluster.restart_node(1);
   EXPECT_EQ(finish(client), kHashOfLongJob);
-  EXPECT_TRUE(cluster.coordinator().says("node_alive node=" + cluster.node_address(1), seconds(10)))
+  EXPECT_TRUE(cluster.coordinator().wait_for_output("node_alive node=" + cluster.node_address(1),
+                                                    seconds(10)))
       << cluster.coordinator().err();
 }
 
 TEST(Faults, NodeKilledWhileItTrains) {
   Cluster cluster;
-  Process client(command("client", cluster.train_words(long_job())));
-  ASSERT_TRUE(client.says("round 1/", seconds(60))) << client.err();
+  Process client(command("client", cluster.train_args(long_job())));
+  ASSERT_TRUE(client.wait_for_output("round 1/", seconds(60))) << client.err();
   cluster.node(0).signal(SIGKILL);
   EXPECT_EQ(finish(client), kHashOfLongJob);
 }
@@ -47,8 +48,8 @@ TEST(ServerOptimizer, IsReproducibleAfterANodeCrashAndResubmission) {
     Cluster cluster;
     const std::string undisturbed = hash_of(cluster.train(job));
     ASSERT_EQ(undisturbed.size(), 64U) << undisturbed;
-    Process client(command("client", cluster.train_words(job)));
-    ASSERT_TRUE(client.says("round 2/", seconds(60))) << client.err();
+    Process client(command("client", cluster.train_args(job)));
+    ASSERT_TRUE(client.wait_for_output("round 2/", seconds(60))) << client.err();
     cluster.node(0).signal(SIGKILL);
     EXPECT_EQ(finish(client), undisturbed);
   }
@@ -58,8 +59,8 @@ TEST(Faults, NodeKilledAndBackAgain) {
   Cluster::Options options;
   options.load = {"0"};
   Cluster cluster(options);
-  Process client(command("client", cluster.train_words(long_job())));
-  ASSERT_TRUE(client.says("round 1/", seconds(60))) << client.err();
+  Process client(command("client", cluster.train_args(long_job())));
+  ASSERT_TRUE(client.wait_for_output("round 1/", seconds(60))) << client.err();
   cluster.node(0).signal(SIGKILL);
   ASSERT_EQ(cluster.node(0).wait(seconds(5)), 128 + SIGKILL);
   cluster.restart_node(0);
@@ -68,8 +69,8 @@ TEST(Faults, NodeKilledAndBackAgain) {
 
 TEST(Faults, NodeHangs) {
   Cluster cluster;
-  Process client(command("client", cluster.train_words(long_job())));
-  ASSERT_TRUE(client.says("round 1/", seconds(60))) << client.err();
+  Process client(command("client", cluster.train_args(long_job())));
+  ASSERT_TRUE(client.wait_for_output("round 1/", seconds(60))) << client.err();
   cluster.node(0).signal(SIGSTOP);
   EXPECT_EQ(finish(client), kHashOfLongJob);
   cluster.node(0).signal(SIGCONT);
@@ -77,8 +78,8 @@ TEST(Faults, NodeHangs) {
 
 TEST(Faults, NodeLeavesOnSigterm) {
   Cluster cluster;
-  Process client(command("client", cluster.train_words(long_job())));
-  ASSERT_TRUE(client.says("round 1/", seconds(60))) << client.err();
+  Process client(command("client", cluster.train_args(long_job())));
+  ASSERT_TRUE(client.wait_for_output("round 1/", seconds(60))) << client.err();
   cluster.node(0).signal(SIGTERM);
   EXPECT_EQ(cluster.node(0).wait(seconds(5)), 0);
   EXPECT_EQ(finish(client), kHashOfLongJob);
@@ -86,7 +87,7 @@ TEST(Faults, NodeLeavesOnSigterm) {
 
 /// Submits a job of one task, which outlasts any test.
 void submit_one_task(const Cluster& cluster, const std::string& id) {
-  const Folder data;
+  const ScratchDirectory data;
   data.write("train_1.txt", bytes_in(GRADMILL_LETTERS "/train_letters1.txt"));
   data.write("validate_1.txt", bytes_in(GRADMILL_LETTERS "/validate_letters.txt"));
   const Ended submitted = cluster.client({"job",
@@ -209,8 +210,8 @@ TEST(NoCapacity, NodesThatRefuseForEverFailTheJob) {
 
 TEST(Faults, ServersExitOnSigtermAndTheJobResumesAfterARestart) {
   Cluster cluster;
-  Process client(command("client", cluster.train_words(long_job())));
-  ASSERT_TRUE(client.says("round 1/", seconds(60))) << client.err();
+  Process client(command("client", cluster.train_args(long_job())));
+  ASSERT_TRUE(client.wait_for_output("round 1/", seconds(60))) << client.err();
   cluster.coordinator().signal(SIGTERM);
   EXPECT_EQ(cluster.coordinator().wait(seconds(5)), 0);
   cluster.restart_coordinator();
@@ -223,12 +224,13 @@ TEST(SecondSigterm, EndsANodeAtOnce) {
   Cluster cluster;
   const Process client(
       command("client",
-              cluster.train_words(
+              cluster.train_args(
                   {GRADMILL_LETTERS, "1", "1000000", "24", "0.0001", "--min-loss-change", "0"})));
   ASSERT_TRUE(eventually([&] { return cluster.standing(0).value("running", 0) > 0; }));
   Process& node = cluster.node(0);
   node.signal(SIGTERM);
-  ASSERT_TRUE(node.says("send the signal again to exit immediately", seconds(10))) << node.err();
+  ASSERT_TRUE(node.wait_for_output("send the signal again to exit immediately", seconds(10)))
+      << node.err();
   node.signal(SIGTERM);
   EXPECT_EQ(node.wait(seconds(5)), 128 + SIGTERM) << node.err();
 }

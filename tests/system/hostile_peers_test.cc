@@ -101,8 +101,8 @@ TEST(HostilePeers, ChangeNothing) {
   const Base coordinator(cluster.coordinator().pid());
   const Base node(cluster.node(0).pid());
 
-  Process client(command("client", cluster.train_words(long_job())));
-  ASSERT_TRUE(client.says("round 1/", seconds(60))) << client.err();
+  Process client(command("client", cluster.train_args(long_job())));
+  ASSERT_TRUE(client.wait_for_output("round 1/", seconds(60))) << client.err();
   std::mt19937 random(1);  // The same bytes each time.
   for (int i = 0; i < 1000; ++i) {
     const std::string bytes = random_bytes(random);

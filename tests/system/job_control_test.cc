@@ -59,8 +59,7 @@ class JobControl : public testing::Test {
  protected:
   /// Starts a job, and waits until it runs on both nodes.
   void start_job(const std::string& rounds) {
-    client_ =
-        std::make_unique<Process>(command("client", cluster_.train_words(long_tasks(rounds))));
+    client_ = std::make_unique<Process>(command("client", cluster_.train_args(long_tasks(rounds))));
     ASSERT_TRUE(eventually([&] {
       const json nodes = cluster_.ask({"node", "list"});
       return nodes.at(0).at("running") > 0 && nodes.at(1).at("running") > 0;

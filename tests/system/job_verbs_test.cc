@@ -64,8 +64,8 @@ TEST(JobVerbs, ShowWhatHappenedToAJob) {
 TEST(JobVerbs, ProfileAccountsForAllTime) {
   const Cluster cluster;
   ASSERT_EQ(hash_of(cluster.train(with(short_job(), {"--id", "one"}))).size(), 64U);
-  const Folder folder;
-  const json profile = cluster.ask({"job", "show", "one", "--plot", folder.path("one.svg")});
+  const ScratchDirectory directory;
+  const json profile = cluster.ask({"job", "show", "one", "--plot", directory.path("one.svg")});
   ASSERT_EQ(profile.at("rounds").size(), 2U);
   EXPECT_NEAR(
       profile.at("compute_share").get<double>() + profile.at("transfer_share").get<double>() +
@@ -76,7 +76,7 @@ TEST(JobVerbs, ProfileAccountsForAllTime) {
   EXPECT_GT(profile.at("baseline_rows_per_s"), 0);
   // All rows of the letters' training shards, 10 times in each of 2 rounds.
   EXPECT_EQ(profile.at("rows"), 16500 * 10 * 2);
-  std::ifstream plot(folder.path("one.svg"));
+  std::ifstream plot(directory.path("one.svg"));
   std::stringstream svg;
   svg << plot.rdbuf();
   EXPECT_NE(svg.str().find("</svg>"), std::string::npos);
@@ -89,18 +89,18 @@ TEST(JobVerbs, ProfileAccountsForAllTime) {
 }
 
 TEST(JobVerbs, OutputWritesTheModelThatTrainingWrote) {
-  const Folder folder;
+  const ScratchDirectory directory;
   Cluster cluster;
-  const std::string trained = folder.path("trained.safetensors");
+  const std::string trained = directory.path("trained.safetensors");
   ASSERT_EQ(cluster.train(with(short_job(), {"--id", "one", "--output", trained})).code, 0);
   cluster.restart_coordinator();
-  const std::string asked = folder.path("asked.safetensors");
+  const std::string asked = directory.path("asked.safetensors");
   const json output = cluster.ask({"job", "output", "latest", "--output", asked});
   EXPECT_EQ(output.at("round"), 2);
   EXPECT_EQ(std::filesystem::file_size(asked), std::filesystem::file_size(trained));
   EXPECT_EQ(hash_of(cluster.train(with(short_job(), {"--init-from", asked}))),
             hash_of(cluster.train(with(short_job(), {"--init-from", trained}))));
-  const std::string npz = folder.path("asked.npz");
+  const std::string npz = directory.path("asked.npz");
   EXPECT_EQ(cluster.ask({"job", "output", "one", "--output", npz}).at("output"), npz);
   EXPECT_EQ(hash_of(cluster.train(with(short_job(), {"--init-from", npz}))),
             hash_of(cluster.train(with(short_job(), {"--init-from", trained}))));
@@ -127,11 +127,11 @@ TEST(JobVerbs, DeleteAndGcLeaveNothingOfAJobBehind) {
   EXPECT_EQ(cluster.ask({"job", "rm", "three"}).at("deleted"), true);
   EXPECT_EQ(cluster.client({"model", "delete", "letters", "--yes"}).code, 0);
   EXPECT_TRUE(eventually([&] {
-    return run_sql(cluster.state_folder(), "SELECT 1 FROM blobs") == 0;
+    return run_sql(cluster.state_directory(), "SELECT 1 FROM blobs") == 0;
   })) << "data of no job goes by itself";
   EXPECT_EQ(cluster.ask({"gc"}).at("files"), json::array());
   for (const std::string table : {"jobs", "progress", "rounds", "round_tasks", "events"}) {
-    EXPECT_EQ(run_sql(cluster.state_folder(), "SELECT 1 FROM " + table), 0) << table;
+    EXPECT_EQ(run_sql(cluster.state_directory(), "SELECT 1 FROM " + table), 0) << table;
   }
   cluster.restart_coordinator();
   EXPECT_EQ(cluster.ask({"job", "list"}), json::array());
@@ -203,11 +203,11 @@ TEST(JsonLogs, HaveOneObjectPerLine) {
   options.node_options = {"--log-format", "json"};
   options.coordinator_options = {"--log-format", "json"};
   Cluster cluster(options);
-  Process client(command("client", cluster.train_words(many_rounds())));
-  ASSERT_TRUE(client.says("round 2/", seconds(60))) << client.err();
+  Process client(command("client", cluster.train_args(many_rounds())));
+  ASSERT_TRUE(client.wait_for_output("round 2/", seconds(60))) << client.err();
   cluster.node(0).signal(SIGKILL);
   ASSERT_EQ(cluster.node(0).wait(seconds(5)), 128 + SIGKILL);
-  ASSERT_TRUE(cluster.coordinator().says("\"node_failed\"", seconds(10)));
+  ASSERT_TRUE(cluster.coordinator().wait_for_output("\"node_failed\"", seconds(10)));
   cluster.restart_node(0);
   EXPECT_EQ(finish(client).size(), 64U) << client.err();
   cluster.coordinator().signal(SIGTERM);

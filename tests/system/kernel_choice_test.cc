@@ -64,7 +64,7 @@ TEST(EigenKernel, StateDirectoryOfAnotherKernelIsRefused) {
   Cluster cluster(with_eigen());
   EXPECT_EQ(hash_of(cluster.train(short_job())).size(), 64U);
   cluster.kill_coordinator();
-  const Ended start = run("coordinator", {"0", "random", "--state-dir", cluster.state_folder()});
+  const Ended start = run("coordinator", {"0", "random", "--state-dir", cluster.state_directory()});
   EXPECT_EQ(start.code, 2);
   EXPECT_NE(start.err.find(
                 "was created with --kernel eigen, but the coordinator was started with gradmill"),

@@ -21,7 +21,7 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-bool answers_hello(const RawPeer& peer) {
+bool responds_to_hello(const RawPeer& peer) {
   return peer.is_open() && peer.send(hello_frame()) && peer.receive_frame().size() > 4;
 }
 
@@ -32,7 +32,7 @@ TEST(Limits, NewClientsEvictIdleConnections) {
   std::vector<RawPeer> idle;
   for (int i = 0; i < 20; ++i) {
     idle.emplace_back(cluster.port());
-    EXPECT_TRUE(answers_hello(idle.back())) << i;
+    EXPECT_TRUE(responds_to_hello(idle.back())) << i;
   }
   EXPECT_TRUE(idle.front().closed_within(seconds(5)));
   EXPECT_EQ(hash_of(cluster.train(short_job())).size(), 64U);
@@ -54,7 +54,8 @@ TEST(Limits, FollowersDoNotBlockCancellation) {
                                            "long",
                                            "--coordinator",
                                            "127.0.0.1:" + std::to_string(cluster.port())})));
-    EXPECT_TRUE(followers.back()->says("paused", seconds(20))) << followers.back()->err();
+    EXPECT_TRUE(followers.back()->wait_for_output("paused", seconds(20)))
+        << followers.back()->err();
   }
   const Ended ended = cluster.client({"job", "cancel", "long", "--reconnect-timeout", "5s"});
   EXPECT_EQ(ended.code, 0) << ended.err;
@@ -82,9 +83,9 @@ TEST(Limits, DescriptorsAreReleased) {
     for (int i = 0; i < 200; ++i) {
       peers.emplace_back(cluster.port());
       peers.emplace_back(cluster.node_port(0));
-      EXPECT_TRUE(answers_hello(peers[peers.size() - 2])) << i;
+      EXPECT_TRUE(responds_to_hello(peers[peers.size() - 2])) << i;
     }
-    EXPECT_TRUE(cluster.coordinator().says("too few file descriptors for", seconds(0)));
+    EXPECT_TRUE(cluster.coordinator().wait_for_output("too few file descriptors for", seconds(0)));
     // 64 descriptors, or half of the limit, are reserved for uses other than connections.
     constexpr int kMost = kDescriptors - std::min(64, kDescriptors / 2) + 8;
     EXPECT_LE(usage_of(cluster.coordinator().pid()).descriptors, kMost);
@@ -120,19 +121,19 @@ TEST_F(FewThreads, SufficeForJobsAndAreReleased) {
   options.coordinator_limits = with_threads(16);
   Cluster cluster(options);
   // By then, the coordinator has started the node's task thread.
-  ASSERT_TRUE(cluster.coordinator().says("node_alive", seconds(20)));
+  ASSERT_TRUE(cluster.coordinator().wait_for_output("node_alive", seconds(20)));
   std::string right;
   {
     std::vector<RawPeer> peers;  // Each takes a thread.
     for (int i = 0; i < 100; ++i) {
       for (const std::uint16_t port : {cluster.port(), cluster.node_port(0)}) {
         peers.emplace_back(port);
-        EXPECT_TRUE(answers_hello(peers.back())) << i;
+        EXPECT_TRUE(responds_to_hello(peers.back())) << i;
       }
     }
     for (Process* server : {&cluster.coordinator(), &cluster.node(0)}) {
-      EXPECT_TRUE(
-          server->says("cannot serve a connection: Resource temporarily unavailable", seconds(10)))
+      EXPECT_TRUE(server->wait_for_output(
+          "cannot serve a connection: Resource temporarily unavailable", seconds(10)))
           << server->err();
     }
     right = hash_of(cluster.train(short_job()));
@@ -155,7 +156,7 @@ TEST_F(FewThreads, FailStartUpWithOneLine) {
   EXPECT_EQ(node.err().find("listening on"), std::string::npos);
   words[2] = with_threads(4);
   words.back() = std::string(GRADMILL_BIN) + "/coordinator";
-  const Folder state;
+  const ScratchDirectory state;
   Process coordinator(with(words, {"0", "random", "--state-dir", state.path("state")}));
   EXPECT_EQ(coordinator.wait(seconds(20)), 1);
   EXPECT_EQ(
@@ -177,7 +178,7 @@ TEST(Limits, SlotsTimesThreadsDefaultToTheCoreCount) {
                              "--join",
                              "127.0.0.1:" + std::to_string(cluster.port())},
                             more));
-    EXPECT_TRUE(cluster.coordinator().says("node_alive", seconds(20)));
+    EXPECT_TRUE(cluster.coordinator().wait_for_output("node_alive", seconds(20)));
     return cluster.ask({"node", "list"}).at(0).at("slots").get<int>();
   };
   const int cores = usable_processors();
@@ -199,7 +200,7 @@ TEST(Limits, AddressSpaceSuffices) {
   for (int i = 0; i < 200; ++i) {
     for (const std::uint16_t port : {cluster.port(), cluster.node_port(0)}) {
       peers.emplace_back(port);
-      EXPECT_TRUE(answers_hello(peers.back())) << i;
+      EXPECT_TRUE(responds_to_hello(peers.back())) << i;
     }
   }
   EXPECT_EQ(hash_of(cluster.train(short_job())), right) << "while they are there";
@@ -246,15 +247,15 @@ TEST(Limits, AddressSpaceIsReleased) {
       peers.emplace_back(cluster.port());
       peers.back().send(hello_frame());
     }
-    EXPECT_TRUE(cluster.coordinator().says("cannot serve a connection: ", seconds(20)))
+    EXPECT_TRUE(cluster.coordinator().wait_for_output("cannot serve a connection: ", seconds(20)))
         << cluster.coordinator().err();
   }
-  EXPECT_TRUE(eventually([&] { return answers_hello(RawPeer(cluster.port())); }));
+  EXPECT_TRUE(eventually([&] { return responds_to_hello(RawPeer(cluster.port())); }));
   EXPECT_EQ(hash_of(cluster.train(short_job())), right);
 }
 
 TEST(Limits, PredictionsThatDoNotFitInMemoryLeaveTheirFileAsItWas) {
-  const Folder data;
+  const ScratchDirectory data;
   std::string train = "x,label\n";
   for (int row = 0; row < 100; ++row) {
     train += std::to_string(row % 10) + ',' + std::string(200, row % 10 < 5 ? 'a' : 'b') + '\n';

@@ -52,8 +52,8 @@ class Membership : public testing::Test {
 
   /// Starts the job and waits until it makes progress.
   static std::unique_ptr<Process> start_job(const Cluster& cluster) {
-    auto client = std::make_unique<Process>(command("client", cluster.train_words(job())));
-    EXPECT_TRUE(client->says("round 3/", seconds(60))) << client->err();
+    auto client = std::make_unique<Process>(command("client", cluster.train_args(job())));
+    EXPECT_TRUE(client->wait_for_output("round 3/", seconds(60))) << client->err();
     return client;
   }
 
@@ -95,7 +95,7 @@ TEST_F(Membership, ANodeAnnouncesItselfAgainToACoordinatorThatForgotIt) {
   Cluster cluster(options);
   const std::size_t node = cluster.start_joining_node();
   ASSERT_TRUE(becomes(cluster, node, "alive"));
-  cluster.use_state_folder(cluster.state_folder() + "-new");
+  cluster.use_state_directory(cluster.state_directory() + "-new");
   cluster.restart_coordinator();
   EXPECT_TRUE(becomes(cluster, node, "alive"));
   EXPECT_EQ(hash_of(cluster.train(job())), undisturbed_);
@@ -148,8 +148,8 @@ TEST_F(Membership, AHangingNodeIsSuspectedThenFailedThenBack) {
   const std::uint64_t suspicions = cluster.stats(0).at("false_suspicions");
   cluster.node(0).signal(SIGSTOP);
   // The node is suspect for only half a second, which polling could miss.
-  EXPECT_TRUE(
-      cluster.coordinator().says("node_suspect node=" + cluster.node_address(0), seconds(20)))
+  EXPECT_TRUE(cluster.coordinator().wait_for_output("node_suspect node=" + cluster.node_address(0),
+                                                    seconds(20)))
       << cluster.coordinator().err();
   EXPECT_TRUE(becomes(cluster, 0, "failed"));
   cluster.node(0).signal(SIGCONT);
@@ -163,8 +163,8 @@ TEST_F(Membership, AJobWaitsForTheFirstNodeToJoin) {
   Cluster::Options options;
   options.load = {};
   Cluster cluster(options);
-  Process client(command("client", cluster.train_words(job())));
-  ASSERT_TRUE(client.says("no node", seconds(10))) << client.err();
+  Process client(command("client", cluster.train_args(job())));
+  ASSERT_TRUE(client.wait_for_output("no node", seconds(10))) << client.err();
   static_cast<void>(cluster.start_joining_node());
   EXPECT_EQ(finish(client), undisturbed_) << client.err();
 }
@@ -222,7 +222,7 @@ TEST(ListedNodes, IgnoreACoordinatorAddress) {
   options.other_ports = {other.port()};
   Cluster cluster(options);
   const std::string address = "127.0.0.1:" + std::to_string(other.port());
-  EXPECT_TRUE(cluster.coordinator().says(
+  EXPECT_TRUE(cluster.coordinator().wait_for_output(
       "warning no_node node=" + address + ": is a coordinator, not a compute node", seconds(20)))
       << cluster.coordinator().err();
   EXPECT_EQ(cluster.ask({"node", "list"}).size(), 2U);
@@ -265,7 +265,8 @@ TEST(JoinedNode, IsRememberedByARestartedCoordinator) {
   Cluster cluster(options);
   const std::size_t node = cluster.start_joining_node();
   // The join is acknowledged only when it is durable.
-  ASSERT_TRUE(cluster.node(node).says(" joined ", seconds(20))) << cluster.node(node).err();
+  ASSERT_TRUE(cluster.node(node).wait_for_output(" joined ", seconds(20)))
+      << cluster.node(node).err();
   ASSERT_TRUE(becomes(cluster, node, "alive"));
   cluster.node(node).signal(SIGSTOP);  // It cannot announce itself again.
   cluster.restart_coordinator();

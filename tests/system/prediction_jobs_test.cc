@@ -38,8 +38,8 @@ class PredictionJobs : public testing::Test {
     for (int copy = 0; copy < 20; ++copy) {
       many += letters;
     }
-    folder_.write("letters.csv", letters);
-    folder_.write("many.csv", many);
+    directory_.write("letters.csv", letters);
+    directory_.write("many.csv", many);
     ASSERT_TRUE(eventually([&] { return predict("letters.csv").code == 0; }));
     expected_ = predict("letters.csv").out;
     for (int copy = 0; copy < 20; ++copy) {
@@ -48,7 +48,7 @@ class PredictionJobs : public testing::Test {
   }
 
   Ended predict(const std::string& file) const {
-    return cluster_.client({"predict", "letters", "--labelled", "--file", folder_.path(file)});
+    return cluster_.client({"predict", "letters", "--labelled", "--file", directory_.path(file)});
   }
   std::vector<std::string> words(const std::string& id,
                                  const std::string& file,
@@ -60,7 +60,7 @@ class PredictionJobs : public testing::Test {
                  "letters",
                  "--labelled",
                  "--data",
-                 folder_.path(file),
+                 directory_.path(file),
                  "--id",
                  id},
                 more);
@@ -84,7 +84,7 @@ class PredictionJobs : public testing::Test {
         {"job", "output", id, "--coordinator", "127.0.0.1:" + std::to_string(cluster_.port())});
   }
 
-  const Folder folder_;
+  const ScratchDirectory directory_;
   Cluster cluster_;
   std::string expected_;       // The predictions for letters.csv.
   std::string expected_many_;  // The predictions for many.csv.
@@ -117,7 +117,7 @@ TEST(SmallModelCache, DoesNotCountAgainstItsNode) {
 }
 
 TEST_F(PredictionJobs, MatchOnlinePredictions) {
-  const std::string output = folder_.path("predictions.txt");
+  const std::string output = directory_.path("predictions.txt");
   const Ended ended =
       cluster_.client(words("j", "letters.csv", {"--batch-size", "100", "--output", output}));
   ASSERT_EQ(ended.code, 0) << ended.err;
@@ -129,13 +129,14 @@ TEST_F(PredictionJobs, MatchOnlinePredictions) {
                                        "letters",
                                        "--labelled",
                                        "--file",
-                                       folder_.path("letters.csv"),
+                                       directory_.path("letters.csv"),
                                        "--format",
                                        "json"});
-  nlohmann::json answers = nlohmann::json::parse(asked.out);
-  EXPECT_TRUE(answers.at("metrics").contains("log_loss"));
-  answers["metrics"] = {{"accuracy", answers.at("accuracy")}};  // A job computes no other metrics.
-  EXPECT_EQ(cluster_.ask({"job", "output", "latest"}), answers);
+  nlohmann::json responses = nlohmann::json::parse(asked.out);
+  EXPECT_TRUE(responses.at("metrics").contains("log_loss"));
+  responses["metrics"] = {
+      {"accuracy", responses.at("accuracy")}};  // A job computes no other metrics.
+  EXPECT_EQ(cluster_.ask({"job", "output", "latest"}), responses);
 }
 
 TEST_F(PredictionJobs, AreListedAndShownByTheirRows) {
@@ -187,9 +188,9 @@ TEST_F(PredictionJobs, ReportOverflowPerRow) {
   for (int column = 0; column < 16; ++column) {
     huge += column % 2 == 0 ? "3.4028235e+38," : "-3.4028235e+38,";
   }
-  folder_.write(
-      "odd.csv",
-      bytes_in(folder_.path("letters.csv")) + huge + "1\n" + bytes_in(folder_.path("letters.csv")));
+  directory_.write("odd.csv",
+                   bytes_in(directory_.path("letters.csv")) + huge + "1\n" +
+                       bytes_in(directory_.path("letters.csv")));
   const std::string expected = expected_ +
                                "error: the values of the row are too large for the model\n" +
                                without_header(expected_);
@@ -212,16 +213,16 @@ TEST_F(PredictionJobs, ReportOverflowPerRow) {
 
 TEST_F(PredictionJobs, LeaveRowsWithoutALabelOutOfTheAccuracy) {
   const std::string bare = "1,2,3,4,5,6,7,8,1,2,3,4,5,6,7,8,?\n";
-  folder_.write("some.csv", bare + bytes_in(folder_.path("letters.csv")) + bare + bare);
+  directory_.write("some.csv", bare + bytes_in(directory_.path("letters.csv")) + bare + bare);
   const double accuracy =
-      cluster_.ask({"predict", "letters", "--labelled", "--file", folder_.path("some.csv")})
+      cluster_.ask({"predict", "letters", "--labelled", "--file", directory_.path("some.csv")})
           .at("accuracy");
   const Ended ended = cluster_.client(words("j", "some.csv", {"--batch-size", "100"}));
   EXPECT_NE(ended.err.find("rows without a label: 3 of "), std::string::npos) << ended.err;
   EXPECT_EQ(ended.err.find("does not know"), std::string::npos) << ended.err;
   EXPECT_NEAR(show("j").at("accuracy").get<double>(), accuracy, 1e-12);
 
-  folder_.write("none.csv", bare + bare);
+  directory_.write("none.csv", bare + bare);
   EXPECT_EQ(cluster_.client(words("none", "none.csv", {})).code, 0);
   EXPECT_TRUE(show("none").at("accuracy").is_null());
 
@@ -232,15 +233,15 @@ TEST_F(PredictionJobs, LeaveRowsWithoutALabelOutOfTheAccuracy) {
 }
 
 TEST_F(PredictionJobs, ReportMissingNumbersPerRow) {
-  const std::string letters = bytes_in(folder_.path("letters.csv"));
+  const std::string letters = bytes_in(directory_.path("letters.csv"));
   std::string odd;
   std::string errors;
   for (const char* const end : {",1\n", "NA,2\n", "many,3\n", "1e60,4\n", "?,?\n"}) {
     odd += std::string("1,2,3,4,5,6,7,8,1,2,3,4,5,6,7,") + end;
     errors += "error: the row has a missing or invalid numeric value\n";
   }
-  folder_.write("odd.csv", letters + odd + letters);
-  const std::string model = folder_.path("m.safetensors");
+  directory_.write("odd.csv", letters + odd + letters);
+  const std::string model = directory_.path("m.safetensors");
   ASSERT_EQ(cluster_.client({"model", "export", "letters", "--output", model}).code, 0);
   ASSERT_EQ(cluster_.client(words("j", "odd.csv", {"--batch-size", "3"})).code, 0);
   cluster_.kill_coordinator();
@@ -251,8 +252,8 @@ TEST_F(PredictionJobs, ReportMissingNumbersPerRow) {
     EXPECT_TRUE(ended.out == expected_ + errors + without_header(expected_));
     EXPECT_NE(ended.err.find("rows without a prediction: 5 of "), std::string::npos) << ended.err;
   }
-  const json there = cluster_.ask({"predict", "letters", "--labelled", folder_.path("odd.csv")});
-  const json here = cluster_.ask({"predict", model, "--labelled", folder_.path("odd.csv")});
+  const json there = cluster_.ask({"predict", "letters", "--labelled", directory_.path("odd.csv")});
+  const json here = cluster_.ask({"predict", model, "--labelled", directory_.path("odd.csv")});
   EXPECT_TRUE(here.at("predictions").at(lines_of(without_header(expected_))).contains("error"));
   EXPECT_EQ(here.at("metrics"), there.at("metrics"));
   EXPECT_NEAR(show("j").at("accuracy").get<double>(), here.at("accuracy").get<double>(), 1e-12);
@@ -287,10 +288,11 @@ TEST_F(PredictionJobs, AreIdempotentAfterAPromotion) {
   ASSERT_EQ(cluster_.client(words("j", "letters.csv", {})).code, 0);
   ASSERT_EQ(cluster_.train(with(short_job(), {"--seed", "99"})).code, 0);
   ASSERT_EQ(cluster_.client({"model", "promote", "letters@2", "--force"}).code, 0);
-  const Ended again = cluster_.client(words("j", "letters.csv", {"--output", folder_.path("p")}));
+  const Ended again =
+      cluster_.client(words("j", "letters.csv", {"--output", directory_.path("p")}));
   EXPECT_EQ(again.code, 0) << again.err;
   EXPECT_NE(again.err.find("job j already exists and used letters@1"), std::string::npos);
-  EXPECT_EQ(bytes_in(folder_.path("p")), expected_);
+  EXPECT_EQ(bytes_in(directory_.path("p")), expected_);
 
   ASSERT_EQ(cluster_.client({"model", "delete", "letters@1"}).code, 0);
   EXPECT_NE(
@@ -321,9 +323,9 @@ TEST_F(PredictionJobs, ReturnPartialResultsWhenCancelled) {
 }
 
 TEST_F(PredictionJobs, ReportInvalidInput) {
-  folder_.write("narrow.csv", "1,2,3\n");
-  folder_.write("nan.csv", "nan,8,3,5,1,8,13,0,6,6,10,8,0,8,0,8,1\n");
-  folder_.write("empty.csv", "");
+  directory_.write("narrow.csv", "1,2,3\n");
+  directory_.write("nan.csv", "nan,8,3,5,1,8,13,0,6,6,10,8,0,8,0,8,1\n");
+  directory_.write("empty.csv", "");
   struct Case {
     std::vector<std::string> words;
     int code;
@@ -331,7 +333,7 @@ TEST_F(PredictionJobs, ReportInvalidInput) {
   };
   const auto model = [&](const std::string& name) {
     return std::vector<std::string>{
-        "job", "submit", "predict", "--model", name, "--data", folder_.path("letters.csv")};
+        "job", "submit", "predict", "--model", name, "--data", directory_.path("letters.csv")};
   };
   const std::vector<Case> cases = {
       {model("digits"), 6, "no such model 'digits'"},

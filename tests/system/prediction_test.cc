@@ -64,8 +64,8 @@ TEST_F(Predictions, MatchValidation) {
 }
 
 TEST_F(Predictions, AreBitIdenticalForAnExportedModel) {
-  const Folder folder;
-  const std::string model = folder.path("letters.safetensors");
+  const ScratchDirectory directory;
+  const std::string model = directory.path("letters.safetensors");
   ASSERT_EQ(cluster_.client({"model", "export", "letters", "--output", model}).code, 0);
   const auto predictions_of = [&](const std::string& name) {
     return cluster_.ask({"predict", name, "--labelled", kValidation}).at("predictions");
@@ -118,10 +118,10 @@ TEST(WidePredictions, AreIdenticalForConcurrentClients) {
     }
     return text;
   };
-  const Folder folder;
-  folder.write("train_1.txt", rows(70, "\n"));
-  folder.write("validate_1.txt", rows(14, "\n"));
-  folder.write("rows.csv", rows(2700, ""));
+  const ScratchDirectory directory;
+  directory.write("train_1.txt", rows(70, "\n"));
+  directory.write("validate_1.txt", rows(14, "\n"));
+  directory.write("rows.csv", rows(2700, ""));
   Cluster::Options options;
   options.load = {"0"};
   Cluster cluster(options);
@@ -129,7 +129,7 @@ TEST(WidePredictions, AreIdenticalForConcurrentClients) {
                                         "submit",
                                         "train",
                                         "--data",
-                                        folder.path(),
+                                        directory.path(),
                                         "--model",
                                         "wide",
                                         "--rounds",
@@ -141,7 +141,7 @@ TEST(WidePredictions, AreIdenticalForConcurrentClients) {
                                         "--eta",
                                         "0.01"});
   ASSERT_EQ(trained.code, 0) << trained.err;
-  const std::vector<std::string> words = {"predict", "wide", "--file", folder.path("rows.csv")};
+  const std::vector<std::string> words = {"predict", "wide", "--file", directory.path("rows.csv")};
   const Ended alone = cluster.client(words);
   ASSERT_EQ(alone.code, 0) << alone.err;
   std::vector<std::unique_ptr<Process>> clients;
@@ -156,8 +156,8 @@ TEST(WidePredictions, AreIdenticalForConcurrentClients) {
 }
 
 TEST_F(Predictions, ReportInvalidInput) {
-  const Folder folder;
-  folder.write("rows.csv", std::string(kRow) + "\n" + kRow + ",19\n");
+  const ScratchDirectory directory;
+  directory.write("rows.csv", std::string(kRow) + "\n" + kRow + ",19\n");
   struct Case {
     std::vector<std::string> words;
     int code;
@@ -165,11 +165,11 @@ TEST_F(Predictions, ReportInvalidInput) {
   };
   const std::vector<Case> cases = {
       {{"letters", "--row", "1,2,3"}, 2, "--row: has 3 columns"},
-      {{"letters", "--file", folder.path("rows.csv")}, 2, "line 2 has 17"},
+      {{"letters", "--file", directory.path("rows.csv")}, 2, "line 2 has 17"},
       {{"letters", "--row", "nan" + std::string(kRow).substr(1)},
        2,
        "column '1' has no value in row 1"},
-      {{"letters", "--file", folder.path("none.csv")}, 2, "none.csv"},
+      {{"letters", "--file", directory.path("none.csv")}, 2, "none.csv"},
       {{"digits", "--row", kRow}, 6, "no such model 'digits'"},
       {{"letters@9", "--row", kRow}, 6, "the model 'letters' has no version 9"}};
   for (const Case& one : cases) {

@@ -14,7 +14,7 @@
 
 namespace gradmill::system_test {
 
-Process::Process(const std::vector<std::string>& command, const std::string& folder) {
+Process::Process(const std::vector<std::string>& command, const std::string& directory) {
   std::array<int, 2> out{};
   std::array<int, 2> err{};
   if (::pipe2(out.data(), O_CLOEXEC) != 0 || ::pipe2(err.data(), O_CLOEXEC) != 0) {
@@ -32,7 +32,7 @@ Process::Process(const std::vector<std::string>& command, const std::string& fol
     ::dup2(input, 0);
     ::dup2(out[1], 1);
     ::dup2(err[1], 2);
-    if (::chdir(folder.c_str()) == 0) {
+    if (::chdir(directory.c_str()) == 0) {
       ::execv(words[0], words.data());
     }
     ::_exit(127);
@@ -68,7 +68,7 @@ void Process::read(int fd, std::string& to) {
   changed_.notify_all();
 }
 
-bool Process::says(const std::string& text, std::chrono::seconds timeout) {
+bool Process::wait_for_output(const std::string& text, std::chrono::seconds timeout) {
   std::unique_lock lock(mutex_);
   const auto there = [&] { return err_.find(text) != std::string::npos; };
   changed_.wait_for(lock, timeout, [&] { return there() || open_ == 0; });
@@ -118,8 +118,8 @@ std::vector<std::string> command(const std::string& program,
 Ended run(const std::string& program,
           const std::vector<std::string>& arguments,
           std::chrono::seconds timeout,
-          const std::string& folder) {
-  Process process(command(program, arguments), folder);
+          const std::string& directory) {
+  Process process(command(program, arguments), directory);
   const int code = process.wait(timeout);
   return {code, process.out(), process.err()};
 }

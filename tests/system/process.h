@@ -13,13 +13,13 @@ namespace gradmill::system_test {
 /// A child process whose output is read as it comes. Killed when it goes out of scope.
 class Process {
  public:
-  explicit Process(const std::vector<std::string>& command, const std::string& folder = ".");
+  explicit Process(const std::vector<std::string>& command, const std::string& directory = ".");
   Process(const Process&) = delete;
   Process& operator=(const Process&) = delete;
   ~Process();
 
   /// Waits until stderr contains `text`. Returns false on timeout.
-  [[nodiscard]] bool says(const std::string& text, std::chrono::seconds timeout);
+  [[nodiscard]] bool wait_for_output(const std::string& text, std::chrono::seconds timeout);
   void signal(int number) const;
   /// The exit code (128 + n for signal n), or -1 if it does not end in time.
   [[nodiscard]] int wait(std::chrono::milliseconds timeout);
@@ -51,7 +51,7 @@ struct Ended {
 [[nodiscard]] Ended run(const std::string& program,
                         const std::vector<std::string>& arguments,
                         std::chrono::seconds timeout = std::chrono::seconds(60),
-                        const std::string& folder = ".");
+                        const std::string& directory = ".");
 
 /// Returns the command line for a gradmill program.
 [[nodiscard]] std::vector<std::string> command(const std::string& program,

@@ -133,18 +133,18 @@ std::string list_jobs_frame() {
 }
 
 Usage usage_of(int pid) {
-  const std::string folder = "/proc/" + std::to_string(pid);
+  const std::string directory = "/proc/" + std::to_string(pid);
   Usage usage;
   std::int64_t pages = 0;
-  std::ifstream statm(folder + "/statm");
+  std::ifstream statm(directory + "/statm");
   statm >> pages >> pages;
   usage.resident_bytes = pages * ::sysconf(_SC_PAGESIZE);
   const auto count = [](const std::string& path) {
     std::error_code ignored;
     return static_cast<int>(std::distance(std::filesystem::directory_iterator(path, ignored), {}));
   };
-  usage.threads = count(folder + "/task");
-  usage.descriptors = count(folder + "/fd");
+  usage.threads = count(directory + "/task");
+  usage.descriptors = count(directory + "/fd");
   return usage;
 }
 

@@ -27,9 +27,9 @@ std::string rows_of_plane(int first, int count) {
 class Regression : public testing::Test {
  protected:
   Regression() {
-    folder_.write("train_1.txt", rows_of_plane(0, 400));
-    folder_.write("train_2.txt", rows_of_plane(400, 300));
-    folder_.write("validate_1.txt", rows_of_plane(700, 200));
+    directory_.write("train_1.txt", rows_of_plane(0, 400));
+    directory_.write("train_2.txt", rows_of_plane(400, 300));
+    directory_.write("validate_1.txt", rows_of_plane(700, 200));
   }
 
   [[nodiscard]] json train(std::vector<std::string> words) const {
@@ -37,7 +37,7 @@ class Regression : public testing::Test {
                                     "submit",
                                     "train",
                                     "--data",
-                                    folder_.path(),
+                                    directory_.path(),
                                     "--model",
                                     "plane",
                                     "--preset",
@@ -52,42 +52,42 @@ class Regression : public testing::Test {
     return cluster_.ask(all);
   }
 
-  Folder folder_;
+  ScratchDirectory directory_;
   Cluster cluster_;
 };
 
 TEST_F(Regression, PredictsWhatValidationMeasured) {
-  const json job = train({"--output", folder_.path("plane.onnx")});
+  const json job = train({"--output", directory_.path("plane.onnx")});
   const double error = job.at("validation_error").get<double>();
   EXPECT_LT(error, 5) << "of amounts that go from 20 to 208, and from 0 to 1.4";
   EXPECT_EQ(train({}).at("parameters_sha256"), job.at("parameters_sha256"));
-  EXPECT_GT(bytes_in(folder_.path("plane.onnx")).size(), 0);
+  EXPECT_GT(bytes_in(directory_.path("plane.onnx")).size(), 0);
 
-  const std::string rows = folder_.path("validate_1.txt");
+  const std::string rows = directory_.path("validate_1.txt");
   const json said = cluster_.ask({"predict", "plane@1", "--file", rows, "--labelled"});
   EXPECT_NEAR(said.at("rmse").get<double>(), error, 1e-4 * error);
   ASSERT_EQ(said.at("predictions").size(), 200);
   EXPECT_EQ(said.at("predictions").at(0).at("values").size(), 2);
 
-  folder_.write("rows.csv", "1,2\n3,4\n");
-  const json direct = cluster_.ask({"predict", "plane@1", "--file", folder_.path("rows.csv")});
+  directory_.write("rows.csv", "1,2\n3,4\n");
+  const json direct = cluster_.ask({"predict", "plane@1", "--file", directory_.path("rows.csv")});
   const json by_job = cluster_.ask({"job",
                                     "submit",
                                     "predict",
                                     "--model",
                                     "plane@1",
                                     "--data",
-                                    folder_.path("rows.csv"),
+                                    directory_.path("rows.csv"),
                                     "--output",
-                                    folder_.path("said.txt")});
+                                    directory_.path("said.txt")});
   EXPECT_EQ(by_job.at("rows"), 2);
-  EXPECT_EQ(json::parse(bytes_in(folder_.path("said.txt"))), direct);
+  EXPECT_EQ(json::parse(bytes_in(directory_.path("said.txt"))), direct);
 }
 
 // Such a row does not measure the model. A classifier would count it as wrong.
 TEST_F(Regression, LeavesOutValidationRowsThatAreTooLargeForTheModel) {
   const double without = train({}).at("validation_error").get<double>();
-  folder_.write("validate_2.txt", "1,2,1e60,1\n3,4,1,-1e60\n");
+  directory_.write("validate_2.txt", "1,2,1e60,1\n3,4,1,-1e60\n");
   const json job = train({"--id", "odd"});
   EXPECT_EQ(job.at("validation_error").get<double>(), without);
   const Ended followed = cluster_.client({"job", "follow", "odd"});
@@ -106,8 +106,9 @@ TEST_F(Regression, MissingValueCodesDoNotDecideTheChampion) {
   static_cast<void>(train({}));
   static_cast<void>(train({"--rounds", "1", "--eta", "0.00001"}));
   const auto promote = [&](const std::string& version, const std::string& odd_row) {
-    folder_.write("odd.csv", rows_of_plane(900, 100) + odd_row + '\n');
-    return cluster_.client({"model", "promote", version, "--validation", folder_.path("odd.csv")});
+    directory_.write("odd.csv", rows_of_plane(900, 100) + odd_row + '\n');
+    return cluster_.client(
+        {"model", "promote", version, "--validation", directory_.path("odd.csv")});
   };
   for (const char* const row :
        {"9.96921e36,1,100,0", "-3.4e38,1,100,0", "1,-9999,100,0", "1,1,-3.4e38,0", "1,1,99999,0"}) {
@@ -121,9 +122,9 @@ TEST_F(Regression, MissingValueCodesDoNotDecideTheChampion) {
 
 TEST_F(Regression, ReportsErrorsForTargetsOfAnyScale) {
   static_cast<void>(train({}));
-  folder_.write("far.csv", "1,2,1e200,0\n3,4,0,-1e200\n");
+  directory_.write("far.csv", "1,2,1e200,0\n3,4,0,-1e200\n");
   const json said =
-      cluster_.ask({"predict", "plane", "--file", folder_.path("far.csv"), "--labelled"});
+      cluster_.ask({"predict", "plane", "--file", directory_.path("far.csv"), "--labelled"});
   EXPECT_NEAR(said.at("rmse").get<double>() / 1e200, std::sqrt(0.5), 1e-12);
 }
 
@@ -140,7 +141,7 @@ TEST_F(Regression, RejectsClassificationOptions) {
                      "--model",
                      "plane",
                      "--data",
-                     folder_.path("validate_1.txt"),
+                     directory_.path("validate_1.txt"),
                      "--labelled"}),
             "gradmill: a prediction job can only evaluate classifiers; for regression, use "
             "gradmill predict --labelled\n");
@@ -148,7 +149,7 @@ TEST_F(Regression, RejectsClassificationOptions) {
                      "submit",
                      "train",
                      "--data",
-                     folder_.path(),
+                     directory_.path(),
                      "--preset",
                      "fast",
                      "--validate-every",

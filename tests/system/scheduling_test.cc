@@ -79,11 +79,11 @@ class Scheduling : public testing::Test {
       rows << std::ifstream(std::string(GRADMILL_LETTERS) + "/validate_letters.txt").rdbuf()
            << '\n';
     }
-    folder_.write("letters.csv", rows.str());
+    directory_.write("letters.csv", rows.str());
     ASSERT_TRUE(eventually([&] { return predict().code == 0; })) << predict().err;
     expected_ = predict().out;
     train_ = std::make_unique<Process>(
-        command("client", cluster_.train_words(with(recipe_, {"--id", "train"}))));
+        command("client", cluster_.train_args(with(recipe_, {"--id", "train"}))));
     const Ended submitted = cluster_.client({"job",
                                              "submit",
                                              "predict",
@@ -91,7 +91,7 @@ class Scheduling : public testing::Test {
                                              "letters",
                                              "--labelled",
                                              "--data",
-                                             folder_.path("letters.csv"),
+                                             directory_.path("letters.csv"),
                                              "--batch-size",
                                              "10",
                                              "--id",
@@ -103,7 +103,7 @@ class Scheduling : public testing::Test {
 
   Ended predict() const {
     return cluster_.client(
-        {"predict", "letters", "--labelled", "--file", folder_.path("letters.csv")});
+        {"predict", "letters", "--labelled", "--file", directory_.path("letters.csv")});
   }
   /// Expects the same weights as a job running alone, and one prediction per row.
   void expect_ends_as_alone() {
@@ -136,7 +136,7 @@ class Scheduling : public testing::Test {
 
   const std::vector<std::string> recipe_ = {
       GRADMILL_LETTERS, "150", "1", "8", "0.0001", "--seed", "1", "--validate-every", "150"};
-  const Folder folder_;
+  const ScratchDirectory directory_;
   Cluster cluster_{steady_nodes()};
   std::string alone_;     // The hash of the training job.
   std::string expected_;  // The predictions for letters.csv.
@@ -201,13 +201,13 @@ TEST(SchedulingOfNewJobs, GetTheNextFreeSlot) {
   options.node_options = {"--load-delay", "60ms"};
   Cluster cluster(options);
   ASSERT_EQ(cluster.train(short_job()).code, 0);
-  const Folder folder;
-  folder.write("rows.csv", "2,8,3,5,1,8,13,0,6,6,10,8,0,8,0,8\n");
+  const ScratchDirectory directory;
+  directory.write("rows.csv", "2,8,3,5,1,8,13,0,6,6,10,8,0,8,0,8\n");
   cluster.submit_endless_job("endless");
   ASSERT_TRUE(eventually([&] { return tasks_of(cluster, "endless").size() == 4; }));
   std::vector<double> waits;
   for (int n = 0; n < 9; ++n) {
-    waits.push_back(first_wait(cluster, folder.path("rows.csv"), "new" + std::to_string(n)));
+    waits.push_back(first_wait(cluster, directory.path("rows.csv"), "new" + std::to_string(n)));
   }
   std::sort(waits.begin(), waits.end());
   EXPECT_LE(waits[4], 0.1) << "the slots are held for 60 ms each";

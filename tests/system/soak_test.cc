@@ -35,7 +35,7 @@ class Soak : public testing::Test {
     for (int copy = 0; copy < 4; ++copy) {
       rows += bytes_in(std::string(GRADMILL_LETTERS) + "/validate_letters.txt") + '\n';
     }
-    folder_.write("rows.csv", rows);
+    directory_.write("rows.csv", rows);
     ASSERT_TRUE(eventually([&] { return cluster_.client(prediction()).code == 0; }));
     predictions_ = cluster_.client(prediction()).out;
   }
@@ -53,7 +53,7 @@ class Soak : public testing::Test {
   }
   /// Use the same model version as the jobs.
   std::vector<std::string> prediction() const {
-    return {"predict", "letters@1", "--labelled", "--file", folder_.path("rows.csv")};
+    return {"predict", "letters@1", "--labelled", "--file", directory_.path("rows.csv")};
   }
 
   /// Runs one wave of concurrent jobs with distinct IDs.
@@ -66,7 +66,7 @@ class Soak : public testing::Test {
       const Ended trains = cluster_.client(words);
       ASSERT_EQ(trains.code, 0) << trains.err;
       words = {"job", "submit", "predict", "--model=letters@1", "--labelled"};
-      words = with(words, {"--data=" + folder_.path("rows.csv")});
+      words = with(words, {"--data=" + directory_.path("rows.csv")});
       words = with(words, {"--batch-size=" + std::to_string(40 + 17 * n)});
       words = with(words, {"--id=" + wave + "predict" + std::to_string(n), "--no-wait"});
       const Ended predicts = cluster_.client(words);
@@ -95,7 +95,7 @@ class Soak : public testing::Test {
             usage_of(cluster_.node(1).pid()).resident_bytes};
   }
 
-  const Folder folder_;
+  const ScratchDirectory directory_;
   Cluster cluster_{options()};
   std::vector<std::string> hashes_;  // of each training job alone
   std::string predictions_;          // of each prediction job

@@ -108,11 +108,11 @@ TEST_F(Statistics, CountEachRequestToAModel) {
   EXPECT_EQ(after.at("rows"), before.at("rows").get<std::uint64_t>() + 5);
   EXPECT_GT(after.at("queries_per_second"), 0);
   expect_sound(after);
-  bool answered = false;
+  bool responded = false;
   for (const json& node : cluster_.ask({"node", "list", "--tasks"})) {
-    answered = answered || !node.at("last_query_seconds_ago").is_null();
+    responded = responded || !node.at("last_query_seconds_ago").is_null();
   }
-  EXPECT_TRUE(answered);
+  EXPECT_TRUE(responded);
 }
 
 TEST_F(Statistics, ShowWhatNodesWorkOn) {

@@ -21,11 +21,11 @@ namespace {
 
 struct Plan {
   Plan() {
-    const char* const folder = std::getenv("GRADMILL_TEST_STATE");
+    const char* const directory = std::getenv("GRADMILL_TEST_STATE");
     const char* const at = std::getenv("GRADMILL_TEST_STRIKE_AT");
-    if (folder != nullptr && at != nullptr) {
+    if (directory != nullptr && at != nullptr) {
       const std::string_view text(at);
-      state = folder;
+      state = directory;
       point = text.substr(0, text.find(':'));
       left = std::atoi(at + point.size() + 1);
       const std::size_t colon = text.find(':', point.size() + 1);

@@ -43,7 +43,7 @@ inline int strike_step(const std::string& point) {
 
 /// Writes a tiny data set to `data` and returns a job on it. The store keeps its shards in the
 /// database and its checkpoints in files, so the job reaches every point.
-inline std::vector<std::string> struck_job(const Folder& data, int rounds) {
+inline std::vector<std::string> struck_job(const ScratchDirectory& data, int rounds) {
   std::ifstream letters(kValidation);
   std::string rows;
   std::string line;
@@ -68,7 +68,7 @@ inline Cluster::Options with_paced_rounds() {
 inline std::vector<std::string> struck_at(const Cluster& cluster, const std::string& at) {
   return {"LD_PRELOAD=" GRADMILL_STRIKE_AT,
           "ASAN_OPTIONS=verify_asan_link_order=0",
-          "GRADMILL_TEST_STATE=" + cluster.state_folder(),
+          "GRADMILL_TEST_STATE=" + cluster.state_directory(),
           "GRADMILL_TEST_STRIKE_AT=" + at};
 }
 

@@ -28,7 +28,7 @@ class Tables : public testing::Test {
   static std::string as_numbers(double x, double y, int kind) {
     return number_text(x) + ',' + number_text(y) + ',' + std::to_string(kind);
   }
-  static std::string with_some_gaps(double x, double y, int kind) {
+  static std::string with_some_missing(double x, double y, int kind) {
     return x > 0.9 ? "," + number_text(y) + ',' + std::to_string(kind) : as_numbers(x, y, kind);
   }
   static std::string as_people_do(double x, double y, int kind) {
@@ -49,8 +49,8 @@ class Tables : public testing::Test {
         --rows;
       }
     }
-    folder_.write(name, text);
-    return folder_.path(name);
+    directory_.write(name, text);
+    return directory_.path(name);
   }
   std::string people(const std::string& name, int rows) {
     return file(name, rows, as_people_do, "a;b;side;kind\n");
@@ -81,7 +81,8 @@ class Tables : public testing::Test {
             "75"};
   }
   Strings train(const std::string& table, const Strings& more) const {
-    return with({"train", table, "--model", "m", "--output", folder_.path("m.safetensors")}, more);
+    return with({"train", table, "--model", "m", "--output", directory_.path("m.safetensors")},
+                more);
   }
   double error_of(const std::string& table, const Strings& more) const {
     return cluster_.ask(train(table, more)).at("validation_error");
@@ -92,7 +93,7 @@ class Tables : public testing::Test {
     return json::parse(ended.out);
   }
 
-  Folder folder_;
+  ScratchDirectory directory_;
   Cluster cluster_;
   int drawn_ = 0;
 };
@@ -109,7 +110,7 @@ TEST_F(Tables, GiveIdenticalResultsLocallyAndOnACluster) {
         with(rounds(), {"--early-stop", "2"}),
         gd("0.0001")}) {
     const json local = here(train(table, options));
-    std::filesystem::remove(folder_.path("m.safetensors"));
+    std::filesystem::remove(directory_.path("m.safetensors"));
     const json there = cluster_.ask(train(table, options));
     for (const char* const field : {"kind",
                                     "parameters_sha256",
@@ -122,11 +123,11 @@ TEST_F(Tables, GiveIdenticalResultsLocallyAndOnACluster) {
       EXPECT_EQ(local.value(field, json()), there.value(field, json()))
           << field << " of " << json(options);
     }
-    EXPECT_EQ(here({"model", "show", folder_.path("m")}).at("file_sha256"),
+    EXPECT_EQ(here({"model", "show", directory_.path("m")}).at("file_sha256"),
               cluster_.ask({"model", "show", there.at("registered")}).at("file_sha256"));
     EXPECT_EQ(cluster_.ask({"job", "show", "latest"}).value("candidates", json()),
               there.value("candidates", json()));
-    std::filesystem::remove(folder_.path("m.safetensors"));
+    std::filesystem::remove(directory_.path("m.safetensors"));
   }
 }
 
@@ -139,14 +140,14 @@ TEST_F(Tables, ArePredictedAlikeByTheFileByNodesAndByAJob) {
                                  "--hidden",
                                  "8",
                                  "--output",
-                                 folder_.path("m.npz")});
+                                 directory_.path("m.npz")});
   EXPECT_EQ(job.at("members").size(), 8U);
   EXPECT_EQ(job.at("rounds"), json::array());
   const std::string rows = people("new.csv", 40);
   static_cast<void>(cluster_.ask(
       {"job", "submit", "predict", "--model", "t", "--data", rows, "--batch-size", "7"}));
   cluster_.restart_coordinator();
-  const json local = here({"predict", folder_.path("m"), rows, "--labelled"});
+  const json local = here({"predict", directory_.path("m"), rows, "--labelled"});
   const json there = cluster_.ask({"predict", "t", rows, "--labelled"});
   EXPECT_TRUE(local.at("predictions").at(0).at("probabilities").contains("yes"));
   EXPECT_EQ(local.at("predictions"), there.at("predictions"));
@@ -174,7 +175,7 @@ TEST_F(Tables, SearchKeepsItsHashAndFinishedFitsAcrossCrashes) {
   }));
   cluster.node(0).signal(SIGKILL);
   cluster.restart_coordinator();
-  ASSERT_TRUE(client.says("fit 13/23", std::chrono::seconds(60))) << client.err();
+  ASSERT_TRUE(client.wait_for_output("fit 13/23", std::chrono::seconds(60))) << client.err();
   cluster.restart_coordinator();
   EXPECT_GE(cluster.ask({"job", "list"}).at(0).at("round"), 13);
   const std::string hash = finish(client);
@@ -208,7 +209,7 @@ TEST_F(Tables, NumberedHeadersPaddedLabelsAndTimesAreReadAsMeant) {
   };
   file("train_1.txt", 300, odd, "0,1,2\n");
   const std::string validation = file("validate_1.txt", 50, odd, "0,1,2\n");
-  EXPECT_EQ(error_of(folder_.path(), rounds()), 0);
+  EXPECT_EQ(error_of(directory_.path(), rounds()), 0);
   EXPECT_EQ(cluster_.ask({"model", "show", "m"}).at("topology"), json({2, 16, 2}));
   EXPECT_THAT(cluster_.client({"predict", "m", validation, "--labelled"}).err,
               HasSubstr("50 of 50 rows correct"));
@@ -227,13 +228,13 @@ TEST_F(Tables, AnImportedModelOfOneOutputHasTwoClasses) {
                        R"("layers.0.bias":{"dtype":"F32","shape":[1],"data_offsets":[8,12]}})";
   header.resize(256, ' ');
   const std::array<float, 3> sum = {1, 1, 0};
-  folder_.write("one.safetensors",
-                std::string("\0\1\0\0\0\0\0\0", 8) + header +
-                    std::string(reinterpret_cast<const char*>(sum.data()), sizeof sum));
+  directory_.write("one.safetensors",
+                   std::string("\0\1\0\0\0\0\0\0", 8) + header +
+                       std::string(reinterpret_cast<const char*>(sum.data()), sizeof sum));
   ASSERT_EQ(cluster_
                 .client({"model",
                          "import",
-                         folder_.path("one.safetensors"),
+                         directory_.path("one.safetensors"),
                          "--model",
                          "m",
                          "--activation",
@@ -284,31 +285,31 @@ TEST_F(Tables, StrayFileDoesNotShadowTheChampion) {
                          "--coordinator",
                          "127.0.0.1:" + std::to_string(cluster_.port())};
   const auto answering = [&] {
-    return json::parse(run("gradmill", words, std::chrono::seconds(60), folder_.path()).out);
+    return json::parse(run("gradmill", words, std::chrono::seconds(60), directory_.path()).out);
   };
   const std::string table = file("t.csv", 50);
   here(train(table, rounds()));
   EXPECT_EQ(answering().at("model"), "m.safetensors");
   static_cast<void>(error_of(table, rounds()));
   EXPECT_EQ(answering().at("version"), 1);
-  std::filesystem::rename(folder_.path("m.safetensors"), folder_.path("m"));
+  std::filesystem::rename(directory_.path("m.safetensors"), directory_.path("m"));
   EXPECT_EQ(answering().at("version"), 1);
 }
 
 TEST_F(Tables, NoOutputReplacesWhatItsCommandReads) {
   const std::string table = file("t.csv", 50);
   static_cast<void>(error_of(table, rounds()));
-  const std::string model = folder_.path("copy");
-  std::filesystem::copy(folder_.path("m.safetensors"), model);
-  folder_.write("X.npy", "features");
-  folder_.write("y.npy", "labels");
-  folder_.write("foreign.safetensors", "as another program saves it");
-  const Strings job = {"job", "submit", "predict", "--model", "m", "--data", folder_.path()};
+  const std::string model = directory_.path("copy");
+  std::filesystem::copy(directory_.path("m.safetensors"), model);
+  directory_.write("X.npy", "features");
+  directory_.write("y.npy", "labels");
+  directory_.write("foreign.safetensors", "as another program saves it");
+  const Strings job = {"job", "submit", "predict", "--model", "m", "--data", directory_.path()};
   for (const Strings& words :
        {with(job, {"--output", table}),
         with(job, {"--output", model}),
-        Strings{"predict", "m", folder_.path("X.npy"), "--output", folder_.path("y.npy")},
-        train(table, with(rounds(), {"--timing", folder_.path("foreign.safetensors")})),
+        Strings{"predict", "m", directory_.path("X.npy"), "--output", directory_.path("y.npy")},
+        train(table, with(rounds(), {"--timing", directory_.path("foreign.safetensors")})),
         train(table, with(rounds(), {"--timing", model}))}) {
     const std::string before = bytes_in(words.back());
     EXPECT_THAT(cluster_.client(words).err, HasSubstr("to another file")) << json(words);
@@ -332,27 +333,27 @@ TEST_F(Tables, ChampionIsNotScoredOnRowsThatLostCategories) {
 }
 
 TEST_F(Tables, ChampionIsNotScoredOnRowsThatLostMissingValues) {
-  const Spelling with_gaps = [](double x, double y, int kind) {
+  const Spelling with_missing = [](double x, double y, int kind) {
     return kind == 1 && x > 0.7 ? "," + number_text(y) + ",1" : as_numbers(x, y, kind);
   };
-  static_cast<void>(error_of(file("gaps.csv", 300, with_gaps), rounds()));
-  const std::string validation = file("v.csv", 100, with_gaps);
+  static_cast<void>(error_of(file("gaps.csv", 300, with_missing), rounds()));
+  const std::string validation = file("v.csv", 100, with_missing);
   static_cast<void>(error_of(file("whole.csv", 300), with(rounds(), {"--validation", validation})));
   EXPECT_THAT(cluster_.client({"model", "promote", "m@2"}).err,
               HasSubstr("do not preserve the missing values of column '1'"));
 }
 
 TEST_F(Tables, AVersionIsNotComparedOnTheRowsThatAreLeftOfItsOwn) {
-  const auto amounts = [&](const std::string& name, int rows, double far) {
+  const auto regression_table = [&](const std::string& name, int rows, double far) {
     const Spelling spelling = [&](double x, double y, int) {
       return number_text(x) + ',' + number_text(x + y + (drawn_ % 10 == 0 ? far : 0));
     };
     return file(name, rows, spelling);
   };
-  const Strings options = with(rounds(), {"--validation", amounts("v.csv", 100, 1000)});
-  static_cast<void>(error_of(amounts("all.csv", 300, 1000), options));
+  const Strings options = with(rounds(), {"--validation", regression_table("v.csv", 100, 1000)});
+  static_cast<void>(error_of(regression_table("all.csv", 300, 1000), options));
   ASSERT_EQ(cluster_.client({"model", "promote", "m@1"}).code, 0);
-  static_cast<void>(error_of(amounts("narrow.csv", 300, 0), options));
+  static_cast<void>(error_of(regression_table("narrow.csv", 300, 0), options));
   cluster_.restart_coordinator();
   const Ended ended = cluster_.client({"model", "promote", "m@2"});
   EXPECT_EQ(ended.code, 2);
@@ -360,31 +361,31 @@ TEST_F(Tables, AVersionIsNotComparedOnTheRowsThatAreLeftOfItsOwn) {
 }
 
 TEST_F(Tables, VersionCannotWinByLearningAMissingValueCode) {
-  const auto amounts = [&](const std::string& name, int rows, int coded_every) {
+  const auto regression_table = [&](const std::string& name, int rows, int coded_every) {
     const Spelling spelling = [&](double x, double y, int) {
       return number_text(x) + ',' + number_text(y) + ',' +
              number_text(drawn_ % coded_every == 0 ? -9999 : x + y);
     };
     return file(name, rows, spelling);
   };
-  static_cast<void>(error_of(amounts("clean.csv", 400, 10'000), rounds()));
-  static_cast<void>(error_of(amounts("coded.csv", 400, 25),
-                             with(rounds(), {"--validation", amounts("v.csv", 200, 25)})));
+  static_cast<void>(error_of(regression_table("clean.csv", 400, 10'000), rounds()));
+  static_cast<void>(error_of(regression_table("coded.csv", 400, 25),
+                             with(rounds(), {"--validation", regression_table("v.csv", 200, 25)})));
   const Ended ended = cluster_.client({"model", "promote", "m@2"});
   EXPECT_EQ(ended.code, 2);
   EXPECT_THAT(ended.err, HasSubstr("excluded for both"));
 }
 
 TEST_F(Tables, MissingValueCodesDoNotDecideBetweenVersionsOnTheSameRows) {
-  const auto amounts = [&](const std::string& name, int rows, double coded_above) {
+  const auto regression_table = [&](const std::string& name, int rows, double coded_above) {
     const Spelling spelling = [&](double x, double y, int) {
       return number_text(x) + ',' + number_text(y) + ',' +
              number_text(x + y > coded_above ? -35 : x + y);
     };
     return file(name, rows, spelling, "a,b,y\n");
   };
-  const std::string table = amounts("t.csv", 400, 2);
-  const Strings options = with(rounds(), {"--validation", amounts("v.csv", 400, 1.8)});
+  const std::string table = regression_table("t.csv", 400, 2);
+  const Strings options = with(rounds(), {"--validation", regression_table("v.csv", 400, 1.8)});
   const double good = error_of(table, options);
   ASSERT_LT(error_of(table, with(options, {"--ignore", "b"})), good) << "by the codes";
   ASSERT_EQ(cluster_.client({"model", "promote", "m@1"}).code, 0);
@@ -397,7 +398,7 @@ TEST_F(Tables, MissingValueCodesDoNotDecideBetweenVersionsOnTheSameRows) {
 }
 
 TEST_F(Tables, ModelAcceptsTheMissingValuesOfItsValidationSet) {
-  const std::string gaps = file("gaps.csv", 100, with_some_gaps);
+  const std::string gaps = file("gaps.csv", 100, with_some_missing);
   const double error = error_of(file("whole.csv", 300), with(rounds(), {"--validation", gaps}));
   const json said = cluster_.ask({"predict", "m@1", gaps, "--labelled"});
   EXPECT_NEAR(said.at("accuracy").get<double>(), 1 - error, 1e-9);
@@ -483,7 +484,7 @@ TEST_F(Tables, PromotingAPoorVersionPrintsAWarning) {
 }
 
 TEST_F(Tables, ComparisonDoesNotSkipManyUnsupportedRows) {
-  const std::string gaps = file("gaps.csv", 300, with_some_gaps);
+  const std::string gaps = file("gaps.csv", 300, with_some_missing);
   static_cast<void>(error_of(gaps, rounds()));
   static_cast<void>(error_of(file("whole.csv", 300), rounds()));
   EXPECT_THAT(cluster_.client({"model", "promote", "m@2", "--validation", gaps}).err,

@@ -95,7 +95,7 @@ TEST_F(TlsCluster, TakesTheFilesFromTheEnvironment) {
 }
 
 TEST_F(TlsCluster, NodeCertificateCannotActAsCoordinator) {
-  const Folder state;
+  const ScratchDirectory state;
   Process impostor(command("coordinator",
                            with({"0", "random", "--state-dir", state.path("state")}, as("node"))));
   const std::string address = "127.0.0.1:" + std::to_string(announced_port(impostor));
@@ -251,12 +251,12 @@ TEST_F(TlsCluster, NodesJoinByTheirNames) {
   Process stranger(command(
       "compute_node",
       with({"0", "0", "--join", "127.0.0.1:" + std::to_string(cluster.port())}, as("stranger"))));
-  EXPECT_TRUE(stranger.says("join_refused", seconds(20))) << stranger.err();
+  EXPECT_TRUE(stranger.wait_for_output("join_refused", seconds(20))) << stranger.err();
   EXPECT_THAT(stranger.err(), HasSubstr("unknown certificate name 'stranger'"));
 }
 
 TEST_F(TlsCluster, CoordinatorAndNodeAuthenticateEachOther) {
-  const auto trouble_of_first_node = [](const Cluster& cluster, const std::string& text) {
+  const auto first_node_error = [](const Cluster& cluster, const std::string& text) {
     return eventually([&] {
       const json nodes = cluster.ask({"node", "list"});
       return nodes.at(0).dump().find(text) != std::string::npos;
@@ -264,19 +264,20 @@ TEST_F(TlsCluster, CoordinatorAndNodeAuthenticateEachOther) {
   };
   Cluster::Options options = secure();
   options.coordinator_options = with(options.coordinator_options, {"--tls-nodes", "n1,n2"});
-  EXPECT_TRUE(trouble_of_first_node(
+  EXPECT_TRUE(first_node_error(
       Cluster(options), "its certificate was issued to 'node', which --tls-nodes does not list"));
   options = secure();
   options.node_options = with(options.node_options, {"--tls-coordinators", "other"});
-  EXPECT_TRUE(trouble_of_first_node(Cluster(options),
-                                    "the node does not accept requests from 'coordinator'"));
+  EXPECT_TRUE(
+      first_node_error(Cluster(options), "the node does not accept requests from 'coordinator'"));
 }
 
 TEST_F(TlsCluster, AHangupChangesNothingWithoutTls) {
   Cluster plain;
   for (Process* const server : {&plain.coordinator(), &plain.node(0)}) {
     server->signal(SIGHUP);
-    EXPECT_TRUE(server->says("SIGHUP: TLS is disabled, so there are no certificates", seconds(20)))
+    EXPECT_TRUE(server->wait_for_output("SIGHUP: TLS is disabled, so there are no certificates",
+                                        seconds(20)))
         << server->err();
   }
   EXPECT_EQ(hash_of(plain.train(short_job())).size(), 64U);
@@ -284,13 +285,13 @@ TEST_F(TlsCluster, AHangupChangesNothingWithoutTls) {
 
 TEST_F(TlsCluster, ReloadsCertificatesDuringAJob) {
   Cluster cluster(secure());
-  Process job(command("client", cluster.train_words(many_rounds())));
-  ASSERT_TRUE(job.says("round 3/", seconds(60))) << job.err();
+  Process job(command("client", cluster.train_args(many_rounds())));
+  ASSERT_TRUE(job.wait_for_output("round 3/", seconds(60))) << job.err();
   certificates_.sign_again("node", test::kLoopbackServer, 2);
   certificates_.sign_again("coordinator", test::kLoopbackServer, 2);
   for (Process* const server : {&cluster.coordinator(), &cluster.node(0), &cluster.node(1)}) {
     server->signal(SIGHUP);
-    EXPECT_TRUE(server->says(".crt, ", seconds(20))) << server->err();
+    EXPECT_TRUE(server->wait_for_output(".crt, ", seconds(20))) << server->err();
   }
   EXPECT_EQ(finish(job), kHashOfManyRounds) << job.err();
   for (std::size_t node = 0; node < 2; ++node) {
@@ -299,7 +300,8 @@ TEST_F(TlsCluster, ReloadsCertificatesDuringAJob) {
 
   test::run_shell("echo nothing >" + certificates_.path("coordinator.crt"));
   cluster.coordinator().signal(SIGHUP);
-  EXPECT_TRUE(cluster.coordinator().says("keeping the previous certificate", seconds(20)));
+  EXPECT_TRUE(
+      cluster.coordinator().wait_for_output("keeping the previous certificate", seconds(20)));
   EXPECT_EQ(cluster.client({"node", "list"}).code, 0);
 }
 

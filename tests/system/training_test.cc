@@ -25,10 +25,10 @@ std::vector<double> errors_of(const Ended& result) {
   return errors;
 }
 
-std::vector<std::string> course(const std::string& folder,
+std::vector<std::string> course(const std::string& directory,
                                 const std::vector<std::string>& numbers,
                                 const std::string& activation) {
-  std::vector<std::string> words = {folder};
+  std::vector<std::string> words = {directory};
   words.insert(words.end(), numbers.begin(), numbers.end());
   words.insert(words.end(), {"0.0001", "--precision", "double", "--activation", activation});
   return words;
@@ -62,12 +62,12 @@ TEST(Course, TwentyFiveRoundsReachThePublishedError) {
 }
 
 TEST(Course, OneFileAlone) {
-  const Folder folder;
+  const ScratchDirectory directory;
   for (const char* const name : {"train_letters1.txt", "validate_letters.txt"}) {
-    std::filesystem::copy_file(letters(name), folder.path(name));
+    std::filesystem::copy_file(letters(name), directory.path(name));
   }
   const Cluster cluster;
-  const Ended result = cluster.train(course(folder.path(), {"3", "75", "20"}, "ml-py"));
+  const Ended result = cluster.train(course(directory.path(), {"3", "75", "20"}, "ml-py"));
   ASSERT_EQ(result.code, 0) << result.err;
   EXPECT_EQ(errors_of(result),
             (std::vector<double>{0.7328571428571429, 0.6582857142857143, 0.5965714285714285}));
@@ -76,11 +76,11 @@ TEST(Course, OneFileAlone) {
 TEST(OddData, Trains) {
   const Cluster cluster;
   const auto trains = [&](const std::vector<std::pair<std::string, std::string>>& files) {
-    const Folder folder;
+    const ScratchDirectory directory;
     for (const auto& [name, content] : files) {
-      folder.write(name, content);
+      directory.write(name, content);
     }
-    const Ended result = cluster.train({folder.path(), "2", "2", "3", "0.01"});
+    const Ended result = cluster.train({directory.path(), "2", "2", "3", "0.01"});
     EXPECT_EQ(hash_of(result).size(), 64U) << result.err;
   };
   const std::pair<std::string, std::string> validate = {"validate_1.txt", "1,2,0\n"};
@@ -156,21 +156,21 @@ TEST(SameBits, ForAdamInBatchesAndForAPreset) {
 }
 
 TEST(Results, ModelTimingAndStartFromAModel) {
-  const Folder folder;
+  const ScratchDirectory directory;
   const Cluster cluster;
   std::vector<std::string> words = short_job();
   words.insert(words.end(),
-               {"--output", folder.path("m.safetensors"), "--timing", folder.path("t.csv")});
+               {"--output", directory.path("m.safetensors"), "--timing", directory.path("t.csv")});
   const Ended result = cluster.train(words);
   ASSERT_EQ(result.code, 0) << result.err;
-  std::ifstream file(folder.path("m.safetensors"), std::ios::binary);
+  std::ifstream file(directory.path("m.safetensors"), std::ios::binary);
   const std::string model((std::istreambuf_iterator<char>(file)), {});
   std::uint64_t header = 0;
   ASSERT_GT(model.size(), sizeof header);
   std::memcpy(&header, model.data(), sizeof header);
   EXPECT_EQ(sha256(std::string_view(model).substr(8 + header)).hex(), hash_of(result));
 
-  std::ifstream timing(folder.path("t.csv"));
+  std::ifstream timing(directory.path("t.csv"));
   std::string line;
   std::size_t rounds = 0;
   std::size_t tasks = 0;
@@ -183,7 +183,7 @@ TEST(Results, ModelTimingAndStartFromAModel) {
 
   // Averaging is stateless, so two rounds from a two-round model equal four rounds.
   std::vector<std::string> on = short_job();
-  on.insert(on.end(), {"--init-from", folder.path("m.safetensors")});
+  on.insert(on.end(), {"--init-from", directory.path("m.safetensors")});
   std::vector<std::string> four = short_job();
   four[1] = "4";
   EXPECT_EQ(hash_of(cluster.train(on)), hash_of(cluster.train(four)));
@@ -193,13 +193,13 @@ TEST(Jobs, AreQueuedAndCancelled) {
   Cluster::Options options;
   options.coordinator_options = {"--max-running-jobs", "1"};
   Cluster cluster(options);
-  std::vector<std::string> words = cluster.train_words(long_job());
+  std::vector<std::string> words = cluster.train_args(long_job());
   words[3] = "1000";
   words.insert(words.end(), {"--id", "first"});
   Process first(command("client", words));
-  ASSERT_TRUE(first.says("round 1/", std::chrono::seconds(60))) << first.err();
-  Process second(command("client", cluster.train_words(short_job())));
-  ASSERT_TRUE(second.says("pending, 1 ahead", std::chrono::seconds(30))) << second.err();
+  ASSERT_TRUE(first.wait_for_output("round 1/", std::chrono::seconds(60))) << first.err();
+  Process second(command("client", cluster.train_args(short_job())));
+  ASSERT_TRUE(second.wait_for_output("pending, 1 ahead", std::chrono::seconds(30))) << second.err();
   const std::string at = "127.0.0.1:" + std::to_string(cluster.port());
   EXPECT_EQ(run("client", {"job", "cancel", "first", "--coordinator", at}).code, 0);
   EXPECT_EQ(first.wait(std::chrono::seconds(30)), 3) << first.err();
@@ -234,10 +234,10 @@ TEST(Jobs, AreSubmittedByOptionsAlone) {
 
 TEST(Jobs, CtrlCDetaches) {
   Cluster cluster;
-  std::vector<std::string> words = cluster.train_words(long_job());
+  std::vector<std::string> words = cluster.train_args(long_job());
   words.insert(words.end(), {"--id", "left"});
   Process client(command("client", words));
-  ASSERT_TRUE(client.says("round 1/", std::chrono::seconds(60))) << client.err();
+  ASSERT_TRUE(client.wait_for_output("round 1/", std::chrono::seconds(60))) << client.err();
   client.signal(SIGINT);
   EXPECT_EQ(client.wait(std::chrono::seconds(10)), 130);
   EXPECT_EQ(client.out(), "");
@@ -251,7 +251,7 @@ TEST(Jobs, CtrlCDetaches) {
 
 #ifndef __SANITIZE_ADDRESS__
 TEST(LargeModel, MoreThan64MiBIsSentInChunks) {
-  const Folder folder;
+  const ScratchDirectory directory;
   std::string rows;
   for (int row = 0; row < 20; ++row) {
     for (int column = 0; column < 300; ++column) {
@@ -260,13 +260,13 @@ TEST(LargeModel, MoreThan64MiBIsSentInChunks) {
     rows += std::to_string(row % 3) + "\n";
   }
   for (const char* const name : {"train_1.txt", "train_2.txt", "validate_1.txt"}) {
-    folder.write(name, rows);
+    directory.write(name, rows);
   }
   const Cluster cluster;
   const Ended result = cluster.train(
-      {folder.path(), "2", "1", "60000", "1e-6", "--output", folder.path("m.safetensors")});
+      {directory.path(), "2", "1", "60000", "1e-6", "--output", directory.path("m.safetensors")});
   ASSERT_EQ(result.code, 0) << result.err;
-  EXPECT_GT(std::filesystem::file_size(folder.path("m.safetensors")), 64U << 20U);
+  EXPECT_GT(std::filesystem::file_size(directory.path("m.safetensors")), 64U << 20U);
 }
 #endif
 

@@ -19,7 +19,7 @@ class Unprivileged {
   void own(const std::string& path) const;
 
  private:
-  Folder programs_;  // Copies, since the build directory may be unreadable.
+  ScratchDirectory programs_;  // Copies, since the build directory may be unreadable.
   bool by_setpriv_;
 };
 

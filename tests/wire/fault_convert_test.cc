@@ -29,7 +29,7 @@ FaultState state() {
 TEST(FaultConvert, SettingsRoundTrip) { EXPECT_EQ(faults_from(to_wire(faults())), faults()); }
 
 TEST(FaultConvert, NamesTheFieldThatIsWrong) {
-  const Wrongs<FaultState> wrongs = {
+  const InvalidCases<FaultState> invalid_cases = {
       {"dropped requests", [](auto& one) { one.faults.drop_requests = 2; }},
       {"dropped replies", [](auto& one) { one.faults.drop_replies = -1; }},
       {"the request delay", [](auto& one) { one.faults.delay_ms = -1; }},
@@ -43,7 +43,7 @@ TEST(FaultConvert, NamesTheFieldThatIsWrong) {
       {"injected faults", [](auto& one) { one.injected.corrupt = -1; }},
       {"injected faults", [](auto& one) { one.injected.slow = -1; }},
   };
-  expect_refusals(state(), wrongs, check_fault_state);
+  expect_refusals(state(), invalid_cases, check_fault_state);
 }
 
 TEST(FaultConvert, TargetsRoundTrip) {
@@ -55,12 +55,13 @@ TEST(FaultConvert, TargetsRoundTrip) {
     EXPECT_EQ(fault_target_from(request), target);
     EXPECT_EQ(faults_from(request.faults), faults());
   }
-  const Wrongs<SetFaultsRequest> wrongs = {
+  const InvalidCases<SetFaultsRequest> invalid_cases = {
       {"the fault scope", [](auto& one) { one.scope = FaultScope::UNKNOWN; }},
       {"the node's host", [](auto& one) { one.host = ""; }},
       {"the node's port", [](auto& one) { one.port = 0; }},
   };
-  expect_refusals(to_wire({gradmill::FaultScope::kNode, {"h", 9}}, {}), wrongs, fault_target_from);
+  expect_refusals(
+      to_wire({gradmill::FaultScope::kNode, {"h", 9}}, {}), invalid_cases, fault_target_from);
 }
 
 }  // namespace

@@ -19,14 +19,14 @@ TEST(GarbageConvert, RulesRoundTrip) {
   ASSERT_TRUE(got.has_value());
   EXPECT_EQ(got->jobs, 0U);
   EXPECT_EQ(got->age.count(), 5);
-  const Wrongs<CollectGarbageRequest> wrongs = {
+  const InvalidCases<CollectGarbageRequest> invalid_cases = {
       {"must set both the number of jobs and the retention period, or neither",
        [](auto& rule) { rule.keep_jobs = -1; }},
       {"must set both the number of jobs and the retention period, or neither",
        [](auto& rule) { rule.keep_for_ms = -1; }},
       {"the number of jobs to keep", [](auto& rule) { rule.keep_jobs = -2; }},
       {"the retention period", [](auto& rule) { rule.keep_for_ms = -2; }}};
-  expect_refusals(sent, wrongs, retention_from);
+  expect_refusals(sent, invalid_cases, retention_from);
 }
 
 }  // namespace

@@ -198,7 +198,7 @@ TEST(JobConvert, APredictionJobRoundTrips) {
 }
 
 TEST(JobConvert, NamesTheInvalidFieldOfAPredictionJob) {
-  const Wrongs<JobSpecification> wrongs = {
+  const InvalidCases<JobSpecification> invalid_cases = {
       {"the model", [](auto& job) { job.prediction.model = "a/b"; }},
       {"the version of the model", [](auto& job) { job.prediction.version = -1; }},
       {"the version of the model", [](auto& job) { job.prediction.version = 0; }},
@@ -218,7 +218,7 @@ TEST(JobConvert, NamesTheInvalidFieldOfAPredictionJob) {
       {"exactly one plan", [](auto& job) { job.__set_training({}); }},
       {"exactly one plan", [](auto& job) { job.__isset.prediction = false; }},
   };
-  expect_refusals(to_wire(prediction_job()), wrongs, specification_from);
+  expect_refusals(to_wire(prediction_job()), invalid_cases, specification_from);
 }
 
 TEST(JobConvert, TermsRoundTrip) {

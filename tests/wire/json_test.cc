@@ -63,7 +63,7 @@ TEST(WireJson, RoundTripsEveryStruct) {
 TEST(WireJson, SpellsEnumerationsAsOptionsAndReasonsDo) {
   const auto words = [](std::string_view enumeration) {
     std::vector<std::string> all;
-    for (const auto& [value, word] : words_of(enumeration)) {
+    for (const auto& [value, word] : enumerator_names(enumeration)) {
       all.push_back(word);
     }
     return all;

@@ -15,15 +15,15 @@ namespace {
 
 TEST(NodeConvert, AnswersToAJoinRoundTrip) {
   const JoinResponse sent = to_wire({.accepted = true, .message = "m", .coordinator = "c"});
-  const gradmill::JoinAnswer got = join_answer_from(sent);
+  const gradmill::JoinResult got = join_result_from(sent);
   EXPECT_TRUE(got.accepted);
   EXPECT_EQ(got.message, "m");
   EXPECT_EQ(got.coordinator, "c");
-  const Wrongs<JoinResponse> wrongs = {
+  const InvalidCases<JoinResponse> invalid_cases = {
       {"the coordinator's id", [](auto& answer) { answer.coordinator_id.clear(); }},
       {"the coordinator's id", [](auto& answer) { answer.coordinator_id.assign(65, 'c'); }}};
-  expect_refusals(sent, wrongs, join_answer_from);
-  EXPECT_FALSE(join_answer_from({}).accepted);
+  expect_refusals(sent, invalid_cases, join_result_from);
+  EXPECT_FALSE(join_result_from({}).accepted);
 }
 
 TEST(NodeConvert, AJoinRequiresAnAddressAndAnIncarnation) {

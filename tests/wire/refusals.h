@@ -14,13 +14,15 @@ namespace gradmill::wire {
 
 /// What is wrong, as the message names it, and how it comes to be.
 template <class Message>
-using Wrongs = std::vector<std::pair<std::string, std::function<void(Message&)>>>;
+using InvalidCases = std::vector<std::pair<std::string, std::function<void(Message&)>>>;
 
 /// Expects `convert` to refuse `sound` with each of these changes, and not without.
 template <class Message, class Convert>
-void expect_refusals(const Message& sound, const Wrongs<Message>& wrongs, const Convert& convert) {
+void expect_refusals(const Message& sound,
+                     const InvalidCases<Message>& invalid_cases,
+                     const Convert& convert) {
   EXPECT_NO_THROW(static_cast<void>(convert(sound)));
-  for (const auto& [field, change] : wrongs) {
+  for (const auto& [field, change] : invalid_cases) {
     Message message = sound;
     change(message);
     try {

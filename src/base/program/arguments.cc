@@ -143,7 +143,7 @@ double Arguments::number(const std::string& name, const NumberRange& range) cons
   const std::string& value = values_.at(name);
   const std::optional<double> number = range.parse(value);
   if (!number) {
-    throw_invalid_value(name, value, range.in_words());
+    throw_invalid_value(name, value, range.description());
   }
   return *number;
 }

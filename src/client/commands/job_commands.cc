@@ -67,7 +67,7 @@ int run(const JobOutputRequest& request, CoordinatorClient& link, const Console&
   }
   check_model_output(request.output);
   if (!has_ended(details.status.state)) {
-    throw invalid_input("job " + id + " is " + wire::word_of(details.status.state) +
+    throw invalid_input("job " + id + " is " + wire::enum_name(details.status.state) +
                         " and has no result yet; wait for it with: " + program_name() +
                         " job follow " + id + "; or cancel it to get the partially trained model");
   }
@@ -93,7 +93,7 @@ int run(const JobOutputRequest& request, CoordinatorClient& link, const Console&
   });
   acknowledge_weights(link, weights.ref);
   if (!is_complete) {
-    console.notify("job ", id, ' ', wire::word_of(job->status.state), ": ", job->status.message);
+    console.notify("job ", id, ' ', wire::enum_name(job->status.state), ": ", job->status.message);
   }
   show_output(request.format, path, *job, weights.ref.digest, console);
   return program::kSucceeded;

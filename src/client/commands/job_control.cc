@@ -22,7 +22,7 @@ namespace {
 // Each call is a long poll of up to one second, so the command times out after 30 s.
 constexpr int kCallsMax = 30;
 
-std::string verb_of(JobCommand command) { return wire::word_of(wire::to_wire(command)); }
+std::string verb_of(JobCommand command) { return wire::enum_name(wire::to_wire(command)); }
 
 /// Returns whether the command has taken effect and every node has acknowledged it.
 bool is_done(JobCommand command, const wire::ControlJobResponse& job) {
@@ -39,7 +39,7 @@ std::string busy_nodes(CoordinatorClient& link) {
   std::string names;
   for (const wire::NodeStatus& node : find_nodes(link)) {
     if (node.running > 0) {
-      names += (names.empty() ? "" : ", ") + node.node + " (" + wire::word_of(node.state) + ')';
+      names += (names.empty() ? "" : ", ") + node.node + " (" + wire::enum_name(node.state) + ')';
     }
   }
   return names.empty() ? "no node has tasks" : "nodes with tasks: " + names;
@@ -77,7 +77,7 @@ std::optional<wire::ControlJobResponse> control(const std::string& job,
     }
     if (response.asked.empty()) {
       throw Error(ErrorCode::kFailed,
-                  "job " + job + " is " + wire::word_of(response.state) +
+                  "job " + job + " is " + wire::enum_name(response.state) +
                       ": a later command superseded this one");
     }
   }
@@ -104,12 +104,12 @@ int run(const ControlJobRequest& request, CoordinatorClient& link, const Console
       request.command == JobCommand::kCancel && job->state == wire::JobState::CANCELLED;
   // The coordinator rejects resuming an ended job, so a resumed job that has ended ran on first.
   if (has_ended(job->state) && !cancelled && request.command != JobCommand::kResume) {
-    throw invalid_input("job " + id + " has already ended: " + wire::word_of(job->state));
+    throw invalid_input("job " + id + " has already ended: " + wire::enum_name(job->state));
   }
   if (request.format == Format::kJson) {
     write_json(console.out, wire::to_json(*job));
   } else {
-    console.out << "job " << id << ": " << wire::word_of(job->state) << '\n' << std::flush;
+    console.out << "job " << id << ": " << wire::enum_name(job->state) << '\n' << std::flush;
   }
   return program::kSucceeded;
 }

@@ -201,8 +201,12 @@ int show_result(const FollowedJob& job, Format format, const Console& console) {
   }
   // A job can succeed with a different reason, whose message the user should see too.
   if (job.status.reason != "succeeded") {
-    console.notify(
-        "job ", job.status.job_id, ' ', wire::word_of(job.status.state), ": ", job.status.message);
+    console.notify("job ",
+                   job.status.job_id,
+                   ' ',
+                   wire::enum_name(job.status.state),
+                   ": ",
+                   job.status.message);
   }
   write_result(console.out, job, format);
   if (!job.status.doubt.empty()) {

@@ -135,7 +135,7 @@ int run(const SetJobRequest& request, CoordinatorClient& link, const Console& co
                         " trains a model; only the batch size of prediction jobs can be changed");
   }
   if (has_ended(job.status.state)) {
-    throw invalid_input("job " + id + " has already ended: " + wire::word_of(job.status.state));
+    throw invalid_input("job " + id + " has already ended: " + wire::enum_name(job.status.state));
   }
   link.call(&Service::setBatchRows, [&](auto& rpc_request) {
     rpc_request.job_id = id;

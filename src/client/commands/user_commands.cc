@@ -54,7 +54,7 @@ std::optional<Request> parse_user_change(program::CommandLine line,
     if (format == Format::kJson) {
       write_json(console.out, wire::to_json(user));
     } else {
-      console.out << user.name << " (" << wire::word_of(user.role) << "): " << done << '\n';
+      console.out << user.name << " (" << wire::enum_name(user.role) << "): " << done << '\n';
     }
   };
   return request;
@@ -120,7 +120,7 @@ void list_users(CoordinatorClient& link, const Console& console, Format format) 
   }
   Table table = {{"USER"}, {"ROLE"}, {"CREATED"}};
   for (const wire::User& user : all.users) {
-    table.add({user.name, wire::word_of(user.role), local_time_text(user.created)});
+    table.add({user.name, wire::enum_name(user.role), local_time_text(user.created)});
   }
   table.write(console.out);
 }

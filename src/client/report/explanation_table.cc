@@ -31,8 +31,8 @@ void write_explanation(std::ostream& to, const wire::ExplainJobResponse& job, Fo
     write_json(to, wire::to_json(job));
     return;
   }
-  to << "job " << plain_line(job.job_id) << ": " << wire::word_of(job.state) << ", scheduling "
-     << wire::word_of(job.scheduling) << ", " << queued_text(job) << '\n';
+  to << "job " << plain_line(job.job_id) << ": " << wire::enum_name(job.state) << ", scheduling "
+     << wire::enum_name(job.scheduling) << ", " << queued_text(job) << '\n';
   Table table = {{"NODE"},
                  {"ATTEMPTS", Table::Align::kRight},
                  {"QUEUED", Table::Align::kRight},

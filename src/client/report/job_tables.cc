@@ -62,8 +62,8 @@ bool is_standardized(const ml::TrainingRule& rule) {
 Properties properties_of(const PredictionPlan& plan, std::size_t shards) {
   return {{"model file", plan.model.file.digest.hex()},
           {"features", std::to_string(plan.model.features)},
-          plan.model.layout.amounts > 0
-              ? std::pair("targets", std::to_string(plan.model.layout.amounts))
+          plan.model.layout.target_count > 0
+              ? std::pair("targets", std::to_string(plan.model.layout.target_count))
               : std::pair("classes", std::to_string(plan.model.labels.size())),
           {"labelled", yes_or_no(plan.labelled)},
           {"input shards", std::to_string(shards)}};
@@ -100,7 +100,7 @@ std::string fit_text(const wire::FitStatus& fit) {
 
 /// Lists the state and progress of a job.
 Properties properties_of(const wire::JobStatus& job) {
-  Properties all = {{"job", job.job_id}, {"kind", job.kind}, {"state", wire::word_of(job.state)}};
+  Properties all = {{"job", job.job_id}, {"kind", job.kind}, {"state", wire::enum_name(job.state)}};
   const auto add = [&](const char* name, const std::string& value) {
     if (!value.empty()) {
       all.emplace_back(name, value);
@@ -220,7 +220,7 @@ void write_jobs(std::ostream& to, const std::vector<wire::JobSummary>& jobs, For
     const bool predicts = job.__isset.prediction;
     table.add({job.job_id,
                job.kind,
-               wire::word_of(job.state),
+               wire::enum_name(job.state),
                std::to_string(job.priority),
                std::to_string(job.weight),
                predicts ? done_of(job.prediction.rows_done, job.prediction.rows)

@@ -62,8 +62,8 @@ void write_nodes(std::ostream& to, const std::vector<wire::NodeStatus>& nodes, F
     const bool is_alive = node.state == wire::NodeState::ALIVE;  // Otherwise its usage is stale.
     table.add({node.node,
                node.name,
-               wire::word_of(node.state),
-               wire::word_of(node.source),
+               wire::enum_name(node.state),
+               wire::enum_name(node.source),
                std::to_string(node.slots),
                std::to_string(node.running),
                is_alive ? fmt::format("{:.0f} %", node.cpu_percent) : "",
@@ -98,7 +98,7 @@ void write_tasks(std::ostream& to, const std::vector<wire::NodeStatus>& nodes, F
   for (const wire::NodeStatus& node : nodes) {
     std::vector<std::string> cells = {
         node.node,
-        wire::word_of(node.state),
+        wire::enum_name(node.state),
         local_time_text(node.member_since),
         ago_text(node.__isset.last_query_seconds_ago, node.last_query_seconds_ago)};
     if (node.doing.empty()) {

@@ -68,7 +68,8 @@ PredictionOutput::PredictionOutput(std::ostream& to,
 
 void PredictionOutput::write_csv_row(const std::optional<RowPrediction>& prediction) {
   if (!prediction) {
-    to_ << "NA" << std::string(labels_.empty() ? model_.layout.amounts - 1 : labels_.size(), ',')
+    to_ << "NA"
+        << std::string(labels_.empty() ? model_.layout.target_count - 1 : labels_.size(), ',')
         << '\n';
     return;
   }
@@ -76,8 +77,8 @@ void PredictionOutput::write_csv_row(const std::optional<RowPrediction>& predict
   for (const float probability : prediction->probabilities) {
     to_ << ',' << number_text(probability);
   }
-  for (std::size_t k = 0; k < prediction->amounts.size(); ++k) {
-    to_ << (k == 0 ? "" : ",") << number_text(prediction->amounts[k]);
+  for (std::size_t k = 0; k < prediction->values.size(); ++k) {
+    to_ << (k == 0 ? "" : ",") << number_text(prediction->values[k]);
   }
   to_ << '\n';
 }
@@ -85,7 +86,7 @@ void PredictionOutput::write_csv_row(const std::optional<RowPrediction>& predict
 void PredictionOutput::write(const PredictionsView& predictions, std::uint32_t rows) {
   // The header waits for the first row, so that a command that fails earlier leaves stdout empty.
   if (format_ == Format::kText && rows_ == 0 && rows > 0) {
-    to_ << text_header(model_.layout.amounts) << '\n';
+    to_ << text_header(model_.layout.target_count) << '\n';
   }
   for (std::size_t row = 0; row < rows; ++row) {
     const std::optional<RowPrediction> prediction = predictions.at(row);
@@ -110,10 +111,10 @@ void PredictionOutput::write(const PredictionsView& predictions, std::uint32_t r
 }
 
 void PredictionOutput::write_row(const RowPrediction& prediction) {
-  for (std::size_t k = 0; k < prediction.amounts.size(); ++k) {
-    to_ << (k == 0 ? "" : " ") << number_text(prediction.amounts[k]);
+  for (std::size_t k = 0; k < prediction.values.size(); ++k) {
+    to_ << (k == 0 ? "" : " ") << number_text(prediction.values[k]);
   }
-  if (prediction.amounts.empty()) {
+  if (prediction.values.empty()) {
     to_ << prediction.index << ' ' << labels_.at(prediction.index) << ' '
         << number_text(prediction.probability);
   }
@@ -133,7 +134,7 @@ std::string PredictionOutput::errors_notice() const {
 void PredictionOutput::end(const Metrics& metrics) {
   if (format_ == Format::kJson) {
     to_ << "\n  ]";
-    if (const auto first = metrics.find(model_.layout.amounts > 0 ? "rmse" : "accuracy");
+    if (const auto first = metrics.find(model_.layout.target_count > 0 ? "rmse" : "accuracy");
         first != metrics.end()) {
       to_ << ",\n  \"" << first->first << "\": " << ordered_json(first->second).dump()
           << ",\n  \"metrics\": " << json_text(metrics_to_json(metrics), -1);

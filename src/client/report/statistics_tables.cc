@@ -93,7 +93,7 @@ void write_statistics(std::ostream& to, const wire::JobStatisticsResponse& job, 
     write_json(to, wire::to_json(job));
     return;
   }
-  to << "job " << plain_line(job.job_id) << ", " << wire::word_of(job.state) << ": ";
+  to << "job " << plain_line(job.job_id) << ", " << wire::enum_name(job.state) << ": ";
   if (!job.__isset.tasks) {
     to << "- (no statistics were recorded)\n" << std::flush;
     return;

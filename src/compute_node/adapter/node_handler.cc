@@ -158,7 +158,7 @@ class NodeHandler final : public wire::NodeServiceIf {
     wire::translate([&] {
       const Fence fence = wire::fence_from(request.fence);
       const Blob blob = worker_.get_blob(fence, wire::blob_from(request.blob, "the blob"));
-      wire::fill_piece(response, request, blob);
+      wire::fill_chunk(response, request, blob);
       if (current_attempt_ &&
           static_cast<std::uint64_t>(request.offset) + response.data.size() == blob.ref.bytes) {
         worker_.release(fence, *current_attempt_);
@@ -193,7 +193,7 @@ class NodeHandler final : public wire::NodeServiceIf {
   /// Applies injected corruption to an outgoing response.
   TaskResponse with_faults(TaskResponse response) {
     if (faults_ != nullptr && response.result.output.bytes != nullptr) {
-      const std::optional<faults::Corruption> corruption = faults_->spoil_result();
+      const std::optional<faults::Corruption> corruption = faults_->draw_corruption();
       if (corruption && !faults::corrupt(response, *corruption)) {
         bit_to_flip_ = corruption->position;
       }

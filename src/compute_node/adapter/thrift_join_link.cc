@@ -21,9 +21,9 @@ class ThriftJoinLink final : public JoinLink {
   ThriftJoinLink(const Address& coordinator, const rpc::ClientTls& tls)
       : connection_(coordinator,
                     rpc::ConnectionOptions{.connect_timeout = kConnectTimeout, .tls = tls},
-                    [this](wire::CoordinatorServiceClient& client) { say_hello(client); }) {}
+                    [this](wire::CoordinatorServiceClient& client) { exchange_hello(client); }) {}
 
-  JoinAnswer join(const Announcement& announcement) override {
+  JoinResult join(const Announcement& announcement) override {
     wire::JoinRequest request;
     request.host = announcement.address.host;
     request.port = announcement.address.port;
@@ -34,7 +34,7 @@ class ThriftJoinLink final : public JoinLink {
       throw unreachable("accepted the node but sent no coordinator id");
     }
     response.message = response.message.substr(0, kMessageBytesMax);
-    return wire::join_answer_from(response);
+    return wire::join_result_from(response);
   }
 
   void interrupt() override { connection_.interrupt(); }
@@ -55,7 +55,7 @@ class ThriftJoinLink final : public JoinLink {
     return {ErrorCode::kUnreachable, connection_.address().text() + ": " + why};
   }
 
-  void say_hello(wire::CoordinatorServiceClient& client) {
+  void exchange_hello(wire::CoordinatorServiceClient& client) {
     wire::HelloResponse response;
     client.hello(response, wire::hello_request(wire::Role::NODE));
     const std::string other = wire::other_kind(response, wire::Role::COORDINATOR);

@@ -22,7 +22,7 @@ class JoinLink {
   virtual ~JoinLink() = default;
   /// Asks to join. Throws Error, prefixed with the coordinator's address; after kUnreachable or
   /// kUnavailable a retry may succeed.
-  [[nodiscard]] virtual JoinAnswer join(const Announcement& announcement) = 0;
+  [[nodiscard]] virtual JoinResult join(const Announcement& announcement) = 0;
   /// Makes the current call and all later ones fail at once.
   virtual void interrupt() = 0;
 };

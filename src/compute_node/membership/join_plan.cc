@@ -71,16 +71,16 @@ JoinPlan::Step JoinPlan::next(TimePoint now, TimePoint heard) {
   return step;
 }
 
-std::optional<LogEvent> JoinPlan::answered(const JoinAnswer& answer, TimePoint now) {
-  if (answer.accepted) {
-    acknowledged_by_ = answer.coordinator;
+std::optional<LogEvent> JoinPlan::responded(const JoinResult& result, TimePoint now) {
+  if (result.accepted) {
+    acknowledged_by_ = result.coordinator;
     acknowledged_ = now;
-    quiet_after_ = std::max(kQuietMin, kQuietBeats * answer.heartbeat_interval);
+    quiet_after_ = std::max(kQuietMin, kQuietBeats * result.heartbeat_interval);
     return std::nullopt;  // The join is logged at the first heartbeat.
   }
   std::optional<LogEvent> news =
       log_once(Logged::kRefused,
-               {.level = LogLevel::kWarning, .event = "join_refused", .message = answer.message});
+               {.level = LogLevel::kWarning, .event = "join_refused", .message = result.message});
   refused(now);
   return news;
 }

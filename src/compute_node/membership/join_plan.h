@@ -36,7 +36,7 @@ class JoinPlan {
   /// `heard` is the time of the last request from acknowledged_by().
   [[nodiscard]] Step next(TimePoint now, TimePoint heard);
   /// Records the response to an announcement.
-  [[nodiscard]] std::optional<LogEvent> answered(const JoinAnswer& answer, TimePoint now);
+  [[nodiscard]] std::optional<LogEvent> responded(const JoinResult& result, TimePoint now);
   /// Records a failed announcement.
   [[nodiscard]] std::optional<LogEvent> failed(const Error& error, TimePoint now);
 

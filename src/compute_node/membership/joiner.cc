@@ -59,11 +59,11 @@ void Joiner::run() {
 }
 
 void Joiner::announce(std::unique_lock<std::mutex>& lock, std::size_t coordinator) {
-  std::optional<JoinAnswer> answer;
+  std::optional<JoinResult> result;
   std::optional<Error> error;
   lock.unlock();
   try {
-    answer = links_[coordinator]->join(announcement_);
+    result = links_[coordinator]->join(announcement_);
   } catch (const Error& caught) {
     error = caught;
   } catch (const std::exception& caught) {
@@ -75,7 +75,7 @@ void Joiner::announce(std::unique_lock<std::mutex>& lock, std::size_t coordinato
   }
   const Clock::time_point now = Clock::now();
   const std::optional<LogEvent> news =
-      answer ? plan_.answered(*answer, now) : plan_.failed(*error, now);
+      result ? plan_.responded(*result, now) : plan_.failed(*error, now);
   if (news) {
     log_event(*news);
   }

@@ -402,8 +402,8 @@ TaskResponse Worker::execute(Attempt& attempt, job::TaskRunner& runner) {
   if (output == nullptr) {
     return {.task = request.id, .state = outcome.state};
   }
-  if (options_.faults.hold_back) {
-    sleep_unless_stopped(options_.faults.hold_back(TimePoint::clock::now() - start), stop);
+  if (options_.faults.slowdown_delay) {
+    sleep_unless_stopped(options_.faults.slowdown_delay(TimePoint::clock::now() - start), stop);
   }
   outcome.result.delay_seconds = to_seconds(start - accepted_at);
   outcome.result.compute_seconds = to_seconds(TimePoint::clock::now() - start);

@@ -27,7 +27,7 @@ namespace gradmill::node {
 struct TaskFaults {
   std::function<void()> begin;
   /// Returns the delay to add to an attempt that has computed for `compute`.
-  std::function<std::chrono::nanoseconds(std::chrono::nanoseconds compute)> hold_back;
+  std::function<std::chrono::nanoseconds(std::chrono::nanoseconds compute)> slowdown_delay;
 };
 
 struct WorkerOptions {

@@ -86,13 +86,13 @@ constexpr auto kCalls = std::to_array<CallRule>({
 
 std::string what_it_takes(Right right) {
   return "this operation requires the role " +
-         (right == Right::kView ? "viewer or operator" : wire::word_of(role_with(right)));
+         (right == Right::kView ? "viewer or operator" : wire::enum_name(role_with(right)));
 }
 
 }  // namespace
 
 Role role_called(std::string_view word) {
-  for (const auto& [value, name] : wire::words_of("UserRole")) {
+  for (const auto& [value, name] : wire::enumerator_names("UserRole")) {
     if (name == word) {
       return static_cast<Role>(value);
     }
@@ -117,7 +117,7 @@ Role role_with(Right right) {
 void check_role(const std::string& user, Role role, Right right) {
   if (role < role_with(right)) {
     refuse(
-        fmt::format("'{}' has the role {}; {}", user, wire::word_of(role), what_it_takes(right)));
+        fmt::format("'{}' has the role {}; {}", user, wire::enum_name(role), what_it_takes(right)));
   }
 }
 

@@ -301,7 +301,7 @@ wire::NewToken Accounts::with_secret(const wire::Token& token) const {
   made.token = token;
   made.secret = key()->sign({token.token_id,
                              token.user,
-                             wire::word_of(token.role),
+                             wire::enum_name(token.role),
                              token.created / 1000,
                              token.expires / 1000});
   return made;
@@ -335,7 +335,7 @@ wire::NewToken Accounts::add_token(const Principal& owner, const wire::AddTokenR
   }
   if (token.role > owner.role) {
     throw Error(ErrorCode::kNotAllowed,
-                "'" + owner.user + "' has the role " + wire::word_of(owner.role) +
+                "'" + owner.user + "' has the role " + wire::enum_name(owner.role) +
                     " and cannot create a token with a higher role");
   }
   commit(owner, [&](wire::StoredAccounts& accounts) {

@@ -48,8 +48,8 @@ template <class Struct>
   if constexpr (requires { add(about.preset); }) { add(about.preset); }
   if constexpr (requires { about.port; }) { add(about.port == 0 ? "" : about.host + ':' + std::to_string(about.port)); }
   if constexpr (requires { std::to_string(about.version); }) { add(about.version == 0 ? "" : std::to_string(about.version)); }
-  if constexpr (requires { about.role; }) { add(about.role == 0 ? "" : wire::word_of(about.role)); }
-  if constexpr (requires { about.command; }) { add(wire::word_of(about.command)); }
+  if constexpr (requires { about.role; }) { add(about.role == 0 ? "" : wire::enum_name(about.role)); }
+  if constexpr (requires { about.command; }) { add(wire::enum_name(about.command)); }
   // clang-format on
   return text;
 }

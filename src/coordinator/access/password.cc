@@ -12,7 +12,7 @@ namespace gradmill::coordinator {
 namespace {
 
 template <class Work>
-auto in_turn(const Work& work) {
+auto with_hash_slot(const Work& work) {
   static const auto memory = std::make_shared<ByteBudget>(crypto_pwhash_MEMLIMIT_INTERACTIVE);
   ByteShare share(memory);
   if (!share.take(crypto_pwhash_MEMLIMIT_INTERACTIVE,
@@ -29,7 +29,7 @@ std::string hash_password(const std::string& password) {
   if (password.size() < 8 || password.size() > 1024) {
     throw invalid_input("the password must have at least 8 and at most 1024 characters");
   }
-  return in_turn([&] {
+  return with_hash_slot([&] {
     std::array<char, crypto_pwhash_STRBYTES> hash{};
     if (crypto_pwhash_str_alg(hash.data(),
                               password.data(),
@@ -48,7 +48,7 @@ bool matches_hash(const std::string& password, const std::string& hash) {
     static_cast<void>(hash_password("of nobody"));
     return false;
   }
-  return in_turn([&] {
+  return with_hash_slot([&] {
     return crypto_pwhash_str_verify(hash.c_str(), password.data(), password.size()) == 0;
   });
 }

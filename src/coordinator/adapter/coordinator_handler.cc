@@ -11,13 +11,13 @@
 #include "coordinator/adapter/file_handler.h"
 #include "net/rpc/blob_transfer.h"
 #include "net/rpc/server.h"
-#include "wire/answer_room.h"
 #include "wire/fault_convert.h"
 #include "wire/garbage_convert.h"
 #include "wire/hello.h"
 #include "wire/job_convert.h"
 #include "wire/node_convert.h"
 #include "wire/prediction_convert.h"
+#include "wire/response_budget.h"
 #include "wire/scheduling_convert.h"
 #include "wire/status_convert.h"
 #include "wire/wire_convert.h"
@@ -117,8 +117,8 @@ class CoordinatorHandler final : public CheckedHandler, public FileHandler {
       return digests;
     });
     response.job_id = request.job_id;
-    wire::AnswerRoom room;
-    static_cast<void>(wire::fill(response.missing, room, missing, 0, [](const Digest& digest) {
+    wire::ResponseBudget budget;
+    static_cast<void>(wire::fill(response.missing, budget, missing, 0, [](const Digest& digest) {
       return wire::to_wire(digest);
     }));
   }
@@ -151,8 +151,8 @@ class CoordinatorHandler final : public CheckedHandler, public FileHandler {
     wire::translate([&] {
       const std::vector<wire::JobSummary> jobs =
           coordinator_.jobs().list(wire::unsigned_from<std::uint32_t>(request.limit, "the limit"));
-      wire::AnswerRoom room;
-      response.more = !wire::fill(response.jobs, room, jobs, skip_of(request));
+      wire::ResponseBudget budget;
+      response.more = !wire::fill(response.jobs, budget, jobs, skip_of(request));
     });
   }
 
@@ -163,8 +163,8 @@ class CoordinatorHandler final : public CheckedHandler, public FileHandler {
   void explainJob(wire::ExplainJobResponse& response,
                   const wire::ExplainJobRequest& request) override {
     response = wire::translate([&] { return coordinator_.jobs().explain(request.job_id); });
-    wire::AnswerRoom room;
-    wire::shorten(response.nodes, room);
+    wire::ResponseBudget budget;
+    wire::shorten(response.nodes, budget);
   }
 
   void setScheduling(wire::SetSchedulingResponse& response,
@@ -238,9 +238,9 @@ class CoordinatorHandler final : public CheckedHandler, public FileHandler {
       return coordinator_.removal().collect_garbage(
           request.dry_run, wire::retention_from(request), wire::call_from(request.call_id));
     });
-    wire::AnswerRoom room;
-    response.more_jobs = wire::shorten(response.jobs, room);
-    response.more_files = wire::shorten(response.files, room);
+    wire::ResponseBudget budget;
+    response.more_jobs = wire::shorten(response.jobs, budget);
+    response.more_files = wire::shorten(response.files, budget);
     if (!request.dry_run) {
       audit("collectGarbage", request);
     }
@@ -249,10 +249,10 @@ class CoordinatorHandler final : public CheckedHandler, public FileHandler {
   void listModels(wire::ListModelsResponse& response,
                   const wire::ListModelsRequest& request) override {
     wire::translate([&] {
-      wire::AnswerRoom room;
+      wire::ResponseBudget budget;
       response.more =
           !wire::fill(response.models,
-                      room,
+                      budget,
                       request.model.empty() ? coordinator_.models().champions()
                                             : coordinator_.models().versions(request.model),
                       skip_of(request));
@@ -361,8 +361,8 @@ class CoordinatorHandler final : public CheckedHandler, public FileHandler {
     wire::translate([&] {
       std::vector<wire::NodeStatus> nodes = coordinator_.membership().nodes();
       predictor_.add_last_predictions(nodes);
-      wire::AnswerRoom room;
-      response.more = !wire::fill(response.nodes, room, nodes, skip_of(request));
+      wire::ResponseBudget budget;
+      response.more = !wire::fill(response.nodes, budget, nodes, skip_of(request));
     });
   }
 
@@ -462,7 +462,7 @@ class CoordinatorHandler final : public CheckedHandler, public FileHandler {
         download_.reset();
         download_ = coordinator_.results().get_blob(ref);
       }
-      wire::fill_piece(response, request, *download_);
+      wire::fill_chunk(response, request, *download_);
       if (static_cast<std::uint64_t>(response.offset) + response.data.size() >= ref.bytes) {
         download_.reset();
       }

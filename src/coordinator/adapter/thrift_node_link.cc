@@ -48,8 +48,9 @@ class ThriftNodeLink final : public NodeLink {
                  const rpc::ConnectionOptions& connection)
       : fence_(std::move(fence)),
         heartbeat_deadline_(heartbeat_deadline),
-        connection_(
-            address, connection, [this](wire::NodeServiceClient& client) { say_hello(client); }) {
+        connection_(address, connection, [this](wire::NodeServiceClient& client) {
+          exchange_hello(client);
+        }) {
     predict_request_.fence = wire::to_wire(fence_);
   }
 
@@ -168,7 +169,7 @@ class ThriftNodeLink final : public NodeLink {
   }
 
  private:
-  void say_hello(wire::NodeServiceClient& client) {
+  void exchange_hello(wire::NodeServiceClient& client) {
     wire::HelloResponse response;
     wire::untranslate(
         "", [&] { client.hello(response, wire::hello_request(wire::Role::COORDINATOR)); });

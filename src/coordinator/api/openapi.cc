@@ -51,7 +51,7 @@ Json schema_of(const wire::TypeDescription& type,
     case Kind::kTime:
       schema["format"] = "date-time";
       break;
-    case Kind::kWord:
+    case Kind::kEnum:
       for (const auto& [value, word] : *type.words) {
         schema["enum"].push_back(word);
       }
@@ -87,7 +87,7 @@ Json response_schema(const wire::StructDescription& structure, Json& schemas) {
     for (const wire::FieldDescription& field : structure.fields) {
       Json value =
           schema_of(field.type, [&](const auto& inner) { return response_schema(inner, schemas); });
-      if (field.is_optional || field.type.kind == Kind::kTime || field.type.kind == Kind::kWord) {
+      if (field.is_optional || field.type.kind == Kind::kTime || field.type.kind == Kind::kEnum) {
         value = {{"anyOf", Json::array({value, {{"type", "null"}}})}};
       }
       schema["properties"][field.name] = described(value, field.comment);
@@ -161,7 +161,7 @@ Json operation_of(const Route& route, Json& schemas) {
   if (route.right == Right::kNone) {
     operation["security"] = Json::array();
   } else {
-    operation["x-role"] = wire::word_of(role_with(route.right));
+    operation["x-role"] = wire::enum_name(role_with(route.right));
   }
   if (route.takes_password) {
     operation["security"][0]["password"] = Json::array();

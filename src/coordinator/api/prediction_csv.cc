@@ -34,15 +34,15 @@ void append_prediction(table::Fields& fields,
                        const TableModel& model,
                        const std::optional<RowPrediction>& predictions,
                        char decimal) {
-  const std::size_t amounts = model.served->layout.amounts;
+  const std::size_t target_count = model.served->layout.target_count;
   if (!predictions) {
-    fields.insert(fields.end(), amounts > 0 ? amounts : 2, "NA");
-  } else if (amounts == 0) {
+    fields.insert(fields.end(), target_count > 0 ? target_count : 2, "NA");
+  } else if (target_count == 0) {
     fields.push_back(table::escape_for_spreadsheet(model.served->labels.at(predictions->index)));
     fields.push_back(with_sign(number_text(predictions->probability), decimal));
   } else {
-    for (const double amount : predictions->amounts) {
-      fields.push_back(with_sign(number_text(amount), decimal));
+    for (const double value : predictions->values) {
+      fields.push_back(with_sign(number_text(value), decimal));
     }
   }
 }
@@ -54,7 +54,7 @@ table::Fields names_of(table::Fields names, const TableModel& model) {
       names[k] = "column " + std::to_string(k + 1);
     }
   }
-  const bool has_classes = model.served->layout.amounts == 0;
+  const bool has_classes = model.served->layout.target_count == 0;
   for (const std::string& target :
        model.signature->encoder.header().target_names(has_classes ? "label" : "value")) {
     names.push_back("predicted " + plain_line(target));

@@ -76,7 +76,7 @@ Route&& Route::taking(Content content) && {
   return std::move(*this);
 }
 
-Route&& Route::giving(Content content) && {
+Route&& Route::returning(Content content) && {
   gives.push_back(content);
   return std::move(*this);
 }

@@ -98,7 +98,7 @@ struct Route {
 
   // These builders add what the handler's types do not express.
   Route&& taking(Content content) &&;
-  Route&& giving(Content content) &&;
+  Route&& returning(Content content) &&;
   /// Documents an error status beyond those implied by the path, body and permission.
   Route&& failing(int status) &&;
   /// Makes a field of the body required.

@@ -11,7 +11,7 @@ TableModel describe_outputs(std::shared_ptr<const ServedModel> served) {
   constexpr std::uint64_t kNumberBytesMax = 26;
   TableModel model;
   model.name_in_json = json_line(served->model);
-  model.json_row_bytes = (3 + served->layout.amounts) * kNumberBytesMax;
+  model.json_row_bytes = (3 + served->layout.target_count) * kNumberBytesMax;
   std::size_t longest = 0;
   for (const std::string& label : served->labels) {
     const std::size_t bytes = model.labels_in_json.emplace_back(json_line(label)).size();
@@ -22,7 +22,7 @@ TableModel describe_outputs(std::shared_ptr<const ServedModel> served) {
   // All probabilities are in memory until the table is written.
   model.csv_row_bytes = std::min<std::uint64_t>(model.json_row_bytes,
                                                 3 * kNumberBytesMax + longest +
-                                                    served->layout.amounts * kNumberBytesMax +
+                                                    served->layout.target_count * kNumberBytesMax +
                                                     served->layout.value_bytes());
   model.served = std::move(served);
   return model;

@@ -52,7 +52,7 @@ Uploads::Reservation::Reservation(Uploads& uploads,
   }
 }
 
-Uploads::Reservation::~Reservation() { give_back_freed_memory(); }
+Uploads::Reservation::~Reservation() { release_freed_memory(); }
 
 FileVersion Uploads::add(const FileManifest& file, const std::string& caller) {
   {

@@ -21,7 +21,7 @@ class Uploads {
     /// Also returns freed memory to the operating system.
     ~Reservation();
     /// Lets other requests proceed while the holder waits for the store.
-    void release() { share_.give_back(); }
+    void release() { share_.release(); }
 
    private:
     ByteShare share_;

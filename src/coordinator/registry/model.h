@@ -59,7 +59,7 @@ struct ModelLineage {
   Metrics metrics{};
   std::string metric{};           ///< The selection metric; see TrainingPlan.
   Digest validation_rows{};       ///< As in TableOrigin.
-  std::string doubt{};            ///< A quality warning that prevents automatic promotion, if any.
+  std::string warning{};          ///< A quality warning that prevents automatic promotion, if any.
   std::vector<FileRef> inputs{};  ///< The stored files that the data came from.
 
   friend bool operator==(const ModelLineage&, const ModelLineage&) = default;

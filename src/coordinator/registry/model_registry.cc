@@ -88,7 +88,7 @@ void check_is_better(const ModelVersion& version,
   ours = recorded(version, before);
   theirs = recorded(before, before);
   // A remeasurement has only one metric; the client has already compared the holder's.
-  if (!is_measured && ours && theirs && before.lineage.doubt.empty()) {
+  if (!is_measured && ours && theirs && before.lineage.warning.empty()) {
     const Metric& of_holder = metric_called(before.lineage.metric, before.objective);
     check_is_no_worse(of_holder, {name, *ours}, {other, *theirs}, alias);
   }
@@ -161,7 +161,7 @@ ModelAliases ModelRegistry::aliases(const std::string& name) const {
   return {name, model.last, model.history, model.aliases};
 }
 
-void ModelRegistry::check_room(const std::string& name) const {
+void ModelRegistry::check_limits(const std::string& name) const {
   check_model_name(name);
   const Model* const model = find(name);
   if (model == nullptr && models_.size() >= kModelsMax) {
@@ -178,11 +178,11 @@ void ModelRegistry::check_room(const std::string& name) const {
 }
 
 std::optional<AliasMove> ModelRegistry::add(ModelVersion& version) {
-  check_room(version.model);
+  check_limits(version.model);
   Model& model = edit(version.model);
   version.version = ++model.last;
   put(model, version);
-  if (model.aliases.contains(std::string(kChampion)) || !version.lineage.doubt.empty()) {
+  if (model.aliases.contains(std::string(kChampion)) || !version.lineage.warning.empty()) {
     return std::nullopt;
   }
   AliasMove move{

@@ -46,7 +46,7 @@ class ModelRegistry {
   /// becomes the champion, in which case the alias change is returned.
   std::optional<AliasMove> add(ModelVersion& version);
   /// Throws if add() would exceed a limit.
-  void check_room(const std::string& model) const;
+  void check_limits(const std::string& model) const;
 
   /// In the order of their names.
   using Models = std::vector<std::shared_ptr<const Model>>;

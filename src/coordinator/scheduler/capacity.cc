@@ -59,7 +59,7 @@ std::string describe_timeout(Duration timeout) {
 
 std::string describe_obstacle(const Run& run, const Member& node) {
   if (node.state != NodeState::kAlive) {
-    return node.trouble;
+    return node.state_reason;
   }
   if (run.too_small.contains(node.id)) {
     return "has too little memory: " + run.too_small.at(node.id);

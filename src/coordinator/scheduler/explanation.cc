@@ -150,7 +150,7 @@ IdleReason why_idle(const ClusterState& state,
                     const Member& node,
                     TimePoint now) {
   if (node.state != NodeState::kAlive) {
-    return {std::string(name_of(node.state)), node.trouble};
+    return {std::string(name_of(node.state)), node.state_reason};
   }
   if (!job.is_admitted()) {
     const std::size_t ahead = state.jobs.ahead_of(job);

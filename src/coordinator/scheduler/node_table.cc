@@ -43,7 +43,7 @@ void mark_removed(Member& node, TimePoint now) {
     node.source = NodeSource::kJoined;  // NodeTakenOut does not store the source.
   }
   node.state = NodeState::kLeft;
-  node.trouble = "was removed manually";
+  node.state_reason = "was removed manually";
 }
 
 }  // namespace
@@ -141,7 +141,7 @@ void NodeTable::heartbeat_missed(Member& node, const std::string& why) {
   ++node.heartbeats_missed;
   node.silence_counted = true;
   if (node.state == NodeState::kSuspect || node.state == NodeState::kFailed) {
-    node.trouble = why;
+    node.state_reason = why;
   }
 }
 
@@ -151,7 +151,7 @@ void NodeTable::mark_gone(Member& node, const std::string& why, bool foreign) {
   if (!has_departed(node)) {
     node.state = NodeState::kFailed;
   } else if (!node.removed) {
-    node.trouble = "has left";
+    node.state_reason = "has left";
   }
   heartbeat_missed(node, why);
   if (was_reachable) {
@@ -168,7 +168,7 @@ void NodeTable::mark_gone(Member& node, const std::string& why, bool foreign) {
   }
 }
 
-void NodeTable::excuse_silence(Duration gap, TimePoint now) {
+void NodeTable::extend_timeouts(Duration gap, TimePoint now) {
   for (Member* const node : members_) {
     if (node->heard_at && node->state != NodeState::kFailed && !node->gone) {
       node->heard_at = std::min(now, *node->heard_at + gap);
@@ -188,14 +188,14 @@ std::vector<NodeId> NodeTable::detect_failures(TimePoint now) {
     } else if (node.state != NodeState::kFailed &&
                is_silent_for(node, detection_.failed_after, now)) {
       node.state = NodeState::kFailed;
-      node.trouble = kUnresponsive;
+      node.state_reason = kUnresponsive;
       node.heartbeats_missed += node.silence_counted ? 0U : 1U;
       report_state(node);
       failed.push_back(node.id);
     } else if (node.state == NodeState::kAlive &&
                is_silent_for(node, detection_.suspect_after, now)) {
       node.state = NodeState::kSuspect;
-      node.trouble = "is not responding";
+      node.state_reason = "is not responding";
       report_state(node);
     }
     // A removed process is remembered until it has ended, because it would otherwise rejoin.
@@ -294,7 +294,7 @@ void NodeTable::readmit(Member& node, NodeSource source, TimePoint now) {
   }
   // It becomes alive with its next heartbeat, and may finish its attempts meanwhile.
   node.state = node.attempts.empty() ? NodeState::kFailed : NodeState::kLeft;
-  node.trouble = Node().trouble;
+  node.state_reason = Node().state_reason;
   node.heard_at.reset();
   node.member_since = now;
   next_detection_ = now;
@@ -353,19 +353,19 @@ void NodeTable::classify(Member& node, bool leaving) const {
   node.duplicate_of.reset();
   if (leaving) {
     node.state = NodeState::kLeft;
-    node.trouble = "is leaving";
+    node.state_reason = "is leaving";
   } else if (node.hello.kernel_id != ml::kernel_id()) {
     node.state = NodeState::kFailed;
-    node.trouble = fmt::format(
+    node.state_reason = fmt::format(
         "its kernel '{}' may not be bit-identical to '{}'", node.hello.kernel_id, ml::kernel_id());
   } else if (primary != aliases.end()) {
     node.duplicate_of = (*primary)->id;
     node.state = NodeState::kLeft;
-    node.trouble = fmt::format("is the same node as {} and receives its tasks at that address",
-                               (*primary)->address.text());
+    node.state_reason = fmt::format("is the same node as {} and receives its tasks at that address",
+                                    (*primary)->address.text());
   } else {
     node.state = NodeState::kAlive;
-    node.trouble.clear();
+    node.state_reason.clear();
   }
 }
 
@@ -394,7 +394,7 @@ void NodeTable::report_state(const Member& node) {
   const bool is_duplicate = node.state == NodeState::kLeft && !has_departed(node);
   log(node,
       fmt::format("node_{}", is_duplicate ? "named_twice" : name_of(node.state)),
-      node.trouble);
+      node.state_reason);
   notify(node);
 }
 

@@ -54,7 +54,7 @@ class NodeTable {
   void heartbeat(Member& node, const Heartbeat& beat, TimePoint now);
   static void heartbeat_missed(Member& node, const std::string& why);
   void mark_gone(Member& node, const std::string& why, bool foreign);
-  void excuse_silence(Duration gap, TimePoint now);
+  void extend_timeouts(Duration gap, TimePoint now);
 
   /// Suspects, fails and forgets silent nodes. Returns those whose attempts must be abandoned.
   [[nodiscard]] std::vector<NodeId> detect_failures(TimePoint now);

@@ -72,10 +72,11 @@ void on_output(ClusterState& state, const AttemptContext& context, const TaskRes
   const auto& [run, task, node, attempt] = context;
   on_accepted(state, context);
   state.nodes.close_breaker(node);
-  for (const LiveAttempt& twin : task.attempts) {
-    if (twin.started_at < attempt.started_at) {  // The policy should learn that its node is slow.
-      run.node_speeds[twin.node].add(
-          task.slot_time + (state.now - twin.started_at), task.definition->rows, state.now);
+  for (const LiveAttempt& other_copy : task.attempts) {
+    if (other_copy.started_at <
+        attempt.started_at) {  // The policy should learn that its node is slow.
+      run.node_speeds[other_copy.node].add(
+          task.slot_time + (state.now - other_copy.started_at), task.definition->rows, state.now);
     }
   }
   cancel_attempts(state, run, task);
@@ -296,7 +297,7 @@ void abandon_attempts(ClusterState& state, Member& node, const std::string& reas
             find_live_attempt(state, node, (next++)->first)) {
       cancel_attempt(state, context->run, context->task, context->attempt);
       if (node.state != NodeState::kLeft) {
-        on_lost(state, *context, reason, node.trouble);
+        on_lost(state, *context, reason, node.state_reason);
       }
     }
   }

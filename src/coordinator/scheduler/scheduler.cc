@@ -268,10 +268,10 @@ Actions Scheduler::tick(TimePoint now) {
 
 void Scheduler::set_policy(std::unique_ptr<Policy> policy) { state_->policy = std::move(policy); }
 
-void Scheduler::excuse_silence(Duration gap, TimePoint now) {
+void Scheduler::extend_timeouts(Duration gap, TimePoint now) {
   const auto postpone = [&](TimePoint& start) { start = std::min(now, start + gap); };
   postpone(state_->now);  // No job is charged for the gap.
-  state_->nodes.excuse_silence(gap, now);
+  state_->nodes.extend_timeouts(gap, now);
   for (auto& [number, run] : state_->runs) {
     run.timer = sched::deadline_after(run.timer, gap);
     if (run.stalled_since) {

@@ -95,7 +95,7 @@ class Scheduler {
   [[nodiscard]] Actions tick(TimePoint now);
   void set_policy(std::unique_ptr<Policy> policy);
   /// Extends the timeouts after the coordinator itself was suspended for `gap`.
-  void excuse_silence(Duration gap, TimePoint now);
+  void extend_timeouts(Duration gap, TimePoint now);
   /// Updates SchedulerOptions::wall_ms after the system clock has jumped.
   void set_wall_ms(std::int64_t wall_ms);
 

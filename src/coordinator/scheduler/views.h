@@ -71,7 +71,7 @@ struct Node {
   Address address;
   NodeSource source = NodeSource::kListed;
   NodeState state = NodeState::kFailed;
-  std::string trouble = "has not responded yet";  ///< Why it is not alive.
+  std::string state_reason = "has not responded yet";  ///< Why it is not alive.
   NodeHello hello;
   NodeUsage usage;
   std::chrono::milliseconds uptime{0};

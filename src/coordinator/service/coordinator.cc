@@ -196,10 +196,10 @@ wire::CoordinatorStatus Coordinator::status() {
   wire::CoordinatorStatus status;
   status.version = GRADMILL_VERSION;
   status.folder_bytes = static_cast<std::int64_t>(store_bytes());
-  for (const auto& [value, word] : wire::words_of("JobState")) {
+  for (const auto& [value, word] : wire::enumerator_names("JobState")) {
     status.jobs[word] = 0;
   }
-  for (const auto& [value, word] : wire::words_of("NodeState")) {
+  for (const auto& [value, word] : wire::enumerator_names("NodeState")) {
     status.nodes[word] = 0;
   }
   const std::unique_lock lock = scheduler_.lock();

@@ -125,7 +125,7 @@ void JobComputations::attach_version(StateChanged& change) {
 }
 
 void JobComputations::trim_memory() {
-  boost::asio::post(*pool_, [] { give_back_freed_memory(); });
+  boost::asio::post(*pool_, [] { release_freed_memory(); });
 }
 
 void JobComputations::stop() {

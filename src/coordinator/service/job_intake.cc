@@ -140,8 +140,8 @@ JobAdded admit_job(const std::string& id,
 void check_model_matches(const ServedModel& described, const ModelVersion& version) {
   const ml::Topology& topology = version.topology;
   if (topology.features() != described.features ||
-      topology.outputs() != described.labels.size() + described.layout.amounts ||
-      ml::regression_target_count(version.objective, topology) != described.layout.amounts) {
+      topology.outputs() != described.labels.size() + described.layout.target_count ||
+      ml::regression_target_count(version.objective, topology) != described.layout.target_count) {
     throw invalid_input(fmt::format(
         "the model has {} features and {} outputs, which does not match the job specification",
         topology.features(),

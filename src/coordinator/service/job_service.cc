@@ -44,7 +44,7 @@ std::map<std::string, std::string> canonical_addresses(const Scheduler& schedule
 
 wire::JobStatus JobService::follow(const JobQuery& query, std::chrono::milliseconds wait) {
   wire::JobStatus status;
-  wire::AnswerRoom room;
+  wire::ResponseBudget budget;
   std::vector<RoundReport> rounds;
   std::uint32_t stored = 0;
   std::map<std::string, std::string> canonical;
@@ -59,7 +59,7 @@ wire::JobStatus JobService::follow(const JobQuery& query, std::chrono::milliseco
         lock, wait, [&] { return scheduler_.job_at(query.job).revision > query.version; });
     scheduler_.check_running();
     const Job& job = scheduler_.job_at(query.job);
-    status = status_of(job, query.with_tasks, room);
+    status = status_of(job, query.with_tasks, budget);
     if (query.with_tasks) {
       canonical = canonical_addresses(*scheduler_, job);
     }
@@ -81,21 +81,23 @@ wire::JobStatus JobService::follow(const JobQuery& query, std::chrono::milliseco
       }
     }
   }
-  add_rounds(status, rounds, room);
+  add_rounds(status, rounds, budget);
   return status;
 }
 
-wire::JobStatus JobService::status_of(const Job& job, bool with_curves, wire::AnswerRoom& room) {
+wire::JobStatus JobService::status_of(const Job& job,
+                                      bool with_curves,
+                                      wire::ResponseBudget& budget) {
   const JobActivity activity = scheduler_->activity(job, Clock::now());
   wire::JobStatus status =
-      report_status(job, activity, scheduler_->tallies(job), with_curves, room);
+      report_status(job, activity, scheduler_->tallies(job), with_curves, budget);
   status.notice = notice_of(job, activity);
   if (const std::string version = models_.registered(job); !version.empty()) {
     status.__set_registered(version);
     status.champion = models_.champion_of(job.options.model);
     if (const std::shared_ptr<const ModelVersion> made = models_.find(version)) {
       status.metrics = made->lineage.metrics;
-      status.doubt = made->lineage.doubt;
+      status.doubt = made->lineage.warning;
     }
   }
   return status;
@@ -188,12 +190,12 @@ wire::JobSummary JobService::summary(const std::string& id) {
 
 wire::GetJobResponse JobService::details(const std::string& id) {
   wire::GetJobResponse details;
-  wire::AnswerRoom room;
+  wire::ResponseBudget budget;
   std::shared_ptr<const JobSpecification> specification;
   {
     const std::unique_lock lock = scheduler_.lock();
     const Job& job = scheduler_.job_at(id);
-    details.status = status_of(job, /*with_curves=*/true, room);
+    details.status = status_of(job, /*with_curves=*/true, budget);
     details.status.round = static_cast<std::int32_t>(job.durable.summary.round);
     details.shard_rows.assign(job.definition.shard_rows.begin(), job.definition.shard_rows.end());
     details.model = job.options.model;

@@ -17,7 +17,7 @@
 #include "protocol/job_status.h"
 
 namespace gradmill::wire {
-class AnswerRoom;
+class ResponseBudget;
 }
 
 namespace gradmill::coordinator {
@@ -94,7 +94,9 @@ class JobService {
   /// Returns the store's error if it blocks the job, and otherwise the scheduler's notice.
   [[nodiscard]] std::string notice_of(const Job& job, const JobActivity& activity);
   /// Returns a job's status without round reports.
-  [[nodiscard]] wire::JobStatus status_of(const Job& job, bool with_curves, wire::AnswerRoom& room);
+  [[nodiscard]] wire::JobStatus status_of(const Job& job,
+                                          bool with_curves,
+                                          wire::ResponseBudget& budget);
   /// Throws Error(kInvalidInput) unless the job is a prediction job.
   [[nodiscard]] const Job& prediction_job(const std::string& id) const;
 

@@ -35,7 +35,7 @@ void add_loaded_models(const ModelRegistry& registry,
 
 }  // namespace
 
-JoinAnswer Membership::join(const Address& address, const std::string& incarnation) {
+JoinResult Membership::join(const Address& address, const std::string& incarnation) {
   std::unique_lock lock = scheduler_.lock_running();
   if (is_removed(address)) {
     lock.unlock();

@@ -33,7 +33,7 @@ class Membership {
         models_(models) {}
 
   /// Handles a node's request to join.
-  [[nodiscard]] JoinAnswer join(const Address& address, const std::string& incarnation);
+  [[nodiscard]] JoinResult join(const Address& address, const std::string& incarnation);
   /// Adds a node. Throws Error(kInvalidInput) if no node responds at the address.
   wire::NodeStatus add_node(const Address& address, const std::string& call = {});
   /// Removes a node and waits up to `wait` for its attempts to end. Throws Error(kNotFound).

@@ -137,7 +137,8 @@ ModelLineage lineage_of(const TrainedJob& trained, const evaluation::Measurement
       lineage.validation_error = round.error;  // Match the job's report to the last bit.
     }
   }
-  lineage.doubt = evaluation::quality_warning(plan, measurement.scores(), lineage.metrics, errors);
+  lineage.warning =
+      evaluation::quality_warning(plan, measurement.scores(), lineage.metrics, errors);
   return lineage;
 }
 

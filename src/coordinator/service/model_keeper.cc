@@ -30,7 +30,7 @@ std::shared_ptr<const ModelVersion> ModelKeeper::resolve(std::string_view refere
 }
 
 void ModelKeeper::check_capacity(const std::string& model) const try {
-  registry()->check_room(model);
+  registry()->check_limits(model);
 } catch (const Error& error) {
   throw Error(ErrorCode::kFailed, error.what());
 }

@@ -68,7 +68,7 @@ void fill(wire::ModelDetails& report, const ModelLineage& lineage) {
   }
   report.metrics = lineage.metrics;
   report.inputs = wire::to_wire(lineage.inputs);
-  report.doubt = lineage.doubt;
+  report.doubt = lineage.warning;
   if (lineage.data_digest != Digest{}) {
     report.__set_data_sha256(wire::to_wire(lineage.data_digest));
   }

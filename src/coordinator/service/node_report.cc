@@ -30,7 +30,7 @@ wire::NodeStatus report_node(const Scheduler& scheduler, NodeId id, TimePoint no
   report.name = node.hello.name;
   report.state = wire::to_wire(node.state);
   report.source = wire::to_wire(node.source);
-  report.trouble = node.state == NodeState::kAlive ? fault : node.trouble;
+  report.trouble = node.state == NodeState::kAlive ? fault : node.state_reason;
   report.incarnation = node.hello.incarnation;
   report.load_probability = node.hello.load_probability;
   report.slots = static_cast<std::int32_t>(node.hello.slots);

@@ -75,7 +75,7 @@ void SharedScheduler::notify() {
 TimePoint SharedScheduler::read_clock() {
   const TimePoint now = Clock::now();
   if (now - next_tick_ > kSuspensionThreshold) {
-    scheduler_.excuse_silence(now - clock_read_at_, now);
+    scheduler_.extend_timeouts(now - clock_read_at_, now);
     next_tick_ = now;
   }
   clock_read_at_ = now;

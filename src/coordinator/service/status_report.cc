@@ -178,7 +178,7 @@ wire::JobStatus report_status(const Job& job,
                               const JobActivity& activity,
                               const NodeTallies& tallies,
                               bool with_curves,
-                              wire::AnswerRoom& room) {
+                              wire::ResponseBudget& budget) {
   auto report = report_job<wire::JobStatus>(job);
   report.revision = static_cast<std::int64_t>(job.revision);
   report.job_digest = wire::to_wire(job.digest);
@@ -199,8 +199,8 @@ wire::JobStatus report_status(const Job& job,
     report.parameters_bytes = static_cast<std::int64_t>(weights->bytes);
   }
   const std::vector<std::pair<std::string, NodeTally>> nodes(tallies.begin(), tallies.end());
-  static_cast<void>(wire::fill(report.nodes, room, nodes, 0, report_tally));
-  static_cast<void>(wire::fill(report.fits, room, activity.fits, 0, [&](const FitActivity& fit) {
+  static_cast<void>(wire::fill(report.nodes, budget, nodes, 0, report_tally));
+  static_cast<void>(wire::fill(report.fits, budget, activity.fits, 0, [&](const FitActivity& fit) {
     return report_fit(fit, with_curves);
   }));
   return report;
@@ -208,15 +208,15 @@ wire::JobStatus report_status(const Job& job,
 
 void add_rounds(wire::JobStatus& to,
                 const std::vector<RoundReport>& rounds,
-                wire::AnswerRoom& room) {
-  if (wire::fill(to.finished, room, rounds, 0, report_round) || !to.finished.empty()) {
+                wire::ResponseBudget& budget) {
+  if (wire::fill(to.finished, budget, rounds, 0, report_round) || !to.finished.empty()) {
     return;
   }
   // The round has more tasks than fit in any response, so truncate them.
   wire::RoundReport& report = to.finished.emplace_back(report_round(rounds.front()));
   const std::vector<wire::TaskReport> tasks = std::exchange(report.tasks, {});
-  if (room.take(report)) {
-    static_cast<void>(wire::fill(report.tasks, room, tasks, 0));
+  if (budget.take(report)) {
+    static_cast<void>(wire::fill(report.tasks, budget, tasks, 0));
   }
 }
 

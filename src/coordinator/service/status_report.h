@@ -11,7 +11,7 @@
 #include "coordinator/scheduler/job_event.h"
 #include "coordinator/scheduler/scheduler.h"
 #include "protocol/job_status.h"
-#include "wire/answer_room.h"
+#include "wire/response_budget.h"
 
 namespace gradmill::coordinator {
 
@@ -28,12 +28,12 @@ namespace gradmill::coordinator {
                                             const JobActivity& activity,
                                             const NodeTallies& tallies,
                                             bool with_curves,
-                                            wire::AnswerRoom& room);
+                                            wire::ResponseBudget& budget);
 
 /// Appends as many of the round reports as fit in the response, and at least one.
 void add_rounds(wire::JobStatus& to,
                 const std::vector<RoundReport>& rounds,
-                wire::AnswerRoom& room);
+                wire::ResponseBudget& budget);
 
 /// Returns a job's entry in the job list, without registry data and the notice.
 [[nodiscard]] wire::JobSummary summarize(const Job& job, SchedulingMode scheduling);

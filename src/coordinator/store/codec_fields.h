@@ -120,7 +120,7 @@ void visit_fields(MaybeConst<PredictionPlan> auto& plan, const auto& field) {
   field("file", plan.model.file);
   field("features", plan.model.features);
   field("labels", plan.model.labels);
-  field("regression_targets", plan.model.layout.amounts);
+  field("regression_targets", plan.model.layout.target_count);
   field("probabilities", plan.model.layout.probabilities);
   field("has_encoder", plan.model.has_encoder);
   field("batch_rows", plan.batch_rows);
@@ -227,7 +227,7 @@ void visit_fields(MaybeConst<ModelLineage> auto& lineage, const auto& field) {
   field("metrics", lineage.metrics);
   field("metric", lineage.metric);
   field("validation_rows", lineage.validation_rows);
-  field("warning", lineage.doubt);
+  field("warning", lineage.warning);
   field("inputs", lineage.inputs);
 }
 

@@ -33,10 +33,10 @@ PredictionResult predict_to_arrays(const model::Model& loaded,
   const Predictions predictions =
       loaded.predict(batch, {engine::thread_count(options), options.stop});
   const PredictionsView view = predictions.view(loaded.layout());
-  const bool is_classifier = view.layout.amounts == 0;
+  const bool is_classifier = view.layout.target_count == 0;
   PredictionResult result;
   result.rows = view.rows();
-  result.outputs = is_classifier ? view.layout.probabilities : view.layout.amounts;
+  result.outputs = is_classifier ? view.layout.probabilities : view.layout.target_count;
   result.values.assign(result.rows * result.outputs, std::numeric_limits<double>::quiet_NaN());
   result.classes.assign(is_classifier ? result.rows : 0, -1);
   for (std::size_t row = 0; row < result.rows; ++row) {
@@ -47,7 +47,7 @@ PredictionResult predict_to_arrays(const model::Model& loaded,
       result.classes[row] = predicted->index;
       std::ranges::copy(predicted->probabilities, values);
     } else {
-      std::ranges::copy(predicted->amounts, values);
+      std::ranges::copy(predicted->values, values);
     }
   }
   return result;

@@ -90,7 +90,7 @@ void translate_hyperparameters(const TrainOptions& options, TrainingOptions& to)
     const ml::Hyperparameter& parameter =
         *parameters[parse_choice("hyperparameter", name, choices)];
     if (!parameter.range.contains(value)) {
-      throw invalid_input(fmt::format("{} must be {}", name, parameter.range.in_words()));
+      throw invalid_input(fmt::format("{} must be {}", name, parameter.range.description()));
     }
     parameter.set(to.rule, value);
     to.given.emplace(parameter.name);

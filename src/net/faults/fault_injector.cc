@@ -57,7 +57,7 @@ bool FaultInjector::admit_call() {
   return true;
 }
 
-bool FaultInjector::answer_call() {
+bool FaultInjector::admit_response() {
   const std::lock_guard lock(mutex_);
   const bool dropped = should_inject(faults_.drop_replies, Stream::kReply);
   injected_.drop_replies += dropped ? 1 : 0;
@@ -75,7 +75,7 @@ void FaultInjector::begin_task() {
   }
 }
 
-std::chrono::nanoseconds FaultInjector::hold_back(std::chrono::nanoseconds compute) {
+std::chrono::nanoseconds FaultInjector::slowdown_delay(std::chrono::nanoseconds compute) {
   const std::lock_guard lock(mutex_);
   if (faults_.slow <= 1) {
     return std::chrono::nanoseconds(0);
@@ -84,7 +84,7 @@ std::chrono::nanoseconds FaultInjector::hold_back(std::chrono::nanoseconds compu
   return std::chrono::duration_cast<std::chrono::nanoseconds>(compute * (faults_.slow - 1));
 }
 
-std::optional<Corruption> FaultInjector::spoil_result() {
+std::optional<Corruption> FaultInjector::draw_corruption() {
   const std::lock_guard lock(mutex_);
   if (!should_inject(faults_.corrupt, Stream::kResult)) {
     return std::nullopt;

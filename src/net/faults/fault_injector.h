@@ -39,13 +39,13 @@ class FaultInjector {
   /// Returns false if a request should be dropped. Otherwise sleeps for the configured delay.
   [[nodiscard]] bool admit_call();
   /// Returns false if a response should be dropped.
-  [[nodiscard]] bool answer_call();
+  [[nodiscard]] bool admit_response();
   /// Counts a task, or a call at a coordinator, and crashes when the count reaches `crash_after`.
   void begin_task();
   /// Returns the extra delay for a task that took `compute`.
-  [[nodiscard]] std::chrono::nanoseconds hold_back(std::chrono::nanoseconds compute);
+  [[nodiscard]] std::chrono::nanoseconds slowdown_delay(std::chrono::nanoseconds compute);
   /// Returns how to corrupt the next result, if at all.
-  [[nodiscard]] std::optional<Corruption> spoil_result();
+  [[nodiscard]] std::optional<Corruption> draw_corruption();
 
   /// Interrupts current delays and disables future ones.
   void stop();

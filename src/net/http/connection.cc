@@ -401,7 +401,7 @@ class Connection final : public Exchange {
     if (!keep_alive) {
       response.headers.emplace_back("Connection", "close");
     }
-    reservation_.disk().give_back();  // A partly read request body may still hold disk quota.
+    reservation_.disk().release();  // A partly read request body may still hold disk quota.
     const bool has_body = request_.method != "HEAD";
     std::string head = serialize_headers(response);
     if (response.source && has_body) {
@@ -563,7 +563,7 @@ std::string Exchange::read_all(std::uint64_t bytes_max, std::uint64_t factor) {
     body.insert(0, on_disk, '\0');
     file->read(0, std::span(body).first(on_disk));
   }
-  disk().give_back();
+  disk().release();
   return body;
 }
 

@@ -19,7 +19,7 @@ bool OutgoingBody::spill_if_needed() {
     return true;
   }
   if (!reservation_.disk().try_take(size_) || !file_.emplace().append(bytes_)) {
-    reservation_.disk().give_back();
+    reservation_.disk().release();
     file_.reset();
     return Clock::now() <= deadline_ ||
            (is_reserved_ && !reservation_.has_waiters_from_other_callers());

@@ -27,7 +27,7 @@ class OutgoingBody {
   OutgoingBody& operator=(const OutgoingBody&) = delete;
   ~OutgoingBody() {
     reservation_.release();
-    reservation_.disk().give_back();
+    reservation_.disk().release();
   }
 
   /// Spills the HTTP response body to disk under memory pressure; call this several times per

@@ -32,15 +32,15 @@ std::uint64_t RequestReservation::shrink_to(std::uint64_t bytes) noexcept {
     return bytes - requested_;
   }
   const std::uint64_t less = charged_bytes(requested_) - charged_bytes(bytes);
-  small_.give_back(less - std::min(less, large_.bytes()));
-  large_.give_back(less);
+  small_.release(less - std::min(less, large_.bytes()));
+  large_.release(less);
   requested_ = bytes;
   return 0;
 }
 
 void RequestReservation::release() noexcept {
-  large_.give_back();
-  small_.give_back();
+  large_.release();
+  small_.release();
   requested_ = 0;
 }
 

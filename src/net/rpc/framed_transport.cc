@@ -103,7 +103,7 @@ bool FramedTransport::readFrame() {
   if (!std::exchange(frame_expected_, false)) {
     throw_corrupt_frame("a message runs past its frame");
   }
-  reservation_.give_back();  // The previous message is no longer needed.
+  reservation_.release();  // The previous message is no longer needed.
   if (limits_) {
     await_frame();
   }
@@ -236,7 +236,7 @@ std::uint32_t FramedTransport::readEnd() {
   // Otherwise Thrift would apply the per-message limit to the sum of all messages between flushes.
   resetConsumedMessageSize();
   if (!limits_) {
-    reservation_.give_back();  // The decoded response now belongs to the caller.
+    reservation_.release();  // The decoded response now belongs to the caller.
   }
   return bytes;
 }

@@ -20,7 +20,7 @@ class OpenHandler final : public CheckedHandler, public wire::CoordinatorService
 };
 
 /// Returns the id of the field in the response to `call`.
-int field_of_answer(apache::thrift::TProcessor& processor, const std::string& call) {
+int response_field(apache::thrift::TProcessor& processor, const std::string& call) {
   namespace protocol = apache::thrift::protocol;
   using apache::thrift::transport::TMemoryBuffer;
   const auto in = std::make_shared<protocol::TBinaryProtocol>(std::make_shared<TMemoryBuffer>());
@@ -48,7 +48,7 @@ TEST(CheckingProcessor, ReportsOverloadWithTheFieldIdOfEachCall) {
   int calls = 0;
   for (std::sregex_iterator it(service.begin(), service.end(), call); it != std::sregex_iterator();
        ++it, ++calls) {
-    EXPECT_EQ(field_of_answer(*processor, (*it)[1]), std::stoi((*it)[2])) << (*it)[1];
+    EXPECT_EQ(response_field(*processor, (*it)[1]), std::stoi((*it)[2])) << (*it)[1];
   }
   EXPECT_GT(calls, 30);
 }

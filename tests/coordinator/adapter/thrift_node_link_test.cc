@@ -86,19 +86,19 @@ class ThriftNodeLinkTest : public testing::Test {
     return options;
   }
   /// Sends a heartbeat and returns its error message, if any.
-  std::string trouble() {
+  std::string link_error() {
     const std::unique_ptr<NodeLink> link =
         make_thrift_node_links({}, kDeadline).for_tasks(address_);
-    std::string trouble;
+    std::string link_error;
     try {
       static_cast<void>(link->heartbeat());
     } catch (const Error& error) {
       EXPECT_EQ(error.code(), ErrorCode::kUnreachable);
       refused_ = dynamic_cast<const ConnectionRefused*>(&error) != nullptr;
       is_other_ = dynamic_cast<const NoNode*>(&error) != nullptr;
-      trouble = error.what();
+      link_error = error.what();
     }
-    return trouble;
+    return link_error;
   }
 
   static constexpr milliseconds kDeadline{150};
@@ -110,37 +110,37 @@ class ThriftNodeLinkTest : public testing::Test {
 };
 
 TEST_F(ThriftNodeLinkTest, AppliesTheHeartbeatDeadline) {
-  EXPECT_EQ(trouble(), "");
+  EXPECT_EQ(link_error(), "");
   script_.silent = true;
-  EXPECT_EQ(trouble(), "no response within 150 ms") << "without the address";
+  EXPECT_EQ(link_error(), "no response within 150 ms") << "without the address";
 }
 
 TEST_F(ThriftNodeLinkTest, RefusesAnUptimeThatNoClientWouldRead) {
   for (const std::int64_t wrong : {std::int64_t{-1}, std::numeric_limits<std::int64_t>::max()}) {
     script_.uptime_ms = wrong;
-    EXPECT_EQ(trouble(), "reported an invalid uptime");
+    EXPECT_EQ(link_error(), "reported an invalid uptime");
   }
 }
 
 TEST_F(ThriftNodeLinkTest, RefusesAnIncarnationThatCouldNotBeStored) {
   for (const std::string& wrong : {std::string("a\0b", 3), std::string("\xff")}) {
     script_.incarnation = wrong;
-    EXPECT_EQ(trouble(), "sent an identifier that contains control characters");
+    EXPECT_EQ(link_error(), "sent an identifier that contains control characters");
   }
 }
 
-TEST_F(ThriftNodeLinkTest, TellsWantOfMemoryFromWhatPasses) {
+TEST_F(ThriftNodeLinkTest, DistinguishesOutOfMemoryFromTransientErrors) {
   const std::unique_ptr<NodeLink> link = make_thrift_node_links({}).for_tasks(address_);
   EXPECT_THROW(link->put_blob(make_blob("weights")), PeerOutOfMemory);
 }
 
-TEST_F(ThriftNodeLinkTest, TellsNobodyAndOthersFromANode) {
+TEST_F(ThriftNodeLinkTest, DistinguishesNodesFromOtherPeers) {
   script_.role = wire::Role::COORDINATOR;
-  EXPECT_EQ(trouble(), "is a coordinator, not a compute node");
+  EXPECT_EQ(link_error(), "is a coordinator, not a compute node");
   EXPECT_TRUE(is_other_);
   EXPECT_FALSE(refused_);
   static_cast<void>(server_.stop());
-  EXPECT_EQ(trouble(), "connection refused");
+  EXPECT_EQ(link_error(), "connection refused");
   EXPECT_TRUE(refused_);
 }
 

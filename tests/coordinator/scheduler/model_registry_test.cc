@@ -152,7 +152,7 @@ TEST_F(ModelRegistryTest, AVersionDoesNotWinByChangingTheMetric) {
 
   ModelVersion guessing = version_of("fraud", 0.05);
   guessing.lineage.metrics = {{"balanced_accuracy", 0.5}};
-  guessing.lineage.doubt = "it is no better than guessing";
+  guessing.lineage.warning = "it is no better than guessing";
   registry_.add(guessing);
   registry_.promote("fraud@5", "champion", true, 9);
   EXPECT_EQ(refusal_of("fraud@4"), "");

@@ -93,7 +93,7 @@ TEST_F(Members, ASuspendedCoordinatorBlamesNeitherNodesNorJobs) {
   start(1);
   submit("job", {.nodes = {"absent"}});
   now_ += 1h;
-  scheduler_->excuse_silence(1h, now_);
+  scheduler_->extend_timeouts(1h, now_);
   perform(scheduler_->tick(now_));
   EXPECT_EQ(node(0).state, NodeState::kAlive);
   EXPECT_FALSE(job("job").changing_state);

@@ -64,7 +64,7 @@ TEST_F(Bounds, LimitsTheNumberOfNodes) {
     EXPECT_EQ(error.code(), ErrorCode::kUnavailable);
     EXPECT_THAT(error.what(), HasSubstr("has reached its limit of 4096 nodes"));
   }
-  const JoinAnswer answer = coordinator_->membership().join(nodes.back(), "x");
+  const JoinResult answer = coordinator_->membership().join(nodes.back(), "x");
   EXPECT_TRUE(answer.accepted) << "it is one of them";
   EXPECT_EQ(answer.heartbeat_interval, options_.heartbeat_interval);
 }

@@ -317,9 +317,9 @@ TEST_F(ServiceTest, RejectsConflictingIdsAndInvalidSpecifications) {
   EXPECT_THROW(static_cast<void>(coordinator_->submissions().submit("job", other)), Error);
   EXPECT_THROW(static_cast<void>(coordinator_->submissions().submit("bad id", specification_)),
                Error);
-  const auto refuses = [&](const auto& spoil) {
+  const auto refuses = [&](const auto& invalidate) {
     JobSpecification wrong = specification_;
-    spoil(wrong);
+    invalidate(wrong);
     EXPECT_THROW(static_cast<void>(coordinator_->submissions().submit("new", wrong)), Error);
   };
   const double nan = std::numeric_limits<double>::quiet_NaN();

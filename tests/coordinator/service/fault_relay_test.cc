@@ -29,7 +29,7 @@ namespace {
 /// The fault injection state of a simulated node.
 struct FaultyNode {
   bool enabled = true;
-  bool answers = true;
+  bool responses = true;
   wire::FaultState state{};
   std::string incarnation{};
   NodeState state_of_name = NodeState::kAlive;
@@ -70,13 +70,13 @@ class FaultyLink final : public NullLink {
  public:
   explicit FaultyLink(FaultyNode& node) : node_(node) {}
   std::optional<wire::FaultState> set_faults(const FaultSettings& faults) override {
-    if (node_.enabled && node_.answers) {
+    if (node_.enabled && node_.responses) {
       node_.state.faults = wire::to_wire(faults);
     }
     return this->faults();
   }
   std::optional<wire::FaultState> faults() override {
-    if (!node_.answers) {
+    if (!node_.responses) {
       throw ConnectionRefused("refused");
     }
     return node_.enabled ? std::optional(node_.state) : std::nullopt;
@@ -150,11 +150,11 @@ TEST_F(FaultRelayTest, SetsOneNodeOrAll) {
 }
 
 TEST_F(FaultRelayTest, ACallThatComesAgainLeavesWhatOthersHaveSetSince) {
-  nodes_[1].answers = false;
-  nodes_[2].answers = false;
+  nodes_[1].responses = false;
+  nodes_[2].responses = false;
   const FaultRelay same = relay(&own_);
   static_cast<void>(same.set({FaultScope::kAllNodes}, drops(0.5), "0"));
-  nodes_[1].answers = true;
+  nodes_[1].responses = true;
   for (const FaultScope scope : {FaultScope::kAllNodes, FaultScope::kCoordinator}) {
     const auto set = [&](double share, const std::string& call) {
       return same.set({scope}, drops(share), call).at(0).faults.drop_requests;
@@ -180,7 +180,7 @@ TEST_F(FaultRelayTest, AProcessWithTwoNamesIsOneNodeThatAnswersToBoth) {
 }
 
 TEST_F(FaultRelayTest, ReportsEachNodesFailure) {
-  nodes_ = {{1, {}}, {2, {.enabled = false}}, {3, {.answers = false}}};
+  nodes_ = {{1, {}}, {2, {.enabled = false}}, {3, {.responses = false}}};
   const auto reports = relay().set({FaultScope::kAllNodes}, drops(0.5));
   EXPECT_EQ(reports[0].reason, wire::FaultProblem::NONE);
   EXPECT_EQ(reports[1].reason, wire::FaultProblem::NOT_ENABLED);

@@ -75,7 +75,7 @@ TEST_F(MembershipTest, ANodeThatAnnouncesItselfGetsTasksAndIsStillThereAfterARes
   EXPECT_THAT(coordinator_->membership().nodes(), SizeIs(1));
 }
 
-TEST_F(MembershipTest, ANodeThatIsTakenOutStaysOutUntilItComesBackAnew) {
+TEST_F(MembershipTest, ARemovedNodeStaysOutUntilItRejoins) {
   start("load-balancing", {{0, Fault::kNone}});
   submit("job", endless());
   const Address address{"node", 1};
@@ -85,14 +85,14 @@ TEST_F(MembershipTest, ANodeThatIsTakenOutStaysOutUntilItComesBackAnew) {
   EXPECT_EQ(left.state, wire::NodeState::LEFT);
   EXPECT_EQ(left.running, 0U);
   const std::string incarnation = nodes_[0]->worker.hello().incarnation;
-  const JoinAnswer answer = coordinator_->membership().join(address, incarnation);
+  const JoinResult answer = coordinator_->membership().join(address, incarnation);
   EXPECT_FALSE(answer.accepted);
   EXPECT_THAT(answer.message, HasSubstr("gradmill node join node:1"));
   start_coordinator("load-balancing", {address});
   EXPECT_FALSE(coordinator_->membership().join(address, incarnation).accepted)
       << "also after a restart";
   EXPECT_EQ(status_of(address).state, wire::NodeState::LEFT);
-  const JoinAnswer stranger = coordinator_->membership().join(address, "another");
+  const JoinResult stranger = coordinator_->membership().join(address, "another");
   EXPECT_FALSE(stranger.accepted) << "it is not the one that answers there";
   EXPECT_THAT(stranger.message, HasSubstr("--advertise"));
   coordinator_.reset();
@@ -130,7 +130,7 @@ TEST_F(MembershipTest, ANodeWithTwoNamesIsTakenOutByEither) {
   EXPECT_EQ(finish("job").reason, "no_capacity");
 }
 
-TEST_F(MembershipTest, OnlyANodeThatAnswersIsAddedByHand) {
+TEST_F(MembershipTest, OnlyAReachableNodeCanBeAddedManually) {
   start("load-balancing", {});
   const auto refusal = [&](const Address& address) -> std::string {
     try {
@@ -170,7 +170,7 @@ TEST_F(MembershipTest, ASilentNodeIsSuspectThenFailedAndComesBack) {
   EXPECT_EQ(await(address, wire::NodeState::ALIVE).false_suspicions, 1U);
 }
 
-TEST_F(MembershipTest, ANodeWhereNobodyListensHasFailedAtOnce) {
+TEST_F(MembershipTest, ARefusedConnectionFailsTheNodeImmediately) {
   start("load-balancing", {{0, Fault::kNone}});
   submit("job", endless());
   const Address address{"node", 1};

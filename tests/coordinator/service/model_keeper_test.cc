@@ -187,7 +187,7 @@ TEST_F(ModelBuildingTest, MeasuresTheErrorOfARoundThatWasNotValidated) {
 
 TEST_F(ModelBuildingTest, WarnsIfTheLastRoundIsFarWorseThanTheBest) {
   trained_.errors = {{1, 0}, {2, 1}};
-  EXPECT_NE(build().version.lineage.doubt.find("far worse than its best"), std::string::npos);
+  EXPECT_NE(build().version.lineage.warning.find("far worse than its best"), std::string::npos);
 }
 
 TEST_F(ModelBuildingTest, RecordsTheErrorAndConfusionMatrixOfItsRound) {

@@ -35,8 +35,8 @@ TEST(RoundReports, AreSplitAcrossResponses) {
   for (int responses = 1; known < kRounds; ++responses) {
     ASSERT_LT(responses, 10);
     wire::JobStatus response;
-    wire::AnswerRoom room;
-    add_rounds(response, {rounds.begin() + known, rounds.end()}, room);
+    wire::ResponseBudget budget;
+    add_rounds(response, {rounds.begin() + known, rounds.end()}, budget);
     EXPECT_LE(size_of_message(response), kMessageBytes);
     ASSERT_FALSE(response.finished.empty());
     EXPECT_EQ(response.finished.front().round, known + 1);
@@ -51,8 +51,8 @@ TEST(RoundReports, TruncateTheTasksOfAHugeRound) {
     round.tasks.push_back({.shard = shard, .node = std::string(253, 'h') + ":1"});
   }
   wire::JobStatus response;
-  wire::AnswerRoom room;
-  add_rounds(response, {round}, room);
+  wire::ResponseBudget budget;
+  add_rounds(response, {round}, budget);
   EXPECT_LE(size_of_message(response), kMessageBytes);
   ASSERT_EQ(response.finished.size(), 1U);
   EXPECT_GT(response.finished[0].tasks.size(), 20'000U);
@@ -81,8 +81,8 @@ class StatusReport : public testing::Test {
   }
 
   [[nodiscard]] wire::JobStatus status(bool with_curves = false) const {
-    wire::AnswerRoom room;
-    return report_status(job_, activity_, {}, with_curves, room);
+    wire::ResponseBudget budget;
+    return report_status(job_, activity_, {}, with_curves, budget);
   }
 
   std::shared_ptr<JobSpecification> specification_ = std::make_shared<JobSpecification>();

@@ -27,7 +27,7 @@ TEST(StoreDisk, WhenFullLosesNothingAndRecovers) {
     }
     EXPECT_TRUE(leader.has(large_blob(1)));
     EXPECT_THAT(leader.jobs->rounds("a", 0, 9, true), SizeIs(1));
-    disk.make_room();
+    disk.free_up_space();
     leader.commit({finished("a", 2)});
   }
   EXPECT_THAT(Leader(sandbox).state.jobs.at(0).rounds, SizeIs(2));

@@ -144,8 +144,8 @@ TEST_F(ValidationRowsTest, CachesChunksWithinTheMemoryBudget) {
   const auto cached = rows(budget);
   EXPECT_EQ(cached->chunk(0), cached->chunk(0));
   ValidationCacheBudget none(0);
-  const auto made_anew = rows(none);
-  EXPECT_NE(made_anew->chunk(0), made_anew->chunk(0));
+  const auto regenerated = rows(none);
+  EXPECT_NE(regenerated->chunk(0), regenerated->chunk(0));
 }
 
 TEST_F(ValidationRowsTest, ThrowsIfAShardIsMissing) {

@@ -24,15 +24,15 @@ class ModelFormatTest : public testing::Test {
  protected:
   ModelFormatTest() {
     std::string name = (std::filesystem::temp_directory_path() / "gradmill-test-XXXXXX").string();
-    folder_ = ::mkdtemp(name.data());
+    directory_ = ::mkdtemp(name.data());
   }
-  ~ModelFormatTest() override { std::filesystem::remove_all(folder_); }
+  ~ModelFormatTest() override { std::filesystem::remove_all(directory_); }
   ModelFormatTest(const ModelFormatTest&) = delete;
   ModelFormatTest& operator=(const ModelFormatTest&) = delete;
 
-  std::string path(const char* name) const { return (folder_ / name).string(); }
+  std::string path(const char* name) const { return (directory_ / name).string(); }
 
-  std::filesystem::path folder_;
+  std::filesystem::path directory_;
 };
 
 TEST_F(ModelFormatTest, IsSelectedByTheExtension) {

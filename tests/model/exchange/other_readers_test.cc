@@ -181,8 +181,8 @@ TEST(OpenCv, PredictsTheSameClassesForADoublePrecisionModel) {
 
 TEST(NumPy, ReadsAndWritesCompatibleNpzFiles) {
   std::string name = (std::filesystem::temp_directory_path() / "gradmill-test-XXXXXX").string();
-  const std::filesystem::path folder = ::mkdtemp(name.data());
-  const auto path = [&](const char* file) { return (folder / file).string(); };
+  const std::filesystem::path directory = ::mkdtemp(name.data());
+  const auto path = [&](const char* file) { return (directory / file).string(); };
   for (const ml::Precision precision : {ml::Precision::kFloat, ml::Precision::kDouble}) {
     const ModelFile model = trained(rule_with(ml::Activation::kRelu, precision, true));
     write_model_file(path("m.npz"), model);
@@ -197,7 +197,7 @@ TEST(NumPy, ReadsAndWritesCompatibleNpzFiles) {
     EXPECT_EQ(plain.topology, model.topology);
     EXPECT_EQ(plain.parameters, model.parameters);
   }
-  std::filesystem::remove_all(folder);
+  std::filesystem::remove_all(directory);
 }
 
 }  // namespace

@@ -24,20 +24,20 @@ FaultSettings drops(double share) {
 }
 
 std::vector<bool> admitted(FaultInjector& injector, int calls = 200) {
-  std::vector<bool> answers;
+  std::vector<bool> responses;
   for (int call = 0; call < calls; ++call) {
-    answers.push_back(injector.admit_call());
+    responses.push_back(injector.admit_call());
   }
-  return answers;
+  return responses;
 }
 
 TEST(FaultInjector, IsInactiveByDefault) {
   FaultInjector injector(1, "h:1", [] { FAIL(); });
   for (int call = 0; call < 100; ++call) {
     EXPECT_TRUE(injector.admit_call());
-    EXPECT_TRUE(injector.answer_call());
-    EXPECT_FALSE(injector.spoil_result().has_value());
-    EXPECT_EQ(injector.hold_back(nanoseconds(1000)).count(), 0);
+    EXPECT_TRUE(injector.admit_response());
+    EXPECT_FALSE(injector.draw_corruption().has_value());
+    EXPECT_EQ(injector.slowdown_delay(nanoseconds(1000)).count(), 0);
     injector.begin_task();
   }
   EXPECT_EQ(injector.state(), wire::FaultState());
@@ -51,7 +51,7 @@ TEST(FaultInjector, IsDeterministicForASeedAndAddress) {
   EXPECT_EQ(admitted(injector), first);
   FaultInjector same(1, "h:1");
   same.set(drops(0.5));
-  static_cast<void>(same.answer_call());  // Uses another stream.
+  static_cast<void>(same.admit_response());  // Uses another stream.
   EXPECT_EQ(admitted(same), first);
   FaultInjector seed(2, "h:1");
   seed.set(drops(0.5));
@@ -68,7 +68,7 @@ TEST(FaultInjector, InjectsAndCountsTheConfiguredFraction) {
   std::uint64_t unanswered = 0;
   for (int call = 0; call < 10'000; ++call) {
     refused += injector.admit_call() ? 0 : 1;
-    unanswered += injector.answer_call() ? 0 : 1;
+    unanswered += injector.admit_response() ? 0 : 1;
   }
   EXPECT_NEAR(static_cast<double>(refused), 3000, 6 * 46);  // Six deviations.
   EXPECT_NEAR(static_cast<double>(unanswered), 3000, 6 * 46);
@@ -87,8 +87,8 @@ TEST(FaultInjector, FractionsZeroAndOneAreExact) {
   std::set<CorruptionKind> kinds;
   for (int n = 0; n < 200; ++n) {
     EXPECT_FALSE(injector.admit_call());
-    EXPECT_FALSE(injector.answer_call());
-    kinds.insert(injector.spoil_result().value().kind);
+    EXPECT_FALSE(injector.admit_response());
+    kinds.insert(injector.draw_corruption().value().kind);
   }
   EXPECT_EQ(kinds.size(), 4U);
   EXPECT_EQ(injector.state().injected.corrupt, 200);
@@ -99,7 +99,7 @@ TEST(FaultInjector, SlowsTasksByTheFactor) {
   FaultSettings slow;
   slow.slow = 2.5;
   injector.set(slow);
-  EXPECT_EQ(injector.hold_back(nanoseconds(1000)).count(), 1500);
+  EXPECT_EQ(injector.slowdown_delay(nanoseconds(1000)).count(), 1500);
   EXPECT_EQ(injector.state().injected.slow, 1);
 }
 

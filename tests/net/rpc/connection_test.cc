@@ -81,8 +81,8 @@ TEST(Connection, ReportsConnectionRefusedForHostName) {
 
 TEST(Connection, DistinguishesOtherFailuresFromRefusal) {
   RawListener silent;
-  NodeConnection no_answer(silent.address());
-  EXPECT_FALSE(failure_of(no_answer, "echo", kShortTimeout).refused);
+  NodeConnection no_response(silent.address());
+  EXPECT_FALSE(failure_of(no_response, "echo", kShortTimeout).refused);
   const FullListener full;
   NodeConnection no_connection(full.address(), {kShortTimeout});
   EXPECT_FALSE(failure_of(no_connection, "echo", kLongTimeout).refused);

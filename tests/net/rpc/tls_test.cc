@@ -191,11 +191,11 @@ TEST_F(Tls, StopsWithoutWaitingForAHandshake) {
 
 TEST_F(Tls, ServerRejectsPlaintextClient) {
   serve("coordinator");
-  const auto say_hello = [](wire::NodeServiceClient& client) {
+  const auto exchange_hello = [](wire::NodeServiceClient& client) {
     wire::HelloResponse response;
     client.hello(response, {});
   };
-  NodeConnection plain(address_of(*server_), {}, say_hello);
+  NodeConnection plain(address_of(*server_), {}, exchange_hello);
   const TlsFailure failure = failure_of(plain);
   EXPECT_EQ(failure.code, ErrorCode::kUnreachable);
   EXPECT_EQ(

@@ -67,7 +67,7 @@ wire::DataDescription describe_data(Call& call, const wire::DescribeDataRequest&
   description.names = names_in(table);
   try {
     description.__set_schema(
-        wire::to_wire(table::infer_schema(table, wire::wishes_from(request.columns))));
+        wire::to_wire(table::infer_schema(table, wire::schema_options_from(request.columns))));
   } catch (const Error& error) {
     description.obstacle = error.what();  // The caller can still choose another label by name.
   }
@@ -84,7 +84,7 @@ wire::Nothing delete_data(Call& call, const wire::DataRequest& request) {
 
 engine::TrainingOptions training_options_in(const wire::TrainDataRequest& request) {
   engine::TrainingOptions settings;
-  settings.columns = wire::wishes_from(request.columns);
+  settings.columns = wire::schema_options_from(request.columns);
   settings.class_weights.balanced = request.balanced;
   settings.metric = request.metric;
   settings.effort = request.preset == wire::Preset::FAST       ? engine::Effort::kFast
@@ -95,7 +95,7 @@ engine::TrainingOptions training_options_in(const wire::TrainDataRequest& reques
   if (request.search != 0) {
     if (const NumberRange& range = ml::find_hyperparameter("search")->range;
         !range.contains(request.search)) {
-      throw invalid_input("'search' must be " + range.in_words());
+      throw invalid_input("'search' must be " + range.description());
     }
     settings.rule.search = static_cast<std::uint32_t>(request.search);
     settings.given.emplace("search");
@@ -256,7 +256,7 @@ Routes data_routes() {
           upload)
           .taking({kCsv})
           .taking({kBytes})
-          .giving({kJson, "DataFile"}),
+          .returning({kJson, "DataFile"}),
       route("GET /api/v1/data", "listData", "List uploaded tables.", list_data),
       route("POST /api/v1/data/{data_id}:describe",
             "describeData",

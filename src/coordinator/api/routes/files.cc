@@ -70,9 +70,9 @@ Routes file_routes() {
                                           "Upload a new version of a file.",
                                           put_stored_file)
           .taking({kBytes})
-          .giving({kJson, "FileInfo"}),
+          .returning({kJson, "FileInfo"}),
       route("GET /api/v1/files/{name}", "getFiles", "Download a file version.", get_stored_file)
-          .giving({kBytes}),
+          .returning({kBytes}),
       route("DELETE /api/v1/files/{name}",
             "deleteFiles",
             "Delete all versions of a file.",

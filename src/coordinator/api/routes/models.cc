@@ -77,7 +77,7 @@ http::Response model_file(Call& call, const wire::ModelFileRequest& request) {
     bytes = format == Format::ONNX ? exchange::encode_onnx(model) : formats::encode_npz(model);
   }
   const std::string name =
-      version->model + '-' + std::to_string(version->version) + '.' + wire::word_of(format);
+      version->model + '-' + std::to_string(version->version) + '.' + wire::enum_name(format);
   return {.type = kBytes,
           .body = std::move(bytes),
           .headers = {{"Content-Disposition",
@@ -145,7 +145,7 @@ Routes model_routes() {
             "getModelFile",
             "Download a model version.",
             model_file)
-          .giving({kBytes}),
+          .returning({kBytes}),
       route("GET /api/v1/models/{reference}/statistics",
             "modelStatistics",
             "Get a model version's prediction throughput and latency.",

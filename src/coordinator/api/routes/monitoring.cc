@@ -133,7 +133,7 @@ Routes monitoring_routes() {
             "followEvents",
             "Stream changes as server-sent events, or over a WebSocket if requested (status 101).",
             follow_events)
-          .giving({kEventStream, "Event"})
+          .returning({kEventStream, "Event"})
           .failing(404)
           .failing(503),
       route("GET /api/v1/coordinator",
@@ -141,17 +141,17 @@ Routes monitoring_routes() {
             "Get the coordinator's status.",
             &Service::getCoordinator),
       route("GET /metrics", "getMetrics", "Get metrics in Prometheus format.", metrics)
-          .giving({"text/plain"}),
-      route("GET /livez", "getHealth.live", "Check liveness.", liveness).giving({"text/plain"}),
+          .returning({"text/plain"}),
+      route("GET /livez", "getHealth.live", "Check liveness.", liveness).returning({"text/plain"}),
       route("GET /readyz",
             "getHealth.ready",
             "Check readiness to accept jobs. A 503 response lists the result of each check.",
             readiness)
           .failing(503)
-          .giving({"text/plain"}),
+          .returning({"text/plain"}),
       route("GET /healthz", "getHealth", "Check readiness (alias of /readyz).", readiness)
           .failing(503)
-          .giving({"text/plain"}),
+          .returning({"text/plain"}),
   };
 }
 

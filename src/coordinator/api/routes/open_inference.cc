@@ -62,8 +62,8 @@ struct OutputTensor {
 };
 
 std::vector<OutputTensor> outputs_of(const PredictionLayout& layout) {
-  if (layout.amounts > 0) {
-    return {{"amounts", "FP64", layout.amounts}};
+  if (layout.target_count > 0) {
+    return {{"amounts", "FP64", layout.target_count}};
   }
   return {
       {"label", "BYTES"},
@@ -134,7 +134,7 @@ void visit_elements(const OutputTensor& output,
       number(one->probability);
     } else {
       std::for_each(one->probabilities.begin(), one->probabilities.end(), number);
-      std::for_each(one->amounts.begin(), one->amounts.end(), number);
+      std::for_each(one->values.begin(), one->values.end(), number);
     }
   }
 }
@@ -166,7 +166,7 @@ std::string binary_data(const OutputTensor& output,
   };
   const auto add_label = [&](std::size_t label) { add_text(model.served->labels.at(label)); };
   const auto add_number = [&](double number) {
-    if (predictions.layout.amounts > 0) {
+    if (predictions.layout.target_count > 0) {
       add(number);
     } else {
       add(static_cast<float>(number));
@@ -348,8 +348,8 @@ wire::InferenceStatistics all_statistics(Call& call, const wire::Nothing& /*requ
 Route as_inference(Route route) {
   return std::move(route)
       .taking({kJson, "InferenceRequest"})
-      .giving({kJson, "InferenceResponse"})
-      .giving({kBytes})
+      .returning({kJson, "InferenceResponse"})
+      .returning({kBytes})
       .failing(503)
       .reading();
 }

@@ -262,8 +262,8 @@ Routes prediction_routes() {
           predict_rows)
           .taking({kJson, "PredictionRequest"})
           .taking({kCsv})
-          .giving({kJson, "Predictions"})
-          .giving({kCsv})
+          .returning({kJson, "Predictions"})
+          .returning({kCsv})
           .failing(404)
           .failing(503)
           .reading(),
@@ -271,7 +271,7 @@ Routes prediction_routes() {
             "jobPredictions",
             "Get a prediction job's output so far, in input order.",
             job_output)
-          .giving({kJson, "Predictions"}),
+          .returning({kJson, "Predictions"}),
   };
 }
 

@@ -145,7 +145,7 @@ Routes user_routes() {
             "getKeys",
             "Get the public key for verifying tokens (ES256, audience gradmill).",
             web_keys)
-          .giving({kJson, "WebKeys"}),
+          .returning({kJson, "WebKeys"}),
       route("GET /api/v1/audit", "listAudit", "List audit log entries.", list_audit),
   };
 }

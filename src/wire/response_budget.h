@@ -19,7 +19,7 @@ inline constexpr std::uint32_t kListBytesMax = 7 << 20;
 inline constexpr std::size_t kListElementsMax = 60'000;
 
 /// Tracks the remaining serialised size of one response.
-class AnswerRoom {
+class ResponseBudget {
  public:
   /// Reserves space for a generated struct. Returns false if it does not fit.
   template <class Part>
@@ -47,13 +47,13 @@ class AnswerRoom {
 /// Converts and appends `items`, starting at `first`, while they fit. Returns whether all did.
 template <class Part, class Item, class Convert>
 [[nodiscard]] bool fill(std::vector<Part>& to,
-                        AnswerRoom& room,
+                        ResponseBudget& budget,
                         const std::vector<Item>& items,
                         std::size_t first,
                         const Convert& convert) {
   for (std::size_t n = first; n < items.size(); ++n) {
     Part part = convert(items[n]);
-    if (to.size() == kListElementsMax || !room.take(part)) {
+    if (to.size() == kListElementsMax || !budget.take(part)) {
       return false;
     }
     to.push_back(std::move(part));
@@ -64,17 +64,17 @@ template <class Part, class Item, class Convert>
 /// Like fill() above, for items that need no conversion.
 template <class Part>
 [[nodiscard]] bool fill(std::vector<Part>& to,
-                        AnswerRoom& room,
+                        ResponseBudget& budget,
                         const std::vector<Part>& items,
                         std::size_t first) {
-  return fill(to, room, items, first, [](const Part& part) { return part; });
+  return fill(to, budget, items, first, [](const Part& part) { return part; });
 }
 
 /// Removes the trailing parts that do not fit, and returns their number.
 template <class Part>
-std::int64_t shorten(std::vector<Part>& parts, AnswerRoom& room) {
+std::int64_t shorten(std::vector<Part>& parts, ResponseBudget& budget) {
   std::size_t kept = 0;
-  while (kept < std::min(parts.size(), kListElementsMax) && room.take(parts[kept])) {
+  while (kept < std::min(parts.size(), kListElementsMax) && budget.take(parts[kept])) {
     ++kept;
   }
   const std::size_t rest = parts.size() - kept;

@@ -1,5 +1,5 @@
 // Responses of the maximum size fit into a message, and paging loses nothing.
-#include "wire/answer_room.h"
+#include "wire/response_budget.h"
 
 #include <cstdint>
 #include <iterator>
@@ -74,18 +74,18 @@ JobStatus status_with_nodes(std::size_t nodes) {
   return status;
 }
 
-TEST(AnswerRoom, CountsBytesAsTheyAreOnTheWire) {
+TEST(ResponseBudget, CountsBytesAsTheyAreOnTheWire) {
   const JobStatus part = status_with_nodes(3);
   const std::size_t bytes = size_of_message(part);
-  AnswerRoom room;
+  ResponseBudget budget;
   std::size_t taken = 0;
-  while (room.take(part)) {
+  while (budget.take(part)) {
     ++taken;
   }
   EXPECT_EQ(taken, kListBytesMax / bytes);
 }
 
-TEST(AnswerRoom, AListOfJobsGoesInParts) {
+TEST(ResponseBudget, AListOfJobsGoesInParts) {
   std::vector<JobSummary> jobs(10'000);
   for (std::size_t n = 0; n < jobs.size(); ++n) {
     jobs[n].job_id = std::to_string(n);
@@ -94,8 +94,8 @@ TEST(AnswerRoom, AListOfJobsGoesInParts) {
   }
   const auto part_from = [&](std::size_t skip) {
     ListJobsResponse part;
-    AnswerRoom room;
-    part.more = !fill(part.jobs, room, jobs, skip);
+    ResponseBudget budget;
+    part.more = !fill(part.jobs, budget, jobs, skip);
     return part;
   };
   const auto name = [](const JobSummary& job) { return job.job_id; };
@@ -105,7 +105,7 @@ TEST(AnswerRoom, AListOfJobsGoesInParts) {
       names_in(jobs, name));
 }
 
-TEST(AnswerRoom, AListOfVersionsGoesInParts) {
+TEST(ResponseBudget, AListOfVersionsGoesInParts) {
   std::vector<ModelSummary> models(20'000);
   for (std::size_t n = 0; n < models.size(); ++n) {
     models[n].model.assign(255, 'm');
@@ -115,8 +115,8 @@ TEST(AnswerRoom, AListOfVersionsGoesInParts) {
   }
   const auto part_from = [&](std::size_t skip) {
     ListModelsResponse part;
-    AnswerRoom room;
-    part.more = !fill(part.models, room, models, skip);
+    ResponseBudget budget;
+    part.more = !fill(part.models, budget, models, skip);
     return part;
   };
   const auto name = [](const ModelSummary& model) { return std::to_string(model.version); };
@@ -126,7 +126,7 @@ TEST(AnswerRoom, AListOfVersionsGoesInParts) {
       names_in(models, name));
 }
 
-TEST(AnswerRoom, AListOfNodesGoesInParts) {
+TEST(ResponseBudget, AListOfNodesGoesInParts) {
   std::vector<NodeStatus> nodes(kMembers);
   for (std::size_t n = 0; n < nodes.size(); ++n) {
     nodes[n].node = long_address(n + 1);
@@ -138,8 +138,8 @@ TEST(AnswerRoom, AListOfNodesGoesInParts) {
   }
   const auto part_from = [&](std::size_t skip) {
     ListNodesResponse part;
-    AnswerRoom room;
-    part.more = !fill(part.nodes, room, nodes, skip);
+    ResponseBudget budget;
+    part.more = !fill(part.nodes, budget, nodes, skip);
     return part;
   };
   const auto name = [](const NodeStatus& node) { return node.node; };
@@ -149,14 +149,14 @@ TEST(AnswerRoom, AListOfNodesGoesInParts) {
       names_in(nodes, name));
 }
 
-TEST(AnswerRoom, RemovedFilesThatHaveNoRoomAreCounted) {
+TEST(ResponseBudget, RemovedFilesThatDoNotFitAreCounted) {
   for (const std::size_t length : {10U, 200U}) {
     CollectGarbageResponse answer;
     answer.jobs.assign(3000, std::string(64, 'j'));
     answer.files.assign(200'000, std::string(length, 'f'));
-    AnswerRoom room;
-    EXPECT_EQ(shorten(answer.jobs, room), 0);
-    answer.more_files = shorten(answer.files, room);
+    ResponseBudget budget;
+    EXPECT_EQ(shorten(answer.jobs, budget), 0);
+    answer.more_files = shorten(answer.files, budget);
     EXPECT_LE(size_of_message(answer), kMessageBytes);
     EXPECT_LE(answer.files.size(), kElements);
     EXPECT_EQ(answer.jobs.size(), 3000U);
@@ -191,7 +191,7 @@ gradmill::JobSpecification largest_prediction() {
   return specification;
 }
 
-TEST(AnswerRoom, TheLargestSpecificationsFitWithAllThatIsKnownOfTheJob) {
+TEST(ResponseBudget, TheLargestSpecificationsFitWithAllThatIsKnownOfTheJob) {
   for (const gradmill::JobSpecification& specification :
        {largest_training(), largest_prediction()}) {
     EXPECT_NO_THROW(check_specification(specification));
@@ -207,7 +207,7 @@ TEST(AnswerRoom, TheLargestSpecificationsFitWithAllThatIsKnownOfTheJob) {
   EXPECT_THROW(check_specification(too_large), Error);
 }
 
-TEST(AnswerRoom, RowsThatOneCallTakesAreBoundedWithTheirPredictions) {
+TEST(ResponseBudget, RowsThatOneCallTakesAreBoundedWithTheirPredictions) {
   const std::string values(kCallBytesMax, '\0');
   const auto rows_of = [&](std::uint64_t rows, std::uint64_t features) {
     Rows to;

@@ -44,46 +44,46 @@ void expect_refused(const Ended& start, const std::string& culprit) {
   EXPECT_EQ(std::count(start.err.begin(), start.err.end(), '\n'), 1) << start.err;
 }
 
-Ended start_on(const std::string& folder) {
-  return run("coordinator", {"0", "random", "--state-dir", folder}, seconds(10), "/");
+Ended start_on(const std::string& directory) {
+  return run("coordinator", {"0", "random", "--state-dir", directory}, seconds(10), "/");
 }
 
-TEST(StateFolder, IsForOneCoordinatorAtATime) {
+TEST(CoordinatorState, IsForOneCoordinatorAtATime) {
   Cluster cluster;
-  expect_refused(start_on(cluster.state_folder()),
+  expect_refused(start_on(cluster.state_directory()),
                  "process " + std::to_string(cluster.coordinator().pid()));
   EXPECT_EQ(hash_of(cluster.train(short_job())).size(), 64U);
   cluster.restart_coordinator();
   EXPECT_EQ(cluster.ask({"job", "list"}).size(), 1U) << "its own lock is not in its way";
 }
 
-TEST(StateFolder, WithForeignFilesIsRefusedAndUnchanged) {
-  const Folder folder;
+TEST(CoordinatorState, WithForeignFilesIsRefusedAndUnchanged) {
+  const ScratchDirectory directory;
   const std::vector<std::string> files = {"models/letters.safetensors", "jobs/17-mine/a", "lock"};
   for (const std::string& file : files) {
-    fs::create_directories(fs::path(folder.path(file)).parent_path());
-    replace(folder.path(file), "precious " + file);
+    fs::create_directories(fs::path(directory.path(file)).parent_path());
+    replace(directory.path(file), "precious " + file);
   }
   const Ended start =
-      run("coordinator", {"0", "random", "--state-dir", "."}, seconds(10), folder.path());
+      run("coordinator", {"0", "random", "--state-dir", "."}, seconds(10), directory.path());
   expect_refused(start, "contains files that gradmill did not write");
   for (const std::string& file : files) {
-    EXPECT_EQ(read(folder.path(file)), "precious " + file);
+    EXPECT_EQ(read(directory.path(file)), "precious " + file);
   }
-  EXPECT_EQ(std::distance(fs::directory_iterator(folder.path()), {}), 3);
+  EXPECT_EQ(std::distance(fs::directory_iterator(directory.path()), {}), 3);
 }
 
 /// Initialises a state directory by starting and stopping a coordinator.
-void use(const std::string& folder) {
-  Process coordinator(command("coordinator", {"0", "random", "--state-dir", folder}), "/");
+void use(const std::string& directory) {
+  Process coordinator(command("coordinator", {"0", "random", "--state-dir", directory}), "/");
   ASSERT_NE(announced_port(coordinator), 0) << coordinator.err();
   coordinator.signal(SIGTERM);
   ASSERT_EQ(coordinator.wait(seconds(10)), 0);
 }
 
-TEST(StateFolder, OfANewerVersionIsRefusedAndUnchanged) {
-  const Folder folder;
-  const std::string state = folder.path("state");
+TEST(CoordinatorState, OfANewerVersionIsRefusedAndUnchanged) {
+  const ScratchDirectory directory;
+  const std::string state = directory.path("state");
   use(state);
   run_sql(state, "UPDATE gradmill SET schema_version = 99");
   const std::string database = read(state + "/gradmill.db");
@@ -91,14 +91,14 @@ TEST(StateFolder, OfANewerVersionIsRefusedAndUnchanged) {
   EXPECT_EQ(read(state + "/gradmill.db"), database);
 }
 
-TEST(StateFolder, IsRefusedIfReadOnly) {
+TEST(CoordinatorState, IsRefusedIfReadOnly) {
   const Unprivileged user;
   const auto start = [&](const std::string& state) {
     return user.run("coordinator", {"0", "random", "--state-dir", state});
   };
-  const Folder folder;
-  fs::permissions(folder.path(), fs::perms::all);
-  const std::string own = folder.path("own");
+  const ScratchDirectory directory;
+  fs::permissions(directory.path(), fs::perms::all);
+  const std::string own = directory.path("own");
   fs::create_directory(own);
   user.own(own);
   fs::permissions(own, fs::perms::owner_read | fs::perms::owner_exec);
@@ -114,27 +114,27 @@ class Damaged : public testing::Test {
   void SetUp() override {
     whole_ = hash_of(cluster_.train(with(short_job(), {"--id", "whole"})));
     ASSERT_EQ(whole_.size(), 64U) << whole_;
-    client_.emplace(command("client", with(cluster_.train_words(many_rounds()), {"--id", "half"})));
-    ASSERT_TRUE(client_->says("round 2/", seconds(60))) << client_->err();
+    client_.emplace(command("client", with(cluster_.train_args(many_rounds()), {"--id", "half"})));
+    ASSERT_TRUE(client_->wait_for_output("round 2/", seconds(60))) << client_->err();
     cluster_.coordinator().signal(SIGTERM);
     ASSERT_EQ(cluster_.coordinator().wait(seconds(10)), 0);
-    run_sql(cluster_.state_folder(), "PRAGMA wal_checkpoint(TRUNCATE)");
+    run_sql(cluster_.state_directory(), "PRAGMA wal_checkpoint(TRUNCATE)");
   }
 
   void expect_refused_as_corrupt() {
     const std::string before = read(database_);
-    expect_refused(start_on(cluster_.state_folder()), "restore a backup");
+    expect_refused(start_on(cluster_.state_directory()), "restore a backup");
     EXPECT_TRUE(read(database_) == before);
   }
 
   Cluster cluster_;
-  const std::string database_ = cluster_.state_folder() + "/gradmill.db";
+  const std::string database_ = cluster_.state_directory() + "/gradmill.db";
   std::optional<Process> client_;
   std::string whole_;  // The hash of the finished job.
 };
 
 TEST_F(Damaged, CheckpointFailsOnlyItsJob) {
-  run_sql(cluster_.state_folder(),
+  run_sql(cluster_.state_directory(),
           "UPDATE blobs SET data = zeroblob(bytes) WHERE digest IN "
           "(SELECT CAST(content AS TEXT) FROM blob_refs WHERE name = 'entry/half')");
   cluster_.restart_coordinator();
@@ -162,7 +162,7 @@ TEST_F(Damaged, MissingDatabaseIsRefused) {
   for (const char* const suffix : {"", "-wal", "-shm"}) {
     fs::remove(database_ + suffix);
   }
-  const Ended start = start_on(cluster_.state_folder());
+  const Ended start = start_on(cluster_.state_directory());
   EXPECT_EQ(start.code, 2);
   EXPECT_NE(start.err.find("a database that is missing"), std::string::npos) << start.err;
 }
@@ -177,7 +177,7 @@ std::string message_of(const nlohmann::json& jobs, const std::string& id) {
   return "no such job";
 }
 
-class FullStateFolder : public testing::Test {
+class FullStateDirectory : public testing::Test {
  protected:
   void SetUp() override {
     if (!small_.mounted()) {
@@ -189,59 +189,61 @@ class FullStateFolder : public testing::Test {
     options.load = {"1", "1"};
     cluster_.emplace(options);
     undisturbed_ = hash_of(Cluster().train(job_));
-    cluster_->use_state_folder(folder_.path("small/state"));
+    cluster_->use_state_directory(directory_.path("small/state"));
     cluster_->restart_coordinator();
   }
   void start_job(const std::string& id) {
-    client_.emplace(command("client", with(cluster_->train_words(job_), {"--id", id})));
-    ASSERT_TRUE(client_->says("round 2/", seconds(60))) << client_->err();
+    client_.emplace(command("client", with(cluster_->train_args(job_), {"--id", id})));
+    ASSERT_TRUE(client_->wait_for_output("round 2/", seconds(60))) << client_->err();
   }
 
   /// Each task is delayed, so that the job is still running when the test intervenes.
   const std::vector<std::string> job_ = {GRADMILL_LETTERS, "200", "1", "24", "0.0001"};
-  const Folder folder_;
-  const mounts::SmallFileSystem small_{folder_.path("small"), "8m"};
+  const ScratchDirectory directory_;
+  const mounts::SmallFileSystem small_{directory_.path("small"), "8m"};
   std::optional<Cluster> cluster_;
   std::optional<Process> client_;
   std::string undisturbed_;
 };
 
-TEST_F(FullStateFolder, JobWaitsWithANoticeUntilThereIsSpace) {
+TEST_F(FullStateDirectory, JobWaitsWithANoticeUntilThereIsSpace) {
   start_job("job");
   small_.fill();
-  EXPECT_TRUE(client_->says("is out of disk space (No space left on device)", seconds(20)))
+  EXPECT_TRUE(
+      client_->wait_for_output("is out of disk space (No space left on device)", seconds(20)))
       << client_->err();
-  EXPECT_EQ(client_->err().find(folder_.path()), std::string::npos) << "paths are for the log";
-  EXPECT_TRUE(cluster_->coordinator().says("store_failed", seconds(5)))
+  EXPECT_EQ(client_->err().find(directory_.path()), std::string::npos) << "paths are for the log";
+  EXPECT_TRUE(cluster_->coordinator().wait_for_output("store_failed", seconds(5)))
       << cluster_->coordinator().err();
   EXPECT_EQ(client_->wait(std::chrono::milliseconds(0)), -1) << client_->err();
   EXPECT_NE(message_of(cluster_->ask({"job", "list"}), "job").find("out of disk space"),
             std::string::npos);
-  small_.make_room();
+  small_.free_up_space();
   EXPECT_EQ(finish(*client_), undisturbed_) << client_->err();
-  EXPECT_TRUE(cluster_->coordinator().says("store_recovered", seconds(5)));
+  EXPECT_TRUE(cluster_->coordinator().wait_for_output("store_recovered", seconds(5)));
 }
 
-TEST_F(FullStateFolder, RefusesNewJobsAndLosesNothingInACrash) {
+TEST_F(FullStateDirectory, RefusesNewJobsAndLosesNothingInACrash) {
   start_job("job");
   small_.fill();
-  ASSERT_TRUE(client_->says("is out of disk space", seconds(20))) << client_->err();
+  ASSERT_TRUE(client_->wait_for_output("is out of disk space", seconds(20))) << client_->err();
   const Ended refused = cluster_->train(with(short_job(), {"--id", "new"}));
   EXPECT_EQ(refused.code, 1) << refused.err;
   EXPECT_NE(refused.err.find("is out of disk space"), std::string::npos) << refused.err;
   cluster_->kill_coordinator();
-  small_.make_room();
-  EXPECT_GE(run_sql(cluster_->state_folder(), "SELECT 1 FROM rounds"), last_round_shown(*client_));
+  small_.free_up_space();
+  EXPECT_GE(run_sql(cluster_->state_directory(), "SELECT 1 FROM rounds"),
+            last_round_shown(*client_));
   cluster_->restart_coordinator();
   EXPECT_EQ(finish(*client_), undisturbed_) << client_->err();
   EXPECT_EQ(cluster_->ask({"job", "list"}).size(), 1U);
 }
 
-TEST_F(FullStateFolder, CancellationsAndDeletionsCompleteOnceThereIsSpace) {
+TEST_F(FullStateDirectory, CancellationsAndDeletionsCompleteOnceThereIsSpace) {
   ASSERT_EQ(hash_of(cluster_->train(with(short_job(), {"--id", "old"}))).size(), 64U);
   start_job("job");
   small_.fill();
-  ASSERT_TRUE(client_->says("is out of disk space", seconds(20))) << client_->err();
+  ASSERT_TRUE(client_->wait_for_output("is out of disk space", seconds(20))) << client_->err();
   const std::string address = "--coordinator=127.0.0.1:" + std::to_string(cluster_->port());
   Process cancellation(command("client", {"job", "cancel", "job", address}));
   Process deletion(command("client", {"job", "delete", "old", address}));
@@ -250,7 +252,7 @@ TEST_F(FullStateFolder, CancellationsAndDeletionsCompleteOnceThereIsSpace) {
     return deletion.wait(seconds(0)) == 0 ||
            deletion.err().find("is out of disk space") != std::string::npos;
   })) << deletion.err();
-  small_.make_room();
+  small_.free_up_space();
   EXPECT_EQ(deletion.wait(seconds(20)), 0) << deletion.err();
   EXPECT_EQ(cancellation.wait(seconds(20)), 0) << cancellation.err();
   EXPECT_EQ(client_->wait(seconds(20)), 3) << client_->err();
@@ -258,22 +260,23 @@ TEST_F(FullStateFolder, CancellationsAndDeletionsCompleteOnceThereIsSpace) {
   EXPECT_EQ(cluster_->ask({"job", "list"}).size(), 1U);
 }
 
-TEST(StateFolder, ThatIsDeletedUnderARunningCoordinatorIsNoticed) {
+TEST(CoordinatorState, ThatIsDeletedUnderARunningCoordinatorIsNoticed) {
   Cluster cluster;
-  Process client(command("client", with(cluster.train_words(many_rounds()), {"--id", "job"})));
-  ASSERT_TRUE(client.says("round 2/", seconds(60))) << client.err();
+  Process client(command("client", with(cluster.train_args(many_rounds()), {"--id", "job"})));
+  ASSERT_TRUE(client.wait_for_output("round 2/", seconds(60))) << client.err();
   ASSERT_TRUE(eventually([&] {
     std::error_code moved;  // The coordinator renames its files meanwhile.
-    fs::remove_all(cluster.state_folder(), moved);
-    return !fs::exists(cluster.state_folder());
+    fs::remove_all(cluster.state_directory(), moved);
+    return !fs::exists(cluster.state_directory());
   }));
-  EXPECT_TRUE(client.says("was removed or replaced: restart the coordinator", seconds(20)))
+  EXPECT_TRUE(
+      client.wait_for_output("was removed or replaced: restart the coordinator", seconds(20)))
       << client.err();
-  EXPECT_TRUE(cluster.coordinator().says("store_failed", seconds(5)));
+  EXPECT_TRUE(cluster.coordinator().wait_for_output("store_failed", seconds(5)));
   EXPECT_NE(message_of(cluster.ask({"job", "list"}), "job").find("was removed"), std::string::npos);
   cluster.coordinator().signal(SIGTERM);
   EXPECT_EQ(cluster.coordinator().wait(seconds(10)), 0) << cluster.coordinator().err();
-  EXPECT_FALSE(fs::exists(cluster.state_folder()));
+  EXPECT_FALSE(fs::exists(cluster.state_directory()));
 }
 
 /// Limits the size of the files that a process writes, like `ulimit -S -f`.
@@ -286,10 +289,11 @@ void limit_files(const Process& process, rlim_t bytes) {
 
 TEST(FileSizeLimit, IsHandledLikeAFullDisk) {
   Cluster cluster;
-  Process job(command("client", cluster.train_words(many_rounds())));
-  ASSERT_TRUE(job.says("round 3/", seconds(60))) << job.err();
+  Process job(command("client", cluster.train_args(many_rounds())));
+  ASSERT_TRUE(job.wait_for_output("round 3/", seconds(60))) << job.err();
   limit_files(cluster.coordinator(), 4096);
-  EXPECT_TRUE(cluster.coordinator().says("store_failed: the state directory ", seconds(20)));
+  EXPECT_TRUE(
+      cluster.coordinator().wait_for_output("store_failed: the state directory ", seconds(20)));
   const Ended refused = cluster.train(short_job());
   EXPECT_EQ(refused.code, 1) << refused.err;
   EXPECT_NE(refused.err.find("the state directory is out of disk space (File too large): raise the "
