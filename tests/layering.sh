@@ -49,12 +49,13 @@ declare -A allowed=(
   [compute_node]="base/program ml net/faults net/rpc compute_node/adapter compute_node/command_line
                   compute_node/membership compute_node/worker"
   [client/request]="$models base/program engine"
-  [client/link]="net/rpc protocol wire"
+  [client/link]="model net/rpc protocol wire"
   [client/files]="protocol wire client/link"
   [client/report]="$models base/program engine model/exchange wire client/request"
   [client/commands]="$models base/program engine model/exchange net/rpc wire client/files client/link
                      client/report client/request"
   [client/adapter]="net/rpc protocol wire client/link"
+  [client/api]="$models engine/api gradmill wire client/adapter client/files client/link"
   [client]="base/program protocol client/adapter client/commands client/link client/report client/request"
 )
 
@@ -73,7 +74,7 @@ may_include() {
   find_layer "$2"
   [[ -n ${allowed[$from]+listed} ]] || return 1
   [[ $layer == "$from" || " ${allowed[$from]} " == *[[:space:]]"$layer"[[:space:]]* ||
-     ($layer == base && $from != @(gradmill|examples)) || $2 == gradmill/error.h ]]
+     ($layer == base && $from != @(gradmill|examples)) || $2 == gradmill/@(error|network_types).h ]]
 }
 
 # Succeeds if file $1 may include the third-party or generated header $2.
@@ -105,4 +106,10 @@ while IFS=: read -r path include; do
   fi
 done < <(grep -roE --include='*.h' --include='*.cc' '^#include [<"][^>"]+[>"]' src include examples |
   sed 's/:#include /:/')
+
+# The Python extension may include only the public API and its own headers.
+if grep -rP '^#include "(?!gradmill/)[^"]*/' python/src; then
+  echo "python/src may include only the headers in include/gradmill"
+  status=1
+fi
 exit $status

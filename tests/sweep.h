@@ -1,4 +1,4 @@
-// How much of a sweep over seeds, damages or moments of failure a test tries.
+// Subsampling of sweeps over seeds, corruptions or crash points.
 #pragma once
 
 #include <algorithm>
@@ -6,8 +6,8 @@
 
 namespace gradmill {
 
-/// Every such one. It is 1 unless GRADMILL_TEST_STRIDE says more, as it does in `scripts/test`
-/// without --all.
+/// Returns the step between tested cases: GRADMILL_TEST_STRIDE, or 1. `scripts/test` sets the
+/// variable unless it runs with --all.
 [[nodiscard]] inline unsigned sweep_stride() {
   const char* const text = std::getenv("GRADMILL_TEST_STRIDE");  // NOLINT(concurrency-mt-unsafe)
   return static_cast<unsigned>(text == nullptr ? 1 : std::max(1, std::atoi(text)));

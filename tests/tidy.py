@@ -89,7 +89,7 @@ def main():
     ccache = shutil.which("ccache")
     compiler = [ccache] if ccache else []
     compiler.append(str(pathlib.Path(__file__).resolve().parent / "tidy_compiler.sh"))
-    own = set(tracked(source_dir, "src/*.cc"))
+    own = set(tracked(source_dir, "src/*.cc") + tracked(source_dir, "python/src/*.cc"))
     database = json.loads(pathlib.Path(build_dir, "compile_commands.json").read_text())
     batches = []
     unread = set(own)

@@ -65,13 +65,22 @@ struct TrainingPlan {
 }
 
 /**
- * A job's data and either a training plan or a prediction plan. Random number generators are keyed
- * by the digest of this specification, not by the job ID.
+ * Specifies the fit of one network by the C++ or Python library. The job's single shard is the
+ * serialised data, and its weights are the finished fit. It registers no model.
+ */
+struct NetworkPlan {
+  1: common.BlobRef fit  // The serialised network, hyperparameters and optimiser state.
+}
+
+/**
+ * A job's data and exactly one plan. Random number generators are keyed by the digest of this
+ * specification, not by the job ID.
  */
 struct JobSpecification {
   1: list<common.BlobRef> shards,  // The job's input shards, in order.
   2: optional TrainingPlan training,
-  3: optional PredictionPlan prediction
+  3: optional PredictionPlan prediction,
+  4: optional NetworkPlan network
 }
 
 struct SubmitJobRequest {
@@ -94,6 +103,8 @@ struct SubmitJobRequest {
 /** Confirms that the job is stored durably, or lists blobs that must be uploaded first. */
 struct SubmitJobResponse {
   1: string job_id,               // Copied from the request.
+  3: bool uploading,              // True if another client is uploading some of the missing blobs.
+                                  // Resubmit shortly instead of uploading them too.
   2: list<common.Digest> missing  // Blobs to upload before resubmitting; the list may be partial.
                                   // If it is not empty, the job was not submitted.
 }
@@ -178,8 +189,8 @@ struct PredictionStatus {
 /** The current status of a job. */
 struct JobStatus {
   1: string job_id,
-  2: string kind,                                // The job type: training, ensemble, search or
-                                                 // prediction.
+  2: string kind,                                // The job type: training, ensemble, search,
+                                                 // network or prediction.
   3: i64 revision,                               // Increases whenever the status changes.
   4: JobState state,
   5: string asked,                               // The command in progress, if any: cancel, pause
@@ -327,7 +338,7 @@ struct ExplainJobResponse {
   3: SchedulingMode scheduling,
   4: i32 waiting,                  // Tasks created but not yet assigned to a node.
   5: list<NodeExplanation> nodes,  // In join order. Truncated to fit the response size limit.
-  6: string kind                   // The job type: training, ensemble, search or prediction.
+  6: string kind                   // One of training, ensemble, search, network or prediction.
 }
 
 /** Sets the scheduling mode. The call returns once the change is durable. */
@@ -441,7 +452,7 @@ struct JobStatisticsRequest {
 struct JobStatisticsResponse {
   1: string job_id,                  // Copied from the request.
   2: JobState state,
-  3: string kind,                    // The job type: training, ensemble, search or prediction.
+  3: string kind,                    // One of training, ensemble, search, network or prediction.
   4: optional QueryStatistics tasks  // Covers the current run of the coordinator, or the run in
                                      // which the job ended. Unset if not retained.
 }
@@ -674,7 +685,7 @@ enum NodeSource { UNKNOWN = 0, LISTED = 1, JOINED = 2, ADDED = 3 }
 /** A task that is currently assigned to a node. */
 struct NodeTask {
   1: string job_id,
-  2: string kind,    // The job type: training, ensemble, search or prediction.
+  2: string kind,    // The job type: training, ensemble, search, network or prediction.
   3: i32 round,      // Round number, starting at 1.
   4: i32 shard,      // Shard number starting at 1, or the batch number for a prediction job.
   5: bool begun,     // True once the node has confirmed that the task started.

@@ -25,7 +25,8 @@ enum Operation {
   UNKNOWN = 0,
   TRAIN_SHARD = 1,  // One shard's weight update for a round.
   FIT = 2,          // An ensemble member or a search trial. Can yield and resume.
-  PREDICT = 3       // Predictions for a batch of rows.
+  PREDICT = 3,      // Predictions for a batch of rows.
+  FIT_NETWORK = 4   // The fit of a NetworkPlan, which `weights` refers to. Can yield and resume.
 }
 
 enum TaskState {

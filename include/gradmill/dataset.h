@@ -42,6 +42,9 @@ class Dataset {
   /// Appends a column of UTF-8 text. Values are interpreted like the fields of a CSV file, so they
   /// may be categories, dates, numbers or missing ("", "NA").
   void add_column(const std::string& name, std::span<const std::string_view> values);
+  /// Appends a column of class labels in UTF-8. They are kept verbatim, so "NA", "01" and "1" are
+  /// three classes.
+  void add_labels(const std::string& name, std::span<const std::string_view> labels);
   /// Appends the columns of a matrix, without names.
   void add_columns(const MatrixView& matrix);
 

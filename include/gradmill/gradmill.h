@@ -4,4 +4,5 @@
 #include "gradmill/dataset.h"
 #include "gradmill/error.h"
 #include "gradmill/model.h"
+#include "gradmill/network.h"
 #include "gradmill/train.h"

@@ -53,6 +53,8 @@ class Model {
   [[nodiscard]] const std::vector<std::string>& labels() const;
   /// Returns the names of the training table's columns in order, without the targets.
   [[nodiscard]] std::vector<std::string> input_names() const;
+  /// Returns whether the training table had column names. If not, names are one-based positions.
+  [[nodiscard]] bool has_column_names() const;
   /// Returns the names of the predicted columns.
   [[nodiscard]] const std::vector<std::string>& target_names() const;
   /// Returns the validation metrics from training by name, such as "accuracy" or "rmse".

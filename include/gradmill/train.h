@@ -34,6 +34,7 @@ struct TrainOptions {
   std::vector<std::string> categorical{};         ///< Columns to treat as categories.
   std::vector<std::string> numeric{};             ///< Columns to treat as numbers.
   std::string weight{};                           ///< The column of sample weights.
+  std::vector<double> sample_weights{};           ///< One per row, instead of a `weight` column.
   bool balanced = false;                          ///< Gives every class the same total weight.
   std::map<std::string, double> class_weights{};  ///< Positive, by label. Excludes `balanced`.
 

@@ -1,5 +1,5 @@
 gradmill_sources(gradmill_client
-  SOURCES commands/cluster_model.cc commands/commands.cc commands/completion.cc commands/describe_command.cc commands/fault_commands.cc
+  SOURCES commands/commands.cc commands/completion.cc commands/describe_command.cc commands/fault_commands.cc
           commands/garbage_command.cc commands/job_commands.cc commands/job_control.cc commands/job_following.cc
           commands/job_logs.cc commands/job_profile.cc commands/job_reference.cc commands/job_scheduling.cc
           commands/model_commands.cc commands/model_source.cc commands/node_commands.cc commands/predict_command.cc
@@ -17,7 +17,8 @@ gradmill_sources(gradmill_client
           request/train_request.cc request/training_options.cc request/training_reader.cc request/command.cc
           commands/file_commands.cc commands/staging.cc files/catalog.cc files/chunk_plan.cc files/download.cc
           files/local_file.cc files/upload.cc report/file_tables.cc report/transfer_bar.cc report/ensemble_profile.cc
-          commands/backup_commands.cc commands/local_job.cc link/failover_channel.cc adapter/thrift_channel.cc composition.cc)
+          commands/backup_commands.cc commands/local_job.cc link/failover_channel.cc adapter/thrift_channel.cc composition.cc
+          link/cluster_model.cc api/client.cc api/client_training.cc api/remote_job.cc api/session.cc)
 gradmill_program(client LINK gradmill_client)
 # `gradmill` is the user-facing name of the client.
 add_custom_command(TARGET client POST_BUILD VERBATIM

@@ -237,6 +237,11 @@ class TrainingJobBuilder {
       const table::EncoderOptions encoding =
           encoder_options(data_.training, job_.schema, rows_, options_);
       signature_.encoder = table::Encoder::fitted(data_.training, job_.schema, rows_, encoding);
+      if (options_.has_appended_weights) {
+        table::Header header = signature_.encoder.header();
+        header.names.pop_back();
+        signature_.encoder = table::Encoder(std::move(header), signature_.encoder.columns());
+      }
       damped_ = encoding.downweighted.size();
     }
     const DataShape shape = {

@@ -64,6 +64,9 @@ struct TrainingOptions {
   /// Number of trailing columns used as regression targets, or 0 to take the label from the schema
   /// options.
   std::uint32_t target_count = 0;
+  /// Whether the table's last column holds sample weights that the user supplied separately. The
+  /// model then does not list that column among its inputs.
+  bool has_appended_weights = false;
   ClassWeights class_weights;
   std::string metric;     ///< Metric for model selection; empty selects the default.
   std::string init_from;  ///< Model file for a warm start; empty for random initial weights.

@@ -2,7 +2,7 @@
 # planted defects.
 add_library(gradmill_kinds OBJECT
   kinds/batches.cc kinds/ensemble_kind.cc kinds/kinds.cc kinds/prediction_kind.cc kinds/round_pipeline.cc
-  kinds/rounds_kind.cc kinds/training_state.cc kinds/training_task.cc)
+  kinds/network_kind.cc kinds/rounds_kind.cc kinds/training_state.cc kinds/training_task.cc)
 target_link_libraries(gradmill_kinds PRIVATE gradmill_base gradmill_warnings)
 gradmill_compile_together(gradmill_kinds)
 

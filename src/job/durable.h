@@ -37,7 +37,7 @@ struct RoundReport {
   std::vector<std::uint32_t> missing;  ///< The shards that missed the deadline, ascending.
 };
 
-/// The figures that users see of a job. A kind leaves those that do not apply at their defaults.
+/// A job's user-visible progress. Fields that do not apply to its kind keep their defaults.
 struct Summary {
   std::string kind;         ///< Such as training, ensemble, search or prediction.
   std::uint32_t round = 0;  ///< The last finished round.
@@ -55,7 +55,7 @@ struct Summary {
 /// The most blobs that one entry may have.
 inline constexpr std::size_t kEntryBlobsMax = 16;
 
-/// A piece of the state from which a job resumes. Only its kind interprets it.
+/// A part of the state from which a job resumes. Only its kind interprets it.
 struct Entry {
   std::string document{};  ///< JSON text.
   /// All have bytes. A digest may be zero; the store computes it if it writes the blob.

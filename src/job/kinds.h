@@ -1,4 +1,5 @@
-// Creates the built-in kinds of job: training in rounds, ensembles and batch prediction.
+// Creates the built-in kinds of job: training in rounds, ensembles, single networks and batch
+// prediction.
 #pragma once
 
 #include <cstdint>
@@ -30,8 +31,8 @@ using RoundValidator = std::function<ValidationResult(
 /// Returns a validator that evaluates on `rows`, which nothing else may use meanwhile.
 [[nodiscard]] RoundValidator make_validator(std::shared_ptr<evaluation::ValidationRows> rows);
 
-/// Returns the commit that creates a job. `weights` are the initial weights of a training job, with
-/// digest and bytes; other kinds ignore them.
+/// Returns the commit that creates a job. `weights` are the initial weights of a training job or
+/// the fit of a network job, with digest and bytes. Prediction jobs ignore them.
 [[nodiscard]] Commit initial_commit(const Definition& definition, const Blob& weights);
 
 /// Whether a training job hashes its weights after each round. Only nodes and stores need digests.

@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "job/task_output.h"
+#include "ml/network/task.h"
 #include "ml/resumable_fit.h"
 #include "model/formats/shard_blob.h"
 #include "model/model.h"
@@ -45,6 +46,18 @@ RunResult to_run_result(ml::FitResult fit) {
   return run;
 }
 
+RunResult run_network_fit(const TaskInput& input,
+                          const SharedBytes& data,
+                          const ml::FitControl& control) {
+  const Blob start = input.checkpoint.value_or(input.weights);
+  ml::NetworkTaskResult fit = ml::run_network_task(*data, *start.bytes, control);
+  if (control.stop.stop_requested()) {
+    return {.state = TaskState::kCancelled};
+  }
+  return {fit.finished ? TaskState::kDone : TaskState::kYielded,
+          {.output = unhashed_blob(std::move(fit.fit)), .progress = std::move(fit.progress)}};
+}
+
 RunResult run_prediction(const model::Model& model,
                          const RawRows& rows,
                          const std::stop_token& stop) {
@@ -84,6 +97,10 @@ RunResult TaskRunner::run(TaskKey key,
     }
     return run_prediction(*resources.model(), *input.batch, control.stop);
   }
+  const ml::FitControl fit_control = {threads_, control.stop, control.yield, control.on_progress};
+  if (input.operation == Operation::kFitNetwork) {
+    return run_network_fit(input, resources.shard_bytes(), fit_control);
+  }
   if (input.rule == nullptr) {
     throw invalid_input("the training task has no hyperparameters");
   }
@@ -100,7 +117,7 @@ RunResult TaskRunner::run(TaskKey key,
                                    weights,
                                    key.shard,
                                    input.checkpoint ? *input.checkpoint->bytes : std::string_view(),
-                                   {threads_, control.stop, control.yield, control.on_progress}));
+                                   fit_control));
 }
 
 }  // namespace gradmill::job

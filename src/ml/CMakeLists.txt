@@ -54,4 +54,6 @@ gradmill_sources(gradmill_ml
           gradient_reference.cc hyperparameters.cc initial_parameters.cc kernel/kernels.cc ensemble.cc member.cc nonzeros.cc optimizer.cc parallel.cc predictor.cc
           fit_checkpoint.cc fold_metrics.cc resumable_fit.cc row_order.cc sample_blocks.cc sample_rows.cc samples.cc schedule.cc search.cc
           team.cc topology.cc train_shard.cc trainer.cc
+          network/array_source.cc network/checks.cc network/codec.cc network/fit.cc network/packed_network.cc
+          network/solver.cc network/task.cc network/validation_score.cc
           $<TARGET_OBJECTS:gradmill_eigen>)

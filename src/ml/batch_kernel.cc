@@ -56,10 +56,18 @@ BatchKernel<T>::BatchKernel(const Topology& topology,
                             double label_smoothing,
                             int threads,
                             const Kernels& set)
+    : BatchKernel(topology, kernel_activation(activation), threads, set) {
+  targets_ = smoothed_targets<T>(label_smoothing, topology.classes());
+}
+
+template <class T>
+BatchKernel<T>::BatchKernel(const Topology& topology,
+                            KernelActivation function,
+                            int threads,
+                            const Kernels& set)
     : table_(set.table<T>()),
       topology_(topology),
-      function_(kernel_activation(activation)),
-      targets_(smoothed_targets<T>(label_smoothing, topology.classes())),
+      function_(function),
       threads_(std::max(1, threads)) {
   for (const LayerView& view : layer_views(topology)) {
     const std::size_t vectors = rounded_up(view.out, kLanes<T>) / kLanes<T>;
@@ -109,7 +117,8 @@ void BatchKernel<T>::plan_work(std::size_t n) {
     }
   }
   work.push_back({{layer.bias, units, false}});
-  for (const Work& part : work) {
+  for (Work& part : work) {
+    part.chunk.index = chunk_count_++;
     max_chunk_size_ = std::max(max_chunk_size_, part.chunk.size);
   }
 }
@@ -155,8 +164,7 @@ void BatchKernel<T>::export_parameters(const T* block, std::span<T> flat) const 
 
 template <class T>
 int BatchKernel<T>::threads_for(std::size_t rows) const {
-  const double flop = static_cast<double>(rows) * pass_flop(topology_);
-  return rows < kThreadedRows || flop < kThreadedFlop ? 1 : threads_;
+  return threads_ > 1 && is_threaded(topology_, rows) ? threads_ : 1;
 }
 
 /// Calls f(first, count) for slices of the rows in parallel. Every slice reads all of the layer's
@@ -215,11 +223,57 @@ double BatchKernel<T>::batch(const SampleRows<T>& samples,
                              T* negative_gradient,
                              const Step& step,
                              const Dropout& dropout) {
-  GRADMILL_CHECK(samples.features() == topology_.features() && !rows.empty());
+  GRADMILL_CHECK(samples.features() == topology_.features());
+  sums_by_parts_ = negative_gradient == nullptr && samples.has_bins();
+  const auto forward_and_loss = [&](std::span<const std::uint32_t> part, const Dropout& mask) {
+    gather(samples, part);
+    training_forward(parameters, part.size(), mask);
+    return built_in_loss(part.size());
+  };
+  return backpropagate(forward_and_loss, rows, parameters, negative_gradient, step, dropout);
+}
+
+template <class T>
+double BatchKernel<T>::batch(BatchSource<T>& source,
+                             std::span<const std::uint32_t> rows,
+                             const T* parameters,
+                             T* negative_gradient,
+                             const Step& step,
+                             const Dropout& dropout) {
+  sums_by_parts_ = false;
+  const auto forward_and_loss = [&](std::span<const std::uint32_t> part, const Dropout& mask) {
+    source.gather(part, panels(features_, topology_.features()));
+    training_forward(parameters, part.size(), mask);
+    return source.loss(part, outputs(layers_.size() - 1));
+  };
+  return backpropagate(forward_and_loss, rows, parameters, negative_gradient, step, dropout);
+}
+
+template <class T>
+UnitPanels<T> BatchKernel<T>::logits(BatchSource<T>& source,
+                                     std::span<const std::uint32_t> rows,
+                                     const T* parameters) {
+  GRADMILL_CHECK(!rows.empty() && rows.size() <= kMaxRowsPerPass);
+  reserve(rows.size());
+  sums_by_parts_ = false;
+  skips_zeros_ = true;
+  source.gather(rows, panels(features_, topology_.features()));
+  training_forward(parameters, rows.size(), {});
+  return outputs(layers_.size() - 1);
+}
+
+template <class T>
+template <class Forward>
+double BatchKernel<T>::backpropagate(const Forward& forward_and_loss,
+                                     std::span<const std::uint32_t> rows,
+                                     const T* parameters,
+                                     T* negative_gradient,
+                                     const Step& step,
+                                     const Dropout& dropout) {
+  GRADMILL_CHECK(!rows.empty());
   GRADMILL_CHECK(negative_gradient != nullptr || rows.size() <= kMaxRowsPerPass);
   reserve_backward_buffers();
   skips_zeros_ = negative_gradient == nullptr;
-  sums_by_parts_ = skips_zeros_ && samples.has_bins();
   double loss = 0;
   for (std::size_t first = 0; first < rows.size() && !this->is_stopped();
        first += kMaxRowsPerPass) {
@@ -230,8 +284,7 @@ double BatchKernel<T>::batch(const SampleRows<T>& samples,
     if (needs_pre_dropout_outputs(dropout)) {
       reserve_pre_dropout_outputs();
     }
-    gather(samples, rows.subspan(first, count));
-    loss += forward_and_loss(parameters, count, dropout_here);
+    loss += forward_and_loss(rows.subspan(first, count), dropout_here);
     for (std::size_t n = layers_.size(); n-- > 0;) {
       if (n > 0) {
         // Copy the weights now: the optimiser updates them before backward() needs the old values.
@@ -329,9 +382,9 @@ const T* BatchKernel<T>::prefix_sums(const T* parameters) {
 }
 
 template <class T>
-double BatchKernel<T>::forward_and_loss(const T* parameters,
-                                        std::size_t rows,
-                                        const Dropout& dropout) {
+void BatchKernel<T>::training_forward(const T* parameters,
+                                      std::size_t rows,
+                                      const Dropout& dropout) {
   for (std::size_t n = 0; n < layers_.size(); ++n) {
     const Layer& layer = layers_[n];
     const T* const weights =
@@ -352,6 +405,10 @@ double BatchKernel<T>::forward_and_loss(const T* parameters,
       }
     });
   }
+}
+
+template <class T>
+double BatchKernel<T>::built_in_loss(std::size_t rows) {
   const FlushSubnormals flush;
   if (!regression_targets_.empty()) {
     return squared_error<T>(

@@ -17,6 +17,21 @@
 
 namespace gradmill::ml {
 
+/// Supplies a BatchKernel with features and a loss function. Row k of each matrix belongs to the
+/// sample with index rows[k]. Implementations must leave the padding columns zero.
+template <class T>
+class BatchSource {
+ public:
+  BatchSource() = default;
+  BatchSource(const BatchSource&) = delete;
+  BatchSource& operator=(const BatchSource&) = delete;
+  virtual ~BatchSource() = default;
+
+  virtual void gather(std::span<const std::uint32_t> rows, const UnitPanels<T>& features) = 0;
+  /// Returns the summed loss and overwrites `logits` with its negative gradient.
+  virtual double loss(std::span<const std::uint32_t> rows, const UnitPanels<T>& logits) = 0;
+};
+
 /// The hand-written GradientKernel, vectorised across the units of a layer.
 ///
 /// Each gradient element is accumulated sequentially in row order, so results are bit-identical for
@@ -39,6 +54,11 @@ class BatchKernel final : public GradientKernel<T> {
               double label_smoothing,
               int threads,
               const Kernels& set = kernels());
+  /// Creates a kernel without label smoothing. `function` may also be the identity.
+  BatchKernel(const Topology& topology,
+              KernelActivation function,
+              int threads,
+              const Kernels& set = kernels());
 
   [[nodiscard]] std::size_t size() const override { return size_; }
   void import_parameters(std::span<const T> flat, T* block) const override;
@@ -51,10 +71,27 @@ class BatchKernel final : public GradientKernel<T> {
                              const Step& step,
                              const Dropout& dropout = {}) override;
 
+  /// Like the other overload, with the features and the loss function of `source`.
+  [[nodiscard]] double batch(BatchSource<T>& source,
+                             std::span<const std::uint32_t> rows,
+                             const T* parameters,
+                             T* negative_gradient,
+                             const Step& step,
+                             const Dropout& dropout = {});
+  /// Runs the forward pass for up to kMaxRowsPerPass rows. The result is valid until the next call.
+  [[nodiscard]] UnitPanels<T> logits(BatchSource<T>& source,
+                                     std::span<const std::uint32_t> rows,
+                                     const T* parameters);
+  [[nodiscard]] std::size_t chunk_count() const { return chunk_count_; }
+
   /// A batch is multi-threaded only if it has at least this many rows and floating-point
   /// operations. For smaller batches, moving data between cores costs more than it saves.
   static constexpr std::size_t kThreadedRows = 64;
   static constexpr double kThreadedFlop = 1.5e8;
+  [[nodiscard]] static bool is_threaded(const Topology& topology, std::size_t rows) {
+    return rows >= kThreadedRows &&
+           static_cast<double>(rows) * pass_flop(topology) >= kThreadedFlop;
+  }
 
   void classify(const SampleRows<T>& samples,
                 const T* parameters,
@@ -73,6 +110,7 @@ class BatchKernel final : public GradientKernel<T> {
  private:
   /// The location of one layer's weights and biases in the parameter buffer. The weights come
   /// first, grouped into panels of adjacent output units: [panel][inputs][panel width].
+  /// network/packed_network.cc relies on this layout.
   struct Layer {
     std::size_t in;
     std::size_t out;
@@ -102,7 +140,15 @@ class BatchKernel final : public GradientKernel<T> {
   [[nodiscard]] const T* prefix_sums(const T* parameters);
   void weight_gradient(
       std::size_t n, const Work& work, T* target, std::size_t rows, bool accumulate);
-  double forward_and_loss(const T* parameters, std::size_t rows, const Dropout& dropout);
+  void training_forward(const T* parameters, std::size_t rows, const Dropout& dropout);
+  double built_in_loss(std::size_t rows);
+  template <class Forward>
+  double backpropagate(const Forward& forward_and_loss,
+                       std::span<const std::uint32_t> rows,
+                       const T* parameters,
+                       T* negative_gradient,
+                       const Step& step,
+                       const Dropout& dropout);
   void gradient(
       std::size_t n, T* negative_gradient, std::size_t rows, bool accumulate, const Step* step);
   void backward(std::size_t n, std::size_t rows, const Dropout& dropout);
@@ -144,6 +190,7 @@ class BatchKernel final : public GradientKernel<T> {
   AlignedArray<T> prefix_sums_;                       // prefix sums of the weights of layer 0
   std::vector<Nonzeros> nonzero_inputs_;              // per layer
   Nonzeros nonzero_deltas_;
+  std::size_t chunk_count_ = 0;
   std::size_t max_chunk_size_ = 0;
   AlignedArray<T> chunks_;   // one gradient chunk per thread
   AlignedArray<T> scratch_;  // one panel, or transposed logits for softmax

@@ -3,69 +3,17 @@
 #include <cstring>
 
 #include "base/checksum.h"
-#include "base/error.h"
-#include "ml/parameter_bytes.h"
+#include "ml/byte_archive.h"
 #include "ml/resumable_fit.h"
 
 namespace gradmill::ml {
 namespace {
-
-constexpr std::string_view kCheckpointMagic = "GMFIT001";
 
 /// A checkpoint has up to four vectors: the parameters, two moments and the best parameters.
 std::uint64_t checkpoint_size_bound(std::uint64_t vector_bytes) {
   constexpr std::uint64_t kScalarBytesMax = 256;
   return kScalarBytesMax + 4 * vector_bytes + kCurvePointsMax * sizeof(EpochMetrics);
 }
-
-void require_valid_checkpoint(bool condition) {
-  if (!condition) {
-    throw invalid_input("the checkpoint is corrupt");
-  }
-}
-
-struct CheckpointWriter {
-  std::string bytes;
-
-  template <class T>
-  void field(const T& value) {
-    bytes.append(reinterpret_cast<const char*>(&value), sizeof value);
-  }
-  template <class T>
-  void field(const std::vector<T>& values) {
-    field(std::uint64_t{values.size()});
-    bytes +=
-        std::string_view(reinterpret_cast<const char*>(values.data()), values.size() * sizeof(T));
-  }
-  void length(const std::vector<EpochMetrics>& curve) { field(std::uint64_t{curve.size()}); }
-};
-
-struct CheckpointReader {
-  std::string_view rest;
-
-  std::string_view take(std::uint64_t count, std::size_t size) {
-    require_valid_checkpoint(count <= rest.size() / size);
-    const std::string_view taken = rest.substr(0, count * size);
-    rest.remove_prefix(taken.size());
-    return taken;
-  }
-  template <class T>
-  void field(T& value) {
-    std::memcpy(&value, take(1, sizeof value).data(), sizeof value);
-  }
-  template <class T>
-  void field(std::vector<T>& values) {
-    std::uint64_t count = 0;
-    field(count);
-    values = parameters_from<T>(take(count, sizeof(T)));
-  }
-  void length(std::vector<EpochMetrics>& curve) {
-    std::uint64_t count = 0;
-    field(count);
-    require_valid_checkpoint(count <= kCurvePointsMax);
-    curve.resize(count);
-  }
-};
 
 /// Defines the order of the fields for both reading and writing.
 template <class Archive, class Checkpoint>
@@ -77,7 +25,7 @@ void serialize_checkpoint(Archive& archive, Checkpoint& checkpoint) {
   fields(state.best_epoch, state.best_score, state.best_loss, checkpoint.best_parameters);
   fields(trainer.parameters, trainer.first, trainer.second);
   fields(trainer.beta1_power, trainer.beta2_power);
-  archive.length(checkpoint.curve);
+  archive.length(checkpoint.curve, kCurvePointsMax);
   for (auto& point : checkpoint.curve) {
     fields(point.epoch, point.training_loss, point.validation_error);
   }
@@ -101,7 +49,7 @@ bool is_intact_checkpoint(std::string_view checkpoint) {
 
 template <class T>
 std::string encode_checkpoint(const FitCheckpoint<T>& checkpoint) {
-  CheckpointWriter writer = {std::string(kCheckpointMagic)};
+  ArchiveWriter writer = {std::string(kCheckpointMagic)};
   writer.bytes.reserve(checkpoint_size_bound(checkpoint.trainer.parameters.size() * sizeof(T)));
   serialize_checkpoint(writer, checkpoint);
   writer.field(checksum(writer.bytes));
@@ -110,11 +58,12 @@ std::string encode_checkpoint(const FitCheckpoint<T>& checkpoint) {
 
 template <class T>
 FitCheckpoint<T> decode_checkpoint(std::string_view bytes) {
-  require_valid_checkpoint(is_intact_checkpoint(bytes));
-  CheckpointReader reader = {bytes.substr(kCheckpointMagic.size())};
+  ArchiveReader reader = {bytes};
+  reader.require(is_intact_checkpoint(bytes));
+  reader.take(1, kCheckpointMagic.size());
   FitCheckpoint<T> checkpoint;
   serialize_checkpoint(reader, checkpoint);
-  require_valid_checkpoint(reader.rest.size() == sizeof(std::uint64_t));  // The checksum.
+  reader.require(reader.rest.size() == sizeof(std::uint64_t));  // The checksum.
   return checkpoint;
 }
 

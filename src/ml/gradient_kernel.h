@@ -45,6 +45,7 @@ class GradientKernel {
     /// callback that receives it.
     const T* negative_gradient = nullptr;
     std::size_t inputs = 0;  ///< The layer's fan-in for weights; 0 for biases.
+    std::size_t index = 0;   ///< Numbers the chunks of a BatchKernel consecutively.
   };
   /// A callback that backpropagation runs for each contiguous range of parameters as soon as the
   /// range's gradient is complete. The callback may update those parameters. It must not throw, and

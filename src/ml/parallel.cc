@@ -2,24 +2,12 @@
 
 #include <omp.h>
 
-#include <cstdlib>
-
 #include "base/check.h"
 #include "ml/parallel_region.h"
 #include "ml/team.h"
 
 namespace gradmill::ml {
 namespace {
-
-// By default, OpenMP threads spin for milliseconds at a barrier and between regions. Nodes share
-// their cores with other processes, so the spinning would delay the very thread that is awaited.
-// OpenMP's thread binding is disabled because it pins the main thread to one core, and with it all
-// slots and child processes. OpenMP has no API for these settings. The priority makes this run
-// before the runtime initialises.
-[[gnu::constructor(101)]] void configure_openmp() {
-  ::setenv("OMP_PROC_BIND", "false", 1);      // NOLINT(concurrency-mt-unsafe): runs before main
-  ::setenv("OMP_WAIT_POLICY", "passive", 0);  // NOLINT(concurrency-mt-unsafe): runs before main
-}
 
 thread_local Team* current_team = nullptr;  // Set on the primary thread of with_team() only.
 

@@ -209,7 +209,7 @@ std::string mark_invalid_cells_missing(table::Column& column, const table::Encod
     }
     const std::string_view text = column.texts.prefix(cell.text());
     return !number->treats_as_missing(text) &&
-           (number->date_format.empty() || !table::parse_date_seconds(text, number->date_format));
+           (number->date_format.empty() || !table::parse_date_or_iso(text, number->date_format));
   };
   const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_invalid);
   const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_invalid));

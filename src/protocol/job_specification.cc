@@ -76,6 +76,9 @@ std::vector<BlobRef> JobSpecification::blobs() const {
       all.push_back(*training->initial_weights);
     }
   }
+  if (network() != nullptr) {
+    all.push_back(network()->fit);
+  }
   std::set<BlobRef> seen;
   std::erase_if(all, [&](const BlobRef& blob) { return !seen.insert(blob).second; });
   return all;
@@ -121,6 +124,11 @@ std::vector<std::pair<std::string, std::string>> hyperparameters(const TrainingP
 Digest job_digest(const JobSpecification& specification) {
   if (specification.prediction() != nullptr) {
     return prediction_digest(specification);
+  }
+  if (const NetworkPlan* const network = specification.network()) {
+    return sha256(fmt::format("gradmill network 1\nfit {}\nshard {}\n",
+                              network->fit.digest.hex(),
+                              specification.shards.front().digest.hex()));
   }
   const TrainingPlan& plan = specification.training();
   const ml::TrainingRule& rule = plan.rule;

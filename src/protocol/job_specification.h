@@ -53,24 +53,30 @@ struct TrainingPlan {
   [[nodiscard]] bool takes_best_round() const { return keep_best || early_stop > 0; }
 };
 
+/// The fit of one network (ml/network/task.h). The job's only shard is NetworkTask::data.
+struct NetworkPlan {
+  BlobRef fit;  ///< NetworkTask::fit.
+};
+
 /// A job as submitted. Immutable.
 struct JobSpecification {
-  std::variant<TrainingPlan, PredictionPlan> plan;
+  std::variant<TrainingPlan, PredictionPlan, NetworkPlan> plan;
   /// The input rows, in order. In a prediction job, each label is an index into the model's labels
   /// or a RowMark.
   std::vector<BlobRef> shards;
 
+  [[nodiscard]] bool is_training() const { return std::holds_alternative<TrainingPlan>(plan); }
   /// Returns the training plan. The job must be a training job.
   [[nodiscard]] TrainingPlan& training() { return std::get<TrainingPlan>(plan); }
   [[nodiscard]] const TrainingPlan& training() const { return std::get<TrainingPlan>(plan); }
-  /// Returns the prediction plan, or null for a training job.
+  /// Returns the prediction plan, or null for other jobs.
   [[nodiscard]] PredictionPlan* prediction() { return std::get_if<PredictionPlan>(&plan); }
   [[nodiscard]] const PredictionPlan* prediction() const {
     return std::get_if<PredictionPlan>(&plan);
   }
-  [[nodiscard]] bool is_ensemble() const {
-    return prediction() == nullptr && training().is_ensemble();
-  }
+  /// Returns the network plan, or null for other jobs.
+  [[nodiscard]] const NetworkPlan* network() const { return std::get_if<NetworkPlan>(&plan); }
+  [[nodiscard]] bool is_ensemble() const { return is_training() && training().is_ensemble(); }
   /// Returns the job's input blobs, without duplicates.
   [[nodiscard]] std::vector<BlobRef> blobs() const;
   /// Returns blobs() plus a prediction job's model file, which must outlive a deleted version.

@@ -194,6 +194,10 @@ void check_specification(const JobSpecification& specification) {
             fmt::format("a prediction job must have 1 to {} shards", kShardsMax));
     return;
   }
+  if (specification.network() != nullptr) {
+    require(specification.shards.size() == 1, "a network job must have exactly one shard");
+    return;
+  }
   const TrainingPlan& plan = specification.training();
   check_rule(plan.rule);
   check_server_rule(plan.server);

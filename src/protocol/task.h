@@ -41,13 +41,14 @@ enum class Operation {
   kTrainShard,  ///< Computes one shard's weight update for a round.
   kFit,         ///< Trains an ensemble member or a search trial. Resumable.
   kPredict,     ///< Predicts a batch of rows; the output is packed() predictions.
+  kFitNetwork,  ///< Runs the serialised fit in `weights` (ml/network/task.h). Resumable.
 };
 
 /// The input of a task. Together with the task's key, it determines the output. A blob without
 /// bytes is fetched by its digest when it is needed. Cheap to copy.
 struct TaskInput {
   Operation operation = Operation::kTrainShard;
-  std::shared_ptr<const ml::TrainingRule> rule{};  ///< Null for kPredict.
+  std::shared_ptr<const ml::TrainingRule> rule{};  ///< Null for kPredict and kFitNetwork.
   std::uint32_t rounds = 1;          ///< The job's total, for the learning rate schedule.
   Blob weights{};                    ///< The starting weights or, for kPredict, the model file.
   BlobRef shard{};                   ///< Not needed by nodes for kPredict, which uses `batch`.
@@ -55,7 +56,9 @@ struct TaskInput {
   std::optional<RawRows> batch{};    ///< The rows for kPredict: a view into `batch_owner`.
   SharedBytes batch_owner{};
 
-  [[nodiscard]] bool is_resumable() const { return operation == Operation::kFit; }
+  [[nodiscard]] bool is_resumable() const {
+    return operation == Operation::kFit || operation == Operation::kFitNetwork;
+  }
 };
 
 /// How a node's simulated load, with probability p, affects an attempt.
@@ -93,7 +96,7 @@ inline constexpr std::uint64_t kInlineBytesMax = std::uint64_t{1} << 20U;
 /// What an attempt produced.
 struct TaskResult {
   /// The task's output, or its checkpoint if it yielded. The size is always set. The digest is zero
-  /// until somebody needs it, because hashing would slow down short rounds.
+  /// until it is needed, because hashing would slow down short rounds.
   Blob output{};
   double loss = 0;  ///< See ml::TrainingResult.
   std::uint32_t epochs = 0;

@@ -24,7 +24,7 @@ struct ElementType {
   std::size_t bytes = 0;
 };
 
-ElementType element_type_of(const std::string& dtype, const std::string& what) {
+ElementType element_type_of(std::string_view dtype, const std::string& what) {
   const char kind = dtype.size() > 1 ? dtype[1] : '?';
   const std::size_t size =
       dtype.size() > 2 ? parse_integer<std::uint32_t>(dtype.substr(2)).value_or(0) : 0;

@@ -85,6 +85,15 @@ std::optional<double> parse_date_seconds(std::string_view text, std::string_view
   return static_cast<double>(::timegm(&parts) - offset) + fraction;
 }
 
+std::optional<double> parse_date_or_iso(std::string_view text, std::string_view format) {
+  std::optional<double> seconds = parse_date_seconds(text, format);
+  const bool has_year = format.find_first_of("Yy") != std::string_view::npos;
+  for (std::size_t n = 0; !seconds && has_year && n < kTimes.size(); ++n) {
+    seconds = parse_date_seconds(text, std::string("%Y-%m-%d").append(kTimes[n]));
+  }
+  return seconds;
+}
+
 std::optional<std::string_view> detect_date_format(std::span<const std::string_view> texts) {
   constexpr std::size_t kLongest = 40;
   constexpr std::size_t kMaxMismatches = 16;  // Bounds the work per format on non-date columns.

@@ -19,4 +19,9 @@ namespace gradmill::table {
 [[nodiscard]] std::optional<double> parse_date_seconds(std::string_view text,
                                                        std::string_view format);
 
+/// Like parse_date_seconds(), but if `format` describes a date, it also accepts ISO 8601. That
+/// notation is unambiguous, so a model can read it whatever the format of its training data.
+[[nodiscard]] std::optional<double> parse_date_or_iso(std::string_view text,
+                                                      std::string_view format);
+
 }  // namespace gradmill::table

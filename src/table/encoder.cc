@@ -106,7 +106,7 @@ std::optional<double> value_for_slow(const NumericInput& input,
   }
   const bool is_date = !input.date_format.empty();
   const std::optional<double> seconds =
-      cell.is_text() && is_date ? parse_date_seconds(column.texts[cell.text()], input.date_format)
+      cell.is_text() && is_date ? parse_date_or_iso(column.texts[cell.text()], input.date_format)
                                 : std::nullopt;
   if (!seconds && (!input.median || (cell.is_text() &&
                                      !input.treats_as_missing(column.texts.prefix(cell.text()))))) {

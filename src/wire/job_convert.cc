@@ -105,6 +105,9 @@ JobSpecification to_wire(const gradmill::JobSpecification& specification) {
   JobSpecification to;
   if (const gradmill::PredictionPlan* const prediction = specification.prediction()) {
     to.__set_prediction(to_wire(*prediction));
+  } else if (const gradmill::NetworkPlan* const network = specification.network()) {
+    to.__isset.network = true;
+    to.network.fit = to_wire(network->fit);
   } else {
     to.__set_training(training_to_wire(specification.training()));
   }
@@ -113,13 +116,16 @@ JobSpecification to_wire(const gradmill::JobSpecification& specification) {
 }
 
 gradmill::JobSpecification specification_from(const JobSpecification& specification) {
-  if (specification.__isset.training == specification.__isset.prediction) {
-    throw invalid_input("a job must have exactly one plan: training or prediction");
+  const auto& has = specification.__isset;
+  if (int{has.training} + int{has.prediction} + int{has.network} != 1) {
+    throw invalid_input("a job must have exactly one plan: training, prediction or network");
   }
   gradmill::JobSpecification to;
   to.shards = blobs_from(specification.shards, "a shard");
-  if (specification.__isset.training) {
+  if (has.training) {
     to.plan = training_from(specification.training);
+  } else if (has.network) {
+    to.plan = gradmill::NetworkPlan{blob_from(specification.network.fit, "the fit")};
   } else {
     to.plan = plan_from(specification.prediction);
   }

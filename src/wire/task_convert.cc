@@ -34,10 +34,11 @@ constexpr EnumTable<gradmill::LoadRule, LoadRule::type, 3> kLoadRules = {{
     {gradmill::LoadRule::kNone, LoadRule::NONE},
 }};
 
-constexpr EnumTable<gradmill::Operation, Operation::type, 3> kOperations = {{
+constexpr EnumTable<gradmill::Operation, Operation::type, 4> kOperations = {{
     {gradmill::Operation::kTrainShard, Operation::TRAIN_SHARD},
     {gradmill::Operation::kFit, Operation::FIT},
     {gradmill::Operation::kPredict, Operation::PREDICT},
+    {gradmill::Operation::kFitNetwork, Operation::FIT_NETWORK},
 }};
 
 /// Copies a small blob's bytes to `field`, and returns whether it did.
@@ -143,7 +144,9 @@ TaskRequest request_from(const RunTaskRequest& request) {
     input.batch->values = *input.batch_owner;
     return to;
   }
-  input.rule = std::make_shared<const ml::TrainingRule>(rule_from(request.rule));
+  if (input.operation != gradmill::Operation::kFitNetwork) {
+    input.rule = std::make_shared<const ml::TrainingRule>(rule_from(request.rule));
+  }
   input.rounds = unsigned_from<std::uint32_t>(request.rounds, "the number of rounds");
   if (to.id.round < 1 || to.id.round > input.rounds) {
     throw invalid_input("the task's round is out of range");

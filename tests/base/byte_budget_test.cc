@@ -28,7 +28,7 @@ TEST(ByteBudget, ServesWaitersInFifoOrder) {
   ASSERT_TRUE(budget.take(6, in({})));
   EXPECT_FALSE(budget.is_wanted());
   std::future<bool> first = waits_for(budget, 10);
-  EXPECT_FALSE(budget.take(1, in(milliseconds(20)))) << "there is room, but not for the first one";
+  EXPECT_FALSE(budget.take(1, in(milliseconds(20)))) << "the oldest request does not fit yet";
   budget.release(6);
   EXPECT_TRUE(first.get());
   EXPECT_EQ(budget.taken(), 10U);
@@ -63,7 +63,7 @@ TEST(ByteBudget, AlwaysLeavesCapacityForANewCaller) {
   EXPECT_EQ(all_that_comes(budget, "ann"), 160U);
   EXPECT_EQ(all_that_comes(budget, "bob"), 80U);
   EXPECT_EQ(all_that_comes(budget, "cay"), 40U);
-  EXPECT_TRUE(budget.take({.bytes = 40, .caller = "dan"}, in({}))) << "his only request";
+  EXPECT_TRUE(budget.take({.bytes = 40, .caller = "dan"}, in({}))) << "the caller's only request";
   budget.release(160, "ann");
   EXPECT_EQ(all_that_comes(budget, "bob"), 40U);
 }
@@ -79,7 +79,7 @@ TEST(ByteBudget, ACallerOverItsThresholdDoesNotBlockOthers) {
   }
   EXPECT_FALSE(budget.take({.bytes = 1, .caller = "ann"}, in({}))) << "in the order of her own";
   EXPECT_TRUE(budget.take({.bytes = 60, .caller = "bob"}, in({})));
-  EXPECT_FALSE(budget.is_wanted("bob")) << "else she could have his transfers cut";
+  EXPECT_FALSE(budget.is_wanted("bob")) << "otherwise one caller could abort another's transfers";
   budget.release(30, "ann");
   EXPECT_TRUE(more.get());
 }

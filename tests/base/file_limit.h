@@ -1,4 +1,4 @@
-// Want of room without a disk that is full.
+// Simulates a full disk with a file size limit.
 #pragma once
 
 #include <algorithm>
@@ -9,7 +9,7 @@
 
 namespace gradmill {
 
-/// Bounds the files that this process writes, as `ulimit -S -f` does, while it lives.
+/// Limits the size of files that this process writes, like `ulimit -S -f`, until destruction.
 class FileLimit {
  public:
   explicit FileLimit(rlim_t bytes) : handler_(std::signal(SIGXFSZ, SIG_IGN)) {

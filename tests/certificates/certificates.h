@@ -1,4 +1,4 @@
-// A CA and what it signs, in a folder that goes with the test.
+// A test CA and its certificates, in a temporary directory.
 #pragma once
 
 #include <filesystem>
@@ -8,8 +8,8 @@
 
 namespace gradmill::test {
 
-/// What scripts/make-certs makes: coordinator, node, admin, operator and viewer. Throws
-/// std::runtime_error where openssl fails.
+/// The certificates of scripts/make-certs: coordinator, node, admin, operator and viewer. Throws
+/// std::runtime_error if openssl fails.
 class Certificates {
  public:
   Certificates();
@@ -17,30 +17,30 @@ class Certificates {
   Certificates& operator=(const Certificates&) = delete;
   ~Certificates();
 
-  /// The files of a name, and the CA.
+  /// Returns the certificate and key of a name, and the CA certificate.
   [[nodiscard]] TlsFiles of(const std::string& name) const;
   [[nodiscard]] std::string path(const std::string& file) const;
 
-  /// One more user.
+  /// Issues a client certificate.
   void add_user(const std::string& name) const;
-  /// One more server, that is reached at `host` and at loopback.
+  /// Issues a server certificate for `host` and for loopback.
   void add_server(const std::string& name, const std::string& host) const;
-  /// Signs the key of `name` again with an extension file's lines, for so many days from now.
+  /// Reissues the certificate of `name` with the given X.509 extensions and validity in days.
   void sign_again(const std::string& name, const std::string& extensions, int days) const;
-  /// As sign_again(), but for a time to come.
+  /// Like sign_again(), but the certificate is not valid yet.
   void sign_for_later(const std::string& name) const;
-  /// As sign_again(), but by itself.
+  /// Like sign_again(), but the certificate is self-signed.
   void sign_by_itself(const std::string& name) const;
 
  private:
   std::filesystem::path directory_;
 };
 
-/// As it comes out of scripts/make-certs, for sign_again().
+/// The extensions that scripts/make-certs uses, for sign_again().
 inline constexpr const char* kLoopbackServer =
     "subjectAltName=DNS:localhost,IP:127.0.0.1\\nextendedKeyUsage=serverAuth,clientAuth";
 
-/// Runs a line of the shell; throws std::runtime_error unless it succeeds.
+/// Runs a shell command; throws std::runtime_error unless it succeeds.
 void run_shell(const std::string& line);
 
 }  // namespace gradmill::test

@@ -30,7 +30,7 @@ constexpr std::array<FaultText, kFaults> kTexts = {{
     {"requests-lost", "a link loses all bytes towards the server for up to 4 s"},
     {"answers-lost", "a link loses all bytes from the server for up to 4 s"},
     {"swizzle", "all links are partitioned one by one and healed in another order"},
-    {"lost-calls", "a link loses one request or answer in five for up to 4 s"},
+    {"lost-calls", "a link loses one request or response in five for up to 4 s"},
     {"delay", "a link takes 75 ms +- 50 ms each way for up to 4 s"},
     {"reset", "a link resets connections in the middle of a message for up to 2 s"},
     {"slow-link", "a link carries 64 kbit/s for up to 4 s"},

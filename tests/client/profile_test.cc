@@ -63,9 +63,10 @@ TEST(Profile, OverlappingFitsAddUpToSlotTimeWithoutQueueing) {
   fits[2].tasks[0].wait = 10;
   std::ostringstream text;
   write_ensemble_profile(text, "j", fits, Format::kText);
+  EXPECT_THAT(text.str(), HasSubstr("BEST EPOCH"));
   EXPECT_THAT(text.str(),
-              HasSubstr("  3  a:1        2  10.000   10.000     0.000\n"
-                        "all  a:1        -       -   19.000     1.000\n"));
+              HasSubstr("  3  a:1            2  10.000   10.000     0.000\n"
+                        "all  a:1            -       -   19.000     1.000\n"));
   EXPECT_THAT(
       text.str(),
       HasSubstr("28.00 s of compute + 2.00 s of transfer = 20.00 s elapsed x 1.50 busy slots"));

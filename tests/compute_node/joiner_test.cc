@@ -11,7 +11,6 @@
 namespace gradmill::node {
 namespace {
 
-using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 /// A coordinator that refuses the first announcements, or lets them hang.
@@ -19,6 +18,7 @@ struct FakeCoordinator {
   std::atomic<int> calls{0};
   int failures = 0;
   bool hangs = false;
+  bool accepts = true;
   std::promise<Announcement> announced;
 };
 
@@ -39,7 +39,7 @@ class FakeLink final : public JoinLink {
     if (call == coordinator_.failures + 1) {
       coordinator_.announced.set_value(announcement);
     }
-    return {.accepted = true, .message = {}, .coordinator = "c"};
+    return {.accepted = coordinator_.accepts, .message = {}, .coordinator = "c"};
   }
   void interrupt() override {
     interrupted_ = true;
@@ -64,12 +64,15 @@ class JoinerTest : public testing::Test {
         std::vector<Address>{{"c", 1}},
         announcement,
         [this](const Address&) { return std::make_unique<FakeLink>(coordinator_); },
-        [](const std::string& coordinator) {
+        [this](const std::string& coordinator) {
+          planned_after_call_ = coordinator_.calls > 0;
+          planned_after_call_.notify_all();
           EXPECT_TRUE(coordinator.empty() || coordinator == "c");
           return std::chrono::steady_clock::now();
         });
   }
   FakeCoordinator coordinator_;
+  std::atomic<bool> planned_after_call_ = false;
 };
 
 TEST_F(JoinerTest, AnnouncesUntilItIsAcknowledged) {
@@ -92,14 +95,10 @@ TEST_F(JoinerTest, StopsDuringACall) {
 }
 
 TEST_F(JoinerTest, StopsDuringAPause) {
-  coordinator_.failures = 1'000'000;
+  coordinator_.accepts = false;  // The pause after a refusal is longer than the wait of stop().
   const std::unique_ptr<Joiner> joiner = join();
-  while (coordinator_.calls < 3) {
-    std::this_thread::sleep_for(milliseconds(5));
-  }
-  const auto start = std::chrono::steady_clock::now();
+  planned_after_call_.wait(false);  // The joiner holds its lock from then until the pause.
   EXPECT_TRUE(joiner->stop(seconds(10)));
-  EXPECT_LT(std::chrono::steady_clock::now() - start, milliseconds(800));
 }
 
 }  // namespace

@@ -11,7 +11,7 @@
 namespace gradmill::node {
 namespace {
 
-/// What the coordinator answers, and what it was asked.
+/// The coordinator's responses, and the requests that it received.
 struct Script {
   wire::JoinResponse response;
   std::int32_t version = wire::g_common_constants.PROTOCOL_VERSION;

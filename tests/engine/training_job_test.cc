@@ -279,7 +279,7 @@ TEST(TrainingJob, ReportsOutliersInLowCardinalityColumns) {
   }
   EXPECT_THAT(warnings(200, codes), Contains(HasSubstr("'flag' has -9998")));
   EXPECT_THAT(warnings(60, level), testing::Not(has_far_cell)) << "a third of the rows have it";
-  EXPECT_THAT(warnings(15, "-9999,1,1\n"), testing::Not(has_far_cell)) << "too few rows tell";
+  EXPECT_THAT(warnings(15, "-9999,1,1\n"), testing::Not(has_far_cell)) << "too few rows to decide";
 }
 
 TEST(TrainingJob, WarnsAboutAValidationColumnInAnotherUnit) {

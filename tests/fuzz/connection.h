@@ -12,7 +12,7 @@ namespace gradmill::fuzz {
 /// Separates the messages of an input.
 inline constexpr std::string_view kBetweenMessages = "\n--\n";
 
-/// How a call was answered.
+/// The outcome of a call.
 struct DecodedReply {
   std::string method;
   bool is_success = false;  ///< As opposed to an exception.

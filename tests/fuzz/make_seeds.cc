@@ -406,7 +406,7 @@ void write_formats() {
 
 int main(int argc, char** argv) {
   if (argc != 2) {
-    std::cerr << "usage: make_seeds FOLDER\n";
+    std::cerr << "usage: make_seeds DIRECTORY\n";
     return 2;
   }
   gradmill::fuzz::g_directory = argv[1];

@@ -94,6 +94,7 @@ class Commands(FileCase):
         self.file("get", "set/m*/99[89].txt", "some")
         self.assertEqual(self.tree("some"), {"many/998.txt": b"998", "many/999.txt": b"999"})
         self.assertEqual(self.content("set/grün [1]"), b"x")
+        self.assertEqual(self.file("ls", "set/grün [1]"), ["set/grün [1]@1"])
         self.assertEqual(self.file("ls", "*/1000.*"), ["set/many/1000.txt@1"])
         self.assertEqual(self.cluster.client("file", "rm", "--recursive", "set")["files"], len(files))
         self.assertEqual(self.file("ls"), ["settings@1"])
@@ -107,6 +108,8 @@ class Commands(FileCase):
                 ("file get d/a pipe", 2, "not a regular file"), ("file get d out", 2, "--recursive"),
                 ("file get d/a@2 out", 6, "d/a"), ("file get *.csv out", 6, "*.csv"), ("file rm d", 2, "--recursive"),
                 ("file rm d/a@1", 2, "all versions"), ("file rm none", 6, "none"), ("file versions none", 6, "none"),
+                ("file rm d/*", 2, "is a pattern"), ("file get d/a -", 2, "local file"),
+                ("file get d/a store:b", 2, "local file"), ("backup store:b", 2, "local file"),
                 ("file where none", 6, "none"), ("train store:none", 6, "store:none"),
                 ("train data --output store:../m", 2, ".."), ("model import store:d/a --model m", 2, " store:d/a@1")):
             with self.subTest(command):

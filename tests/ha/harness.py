@@ -82,7 +82,7 @@ class Deployment(ServerGroup):
         self.coordinators.append(server)
         server.start()
         server.address = re.search(r"listening on (\S+)", server.log())[1]
-        server.http_port = int(re.search(r"http://\S+:(\d+)\n", server.log())[1])
+        server.http_port = int(re.search(r"https?://\S+:(\d+)\n", server.log())[1])
         return server
 
     def add_coordinators(self, postgresql, count, **options):

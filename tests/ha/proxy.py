@@ -18,6 +18,7 @@ class Proxy(socketserver.ThreadingTCPServer):
     def __init__(self, target_port):
         super().__init__((HOST, 0), None)
         self.port = self.server_address[1]
+        self.bytes_forwarded = 0
         self._target = (HOST, target_port)
         self._connected = threading.Event()
         self._lock = threading.Lock()
@@ -56,6 +57,7 @@ class Proxy(socketserver.ThreadingTCPServer):
                         return
                     peers[source].sendall(data)
                     with self._lock:
+                        self.bytes_forwarded += len(data)
                         self._bytes_left -= len(data)
                         if self._bytes_left <= 0:
                             self.partition()

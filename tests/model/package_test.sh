@@ -23,3 +23,6 @@ printf 'colour,size\nred,2\nblue,28\n' > new.csv
 example/train_and_predict train.csv new.csv api.safetensors | diff - <(printf 'plum\napple\n')
 "$build/bin/client" train train.csv --preset fast --output cli.safetensors
 cmp api.safetensors cli.safetensors
+
+# The Python tests run the same client against real servers.
+(example/train_on_cluster 127.0.0.1:1 train.csv fruit 2>&1 || true) | grep 'start a cluster'

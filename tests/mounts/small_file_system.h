@@ -1,24 +1,23 @@
-// A disk that is soon full.
+// A small file system for disk-full tests.
 #pragma once
 
 #include <string>
 
 namespace gradmill::mounts {
 
-/// A file system of its own, mounted for as long as it lives. A user who may not mount one gets
-/// namespaces in which he may, for the rest of this process: so the first one has to be made before
-/// any thread is started.
+/// A private file system, mounted until destruction. An unprivileged process first enters new user
+/// and mount namespaces, so the first instance must be created before any thread starts.
 class SmallFileSystem {
  public:
-  /// Makes the folder `path` and mounts `size` there: "8m", say.
+  /// Creates the directory `path` and mounts a file system of `size`, such as "8m", on it.
   SmallFileSystem(std::string path, const std::string& size);
   SmallFileSystem(const SmallFileSystem&) = delete;
   SmallFileSystem& operator=(const SmallFileSystem&) = delete;
   ~SmallFileSystem();
 
-  /// False where neither way is open.
+  /// Returns false if the system does not permit the mount.
   [[nodiscard]] bool mounted() const { return mounted_; }
-  /// Takes all the room there is, and gives it back.
+  /// Fills the file system, and frees that space again.
   void fill() const;
   void free_up_space() const;
 

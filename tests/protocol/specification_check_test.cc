@@ -237,7 +237,8 @@ TEST(SpecificationCheck, ABatchFitsInACall) {
     model.layout.target_count = target_count;
     return model;
   };
-  EXPECT_EQ(batch_rows_max(ElementType::kByte, with(16, 1024)), 512U) << "for their answers";
+  EXPECT_EQ(batch_rows_max(ElementType::kByte, with(16, 1024)), 512U)
+      << "because of the size of the predictions";
   EXPECT_EQ(batch_rows_max(ElementType::kByte, with(16)), 262'144U);
   EXPECT_EQ(batch_rows_max(ElementType::kFloat, with(16)), 65'536U);
   EXPECT_EQ(batch_rows_max(ElementType::kByte, with(1)), kBatchRowsMax);

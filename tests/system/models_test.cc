@@ -38,7 +38,7 @@ class Models : public testing::Test {
 TEST_F(Models, TrainingRegistersVersionsWithTheirLineage) {
   const json models = cluster_.ask({"model", "list"});
   ASSERT_EQ(models.size(), 1U);
-  EXPECT_EQ(models[0].at("model"), "letters") << "the data folder's name";
+  EXPECT_EQ(models[0].at("model"), "letters") << "the data directory's name";
   EXPECT_EQ(models[0].at("version"), 1) << "the first version is the champion";
   EXPECT_EQ(models[0].at("versions"), 2);
   const json versions = cluster_.ask({"model", "ls", "letters"});

@@ -59,7 +59,7 @@ class Regression : public testing::Test {
 TEST_F(Regression, PredictsWhatValidationMeasured) {
   const json job = train({"--output", directory_.path("plane.onnx")});
   const double error = job.at("validation_error").get<double>();
-  EXPECT_LT(error, 5) << "of amounts that go from 20 to 208, and from 0 to 1.4";
+  EXPECT_LT(error, 5) << "for targets that range from 20 to 208, and from 0 to 1.4";
   EXPECT_EQ(train({}).at("parameters_sha256"), job.at("parameters_sha256"));
   EXPECT_GT(bytes_in(directory_.path("plane.onnx")).size(), 0);
 

@@ -122,7 +122,8 @@ TEST(Encoder, TreatsRareInvalidDatesAsMissing) {
     const std::vector<float> features = encoder.encode(table, all_rows(table));
     EXPECT_EQ(features[1], 1) << "the missing-value indicator";
     EXPECT_EQ(features[encoder.features() + 1], 0);
-    const Table others = table_of("day,y\nopen,a\n2024-01-13,a\n");
+    const Table others = table_of("day,y\nopen,a\n13.01.2024,a\n2024-01-13,a\n");
+    EXPECT_EQ(encoder.encode(others, std::vector{2U}), encoder.encode(table, std::vector{1U}));
     EXPECT_EQ(encoder.encode(others, std::vector{0U})[1], 1);
     EXPECT_THAT(formats::error_of([&] { return encoder.encode(others, std::vector{1U}); }),
                 testing::HasSubstr("expects dates in the format"));

@@ -36,6 +36,7 @@ class Files(Case):
         self.assertEqual([len(self.listing(f"files?server={server}&")) for server in (location, "other:1")], [3, 0])
         self.assertEqual(self.ok("DELETE files/d%2Fa.csv"), {"files": 1, "versions": 2, "bytes": 6})
         self.refused(404, "no such stored file", "GET files/d%2Fa.csv?version=1")
+        self.refused(404, "as %2F", "GET files/d/b.txt")
         self.refused(400, "'..'", "PUT files/..%2Fx", b"x")
 
     def test_large_files_are_streamed_and_corruption_is_never_served(self):

@@ -5,6 +5,7 @@
 #include "base/program/store_options.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
+#include "client/request/store_path.h"
 
 namespace gradmill::client {
 namespace {
@@ -20,6 +21,9 @@ std::optional<Request> parse_store_command(const std::string& command,
   const std::optional<program::Arguments> arguments = parse_local_or_common(line, words, request);
   if (!arguments) {
     return std::nullopt;
+  }
+  if (is_store_path(arguments->text("<file>"))) {
+    throw invalid_input(command + " does not accept store:NAME; name a local file");
   }
   // The default directory may belong to a different cluster than the named coordinator.
   if (!request.is_local && !arguments->given("--state-dir") && !arguments->given("--database")) {

@@ -27,6 +27,9 @@ Error no_such_file(CoordinatorClient& link, const std::string& name) {
   if (!list_files(link, {.prefix = name + '/'}).empty()) {
     return invalid_input(name + " is a directory; name a file, or use get or rm with --recursive");
   }
+  if (!list_files(link, {.glob = name}).empty()) {
+    return invalid_input("'" + name + "' is a pattern, but a single file's name is required");
+  }
   return {ErrorCode::kNotFound,
           "no stored file matches '" + name + "'; see " + program_name() + " file ls"};
 }
@@ -112,6 +115,9 @@ std::vector<FileDownload> select_downloads(const Arguments& given,
 
 void file_get(const Arguments& given, CoordinatorClient& link, const Console& console) {
   const FileRef file = parse_store_path(given.text(kStoredName));
+  if (const std::string& local = given.text(kLocalPath); local == "-" || is_store_path(local)) {
+    throw invalid_input("cannot download to '" + local + "'; name a local file or directory");
+  }
   const std::vector<FileDownload> downloads = select_downloads(given, file, link);
   if (downloads.empty()) {
     throw no_such_file(link, file.name);

@@ -101,20 +101,6 @@ BlobRef file_of(const wire::ModelDetails& model) {
           static_cast<std::uint64_t>(model.file_bytes)};
 }
 
-formats::ModelFile fetch_model(CoordinatorClient& link, const BlobRef& file) {
-  return formats::decode_model(*link.get_blob(file).bytes, "the model file");
-}
-
-model::Signature signature_of(CoordinatorClient& link, const ServedModel& model) {
-  return model.has_encoder
-             ? model::Signature::of(fetch_model(link, model.file), reference_of(model))
-             : model::Signature::plain(model);
-}
-
-std::string reference_of(const ServedModel& model) {
-  return model.version == 0 ? model.model : version_reference(model.model, model.version);
-}
-
 table::Table read_rows_for(const model::Signature& signature,
                            const std::vector<std::string>& tables,
                            model::Rows* incomplete) {

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "client/link/cluster_model.h"
 #include "client/link/coordinator_client.h"
 #include "client/report/console.h"
 #include "model/signature.h"
@@ -36,14 +37,6 @@ namespace gradmill::client {
 
 /// Returns the digest and size of a registered version's model file.
 [[nodiscard]] BlobRef file_of(const wire::ModelDetails& model);
-/// Downloads and decodes a model file.
-[[nodiscard]] formats::ModelFile fetch_model(CoordinatorClient& link, const BlobRef& file);
-/// Returns a model's input and output signature. Downloads the model only if it has an encoder.
-[[nodiscard]] model::Signature signature_of(CoordinatorClient& link, const ServedModel& model);
-
-/// Returns NAME@VERSION for a registered model, or the path of a local model file.
-[[nodiscard]] std::string reference_of(const ServedModel& model);
-
 /// Reads the files or directories in `tables` and matches their columns to the model's signature.
 ///
 /// `incomplete`, if not null, receives the indices of rows that lack required numeric values.

@@ -39,7 +39,11 @@ void CoordinatorClient::submit(wire::SubmitJobRequest job,
   std::set<std::string> uploaded;
   const auto attempt = [&](RetryState& retry) {
     for (bool has_uploaded = false;; has_uploaded = true) {
-      const std::vector<std::string> missing = call_once(&Service::submitJob, job).missing;
+      wire::SubmitJobResponse response = call_once(&Service::submitJob, job);
+      while (response.uploading && timer_.pause(kInitialBackoff)) {
+        response = call_once(&Service::submitJob, job);
+      }
+      const std::vector<std::string>& missing = response.missing;
       if (missing.empty()) {
         return true;
       }
@@ -261,6 +265,19 @@ void CoordinatorClient::interrupt() {
   timer_.interrupt();
   channel_.interrupt();
   stop_workers_.request_stop();
+}
+
+CoordinatorClient::BlobSource blob_source_of(const std::vector<Blob>& blobs) {
+  return [&blobs](const std::string& bytes) -> const Blob& {
+    const Digest digest = wire::digest_from(bytes, "a missing blob");
+    const auto blob = std::find_if(
+        blobs.begin(), blobs.end(), [&](const Blob& one) { return one.ref.digest == digest; });
+    if (blob == blobs.end()) {
+      throw Error(ErrorCode::kUnreachable,
+                  "the coordinator requested a blob that is not in the job");
+    }
+    return *blob;
+  };
 }
 
 }  // namespace gradmill::client

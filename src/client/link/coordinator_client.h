@@ -185,7 +185,8 @@ class CoordinatorClient {
 
   /// A callback that returns the job data with the given digest, for upload to the coordinator.
   using BlobSource = std::function<const Blob&(const std::string& digest)>;
-  /// Submits a job and uploads the blobs that the coordinator is missing.
+  /// Submits a job and uploads the blobs that the coordinator is missing. If another client is
+  /// already uploading them, it waits for that upload instead.
   ///
   /// Only the connection pins uploaded blobs, so upload and submission are retried together,
   /// and each newly uploaded blob extends the retry timeout. `unknown_outcome_hint` is appended to
@@ -327,5 +328,8 @@ class CoordinatorClient {
   std::atomic<bool> interrupted_ = false;
   std::stop_source stop_workers_;  // Interrupts the clients of parallel_for().
 };
+
+/// Returns a source that looks in `blobs`, which must outlive it.
+[[nodiscard]] CoordinatorClient::BlobSource blob_source_of(const std::vector<Blob>& blobs);
 
 }  // namespace gradmill::client

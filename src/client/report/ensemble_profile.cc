@@ -62,7 +62,7 @@ nlohmann::ordered_json ensemble_to_json(const std::string& job,
     for (const wire::TaskReport& task : fit.tasks) {
       json["fits"].push_back({{"fit", fit.round},
                               {"node", task.node},
-                              {"epochs", task.epochs},
+                              {"best_epoch", task.epochs},
                               {"queued", task.wait},
                               {"compute", task.compute},
                               {"transfer", task.transfer},
@@ -114,7 +114,7 @@ void write_ensemble_profile(std::ostream& to,
   constexpr auto kRight = Table::Align::kRight;
   Table table = {{"FIT", kRight},
                  {"NODE"},
-                 {"EPOCHS", kRight},
+                 {"BEST EPOCH", kRight},
                  {"QUEUED", kRight},
                  {"COMPUTE", kRight},
                  {"TRANSFER", kRight}};

@@ -74,6 +74,10 @@ Properties properties_of(const JobSpecification& job) {
   if (job.prediction()) {
     return properties_of(*job.prediction(), job.shards.size());
   }
+  if (job.network()) {
+    return {{"initial fit", job.network()->fit.digest.hex()},
+            {"data", job.shards.at(0).digest.hex()}};
+  }
   Properties all = {{"topology", topology_text(job.training().rule.topology)},
                     {"activation", std::string(name_of(job.training().rule.activation))},
                     {"precision", std::string(name_of(job.training().rule.precision))},
@@ -150,6 +154,10 @@ Properties properties_of(const wire::JobStatus& job) {
 ordered_json as_json(const JobSpecification& job) {
   if (job.prediction()) {
     return plan_to_json(job);
+  }
+  if (job.network()) {
+    return {{"fit_sha256", job.network()->fit.digest.hex()},
+            {"data_sha256", job.shards.at(0).digest.hex()}};
   }
   const auto digests = [](const std::vector<BlobRef>& blobs) {
     auto list = ordered_json::array();
@@ -249,7 +257,7 @@ void write_details(std::ostream& to,
                    Format format,
                    const std::vector<wire::RoundReport>& trials) {
   const JobSpecification specification = wire::specification_from(job.specification);
-  const ordered_json candidates = specification.prediction()
+  const ordered_json candidates = !specification.is_training()
                                       ? ordered_json()
                                       : candidates_to_json(specification.training().rule, trials);
   if (format == Format::kJson) {

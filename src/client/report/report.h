@@ -25,13 +25,14 @@ struct FollowedJob {
   std::string output{};                              ///< The path of the saved model, or empty.
   std::vector<nlohmann::ordered_json> candidates{};  ///< Hyperparameter search candidates.
 
+  /// A network job is displayed as an ensemble of one fit.
   [[nodiscard]] bool is_ensemble() const {
-    return status.kind == "ensemble" || status.kind == "search";
+    return status.kind == "ensemble" || status.kind == "search" || status.kind == "network";
   }
   /// Returns the noun that progress messages use for a job's unit of work: "fit" in a
-  /// hyperparameter search, "member" for an ensemble, and "round" otherwise.
+  /// search or network job, "member" for an ensemble, and "round" otherwise.
   [[nodiscard]] const char* step() const {
-    return status.kind == "search" ? "fit" : is_ensemble() ? "member" : "round";
+    return status.kind == "ensemble" ? "member" : is_ensemble() ? "fit" : "round";
   }
 };
 

@@ -10,7 +10,7 @@ StagedTask::StagedTask(TaskKey key, TaskInput input, NodeCaches& caches)
     : key_(key), input_(std::move(input)), caches_(caches), shard_{input_.shard, nullptr} {
   if (input_.operation == Operation::kPredict) {
     model_ = caches_.models.find(input_.weights.ref.digest);
-  } else {
+  } else if (input_.rule != nullptr) {
     sample_key_ = {input_.shard.digest, ml::samples_key(*input_.rule)};
     samples_ = caches_.samples.find(sample_key_);
   }
@@ -54,7 +54,8 @@ job::RunResult StagedTask::run(job::TaskRunner& runner, const job::TaskControl& 
   }
   const job::TaskResources resources = {
       .shard = [this] { return decoded_shard(); },
-      .model = [this] { return model_ != nullptr ? model_ : caches_.models.put(input_.weights); }};
+      .model = [this] { return model_ != nullptr ? model_ : caches_.models.put(input_.weights); },
+      .shard_bytes = [this] { return shard_.bytes; }};
   job::RunResult outcome = runner.run(key_, input_, resources, control);
   if (outcome.state == TaskState::kCancelled) {
     outcome.result = {};
@@ -86,7 +87,7 @@ void StagedTask::update_fit_caches(job::RunResult& outcome) {
   const bool has_yielded = outcome.state == TaskState::kYielded;
   // A shard that exceeds the cache takes all of it until the fit ends. Otherwise the fit would
   // decode the shard again after every checkpoint.
-  if (samples_->bytes > caches_.samples.capacity()) {
+  if (samples_ != nullptr && samples_->bytes > caches_.samples.capacity()) {
     if (has_yielded) {
       caches_.samples.put(sample_key_, samples_, samples_->bytes);
     } else {

@@ -113,6 +113,11 @@ class CoordinatorHandler final : public CheckedHandler, public FileHandler {
       if (digests.empty()) {
         release_uploads();
         audit("submitJob", request);
+      } else {
+        upload_lease_.reset();
+        upload_lease_ =
+            coordinator_.blobs().upload_leases().acquire(digests, TimePoint::clock::now());
+        response.uploading = upload_lease_ == nullptr;
       }
       return digests;
     });
@@ -425,6 +430,9 @@ class CoordinatorHandler final : public CheckedHandler, public FileHandler {
       const BlobRef ref = wire::blob_from(request.blob, "the blob");
       const auto offset = wire::unsigned_from<std::uint64_t>(request.offset, "the offset");
       response.digest = request.blob.digest;
+      if (upload_lease_ != nullptr) {
+        upload_lease_->renew(TimePoint::clock::now());
+      }
       try {
         if (const std::optional<Blob> blob = receiver_.add(ref, offset, request.data)) {
           upload_pin_ = coordinator_.blobs().put(*blob);
@@ -505,6 +513,7 @@ class CoordinatorHandler final : public CheckedHandler, public FileHandler {
   void release_uploads() {
     job_pin_.reset();
     upload_pin_.reset();
+    upload_lease_.reset();
   }
 
   /// Viewers submit no jobs, so their downloads do not mark a result as fetched.
@@ -525,6 +534,7 @@ class CoordinatorHandler final : public CheckedHandler, public FileHandler {
   // Uploads are unreferenced until their job or model is accepted, so the connection pins them.
   BlobPin job_pin_;     // All blobs of the job that is being submitted.
   BlobPin upload_pin_;  // The latest upload.
+  std::shared_ptr<UploadLease> upload_lease_;
 };
 
 class ProcessorFactory final : public apache::thrift::TProcessorFactory {

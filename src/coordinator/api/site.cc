@@ -67,9 +67,10 @@ const Route& find_route(const http::Request& request, http::Fields& values) {
     throw http::HttpError(
         405, quoted_value(request.path, 200) + " supports only " + others, {{"Allow", others}});
   }
-  throw http::HttpError(
-      404,
-      "no such endpoint: " + quoted_value(request.path, 200) + "; see /docs for the API reference");
+  const char* const remedy = request.path.starts_with("/api/v1/files/")
+                                 ? "; write each slash of a file's name as %2F"
+                                 : "; see /docs for the API reference";
+  throw http::HttpError(404, "no such endpoint: " + quoted_value(request.path, 200) + remedy);
 }
 
 /// Converts the current exception to an HTTP error. Rethrows socket errors.

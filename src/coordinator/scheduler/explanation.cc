@@ -50,7 +50,7 @@ std::string count_tasks(const Job& job, std::uint64_t count) {
 std::string blocking_notice(const ClusterState& state, const JobEntry& job, TimePoint now) {
   if (job.command && job.command != JobCommand::kResume) {
     if (job.last_ticket > state.saved_ticket) {
-      return "is waiting for its state change to be saved";
+      return "waiting for its state change to be saved";
     }
     std::vector<std::string> nodes;
     for (const Member* const node : state.nodes.members()) {
@@ -58,11 +58,11 @@ std::string blocking_notice(const ClusterState& state, const JobEntry& job, Time
         nodes.push_back(node->address.text());
       }
     }
-    return fmt::format("is waiting for {}", fmt::join(nodes, ", "));
+    return fmt::format("waiting for {}", fmt::join(nodes, ", "));
   }
   const auto oldest = std::ranges::find(state.unsaved, &job, &UnsavedCommit::job);
   if (oldest != state.unsaved.end() && now - oldest->since > kSlowSave) {
-    return "is waiting for its last round to be saved";
+    return "waiting for its last round to be saved";
   }
   const Run* const run = find_run(state, job);
   if (run != nullptr && run->tasks.wants_slots() && run->tasks.attempts() == 0 &&

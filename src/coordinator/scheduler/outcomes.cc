@@ -67,7 +67,7 @@ void update_fit(JobEntry& job, TaskKey key, ml::FitProgress progress) {
   }
 }
 
-/// Accounts for an attempt that has produced a result or a checkpoint, and cancels its twin.
+/// Accounts for an attempt that has produced a result or a checkpoint, and cancels other copies.
 void on_output(ClusterState& state, const AttemptContext& context, const TaskResult& result) {
   const auto& [run, task, node, attempt] = context;
   on_accepted(state, context);

@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "coordinator/ports/job_store.h"
 #include "coordinator/service/keyed_mutex.h"
+#include "coordinator/service/upload_leases.h"
 
 namespace gradmill::coordinator {
 
@@ -48,6 +49,8 @@ class BlobRepository {
 
   /// For data that is not in the store: partial uploads, and weight updates.
   [[nodiscard]] BlobCache& cache() noexcept { return cache_; }
+  /// Tracks the blobs that clients are uploading.
+  [[nodiscard]] UploadLeases& upload_leases() noexcept { return upload_leases_; }
 
  private:
   [[nodiscard]] std::optional<Blob> find_cached(const BlobRef& ref);
@@ -58,6 +61,7 @@ class BlobRepository {
   JobStore& store_;
   BlobCache cache_;
   KeyedMutex<Digest> reads_;
+  UploadLeases upload_leases_;
   std::atomic<bool> is_failing_ = false;
 };
 

@@ -38,7 +38,9 @@ class FileFilter {
 
   /// The file's name must start with prefix().
   [[nodiscard]] bool accepts(const FileVersion& file) const {
-    return (request_.glob.empty() || ::fnmatch(request_.glob.c_str(), file.name.c_str(), 0) == 0) &&
+    // A name that contains brackets does not match itself as a pattern.
+    return (request_.glob.empty() || request_.glob == file.name ||
+            ::fnmatch(request_.glob.c_str(), file.name.c_str(), 0) == 0) &&
            (request_.server.empty() || request_.server == placement_.location ||
             (placement_.servers_of && is_on_server(file)));
   }

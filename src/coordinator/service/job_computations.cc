@@ -8,9 +8,11 @@
 #include <exception>
 #include <thread>
 #include <utility>
+#include <vector>
 
+#include <boost/asio/executor_work_guard.hpp>
+#include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
-#include <boost/asio/thread_pool.hpp>
 
 #include "base/error.h"
 #include "base/event_log.h"
@@ -47,17 +49,41 @@ std::optional<TrainedJob> trained_job_of(const Job& job) {
 
 }  // namespace
 
+/// Replaces boost::asio::thread_pool, whose constructor deadlocks if a thread cannot be started.
+class JobComputations::Pool {
+ public:
+  explicit Pool(unsigned threads) {
+    while (threads_.size() < threads) {
+      threads_.emplace_back([this] { context_.run(); });
+    }
+  }
+
+  void post(std::function<void()> work) { boost::asio::post(context_, std::move(work)); }
+  /// Finishes the queued work.
+  void join() {
+    keep_running_.reset();
+    threads_.clear();
+  }
+
+ private:
+  boost::asio::io_context context_;
+  std::vector<std::jthread> threads_;
+  // Destroyed first, which lets the threads end.
+  boost::asio::executor_work_guard<boost::asio::io_context::executor_type> keep_running_{
+      context_.get_executor()};
+};
+
 JobComputations::JobComputations(SharedScheduler& scheduler, job::BlobLoader load)
     : scheduler_(scheduler),
       load_(std::move(load)),
-      pool_(std::make_unique<boost::asio::thread_pool>(std::clamp(
+      pool_(std::make_unique<Pool>(std::clamp(
           std::thread::hardware_concurrency(), kComputeThreadsMin, kComputeThreadsMax))) {}
 
 JobComputations::~JobComputations() = default;
 
 void JobComputations::start(Compute action) {
   const std::stop_token token = runs_[action.run].get_token();
-  boost::asio::post(*pool_, [this, token, queued = std::move(action)] { run(queued, token); });
+  pool_->post([this, token, queued = std::move(action)] { run(queued, token); });
 }
 
 void JobComputations::run(const Compute& action, const std::stop_token& token) {
@@ -86,7 +112,7 @@ void JobComputations::cancel(RunId id) {
 
 void JobComputations::finalize(const Job& job) {
   const std::stop_token token = finalizations_[job.id].stop.get_token();
-  boost::asio::post(*pool_, [this, token, id = job.id, trained = trained_job_of(job)] {
+  pool_->post([this, token, id = job.id, trained = trained_job_of(job)] {
     run_finalization(id, trained, token);
   });
 }
@@ -125,7 +151,7 @@ void JobComputations::attach_version(StateChanged& change) {
 }
 
 void JobComputations::trim_memory() {
-  boost::asio::post(*pool_, [] { release_freed_memory(); });
+  pool_->post([] { release_freed_memory(); });
 }
 
 void JobComputations::stop() {

@@ -11,10 +11,6 @@
 #include "coordinator/service/model_building.h"
 #include "coordinator/service/shared_scheduler.h"
 
-namespace boost::asio {
-class thread_pool;  // NOLINT(readability-identifier-naming)
-}
-
 namespace gradmill::coordinator {
 
 /// Performs the Compute and Finalize actions on a thread pool, and reports their results to the
@@ -48,6 +44,7 @@ class JobComputations {
   void stop();
 
  private:
+  class Pool;
   struct Finalization {
     std::stop_source stop;
     std::optional<ModelAdded> version;
@@ -68,7 +65,7 @@ class JobComputations {
   const job::BlobLoader load_;
   std::map<RunId, std::stop_source> runs_;
   std::map<std::string, Finalization> finalizations_;  // By job.
-  const std::unique_ptr<boost::asio::thread_pool> pool_;
+  const std::unique_ptr<Pool> pool_;
 };
 
 }  // namespace gradmill::coordinator

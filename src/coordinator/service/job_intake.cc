@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 
 #include "base/error.h"
+#include "ml/network/task.h"
 #include "ml/server_optimizer.h"
 #include "ml/train_shard.h"
 #include "model/formats/shard_blob.h"
@@ -109,7 +110,18 @@ std::vector<std::uint64_t> checked_rows(const TrainingPlan& plan,
   return rows;
 }
 
-Blob first_weights(const TrainingPlan& plan, const BlobLoader& load) {
+/// Checks a network job's fit and data, and returns the row count of its only shard.
+std::vector<std::uint64_t> checked_rows(const NetworkPlan& plan,
+                                        const std::vector<BlobRef>& shards,
+                                        const BlobLoader& load) {
+  return {ml::check_network_task(*load(shards.front()).bytes, *load(plan.fit).bytes)};
+}
+
+Blob first_weights(const JobSpecification& specification, const BlobLoader& load) {
+  if (!specification.is_training()) {
+    return specification.network() != nullptr ? load(specification.network()->fit) : Blob{};
+  }
+  const TrainingPlan& plan = specification.training();
   if (!plan.initial_weights) {
     return make_blob(ml::initial_parameter_bytes(plan.rule));
   }
@@ -130,10 +142,7 @@ JobAdded admit_job(const std::string& id,
     return checked_rows(plan, specification->shards, load);
   };
   JobAdded added{id, {specification, std::visit(check_shards, specification->plan)}};
-  const Blob weights = specification->prediction() != nullptr
-                           ? Blob{}
-                           : first_weights(specification->training(), load);
-  added.initial = job::initial_commit(added.definition, weights);
+  added.initial = job::initial_commit(added.definition, first_weights(*specification, load));
   return added;
 }
 

@@ -150,6 +150,9 @@ double job_progress(const Job& job, const JobActivity& activity) {
   if (job.definition.specification->is_ensemble()) {
     return ensemble_progress(job, activity.fits);
   }
+  if (job.definition.specification->network() != nullptr && !activity.fits.empty()) {
+    return activity.fits.front().progress.fraction;
+  }
   return summary.rows > 0
              ? static_cast<double>(summary.rows_done) / static_cast<double>(summary.rows)
              : static_cast<double>(summary.round) / std::max(summary.rounds, 1U);

@@ -25,6 +25,9 @@ void check_submit_options(const SubmitOptions& options, const JobSpecification& 
           "a prediction job does not register a model and can only name the model that it uses");
     }
   }
+  if (specification.network() != nullptr && !options.model.empty()) {
+    throw invalid_input("a network job cannot register a model");
+  }
   if (!is_valid(options.priority)) {
     throw invalid_input(
         fmt::format("the priority must be from -{0} to {0} and the weight from 1 to {1}",

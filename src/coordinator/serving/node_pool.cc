@@ -120,7 +120,8 @@ Error NodePool::no_node_error(const Digest& model, const NodeFilter& filter) con
   }
   if (reason.empty()) {
     return {ErrorCode::kUnavailable,
-            "no compute node is available for prediction; see gradmill node list"};
+            fmt::format("no compute node{} is available for prediction; see gradmill node list",
+                        filter.empty() ? "" : " selected by --node")};
   }
   return {may_recover ? ErrorCode::kUnavailable : ErrorCode::kFailed,
           "no compute node that can hold the model is available: " + reason};

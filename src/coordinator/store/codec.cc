@@ -145,6 +145,8 @@ struct JsonMapping {
     Json object = {{"shards", write(job->shards)}};
     if (const PredictionPlan* const plan = job->prediction()) {
       object["prediction"] = write(*plan);
+    } else if (job->network() != nullptr) {
+      object["network"] = write(*job->network());
     } else {
       object["training"] = write(job->training());
     }
@@ -155,6 +157,9 @@ struct JsonMapping {
     read(source.at("shards"), job.shards);
     if (source.contains("prediction")) {
       read(source.at("prediction"), job.plan.emplace<PredictionPlan>());
+    } else if (source.contains("network")) {
+      read(source.at("network"), job.plan.emplace<NetworkPlan>());
+      check_specification(job);
     } else {
       read(source.at("training"), job.training());
       check_specification(job);

@@ -127,6 +127,8 @@ void visit_fields(MaybeConst<PredictionPlan> auto& plan, const auto& field) {
   field("labelled", plan.labelled);
 }
 
+void visit_fields(MaybeConst<NetworkPlan> auto& plan, const auto& field) { field("fit", plan.fit); }
+
 void visit_fields(MaybeConst<JobAdded> auto& job, const auto& field) {
   field("job", job.job);
   field("specification", job.definition.specification);

@@ -6,9 +6,11 @@
 #include <string>
 #include <vector>
 
+#include "engine/local_training.h"
 #include "engine/training_job.h"
 #include "gradmill/gradmill.h"
 #include "model/formats/model_file.h"
+#include "model/model.h"
 
 namespace gradmill::engine {
 
@@ -30,6 +32,14 @@ struct ApiAccess {
 /// Validates the arguments of train() and builds a job that either executor can run. Throws
 /// Error(kInvalidInput).
 [[nodiscard]] TrainingJob plan_training(Dataset data, const TrainOptions& options);
+
+/// Builds the model and the diagnostics of a job that has produced weights.
+[[nodiscard]] TrainResult make_train_result(TrainingJob job, const LocalResult& result);
+
+/// Implements Model::predict() for a model that runs anywhere.
+[[nodiscard]] PredictionResult predict_table(const model::Model& loaded,
+                                             Dataset data,
+                                             const RunOptions& options);
 
 /// Resolves RunOptions::threads. Throws Error(kInvalidInput) if it is out of range.
 [[nodiscard]] int thread_count(const RunOptions& options);

@@ -121,6 +121,15 @@ void Dataset::add_column(const std::string& name, std::span<const std::string_vi
   append_columns(*this, {&column, 1});
 }
 
+void Dataset::add_labels(const std::string& name, std::span<const std::string_view> labels) {
+  table::Column column;
+  column.name = name;
+  for (const std::string_view label : labels) {
+    column.cells.push_back(table::Cell::of_text(column.texts.intern(label)));
+  }
+  append_columns(*this, {&column, 1});
+}
+
 void Dataset::add_columns(const MatrixView& matrix) {
   static_cast<void>(engine::matrix_rows(matrix));
   std::vector<table::Column> columns(matrix.columns);

@@ -40,7 +40,7 @@ PredictionResult predict_to_arrays(const model::Model& loaded,
   result.values.assign(result.rows * result.outputs, std::numeric_limits<double>::quiet_NaN());
   result.classes.assign(is_classifier ? result.rows : 0, -1);
   for (std::size_t row = 0; row < result.rows; ++row) {
-    double* const values = &result.values[row * result.outputs];
+    double* const values = result.values.data() + row * result.outputs;
     if (const std::optional<RowPrediction> predicted = view.at(row); !predicted) {
       result.errors[row] = engine::prediction_error_message(view, row);
     } else if (is_classifier) {
@@ -109,6 +109,10 @@ const std::vector<std::string>& Model::labels() const { return impl_->loaded->si
 
 std::vector<std::string> Model::input_names() const { return impl_->input_names; }
 
+bool Model::has_column_names() const {
+  return impl_->loaded->signature().encoder.header().has_header;
+}
+
 const std::vector<std::string>& Model::target_names() const {
   return impl_->loaded->signature().encoder.header().targets;
 }
@@ -125,15 +129,21 @@ Dataset Model::read(const std::string& path) const {
       {engine::read_like_training_data(impl_->loaded->signature().encoder, files), files});
 }
 
-PredictionResult Model::predict(Dataset data, const RunOptions& options) const {
+PredictionResult engine::predict_table(const model::Model& loaded,
+                                       Dataset data,
+                                       const RunOptions& options) {
   engine::SourceTable& source = engine::ApiAccess::contents(data);
   model::Rows incomplete;
-  impl_->loaded->signature().prepare_table(source.table, source.files.front(), &incomplete);
+  loaded.signature().prepare_table(source.table, source.files.front(), &incomplete);
   const model::Rows rows = model::rows_from(0, source.table.rows());
   PredictionResult result =
-      predict_to_arrays(*impl_->loaded, model::TableRows{&source.table, rows, incomplete}, options);
+      predict_to_arrays(loaded, model::TableRows{&source.table, rows, incomplete}, options);
   result.warnings = std::move(source.table.notes);
   return result;
+}
+
+PredictionResult Model::predict(Dataset data, const RunOptions& options) const {
+  return engine::predict_table(*impl_->loaded, std::move(data), options);
 }
 
 PredictionResult Model::predict(const MatrixView& matrix, const RunOptions& options) const {

@@ -62,6 +62,18 @@ class ProgressTracker {
 
 }  // namespace
 
+TrainResult engine::make_train_result(TrainingJob job, const LocalResult& result) {
+  if (!result.warning.empty()) {
+    job.schema.warnings.push_back(result.warning);
+  }
+  formats::ModelFile file = evaluation::model_without_weights(job.specification, result.outcome);
+  file.parameters = evaluation::trained_weights(
+      job.specification.training(), result.outcome.round, *result.weights.bytes);
+  return {.model = ApiAccess::make_model(std::move(file), "the model"),
+          .notes = std::move(job.schema.notes),
+          .warnings = std::move(job.schema.warnings)};
+}
+
 TrainResult train(Dataset data, const TrainOptions& options, const RunOptions& run) {
   engine::LocalOptions local;
   local.threads = engine::thread_count(run);
@@ -81,16 +93,9 @@ TrainResult train(Dataset data, const TrainOptions& options, const RunOptions& r
   if (result.outcome.round == 0) {
     throw Error(ErrorCode::kCancelled, "training stopped before producing a model");
   }
-  if (!result.warning.empty()) {
-    job.schema.warnings.push_back(result.warning);
-  }
-  formats::ModelFile file = evaluation::model_without_weights(job.specification, result.outcome);
-  file.parameters = evaluation::trained_weights(
-      job.specification.training(), result.outcome.round, *result.weights.bytes);
-  return {.model = engine::ApiAccess::make_model(std::move(file), "the model"),
-          .notes = std::move(job.schema.notes),
-          .warnings = std::move(job.schema.warnings),
-          .interrupted = run.stop.stop_requested()};
+  TrainResult trained = engine::make_train_result(std::move(job), result);
+  trained.interrupted = run.stop.stop_requested();
+  return trained;
 }
 
 }  // namespace gradmill

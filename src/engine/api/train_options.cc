@@ -97,6 +97,23 @@ void translate_hyperparameters(const TrainOptions& options, TrainingOptions& to)
   }
 }
 
+void append_sample_weights(const TrainOptions& options, table::Table& data, TrainingOptions& to) {
+  if (!options.weight.empty() || options.label.empty() || options.label == "last") {
+    throw invalid_input("sample_weights requires an explicit label and no weight column");
+  }
+  if (options.sample_weights.size() != data.rows()) {
+    throw invalid_input(fmt::format(
+        "there are {} sample weights for {} rows", options.sample_weights.size(), data.rows()));
+  }
+  table::Column& column = data.columns.emplace_back();
+  column.name = "(sample weight)";
+  for (const double weight : options.sample_weights) {
+    column.cells.push_back(numeric_cell(weight));
+  }
+  to.columns.weight = column.name;
+  to.has_appended_weights = true;
+}
+
 SourceTable take_rows(Dataset data, std::string_view role) {
   if (data.rows() == 0) {
     throw invalid_input(fmt::format("the {} data has no rows", role));
@@ -121,6 +138,9 @@ TrainingJob plan_training(Dataset data, const TrainOptions& options) {
   SourceTable training = take_rows(std::move(data), "training");
   tables.training = std::move(training.table);
   tables.files.training = std::move(training.files);
+  if (!options.sample_weights.empty()) {
+    append_sample_weights(options, tables.training, translated);
+  }
   if (options.validation) {
     SourceTable validation = take_rows(*options.validation, "validation");
     tables.validation = std::move(validation.table);

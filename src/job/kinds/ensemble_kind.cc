@@ -16,9 +16,6 @@
 namespace gradmill::job {
 namespace {
 
-/// A fit that shares its slot yields about once a second, which is too often to store.
-constexpr std::chrono::seconds kCheckpointCommitInterval{5};
-
 constexpr TaskKey fit_task_key(std::uint32_t fit) { return {1, fit}; }
 
 class EnsembleKind final : public Kind {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "job/kinds/ensemble_kind.h"
+#include "job/kinds/network_kind.h"
 #include "job/kinds/prediction_kind.h"
 #include "job/kinds/rounds_kind.h"
 #include "job/kinds/training_state.h"
@@ -15,6 +16,9 @@ Commit initial_commit(const Definition& definition, const Blob& weights) {
     const std::uint64_t rows = std::accumulate(
         definition.shard_rows.begin(), definition.shard_rows.end(), std::uint64_t{0});
     return {.summary = {.kind = "prediction", .rows = rows, .batch_rows = plan->batch_rows}};
+  }
+  if (definition.specification->network() != nullptr) {
+    return initial_network_commit(weights);
   }
   const TrainingPlan& plan = definition.specification->training();
   TrainingState state;
@@ -33,6 +37,9 @@ std::unique_ptr<Kind> make_kind(const Definition& definition,
                                 WeightDigests digests) {
   if (definition.specification->prediction() != nullptr) {
     return make_prediction_kind(definition, state);
+  }
+  if (definition.specification->network() != nullptr) {
+    return make_network_kind(definition, state);
   }
   const TrainingSetup setup = {definition, std::move(validate), digests};
   return definition.specification->is_ensemble() ? make_ensemble_kind(setup, state)

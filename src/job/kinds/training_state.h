@@ -1,6 +1,7 @@
 // The durable state of training jobs, with the rules for the best round and for early stopping.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <limits>
 #include <memory>
@@ -39,6 +40,9 @@ struct TrainingState {
   /// Returns the job's success if it has completed its rounds or stops early.
   [[nodiscard]] std::optional<Outcome> outcome(const TrainingPlan& plan) const;
 };
+
+/// A fit that shares its slot yields about once a second, which is too often to store.
+inline constexpr std::chrono::seconds kCheckpointCommitInterval{5};
 
 /// A fit that is not part of the weights yet. Stored in the entry fit_entry_key().
 struct SavedFit {

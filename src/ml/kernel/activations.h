@@ -19,6 +19,14 @@ struct Relu {
   }
 };
 
+/// The derivative of the identity. The forward pass shares the code of MlPy.
+struct Linear {
+  template <class T>
+  [[gnu::always_inline]] static Lanes<T> backward(Lanes<T> /*output*/, Lanes<T> delta) {
+    return delta;
+  }
+};
+
 struct Tanh {
   template <class T>
   [[gnu::always_inline]] static Lanes<T> forward(Lanes<T> sum) {

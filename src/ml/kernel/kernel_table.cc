@@ -2,6 +2,7 @@
 #include "ml/kernel/kernel_table.h"
 
 #include "ml/kernel/optimizer_steps.h"
+#include "ml/kernel/output_layer.h"
 #include "ml/kernel/sample_softmax.h"
 #include "ml/kernel/sample_tiles.h"
 #include "ml/kernel/sparse_tiles.h"
@@ -75,6 +76,9 @@ void unit_backward_by(KernelActivation function,
                       const UnitPanels<const T>& source,
                       const T* weights,
                       const LayerSize& size) {
+  if (function == KernelActivation::kIdentity) {
+    return unit_backward<Linear>(outputs, scratch, source, weights, size);
+  }
   with_activation(function, [&]<class Unit>(Unit) {
     unit_backward<Unit>(outputs, scratch, source, weights, size);
   });
@@ -108,6 +112,10 @@ constexpr KernelTable<T> table_of() {
       .sgd_step = sgd_step<T>,
       .momentum_step = momentum_step<T>,
       .adam_step = adam_step<T>,
+      .penalized_momentum_step = penalized_momentum_step<T>,
+      .penalized_adam_step = penalized_adam_step<T>,
+      .activate_outputs = activate_outputs<T>,
+      .weighted_log_sum = weighted_log_sum<T>,
   };
 }
 

@@ -12,6 +12,9 @@ namespace gradmill::ml {
 /// The activation function that a kernel applies to a layer's outputs.
 enum class KernelActivation { kIdentity, kRelu, kTanh, kSigmoid, kMlPy };
 
+/// A function that converts logits to predictions.
+enum class OutputFunction { kExp, kSigmoid, kSoftmax };
+
 /// Target probabilities for cross-entropy: `on` for the true class and `off` for every other class.
 template <class T>
 struct Targets {
@@ -30,6 +33,18 @@ struct AdamStep {
   /// The term that prevents division by zero in Adam's update, rate * m / sqrt(v + floor), where m
   /// and v are the moments. At step t, floor = (1 - beta2^t) * epsilon^2.
   T floor;
+};
+
+/// The coefficients of one update whose L2 penalty is part of the gradient, unlike weight decay.
+template <class T>
+struct PenalizedStep {
+  T scale;  ///< 1 / the batch's total sample weight.
+  T alpha;  ///< The strength of the penalty.
+  T rate;   ///< The learning rate, including Adam's bias correction.
+  T beta1;  ///< The momentum, or the decay of Adam's first moment.
+  T beta2;
+  T epsilon;
+  bool nesterov;
 };
 
 /// The number of columns in a panel: a group of adjacent matrix columns stored contiguously.
@@ -194,6 +209,18 @@ struct KernelTable {
                     const T* negative_gradient,
                     std::size_t size,
                     const AdamStep<T>& step);
+  T (*penalized_momentum_step)
+  (T* p, T* velocity, const T* negative_gradient, std::size_t size, PenalizedStep<T> step);
+  T (*penalized_adam_step)
+  (T* p, T* first, T* second, const T* negative_gradient, std::size_t size, PenalizedStep<T> step);
+
+  // See output_layer.h.
+  void (*activate_outputs)(OutputFunction function,
+                           const UnitPanels<T>& logits,
+                           T* scratch,
+                           std::size_t units,
+                           std::size_t rows);
+  T (*weighted_log_sum)(const T* factors, const T* values, std::size_t size);
 };
 
 /// The number of samples that the softmax kernel processes at a time. The scratch buffer for

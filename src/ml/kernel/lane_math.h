@@ -87,6 +87,14 @@ template <class T>
   return sum;
 }
 
+/// Returns exp(x) for either sign of x. Clamps |x| to at most -kExpMin and propagates NaN.
+template <class T>
+[[gnu::always_inline]] inline Lanes<T> exp_of(Lanes<T> x) {
+  const Lanes<T> zero = Lanes<T>::zero();
+  const Lanes<T> e = exp_not_positive(zero - max(x, zero - x));
+  return where_greater(x, zero, Lanes<T>::splat(1) / e, e);
+}
+
 /// Returns log(y) for positive normal y, accurate to a few ULP, and propagates NaN. With y = 2^e m
 /// and m in [sqrt(1/2), sqrt(2)), it sums the series of log(m) = 2 atanh((m - 1) / (m + 1)).
 template <class T>

@@ -69,5 +69,61 @@ void adam_step(T* p,
   }
 }
 
+/// Adds change(k, d) to each vector of `p`, where k is its offset and d the negative mean gradient
+/// including the L2 penalty. Returns the sum of the squares of the old parameters.
+template <class T, class Change>
+[[gnu::always_inline]] inline T penalized_step(T* p,
+                                               const T* negative_gradient,
+                                               std::size_t size,
+                                               const PenalizedStep<T>& step,
+                                               const Change& change) {
+  using V = Lanes<T>;
+  const V minus_alpha = V::splat(-step.alpha);
+  const V scale = V::splat(step.scale);
+  V squares = V::zero();
+  for (std::size_t k = 0; k < size; k += V::kCount) {
+    const V old = V::load(p + k);
+    squares = fma(old, old, squares);
+    (old + change(k, fma(minus_alpha, old, V::load(negative_gradient + k)) * scale)).store(p + k);
+  }
+  return tree_sum(squares);
+}
+
+/// A penalized_step() with momentum as in Sutskever et al. 2013: v = beta1 * v + rate * d. The
+/// change is v, or beta1 * v + rate * d with Nesterov momentum.
+template <class T>
+T penalized_momentum_step(
+    T* p, T* velocity, const T* negative_gradient, std::size_t size, PenalizedStep<T> step) {
+  using V = Lanes<T>;
+  const auto change = [&](std::size_t k, V d) __attribute__((always_inline)) {
+    const V move = V::splat(step.rate) * d;
+    const V v = fma(V::splat(step.beta1), V::load(velocity + k), move);
+    v.store(velocity + k);
+    return step.nesterov ? fma(V::splat(step.beta1), v, move) : v;
+  };
+  return penalized_step(p, negative_gradient, size, step, change);
+}
+
+/// A penalized_step() with Adam as in Kingma and Ba 2015: the change is rate * m / (sqrt(v) +
+/// epsilon).
+template <class T>
+T penalized_adam_step(T* p,
+                      T* first,
+                      T* second,
+                      const T* negative_gradient,
+                      std::size_t size,
+                      PenalizedStep<T> step) {
+  using V = Lanes<T>;
+  const auto change = [&](std::size_t k, V d) __attribute__((always_inline)) {
+    const V m = fma(V::splat(step.beta1), V::load(first + k), V::splat(1 - step.beta1) * d);
+    const V v = fma(V::splat(step.beta2), V::load(second + k), V::splat(1 - step.beta2) * (d * d));
+    m.store(first + k);
+    v.store(second + k);
+    // reciprocal_root(0) is finite, so the product is the square root there too.
+    return V::splat(step.rate) * m / fma(v, reciprocal_root(v), V::splat(step.epsilon));
+  };
+  return penalized_step(p, negative_gradient, size, step, change);
+}
+
 }  // namespace GRADMILL_ISA
 }  // namespace gradmill::ml

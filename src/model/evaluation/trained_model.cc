@@ -140,7 +140,7 @@ formats::ModelFile model_without_weights(const JobSpecification& specification,
 }
 
 void check_model_fits_file(const JobSpecification& specification) {
-  if (specification.prediction() != nullptr) {
+  if (!specification.is_training()) {
     return;
   }
   // Reserve header space for the remaining metrics and for the layers that a search may choose.

@@ -125,7 +125,7 @@ TEST_F(NodeConnection, TheNextAttemptReleasesThePreviousResult) {
   ASSERT_EQ(run(*one, model(1), first, row_).status, AttemptStatus::kDone);
   ASSERT_EQ(run(*other, model(1), second, row_).status, AttemptStatus::kDone);
   EXPECT_EQ(other->poll_task(first, false, milliseconds(0)).state, TaskState::kDone)
-      << "the answer may have been lost on its way";
+      << "the response may have been lost";
   ASSERT_EQ(run(*one, model(1), third, row_).status, AttemptStatus::kDone);
   EXPECT_EQ(other->poll_task(first, false, milliseconds(0)).state, TaskState::kNotFound);
   EXPECT_EQ(other->poll_task(second, false, milliseconds(0)).state, TaskState::kDone);

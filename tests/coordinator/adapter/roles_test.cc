@@ -262,7 +262,7 @@ TEST_F(Roles, AViewerGetsModelsAndResultsAndNoData) {
   EXPECT_THAT(fetch(operator_of_it, nothing), HasSubstr("was not found"));
   for (const BlobRef& ref :
        {specification_.shards[1], specification_.training().validation[0], rows.ref}) {
-    EXPECT_EQ(fetch(viewer, ref), refusal) << "nor is a viewer told what is here";
+    EXPECT_EQ(fetch(viewer, ref), refusal) << "a viewer must not learn what is stored";
     EXPECT_EQ(fetch(operator_of_it, ref), "");
   }
 }

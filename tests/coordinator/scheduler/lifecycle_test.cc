@@ -67,7 +67,7 @@ TEST_F(Lifecycle, ACancellationWaitsForTheAttemptsWhichKeepTheirSlots) {
   control("job", JobCommand::kResume);
   run_for(5ms);
   EXPECT_EQ(job("job").command, JobCommand::kCancel);
-  EXPECT_EQ(scheduler_->activity(job("job"), now_).notice, "is waiting for node:1");
+  EXPECT_EQ(scheduler_->activity(job("job"), now_).notice, "waiting for node:1");
   EXPECT_EQ(all<StartAttempt>().size(), 1U);
   run_for(5ms);
   EXPECT_EQ(job("job").state, JobState::kCancelled);

@@ -81,7 +81,7 @@ TEST_F(ConcurrencyTest, ChangesAreDurableWhileManyJobsAreDeleted) {
   coordinator_->set_scheduling(SchedulingMode::kLocal);
   EXPECT_GT(coordinator_->jobs().list(0).size(), kJobs / 3);
   const wire::CollectGarbageResponse removed = garbage.get();
-  EXPECT_THAT(removed.jobs, SizeIs(kJobs)) << "one answer for all";
+  EXPECT_THAT(removed.jobs, SizeIs(kJobs)) << "all callers get the same response";
   EXPECT_THAT(removed.files, SizeIs(kJobs));
   EXPECT_FALSE(removed.unfinished);
 }

@@ -160,7 +160,7 @@ TEST_F(FaultRelayTest, ACallThatComesAgainLeavesWhatOthersHaveSetSince) {
       return same.set({scope}, drops(share), call).at(0).faults.drop_requests;
     };
     const std::string call = scope == FaultScope::kAllNodes ? "0" : "1";
-    EXPECT_EQ(set(0.5, call), 0.5) << "a try that reached nobody does not count";
+    EXPECT_EQ(set(0.5, call), 0.5) << "an attempt that reached no node does not count";
     EXPECT_EQ(set(0.25, ""), 0.25);
     EXPECT_EQ(set(0.5, call), 0.25);
   }

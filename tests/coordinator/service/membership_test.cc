@@ -93,7 +93,7 @@ TEST_F(MembershipTest, ARemovedNodeStaysOutUntilItRejoins) {
       << "also after a restart";
   EXPECT_EQ(status_of(address).state, wire::NodeState::LEFT);
   const JoinResult stranger = coordinator_->membership().join(address, "another");
-  EXPECT_FALSE(stranger.accepted) << "it is not the one that answers there";
+  EXPECT_FALSE(stranger.accepted) << "another process responds at that address";
   EXPECT_THAT(stranger.message, HasSubstr("--advertise"));
   coordinator_.reset();
   nodes_[0] = std::make_unique<InProcessNode>(0, Fault::kNone, address.text());
@@ -149,10 +149,10 @@ TEST_F(MembershipTest, OnlyAReachableNodeCanBeAddedManually) {
   EXPECT_THAT(coordinator_->membership().nodes(), SizeIs(0));
   nodes_[0]->fault = Fault::kNone;
   EXPECT_EQ(coordinator_->membership().add_node(address).state, wire::NodeState::ALIVE)
-      << "known to answer";
+      << "known to be reachable";
   nodes_[0]->fault = Fault::kGone;
   EXPECT_NO_THROW(coordinator_->membership().add_node(address))
-      << "the answer may have been lost; it is added";
+      << "the response may have been lost; it is added";
   EXPECT_TRUE(coordinator_->membership().join({"node", 1}, "x").accepted)
       << "a node knows that it is one";
 }

@@ -122,7 +122,7 @@ class SceneLink final : public NullLink {
     scene_.call(interrupted_);
     if (outages_ != scene_.outages) {
       outages_ = scene_.outages;
-      throw Error(ErrorCode::kUnreachable, "no answer in time");
+      throw Error(ErrorCode::kUnreachable, "no response in time");
     }
     return {.task = request.id, .state = TaskState::kRefused};
   }
@@ -209,7 +209,7 @@ TEST_F(NodeSessionTest, ACallToANodeThatFailedEndsAtOnceAndTheNodeGetsWorkAgain)
   scene_.be_silent(false);
   const std::optional<AttemptOutcome> next = scene_.outcome_of(start_attempt(1, 1));
   ASSERT_TRUE(next);
-  EXPECT_EQ(next->status, AttemptStatus::kRefused) << "it has answered";
+  EXPECT_EQ(next->status, AttemptStatus::kRefused) << "the node has responded";
   EXPECT_EQ(scene_.cancelled(), std::vector{lost}) << "it may still have been at work on it";
 }
 

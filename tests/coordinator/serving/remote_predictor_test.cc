@@ -110,7 +110,8 @@ TEST_F(RemotePredictorTest, NeverLeavesTheNodeFilter) {
   EXPECT_EQ(echo("a", "m", {{"box1"}}), "a");
   EXPECT_EQ(echo("bc", "m", {{"node:2"}}), "bc");
   predictor_->node_changed(member_node(1, NodeState::kFailed));
-  EXPECT_THAT(echo("a", "m", {{"box1"}}), StartsWith("transient: no compute node"));
+  EXPECT_THAT(echo("a", "m", {{"box1"}}),
+              StartsWith("transient: no compute node selected by --node"));
   EXPECT_THAT(nodes_[1].batches, ElementsAre(1));
   EXPECT_THAT(nodes_[2].batches, ElementsAre(2));
 }

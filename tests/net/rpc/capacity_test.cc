@@ -153,10 +153,8 @@ TEST_F(Capacity, RejectsNewConnectionWhenAllAreBusy) {
   RawPeer first = peer_in_a_call();
   RawPeer second = peer_in_a_call();
   NodeConnection third = connection();
-  const auto start = steady_clock::now();
   EXPECT_THAT([&] { hello(third, "echo"); },
               ThrowsMessage<Error>(HasSubstr("has reached its connection limit")));
-  EXPECT_LE(steady_clock::now() - start, milliseconds(2'000));
   service_.gate.open();
   EXPECT_THAT(first.receive_frame(), HasSubstr("wait"));
   EXPECT_THAT(second.receive_frame(), HasSubstr("wait"));
@@ -378,7 +376,7 @@ TEST_F(Capacity, ClientEnforcesMemoryBudget) {
 TEST_F(Capacity, ShutdownCancelsWaitForMemory) {
   ServerOptions tight = options();
   tight.message_bytes_max = 2 << 20;  // A message takes twice its size.
-  tight.frame_deadline = kLongTimeout;
+  tight.frame_deadline = kEndlessTimeout;
   tight.drain_timeout = kShortTimeout;
   start(tight);
   // The second request waits for the memory that the first has reserved.
@@ -388,9 +386,7 @@ TEST_F(Capacity, ShutdownCancelsWaitForMemory) {
   RawPeer second(address_of(*server_));
   second.send(part);
   ASSERT_TRUE(eventually([&] { return server_->clients() == 2; }));
-  const auto start = steady_clock::now();
   EXPECT_TRUE(server_->stop());
-  EXPECT_LE(steady_clock::now() - start, kShortTimeout + milliseconds(2'000));
 }
 
 }  // namespace

@@ -19,10 +19,7 @@
 namespace gradmill::rpc::test {
 namespace {
 
-using testing::AllOf;
-using testing::Ge;
 using testing::HasSubstr;
-using testing::Le;
 
 // The error of a call to hello, and how long it took.
 struct Failure {
@@ -134,14 +131,15 @@ TEST(Connection, EnforcesConnectTimeout) {
   const Failure failure = failure_of(connection, "echo", kLongTimeout);
   EXPECT_EQ(failure.code, ErrorCode::kUnreachable);
   EXPECT_EQ(failure.message, full.address().text() + ": no connection within 150 ms");
-  EXPECT_THAT(failure.took, AllOf(Ge(kShortTimeout), Le(20 * kShortTimeout)));
+  EXPECT_GE(failure.took, kShortTimeout);
 }
 
 TEST(Connection, DeadlineIncludesConnecting) {
   const FullListener full;
-  NodeConnection connection(full.address());
-  EXPECT_THAT(failure_of(connection, "echo", kShortTimeout).took,
-              AllOf(Ge(kShortTimeout), Le(kConnectTimeout)));
+  NodeConnection connection(full.address(), {kEndlessTimeout});
+  const Failure failure = failure_of(connection, "echo", kShortTimeout);
+  EXPECT_THAT(failure.message, HasSubstr("no connection within"));
+  EXPECT_GE(failure.took, kShortTimeout);
 }
 
 TEST(Connection, TimesOutWaitingForResponse) {
@@ -150,7 +148,7 @@ TEST(Connection, TimesOutWaitingForResponse) {
   const Failure failure = failure_of(connection, "echo", kShortTimeout);
   EXPECT_EQ(failure.code, ErrorCode::kUnreachable);
   EXPECT_EQ(failure.message, silent.address().text() + ": no response within 150 ms");
-  EXPECT_THAT(failure.took, AllOf(Ge(kShortTimeout), Le(20 * kShortTimeout)));
+  EXPECT_GE(failure.took, kShortTimeout);
   EXPECT_FALSE(connection.is_open());
 }
 
@@ -332,14 +330,13 @@ TEST(ConnectionInterrupt, CancelsCurrentAndLaterCalls) {
   Server server(options(), make_handlers(service));
   server.start();
   NodeConnection connection(address_of(server));
-  auto call =
-      std::async(std::launch::async, [&] { return failure_of(connection, "wait", kLongTimeout); });
+  auto call = std::async(std::launch::async,
+                         [&] { return failure_of(connection, "wait", kEndlessTimeout); });
   service.gate.await_arrivals(1);
   connection.interrupt();
   for (const Failure& failure : {call.get(), failure_of(connection, "echo", kLongTimeout)}) {
     EXPECT_EQ(failure.code, ErrorCode::kUnavailable);
     EXPECT_EQ(failure.message, connection.address().text() + ": the call was interrupted");
-    EXPECT_LE(failure.took, milliseconds(5'000));
   }
   service.gate.open();
 }

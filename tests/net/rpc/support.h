@@ -28,6 +28,8 @@ using NodeConnection = Connection<wire::NodeServiceClient>;
 
 inline constexpr milliseconds kShortTimeout{150};
 inline constexpr milliseconds kLongTimeout{10'000};
+/// For a timeout that must not be what ends an operation: a test that waits for it is aborted.
+inline constexpr milliseconds kEndlessTimeout = std::chrono::hours(1);
 
 /// Blocks handlers in pass() until the test calls open().
 class Gate {

@@ -56,6 +56,7 @@ class Tls : public testing::Test {
     secure.tls = server_tls_;
     secure.idle_timeout = idle_timeout_;
     secure.frame_deadline = frame_deadline_;
+    secure.drain_timeout = drain_timeout_;
     secure.clients_max = clients_max_;
     server_ = std::make_unique<Server>(secure, make_handlers(service_));
     server_->start();
@@ -70,6 +71,7 @@ class Tls : public testing::Test {
   ServiceState service_;
   milliseconds idle_timeout_ = kLongTimeout;
   milliseconds frame_deadline_ = kLongTimeout;
+  milliseconds drain_timeout_ = kDrainTimeout;
   int clients_max_ = kClientsMax;
   std::shared_ptr<TlsContext> server_tls_;
   std::unique_ptr<Server> server_;
@@ -181,12 +183,11 @@ TEST_F(Tls, HandshakeHasGracePeriodAndExcessClientGetsAlert) {
 }
 
 TEST_F(Tls, StopsWithoutWaitingForAHandshake) {
+  idle_timeout_ = frame_deadline_ = drain_timeout_ = kEndlessTimeout;
   Server& server = serve("coordinator");
   RawPeer silent(address_of(server));
   ASSERT_TRUE(eventually([&] { return server.clients() == 1; }));
-  const auto start = Socket::Clock::now();
   EXPECT_TRUE(server.stop());
-  EXPECT_LT(Socket::Clock::now() - start, std::chrono::seconds(2));
 }
 
 TEST_F(Tls, ServerRejectsPlaintextClient) {

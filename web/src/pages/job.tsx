@@ -17,7 +17,7 @@ type Props = { job: Job };
 
 const slowRefetch = (job: Job) => ({ topic: "jobs", key: job.job_id, pause: 1000 }) as const;
 
-const hasFits = (job?: Job) => job?.kind === "ensemble" || job?.kind === "search";
+const hasFits = (job?: Job) => ["ensemble", "search", "network"].includes(job?.kind ?? "");
 
 /** Fetches a job and appends its new rounds to `before`. Sets `round` to the last finished round. */
 async function follow(job_id: string, before?: Job, with_tasks = hasFits(before)): Promise<Job> {
@@ -116,6 +116,7 @@ function Curves({ job }: Props) {
     [job.job_digest],
   );
   if (!data) return null;
+  if (job.kind === "network") return <LearningCurves job={job} hasClasses={false} />;
   const hasClasses = data.specification.training?.rule.objective !== "squared-error";
   const errors = job.finished.flatMap(({ round, validation_error }): [number, number][] =>
     validation_error == null ? [] : [[round, validation_error]],

@@ -13,6 +13,7 @@ export function LearningCurves({ job, hasClasses }: { job: Api["JobStatus"]; has
   const fits = [...finished, ...job.fits].filter((one) => one.curve.length > 0);
   const shown = fits.find((one) => (chosen ? one.fit === +chosen : one.node)) ?? fits.at(-1);
   if (!shown) return null;
+  const hasFolds = job.kind !== "network";
   const chart = (y: string, metric: "training_loss" | "validation_error", format: (value: number) => string) => (
     <Chart
       key={`${metric} ${shown.fit}`}
@@ -24,7 +25,10 @@ export function LearningCurves({ job, hasClasses }: { job: Api["JobStatus"]; has
     />
   );
   return (
-    <Card title="Learning curves" hint="Each network is validated on its held-out fold after every epoch.">
+    <Card
+      title="Learning curves"
+      hint={hasFolds ? "Each network is validated on its held-out fold after every epoch." : undefined}
+    >
       <div class="row">
         <Select
           bare
@@ -36,7 +40,7 @@ export function LearningCurves({ job, hasClasses }: { job: Api["JobStatus"]; has
       </div>
       <div class="pair">
         {chart("training loss", "training_loss", number)}
-        {chart(hasClasses ? "error rate" : "RMSE", "validation_error", hasClasses ? percent : number)}
+        {hasFolds && chart(hasClasses ? "error rate" : "RMSE", "validation_error", hasClasses ? percent : number)}
       </div>
     </Card>
   );

@@ -1,12 +1,26 @@
-#include "client/commands/cluster_model.h"
+#include "client/link/cluster_model.h"
 
 #include <utility>
 
 #include "base/error.h"
-#include "client/commands/model_source.h"
+#include "protocol/model_name.h"
 #include "wire/prediction_convert.h"
 
 namespace gradmill::client {
+
+formats::ModelFile fetch_model(CoordinatorClient& link, const BlobRef& file) {
+  return formats::decode_model(*link.get_blob(file).bytes, "the model file");
+}
+
+model::Signature signature_of(CoordinatorClient& link, const ServedModel& model) {
+  return model.has_encoder
+             ? model::Signature::of(fetch_model(link, model.file), reference_of(model))
+             : model::Signature::plain(model);
+}
+
+std::string reference_of(const ServedModel& model) {
+  return model.version == 0 ? model.model : version_reference(model.model, model.version);
+}
 
 ClusterModel::ClusterModel(CoordinatorClient& link, ServedModel version, NodeFilter nodes)
     : link_(link),

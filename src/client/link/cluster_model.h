@@ -9,6 +9,14 @@
 
 namespace gradmill::client {
 
+/// Downloads and decodes a model file.
+[[nodiscard]] formats::ModelFile fetch_model(CoordinatorClient& link, const BlobRef& file);
+/// Returns a model's input and output signature. Downloads the model only if it has an encoder.
+[[nodiscard]] model::Signature signature_of(CoordinatorClient& link, const ServedModel& model);
+
+/// Returns NAME@VERSION for a registered model, or the path of a local model file.
+[[nodiscard]] std::string reference_of(const ServedModel& model);
+
 /// Encodes rows in this process and predicts them on the cluster, one call at a time.
 class ClusterModel final : public model::TabularModel {
  public:

@@ -1,0 +1,107 @@
+// Training and prediction on a cluster. Link the CMake target gradmill::client.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <stop_token>
+#include <string>
+#include <vector>
+
+#include "gradmill/network.h"
+#include "gradmill/train.h"
+
+namespace gradmill {
+
+/// How to reach a cluster, and how to schedule the work that is sent to it.
+struct ClientOptions {
+  std::vector<std::string> coordinators{};  ///< HOST:PORT of the coordinator and of any standbys.
+  /// Paths of PEM files: the client's certificate, its key and the CA. TLS needs all three.
+  std::string tls_cert{};
+  std::string tls_key{};
+  std::string tls_ca{};
+  std::vector<std::string> tls_coordinators = {"coordinator"};  ///< Accepted certificate names.
+  std::chrono::milliseconds reconnect_timeout{
+      60'000};                       ///< The longest outage that a call survives.
+  std::int32_t priority = 0;         ///< From -100 to 100; higher is scheduled first.
+  std::vector<std::string> nodes{};  ///< The names or addresses of the nodes to use; empty for all.
+};
+
+/// The predictions of a registered model.
+struct ServedPredictions {
+  std::vector<std::string> labels;  ///< By class index; empty for regression.
+  /// Has no probabilities if the model is a single network without a table encoder.
+  PredictionResult result;
+};
+
+/// A handle to a cluster. Each call opens its own connection, so a client is immutable, thread-safe
+/// and usable after fork(). The first call makes the process ignore SIGPIPE.
+///
+/// A call throws Error(kUnreachable) within 5 s if no coordinator responds. Afterwards it retries
+/// through lost connections and failovers, and applies each change once. Errors of the coordinator
+/// keep their code. Descriptions are JSON text, in the types of thrift/coordinator.thrift and
+/// thrift/files.thrift. A model *reference* is NAME, NAME@VERSION or NAME@ALIAS.
+class Client {
+ public:
+  /// Does not connect yet. Throws Error(kInvalidInput) for invalid options.
+  explicit Client(ClientOptions options);
+
+  /// Returns a client whose calls throw Error(kCancelled) once `stop` is requested.
+  [[nodiscard]] Client with_stop(std::stop_token stop) const;
+
+  /// Returns the same model as gradmill::train(), without registering it. Uploads only data that
+  /// the cluster lacks. A stop request cancels the job. Throws Error(kFailed) if the job fails.
+  [[nodiscard]] TrainResult train(Dataset data, const TrainOptions& options = {}) const;
+  /// Runs a fit on one node, and returns the input of NeuralNetwork::load_result(). `on_progress`
+  /// receives the completed fraction on this thread. Otherwise like train().
+  [[nodiscard]] std::string fit_network(NetworkTask task,
+                                        const std::function<void(double)>& on_progress = {}) const;
+  /// Encodes the rows in this process and predicts them on the nodes; see Model::predict().
+  [[nodiscard]] ServedPredictions predict(const std::string& reference, Dataset data) const;
+
+  /// Returns an array of NodeStatus, in the order in which the nodes joined.
+  [[nodiscard]] std::string nodes() const;
+
+  /// Returns an array of JobSummary, newest first.
+  [[nodiscard]] std::string jobs() const;
+  /// Returns the current JobStatus.
+  [[nodiscard]] std::string job(const std::string& id) const;
+  /// Waits until a job has ended, successfully or not, and returns its JobStatus.
+  [[nodiscard]] std::string wait_for_job(const std::string& id) const;
+  /// These three commands return once they have taken effect.
+  void cancel_job(const std::string& id) const;
+  void pause_job(const std::string& id) const;
+  void resume_job(const std::string& id) const;
+  /// Deletes a job that has ended.
+  void delete_job(const std::string& id) const;
+
+  /// Returns an array of ModelSummary: the versions of `name`, or else each model's champion.
+  [[nodiscard]] std::string models(const std::string& name = "") const;
+  /// Returns the ModelDetails of a version.
+  [[nodiscard]] std::string model(const std::string& reference) const;
+  /// Downloads a version for use in this process.
+  [[nodiscard]] Model load_model(const std::string& reference) const;
+  /// Uploads a model and returns NAME@VERSION. An identical model keeps its existing version.
+  [[nodiscard]] std::string register_model(const std::string& name, const Model& trained) const;
+  /// Points an alias, such as "champion", at a version, without comparing metrics.
+  void set_model_alias(const std::string& reference, const std::string& alias) const;
+  /// Deletes one version, or all versions if `version` is 0.
+  void delete_model(const std::string& name, std::int64_t version) const;
+
+  /// Returns an array of FileInfo: the newest version of each file whose name starts with `prefix`.
+  [[nodiscard]] std::string files(const std::string& prefix = "") const;
+  /// Returns an array of FileInfo: the versions of a file, newest first.
+  [[nodiscard]] std::string file_versions(const std::string& name) const;
+  /// Stores the local file `path` as a new version of `name`, and returns NAME@VERSION.
+  [[nodiscard]] std::string upload_file(const std::string& path, const std::string& name) const;
+  /// Atomically replaces `path` with the stored file NAME or NAME@VERSION.
+  void download_file(const std::string& reference, const std::string& path) const;
+  /// Deletes all versions of a file.
+  void delete_file(const std::string& name) const;
+
+ private:
+  ClientOptions options_;
+  std::stop_token stop_;
+};
+
+}  // namespace gradmill

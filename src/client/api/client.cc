@@ -1,0 +1,186 @@
+#include "gradmill/client.h"
+
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "client/api/remote_job.h"
+#include "client/api/session.h"
+#include "client/files/download.h"
+#include "client/files/upload.h"
+#include "client/link/cluster_model.h"
+#include "client/link/lookups.h"
+#include "engine/api/api_access.h"
+#include "protocol/model_name.h"
+#include "wire/json.h"
+#include "wire/wire_convert.h"
+
+namespace gradmill {
+namespace {
+
+template <class Struct>
+std::string json_text_of(const Struct& value) {
+  return wire::to_json(value).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+}
+
+template <class Struct>
+std::string json_text_of(const std::vector<Struct>& values) {
+  std::string elements;
+  for (const Struct& value : values) {
+    elements.append(elements.empty() ? "" : ",").append(json_text_of(value));
+  }
+  return '[' + elements + ']';
+}
+
+}  // namespace
+
+Client::Client(ClientOptions options) : options_(std::move(options)) {
+  client::check_client_options(options_);
+}
+
+Client Client::with_stop(std::stop_token stop) const {
+  Client copy = *this;
+  copy.stop_ = std::move(stop);
+  return copy;
+}
+
+ServedPredictions Client::predict(const std::string& reference, Dataset data) const {
+  return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
+    const client::ClusterModel served(
+        link, client::find_served_model(link, reference), options_.nodes);
+    return ServedPredictions{
+        served.signature().labels,
+        engine::predict_table(served, std::move(data), {.threads = 1, .stop = stop_})};
+  });
+}
+
+std::string Client::nodes() const {
+  return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
+    return json_text_of(client::find_nodes(link));
+  });
+}
+
+std::string Client::jobs() const {
+  return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
+    return json_text_of(client::find_jobs(link, 0));
+  });
+}
+
+std::string Client::job(const std::string& id) const {
+  return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
+    return json_text_of(client::find_job(link, id).status);
+  });
+}
+
+std::string Client::wait_for_job(const std::string& id) const {
+  return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
+    return json_text_of(client::await_job_end(link, id, [](const wire::JobStatus&) {}));
+  });
+}
+
+void Client::cancel_job(const std::string& id) const {
+  client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
+    client::apply_job_command(link, id, wire::JobCommand::CANCEL);
+  });
+}
+
+void Client::pause_job(const std::string& id) const {
+  client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
+    client::apply_job_command(link, id, wire::JobCommand::PAUSE);
+  });
+}
+
+void Client::resume_job(const std::string& id) const {
+  client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
+    client::apply_job_command(link, id, wire::JobCommand::RESUME);
+  });
+}
+
+void Client::delete_job(const std::string& id) const {
+  client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
+    link.call(&client::Service::deleteJob, [&](auto& request) { request.job_id = id; });
+  });
+}
+
+std::string Client::models(const std::string& name) const {
+  return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
+    return json_text_of(client::find_models(link, name));
+  });
+}
+
+std::string Client::model(const std::string& reference) const {
+  return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
+    return json_text_of(client::find_model(link, reference));
+  });
+}
+
+Model Client::load_model(const std::string& reference) const {
+  return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
+    return Model::from_bytes(*link.get_blob(client::find_served_model(link, reference).file).bytes);
+  });
+}
+
+std::string Client::register_model(const std::string& name, const Model& trained) const {
+  return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
+    const Blob file = make_blob(trained.to_bytes());
+    const auto response =
+        link.call_with_blob(file, &client::Service::importModel, [&](auto& request) {
+          request.model = name;
+          request.file = wire::to_wire(file.ref);
+        });
+    return version_reference(name, response.version);
+  });
+}
+
+void Client::set_model_alias(const std::string& reference, const std::string& alias) const {
+  client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
+    link.call(&client::Service::promoteModel, [&](auto& request) {
+      request.reference = reference;
+      request.alias_name = alias;
+      request.force = true;
+    });
+  });
+}
+
+void Client::delete_model(const std::string& name, std::int64_t version) const {
+  client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
+    link.call(&client::Service::deleteModel, [&](auto& request) {
+      request.model = name;
+      request.version = version;
+    });
+  });
+}
+
+std::string Client::files(const std::string& prefix) const {
+  return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
+    return json_text_of(client::list_files(link, {.prefix = prefix}));
+  });
+}
+
+std::string Client::file_versions(const std::string& name) const {
+  return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
+    return json_text_of(client::list_file_versions(link, name));
+  });
+}
+
+std::string Client::upload_file(const std::string& path, const std::string& name) const {
+  return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
+    return FileRef{name, client::upload_files(link, {{path, name}}).front().version}.text();
+  });
+}
+
+void Client::download_file(const std::string& reference, const std::string& path) const {
+  client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
+    client::download_files(link, {{parse_file_ref(reference), path}});
+  });
+}
+
+void Client::delete_file(const std::string& name) const {
+  client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
+    if (client::delete_files(link, {&name, 1}).files == 0) {
+      throw Error(ErrorCode::kNotFound, "there is no file " + quoted_name(name));
+    }
+  });
+}
+
+}  // namespace gradmill

@@ -1,0 +1,96 @@
+// The methods of Client that train.
+#include <memory>
+#include <utility>
+
+#include "client/api/remote_job.h"
+#include "client/api/session.h"
+#include "engine/api/api_access.h"
+#include "gradmill/client.h"
+#include "model/evaluation/measurement.h"
+
+namespace gradmill {
+namespace {
+
+TrainProgress to_train_progress(const TrainingPlan& plan, const wire::JobStatus& status) {
+  TrainProgress progress = {.fraction = status.progress,
+                            .fits = plan.is_ensemble() ? plan.rounds : 1};
+  for (const wire::FitStatus& fit : status.fits) {
+    if (!fit.curve.empty()) {
+      progress.fit = static_cast<std::uint32_t>(fit.fit - 1);
+      progress.epoch = static_cast<std::uint32_t>(fit.curve.back().epoch);
+      progress.training_loss = fit.curve.back().training_loss;
+      progress.validation_error = fit.curve.back().validation_error;
+    }
+  }
+  return progress;
+}
+
+/// Computes metrics and diagnostics, which the coordinator does only for models that it registers.
+engine::LocalResult evaluate_remote_result(const engine::TrainingJob& job,
+                                           const client::RemoteResult& remote,
+                                           const std::stop_token& stop) {
+  const TrainingPlan& plan = job.specification.training();
+  const wire::JobStatus& status = remote.status;
+  const std::int32_t round = status.best_round > 0 ? status.best_round : status.round;
+  if (remote.weights.ref.bytes != ml::weight_bytes(plan.rule) || round < 1 ||
+      std::cmp_greater(round, plan.rounds)) {
+    throw client::mismatched_response();
+  }
+  engine::LocalResult result;
+  result.weights = remote.weights;
+  result.outcome.round = static_cast<std::uint32_t>(round);
+  std::vector<double> errors;
+  for (const wire::RoundReport& report : status.finished) {
+    if (report.__isset.validation_error) {
+      errors.push_back(report.validation_error);
+      if (report.round == round) {
+        result.outcome.validation_error = report.validation_error;
+      }
+    }
+  }
+  evaluation::Measurement measurement(std::make_shared<const JobSpecification>(job.specification),
+                                      loader_of(job.blobs),
+                                      result.outcome.round,
+                                      result.weights);
+  while (measurement.advance()) {
+    if (stop.stop_requested()) {
+      throw Error(ErrorCode::kCancelled, "the evaluation of the model was cancelled");
+    }
+  }
+  result.outcome.metrics = measurement.scores().metrics();
+  result.warning =
+      evaluation::quality_warning(plan, measurement.scores(), result.outcome.metrics, errors);
+  return result;
+}
+
+}  // namespace
+
+TrainResult Client::train(Dataset data, const TrainOptions& options) const {
+  // Encoding a large table is slow, so report an unreachable cluster first.
+  client::Session(options_).run(stop_, [](client::CoordinatorClient&) {});
+  engine::TrainingJob planned = engine::plan_training(std::move(data), options);
+  const client::RemoteResult remote = client::run_remote_job(
+      options_, stop_, planned.specification, planned.blobs, [&](const wire::JobStatus& status) {
+        if (options.on_progress) {
+          options.on_progress(to_train_progress(planned.specification.training(), status));
+        }
+      });
+  const engine::LocalResult result = evaluate_remote_result(planned, remote, stop_);
+  return engine::make_train_result(std::move(planned), result);
+}
+
+std::string Client::fit_network(NetworkTask task,
+                                const std::function<void(double)>& on_progress) const {
+  const Blob data = make_blob(std::move(task.data));
+  const Blob fit = make_blob(std::move(task.fit));
+  const JobSpecification specification = {NetworkPlan{fit.ref}, {data.ref}};
+  const client::RemoteResult remote = client::run_remote_job(
+      options_, stop_, specification, {data, fit}, [&](const wire::JobStatus& status) {
+        if (on_progress) {
+          on_progress(status.progress);
+        }
+      });
+  return std::string(*remote.weights.bytes);
+}
+
+}  // namespace gradmill

@@ -1,0 +1,40 @@
+// Runs and controls jobs without any output. The functions throw the errors of Session::run().
+#pragma once
+
+#include <functional>
+#include <stop_token>
+#include <string>
+#include <vector>
+
+#include "client/link/coordinator_client.h"
+#include "gradmill/client.h"
+#include "protocol/job_specification.h"
+
+namespace gradmill::client {
+
+using StatusCallback = std::function<void(const wire::JobStatus&)>;
+
+/// Polls until a job has ended, and returns its status with the reports of all rounds.
+[[nodiscard]] wire::JobStatus await_job_end(CoordinatorClient& link,
+                                            const std::string& id,
+                                            const StatusCallback& on_status);
+
+/// Sends a command and polls until it is no longer pending.
+void apply_job_command(CoordinatorClient& link,
+                       const std::string& id,
+                       wire::JobCommand::type command);
+
+struct RemoteResult {
+  wire::JobStatus status;  ///< As from await_job_end().
+  Blob weights;
+};
+
+/// Submits a job with its `blobs`, waits for it, and downloads its result. A stop request cancels
+/// the job. Throws Error(kFailed) if the job does not succeed.
+[[nodiscard]] RemoteResult run_remote_job(const ClientOptions& options,
+                                          const std::stop_token& stop,
+                                          const JobSpecification& specification,
+                                          const std::vector<Blob>& blobs,
+                                          const StatusCallback& on_status);
+
+}  // namespace gradmill::client
