@@ -1,0 +1,301 @@
+"""Estimators that choose their preprocessing and hyperparameters from the data."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING, Any, ClassVar
+
+import numpy as np
+from numpy.typing import NDArray
+from sklearn.base import ClassifierMixin, MultiOutputMixin, RegressorMixin
+from sklearn.utils import assert_all_finite, check_array, column_or_1d
+from sklearn.utils._param_validation import StrOptions
+from sklearn.utils.multiclass import check_classification_targets
+
+from gradmill import _core
+from gradmill._auto_base import AutoEstimator
+from gradmill._columns import add_column
+
+if TYPE_CHECKING:
+    from gradmill import Client
+
+
+class AutoClassifier(ClassifierMixin, AutoEstimator):
+    """An ensemble of neural networks that classifies tables without preprocessing or tuning.
+
+    It runs the default recipe of `gradmill train`: it encodes numbers, categories, dates and
+    missing values, and trains one network per cross-validation fold. A very large table gets a
+    single network. Hyperparameters that are left at None are chosen from the data.
+
+    Parameters
+    ----------
+    preset : {"auto", "fast", "accurate"}, default="auto"
+        The trade-off between time and accuracy: 8, 4 or 16 networks.
+    search : int, default=None
+        The number of hyperparameter configurations to try first, from 3 to 1024.
+        By default, there is no search.
+    n_estimators : int, default=None
+        The number of networks, from 2 to 64.
+    hidden_layer_sizes : sequence of int, default=None
+        The width of each hidden layer.
+    activation : {"relu", "tanh", "sigmoid"}, default=None
+        The activation function of the hidden layers.
+    epochs : int, default=None
+        The number of passes over the data per network.
+    learning_rate : float, default=None
+        The peak learning rate of Adam.
+    batch_size : int, default=None
+        The number of rows per mini-batch.
+    dropout : float, default=None
+        The dropout rate of the hidden layers.
+    weight_decay : float, default=None
+        The strength of decoupled weight decay.
+    categorical_features : sequence of str or int, default=None
+        The names or indices of further columns to treat as categories, such as postal codes.
+    numeric_features : sequence of str or int, default=None
+        The names or indices of columns to treat as numbers, even if they look like identifiers.
+    class_weight : dict or "balanced", default=None
+        A positive weight by label. "balanced" gives every class the same total weight.
+    metric : str, default=None
+        The metric that compares rounds and model versions; one of the keys of `metrics_`.
+    random_state : int, RandomState or None, default=1
+        The seed. The default is that of `gradmill train`; None draws a seed for each fit.
+    n_jobs : int, default=None
+        The number of threads; by default, one per core. It does not affect the result.
+    cluster : str or Client, default=None
+        Train on the cluster with this "HOST:PORT" coordinator. The result is bit-identical.
+    verbose : bool, default=None
+        Whether to show a progress bar. By default, long fits show one in terminals and notebooks.
+
+    Attributes
+    ----------
+    classes_ : ndarray of shape (n_classes,)
+        The sorted class labels.
+    metrics_ : dict of str to float
+        The validation metrics, such as "accuracy" and "log_loss".
+    notes_ : list of str
+        The choices that `fit` made, such as which columns it ignored.
+    parameters_sha256_ : str
+        The SHA-256 of the weights.
+    n_features_in_ : int
+        The number of columns of the training data.
+    feature_names_in_ : ndarray of shape (n_features_in_,)
+        Their names, if they had any.
+    """
+
+    _parameter_constraints: ClassVar[dict[str, Any]] = {
+        **AutoEstimator._parameter_constraints,
+        "class_weight": [Mapping, StrOptions({"balanced"}), None],
+    }
+
+    def __init__(
+        self,
+        preset: str = "auto",
+        *,
+        search: int | None = None,
+        n_estimators: int | None = None,
+        hidden_layer_sizes: Sequence[int] | int | None = None,
+        activation: str | None = None,
+        epochs: int | None = None,
+        learning_rate: float | None = None,
+        batch_size: int | None = None,
+        dropout: float | None = None,
+        weight_decay: float | None = None,
+        categorical_features: Sequence[str | int] | None = None,
+        numeric_features: Sequence[str | int] | None = None,
+        class_weight: Mapping[Any, float] | str | None = None,
+        metric: str | None = None,
+        random_state: int | np.random.RandomState | None = 1,
+        n_jobs: int | None = None,
+        cluster: str | Client | None = None,
+        verbose: bool | None = None,
+    ) -> None:
+        super().__init__(
+            preset=preset,
+            search=search,
+            n_estimators=n_estimators,
+            hidden_layer_sizes=hidden_layer_sizes,
+            activation=activation,
+            epochs=epochs,
+            learning_rate=learning_rate,
+            batch_size=batch_size,
+            dropout=dropout,
+            weight_decay=weight_decay,
+            categorical_features=categorical_features,
+            numeric_features=numeric_features,
+            metric=metric,
+            random_state=random_state,
+            n_jobs=n_jobs,
+            cluster=cluster,
+            verbose=verbose,
+        )
+        self.class_weight = class_weight
+
+    def predict(self, X: Any) -> NDArray[Any]:
+        """Predict the most probable class of each row.
+
+        Parameters
+        ----------
+        X : array-like or table of shape (n_samples, n_features)
+            Columns are matched by name if both `X` and the training data have names,
+            and otherwise by position.
+
+        Returns
+        -------
+        ndarray of shape (n_samples,)
+            Elements of `classes_`.
+        """
+        outputs = self._predict(X).classes
+        return np.asarray(self.classes_[self._class_of_output[outputs]])
+
+    def predict_proba(self, X: Any) -> NDArray[np.float32]:
+        """Predict the class probabilities of each row.
+
+        Parameters
+        ----------
+        X : array-like or table of shape (n_samples, n_features)
+            See `predict`.
+
+        Returns
+        -------
+        ndarray of shape (n_samples, n_classes)
+            Single-precision probabilities, in the order of `classes_`.
+        """
+        outputs = self._predict(X).values
+        probabilities = np.zeros((len(outputs), len(self.classes_)), dtype=np.float32)
+        probabilities[:, self._class_of_output] = outputs
+        return probabilities
+
+    def _check_targets(self, y: Any) -> NDArray[Any]:
+        labels: NDArray[Any] = column_or_1d(y, warn=True)
+        if labels.dtype == object and not all(isinstance(label, str) for label in labels):
+            raise ValueError(
+                "Unknown label type: y must have a numeric type or contain only strings; "
+                "drop the rows whose label is missing"
+            )
+        assert_all_finite(labels, input_name="y")
+        check_classification_targets(labels)
+        return labels[:, np.newaxis]
+
+    def _add_target(self, data: _core.Dataset, name: str, values: NDArray[Any]) -> None:
+        if _are_exact_doubles(values):
+            add_column(data, name, values)
+        else:
+            data.add_labels(name, [str(label) for label in values.tolist()])
+
+    def _configure_task(self, options: _core.TrainOptions, targets: NDArray[Any]) -> None:
+        options.task = "classification"
+        classes = {label: str(label) for label in set(targets.ravel().tolist())}
+        if len(classes) == 1:
+            raise ValueError("y has only one class; a classifier needs at least two")
+        options.balanced = self.class_weight == "balanced"
+        if isinstance(self.class_weight, Mapping):
+            weights = self.class_weight
+            # A cross-validation fold may lack a class, so surplus labels alone are not an error.
+            if (unknown := weights.keys() - classes) and classes.keys() - weights:
+                raise ValueError(f"class_weight has labels that are not in y: {unknown}")
+            options.class_weights = {text: weights.get(label, 1) for label, text in classes.items()}
+
+    def _set_model(self, model: _core.Model, targets: NDArray[Any] | None) -> None:
+        super()._set_model(model, targets)
+        self.classes_ = np.unique(parse_labels(model.labels) if targets is None else targets)
+        key = float if _are_exact_doubles(self.classes_) else str
+        positions = {key(label): n for n, label in enumerate(self.classes_.tolist())}
+        self._class_of_output = np.array([positions[key(label)] for label in model.labels])
+
+
+class AutoRegressor(MultiOutputMixin, RegressorMixin, AutoEstimator):
+    """An ensemble of neural networks for regression on tables without preprocessing or tuning.
+
+    It has the parameters of `AutoClassifier`, except for `class_weight`. It minimises the squared
+    error of one or several targets, which need no scaling.
+
+    Attributes
+    ----------
+    metrics_ : dict of str to float
+        The validation metrics "rmse", "mae" and "r2".
+    notes_ : list of str
+        The choices that `fit` made, such as which columns it ignored.
+    parameters_sha256_ : str
+        The SHA-256 of the weights.
+    n_features_in_ : int
+        The number of columns of the training data.
+    feature_names_in_ : ndarray of shape (n_features_in_,)
+        Their names, if they had any.
+    """
+
+    def predict(self, X: Any) -> NDArray[np.float64]:
+        """Predict the targets of each row.
+
+        Parameters
+        ----------
+        X : array-like or table of shape (n_samples, n_features)
+            Columns are matched by name if both `X` and the training data have names,
+            and otherwise by position.
+
+        Returns
+        -------
+        ndarray of shape (n_samples,) or (n_samples, n_targets)
+            The predicted values; one-dimensional for a single target.
+        """
+        values = self._predict(X).values
+        return values[:, 0] if values.shape[1] == 1 else values
+
+    def _check_targets(self, y: Any) -> NDArray[Any]:
+        values: NDArray[Any] = check_array(y, dtype=np.float64, ensure_2d=False, input_name="y")
+        return values.reshape(len(values), -1)
+
+    def _add_target(self, data: _core.Dataset, name: str, values: NDArray[Any]) -> None:
+        add_column(data, name, values)
+
+    def _configure_task(self, options: _core.TrainOptions, targets: NDArray[Any]) -> None:
+        options.task = "regression"
+
+
+def load(path: str | os.PathLike[str]) -> AutoClassifier | AutoRegressor:
+    """Load a model file from `save` or from the `gradmill` command.
+
+    Unlike unpickling, loading executes no code from the file.
+
+    Parameters
+    ----------
+    path : str or path-like
+        A safetensors or `.npz` model file.
+
+    Returns
+    -------
+    AutoClassifier or AutoRegressor
+        A fitted estimator with default parameters. The file stores labels as text; they are
+        converted to integers or Booleans if all of them have that form.
+
+    Raises
+    ------
+    FileNotFoundError
+        If the file does not exist.
+    ValueError
+        If the file is not a valid model.
+    """
+    os.stat(path)  # Raises the OSError that Python users expect.
+    return from_model(_core.Model.load(os.fspath(path)))
+
+
+def from_model(model: _core.Model) -> AutoClassifier | AutoRegressor:
+    """Wrap a trained model in a fitted estimator."""
+    estimator = AutoClassifier() if model.labels else AutoRegressor()
+    estimator._set_model(model, None)
+    return estimator
+
+
+def parse_labels(labels: Sequence[str]) -> NDArray[Any]:
+    """Convert the labels of a model file to Booleans or integers, if all of them allow it."""
+    if set(labels) <= {"False", "True"}:
+        return np.array([label == "True" for label in labels])
+    if all(re.fullmatch("0|-?[1-9][0-9]*", label) for label in labels):
+        return np.array([int(label) for label in labels])
+    return np.array(labels, dtype=object)
+
+
+def _are_exact_doubles(labels: NDArray[Any]) -> bool:
+    return labels.dtype.kind in "iuf" and bool(np.abs(labels.astype(np.float64)).max() < 2**53)

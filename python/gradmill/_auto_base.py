@@ -1,0 +1,307 @@
+"""Training, prediction and saving, as shared by the Auto estimators."""
+
+from __future__ import annotations
+
+import os
+from abc import ABC, abstractmethod
+from collections.abc import Sequence
+from numbers import Integral, Real
+from typing import Any, ClassVar, Self
+
+import numpy as np
+from numpy.typing import ArrayLike, NDArray
+from sklearn.base import BaseEstimator
+from sklearn.utils import Tags, check_array, check_random_state
+from sklearn.utils._param_validation import Interval, StrOptions
+from sklearn.utils.validation import check_is_fitted
+
+from gradmill import _cluster, _core
+from gradmill._client import Client
+from gradmill._diagnostics import errors_in_python_terms, in_python_terms, warn_all
+from gradmill._progress import progress_bar
+from gradmill._tables import Table
+from gradmill._threads import thread_count
+
+_UINT32_LIMIT = 2**32
+
+# The engine's name for each numeric parameter.
+_HYPERPARAMETERS = {
+    "search": "search",
+    "n_estimators": "members",
+    "epochs": "epochs",
+    "learning_rate": "learning_rate",
+    "batch_size": "batch_size",
+    "dropout": "dropout",
+    "weight_decay": "weight_decay",
+}
+
+
+class AutoEstimator(BaseEstimator, ABC):
+    """The base class of AutoClassifier and AutoRegressor, which document the parameters."""
+
+    _parameter_constraints: ClassVar[dict[str, Any]] = {
+        "preset": [StrOptions({"auto", "fast", "accurate"})],
+        "search": [Integral, None],
+        "n_estimators": [Interval(Integral, 2, 64, closed="both"), None],
+        "hidden_layer_sizes": ["array-like", Integral, None],
+        "activation": [StrOptions({"relu", "tanh", "sigmoid"}), None],
+        "epochs": [Integral, None],
+        "learning_rate": [Real, None],
+        "batch_size": [Integral, None],
+        "dropout": [Real, None],
+        "weight_decay": [Real, None],
+        "categorical_features": ["array-like", None],
+        "numeric_features": ["array-like", None],
+        "metric": [str, None],
+        "random_state": ["random_state"],
+        "n_jobs": [Integral, None],
+        "cluster": [str, Client, None],
+        "verbose": ["verbose", None],
+    }
+
+    def __init__(
+        self,
+        preset: str = "auto",
+        *,
+        search: int | None = None,
+        n_estimators: int | None = None,
+        hidden_layer_sizes: Sequence[int] | int | None = None,
+        activation: str | None = None,
+        epochs: int | None = None,
+        learning_rate: float | None = None,
+        batch_size: int | None = None,
+        dropout: float | None = None,
+        weight_decay: float | None = None,
+        categorical_features: Sequence[str | int] | None = None,
+        numeric_features: Sequence[str | int] | None = None,
+        metric: str | None = None,
+        random_state: int | np.random.RandomState | None = 1,
+        n_jobs: int | None = None,
+        cluster: str | Client | None = None,
+        verbose: bool | None = None,
+    ) -> None:
+        self.preset = preset
+        self.search = search
+        self.n_estimators = n_estimators
+        self.hidden_layer_sizes = hidden_layer_sizes
+        self.activation = activation
+        self.epochs = epochs
+        self.learning_rate = learning_rate
+        self.batch_size = batch_size
+        self.dropout = dropout
+        self.weight_decay = weight_decay
+        self.categorical_features = categorical_features
+        self.numeric_features = numeric_features
+        self.metric = metric
+        self.random_state = random_state
+        self.n_jobs = n_jobs
+        self.cluster = cluster
+        self.verbose = verbose
+
+    def fit(
+        self,
+        X: Any,
+        y: Any,
+        sample_weight: ArrayLike | None = None,
+        *,
+        X_val: Any = None,
+        y_val: Any = None,
+    ) -> Self:
+        """Fit the feature encoding and train the networks.
+
+        Parameters
+        ----------
+        X : array-like or table of shape (n_samples, n_features)
+            A NumPy array, a pandas or Polars frame, or any table with `__arrow_c_stream__`.
+            It may contain numbers, strings, dates and missing values.
+        y : array-like of shape (n_samples,)
+            The targets, without missing values. A regressor also takes several columns.
+        sample_weight : array-like of shape (n_samples,), default=None
+            Non-negative weights. Rows are sampled in proportion to them.
+        X_val : array-like or table, default=None
+            Validation data for `metrics_`. By default, the metrics are cross-validated.
+        y_val : array-like, default=None
+            The targets of `X_val`.
+
+        Returns
+        -------
+        self : object
+            The fitted estimator.
+
+        Warns
+        -----
+        DiagnosticWarning
+            For each likely problem with the data or the model.
+        """
+        self._validate_params()
+        if y is None:
+            raise ValueError("fit requires y to be passed, but the target y is None")
+        if (X_val is None) != (y_val is None):
+            raise ValueError("pass both X_val and y_val, or neither")
+        table = Table.read(X)
+        if table.shape[0] == 1:
+            raise ValueError("X has only 1 sample, which is too few to train and validate a model")
+        targets = self._check_targets(y)
+        names = _target_names(y, targets.shape[1], table)
+        data = self._labelled_dataset(table, targets, names)
+
+        options = self._options(table)
+        options.label = ",".join(data.column_names[table.shape[1] :])
+        if sample_weight is not None:
+            options.sample_weights = _check_weights(sample_weight, len(targets))
+        if X_val is not None:
+            validation = self._read_like(X_val, table.shape[1], table.names is not None)
+            options.validation = self._labelled_dataset(
+                validation, self._check_targets(y_val), names
+            )
+        self._configure_task(options, targets)
+
+        with errors_in_python_terms(), progress_bar(type(self).__name__, self.verbose) as advance:
+            if self.cluster is None:
+                result = _core.train(data, options, thread_count(self.n_jobs), advance)
+            else:
+                result = _cluster.train(self.cluster, data, options, advance)
+        self._set_model(result.model, targets)
+        self.notes_ = [in_python_terms(note) for note in result.notes]
+        warn_all(result.warnings)
+        return self
+
+    def save(self, path: str | os.PathLike[str]) -> None:
+        """Write the model, including its feature encoding, as the `gradmill` command does.
+
+        Parameters
+        ----------
+        path : str or path-like
+            The file to create or replace. The extension selects the format: `.npz`, `.onnx`
+            (for export only) or, by default, safetensors.
+        """
+        check_is_fitted(self)
+        self._model.save(os.fspath(path))
+
+    def __sklearn_tags__(self) -> Tags:
+        tags = super().__sklearn_tags__()
+        tags.input_tags.allow_nan = True
+        return tags
+
+    @abstractmethod
+    def _check_targets(self, y: Any) -> NDArray[Any]:
+        """Validate `y` and return it with the shape (n_samples, n_targets)."""
+
+    @abstractmethod
+    def _add_target(self, data: _core.Dataset, name: str, values: NDArray[Any]) -> None:
+        """Append one column of the targets."""
+
+    @abstractmethod
+    def _configure_task(self, options: _core.TrainOptions, targets: NDArray[Any]) -> None:
+        """Set the options that are specific to classification or regression."""
+
+    def _labelled_dataset(
+        self, table: Table, targets: NDArray[Any], names: list[str]
+    ) -> _core.Dataset:
+        if targets.shape != (table.shape[0], len(names)):
+            raise ValueError(f"X and y have inconsistent shapes: {table.shape} and {targets.shape}")
+        data = table.to_dataset()
+        for name, values in zip(names, targets.T, strict=True):
+            self._add_target(data, name if table.names else "", values)
+        return data
+
+    def _options(self, table: Table) -> _core.TrainOptions:
+        options = _core.TrainOptions()
+        options.preset = self.preset
+        options.activation = self.activation or ""
+        options.metric = self.metric or ""
+        options.hidden = _check_layers(self.hidden_layer_sizes)
+        options.hyperparameters = {
+            name: float(value)
+            for parameter, name in _HYPERPARAMETERS.items()
+            if (value := getattr(self, parameter)) is not None
+        }
+        options.categorical = _select_columns(table.categorical, table)
+        options.categorical += _select_columns(self.categorical_features, table)
+        options.numeric = _select_columns(self.numeric_features, table)
+        if isinstance(self.random_state, (int, np.integer)):
+            options.seed = int(self.random_state)
+        else:
+            options.seed = check_random_state(self.random_state).randint(_UINT32_LIMIT)
+        return options
+
+    def _set_model(self, model: _core.Model, targets: NDArray[Any] | None) -> None:
+        """Set the fitted attributes. `targets` is None for a model from a file."""
+        self._model = model
+        self.n_features_in_ = len(model.input_names)
+        if model.has_column_names:
+            self.feature_names_in_ = np.array(model.input_names, dtype=object)
+        elif hasattr(self, "feature_names_in_"):
+            del self.feature_names_in_
+        self.metrics_ = model.metrics
+        self.parameters_sha256_ = model.parameters_sha256
+        self.notes_ = []
+
+    def _read_like(self, X: Any, features: int, has_names: bool) -> Table:
+        """Read a table that must match the training data: by name if possible, else by position."""
+        table = Table.read(X)
+        if not has_names:
+            table.names = None
+        if table.names is None and table.shape[1] != features:
+            raise ValueError(
+                f"X has {table.shape[1]} features, but {type(self).__name__} is expecting "
+                f"{features} features as input"
+            )
+        return table
+
+    def _predict(self, X: Any) -> _core.PredictionResult:
+        check_is_fitted(self)
+        table = self._read_like(X, self.n_features_in_, self._model.has_column_names)
+        result = self._model.predict(table.to_dataset(), thread_count(self.n_jobs))
+        if result.errors:
+            row, reason = min(result.errors.items())
+            raise ValueError(f"cannot predict the row at index {row}: {reason}")
+        warn_all(result.warnings, stacklevel=3)
+        return result
+
+
+def _target_names(y: Any, count: int, table: Table) -> list[str]:
+    """Name the target columns after `y` where possible. They head the output of the CLI."""
+    given = list(getattr(y, "columns", [getattr(y, "name", None)] * count))
+    taken = {*(table.names or []), "first", "last"}  # These two have a meaning in a label option.
+    names = []
+    for position, candidate in enumerate(given, start=1):
+        is_usable = isinstance(candidate, str) and candidate and "," not in candidate
+        name = candidate if is_usable else "target" if count == 1 else f"target {position}"
+        while name in taken:
+            name += "_"
+        taken.add(name)
+        names.append(name)
+    return names
+
+
+def _select_columns(selection: Sequence[str | int] | None, table: Table) -> list[str]:
+    """Convert names and zero-based indices to the engine's column names."""
+    names = table.names or [str(position + 1) for position in range(table.shape[1])]
+    selected = []
+    for column in () if selection is None else selection:
+        if isinstance(column, str) and column in names:
+            selected.append(column)
+        elif np.issubdtype(type(column), np.integer) and 0 <= int(column) < len(names):
+            selected.append(names[int(column)])
+        else:
+            raise ValueError(f"X has no column {column!r}; pass column names or zero-based indices")
+    return selected
+
+
+def _check_layers(sizes: Sequence[int] | int | None) -> list[int]:
+    if sizes is None:
+        return []
+    units = np.ravel(sizes)
+    if units.dtype.kind not in "iu" or units.min() < 1 or units.max() >= _UINT32_LIMIT:
+        raise ValueError(f"hidden_layer_sizes must be one or more positive integers, not {sizes!r}")
+    return [int(size) for size in units]
+
+
+def _check_weights(sample_weight: ArrayLike, rows: int) -> list[float]:
+    weights = check_array(sample_weight, dtype=float, ensure_2d=False, input_name="sample_weight")
+    if weights.shape != (rows,):
+        raise ValueError(f"sample_weight has the shape {weights.shape}, but X has {rows} rows")
+    if weights.min() < 0 or weights.max() == 0:
+        raise ValueError("sample weights must be non-negative, and at least one must be non-zero")
+    return list(weights.tolist())

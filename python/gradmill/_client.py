@@ -1,0 +1,223 @@
+"""Access to the jobs, models, nodes and files of a cluster."""
+
+from __future__ import annotations
+
+import json
+import os
+from collections.abc import Sequence
+from dataclasses import KW_ONLY, dataclass, field
+from datetime import timedelta
+from typing import TYPE_CHECKING, Any, cast
+
+import numpy as np
+from numpy.typing import NDArray
+
+from gradmill import _core
+from gradmill._diagnostics import warn_all
+
+# Methods import the estimators on demand, because scikit-learn is slow to load.
+if TYPE_CHECKING:
+    from gradmill._auto import AutoClassifier, AutoRegressor
+
+Record = dict[str, Any]
+StrPath = str | os.PathLike[str]
+
+
+@dataclass(frozen=True)
+class Client:
+    """A handle to a cluster, which also serves as the `cluster` parameter of an estimator.
+
+    Each call opens its own connection, so a client can be pickled and shared between threads and
+    processes. Records have the fields of the HTTP API. A model reference is "NAME" for the
+    champion, "NAME@VERSION" or "NAME@ALIAS".
+
+    Calls raise ConnectionError within 5 seconds if no coordinator responds, PermissionError if the
+    certificate's role is insufficient, and LookupError for an unknown job, model, node or file.
+
+    Parameters
+    ----------
+    address : str
+        The coordinator's "HOST:PORT", followed by those of any standbys, separated by commas.
+        The default is the environment variable GRADMILL_COORDINATOR.
+    tls_cert : str or path-like
+        The client's certificate, which enables TLS. The default is GRADMILL_TLS_CERT.
+    tls_key : str or path-like
+        Its private key. The default is GRADMILL_TLS_KEY.
+    tls_ca : str or path-like
+        The certificate authority. The default is GRADMILL_TLS_CA.
+    tls_coordinators : sequence of str, default=("coordinator",)
+        The certificate names that are accepted as coordinators.
+    reconnect_timeout : float, default=60
+        The longest outage, in seconds, that a call in progress survives.
+    priority : int, default=0
+        The priority of fits, from -100 to 100. Higher priorities are scheduled first.
+    node_filter : sequence of str, default=()
+        The names or addresses of the nodes that fit and predict; by default, all nodes.
+    """
+
+    address: str = field(default_factory=lambda: os.getenv("GRADMILL_COORDINATOR", ""))
+    _: KW_ONLY
+    tls_cert: StrPath = field(default_factory=lambda: os.getenv("GRADMILL_TLS_CERT", ""))
+    tls_key: StrPath = field(default_factory=lambda: os.getenv("GRADMILL_TLS_KEY", ""))
+    tls_ca: StrPath = field(default_factory=lambda: os.getenv("GRADMILL_TLS_CA", ""))
+    tls_coordinators: Sequence[str] = ("coordinator",)
+    reconnect_timeout: float = 60
+    priority: int = 0
+    node_filter: Sequence[str] = ()
+
+    def __post_init__(self) -> None:
+        if not isinstance(self.address, str) or not self.address:
+            raise ValueError(f"the cluster's address must be 'HOST:PORT', not {self.address!r}")
+        self._handle()  # Validates the options.
+
+    def nodes(self) -> list[Record]:
+        """List the compute nodes with their state and load."""
+        return _records(self._handle().nodes())
+
+    def jobs(self) -> list[Record]:
+        """List the jobs, newest first."""
+        return _records(self._handle().jobs())
+
+    def job(self, job_id: str) -> Record:
+        """Return the current status of a job."""
+        return _record(self._handle().job(job_id))
+
+    def wait_for_job(self, job_id: str) -> Record:
+        """Wait until a job has ended, successfully or not, and return its status."""
+        return _record(self._handle().wait_for_job(job_id))
+
+    def cancel_job(self, job_id: str) -> None:
+        """Cancel a job. A `fit` that waits for it raises RuntimeError."""
+        self._handle().cancel_job(job_id)
+
+    def pause_job(self, job_id: str) -> None:
+        """Pause a job and free its slots."""
+        self._handle().pause_job(job_id)
+
+    def resume_job(self, job_id: str) -> None:
+        """Resume a paused job."""
+        self._handle().resume_job(job_id)
+
+    def delete_job(self, job_id: str) -> None:
+        """Delete a job that has ended."""
+        self._handle().delete_job(job_id)
+
+    def models(self, name: str = "") -> list[Record]:
+        """List the versions of the model `name`, or else the champion of each model."""
+        return _records(self._handle().models(name))
+
+    def model(self, reference: str) -> Record:
+        """Return the metrics, labels and lineage of a model version."""
+        return _record(self._handle().model(reference))
+
+    def register_model(self, name: str, estimator: AutoClassifier | AutoRegressor) -> str:
+        """Add a fitted estimator to the model registry, and return its "NAME@VERSION"."""
+        from sklearn.utils.validation import check_is_fitted
+
+        from gradmill._auto_base import AutoEstimator
+
+        if not isinstance(estimator, AutoEstimator):
+            raise TypeError("only an AutoClassifier or AutoRegressor can be registered")
+        check_is_fitted(estimator)
+        return self._handle().register_model(name, estimator._model)
+
+    def load_model(self, reference: str) -> AutoClassifier | AutoRegressor:
+        """Download a model version as a fitted estimator, which predicts in this process."""
+        from gradmill._auto import from_model
+
+        return from_model(self._handle().load_model(reference))
+
+    def set_model_alias(self, reference: str, alias: str = "champion") -> None:
+        """Point an alias at a model version, without comparing metrics."""
+        self._handle().set_model_alias(reference, alias)
+
+    def delete_model(self, name: str, version: int | None = None) -> None:
+        """Delete one version of a model, or by default all of its versions."""
+        if version is not None and version < 1:
+            raise ValueError(f"version must be at least 1, not {version}")
+        self._handle().delete_model(name, version or 0)
+
+    def predict(self, reference: str, X: Any) -> NDArray[Any]:
+        """Predict labels or values on the cluster's nodes.
+
+        Parameters
+        ----------
+        reference : str
+            The model version.
+        X : array-like or table of shape (n_samples, n_features)
+            The rows, as for `AutoClassifier.predict`.
+
+        Returns
+        -------
+        ndarray of shape (n_samples,) or (n_samples, n_targets)
+            The same values as from ``load_model(reference).predict(X)``.
+        """
+        labels, result = self._predict(reference, X)
+        if len(labels) > 0:
+            return labels[result.classes]
+        return result.values[:, 0] if result.values.shape[1] == 1 else result.values
+
+    def predict_proba(self, reference: str, X: Any) -> NDArray[np.float32]:
+        """Like `predict`, but return the class probabilities, in the order of the sorted labels."""
+        labels, result = self._predict(reference, X)
+        if len(labels) == 0:
+            raise ValueError(f"{reference} is a regression model; use predict")
+        if result.values.shape[1] == 0:
+            raise ValueError(f"{reference} is served without class probabilities; use load_model")
+        return result.values[:, np.argsort(labels)].astype(np.float32)
+
+    def files(self, prefix: str = "") -> list[Record]:
+        """List the newest version of each stored file whose name starts with `prefix`."""
+        return _records(self._handle().files(prefix))
+
+    def file_versions(self, name: str) -> list[Record]:
+        """List the versions of a stored file, newest first."""
+        return _records(self._handle().file_versions(name))
+
+    def upload_file(self, path: StrPath, name: str) -> str:
+        """Store a local file as a new version of `name`, and return its "NAME@VERSION"."""
+        os.stat(path)  # Raises the OSError that Python users expect.
+        return self._handle().upload_file(os.fspath(path), name)
+
+    def download_file(self, reference: str, path: StrPath) -> None:
+        """Copy the stored file "NAME" or "NAME@VERSION" to `path`, replacing any file there."""
+        self._handle().download_file(reference, os.fspath(path))
+
+    def delete_file(self, name: str) -> None:
+        """Delete all versions of a stored file."""
+        self._handle().delete_file(name)
+
+    def _handle(self) -> _core.Client:
+        options = _core.ClientOptions()
+        options.coordinators = _as_list(self.address)
+        options.tls_cert = os.fspath(self.tls_cert)
+        options.tls_key = os.fspath(self.tls_key)
+        options.tls_ca = os.fspath(self.tls_ca)
+        options.tls_coordinators = _as_list(self.tls_coordinators)
+        options.reconnect_timeout = timedelta(seconds=self.reconnect_timeout)
+        options.priority = self.priority
+        options.nodes = _as_list(self.node_filter)
+        return _core.Client(options)
+
+    def _predict(self, reference: str, X: Any) -> tuple[NDArray[Any], _core.PredictionResult]:
+        from gradmill._auto import parse_labels
+        from gradmill._tables import Table
+
+        served = self._handle().predict(reference, Table.read(X).to_dataset())
+        if served.result.errors:
+            row, reason = min(served.result.errors.items())
+            raise ValueError(f"cannot predict the row at index {row}: {reason}")
+        warn_all(served.result.warnings, stacklevel=3)
+        return parse_labels(served.labels), served.result
+
+
+def _as_list(names: Sequence[str]) -> list[str]:
+    return [name.strip() for name in names.split(",")] if isinstance(names, str) else list(names)
+
+
+def _record(text: str) -> Record:
+    return cast(Record, json.loads(text))
+
+
+def _records(text: str) -> list[Record]:
+    return cast(list[Record], json.loads(text))

@@ -1,0 +1,64 @@
+"""Converts a column to the numbers or the text that the engine reads.
+
+Text is spelled as in `pandas.DataFrame.to_csv`, so that a frame and its CSV give the same model.
+"""
+
+from collections.abc import Collection
+from datetime import datetime, timedelta
+from typing import Any, Literal
+
+import numpy as np
+from numpy.typing import NDArray
+
+from gradmill import _core
+
+Column = NDArray[Any] | list[Any]
+
+_PRINTED_MISSING_VALUES = {"nan", "NaT", "<NA>"}
+_DATE_UNITS: tuple[Literal["D", "s", "ms", "us"], ...] = ("D", "s", "ms", "us")
+
+
+def add_column(data: _core.Dataset, name: str, column: Column) -> None:
+    """Append a column of any supported type, in which None, NaN and NaT are missing values."""
+    if isinstance(column, list):
+        _add_objects(data, name, column)
+    elif column.dtype.kind in "iuf":
+        data.add_numbers(name, np.ascontiguousarray(column, dtype=np.float64))
+    elif column.dtype.kind == "m":
+        data.add_numbers(name, column / np.timedelta64(1, "s"))
+    elif column.dtype.kind == "M":
+        data.add_text(name, _format_datetimes(column))
+    else:
+        _add_objects(data, name, column.tolist())
+
+
+def _add_objects(data: _core.Dataset, name: str, values: list[Any]) -> None:
+    for kind in set(map(type, values)):
+        if issubclass(kind, (Collection, complex)) and not issubclass(kind, str):
+            raise TypeError(
+                f"column {name or len(data.column_names) + 1!r} contains {kind.__name__} objects; "
+                "each value in the argument must be a string, a number or a date"
+            )
+    texts = [_format_object(value) for value in values]
+    if all(_is_naive_datetime(value) for value, text in zip(values, texts, strict=True) if text):
+        texts = _format_datetimes(np.array(texts, dtype="datetime64[us]"))
+    data.add_text(name, texts)
+
+
+def _is_naive_datetime(value: Any) -> bool:
+    return isinstance(value, datetime) and value.tzinfo is None
+
+
+def _format_object(value: Any) -> str:
+    if isinstance(value, timedelta):
+        return str(value.total_seconds())
+    text = str(value)
+    return "" if value is None or text in _PRINTED_MISSING_VALUES else text
+
+
+def _format_datetimes(values: NDArray[np.datetime64]) -> list[str]:
+    """Format timestamps with the coarsest unit that represents all of them exactly."""
+    present = values[~np.isnat(values)]
+    unit = next((u for u in _DATE_UNITS if (present.astype(f"M8[{u}]") == present).all()), None)
+    texts = np.datetime_as_string(values, unit=unit).tolist()
+    return ["" if text == "NaT" else text.replace("T", " ") for text in texts]

@@ -1,0 +1,109 @@
+"""Reads NumPy arrays, pandas frames and Arrow streams, without importing pandas or pyarrow."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+from typing import Any
+
+import nanoarrow
+import numpy as np
+from sklearn.utils import check_array
+
+from gradmill import _core
+from gradmill._columns import Column, add_column
+
+_ARROW_NUMBERS = {nanoarrow.Type.FLOAT, nanoarrow.Type.DOUBLE} | {
+    nanoarrow.Type[f"{kind}{bits}"] for kind in ("INT", "UINT") for bits in (8, 16, 32, 64)
+}
+
+
+@dataclass
+class Table:
+    """A table from the user. Its columns are decoded lazily, so it can be converted only once."""
+
+    shape: tuple[int, int]
+    columns: Iterable[Column]  # A transposed matrix, or a generator.
+    names: list[str] | None = None
+    # The positions of categorical columns that would otherwise be taken for numbers.
+    categorical: list[int] = field(default_factory=list)
+
+    @staticmethod
+    def read(X: Any) -> Table:
+        """Wrap two-dimensional data. Raise ValueError if it is empty, TypeError if it is sparse."""
+        pandas = sys.modules.get("pandas")
+        if pandas is not None and isinstance(X, pandas.DataFrame):
+            table = _read_pandas(X)  # Its Arrow stream needs pyarrow, and includes the index.
+        elif hasattr(X, "__arrow_c_stream__") and len(getattr(X, "shape", ())) != 1:
+            table = _read_arrow(X)
+        else:
+            matrix = check_array(X, dtype=None, ensure_all_finite=False, input_name="X")
+            table = Table(matrix.shape, matrix.T)
+        if 0 in table.shape:
+            raise ValueError(
+                f"X has the shape {table.shape}, but needs at least one row and column"
+            )
+        return table
+
+    def to_dataset(self) -> _core.Dataset:
+        """Copy the values into the engine's compressed table."""
+        data = _core.Dataset()
+        if isinstance(self.columns, np.ndarray) and self.columns.dtype.kind in "biuf":
+            dtype = np.float32 if np.can_cast(self.columns.dtype, np.float32) else np.float64
+            matrix: Any = np.ascontiguousarray(self.columns.T, dtype=dtype)
+            data.add_matrix(matrix)
+        else:
+            for name, column in zip(self.names or [""] * self.shape[1], self.columns, strict=True):
+                add_column(data, name, column)
+        return data
+
+
+def _read_pandas(frame: Any) -> Table:
+    is_named = [isinstance(name, str) for name in frame.columns]
+    if any(is_named) and not all(is_named):
+        raise TypeError("only some column names are strings; use X.columns = X.columns.astype(str)")
+    return Table(
+        frame.shape,
+        (_pandas_column(series) for _, series in frame.items()),
+        list(frame.columns) if all(is_named) else None,
+        [
+            position
+            for position, dtype in enumerate(frame.dtypes)
+            if dtype.name == "category" and dtype.categories.dtype.kind in "iuf"
+        ],
+    )
+
+
+def _pandas_column(series: Any) -> Column:
+    if isinstance(series.dtype, np.dtype):
+        return np.asarray(series)
+    if series.dtype.kind in "iuf":
+        return np.asarray(series.to_numpy(dtype=np.float64, na_value=np.nan))
+    return np.asarray(series.astype(object))
+
+
+def _read_arrow(source: Any) -> Table:
+    batches = nanoarrow.Array(nanoarrow.c_array_stream(source))
+    if batches.schema.type != nanoarrow.Type.STRUCT:
+        raise ValueError("X is a single Arrow column; pass a table")
+    fields = list(batches.schema.fields)
+    return Table(
+        (len(batches), len(fields)),
+        map(_arrow_column, batches.iter_children()),
+        [column.name for column in fields],
+        [
+            position
+            for position, column in enumerate(fields)
+            if column.type == nanoarrow.Type.DICTIONARY and column.value_type.type in _ARROW_NUMBERS
+        ],
+    )
+
+
+def _arrow_column(array: Any) -> Column:
+    if array.schema.type == nanoarrow.Type.NULL:
+        return np.full(len(array), np.nan)  # Polars adds a buffer that nanoarrow would reject.
+    if array.schema.type in _ARROW_NUMBERS:
+        nulls = nanoarrow.nulls_as_sentinel(np.float64("nan"))
+        return np.asarray(array.to_pysequence(handle_nulls=nulls))
+    return list(array.iter_py())

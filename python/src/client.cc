@@ -1,0 +1,100 @@
+// Binds gradmill::Client.
+#include "gradmill/client.h"
+
+#include <atomic>
+#include <string>
+#include <utility>
+
+#include <nanobind/stl/chrono.h>
+#include <nanobind/stl/string.h>
+#include <nanobind/stl/vector.h>
+
+#include "bindings.h"
+#include "interruptible.h"
+
+namespace gradmill::python {
+namespace {
+
+/// Wraps a method so that it releases the GIL and responds to Ctrl-C.
+template <class Result, class... Arguments>
+auto remote_call(Result (Client::*method)(Arguments...) const) {
+  return [method](const Client& client, Arguments... arguments) -> Result {
+    return run_interruptible([&](const std::stop_token& stop) {
+      return (client.with_stop(stop).*method)(std::forward<Arguments>(arguments)...);
+    });
+  };
+}
+
+TrainResult train_remotely(const Client& client,
+                           Dataset& data,
+                           TrainOptions options,
+                           const nb::callable& on_progress) {
+  std::atomic<double> fraction = 0;
+  options.on_progress = [&](const TrainProgress& progress) { fraction = progress.fraction; };
+  return run_interruptible(
+      [&](const std::stop_token& stop) {
+        return client.with_stop(stop).train(std::move(data), options);
+      },
+      [&] { on_progress(fraction.load()); });
+}
+
+nb::bytes fit_network_remotely(const Client& client,
+                               const nb::bytes& data,
+                               const nb::bytes& fit,
+                               const nb::callable& on_progress) {
+  NetworkTask task = {{data.c_str(), data.size()}, {fit.c_str(), fit.size()}};
+  std::atomic<double> fraction = 0;
+  const std::string result = run_interruptible(
+      [&](const std::stop_token& stop) {
+        return client.with_stop(stop).fit_network(std::move(task),
+                                                  [&](double done) { fraction = done; });
+      },
+      [&] { on_progress(fraction.load()); });
+  return nb::bytes(result.data(), result.size());
+}
+
+}  // namespace
+
+void bind_client(nb::module_& module) {
+  nb::class_<ClientOptions>(module, "ClientOptions")
+      .def(nb::init<>())
+      .def_rw("coordinators", &ClientOptions::coordinators)
+      .def_rw("tls_cert", &ClientOptions::tls_cert)
+      .def_rw("tls_key", &ClientOptions::tls_key)
+      .def_rw("tls_ca", &ClientOptions::tls_ca)
+      .def_rw("tls_coordinators", &ClientOptions::tls_coordinators)
+      .def_rw("reconnect_timeout", &ClientOptions::reconnect_timeout)
+      .def_rw("priority", &ClientOptions::priority)
+      .def_rw("nodes", &ClientOptions::nodes);
+
+  nb::class_<ServedPredictions>(module, "ServedPredictions")
+      .def_ro("labels", &ServedPredictions::labels)
+      .def_ro("result", &ServedPredictions::result);
+
+  nb::class_<Client>(module, "Client")
+      .def(nb::init<ClientOptions>())
+      .def("train", train_remotely, "Trains a model, and leaves the data set empty.")
+      .def("fit_network", fit_network_remotely)
+      .def("predict", remote_call(&Client::predict))
+      .def("nodes", remote_call(&Client::nodes))
+      .def("jobs", remote_call(&Client::jobs))
+      .def("job", remote_call(&Client::job))
+      .def("wait_for_job", remote_call(&Client::wait_for_job))
+      .def("cancel_job", remote_call(&Client::cancel_job))
+      .def("pause_job", remote_call(&Client::pause_job))
+      .def("resume_job", remote_call(&Client::resume_job))
+      .def("delete_job", remote_call(&Client::delete_job))
+      .def("models", remote_call(&Client::models))
+      .def("model", remote_call(&Client::model))
+      .def("load_model", remote_call(&Client::load_model))
+      .def("register_model", remote_call(&Client::register_model))
+      .def("set_model_alias", remote_call(&Client::set_model_alias))
+      .def("delete_model", remote_call(&Client::delete_model))
+      .def("files", remote_call(&Client::files))
+      .def("file_versions", remote_call(&Client::file_versions))
+      .def("upload_file", remote_call(&Client::upload_file))
+      .def("download_file", remote_call(&Client::download_file))
+      .def("delete_file", remote_call(&Client::delete_file));
+}
+
+}  // namespace gradmill::python

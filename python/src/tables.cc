@@ -1,0 +1,169 @@
+// Binds tables, models and the default training recipe.
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <nanobind/ndarray.h>
+#include <nanobind/stl/function.h>
+#include <nanobind/stl/map.h>
+#include <nanobind/stl/optional.h>
+#include <nanobind/stl/string.h>
+#include <nanobind/stl/string_view.h>
+#include <nanobind/stl/vector.h>
+
+#include "bindings.h"
+#include "gradmill/train.h"
+#include "interruptible.h"
+
+namespace gradmill::python {
+namespace {
+
+template <class T, std::size_t Dimensions>
+using TableArray = nb::ndarray<const T, nb::ndim<Dimensions>, nb::c_contig, nb::device::cpu>;
+
+template <class T>
+void add_table_matrix(Dataset& data, const TableArray<T, 2>& matrix) {
+  data.add_columns({std::span<const T>(matrix.data(), matrix.size()), matrix.shape(1)});
+}
+
+void bind_dataset(nb::module_& module) {
+  using Strings = std::vector<std::string_view>;  // Views of a list that only the caller holds.
+  const nb::call_guard<nb::gil_scoped_release> without_gil{};
+  nb::class_<Dataset>(module, "Dataset")
+      .def(nb::init<>())
+      .def("add_matrix", &add_table_matrix<double>, without_gil)
+      .def("add_matrix", &add_table_matrix<float>, without_gil)
+      .def(
+          "add_numbers",
+          [](Dataset& data, const std::string& name, const TableArray<double, 1>& values) {
+            data.add_column(name, std::span<const double>(values.data(), values.size()));
+          },
+          without_gil)
+      .def(
+          "add_text",
+          [](Dataset& data, const std::string& name, const Strings& values) {
+            data.add_column(name, values);
+          },
+          without_gil)
+      .def(
+          "add_labels",
+          [](Dataset& data, const std::string& name, const Strings& values) {
+            data.add_labels(name, values);
+          },
+          without_gil)
+      .def_prop_ro("column_names", &Dataset::column_names);
+}
+
+PredictionResult predict_table(const Model& model, Dataset& data, int threads) {
+  constexpr double kTypicalEnsembleWeights = 1e6;
+  return run_computation(
+      kTypicalEnsembleWeights * static_cast<double>(data.rows()),
+      threads,
+      [&](const RunOptions& run) { return model.predict(std::move(data), run); });
+}
+
+void bind_model(nb::module_& module) {
+  // The arrays are views that keep the result alive.
+  nb::class_<PredictionResult>(module, "PredictionResult")
+      .def_prop_ro("values",
+                   [](PredictionResult& result) {
+                     return nb::ndarray<nb::numpy, double>(result.values.data(),
+                                                           {result.rows, result.outputs});
+                   })
+      .def_prop_ro("classes",
+                   [](PredictionResult& result) {
+                     return nb::ndarray<nb::numpy, std::int32_t>(result.classes.data(),
+                                                                 {result.classes.size()});
+                   })
+      .def_ro("errors", &PredictionResult::errors)
+      .def_ro("warnings", &PredictionResult::warnings);
+
+  nb::class_<Model>(module, "Model")
+      .def_static("load", &Model::load, nb::call_guard<nb::gil_scoped_release>())
+      .def("save", &Model::save, nb::call_guard<nb::gil_scoped_release>())
+      .def("__getstate__",
+           [](const Model& model) {
+             const std::string bytes = model.to_bytes();
+             return nb::bytes(bytes.data(), bytes.size());
+           })
+      .def("__setstate__",
+           [](Model& model, const nb::bytes& bytes) {
+             new (&model) Model(Model::from_bytes({bytes.c_str(), bytes.size()}));
+           })
+      .def_prop_ro("labels", &Model::labels)
+      .def_prop_ro("input_names", &Model::input_names)
+      .def_prop_ro("target_names", &Model::target_names)
+      .def_prop_ro("has_column_names", &Model::has_column_names)
+      .def_prop_ro("metrics", &Model::metrics)
+      .def_prop_ro("parameters_sha256", &Model::parameters_sha256)
+      .def("predict",
+           &predict_table,
+           nb::arg("data"),
+           nb::arg("threads"),
+           "Predict every row, leaving `data` empty.");
+}
+
+TrainResult train_on_table(Dataset& data,
+                           TrainOptions options,
+                           int threads,
+                           const std::function<void(double)>& on_progress) {
+  std::atomic<double> fraction = 0;
+  std::function<void()> poll;
+  if (on_progress) {
+    options.on_progress = [&](const TrainProgress& progress) { fraction = progress.fraction; };
+    poll = [&] { on_progress(fraction); };
+  }
+  return run_interruptible(
+      [&](const std::stop_token& stop) {
+        return train(std::move(data), options, {threads, stop});
+      },
+      poll);
+}
+
+void bind_table_training(nb::module_& module) {
+  nb::class_<TrainOptions>(module, "TrainOptions")
+      .def(nb::init<>())
+      .def_rw("label", &TrainOptions::label)
+      .def_rw("task", &TrainOptions::task)
+      .def_rw("categorical", &TrainOptions::categorical)
+      .def_rw("numeric", &TrainOptions::numeric)
+      .def_rw("sample_weights", &TrainOptions::sample_weights)
+      .def_rw("balanced", &TrainOptions::balanced)
+      .def_rw("class_weights", &TrainOptions::class_weights)
+      .def_rw("validation", &TrainOptions::validation)
+      .def_rw("metric", &TrainOptions::metric)
+      .def_rw("preset", &TrainOptions::preset)
+      .def_rw("hidden", &TrainOptions::hidden)
+      .def_rw("activation", &TrainOptions::activation)
+      .def_rw("hyperparameters", &TrainOptions::hyperparameters)
+      .def_rw("seed", &TrainOptions::seed);
+
+  nb::class_<TrainResult>(module, "TrainResult")
+      .def_ro("model", &TrainResult::model)
+      .def_ro("notes", &TrainResult::notes)
+      .def_ro("warnings", &TrainResult::warnings);
+
+  module.def("train",
+             &train_on_table,
+             nb::arg("data"),
+             nb::arg("options"),
+             nb::arg("threads"),
+             nb::arg("on_progress").none(),
+             "Train a model in this process, leaving `data` empty.");
+}
+
+}  // namespace
+
+void bind_tables(nb::module_& module) {
+  bind_dataset(module);
+  bind_model(module);
+  bind_table_training(module);
+}
+
+}  // namespace gradmill::python

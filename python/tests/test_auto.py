@@ -1,0 +1,176 @@
+"""The Auto estimators: scikit-learn's conventions, parameters, labels and diagnostics."""
+
+import pickle
+import signal
+import sys
+import threading
+
+import numpy as np
+import pandas as pd
+import pytest
+from numpy.testing import assert_array_equal
+from sklearn.datasets import load_iris
+from sklearn.model_selection import GridSearchCV
+from sklearn.pipeline import make_pipeline
+from sklearn.preprocessing import StandardScaler
+from sklearn.utils.estimator_checks import parametrize_with_checks
+
+import gradmill
+from gradmill import AutoClassifier, AutoRegressor, DiagnosticWarning
+
+pytestmark = pytest.mark.filterwarnings("ignore::gradmill.DiagnosticWarning")
+
+SMALL = {"n_estimators": 2, "hidden_layer_sizes": (16,), "epochs": 20, "learning_rate": 0.02}
+X, y = load_iris(return_X_y=True)
+
+EXPECTED_FAILURES = {
+    "check_sample_weight_equivalence_on_dense_data": (
+        "rows are sampled by weight, which equals repeating them only in expectation"
+    ),
+}
+
+
+def classifier(**parameters):
+    return AutoClassifier(**SMALL | parameters)
+
+
+@parametrize_with_checks(
+    [classifier(), AutoRegressor(**SMALL)], expected_failed_checks=lambda _: EXPECTED_FAILURES
+)
+def test_scikit_learn_check(estimator, check):
+    check(estimator)
+
+
+def test_grid_search_over_a_pipeline():
+    pipeline = make_pipeline(StandardScaler(), classifier())
+    search = GridSearchCV(pipeline, {"autoclassifier__learning_rate": [1e-7, 0.02]}, cv=2).fit(X, y)
+    assert search.best_index_ == 1
+    assert search.best_score_ > 0.85
+    assert_array_equal(pickle.loads(pickle.dumps(search)).predict_proba(X), search.predict_proba(X))
+
+
+def test_weights_depend_on_the_seed_but_not_on_the_threads():
+    def digest(**parameters):
+        return classifier(**parameters).fit(X, y).parameters_sha256_
+
+    assert digest(n_jobs=1) == digest(n_jobs=3) != digest(random_state=2)
+    assert digest(random_state=None) != digest(random_state=None)
+
+
+@pytest.mark.parametrize(
+    "classes",
+    [
+        ["NA", "01", "1"],
+        ["ä", "", " a,b"],
+        [100000, -1, 9],
+        [2.0, 10.0, 1.0],
+        [True, False, False],
+        [2**60, 2**60 + 1, 0],
+    ],
+)
+def test_labels_survive_training_and_saving(classes, tmp_path):
+    labels = np.array(classes)[y]
+    model = classifier(class_weight={classes[0]: 1.5}).fit(X, labels)
+    assert model.predict(X).dtype == labels.dtype
+    model.save(tmp_path / "model.safetensors")
+    for estimator in model, gradmill.load(tmp_path / "model.safetensors"):
+        assert_array_equal(estimator.classes_, np.unique(labels))
+        assert np.mean(estimator.predict(X) == labels) > 0.85
+        assert_array_equal(
+            estimator.classes_[estimator.predict_proba(X).argmax(1)], model.predict(X)
+        )
+
+
+def test_sample_weights_are_not_an_input_of_the_model(tmp_path):
+    wide = np.column_stack([np.zeros(len(X)), X])  # The constant column is ignored.
+    classifier().fit(wide, y, sample_weight=y != 2).save(tmp_path / "model.npz")
+    model = gradmill.load(tmp_path / "model.npz")
+    assert model.n_features_in_ == 5
+    assert set(model.predict(wide)) == {0, 1}
+
+
+def test_metrics_come_from_the_validation_data():
+    wrong = np.roll(y[1::2], 10)
+    model = classifier().fit(X[::2], y[::2], np.ones(75), X_val=X[1::2], y_val=wrong)
+    assert model.metrics_["accuracy"] == pytest.approx(model.score(X[1::2], wrong))
+
+
+def test_several_regression_targets():
+    frame = pd.DataFrame(X, columns=["a", "b", "c,d", "last"])
+    features, targets = frame[["a", "b"]], frame[["c,d", "last"]] * [1, 1000]
+    assert AutoRegressor(**SMALL).fit(features, targets).score(features, targets) > 0.6
+
+
+def test_diagnostics_are_warnings_in_python_terms():
+    frame = pd.DataFrame({"row": range(len(y)), "leak": np.array(["a", "b", "c"])[y]})
+    with pytest.warns(DiagnosticWarning, match="'leak'.*drop it from X") as at_fit:
+        model = classifier().fit(frame, y)
+    assert "numeric_features=['row']" in model.notes_[0]
+    with pytest.warns(DiagnosticWarning, match="not seen in training") as at_predict:
+        model.predict(frame.assign(leak="d"))
+    assert at_fit[0].filename == at_predict[0].filename == __file__
+
+    with pytest.raises(ValueError, match=r"numeric_features=\['row'\]"):
+        classifier().fit(frame[["row"]], y)
+    assert classifier(numeric_features=["row"]).fit(frame[["row"]], y).metrics_["accuracy"] > 0.8
+
+
+@pytest.mark.parametrize(
+    ("verbose", "is_terminal", "is_shown"),
+    [(True, False, True), (False, True, False), (None, True, True), (None, False, False)],
+)
+def test_progress_bar(verbose, is_terminal, is_shown, capsys, monkeypatch):
+    monkeypatch.setattr(sys.stderr, "isatty", lambda: is_terminal)
+    monkeypatch.setattr("gradmill._progress._AUTOMATIC_DELAY_SECONDS", 0)
+    classifier(verbose=verbose).fit(X, y)
+    assert ("%|" in capsys.readouterr().err) == is_shown
+
+
+@pytest.mark.parametrize(
+    ("name", "value", "message"),
+    [
+        ("preset", "best", "preset"),
+        ("search", 1, "search"),
+        ("n_estimators", 1, "n_estimators"),
+        ("hidden_layer_sizes", (8, -1), "hidden_layer_sizes"),
+        ("hidden_layer_sizes", 10**9, "hidden"),
+        ("epochs", 0, "epochs"),
+        ("learning_rate", np.nan, "learning_rate"),
+        ("dropout", 1, "dropout"),
+        ("categorical_features", [4], "no column 4"),
+        ("class_weight", {7: 2}, "not in y"),
+        ("class_weight", {0: -1}, "positive"),
+        ("metric", "rmse", "metric"),
+        ("n_jobs", 0, "n_jobs"),
+    ],
+)
+def test_invalid_parameter(name, value, message):
+    with pytest.raises(ValueError, match=message):
+        classifier(**{name: value}).fit(X, y)
+
+
+def test_ctrl_c_stops_a_fit():
+    # The timer can only fire if the fit releases the GIL. Uninterrupted, the fit takes hours.
+    model = classifier(epochs=100_000, hidden_layer_sizes=(256, 256), n_estimators=64)
+    previous = signal.signal(signal.SIGINT, signal.default_int_handler)
+    timer = threading.Timer(0.5, signal.raise_signal, [signal.SIGINT])
+    try:
+        with pytest.raises(KeyboardInterrupt):
+            timer.start()
+            model.fit(X, y)
+    finally:
+        timer.cancel()
+        signal.signal(signal.SIGINT, previous)
+    assert not hasattr(model, "classes_")
+
+
+def test_missing_label():
+    with pytest.raises(ValueError, match="label is missing"):
+        classifier().fit(X, pd.Series(["a", "b", None] * 50))
+
+
+def test_load_rejects_other_files(tmp_path):
+    with pytest.raises(FileNotFoundError):
+        gradmill.load(tmp_path / "absent")
+    with pytest.raises(ValueError, match="model"):
+        gradmill.load(__file__)
