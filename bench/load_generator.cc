@@ -82,7 +82,7 @@ struct LoadGenerator::Connection {
 
 double LoadResult::percentile(double share) const {
   if (latencies_us.empty()) {
-    throw std::runtime_error("no call was answered");
+    throw std::runtime_error("no call received a response");
   }
   const auto last = static_cast<double>(latencies_us.size() - 1);
   return latencies_us[static_cast<std::size_t>(share * last)];
@@ -148,7 +148,7 @@ bool LoadGenerator::receive(Connection& connection) {
     return false;
   }
   if (call_.hello.empty() ? !answer.starts_with("HTTP/1.1 200") : !is_success(answer)) {
-    throw std::runtime_error("the server answered with an exception: " +
+    throw std::runtime_error("the server responded with an exception: " +
                              answer.substr(0, connection.got));
   }
   connection.got = 0;
@@ -203,7 +203,7 @@ LoadResult LoadGenerator::at_rate(double calls_per_second, std::chrono::duration
     const std::vector<Connection*> responded = responded_within(wait);
     now = Clock::now();
     if (responded.empty() && !waits_to_send && now - start > duration + kPatience) {
-      throw std::runtime_error("no answer");
+      throw std::runtime_error("no response");
     }
     for (Connection* const connection : responded) {
       result.latencies_us.push_back(
@@ -228,7 +228,7 @@ LoadResult LoadGenerator::as_fast_as_possible(std::chrono::duration<double> dura
   while (pending > 0) {
     const std::vector<Connection*> responded = responded_within(kPatience);
     if (responded.empty() && Clock::now() > end + kPatience) {
-      throw std::runtime_error("no answer");
+      throw std::runtime_error("no response");
     }
     for (Connection* const connection : responded) {
       const auto now = Clock::now();

@@ -4,11 +4,12 @@ from __future__ import annotations
 import os
 import platform
 import re
+from importlib import metadata
 from pathlib import Path
 
-from processes import PYTHON, ROOT, Failed, run
+from processes import PYTHON, ROOT, run
 
-PACKAGES = ("python3-torch", "python3-numpy", "python3-sklearn", "libopenblas0-pthread")
+PACKAGES = ("torch", "numpy", "scikit-learn")
 FLAGS = r"(fma|avx.*|amx.*|sse4_2)"
 
 
@@ -40,13 +41,6 @@ def _compiler() -> str:
     return f"{version}, {' '.join(flag for flag in flags if flag)}"
 
 
-def _version(package: str) -> str:
-    try:
-        return run(["dpkg-query", "-W", "-f=${Version}", package]).stdout
-    except Failed:
-        return "not installed"
-
-
 def description() -> dict[str, str]:
     """Describes this machine, in display order."""
     blas = run([PYTHON, "-B", str(ROOT / "bench" / "peers" / "blas.py")]).stdout.strip()
@@ -59,4 +53,4 @@ def description() -> dict[str, str]:
         "compiler": _compiler(),
         "BLAS of the peers": blas,
     }
-    return result | {package: _version(package) for package in PACKAGES}
+    return result | {package: metadata.version(package) for package in PACKAGES}

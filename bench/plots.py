@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Draws the figures: speed against the peers, validation error and rates over time.
 
 usage: plots.py BENCH_JSON COURSES_JSON FOLDER

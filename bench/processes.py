@@ -6,13 +6,14 @@ import functools
 import os
 import re
 import subprocess
+import sys
 import threading
 import time
 from pathlib import Path
 from typing import Iterable, Iterator, Mapping, Optional, Sequence
 
 ROOT = Path(__file__).resolve().parents[1]
-PYTHON = "/usr/bin/python3"  # the one that Debian's packages are for
+PYTHON = sys.executable  # scripts/bench starts the interpreter that has the peers.
 
 
 class Failed(Exception):

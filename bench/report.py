@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Makes the tables of RESULTS.md and SERVING.md, and the table on the terminal, from the figures.
 
 usage: report.py BENCH_JSON ABOUT_JSON RESULTS_MD

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs all benchmarks and writes the reports; see scripts/bench."""
 from __future__ import annotations
 

@@ -1,19 +1,12 @@
-#!/usr/bin/python3
-"""Prints which code OpenBLAS runs here; fails where Debian's alternatives choose another BLAS."""
-from __future__ import annotations
+#!/usr/bin/env python3
+"""Prints the BLAS libraries of NumPy and PyTorch."""
+import re
 
-import ctypes
-import sys
-
-
-def name() -> str:
-    library = ctypes.CDLL("libblas.so.3")
-    try:
-        library.openblas_get_corename.restype = ctypes.c_char_p
-        return f"OpenBLAS, {library.openblas_get_corename().decode()}"
-    except AttributeError:
-        sys.exit("libblas.so.3 is not OpenBLAS; see update-alternatives")
-
+import numpy  # Loads the library that threadpoolctl finds.
+import threadpoolctl
+import torch
 
 if __name__ == "__main__":
-    print(name())
+    blas = next(pool for pool in threadpoolctl.threadpool_info() if numpy.__name__ in pool["filepath"])
+    torch_blas = re.search(r"BLAS_INFO=(\w+)", torch.__config__.show())[1]
+    print(f"NumPy: {blas['internal_api']} for {blas['architecture']}; PyTorch: {torch_blas}")

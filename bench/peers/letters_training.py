@@ -87,7 +87,7 @@ def parser(description: str) -> argparse.ArgumentParser:
 
 
 def engine_for(o: argparse.Namespace, letters: Letters) -> Engine:
-    """An engine ready to train: compiled already, with fresh weights and state."""
+    """An engine ready to train: warmed up, with fresh weights and state."""
     torch.set_num_threads(o.threads)
     torch.set_flush_denormal(True)
     torch.manual_seed(o.seed)

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Samples a second of NumPy's full-batch step on one thread, in two layouts of the samples.
 
 Both write into memory that was allocated beforehand. Biases belong to the weights, against a

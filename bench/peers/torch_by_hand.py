@@ -1,8 +1,7 @@
 """PyTorch without autograd: every pass goes into memory that was allocated beforehand.
 
 Samples are columns, so that softmax runs along vectors. Biases are the last column of the weights,
-against a constant 1 below each layer's input. Steps are in the part of Python that TorchScript
-compiles.
+against a constant 1 below each layer's input.
 """
 from typing import List, NamedTuple, Tuple
 
@@ -149,28 +148,26 @@ def with_one(x: Tensor, rows: bool) -> Tensor:
     return x if rows else x.t().contiguous()
 
 
-def trainer(task: Task, script: bool = False, rows: bool = False) -> Trainer:
-    """`script` compiles with TorchScript; `rows` keeps the data set with a sample a row."""
+def trainer(task: Task, rows: bool = False) -> Trainer:
+    """`rows` keeps the data set with a sample a row."""
     data = task.rows()
     samples = len(data.labels)
     x, labels = with_one(torch.from_numpy(data.x), rows), torch.from_numpy(data.labels).view(1, -1)
     torch.manual_seed(1)
     m = memory(task.layers, task.batch or samples, rows)
-    run_full = torch.jit.script(sgd_step) if script else sgd_step
-    run_steps = torch.jit.script(steps) if script else steps
     etas = [task.eta] * (samples // (task.batch or samples))
     rule = Rule(task.optimizer)
     first = 1
 
     @torch.inference_mode()
     def full() -> int:
-        run_full(m, x, labels, task.eta, 0.0)
+        sgd_step(m, x, labels, task.eta, 0.0)
         return samples
 
     @torch.inference_mode()
     def epoch() -> int:
         nonlocal first
-        run_steps(m, x, labels, torch.randperm(samples), task.batch, rows, rule, etas, first)
+        steps(m, x, labels, torch.randperm(samples), task.batch, rows, rule, etas, first)
         first += len(etas)
         return len(etas) * task.batch
 

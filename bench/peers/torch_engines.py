@@ -37,11 +37,11 @@ class Modules:
         self.loss_of = nn.CrossEntropyLoss(label_smoothing=rule.smoothing)
         if rule.name == "adam":
             self.optimizer = torch.optim.Adam(self.net.parameters(), 1.0, (rule.momentum, 0.999),
-                                              foreach=True)
+                                              fused=True)
         else:
             momentum = rule.momentum if rule.name == "nesterov" else 0
             self.optimizer = torch.optim.SGD(self.net.parameters(), 1.0, momentum,
-                                             nesterov=momentum > 0, foreach=True)
+                                             nesterov=momentum > 0, fused=True)
 
     def train(self, order: Tensor, etas: list[float]) -> None:
         for eta, index in zip(etas, order.split(self.batch)):
@@ -69,13 +69,12 @@ class ByHand:
         self.x, self.labels, self.batch = torch_by_hand.with_one(x, True), labels.view(1, -1), batch
         self.rule = rule
         self.memory = torch_by_hand.memory(layers, batch, True, rule.smoothing)
-        self.steps = torch.jit.script(torch_by_hand.steps)
         self.first = 1
 
     @torch.inference_mode()
     def train(self, order: Tensor, etas: list[float]) -> None:
-        self.steps(self.memory, self.x, self.labels, order, self.batch, True, self.rule, etas,
-                   self.first)
+        torch_by_hand.steps(self.memory, self.x, self.labels, order, self.batch, True, self.rule,
+                            etas, self.first)
         self.first += len(etas)
 
     @torch.inference_mode()

@@ -15,16 +15,16 @@ def model(layers: tuple[int, ...]) -> nn.Sequential:
     return nn.Sequential(*parts[:-1])
 
 
-def trainer(task: Task, foreach: bool = True) -> Trainer:
+def trainer(task: Task, fused: bool = True) -> Trainer:
     """One epoch a call: permute, then a step for each full batch."""
     torch.manual_seed(1)
     rows = task.rows()
     x, labels = torch.from_numpy(rows.x), torch.from_numpy(rows.labels)
     net = model(task.layers)
     if task.optimizer == "adam":
-        optimizer = torch.optim.Adam(net.parameters(), task.eta, foreach=foreach)
+        optimizer = torch.optim.Adam(net.parameters(), task.eta, fused=fused)
     else:
-        optimizer = torch.optim.SGD(net.parameters(), task.eta, foreach=foreach)
+        optimizer = torch.optim.SGD(net.parameters(), task.eta, fused=fused)
     loss_of = nn.CrossEntropyLoss(reduction="mean" if task.batch else "sum")
 
     def step(batch_x: torch.Tensor, batch_labels: torch.Tensor) -> None:

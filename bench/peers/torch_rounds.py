@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Our way of training in PyTorch: shards in turn, averaged deltas, an optimiser on the average.
 
 One process trains every shard of a round from the round's weights and from zero state. Prints

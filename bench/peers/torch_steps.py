@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Samples a second of PyTorch's training steps on one thread, in every variant.
 
 usage: torch_steps.py [NAME... | -]      names are ROW/VARIANT; `-` reads them from stdin
@@ -16,11 +16,9 @@ from tasks import TASKS, Task
 
 VARIANTS = {
     "modules": torch_modules.trainer,
-    "modules-each": partial(torch_modules.trainer, foreach=False),
+    "modules-each": partial(torch_modules.trainer, fused=False),
     "by-hand": torch_by_hand.trainer,
     "by-hand-rows": partial(torch_by_hand.trainer, rows=True),
-    "by-hand-script": partial(torch_by_hand.trainer, script=True),
-    "by-hand-script-rows": partial(torch_by_hand.trainer, script=True, rows=True),
 }
 
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """PyTorch on all letters at once: seconds and epochs to each validation error.
 
 Prints `name value` lines; inf is a target that was not reached. `-` as the only argument reads
