@@ -9,6 +9,21 @@ exclude_docs: |
   /man/
   /options.sh
 
+plugins:
+  - search
+  - mkdocstrings:
+      handlers:
+        python:
+          paths: [python]
+          options:
+            docstring_style: numpy
+            docstring_section_style: list
+            filters: ["!^_"]
+            inherited_members: true
+            show_bases: false
+            show_root_heading: true
+            show_source: false
+
 validation:
   omitted_files: warn
   unrecognized_links: warn
@@ -19,6 +34,7 @@ nav:
   - Tutorial: tutorial.md
   - How-to guides:
       - how-to/install.md
+      - how-to/install-python.md
       - how-to/train.md
       - how-to/predict.md
       - how-to/web-ui.md
@@ -29,6 +45,8 @@ nav:
       - how-to/models.md
       - how-to/files.md
       - how-to/http.md
+      - how-to/python.md
+      - how-to/python-cluster.md
       - how-to/cpp.md
       - how-to/monitor.md
       - how-to/secure.md
@@ -40,6 +58,8 @@ nav:
       - reference/training.md
       - reference/input-data.md
       - reference/model-files.md
+      - reference/python.md
+      - reference/mlp.md
       - reference/http-api.md
       - reference/access-control.md
       - reference/runtime.md
