@@ -4,7 +4,7 @@ if(NOT Python_EXECUTABLE)
   set(Python_EXECUTABLE "${PROJECT_SOURCE_DIR}/build/venv/bin/python")
 endif()
 find_package(Python 3.11 REQUIRED COMPONENTS Interpreter Development.Module)
-find_package(nanobind CONFIG REQUIRED HINTS "${Python_SITELIB}")
+find_package(nanobind CONFIG REQUIRED PATHS "${Python_SITELIB}")
 
 file(GLOB sources CONFIGURE_DEPENDS src/*.cc)
 nanobind_add_module(gradmill_python NOMINSIZE PROTECT_STACK NB_SUPPRESS_WARNINGS NB_DOMAIN gradmill ${sources})

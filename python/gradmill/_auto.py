@@ -59,7 +59,7 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
     class_weight : dict or "balanced", default=None
         A positive weight by label. "balanced" gives every class the same total weight.
     metric : str, default=None
-        The metric that compares rounds and model versions; one of the keys of `metrics_`.
+        The metric that compares rounds and model versions, such as "auc" or "log_loss".
     random_state : int, RandomState or None, default=1
         The seed. The default is that of `gradmill train`; None draws a seed for each fit.
     n_jobs : int, default=None

@@ -242,6 +242,8 @@ class AutoEstimator(BaseEstimator, ABC):
         table = Table.read(X)
         if not has_names:
             table.names = None
+        elif isinstance(table.columns, np.ndarray) and table.columns.dtype == bool:
+            table.columns = list(table.columns)  # Categories, as in the training table.
         if table.names is None and table.shape[1] != features:
             raise ValueError(
                 f"X has {table.shape[1]} features, but {type(self).__name__} is expecting "

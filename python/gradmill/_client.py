@@ -203,7 +203,12 @@ class Client:
         from gradmill._auto import parse_labels
         from gradmill._tables import Table
 
-        served = self._handle().predict(reference, Table.read(X).to_dataset())
+        table = Table.read(X)
+        if table.names is None:
+            # As for a CSV file, the engine would take a surplus column for the target.
+            model = self.load_model(reference)
+            table = model._read_like(X, model.n_features_in_, model._model.has_column_names)
+        served = self._handle().predict(reference, table.to_dataset())
         if served.result.errors:
             row, reason = min(served.result.errors.items())
             raise ValueError(f"cannot predict the row at index {row}: {reason}")

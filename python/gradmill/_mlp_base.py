@@ -169,9 +169,13 @@ class BaseMLP(BaseEstimator, ABC):
         self._state = None
 
     def _network(self, dtype: np.dtype[Any]) -> Network:
+        units = self._units()
+        shapes = [np.shape(weights) for weights in self.coefs_]
+        if shapes != (expected := list(pairwise(units))):
+            raise ValueError(f"coefs_ has the shapes {shapes}, but intercepts_ implies {expected}")
         layers = zip(self.coefs_, self.intercepts_, strict=True)
         return (_core.Network32 if dtype == np.float32 else _core.Network64)(
-            self._units(),
+            units,
             _core.HiddenActivation[self.activation],
             _core.OutputActivation[self.out_activation_],
             [np.ascontiguousarray(tensor, dtype) for layer in layers for tensor in layer],

@@ -87,6 +87,8 @@ def _read_arrow(source: Any) -> Table:
     batches = nanoarrow.Array(nanoarrow.c_array_stream(source))
     if batches.schema.type != nanoarrow.Type.STRUCT:
         raise ValueError("X is a single Arrow column; pass a table")
+    if any(len(column) != len(batches) for column in batches.iter_children()):
+        raise ValueError("X is a slice of an Arrow struct column; pass a table")
     fields = list(batches.schema.fields)
     return Table(
         (len(batches), len(fields)),

@@ -241,6 +241,8 @@ def test_models_and_predictions(client):
     assert_array_equal(client.predict("m@2", X), regressor.predict(X))
     with pytest.raises(ValueError, match="regression"):
         client.predict_proba("m@2", X)
+    with pytest.raises(ValueError, match=f"expecting {X.shape[1]} features"):
+        client.predict("m@2", np.column_stack([X[:, 0], X]))
 
     assert [version["version"] for version in client.models("m")] == [2, 1]
     client.delete_model("m")

@@ -185,6 +185,13 @@ def test_the_instruction_set_does_not_matter():
         assert model.loss_curve_ == baseline.loss_curve_
 
 
+def test_transposed_weights_are_rejected():
+    model = MLPClassifier(max_iter=1).fit(X, LABELS)
+    model.coefs_[1] = model.coefs_[1].T
+    with pytest.raises(ValueError, match="coefs_ has the shapes"):
+        model.predict(X)
+
+
 def test_grid_search_over_a_pipeline():
     pipeline = make_pipeline(StandardScaler(), MLPClassifier(random_state=0))
     search = GridSearchCV(pipeline, {"mlpclassifier__alpha": [1e4, 1]}, cv=2).fit(X[:, :3], LABELS)

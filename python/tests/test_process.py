@@ -99,6 +99,23 @@ def test_forked_child_trains_on_threads(monkeypatch):
     run(DEFINE_FIT, fork)
 
 
+def test_exit_during_a_fit_on_a_daemon_thread():
+    run("""
+        import sys, threading, time
+        from gradmill import MLPRegressor
+
+        class SlowExit:
+            def __del__(self, sleep=time.sleep):
+                sleep(0.2)  # Lets the fit ask for the GIL while the interpreter shuts down.
+
+        sys.modules["slow_exit"] = SlowExit()
+        model = MLPRegressor(batch_size=1, max_iter=10**9, n_iter_no_change=10**9)
+        threading.Thread(target=model.fit, args=([[0]] * 5000, [0] * 5000), daemon=True).start()
+        time.sleep(0.5)
+        assert threading.active_count() == 2
+    """)
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("library", USE_LIBRARY)
 def test_coexists_in_either_import_order(library):

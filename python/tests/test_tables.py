@@ -132,6 +132,12 @@ def test_columns_are_matched_by_name(frame, model):
         model.predict(frame.drop(columns="text"))
 
 
+def test_a_boolean_frame_and_its_matrix_predict_the_same(frame, labels):
+    dummies = pd.get_dummies(frame["category"])
+    model = AutoClassifier(**SMALL).fit(dummies, labels)
+    assert_array_equal(model.predict_proba(dummies.to_numpy()), model.predict_proba(dummies))
+
+
 def test_untyped_nulls_are_missing_values(frame, model):
     nulls = pl.DataFrame({name: [None] for name in frame})
     assert_array_equal(
@@ -160,6 +166,7 @@ def test_numeric_categories_and_durations(convert, labels):
     [
         (pa.table({"a": [[1], [2]]}), TypeError, "'a' contains list"),
         (pa.chunked_array([[1, 2]]), ValueError, "single Arrow column"),
+        (pa.chunked_array([[{"a": 1}] * 3])[1:], ValueError, "slice of an Arrow struct"),
         (pd.Series([1, 2]), ValueError, "2-dimensional"),
         (pl.DataFrame({"a": []}), ValueError, "at least one row"),
         (pd.DataFrame(np.eye(2), columns=["a", "a"]), ValueError, "already has a column"),
