@@ -50,6 +50,8 @@ void write_differences(const T* __restrict from, std::size_t count, T* __restric
 
 }  // namespace
 
+// clang-tidy misses that, in a template, the delegated constructor initializes the members.
+// NOLINTNEXTLINE(cppcoreguidelines-pro-type-member-init)
 template <class T>
 BatchKernel<T>::BatchKernel(const Topology& topology,
                             Activation activation,

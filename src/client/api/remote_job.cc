@@ -82,8 +82,9 @@ RemoteResult run_remote_job(const ClientOptions& options,
                   "job " + id + " may have been accepted");
       wire::JobStatus status = await_job_end(link, id, on_status);
       if (status.state != wire::JobState::SUCCEEDED) {
-        throw Error(ErrorCode::kFailed,
-                    fmt::format("job {} {}: {}", id, wire::enum_name(status.state), status.message));
+        throw Error(
+            ErrorCode::kFailed,
+            fmt::format("job {} {}: {}", id, wire::enum_name(status.state), status.message));
       }
       const Blob weights = fetch_weights(link, status);
       acknowledge_weights(link, weights.ref);

@@ -250,7 +250,8 @@ TEST_F(RemotePredictorTest, RecordsStatisticsOfExistingVersions) {
   start(2);
   ModelRecorders recorders;
   predictor_->record_in(recorders);
-  EXPECT_EQ(echo("abc") + echo("d") + echo("e", "large", {{"box0"}}), "abcde");
+  const PredictionCaller first = {{"box0"}};
+  EXPECT_EQ(echo("abc", "m", first) + echo("d", "m", first) + echo("e", "large", first), "abcde");
   const wire::QueryStatistics found =
       recorders.statistics("m", 7, TimePoint::clock::now()).requests;
   EXPECT_EQ(found.queries, 2);
