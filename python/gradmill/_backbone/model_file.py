@@ -1,0 +1,80 @@
+"""The part of a model file that holds a pretrained network; see docs/reference/model-files.md.
+
+The safetensors library cannot read from a descriptor, and writes metadata in a random order.
+"""
+
+import json
+import os
+import struct
+from dataclasses import dataclass, field
+from typing import IO, Any
+
+from gradmill._errors import InvalidInputError, blame_input
+
+MAX_GRAPH_BYTES = 1 << 30
+
+_FORMAT = "gradmill 4"
+_GRAPH, _TOKENIZER = "backbone.graph", "backbone.tokenizer"
+_LENGTH = struct.Struct("<Q")
+_MAX_HEADER_BYTES = 16 << 20
+_MALFORMED = "the model file has no valid pretrained network"
+
+
+@dataclass
+class Backbone:
+    """A pretrained network with everything that is needed to run it."""
+
+    description: dict[str, Any]
+    """The metadata value ``backbone``."""
+    graph: bytes = field(repr=False)
+    """The ONNX model."""
+    tokenizer: bytes = field(default=b"", repr=False)
+    """The JSON of the tokenizers library; empty for images."""
+
+
+def write(file: IO[bytes], backbone: Backbone, labels: list[str]) -> None:
+    """Write a model file. Equal arguments give equal bytes."""
+    metadata = {"format": _FORMAT, "backbone": json.dumps(backbone.description, sort_keys=True)}
+    if labels:
+        metadata["labels"] = json.dumps(labels)
+    header: dict[str, Any] = {"__metadata__": metadata}
+    end = 0
+    for name, data in (_GRAPH, backbone.graph), (_TOKENIZER, backbone.tokenizer):
+        if data:
+            begin, end = end, end + len(data)
+            header[name] = {"dtype": "U8", "shape": [len(data)], "data_offsets": [begin, end]}
+    text = json.dumps(header).encode()
+    text += b" " * (-len(text) % 8)
+    file.writelines([_LENGTH.pack(len(text)), text, backbone.graph, backbone.tokenizer])
+
+
+def read_description(descriptor: int) -> dict[str, Any]:
+    """Read only the description of the backbone."""
+    with blame_input(_MALFORMED):
+        header, _ = _read_header(descriptor)
+        return dict(json.loads(header["__metadata__"]["backbone"]))
+
+
+def read(descriptor: int) -> Backbone:
+    """Read the backbone, without moving the file offset, which the parent process shares."""
+    with blame_input(_MALFORMED):
+        header, data_offset = _read_header(descriptor)
+
+        def tensor(name: str) -> bytes:
+            begin, end = header[name]["data_offsets"]
+            return _read_range(descriptor, data_offset + begin, end - begin, MAX_GRAPH_BYTES)
+
+        tokenizer = tensor(_TOKENIZER) if _TOKENIZER in header else b""
+        return Backbone(read_description(descriptor), tensor(_GRAPH), tokenizer)
+
+
+def _read_header(descriptor: int) -> tuple[dict[str, Any], int]:
+    (length,) = _LENGTH.unpack(os.pread(descriptor, _LENGTH.size, 0))
+    text = _read_range(descriptor, _LENGTH.size, length, _MAX_HEADER_BYTES)
+    return json.loads(text), _LENGTH.size + length
+
+
+def _read_range(descriptor: int, offset: int, count: int, limit: int) -> bytes:
+    if count > min(limit, os.fstat(descriptor).st_size - offset):
+        raise InvalidInputError(f"{_MALFORMED}: it is truncated or too large")
+    return os.pread(descriptor, count, offset)

@@ -1,0 +1,23 @@
+"""Detects the optional dependencies without importing them."""
+
+from importlib.util import find_spec
+
+from gradmill._errors import UnavailableError
+
+_MODULES = {
+    "pretrained": ["huggingface_hub", "numpy", "onnx", "onnxruntime", "PIL", "tokenizers"],
+    "convert": ["onnxscript", "timm", "torch", "transformers"],
+}
+
+
+def has_extra(extra: str) -> bool:
+    """Return whether the packages of an extra in pyproject.toml are installed."""
+    return all(find_spec(module) for module in _MODULES[extra])
+
+
+def require_extra(extra: str, purpose: str) -> None:
+    """Raise `UnavailableError`, with the install command, if the extra is missing."""
+    if not has_extra(extra):
+        raise UnavailableError(
+            f"{purpose} needs the '{extra}' extra; in the repository, run: pip install '.[{extra}]'"
+        )

@@ -1,0 +1,92 @@
+"""The operations on pretrained networks, images and text.
+
+An item is the request's payload, or the file behind its descriptor. The libraries are imported on
+first use, so a worker also starts without them.
+"""
+
+import ctypes
+import hashlib
+import os
+from importlib.metadata import version
+from typing import TYPE_CHECKING
+
+from gradmill._backbone import model_file
+from gradmill._errors import InvalidInputError
+from gradmill._extras import require_extra
+from gradmill.worker.frames import Frame
+
+if TYPE_CHECKING:
+    from gradmill._backbone.network import Network
+
+_MAX_ITEM_BYTES = 64 << 20
+_MAX_THUMBNAIL_SIZE = 1024
+_CPU_TYPE_FIELDS = ("vendor_id", "cpu family", "model", "CPU implementer", "CPU part")
+_VECTOR_EXTENSIONS = ("sse", "ssse", "avx", "fma", "f16c", "amx", "asimd", "sve", "sme")
+
+
+class ModelOperations:
+    """Holds the one network that a worker has loaded."""
+
+    def __init__(self) -> None:
+        self._network: Network | None = None
+
+    def load(self, request: Frame) -> Frame:
+        """Replace the network with the backbone of the model file behind the descriptor."""
+        require_extra("pretrained", "running a pretrained model")
+        from gradmill._backbone.network import Network
+
+        if request.descriptor is None:
+            raise InvalidInputError("the request has no model file")
+        self._network = None
+        self._network = Network(model_file.read(request.descriptor))
+        # Loading frees several copies of the weights, which the allocator would otherwise keep.
+        ctypes.CDLL(None).malloc_trim(0)
+        description = self._network.description
+        return Frame({key: description[key] for key in ("input", "features", "classes")})
+
+    def classify(self, request: Frame) -> Frame:
+        """Return the item's class probabilities as float32."""
+        return Frame(payload=self._loaded().classify(_item_of(request)).tobytes())
+
+    def embed(self, request: Frame) -> Frame:
+        """Return the item's features as float32."""
+        return Frame(payload=self._loaded().embed(_item_of(request)).tobytes())
+
+    def _loaded(self) -> "Network":
+        if self._network is None:
+            raise RuntimeError("no model is loaded")
+        return self._network
+
+
+def thumbnail(request: Frame) -> Frame:
+    """Return the item as a JPEG image whose sides have at most ``size`` pixels."""
+    require_extra("pretrained", "creating a thumbnail")
+    from gradmill._backbone import images
+
+    size = request.header.get("size", 160)
+    if not 1 <= size <= _MAX_THUMBNAIL_SIZE:
+        raise InvalidInputError(f"the thumbnail size must be from 1 to {_MAX_THUMBNAIL_SIZE}")
+    return Frame(payload=images.thumbnail(_item_of(request), size))
+
+
+def runtime_fingerprint() -> str:
+    """Describe the libraries and the CPU type, which determine the exact value of a feature."""
+    traits = set()
+    with open("/proc/cpuinfo") as lines:
+        for line in lines:
+            key, _, value = (part.strip() for part in line.partition(":"))
+            if key in _CPU_TYPE_FIELDS:
+                traits.add(f"{key}={value}")
+            elif key in ("flags", "Features"):
+                traits.update(flag for flag in value.split() if flag.startswith(_VECTOR_EXTENSIONS))
+    cpu = hashlib.sha256(" ".join(sorted(traits)).encode()).hexdigest()[:8]
+    libraries = (f"{n} {version(n)}" for n in ("onnxruntime", "pillow", "tokenizers", "numpy"))
+    return f"{', '.join(libraries)}, {os.uname().machine} {cpu}"
+
+
+def _item_of(request: Frame) -> bytes:
+    descriptor = request.descriptor
+    size = len(request.payload) if descriptor is None else os.fstat(descriptor).st_size
+    if size > _MAX_ITEM_BYTES:
+        raise InvalidInputError(f"the item exceeds {_MAX_ITEM_BYTES >> 20} MiB", "too_large")
+    return request.payload if descriptor is None else os.pread(descriptor, size, 0)
