@@ -5,7 +5,7 @@
 namespace cpp gradmill.wire
 
 /** The protocol version. Increment it for any change that an older peer would misinterpret. */
-const i32 PROTOCOL_VERSION = 11
+const i32 PROTOCOL_VERSION = 12
 
 /** The kind of program at one end of a connection. */
 enum Role { UNKNOWN = 0, CLIENT = 1, COORDINATOR = 2, NODE = 3 }
@@ -98,7 +98,9 @@ struct HelloResponse {
   7: double load_probability,  // Nodes only. Probability that simulated load affects a task
                                // attempt.
   6: string incarnation,       // Nodes only. A random ID that changes when the process restarts.
-  8: string name               // Nodes only. The value of --name, which may be empty.
+  8: string name,              // Nodes only. The value of --name, which may be empty.
+  9: string runtime  // Nodes only. Identifies the CPU type and libraries that run pretrained
+                     // models; empty if they are not installed.
 }
 
 /**
@@ -142,7 +144,19 @@ struct GetBlobResponse {
 enum ElementType {
   UNKNOWN = 0,
   BYTE = 1,  // One byte, for integers from 0 to 255.
-  FLOAT = 2  // A finite little-endian 32-bit float.
+  FLOAT = 2,  // A finite little-endian 32-bit float.
+  ITEM = 3   // An image or a text, as a record of src/protocol/items.h. A row has one item.
+}
+
+/** What a model with a pretrained network takes. TEXT_TABLE is a table with text columns. */
+enum InputKind { UNKNOWN = 0, IMAGE = 1, TEXT = 2, TEXT_TABLE = 3 }
+
+/** The pretrained network in a model. */
+struct BackboneInfo {
+  1: InputKind input,
+  2: string source,  // Where it was imported from, such as hf:microsoft/resnet-50.
+  3: string revision,  // The commit at the source; empty if unknown.
+  4: i32 embedding  // Width of its embeddings; 0 if it has none.
 }
 
 /**

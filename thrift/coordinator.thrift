@@ -27,8 +27,11 @@ struct PredictionPlan {
                            // indices past the end are the markers of src/protocol/row_mark.h. If
                            // false, all row labels are 0.
   8: i32 amounts,          // Number of regression targets; 0 for a classifier.
-  9: i32 probabilities     // Number of class probabilities returned per row, or 0 if only the
+  9: i32 probabilities,    // Number of class probabilities returned per row, or 0 if only the
                            // probability of the predicted class is returned.
+  10: optional common.BackboneInfo backbone,  // Set if the model has a pretrained network.
+  11: i32 embedding  // If positive, the job returns this many 32-bit floats per row, and no
+                     // classes.
 }
 
 /**
@@ -60,8 +63,11 @@ struct TrainingPlan {
                                                // used.
   14: optional common.Digest validation_rows,  // Fingerprint of the validation rows and targets,
                                                // independent of their encoding.
-  15: optional bool lacks_far_rows             // True if validation rows far outside the training
+  15: optional bool lacks_far_rows,            // True if validation rows far outside the training
                                                // range were excluded.
+  16: optional common.BlobRef backbone,  // The model file whose embeddings are the last features of
+                                         // each row.
+  17: list<string> text_columns  // The embedded columns, in feature order; empty for images.
 }
 
 /**
@@ -403,7 +409,8 @@ struct JobPredictionsResponse {
   4: binary values,                   // Probabilities or predicted values, encoded as in
                                       // PredictRowsResponse.
   5: bool ended,                      // True if the job has ended and no more predictions follow.
-  6: i64 submitted (format = "time")  // Submission time. Distinguishes jobs that reuse an ID.
+  6: i64 submitted (format = "time"),  // Submission time. Distinguishes jobs that reuse an ID.
+  7: list<string> names  // For images and texts, the name of each row.
 }
 
 /** Changes the batch size of a prediction job. Batches already sent to nodes are not affected. */
@@ -564,7 +571,8 @@ struct ModelDetails {
   29: string doubt,                            // A warning that explains why the version was not
                                                // promoted to champion automatically.
   30: list<files.FileRef> inputs,              // The stored files that the training job read.
-  22: list<AliasMove> history                  // Alias changes, oldest first.
+  22: list<AliasMove> history,                 // Alias changes, oldest first.
+  31: optional common.BackboneInfo backbone  // Set if the model has a pretrained network.
 }
 
 /** One model version in a list of models. */
@@ -578,7 +586,8 @@ struct ModelSummary {
   7: string optimizer,            // The training optimiser; empty if unknown.
   8: string job_id,               // The training job; empty for an imported model.
   9: i64 created (format = "time"),
-  10: map<string, double> metric  // Name and value of the selection metric, if known.
+  10: map<string, double> metric,  // Name and value of the selection metric, if known.
+  11: optional common.BackboneInfo backbone  // Set if the model has a pretrained network.
 }
 
 struct ListModelsRequest {
@@ -727,7 +736,9 @@ struct NodeStatus {
   23: double cpu_percent,                      // Recent CPU use of the process; 100 is one core.
   24: i64 memory_bytes,                        // Resident set size of the process.
   25: double bytes_per_second,                 // Recent traffic to and from the node.
-  26: list<string> models                      // The loaded models, as NAME@VERSION.
+  26: list<string> models,                     // The loaded models, as NAME@VERSION.
+  27: string runtime  // Identifies the CPU type and libraries that run pretrained models; empty if
+                      // they are not installed.
 }
 
 /** Registers a node with the coordinator. The node retries until the call is acknowledged. */
@@ -849,8 +860,10 @@ struct ServedModelResponse {
                            // probability of the predicted class is returned.
   8: bool has_encoder,     // True if the model file includes an encoder that converts table rows to
                            // features.
-  9: bool stand_in         // True if the newest version was chosen because the request gave only a
+  9: bool stand_in,        // True if the newest version was chosen because the request gave only a
                            // name and the model has no champion.
+  10: optional common.BackboneInfo backbone,  // Set if the model has a pretrained network.
+  11: i32 embedding        // If positive, a prediction is this many 32-bit floats, without a class.
 }
 
 /** Requests online predictions for a batch of rows. The call is read-only and safe to retry. */

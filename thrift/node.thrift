@@ -26,6 +26,7 @@ enum Operation {
   TRAIN_SHARD = 1,  // One shard's weight update for a round.
   FIT = 2,          // An ensemble member or a search trial. Can yield and resume.
   PREDICT = 3,      // Predictions for a batch of rows.
+  EMBED = 5,        // Like PREDICT, but returns the embeddings of the model's backbone.
   FIT_NETWORK = 4   // The fit of a NetworkPlan, which `weights` refers to. Can yield and resume.
 }
 

@@ -1,6 +1,7 @@
 // Request and response types of the HTTP API, in addition to those in coordinator.thrift.
 // /openapi.json is generated from these types, their comments and the routes in
 // src/coordinator/api/routes.
+include "common.thrift"
 include "coordinator.thrift"
 
 namespace cpp gradmill.wire
@@ -161,7 +162,7 @@ struct TrainDataRequest {
 struct PredictDataRequest {
   1: string job_id,   // Chosen by the client, or random if empty. Resubmitting an ID refers to the
                       // existing job.
-  2: string data_id,  // The table, as store:NAME or store:NAME@VERSION.
+  2: string data_id,  // A file, as store:NAME or store:NAME@VERSION, or images, as store:PREFIX/.
   3: string model,    // A model reference: NAME, NAME@VERSION or NAME@ALIAS.
   4: bool labelled,   // True if the table includes the actual classes, for measuring accuracy.
   5: i32 priority,    // From -100 to 100. Jobs with a higher priority are scheduled first.
@@ -169,7 +170,77 @@ struct PredictDataRequest {
                       // it.
   7: string call_id,  // Idempotency key. A retry does not rerun the job, even if the job has since
                       // been deleted.
-  8: optional list<string> nodes  // Run only on these nodes, given by name or host:port.
+  8: optional list<string> nodes,  // Run only on these nodes, given by name or host:port.
+  9: i32 limit,  // Predict only this many leading rows; 0 predicts all.
+  10: i32 batch_size  // Rows per task; 0 selects the default.
+}
+
+/** Imports a pretrained model from the Hugging Face hub. */
+struct ImportPretrainedRequest {
+  1: string source,  // The repository, as hf:OWNER/NAME.
+  2: string model  // The name to register. Defaults to the repository's name.
+}
+
+/** Trains a model on the embeddings of a frozen pretrained network. */
+struct TrainHeadRequest {
+  1: TrainDataRequest training,  // For images, `data_id` and `validation_id` are store:PREFIX/,
+                                 // with a folder per class.
+  2: string backbone,  // A model reference or hf:OWNER/NAME. Images default to DINOv2-small.
+  3: i32 epochs,  // 0 selects the default.
+  4: i32 batch_size,  // 0 selects the default.
+  5: double learning_rate  // 0 selects the default.
+}
+
+/** Confirms that a job was submitted and stored durably. */
+struct JobAccepted {
+  1: string job_id,
+  2: list<string> notes,    // Describes the choices that were made automatically.
+  3: list<string> warnings  // Likely problems with the data, and suggested fixes.
+}
+
+enum PreparationState { UNKNOWN = 0, RUNNING = 1, SUCCEEDED = 2, FAILED = 3 }
+
+/** A long-running import or feature extraction. It is lost when the coordinator restarts. */
+struct Preparation {
+  1: string preparation_id,
+  2: PreparationState state,
+  3: string message,  // The current step, or the reason for the failure.
+  4: i64 items,  // Number of items to embed; 0 if unknown.
+  5: i64 items_done,
+  6: string model,  // After an import, the new version as NAME@VERSION.
+  7: optional JobAccepted job  // After a feature extraction, the training job.
+}
+
+struct PreparationRequest {
+  1: string preparation_id
+}
+
+struct JobItemsRequest {
+  1: string job_id,
+  2: i64 first_row,  // Zero-based index of the first row to consider.
+  3: i32 limit = 50,  // Maximum number of entries, from 1 to 1000.
+  4: bool misclassified  // Return only labelled rows that were not predicted correctly.
+}
+
+/** The prediction for one image or text. */
+struct JobItem {
+  1: i64 row,  // Zero-based.
+  2: string name,  // The path of an image, or the beginning of a text.
+  3: optional string label,  // The predicted class.
+  4: optional double probability,
+  5: optional string actual,  // The true class, if the model knows it.
+  6: optional string error  // Why the item has no prediction.
+}
+
+struct JobItemPage {
+  1: common.InputKind input,
+  2: list<JobItem> items,
+  3: optional i64 next_row  // Where to continue; null if the job has ended and no rows follow.
+}
+
+struct JobImageRequest {
+  1: string job_id,
+  2: i64 row  // Zero-based.
 }
 
 struct PredictModelRequest {
@@ -181,13 +252,6 @@ struct PredictVersionRequest {
   1: string model,
   2: string version,  // A version number or an alias.
   3: string node      // Predict only on these nodes: comma-separated names or host:port addresses.
-}
-
-/** Confirms that a job was submitted and stored durably. */
-struct JobAccepted {
-  1: string job_id,
-  2: list<string> notes,    // Describes the choices that were made automatically.
-  3: list<string> warnings  // Likely problems with the data, and suggested fixes.
 }
 
 struct JobChangeRequest {
@@ -250,7 +314,7 @@ struct Timeline {
 /** An input column of a model. */
 struct ModelColumn {
   1: string name,
-  2: string type,          // One of number, category or date.
+  2: string type,          // One of number, category, date, text or image.
   3: list<string> values,  // The known categories of a categorical column.
   4: string typical,       // An example value, formatted as a table cell.
   5: list<double> range    // A numeric column's minimum and maximum in the training data, if
@@ -263,7 +327,8 @@ struct ModelColumns {
   2: i64 version,
   3: list<ModelColumn> columns,
   4: list<string> targets,  // Names of the predicted columns.
-  5: list<string> labels    // The class labels; empty for regression.
+  5: list<string> labels,   // The class labels; empty for regression.
+  6: optional common.BackboneInfo backbone  // Set if the model has a pretrained network.
 }
 
 enum FileFormat { UNKNOWN = 0, SAFETENSORS = 1, NPZ = 2, ONNX = 3 }

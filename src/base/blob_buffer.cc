@@ -4,21 +4,12 @@
 #include <cstdlib>
 #include <system_error>
 
-#include <sys/mman.h>
 #include <sys/stat.h>
 
 namespace gradmill {
 namespace {
 
 [[noreturn]] void throw_cache_error() { throw CacheError(std::generic_category().message(errno)); }
-
-/// The deleter of file-backed SharedBytes.
-struct Unmap {
-  void* address = nullptr;
-  std::string_view view;
-
-  void operator()(const void* /*unused*/) const noexcept { ::munmap(address, view.size()); }
-};
 
 Descriptor create_unnamed_file(const std::string& directory) {
   int file = ::open(directory.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, S_IRUSR | S_IWUSR);
@@ -71,18 +62,11 @@ SharedBytes BlobBuffer::finish() {
   if (full.file_.get() < 0 || full.size_ == 0) {
     return share_bytes(std::move(full.memory_));
   }
-  // The mapping keeps the file alive, so a cached blob needs no descriptor.
-  void* const address = ::mmap(nullptr, full.size_, PROT_READ, MAP_SHARED, full.file_.get(), 0);
-  if (address == MAP_FAILED) {
+  SharedBytes bytes = map_descriptor(std::move(full.file_), full.size_);
+  if (bytes == nullptr) {
     throw_cache_error();
   }
-  const std::shared_ptr<void> owner(
-      address, Unmap{address, {static_cast<const char*>(address), full.size_}});
-  return {owner, &std::get_deleter<Unmap>(owner)->view};
-}
-
-bool is_file_backed(const SharedBytes& bytes) noexcept {
-  return std::get_deleter<Unmap>(bytes) != nullptr;
+  return bytes;
 }
 
 }  // namespace gradmill

@@ -10,6 +10,7 @@
 #include "base/blob.h"
 #include "base/descriptor.h"
 #include "base/error.h"
+#include "base/mapped_file.h"
 
 namespace gradmill {
 
@@ -52,8 +53,5 @@ class BlobBuffer {
   std::uint64_t size_ = 0;
   std::shared_ptr<void> reservation_;
 };
-
-/// Returns whether `bytes` is the result of finishing a non-empty file buffer.
-[[nodiscard]] bool is_file_backed(const SharedBytes& bytes) noexcept;
 
 }  // namespace gradmill

@@ -133,6 +133,11 @@ bool BlobCache::is_intact(const SharedBytes& bytes) {
   return holder == nullptr || !holder->file_checksum || holder->file_checksum == checksum(*bytes);
 }
 
+const SharedBytes& BlobCache::content_of(const SharedBytes& bytes) {
+  const auto* const holder = std::get_deleter<Holder>(bytes);
+  return holder == nullptr ? bytes : holder->content;
+}
+
 BlobCache::Reservation BlobCache::reserve_memory(std::uint64_t bytes) {
   if (bytes > options_.memory_bytes / 4) {
     return nullptr;

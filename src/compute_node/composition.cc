@@ -20,6 +20,7 @@
 #include "compute_node/membership/joiner.h"
 #include "compute_node/worker/worker.h"
 #include "ml/kernel/kernels.h"
+#include "model/pretrained/runtime.h"
 #include "net/faults/fault_injector.h"
 #include "net/rpc/server.h"
 #include "net/rpc/tls.h"
@@ -80,6 +81,7 @@ int serve(const std::vector<std::string>& words) {
   program::limit_thread_memory();
   program::raise_descriptor_limit();
   program::block_sighup();
+  request->options.runtime = model::pretrained_runtime();
 
   // Random draws depend on the address, which is known only once the server listens. The server
   // creates no handler before it is started.

@@ -91,11 +91,16 @@ RunResult TaskRunner::run(TaskKey key,
                           const TaskInput& input,
                           const TaskResources& resources,
                           const TaskControl& control) {
-  if (input.operation == Operation::kPredict) {
+  if (input.is_inference()) {
     if (!input.batch) {
       throw invalid_input("the prediction task has no rows");
     }
-    return run_prediction(*resources.model(), *input.batch, control.stop);
+    const std::shared_ptr<const model::Model> loaded =
+        input.operation == Operation::kEmbed ? resources.model()->embedder() : resources.model();
+    if (loaded == nullptr) {
+      throw invalid_input("the model has no embeddings");
+    }
+    return run_prediction(*loaded, *input.batch, control.stop);
   }
   const ml::FitControl fit_control = {threads_, control.stop, control.yield, control.on_progress};
   if (input.operation == Operation::kFitNetwork) {

@@ -1,4 +1,5 @@
-// In-process inference with an MLP or an ensemble of MLPs.
+#include "model/mlp_model.h"
+
 #include <algorithm>
 #include <chrono>
 #include <cstring>
@@ -129,6 +130,9 @@ class MlpModel final : public TabularModel {
   }
 
   [[nodiscard]] Predictions predict_features(const RawRows& rows) const override {
+    if (rows.elements == ElementType::kItem) {
+      throw invalid_input("the model takes table rows, not images or texts");
+    }
     if (const std::uint32_t features = network_->topology().features(); rows.features != features) {
       throw invalid_input(
           fmt::format("the rows have {} features, the model has {}", rows.features, features));
@@ -152,17 +156,11 @@ class MlpModel final : public TabularModel {
 
 }  // namespace
 
-std::shared_ptr<const Model> load_model(formats::ModelFile file,
-                                        const std::string& name,
-                                        Probabilities probabilities) {
-  Signature signature = Signature::of(file, name);
+std::shared_ptr<const Model> load_mlp(formats::ModelFile file,
+                                      Signature signature,
+                                      Probabilities probabilities) {
   return std::make_shared<const MlpModel>(
       std::move(signature), formats::network_of(std::move(file)), probabilities);
-}
-
-std::shared_ptr<const Model> load_served_model(std::string_view file) {
-  return load_model(
-      formats::decode_model(file, "the model"), "the model", Probabilities::kAsServed);
 }
 
 }  // namespace gradmill::model

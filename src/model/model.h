@@ -30,10 +30,11 @@ struct RecordRows {
   std::size_t rows = 0;
   /// The rows that hold placeholders for invalid input, sorted. Each gets a per-row error.
   std::span<const std::uint32_t> incomplete{};
+  std::span<const std::string> texts{};  ///< [rows, the signature's text columns].
 };
 
 /// A non-owning batch of inputs, with one alternative per input format. RawRows are encoded
-/// features that check_rows() has accepted.
+/// features that check_rows() has accepted, or any number of items.
 using Batch = std::variant<RawRows, TableRows, RecordRows>;
 
 /// Options that do not affect the predicted values.
@@ -59,6 +60,10 @@ class Model {
   [[nodiscard]] virtual Predictions predict(const Batch& batch,
                                             const PredictOptions& options) const = 0;
 
+  /// Returns a model that maps items to the embeddings of this model's backbone, or null unless
+  /// this process runs one.
+  [[nodiscard]] virtual std::shared_ptr<const Model> embedder() const { return nullptr; }
+
   /// Returns the approximate memory use in this process, for caches.
   [[nodiscard]] virtual std::uint64_t bytes() const = 0;
 };
@@ -73,6 +78,6 @@ enum class Probabilities { kAsServed, kAll };
                                                       Probabilities probabilities);
 
 /// Loads the bytes of a registered model file for serving. Throws Error(kInvalidInput).
-[[nodiscard]] std::shared_ptr<const Model> load_served_model(std::string_view file);
+[[nodiscard]] std::shared_ptr<const Model> load_served_model(const SharedBytes& file);
 
 }  // namespace gradmill::model

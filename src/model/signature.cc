@@ -283,17 +283,29 @@ Rows rows_from(std::size_t first, std::size_t count) {
 
 Signature Signature::plain(const ServedModel& model) {
   return {table::Encoder::plain(model.features, std::max(1U, model.layout.target_count)),
-          model.labels};
+          model.labels,
+          model.backbone};
 }
 
 Signature Signature::of(const formats::ModelFile& model, const std::string& name) try {
   Signature signature;
   signature.labels = formats::labels_of(model);
-  const std::size_t targets = signature.labels.empty() ? model.topology.outputs() : 1;
+  const std::size_t targets =
+      signature.labels.empty() && model.has_mlp() ? model.topology.outputs() : 1;
+  std::size_t embedded = 0;
+  if (model.backbone) {
+    signature.backbone = model.backbone->info;
+    signature.text_columns = model.backbone->text_columns;
+    if (signature.text_columns.empty()) {
+      signature.encoder = table::Encoder::plain(1, targets);
+      return signature;
+    }
+    embedded = signature.text_columns.size() * signature.backbone->embedding;
+  }
   signature.encoder = model.metadata.contains("encoder")
                           ? table::Encoder::from_text(model.metadata_value("encoder"))
                           : table::Encoder::plain(model.topology.features(), targets);
-  if (signature.encoder.features() != model.topology.features() ||
+  if (signature.encoder.features() + embedded != model.topology.features() ||
       signature.encoder.header().targets.size() != targets) {
     throw invalid_input("its encoder does not match its tensor shapes");
   }
@@ -310,7 +322,7 @@ void Signature::prepare_table(table::Table& table, const std::string& name, Rows
     table.notes.push_back(
         name + ": the first row is treated as a header; this model matches columns by position");
   }
-  encoder.name_columns(table);
+  name_columns(table);
   std::map<std::string_view, table::Column*> by_name;
   for (table::Column& column : table.columns) {
     by_name.emplace(column.name, &column);
@@ -341,7 +353,8 @@ void Signature::prepare_table(table::Table& table, const std::string& name, Rows
   }
   // Encode everything once so that invalid cells fail before anything is sent or printed. The loop
   // also runs for a table without rows, in order to report missing columns.
-  const std::size_t chunk_rows = 64 + kFeaturesPerChunk / encoder.features();
+  const std::size_t chunk_rows =
+      64 + kFeaturesPerChunk / std::max<std::size_t>(1, encoder.features());
   for (std::size_t first = 0; first == 0 || first < table.rows(); first += chunk_rows) {
     static_cast<void>(
         encoder.encode(table, rows_from(first, std::min(chunk_rows, table.rows() - first))));

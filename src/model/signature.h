@@ -9,6 +9,7 @@
 
 #include "ml/shard.h"
 #include "model/formats/model_file.h"
+#include "protocol/items.h"
 #include "protocol/prediction.h"
 #include "table/encoder.h"
 
@@ -25,7 +26,19 @@ using Rows = std::vector<std::uint32_t>;
 /// Methods throw Error(kInvalidInput), naming the column or cell, if a table is incompatible.
 struct Signature {
   table::Encoder encoder;
-  std::vector<std::string> labels;  ///< Class labels by class index; empty for regression.
+  std::vector<std::string> labels;         ///< Class labels by class index; empty for regression.
+  std::optional<BackboneInfo> backbone{};  ///< Set if the model has a pretrained network.
+  /// The columns that the backbone embeds. They are not among the encoder's feature columns.
+  std::vector<std::string> text_columns{};
+
+  /// Returns whether an input is one image or one text, rather than a table row.
+  [[nodiscard]] bool takes_items() const {
+    return backbone && backbone->input != InputKind::kTextTable;
+  }
+  /// Encodes `rows` for a model with text columns. For kText, an item is the text. For kTextTable,
+  /// it holds nested records: the encoder's floats, and then each text.
+  [[nodiscard]] ItemBatch items(const table::Table& table,
+                                std::span<const std::uint32_t> rows) const;
 
   /// Returns the input and output description of a model that takes raw numeric features without an
   /// encoder.
@@ -33,6 +46,9 @@ struct Signature {
   /// Reads the feature encoder and class labels from a model's metadata. `name` identifies the
   /// model in error messages.
   [[nodiscard]] static Signature of(const formats::ModelFile& model, const std::string& name);
+
+  /// Like Encoder::name_columns(), but counts text columns as feature columns and requires them.
+  void name_columns(table::Table& table) const;
 
   /// Validates `table` as model input and renames its columns to the names used in training.
   ///

@@ -6,36 +6,29 @@
 #include "base/error.h"
 #include "base/overload.h"
 #include "ml/parallel.h"
+#include "model/text_rows.h"
 
 namespace gradmill::model {
+namespace {
 
-std::size_t row_count(const Batch& batch) {
-  return std::visit<std::size_t>(Overload{[](const TableRows& input) { return input.rows.size(); },
-                                          [](const auto& input) { return input.rows; }},
-                                 batch);
-}
-
-Predictions TabularModel::predict(const Batch& batch, const PredictOptions& options) const {
-  const std::size_t rows = row_count(batch);
-  const std::size_t step = chunk_rows(batch);
-  const auto predict_at = [&](std::size_t first) {
+/// Calls predict(n) for each of `count` chunks in parallel, and concatenates the results.
+template <class Predict>
+Predictions join_chunks(std::size_t count, const PredictOptions& options, const Predict& predict) {
+  const auto predict_at = [&](std::size_t n) {
     if (options.stop.stop_requested()) {
       throw Error(ErrorCode::kCancelled, "the prediction was cancelled");
     }
-    const std::size_t count = std::min(step, rows - first);
-    return std::visit([&](const auto& input) { return this->predict_chunk(input, first, count); },
-                      batch);
+    return predict(n);
   };
-  if (rows <= step) {
-    return rows == 0 ? Predictions() : predict_at(0);
+  if (count <= 1) {
+    return count == 0 ? Predictions() : predict_at(0);
   }
-  std::vector<Predictions> chunks((rows + step - 1) / step);
-  ml::coarse_parallel_for(chunks.size(), options.threads, [&](std::size_t n, int /*worker*/) {
-    chunks[n] = predict_at(n * step);
-  });
+  std::vector<Predictions> chunks(count);
+  ml::coarse_parallel_for(
+      count, options.threads, [&](std::size_t n, int /*worker*/) { chunks[n] = predict_at(n); });
   Predictions all;
-  all.classes.reserve(rows * layout().class_bytes());
-  all.values.reserve(rows * layout().value_bytes());
+  all.classes.reserve(count * chunks.front().classes.size());
+  all.values.reserve(count * chunks.front().values.size());
   for (const Predictions& chunk : chunks) {
     all.classes += chunk.classes;
     all.values += chunk.values;
@@ -44,21 +37,50 @@ Predictions TabularModel::predict(const Batch& batch, const PredictOptions& opti
   return all;
 }
 
-Predictions TabularModel::predict_chunk(const RawRows& batch,
-                                        std::size_t first,
-                                        std::size_t count) const {
-  const std::size_t row_bytes = batch.values.size() / batch.rows;
-  RawRows chunk = batch;
-  chunk.rows = static_cast<std::uint32_t>(count);
-  chunk.values = batch.values.substr(first * row_bytes, count * row_bytes);
-  return predict_features(chunk);
+}  // namespace
+
+std::size_t row_count(const Batch& batch) {
+  return std::visit<std::size_t>(Overload{[](const TableRows& input) { return input.rows.size(); },
+                                          [](const auto& input) { return input.rows; }},
+                                 batch);
+}
+
+Predictions TabularModel::predict(const Batch& batch, const PredictOptions& options) const {
+  const auto encode_and_predict = [&](const auto& input) {
+    const std::size_t rows = row_count(batch);
+    const std::size_t step = this->chunk_rows(batch);
+    return join_chunks((rows + step - 1) / step, options, [&](std::size_t n) {
+      return this->predict_chunk(input, n * step, std::min(step, rows - n * step), options.stop);
+    });
+  };
+  return std::visit(Overload{[&](const RawRows& input) { return predict_raw(input, options); },
+                             [&](const TableRows& input) { return encode_and_predict(input); },
+                             [&](const RecordRows& input) { return encode_and_predict(input); }},
+                    batch);
+}
+
+Predictions TabularModel::predict_raw(const RawRows& batch, const PredictOptions& options) const {
+  const std::size_t step = chunk_rows(batch);
+  if (batch.elements == ElementType::kItem) {
+    const std::vector<RawRows> chunks = item_chunks(batch, step);
+    return join_chunks(chunks.size(), options, [&](std::size_t n) {
+      return predict_item_chunk(chunks[n], options.stop);
+    });
+  }
+  return join_chunks((batch.rows + step - 1) / step, options, [&](std::size_t n) {
+    return predict_features(row_range(batch, n * step, std::min(step, batch.rows - n * step)));
+  });
 }
 
 Predictions TabularModel::predict_chunk(const TableRows& batch,
                                         std::size_t first,
-                                        std::size_t count) const {
-  const ml::Shard features = signature().features(*batch.table, batch.rows.subspan(first, count));
-  Predictions predictions = predict_features(raw_rows(features));
+                                        std::size_t count,
+                                        const std::stop_token& stop) const {
+  const std::span<const std::uint32_t> rows = batch.rows.subspan(first, count);
+  Predictions predictions =
+      signature().backbone
+          ? predict_raw(signature().items(*batch.table, rows).view(), {.stop = stop})
+          : predict_features(raw_rows(signature().features(*batch.table, rows)));
   for (std::size_t n = 0; n < count; ++n) {
     if (std::ranges::binary_search(batch.incomplete, batch.rows[first + n])) {
       mark_incomplete(predictions, layout(), n);
@@ -69,15 +91,21 @@ Predictions TabularModel::predict_chunk(const TableRows& batch,
 
 Predictions TabularModel::predict_chunk(const RecordRows& batch,
                                         std::size_t first,
-                                        std::size_t count) const {
-  const table::Encoder& encoder = signature().encoder;
-  const std::vector<float> features = encoder.encode(*batch.cells, first, count);
-  Predictions predictions =
-      predict_features({.elements = ElementType::kFloat,
-                        .rows = static_cast<std::uint32_t>(count),
-                        .features = static_cast<std::uint32_t>(encoder.features()),
-                        .values = {reinterpret_cast<const char*>(features.data()),
-                                   features.size() * sizeof(float)}});
+                                        std::size_t count,
+                                        const std::stop_token& stop) const {
+  Predictions predictions;
+  if (signature().backbone) {
+    predictions =
+        predict_raw(record_items(signature(), batch, first, count).view(), {.stop = stop});
+  } else {
+    const table::Encoder& encoder = signature().encoder;
+    const std::vector<float> features = encoder.encode(*batch.cells, first, count);
+    predictions = predict_features({.elements = ElementType::kFloat,
+                                    .rows = static_cast<std::uint32_t>(count),
+                                    .features = static_cast<std::uint32_t>(encoder.features()),
+                                    .values = {reinterpret_cast<const char*>(features.data()),
+                                               features.size() * sizeof(float)}});
+  }
   for (std::size_t n = 0; n < count; ++n) {
     if (std::ranges::binary_search(batch.incomplete, first + n)) {
       mark_incomplete(predictions, layout(), n);

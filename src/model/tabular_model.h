@@ -1,4 +1,4 @@
-// The prediction path that all models on tables share, wherever their arithmetic runs.
+// The prediction path that all models share, wherever their arithmetic runs.
 #pragma once
 
 #include <cstddef>
@@ -8,7 +8,7 @@
 namespace gradmill::model {
 
 /// Splits a batch into chunks, encodes each chunk, and adds the per-row errors. A subclass only
-/// maps encoded features to predictions.
+/// maps encoded features or items to predictions.
 class TabularModel : public Model {
  public:
   [[nodiscard]] Predictions predict(const Batch& batch, const PredictOptions& options) const final;
@@ -20,15 +20,22 @@ class TabularModel : public Model {
   /// Predicts one non-empty chunk. Throws Error(kInvalidInput) if its width is wrong. Thread-safe.
   [[nodiscard]] virtual Predictions predict_features(const RawRows& rows) const = 0;
 
-  [[nodiscard]] Predictions predict_chunk(const RawRows& batch,
-                                          std::size_t first,
-                                          std::size_t count) const;
+  /// Predicts one non-empty chunk of items, which fits in a call. By default, items are rows like
+  /// any other.
+  [[nodiscard]] virtual Predictions predict_item_chunk(const RawRows& items,
+                                                       const std::stop_token& /*stop*/) const {
+    return predict_features(items);
+  }
+
+  [[nodiscard]] Predictions predict_raw(const RawRows& batch, const PredictOptions& options) const;
   [[nodiscard]] Predictions predict_chunk(const TableRows& batch,
                                           std::size_t first,
-                                          std::size_t count) const;
+                                          std::size_t count,
+                                          const std::stop_token& stop) const;
   [[nodiscard]] Predictions predict_chunk(const RecordRows& batch,
                                           std::size_t first,
-                                          std::size_t count) const;
+                                          std::size_t count,
+                                          const std::stop_token& stop) const;
 };
 
 /// Returns the number of rows in a batch.

@@ -60,6 +60,9 @@ Digest prediction_digest(const JobSpecification& specification) {
   std::string text = "gradmill prediction 1\n";
   add(text, "model", plan.model.file.digest.hex());
   add(text, "labelled", plan.labelled ? "yes" : "no");
+  if (plan.model.layout.embedding > 0) {
+    add(text, "output", "embedding");
+  }
   for (const BlobRef& shard : specification.shards) {
     add(text, "shard", shard.digest.hex());
   }
@@ -74,6 +77,9 @@ std::vector<BlobRef> JobSpecification::blobs() const {
     all.insert(all.end(), training->validation.begin(), training->validation.end());
     if (training->initial_weights) {
       all.push_back(*training->initial_weights);
+    }
+    if (training->table.backbone) {
+      all.push_back(*training->table.backbone);
     }
   }
   if (network() != nullptr) {
@@ -158,6 +164,12 @@ Digest job_digest(const JobSpecification& specification) {
   }
   if (!plan.table.encoder.empty()) {
     add(text, "encoder", plan.table.encoder);
+  }
+  if (plan.table.backbone) {
+    add(text, "backbone", plan.table.backbone->digest.hex());
+  }
+  for (const std::string& column : plan.table.text_columns) {
+    add(text, "text-column", fmt::format("{} {}", column.size(), column));
   }
   for (const std::string& label : plan.table.labels) {
     add(text, "label", fmt::format("{} {}", label.size(), label));

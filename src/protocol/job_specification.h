@@ -29,6 +29,9 @@ struct TableOrigin {
   std::vector<std::string> labels;  ///< Class names; if empty, the indices are the names.
   Digest validation_rows;       ///< Identifies the rows regardless of encoding; zero if unknown.
   bool lacks_far_rows = false;  ///< Whether outliers were removed from the validation rows.
+  /// The model file whose embeddings follow the encoded features of each row.
+  std::optional<BlobRef> backbone{};
+  std::vector<std::string> text_columns{};  ///< In feature order; empty for images.
 };
 
 /// The settings of a training job. An ensemble has one round and one shard per fit (ml/ensemble.h):
@@ -77,6 +80,10 @@ struct JobSpecification {
   /// Returns the network plan, or null for other jobs.
   [[nodiscard]] const NetworkPlan* network() const { return std::get_if<NetworkPlan>(&plan); }
   [[nodiscard]] bool is_ensemble() const { return is_training() && training().is_ensemble(); }
+  /// Returns whether the job's shards hold items, which only nodes with a runtime can process.
+  [[nodiscard]] bool runs_backbone() const {
+    return prediction() != nullptr && prediction()->model.backbone.has_value();
+  }
   /// Returns the job's input blobs, without duplicates.
   [[nodiscard]] std::vector<BlobRef> blobs() const;
   /// Returns blobs() plus a prediction job's model file, which must outlive a deleted version.

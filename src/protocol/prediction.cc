@@ -1,6 +1,7 @@
 #include "protocol/prediction.h"
 
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <cmath>
 #include <cstddef>
@@ -11,14 +12,16 @@
 
 #include "base/error.h"
 #include "ml/topology.h"
+#include "protocol/items.h"
 
 namespace gradmill {
 namespace {
 
 constexpr std::uint32_t kInfinityBits = 0x7F800000;
 constexpr std::uint32_t kOneBits = 0x3F800000;
-// A NaN that arithmetic never produces. Repeated twice, it is also a NaN as a double.
-constexpr std::uint32_t kIncompleteBits = 0x7FF80001;
+// A RowError is added to this NaN, which arithmetic never produces. Repeated twice, it is also a
+// NaN as a double.
+constexpr std::uint32_t kRowErrorBits = 0x7FF80000;
 constexpr std::size_t kLabelBytesMax = 1000;
 constexpr std::size_t kLabelsBytesMax = std::size_t{3} << 20U;
 
@@ -26,7 +29,7 @@ constexpr std::size_t kLabelsBytesMax = std::size_t{3} << 20U;
 constexpr bool is_error_mark(std::uint32_t bits) {
   constexpr std::uint32_t kSign = 0x80000000;
   constexpr std::uint32_t kQuietNan = 0x7FC00000;
-  return (bits & ~kSign) == kQuietNan || bits == kIncompleteBits;
+  return (bits & ~kSign) == kQuietNan || bits - kRowErrorBits < kRowErrorCount;
 }
 
 template <class T>
@@ -52,6 +55,17 @@ bool is_finite(const char* floats, std::size_t count) {
 
 }  // namespace
 
+std::string_view row_error_text(RowError error) {
+  static constexpr std::array<std::string_view, kRowErrorCount> kTexts = {
+      "the values of the row are too large for the model",
+      "the row has a missing or invalid numeric value",
+      "the item is unreadable: empty, corrupt, truncated or in an unsupported format",
+      "the item is too large: the limits are 8 MiB and 100 megapixels",
+      "the worker process crashed twice on this item",
+      "the worker process timed out on this item"};
+  return kTexts.at(static_cast<std::size_t>(error));
+}
+
 void check_call(const RawRows& rows, const PredictionLayout& layout) {
   if (const std::uint64_t bytes = call_bytes(rows, layout); bytes > kCallBytesMax) {
     throw invalid_input(
@@ -69,6 +83,11 @@ void check_rows(const RawRows& rows) {
   const std::uint64_t element = rows.elements == ElementType::kByte ? 1 : sizeof(float);
   if (rows.rows == 0 || rows.features == 0) {
     throw invalid_input("there are no rows to predict");
+  }
+  if (rows.elements == ElementType::kItem) {
+    check_call(rows, {});
+    check_items(rows);
+    return;
   }
   // Divide the size, because multiplying the count could overflow.
   const std::uint64_t count = std::uint64_t{rows.rows} * rows.features;
@@ -94,6 +113,9 @@ void check_rows(const RawRows& rows) {
 }
 
 ml::RowsView view_of(const RawRows& rows) {
+  if (rows.elements == ElementType::kItem) {
+    throw invalid_input("the model takes table rows, not images or texts");
+  }
   ml::RowsView view{.rows = rows.rows, .features = rows.features, .values = {}};
   if (rows.elements == ElementType::kByte) {
     view.values = reinterpret_cast<const std::uint8_t*>(rows.values.data());
@@ -116,6 +138,13 @@ std::optional<RowPrediction> PredictionsView::at(std::size_t row) const {
   if (is_error_mark(element_at<std::uint32_t>(own, 0))) {
     return std::nullopt;
   }
+  if (layout.embedding > 0) {
+    prediction.values.resize(layout.embedding);
+    for (std::size_t k = 0; k < layout.embedding; ++k) {
+      prediction.values[k] = static_cast<double>(element_at<float>(own, k));
+    }
+    return prediction;
+  }
   prediction.index = element_at<std::uint16_t>(classes, row);
   prediction.probabilities.resize(layout.probabilities);
   for (std::size_t k = 0; k < layout.probabilities; ++k) {
@@ -126,7 +155,17 @@ std::optional<RowPrediction> PredictionsView::at(std::size_t row) const {
 }
 
 bool PredictionsView::is_incomplete(std::size_t row) const {
-  return element_at<std::uint32_t>(part(row, 1).values, 0) == kIncompleteBits && !at(row);
+  return error_at(row) == RowError::kIncomplete;
+}
+
+std::optional<RowError> PredictionsView::error_at(std::size_t row) const {
+  const std::string_view own = part(row, 1).values;
+  const auto bits = element_at<std::uint32_t>(own, 0);
+  if (layout.target_count > 0 ? !std::isnan(element_at<double>(own, 0)) : !is_error_mark(bits)) {
+    return std::nullopt;
+  }
+  const std::uint32_t code = bits - kRowErrorBits;
+  return code < kRowErrorCount ? static_cast<RowError>(code) : RowError::kOverflow;
 }
 
 PredictionsView PredictionsView::part(std::size_t first, std::size_t rows) const {
@@ -143,9 +182,17 @@ PredictionLayout layout_of(const ml::Network& network) {
 }
 
 void mark_incomplete(Predictions& predictions, const PredictionLayout& layout, std::size_t row) {
+  mark_error(predictions, layout, row, RowError::kIncomplete);
+}
+
+void mark_error(Predictions& predictions,
+                const PredictionLayout& layout,
+                std::size_t row,
+                RowError error) {
+  const std::uint32_t bits = kRowErrorBits + static_cast<std::uint32_t>(error);
   char* const values = &predictions.values[row * layout.value_bytes()];
-  for (std::size_t at = 0; at < layout.value_bytes(); at += sizeof kIncompleteBits) {
-    std::memcpy(values + at, &kIncompleteBits, sizeof kIncompleteBits);
+  for (std::size_t at = 0; at < layout.value_bytes(); at += sizeof bits) {
+    std::memcpy(values + at, &bits, sizeof bits);
   }
 }
 
@@ -181,7 +228,31 @@ void check_classes(const PredictionsView& predictions, std::uint32_t rows, std::
   }
 }
 
+void check_backbone_info(const BackboneInfo& backbone) {
+  constexpr std::size_t kOriginBytesMax = 4096;
+  if (backbone.source.size() + backbone.revision.size() > kOriginBytesMax) {
+    throw invalid_input("the source or revision of the pretrained network is too long");
+  }
+  if (backbone.embedding > ml::kUnitsMax) {
+    throw invalid_input(fmt::format("an embedding can have at most {} dimensions", ml::kUnitsMax));
+  }
+}
+
 }  // namespace
+
+ServedModel as_embedder(ServedModel model) {
+  if (!model.backbone || model.backbone->embedding == 0) {
+    throw invalid_input(fmt::format(
+        "model '{}' has no embeddings; use a pretrained model that outputs features", model.model));
+  }
+  if (model.backbone->input == InputKind::kTextTable) {
+    model.backbone->input = InputKind::kText;
+  }
+  model.layout = {.embedding = model.backbone->embedding};
+  model.labels.clear();
+  model.has_encoder = false;
+  return model;
+}
 
 void check_predictions(const PredictionsView& predictions,
                        std::uint32_t rows,
@@ -191,7 +262,7 @@ void check_predictions(const PredictionsView& predictions,
       predictions.values.size() != rows * layout.value_bytes()) {
     throw invalid_input("the number of predictions does not match the number of rows");
   }
-  if (layout.target_count == 0) {
+  if (layout.class_bytes() > 0) {
     check_classes(predictions, rows, model.labels.size());
     return;
   }
@@ -215,14 +286,15 @@ PredictionsView unpacked(std::string_view bytes, const PredictionLayout& layout)
 }
 
 std::uint32_t rows_at_once(const ServedModel& model) {
-  // Each row is multiplied with all of the model's weights, which are most of its file.
+  // Each row is multiplied with all of an MLP's weights, which are most of its file.
   constexpr std::uint64_t kWeightBytes = 10'000'000'000;
   constexpr std::uint64_t kRowsMax = 65'536;
   const std::uint64_t response_size = kCallBytesMax / model.layout.row_bytes();
+  const std::uint64_t rows = model.backbone
+                                 ? item_batch_rows(model.backbone->input)
+                                 : kWeightBytes / std::max<std::uint64_t>(1, model.file.bytes);
   return static_cast<std::uint32_t>(
-      std::clamp<std::uint64_t>(kWeightBytes / std::max<std::uint64_t>(1, model.file.bytes),
-                                1,
-                                std::min(kRowsMax, response_size)));
+      std::clamp<std::uint64_t>(rows, 1, std::min(kRowsMax, response_size)));
 }
 
 std::uint32_t rows_of_part(const ServedModel& model) {
@@ -233,6 +305,18 @@ std::uint32_t rows_of_part(const ServedModel& model) {
 
 void check_served_model(const ServedModel& model) {
   const std::uint32_t target_count = model.layout.target_count;
+  if (model.backbone) {
+    check_backbone_info(*model.backbone);
+    if (model.features != 1) {
+      throw invalid_input("a model with a pretrained network takes one item per row");
+    }
+  }
+  if (model.layout.embedding > 0) {
+    if (!model.labels.empty() || model.layout != as_embedder(model).layout) {
+      throw invalid_input("the model's outputs do not match the embeddings of its backbone");
+    }
+    return;
+  }
   if (model.features == 0 || model.labels.empty() == (target_count == 0)) {
     throw invalid_input("a model must have features, and either classes or regression targets");
   }

@@ -10,11 +10,26 @@
 
 #include "base/blob.h"
 #include "ml/predictor.h"
+#include "protocol/backbone_info.h"
 
 namespace gradmill {
 
-/// The storage type of a feature.
-enum class ElementType { kByte, kFloat };
+/// The storage type of a feature. A kItem row is one variable-length record (protocol/items.h).
+enum class ElementType { kByte, kFloat, kItem };
+
+/// Why a row has no prediction.
+enum class RowError : std::uint8_t {
+  kOverflow,    ///< The output is not finite.
+  kIncomplete,  ///< A required value is missing.
+  kUnreadable,  ///< The item is empty, corrupt, truncated or in an unsupported format.
+  kTooLarge,    ///< The item has too many bytes or pixels.
+  kCrashed,     ///< The worker process died twice on this item.
+  kTimedOut,    ///< The worker process exceeded its time limit on this item.
+};
+inline constexpr std::uint32_t kRowErrorCount = static_cast<std::uint32_t>(RowError::kTimedOut) + 1;
+
+/// Returns a short explanation for users.
+[[nodiscard]] std::string_view row_error_text(RowError error);
 
 /// A non-owning view of encoded features, row-major [rows, features].
 struct RawRows {
@@ -36,16 +51,19 @@ struct PredictionLayout {
   std::uint32_t target_count = 0;
   /// The number of class probabilities, or 0 if only the predicted class has one.
   std::uint32_t probabilities = 0;
+  /// If positive, a row is an embedding of this many floats, and the other counts are 0.
+  std::uint32_t embedding = 0;
 
   [[nodiscard]] constexpr std::uint64_t class_bytes() const {
-    return target_count == 0 ? sizeof(std::uint16_t) : 0;
+    return target_count == 0 && embedding == 0 ? sizeof(std::uint16_t) : 0;
   }
   [[nodiscard]] constexpr std::uint64_t value_bytes() const {
     return output_bytes() == 0 ? sizeof(float) : output_bytes();
   }
   /// Returns the size of a row's outputs, or 0 if only the top probability is included.
   [[nodiscard]] constexpr std::uint64_t output_bytes() const {
-    return target_count * sizeof(double) + probabilities * sizeof(float);
+    return target_count * sizeof(double) + probabilities * sizeof(float) +
+           embedding * sizeof(float);
   }
   [[nodiscard]] constexpr std::uint64_t row_bytes() const { return class_bytes() + value_bytes(); }
 
@@ -58,12 +76,12 @@ struct PredictionLayout {
 struct RowPrediction {
   std::uint16_t index = 0;             ///< The zero-based class index.
   float probability = 0;               ///< The probability of that class.
-  std::vector<double> values;          ///< For regression: the predicted values.
+  std::vector<double> values;          ///< The regression targets or the embedding.
   std::vector<float> probabilities{};  ///< Of all classes, if the layout has them.
 };
 
 /// A non-owning view of predictions in row order. A row with an error has NaN values, whose payload
-/// distinguishes numeric overflow from incomplete input.
+/// identifies the RowError.
 struct PredictionsView {
   std::string_view classes;
   std::string_view values;
@@ -74,6 +92,8 @@ struct PredictionsView {
   [[nodiscard]] std::optional<RowPrediction> at(std::size_t row) const;
   /// Returns whether the row's error was set by mark_incomplete().
   [[nodiscard]] bool is_incomplete(std::size_t row) const;
+  /// Returns a row's error, or nullopt if it has a prediction.
+  [[nodiscard]] std::optional<RowError> error_at(std::size_t row) const;
   /// Returns `rows` consecutive rows, starting at `first`.
   [[nodiscard]] PredictionsView part(std::size_t first, std::size_t rows) const;
 };
@@ -91,6 +111,11 @@ struct Predictions {
 
 /// Replaces the prediction of a row that lacks a required value with an error.
 void mark_incomplete(Predictions& predictions, const PredictionLayout& layout, std::size_t row);
+/// Replaces the prediction of a row with `error`.
+void mark_error(Predictions& predictions,
+                const PredictionLayout& layout,
+                std::size_t row,
+                RowError error);
 
 [[nodiscard]] Predictions copy_of(const PredictionsView& predictions);
 
@@ -115,8 +140,9 @@ struct JobPredictions {
   std::uint64_t first_row = 0;  ///< Zero-based.
   std::uint32_t rows = 0;       ///< 0 if no further rows are available.
   Predictions predictions;
-  bool ended = false;             ///< Whether the job has ended and no rows follow.
-  std::int64_t submitted_ms = 0;  ///< Distinguishes jobs that reuse an id.
+  bool ended = false;                ///< Whether the job has ended and no rows follow.
+  std::int64_t submitted_ms = 0;     ///< Distinguishes jobs that reuse an id.
+  std::vector<std::string> names{};  ///< One per row for images and texts; otherwise empty.
 };
 
 /// The maximum number of a job's predictions per response.
@@ -132,7 +158,13 @@ struct ServedModel {
   PredictionLayout layout{};
   bool has_encoder = false;  ///< Whether the file has a feature encoder.
   bool is_stand_in = false;  ///< Whether it substitutes for a missing champion.
+  /// If set, rows are items and `features` is 1.
+  std::optional<BackboneInfo> backbone{};
 };
+
+/// Describes `model` as a function from images or texts to the embeddings of its backbone. Throws
+/// Error(kInvalidInput) if it has no embeddings.
+[[nodiscard]] ServedModel as_embedder(ServedModel model);
 
 /// Throws Error(kInvalidInput) unless each of `rows` rows has a valid prediction or an error.
 void check_predictions(const PredictionsView& predictions,

@@ -125,6 +125,9 @@ void check_table(const TrainingPlan& plan) {
   check_length_of(labels);
   require(std::all_of(labels.begin(), labels.end(), is_utf8) && is_utf8(plan.table.encoder),
           "labels and encoder must be UTF-8");
+  const std::vector<std::string>& texts = plan.table.text_columns;
+  require(texts.empty() || plan.table.backbone, "text columns require a backbone");
+  require(std::all_of(texts.begin(), texts.end(), is_utf8), "column names must be UTF-8");
   require(plan.table.encoder.size() <= kEncoderBytesMax,
           "too many columns to store in a model; exclude some with --ignore");
 }
@@ -174,6 +177,8 @@ void check_prediction_plan(const PredictionPlan& plan) {
   require(!plan.labelled || plan.model.layout.target_count == 0,
           "a prediction job can only evaluate classifiers; for regression, use gradmill predict "
           "--labelled");
+  require(!plan.labelled || plan.model.layout.embedding == 0,
+          "the model outputs embeddings, which cannot be compared with labels");
   require(plan.batch_rows >= 1 && plan.batch_rows <= kBatchRowsMax,
           "batch-size must be 1 to " + std::to_string(kBatchRowsMax));
 }

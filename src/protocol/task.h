@@ -42,6 +42,7 @@ enum class Operation {
   kFit,         ///< Trains an ensemble member or a search trial. Resumable.
   kPredict,     ///< Predicts a batch of rows; the output is packed() predictions.
   kFitNetwork,  ///< Runs the serialised fit in `weights` (ml/network/task.h). Resumable.
+  kEmbed,       ///< Like kPredict, but with the embeddings of the model's backbone.
 };
 
 /// The input of a task. Together with the task's key, it determines the output. A blob without
@@ -56,6 +57,9 @@ struct TaskInput {
   std::optional<RawRows> batch{};    ///< The rows for kPredict: a view into `batch_owner`.
   SharedBytes batch_owner{};
 
+  [[nodiscard]] bool is_inference() const {
+    return operation == Operation::kPredict || operation == Operation::kEmbed;
+  }
   [[nodiscard]] bool is_resumable() const {
     return operation == Operation::kFit || operation == Operation::kFitNetwork;
   }
@@ -132,6 +136,8 @@ struct NodeHello {
   std::uint32_t slots = 1;      ///< The number of tasks that it runs at once.
   double load_probability = 0;  ///< For display only.
   std::string name{};           ///< From --name; may be empty and need not be unique.
+  /// Nodes with equal runtimes give identical embeddings. Empty without pretrained support.
+  std::string runtime{};
 };
 
 /// The maximum number of loaded models that a node reports.

@@ -69,6 +69,10 @@ TrainingPlan training_to_wire(const gradmill::TrainingPlan& plan) {
   if (plan.table.lacks_far_rows) {
     to.__set_lacks_far_rows(true);
   }
+  if (plan.table.backbone) {
+    to.__set_backbone(to_wire(*plan.table.backbone));
+  }
+  to.text_columns = plan.table.text_columns;
   if (plan.initial_weights) {
     to.__set_initial_weights(to_wire(*plan.initial_weights));
   }
@@ -93,6 +97,10 @@ gradmill::TrainingPlan training_from(const TrainingPlan& plan) {
   if (plan.__isset.validation_rows) {
     to.table.validation_rows = digest_from(plan.validation_rows, "the validation rows");
   }
+  if (plan.__isset.backbone) {
+    to.table.backbone = blob_from(plan.backbone, "the backbone");
+  }
+  to.table.text_columns = plan.text_columns;
   if (plan.__isset.initial_weights) {
     to.initial_weights = blob_from(plan.initial_weights, "the initial weights");
   }

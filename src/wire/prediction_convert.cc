@@ -12,15 +12,56 @@
 namespace gradmill::wire {
 namespace {
 
-constexpr EnumTable<gradmill::ElementType, ElementType::type, 2> kElementTypes = {
+constexpr EnumTable<gradmill::ElementType, ElementType::type, 3> kElementTypes = {
     {{gradmill::ElementType::kByte, ElementType::BYTE},
-     {gradmill::ElementType::kFloat, ElementType::FLOAT}}};
+     {gradmill::ElementType::kFloat, ElementType::FLOAT},
+     {gradmill::ElementType::kItem, ElementType::ITEM}}};
+
+constexpr EnumTable<gradmill::InputKind, InputKind::type, 3> kInputKinds = {
+    {{gradmill::InputKind::kImage, InputKind::IMAGE},
+     {gradmill::InputKind::kText, InputKind::TEXT},
+     {gradmill::InputKind::kTextTable, InputKind::TEXT_TABLE}}};
 
 std::int64_t nanoseconds_from(std::int64_t value, const char* field) {
   if (value < 0) {
     throw invalid_input(std::string(field) + " is negative");
   }
   return value;
+}
+
+/// Encodes the fields that ServedModelResponse and PredictionPlan have in common.
+template <class Message>
+Message model_fields_to_wire(const ServedModel& model) {
+  Message to;
+  to.model = model.model;
+  to.version = static_cast<std::int32_t>(model.version);
+  to.file = to_wire(model.file);
+  to.features = static_cast<std::int32_t>(model.features);
+  to.labels = model.labels;
+  to.amounts = static_cast<std::int32_t>(model.layout.target_count);
+  to.probabilities = static_cast<std::int32_t>(model.layout.probabilities);
+  to.embedding = static_cast<std::int32_t>(model.layout.embedding);
+  if (model.backbone) {
+    to.__set_backbone(to_wire(*model.backbone));
+  }
+  return to;
+}
+
+template <class Message>
+ServedModel model_fields_from(const Message& message) {
+  ServedModel to;
+  to.model = message.model;
+  to.version = unsigned_from<std::uint32_t>(message.version, "the version of the model");
+  to.file = blob_from(message.file, "the model file");
+  to.features = unsigned_from<std::uint32_t>(message.features, "the number of features");
+  to.labels = message.labels;
+  to.layout = {unsigned_from<std::uint32_t>(message.amounts, "the number of regression targets"),
+               unsigned_from<std::uint32_t>(message.probabilities, "the number of probabilities"),
+               unsigned_from<std::uint32_t>(message.embedding, "the embedding width")};
+  if (message.__isset.backbone) {
+    to.backbone = backbone_from(message.backbone);
+  }
+  return to;
 }
 
 }  // namespace
@@ -90,44 +131,39 @@ ModelPredictions predictions_from(PredictResponse&& response) {
   return to;
 }
 
+BackboneInfo to_wire(const gradmill::BackboneInfo& backbone) {
+  BackboneInfo to;
+  to.input = to_wire(backbone.input, kInputKinds);
+  to.source = backbone.source;
+  to.revision = backbone.revision;
+  to.embedding = static_cast<std::int32_t>(backbone.embedding);
+  return to;
+}
+
+gradmill::BackboneInfo backbone_from(const BackboneInfo& backbone) {
+  return {.input = enum_from(backbone.input, kInputKinds, "the kind of input"),
+          .source = backbone.source,
+          .revision = backbone.revision,
+          .embedding = unsigned_from<std::uint32_t>(backbone.embedding, "the embedding width")};
+}
+
 ServedModelResponse to_wire(const ServedModel& model) {
-  ServedModelResponse to;
-  to.model = model.model;
-  to.version = static_cast<std::int32_t>(model.version);
-  to.features = static_cast<std::int32_t>(model.features);
-  to.labels = model.labels;
-  to.amounts = static_cast<std::int32_t>(model.layout.target_count);
-  to.probabilities = static_cast<std::int32_t>(model.layout.probabilities);
+  auto to = model_fields_to_wire<ServedModelResponse>(model);
   to.has_encoder = model.has_encoder;
   to.stand_in = model.is_stand_in;
-  to.file = to_wire(model.file);
   return to;
 }
 
 ServedModel served_model_from(ServedModelResponse&& response) {
-  ServedModel to;
-  to.model = std::move(response.model);
-  to.version = unsigned_from<std::uint32_t>(response.version, "the version");
-  to.features = unsigned_from<std::uint32_t>(response.features, "the number of features");
-  to.labels = std::move(response.labels);
-  to.layout = {unsigned_from<std::uint32_t>(response.amounts, "the number of regression targets"),
-               unsigned_from<std::uint32_t>(response.probabilities, "the number of probabilities")};
+  ServedModel to = model_fields_from(response);
   to.has_encoder = response.has_encoder;
   to.is_stand_in = response.stand_in;
-  to.file = blob_from(response.file, "the model file");
   check_served_model(to);
   return to;
 }
 
 PredictionPlan to_wire(const gradmill::PredictionPlan& plan) {
-  PredictionPlan to;
-  to.model = plan.model.model;
-  to.version = static_cast<std::int32_t>(plan.model.version);
-  to.file = to_wire(plan.model.file);
-  to.features = static_cast<std::int32_t>(plan.model.features);
-  to.labels = plan.model.labels;
-  to.amounts = static_cast<std::int32_t>(plan.model.layout.target_count);
-  to.probabilities = static_cast<std::int32_t>(plan.model.layout.probabilities);
+  auto to = model_fields_to_wire<PredictionPlan>(plan.model);
   to.batch_rows = static_cast<std::int32_t>(plan.batch_rows);
   to.labelled = plan.labelled;
   return to;
@@ -135,14 +171,7 @@ PredictionPlan to_wire(const gradmill::PredictionPlan& plan) {
 
 gradmill::PredictionPlan plan_from(const PredictionPlan& plan) {
   gradmill::PredictionPlan to;
-  to.model.model = plan.model;
-  to.model.version = unsigned_from<std::uint32_t>(plan.version, "the version of the model");
-  to.model.file = blob_from(plan.file, "the model file");
-  to.model.features = unsigned_from<std::uint32_t>(plan.features, "the number of features");
-  to.model.labels = plan.labels;
-  to.model.layout = {
-      unsigned_from<std::uint32_t>(plan.amounts, "the number of regression targets"),
-      unsigned_from<std::uint32_t>(plan.probabilities, "the number of probabilities")};
+  to.model = model_fields_from(plan);
   to.batch_rows = unsigned_from<std::uint32_t>(plan.batch_rows, "the batch size");
   to.labelled = plan.labelled;
   check_prediction_plan(to);
@@ -172,6 +201,7 @@ JobPredictionsResponse to_wire(JobPredictions&& predictions) {
   to.rows = static_cast<std::int32_t>(predictions.rows);
   to.classes = std::move(predictions.predictions.classes);
   to.values = std::move(predictions.predictions.values);
+  to.names = std::move(predictions.names);
   to.ended = predictions.ended;
   to.submitted = predictions.submitted_ms;
   return to;
@@ -186,11 +216,15 @@ JobPredictions job_predictions_from(JobPredictionsResponse&& response,
   if (response.rows < 0 || response.rows > request.rows_max) {
     throw invalid_input("the number of rows is out of range");
   }
+  if (!response.names.empty() && std::cmp_not_equal(response.names.size(), response.rows)) {
+    throw invalid_input("the number of names does not match the number of rows");
+  }
   JobPredictions to;
   to.first_row = unsigned_from<std::uint64_t>(response.first_row, "the first row");
   to.rows = static_cast<std::uint32_t>(response.rows);
   to.predictions.classes = std::move(response.classes);
   to.predictions.values = std::move(response.values);
+  to.names = std::move(response.names);
   to.ended = response.ended;
   to.submitted_ms = time_from(response.submitted, "the submission time");
   check_predictions(to.predictions.view(model.layout), to.rows, model);

@@ -25,6 +25,9 @@ void fill_rows(Rows& to, std::span<const RawRows> parts);
 [[nodiscard]] PredictResponse to_wire(ModelPredictions&& predictions);
 [[nodiscard]] ModelPredictions predictions_from(PredictResponse&& response);
 
+[[nodiscard]] BackboneInfo to_wire(const gradmill::BackboneInfo& backbone);
+[[nodiscard]] gradmill::BackboneInfo backbone_from(const BackboneInfo& backbone);
+
 [[nodiscard]] ServedModelResponse to_wire(const ServedModel& model);
 [[nodiscard]] ServedModel served_model_from(ServedModelResponse&& response);
 

@@ -34,11 +34,12 @@ constexpr EnumTable<gradmill::LoadRule, LoadRule::type, 3> kLoadRules = {{
     {gradmill::LoadRule::kNone, LoadRule::NONE},
 }};
 
-constexpr EnumTable<gradmill::Operation, Operation::type, 4> kOperations = {{
+constexpr EnumTable<gradmill::Operation, Operation::type, 5> kOperations = {{
     {gradmill::Operation::kTrainShard, Operation::TRAIN_SHARD},
     {gradmill::Operation::kFit, Operation::FIT},
     {gradmill::Operation::kPredict, Operation::PREDICT},
     {gradmill::Operation::kFitNetwork, Operation::FIT_NETWORK},
+    {gradmill::Operation::kEmbed, Operation::EMBED},
 }};
 
 /// Copies a small blob's bytes to `field`, and returns whether it did.
@@ -138,7 +139,7 @@ TaskRequest request_from(const RunTaskRequest& request) {
   input.operation = enum_from(request.operation, kOperations, "the operation");
   input.weights = input_from(
       request.weights, request.__isset.weights_data, request.weights_data, "the weights");
-  if (input.operation == gradmill::Operation::kPredict) {
+  if (input.is_inference()) {
     input.batch = rows_from(request.batch);
     input.batch_owner = share_bytes(request.batch.values);
     input.batch->values = *input.batch_owner;

@@ -47,6 +47,7 @@ class NodeHandler final : public wire::NodeServiceIf {
     response.slots = static_cast<std::int32_t>(hello.slots);
     response.incarnation = hello.incarnation;
     response.name = hello.name;
+    response.runtime = hello.runtime;
   }
 
   void heartbeat(wire::HeartbeatResponse& response,

@@ -16,7 +16,7 @@ void ModelCache::check_size(std::uint64_t bytes) const {
 ModelPtr ModelCache::put(const Blob& file) {
   ModelPtr loaded = find(file.ref.digest);
   if (loaded == nullptr) {
-    loaded = model::load_served_model(*file.bytes);
+    loaded = model::load_served_model(file.bytes);
     check_size(loaded->bytes());
     models_.put(file.ref.digest, loaded, loaded->bytes());
   }

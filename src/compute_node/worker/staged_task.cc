@@ -8,7 +8,7 @@ namespace gradmill::node {
 
 StagedTask::StagedTask(TaskKey key, TaskInput input, NodeCaches& caches)
     : key_(key), input_(std::move(input)), caches_(caches), shard_{input_.shard, nullptr} {
-  if (input_.operation == Operation::kPredict) {
+  if (input_.is_inference()) {
     model_ = caches_.models.find(input_.weights.ref.digest);
   } else if (input_.rule != nullptr) {
     sample_key_ = {input_.shard.digest, ml::samples_key(*input_.rule)};
@@ -18,7 +18,7 @@ StagedTask::StagedTask(TaskKey key, TaskInput input, NodeCaches& caches)
 
 std::vector<Blob*> StagedTask::needed_blobs() {
   std::vector<Blob*> blobs;
-  if (input_.operation != Operation::kPredict && samples_ == nullptr) {
+  if (!input_.is_inference() && samples_ == nullptr) {
     blobs.push_back(&shard_);
   }
   if (model_ == nullptr) {

@@ -1,9 +1,8 @@
 #include "compute_node/worker/usage_meter.h"
 
-#include <unistd.h>
+#include <algorithm>
 
-#include <cstdint>
-#include <fstream>
+#include "worker/process_usage.h"
 
 namespace gradmill::node {
 
@@ -12,20 +11,16 @@ void UsageMeter::sample(TimePoint now) {
   if (seconds < 1) {
     return;
   }
-  const std::clock_t cpu = std::clock();
-  const double cpu_seconds = static_cast<double>(cpu - cpu_at_window_start_) / CLOCKS_PER_SEC;
-  usage_.cpu_percent = 100 * cpu_seconds / seconds;
+  const double previous = cpu_seconds_;
+  measure();
+  usage_.cpu_percent = 100 * (cpu_seconds_ - previous) / seconds;
   window_start_ = now;
-  cpu_at_window_start_ = cpu;
-  read_memory();
 }
 
-void UsageMeter::read_memory() {
-  std::uint64_t total_pages = 0;
-  std::uint64_t resident_pages = 0;
-  if (std::ifstream statm("/proc/self/statm"); statm >> total_pages >> resident_pages) {
-    usage_.memory_bytes = resident_pages * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
-  }
+void UsageMeter::measure() {
+  const worker::ProcessUsage current = worker::process_usage();
+  cpu_seconds_ = std::max(cpu_seconds_, current.cpu_seconds);  // It dips while a child is reaped.
+  usage_.memory_bytes = current.resident_bytes;
 }
 
 }  // namespace gradmill::node

@@ -1,7 +1,5 @@
-// Measures the CPU and memory use of this process.
+// Measures the CPU and memory use of this process and its workers.
 #pragma once
-
-#include <ctime>
 
 #include "base/time.h"
 #include "protocol/task.h"
@@ -11,7 +9,7 @@ namespace gradmill::node {
 /// Not thread-safe.
 class UsageMeter {
  public:
-  explicit UsageMeter(TimePoint now) : window_start_(now) { read_memory(); }
+  explicit UsageMeter(TimePoint now) : window_start_(now) { measure(); }
 
   /// Updates usage(), unless the previous update was less than a second ago.
   void sample(TimePoint now);
@@ -19,10 +17,10 @@ class UsageMeter {
   [[nodiscard]] const NodeUsage& usage() const { return usage_; }
 
  private:
-  void read_memory();
+  void measure();
 
   TimePoint window_start_;
-  std::clock_t cpu_at_window_start_ = std::clock();
+  double cpu_seconds_ = 0;  // At the start of the window.
   NodeUsage usage_;
 };
 

@@ -115,7 +115,8 @@ NodeHello Worker::hello() const {
           .kernel_id = ml::kernel_id(),
           .slots = options_.slots,
           .load_probability = load_.probability(),
-          .name = options_.name};
+          .name = options_.name,
+          .runtime = options_.runtime};
 }
 
 Heartbeat Worker::heartbeat(const Fence& fence) {
@@ -177,7 +178,7 @@ std::optional<TaskResponse> Worker::reject(const TaskRequest& request) const {
   if (load_.refuses(request.job_digest, request.id, request.load_rule)) {
     return TaskResponse{.task = request.id, .state = TaskState::kRefused};
   }
-  if (request.input.operation == Operation::kPredict) {
+  if (request.input.is_inference()) {
     try {
       caches_.models.check_size(request.input.weights.ref.bytes);
     } catch (const ModelTooLarge& error) {

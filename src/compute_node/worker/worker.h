@@ -32,6 +32,7 @@ struct TaskFaults {
 
 struct WorkerOptions {
   std::string name{};
+  std::string runtime{};    ///< See NodeHello::runtime.
   std::uint32_t slots = 1;  ///< The number of concurrent attempts.
   int threads = 1;          ///< Per attempt.
   std::chrono::milliseconds load_delay{3000};

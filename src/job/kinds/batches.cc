@@ -9,18 +9,33 @@
 #include <fmt/core.h>
 
 #include "job/task_output.h"
+#include "model/formats/item_shard.h"
 #include "model/formats/shard_blob.h"
 #include "protocol/row_mark.h"
 
 namespace gradmill::job {
 namespace {
 
-RawRows slice_rows(const formats::ShardView& shard, std::uint64_t offset, std::uint32_t rows) {
-  const std::size_t row_bytes = shard.features * (shard.has_floats ? sizeof(float) : 1);
+RawRows input_rows(const JobSpecification& specification, std::string_view shard_bytes) {
+  if (specification.runs_backbone()) {
+    return formats::view_item_shard(shard_bytes).items;
+  }
+  const formats::ShardView shard = formats::view_shard(shard_bytes);
   return {.elements = shard.has_floats ? ElementType::kFloat : ElementType::kByte,
-          .rows = rows,
+          .rows = shard.rows,
           .features = shard.features,
-          .values = shard.values.substr(offset * row_bytes, rows * row_bytes)};
+          .values = shard.values};
+}
+
+std::vector<std::uint16_t> input_labels(const JobSpecification& specification,
+                                        std::string_view shard_bytes) {
+  if (specification.runs_backbone()) {
+    return formats::view_item_shard(shard_bytes).labels;
+  }
+  const formats::ShardView shard = formats::view_shard(shard_bytes);
+  std::vector<std::uint16_t> labels(shard.rows);
+  std::memcpy(labels.data(), shard.labels.data(), labels.size() * sizeof(std::uint16_t));
+  return labels;
 }
 
 std::string predictions_defect(const ServedModel& model,
@@ -77,16 +92,17 @@ Task batch_task(const std::shared_ptr<const JobSpecification>& specification,
                 TaskKey key,
                 const Batch& batch) {
   const ServedModel& model = specification->prediction()->model;
-  Task task = {.key = key,
-               .input = {.operation = Operation::kPredict,
-                         .weights = {model.file, nullptr},
-                         .shard = specification->shards[batch.shard]},
-               .rows = batch.rows,
-               .output_bytes_max = batch.rows * model.layout.row_bytes()};
-  task.prepare = [offset = batch.offset, rows = batch.rows](TaskInput& input,
-                                                            const BlobLoader& load) {
+  Task task = {
+      .key = key,
+      .input = {.operation = model.layout.embedding > 0 ? Operation::kEmbed : Operation::kPredict,
+                .weights = {model.file, nullptr},
+                .shard = specification->shards[batch.shard]},
+      .rows = batch.rows,
+      .output_bytes_max = batch.rows * model.layout.row_bytes()};
+  task.prepare = [specification, offset = batch.offset, rows = batch.rows](TaskInput& input,
+                                                                           const BlobLoader& load) {
     input.batch_owner = load(input.shard).bytes;
-    input.batch = slice_rows(formats::view_shard(*input.batch_owner), offset, rows);
+    input.batch = row_range(input_rows(*specification, *input.batch_owner), offset, rows);
   };
   task.verify = [specification, rows = batch.rows](const TaskResult& result) {
     return predictions_defect(specification->prediction()->model, rows, *result.output.bytes);
@@ -100,20 +116,19 @@ MergedBatches merge_batches(const JobSpecification& specification,
   const PredictionPlan& plan = *specification.prediction();
   MergedBatches merged;
   Predictions all;
-  Blob shard;
+  BlobRef shard;
+  std::vector<std::uint16_t> labels;
   for (const Batch& batch : batches) {
     const PredictionsView predictions =
         unpacked(verified_bytes(batch.predictions), plan.model.layout);
     all.classes += predictions.classes;
     all.values += predictions.values;
-    if (shard.ref != specification.shards[batch.shard]) {
-      shard = load(specification.shards[batch.shard]);
+    if (shard != specification.shards[batch.shard]) {
+      shard = specification.shards[batch.shard];
+      labels = input_labels(specification, *load(shard).bytes);
     }
-    const std::string_view labels = formats::view_shard(*shard.bytes).labels;
     for (std::uint64_t row = batch.offset; row < batch.offset + batch.rows; ++row) {
-      std::uint16_t label = 0;
-      std::memcpy(&label, labels.data() + row * sizeof label, sizeof label);
-      merge_row(plan, label, all, merged);
+      merge_row(plan, labels[row], all, merged);
     }
   }
   merged.predictions = make_blob(packed(all));

@@ -29,7 +29,8 @@ constexpr std::uint64_t kWindowBatchesMin = 64;
 constexpr std::uint64_t kWindowBatchesMax = 4096;
 
 Outcome prediction_outcome(const PredictionPlan& plan, const Summary& summary) {
-  std::string message = fmt::format("all {} rows predicted", summary.rows);
+  std::string message = fmt::format(
+      "all {} rows {}", summary.rows, plan.model.layout.embedding > 0 ? "embedded" : "predicted");
   const std::uint64_t labelled = summary.rows - summary.unlabelled;
   if (plan.labelled && labelled == 0) {
     message += "; no row has a label";

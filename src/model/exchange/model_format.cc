@@ -3,12 +3,15 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
-#include <span>
 #include <string_view>
 #include <utility>
+#include <vector>
+
+#include <fmt/core.h>
 
 #include "base/durable_file.h"
 #include "base/error.h"
+#include "base/mapped_file.h"
 #include "model/exchange/onnx_file.h"
 #include "model/formats/npz_file.h"
 
@@ -41,6 +44,15 @@ Encoded encoded(const formats::ModelFile& model, ModelFormat format) {
   return {.bytes = formats::encode_model_header(model), .whole = false};
 }
 
+SharedBytes map_model_file(const std::string& path) {
+  SharedBytes file = map_file(path);
+  if (file->size() > kModelBytesMax) {
+    throw invalid_input(
+        fmt::format("{}: has {} bytes; the limit is {} bytes", path, file->size(), kModelBytesMax));
+  }
+  return file;
+}
+
 }  // namespace
 
 bool has_model_extension(const std::string& path) {
@@ -50,7 +62,8 @@ bool has_model_extension(const std::string& path) {
 }
 
 bool is_gradmill_model(const std::string& path) try {
-  const std::string bytes = read_file(path, kModelBytesMax);
+  const SharedBytes file = map_model_file(path);
+  const std::string_view bytes = *file;
   switch (model_format_of(path)) {
     case ModelFormat::kNpz:
       return formats::decode_npz(bytes, path).metadata_value("format").starts_with("gradmill ");
@@ -59,8 +72,13 @@ bool is_gradmill_model(const std::string& path) try {
     case ModelFormat::kSafetensors:
       break;
   }
-  return bytes.find(R"({"__metadata__":)") == sizeof(std::uint64_t) &&
-         bytes.find(R"("format":"gradmill )") != std::string::npos;
+  std::uint64_t length = 0;
+  const std::size_t start = bytes.copy(reinterpret_cast<char*>(&length), sizeof length);
+  const std::string_view header = bytes.substr(start, length);
+  // The importer of pretrained models writes a space after each colon.
+  return header.starts_with(R"({"__metadata__":)") &&
+         (header.find(R"("format": "gradmill )") != std::string::npos ||
+          header.find(R"("format":"gradmill )") != std::string::npos);
 } catch (const Error&) {
   return false;
 }
@@ -82,8 +100,11 @@ void write_model_file(const std::string& path, const formats::ModelFile& model) 
   } catch (const Error& error) {
     throw invalid_input(path + " cannot be written: " + error.what());
   }
-  const std::array<std::string_view, 2> parts = {file.bytes, model.parameters};
-  write_file_durably(path, std::span(parts).first(file.whole ? 1 : 2));
+  std::vector<std::string_view> parts = {file.bytes};
+  if (!file.whole) {
+    std::ranges::copy(formats::data_section(model), std::back_inserter(parts));
+  }
+  write_file_durably(path, parts);
 }
 
 formats::ModelFile read_model_file(const std::string& path) {
@@ -97,8 +118,8 @@ formats::ModelFile read_model_as_written(const std::string& path) {
   if (format == ModelFormat::kOnnx) {
     throw invalid_input(path + ": ONNX is export-only; use a .safetensors or .npz file");
   }
-  const std::string bytes = read_file(path, kModelBytesMax);
-  return format == ModelFormat::kNpz ? formats::decode_npz(bytes, path)
+  const SharedBytes bytes = map_model_file(path);
+  return format == ModelFormat::kNpz ? formats::decode_npz(*bytes, path)
                                      : formats::decode_model(bytes, path);
 }
 

@@ -203,6 +203,9 @@ void add_metadata(onnx::ModelProto& file, const formats::ModelFile& model) {
 }  // namespace
 
 std::string encode_onnx(const formats::ModelFile& model) {
+  if (model.backbone) {
+    throw invalid_input("a model with a pretrained network can be exported only as .safetensors");
+  }
   GRADMILL_CHECK(ml::parameter_count(model.topology) != 0);
   const auto activation = formats::activation_of(model, "the model");
   if (!activation) {

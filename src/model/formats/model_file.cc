@@ -18,6 +18,7 @@
 #include "base/formats/text.h"
 #include "base/plain_text.h"
 #include "ml/activation_name.h"
+#include "model/formats/backbone_file.h"
 #include "model/formats/model_tensors.h"
 
 namespace gradmill::formats {
@@ -212,7 +213,7 @@ void check_layout(std::vector<Tensor> tensors, std::uint64_t data_bytes, const s
 }  // namespace
 
 std::string encode_model_header(const ModelFile& model) {
-  GRADMILL_CHECK(ml::parameter_count(model.topology) != 0);
+  GRADMILL_CHECK(model.members == 0 || ml::parameter_count(model.topology) != 0);
   json header = json::object();
   std::uint64_t begin = 0;
   for (const TensorInfo& tensor : tensors_of(model.topology, model.precision, model.members)) {
@@ -220,6 +221,14 @@ std::string encode_model_header(const ModelFile& model) {
                              {"shape", tensor.shape},
                              {"data_offsets", json::array({begin, begin + tensor.bytes()})}};
     begin += tensor.bytes();
+  }
+  if (model.backbone) {
+    for (const auto& [key, bytes] : model.backbone->tensors) {
+      header[key] = {{"dtype", "U8"},
+                     {"shape", json::array({bytes.size()})},
+                     {"data_offsets", json::array({begin, begin + bytes.size()})}};
+      begin += bytes.size();
+    }
   }
   std::map<std::string, std::string> metadata = model.metadata;
   if (!model.standardization.empty()) {
@@ -270,7 +279,8 @@ std::vector<std::string> labels_of(const ModelFile& model) {
   if (!ml::has_classes(objective_of(model.metadata, "the model file"))) {
     return {};
   }
-  const std::uint32_t classes = model.topology.classes();
+  const std::uint32_t classes =
+      model.topology.units.empty() ? model.backbone->classes : model.topology.classes();
   std::vector<std::string> labels = labels_from_metadata(model);
   if (labels.empty()) {
     return numbered_labels(classes);
@@ -290,7 +300,7 @@ std::vector<std::string> labels_of(const ModelFile& model) {
 }
 
 bool convert_logistic_to_softmax(ModelFile& model, const std::string& name) {
-  if (model.topology.outputs() != 1 || model.members != 1 ||
+  if (model.backbone || model.topology.outputs() != 1 || model.members != 1 ||
       !ml::has_classes(objective_of(model.metadata, name)) ||
       model.metadata_value("format").starts_with("gradmill")) {
     return false;
@@ -305,6 +315,9 @@ bool convert_logistic_to_softmax(ModelFile& model, const std::string& name) {
 }
 
 ml::Network network_of(ModelFile model) {
+  if (!model.has_mlp()) {
+    throw invalid_input("the model is a pretrained network, not an MLP");
+  }
   const std::optional<ml::Activation> activation = activation_of(model, "the model");
   if (!activation) {
     throw invalid_input("the model's metadata does not specify an activation function");
@@ -315,10 +328,31 @@ ml::Network network_of(ModelFile model) {
           .precision = model.precision,
           .standardization = std::move(model.standardization),
           .parameters = std::move(model.parameters),
-          .returns_all_probabilities = model.members > 1 || model.metadata.contains("encoder")};
+          .returns_all_probabilities =
+              model.members > 1 || model.backbone || model.metadata.contains("encoder")};
 }
 
-ModelFile decode_model(std::string_view bytes, const std::string& name) {
+namespace {
+
+void read_mlp(ModelFile& model,
+              std::vector<Tensor> tensors,
+              std::string_view data,
+              const std::string& name) {
+  const std::vector<TensorInfo> infos = sort_into_file_order(tensors);
+  model.topology = topology_of(infos, name);
+  check_layout(tensors, data.size(), name);
+  model.precision = infos.front().precision;
+  model.members = infos.back().member.value_or(0) + 1;
+  if (const auto wrong = find_non_finite(data, model.precision)) {
+    throw not_a_model(name, "parameter " + std::to_string(*wrong) + " is not finite");
+  }
+  model.standardization = take_standardization(
+      model.metadata, ml::columns_of(objective_of(model.metadata, name), model.topology), name);
+  model.parameters = data;
+}
+
+/// Decodes a file without taking ownership of its backbone's tensors.
+ModelFile parse_model(std::string_view bytes, const std::string& name) {
   std::uint64_t length = 0;
   if (bytes.size() < kLengthBytes) {
     throw not_a_model(name, "it has only " + std::to_string(bytes.size()) + " bytes");
@@ -331,11 +365,14 @@ ModelFile decode_model(std::string_view bytes, const std::string& name) {
                           " bytes: the file is truncated, has an oversized header, or is not in "
                           "safetensors format");
   }
-  const json header =
+  json header =
       parse_strict_json(bytes.substr(kLengthBytes, length), name + ": is not a model: its header");
-  const std::string_view data = bytes.substr(kLengthBytes + length);
+  std::string_view data = bytes.substr(kLengthBytes + length);
 
   ModelFile model;
+  if (auto network = take_backbone_tensors(header, data, name); !network.empty()) {
+    model.backbone.emplace().tensors = std::move(network);
+  }
   std::vector<Tensor> tensors;
   for (const auto& [key, value] : header.items()) {
     if (key == kMetadataKey) {
@@ -345,17 +382,32 @@ ModelFile decode_model(std::string_view bytes, const std::string& name) {
       tensors.push_back(read_tensor(key, value, name));
     }
   }
-  const std::vector<TensorInfo> infos = sort_into_file_order(tensors);
-  model.topology = topology_of(infos, name);
-  check_layout(tensors, data.size(), name);
-  model.precision = infos.front().precision;
-  model.members = infos.back().member.value_or(0) + 1;
-  if (const auto wrong = find_non_finite(data, model.precision)) {
-    throw not_a_model(name, "parameter " + std::to_string(*wrong) + " is not finite");
+  if (model.backbone && tensors.empty() && data.empty()) {
+    model.members = 0;
+  } else {
+    read_mlp(model, std::move(tensors), data, name);
   }
-  model.standardization = take_standardization(
-      model.metadata, ml::columns_of(objective_of(model.metadata, name), model.topology), name);
-  model.parameters = data;
+  if (model.backbone) {
+    describe_backbone(model, name);
+  }
+  return model;
+}
+
+}  // namespace
+
+ModelFile decode_model(std::string_view bytes, const std::string& name) {
+  ModelFile model = parse_model(bytes, name);
+  if (model.backbone) {
+    return decode_model(share_bytes(std::string(bytes)), name);
+  }
+  return model;
+}
+
+ModelFile decode_model(const SharedBytes& bytes, const std::string& name) {
+  ModelFile model = parse_model(*bytes, name);
+  if (model.backbone) {
+    model.backbone->file = bytes;
+  }
   return model;
 }
 

@@ -8,6 +8,9 @@
 // The metadata keys `standardization_mean` and `standardization_deviation` are optional JSON arrays
 // with one number per feature, followed by one per regression target. A model trained on a table
 // also has the JSON values `encoder` and `labels`.
+//
+// A pretrained network follows the MLP, which is then optional, as the U8 tensors `backbone.graph`
+// and, for texts, `backbone.tokenizer`. The JSON values `backbone` and `text_columns` describe it.
 #pragma once
 
 #include <map>
@@ -16,10 +19,12 @@
 #include <string_view>
 #include <vector>
 
+#include "base/blob.h"
 #include "ml/predictor.h"
 #include "ml/standardization.h"
 #include "ml/topology.h"
 #include "ml/training_rule.h"
+#include "protocol/backbone_info.h"
 
 namespace gradmill::formats {
 
@@ -29,6 +34,17 @@ inline constexpr std::string_view kNetworkFormat = "gradmill 1";
 /// The format version written to a model file that holds an ensemble, a feature encoder or class
 /// labels. The higher version keeps older releases from misreading such a model.
 inline constexpr std::string_view kTableModelFormat = "gradmill 3";
+/// The format version of a model file that holds a pretrained network.
+inline constexpr std::string_view kPretrainedFormat = "gradmill 4";
+
+/// A pretrained network inside a model file. Cheap to copy.
+struct Backbone {
+  BackboneInfo info{};
+  SharedBytes file{};  ///< A whole model file with this network, which worker processes read.
+  std::map<std::string, std::string_view> tensors{};  ///< Its U8 tensors, as views into `file`.
+  std::vector<std::string> text_columns{};  ///< The columns that a head embeds, in feature order.
+  std::uint32_t classes = 0;                ///< Of the network's own classifier; 0 if it has none.
+};
 
 /// The in-memory contents of a model file: architecture, parameters and metadata.
 struct ModelFile {
@@ -43,6 +59,11 @@ struct ModelFile {
   std::string parameters;
   /// The number of ensemble members. Their predictions are averaged.
   std::uint32_t members = 1;
+  /// If set, the MLP is a head on this network's embeddings, or is absent.
+  std::optional<Backbone> backbone{};
+
+  /// Returns false for a pretrained model without a head, whose topology is empty.
+  [[nodiscard]] bool has_mlp() const { return !backbone || !parameters.empty(); }
 
   /// Returns the metadata value for `key`, or an empty string if the key is absent.
   [[nodiscard]] std::string metadata_value(const std::string& key) const {
@@ -85,5 +106,19 @@ bool convert_logistic_to_softmax(ModelFile& model, const std::string& name);
 /// header may list them in any order, but their data must be contiguous and in layer order.
 /// Throws Error(kInvalidInput), prefixed with the file name `name`, if the file is invalid.
 [[nodiscard]] ModelFile decode_model(std::string_view bytes, const std::string& name);
+/// Like the other overload, but a backbone shares `bytes` instead of copying them.
+[[nodiscard]] ModelFile decode_model(const SharedBytes& bytes, const std::string& name);
+
+/// Returns views of the bytes that follow the header, in file order.
+[[nodiscard]] std::vector<std::string_view> data_section(const ModelFile& model);
+
+/// Serialises a whole model file. One with a backbone goes to a mapped temporary file.
+[[nodiscard]] SharedBytes encode_model_file(const ModelFile& model);
+
+/// Makes `head` a model on the backbone of `pretrained`, whose own classes and head are dropped.
+/// `text_columns` is empty for images. Throws Error(kInvalidInput) if the two do not fit together.
+void attach_backbone(ModelFile& head,
+                     const ModelFile& pretrained,
+                     const std::vector<std::string>& text_columns);
 
 }  // namespace gradmill::formats

@@ -158,11 +158,12 @@ void check_model_format(const std::map<std::string, std::string>& metadata,
                         const std::string& name) {
   const auto format = metadata.find("format");
   if (format != metadata.end() && format->second.starts_with(kFormatPrefix) &&
-      format->second != kNetworkFormat && format->second != kTableModelFormat) {
+      format->second != kNetworkFormat && format->second != kTableModelFormat &&
+      format->second != kPretrainedFormat) {
     throw not_a_model(name,
                       "its format is " + in_quotes(format->second) +
-                          ", but this release supports only " + in_quotes(kNetworkFormat) +
-                          " and " + in_quotes(kTableModelFormat));
+                          ", but this release supports only " + in_quotes(kNetworkFormat) + ", " +
+                          in_quotes(kTableModelFormat) + " and " + in_quotes(kPretrainedFormat));
   }
 }
 

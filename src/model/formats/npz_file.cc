@@ -175,6 +175,9 @@ std::string concatenate_data(std::vector<NpzTensor> tensors) {
 }  // namespace
 
 std::string encode_npz(const ModelFile& model) {
+  if (model.backbone) {
+    throw invalid_input("a model with a pretrained network can be exported only as .safetensors");
+  }
   GRADMILL_CHECK(ml::parameter_count(model.topology) != 0);
   const std::string dtype = numpy_dtype(model.precision);
   const std::size_t element = ml::element_bytes(model.precision);

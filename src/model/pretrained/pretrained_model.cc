@@ -1,0 +1,169 @@
+#include "model/pretrained/pretrained_model.h"
+
+#include <algorithm>
+#include <cstring>
+#include <utility>
+#include <vector>
+
+#include "model/formats/model_tensors.h"
+#include "model/mlp_model.h"
+#include "model/pretrained/backbone_runner.h"
+#include "model/tabular_model.h"
+
+namespace gradmill::model {
+namespace {
+
+/// Fills `features` with a table row's encoded features, followed by the embeddings of its texts.
+/// A malformed row fails alone, because a batch may merge the requests of several clients.
+std::optional<RowError> embed_table_row(BackboneRunner::Session& session,
+                                        const Signature& signature,
+                                        const ItemView& row,
+                                        std::span<float> features) {
+  if (row.error) {
+    return row.error;
+  }
+  std::vector<ItemView> parts;
+  try {
+    parts = split_items(row.bytes);
+  } catch (const Error&) {
+    return RowError::kUnreadable;
+  }
+  const std::size_t encoded = signature.encoder.features();
+  if (parts.size() != 1 + signature.text_columns.size() ||
+      parts[0].bytes.size() != encoded * sizeof(float) ||
+      formats::find_non_finite(parts[0].bytes, ml::Precision::kFloat)) {
+    return RowError::kUnreadable;
+  }
+  std::ranges::copy(parts[0].bytes, reinterpret_cast<char*>(features.data()));
+  const std::size_t width = signature.backbone->embedding;
+  for (std::size_t n = 1; n < parts.size(); ++n) {
+    if (const auto error = session.run(BackboneOutput::kEmbedding,
+                                       parts[n],
+                                       features.subspan(encoded + (n - 1) * width, width))) {
+      return error;
+    }
+  }
+  return std::nullopt;
+}
+
+/// Returns the head's predictions if there is a head, else the network's own class probabilities if
+/// the signature has labels, and otherwise embeddings.
+class PretrainedModel final : public TabularModel {
+ public:
+  /// `width` is the number of floats per row before the head, which may be null.
+  PretrainedModel(Signature signature,
+                  std::shared_ptr<const BackboneRunner> runner,
+                  std::uint32_t width,
+                  std::shared_ptr<const Model> head)
+      : signature_(std::move(signature)),
+        runner_(std::move(runner)),
+        width_(width),
+        head_(std::move(head)) {}
+
+  [[nodiscard]] const Signature& signature() const override { return signature_; }
+
+  [[nodiscard]] PredictionLayout layout() const override {
+    if (head_ != nullptr) {
+      return head_->layout();
+    }
+    return output() == BackboneOutput::kEmbedding ? PredictionLayout{.embedding = width_}
+                                                  : PredictionLayout{.probabilities = width_};
+  }
+
+  [[nodiscard]] std::shared_ptr<const Model> embedder() const override {
+    BackboneInfo backbone = *signature_.backbone;
+    if (backbone.embedding == 0) {
+      return nullptr;
+    }
+    backbone.input = takes_images() ? InputKind::kImage : InputKind::kText;
+    return std::make_shared<const PretrainedModel>(
+        Signature{table::Encoder::plain(1, 1), {}, backbone}, runner_, backbone.embedding, nullptr);
+  }
+
+  [[nodiscard]] std::uint64_t bytes() const override {
+    return runner_->bytes() + (head_ == nullptr ? 0 : head_->bytes());
+  }
+
+ private:
+  [[nodiscard]] bool takes_images() const {
+    return signature_.backbone->input == InputKind::kImage;
+  }
+
+  [[nodiscard]] BackboneOutput output() const {
+    return head_ != nullptr || signature_.labels.empty() ? BackboneOutput::kEmbedding
+                                                         : BackboneOutput::kProbabilities;
+  }
+
+  // Fewer items than this take less time than starting another worker.
+  [[nodiscard]] std::size_t chunk_rows(const Batch& /*batch*/) const override {
+    return takes_images() ? 4 : 16;
+  }
+
+  [[nodiscard]] Predictions predict_features(const RawRows& /*rows*/) const override {
+    throw invalid_input(std::string("the model takes ") + (takes_images() ? "images" : "texts") +
+                        ", not numeric features");
+  }
+
+  [[nodiscard]] Predictions predict_item_chunk(const RawRows& rows,
+                                               const std::stop_token& stop) const override {
+    const std::vector<ItemView> items = split_items(rows.values);
+    std::vector<float> outputs(items.size() * width_);
+    std::vector<std::optional<RowError>> errors(items.size());
+    BackboneRunner::Session session(*runner_, stop);
+    const TimePoint start = TimePoint::clock::now();
+    for (std::size_t n = 0; n < items.size(); ++n) {
+      const std::span<float> values(&outputs[n * width_], width_);
+      errors[n] = signature_.takes_items() ? session.run(output(), items[n], values)
+                                           : embed_table_row(session, signature_, items[n], values);
+    }
+    Predictions predictions = predictions_from(outputs);
+    for (std::size_t n = 0; n < items.size(); ++n) {
+      if (errors[n]) {
+        mark_error(predictions, layout(), n, *errors[n]);
+      }
+    }
+    predictions.compute_ns = std::chrono::nanoseconds(TimePoint::clock::now() - start).count();
+    return predictions;
+  }
+
+  /// `outputs` is row-major [rows, width_].
+  [[nodiscard]] Predictions predictions_from(std::span<const float> outputs) const {
+    const auto rows = static_cast<std::uint32_t>(outputs.size() / width_);
+    const std::string_view values(reinterpret_cast<const char*>(outputs.data()),
+                                  outputs.size_bytes());
+    if (head_ != nullptr) {
+      return head_->predict(RawRows{ElementType::kFloat, rows, width_, values}, {});
+    }
+    Predictions predictions;
+    predictions.values = values;
+    for (std::size_t n = 0; output() == BackboneOutput::kProbabilities && n < rows; ++n) {
+      const std::span<const float> row = outputs.subspan(n * width_, width_);
+      const auto top = static_cast<std::uint16_t>(std::ranges::max_element(row) - row.begin());
+      predictions.classes.append(reinterpret_cast<const char*>(&top), sizeof top);
+    }
+    return predictions;
+  }
+
+  Signature signature_;
+  std::shared_ptr<const BackboneRunner> runner_;
+  std::uint32_t width_;
+  std::shared_ptr<const Model> head_;
+};
+
+}  // namespace
+
+std::shared_ptr<const Model> load_pretrained(formats::ModelFile file, Signature signature) {
+  std::shared_ptr<const BackboneRunner> runner = BackboneRunner::shared(file);
+  std::uint32_t width = signature.labels.empty()
+                            ? signature.backbone->embedding
+                            : static_cast<std::uint32_t>(signature.labels.size());
+  std::shared_ptr<const Model> head;
+  if (file.has_mlp()) {
+    width = file.topology.features();
+    head = load_mlp(std::move(file), {}, Probabilities::kAsServed);
+  }
+  return std::make_shared<const PretrainedModel>(
+      std::move(signature), std::move(runner), width, std::move(head));
+}
+
+}  // namespace gradmill::model

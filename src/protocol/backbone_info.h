@@ -1,0 +1,25 @@
+// Describes the pretrained network in a model.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace gradmill {
+
+/// What a model with a pretrained network takes. kTextTable is a table with text columns.
+enum class InputKind { kImage, kText, kTextTable };
+
+struct BackboneInfo {
+  InputKind input = InputKind::kImage;
+  std::string source{};         ///< Such as hf:microsoft/resnet-50.
+  std::string revision{};       ///< The commit at the source; empty if unknown.
+  std::uint32_t embedding = 0;  ///< The width of its embeddings; 0 if it has none.
+
+  friend bool operator==(const BackboneInfo&, const BackboneInfo&) = default;
+};
+
+/// The command that enables a machine to run pretrained models, for error messages.
+inline constexpr std::string_view kInstallPretrained = "pip install '.[pretrained]'";
+
+}  // namespace gradmill

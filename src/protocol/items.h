@@ -1,0 +1,52 @@
+// Variable-length model inputs: an image file, a UTF-8 text, or a table row with texts.
+//
+// A record is a little-endian 32-bit length and that many bytes, so batches can be concatenated. If
+// the top bit of the length is set, the other bits are a RowError and no bytes follow.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "protocol/prediction.h"
+
+namespace gradmill {
+
+/// The maximum size of an item. A batch or shard is closed before it exceeds one such record.
+inline constexpr std::uint64_t kItemBytesMax = kCallBytesMax - 4096;
+
+/// Returns the default number of items per task or call: up to about a second of work for a core.
+[[nodiscard]] constexpr std::uint32_t item_batch_rows(InputKind input) {
+  return input == InputKind::kImage ? 8 : 32;
+}
+
+struct ItemView {
+  std::string_view bytes{};
+  std::optional<RowError> error{};  ///< If set, this is the item's result.
+};
+
+/// An owning batch of items.
+struct ItemBatch {
+  std::string records{};
+  std::uint32_t rows = 0;
+
+  /// Appends an item. One above kItemBytesMax becomes RowError::kTooLarge.
+  void add(const ItemView& item);
+  [[nodiscard]] RawRows view() const { return {ElementType::kItem, rows, 1, records}; }
+};
+
+/// Returns views of the items in `records`. Throws Error(kInvalidInput) if they are malformed.
+[[nodiscard]] std::vector<ItemView> split_items(std::string_view records);
+
+/// Throws Error(kInvalidInput) unless each row is one well-formed record.
+void check_items(const RawRows& items);
+
+/// Returns `count` consecutive rows of any element type. Takes linear time for items.
+[[nodiscard]] RawRows row_range(const RawRows& rows, std::size_t first, std::size_t count);
+
+/// Splits items into consecutive batches that have at most `rows_max` rows and fit in a call.
+[[nodiscard]] std::vector<RawRows> item_chunks(const RawRows& items, std::size_t rows_max);
+
+}  // namespace gradmill
