@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <span>
 #include <stop_token>
 #include <string>
 #include <vector>
@@ -52,12 +53,22 @@ class Client {
   /// Returns the same model as gradmill::train(), without registering it. Uploads only data that
   /// the cluster lacks. A stop request cancels the job. Throws Error(kFailed) if the job fails.
   [[nodiscard]] TrainResult train(Dataset data, const TrainOptions& options = {}) const;
+  /// Like train(), for gradmill::train_images(). In both, the nodes compute any embeddings, and the
+  /// backbone is registered as a model if the cluster lacks it.
+  [[nodiscard]] TrainResult train_images(std::span<const InputItem> images,
+                                         const TrainOptions& options = {}) const;
   /// Runs a fit on one node, and returns the input of NeuralNetwork::load_result(). `on_progress`
   /// receives the completed fraction on this thread. Otherwise like train().
   [[nodiscard]] std::string fit_network(NetworkTask task,
                                         const std::function<void(double)>& on_progress = {}) const;
   /// Encodes the rows in this process and predicts them on the nodes; see Model::predict().
   [[nodiscard]] ServedPredictions predict(const std::string& reference, Dataset data) const;
+  /// Predicts images or texts on the nodes; see Model::predict_items().
+  [[nodiscard]] ServedPredictions predict_items(const std::string& reference,
+                                                std::span<const InputItem> items) const;
+  /// Runs a job that embeds images or texts; see Model::embed().
+  [[nodiscard]] PredictionResult embed(const std::string& reference,
+                                       std::span<const InputItem> items) const;
 
   /// Returns an array of NodeStatus, in the order in which the nodes joined.
   [[nodiscard]] std::string nodes() const;
@@ -79,6 +90,8 @@ class Client {
   [[nodiscard]] std::string models(const std::string& name = "") const;
   /// Returns the ModelDetails of a version.
   [[nodiscard]] std::string model(const std::string& reference) const;
+  /// Returns what a version predicts from, without downloading it.
+  [[nodiscard]] ModelInput model_input(const std::string& reference) const;
   /// Downloads a version for use in this process.
   [[nodiscard]] Model load_model(const std::string& reference) const;
   /// Uploads a model and returns NAME@VERSION. An identical model keeps its existing version.

@@ -5,12 +5,14 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <span>
 #include <stop_token>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "gradmill/dataset.h"
+#include "gradmill/items.h"
 
 namespace gradmill {
 
@@ -23,10 +25,11 @@ struct RunOptions {
 /// The predictions for a batch, in row order.
 struct PredictionResult {
   std::size_t rows = 0;
-  std::size_t outputs = 0;  ///< The number of classes or regression targets.
-  /// Class probabilities or predicted values, row-major [rows, outputs]. NaN in rows with an error.
+  std::size_t outputs = 0;  ///< The number of classes, regression targets or embedding dimensions.
+  /// Class probabilities, predicted values or embeddings, row-major [rows, outputs]. NaN in rows
+  /// with an error.
   std::vector<double> values;
-  /// Each row's index into Model::labels(), or -1 if it has an error. Empty for regression.
+  /// Each row's index into Model::labels(), or -1 if it has an error. Only for classification.
   std::vector<std::int32_t> classes;
   std::map<std::size_t, std::string> errors;  ///< Why a row has no prediction, by row index.
   std::vector<std::string> warnings;          ///< Such as categories that were unseen in training.
@@ -36,11 +39,16 @@ struct PredictionResult {
 /// `gradmill` command and gives bit-identical predictions.
 ///
 /// Immutable, thread-safe and cheap to copy. Methods throw Error(kInvalidInput) for an unusable
-/// file or table, and Error(kCancelled) if they are stopped.
+/// file or table, and Error(kCancelled) if they are stopped. A pretrained network runs in worker
+/// processes, one per thread, which need the Python package gradmill[pretrained].
 class Model {
  public:
   /// Loads a .safetensors or .npz file.
   [[nodiscard]] static Model load(const std::string& path);
+  /// Imports a network from hf:OWNER/NAME[@REVISION], a directory or an .onnx file. Downloads are
+  /// cached, so only the first call contacts the hub.
+  [[nodiscard]] static Model import_pretrained(const std::string& source,
+                                               const std::stop_token& stop = {});
   /// Saves the model atomically. The extension selects .npz, .onnx or, by default, safetensors.
   void save(const std::string& path) const;
 
@@ -49,7 +57,12 @@ class Model {
   /// Returns the contents of a safetensors file.
   [[nodiscard]] std::string to_bytes() const;
 
-  /// Returns the class labels by class index; empty for regression.
+  [[nodiscard]] ModelInput input() const;
+  /// Returns the source of the model's pretrained network, or an empty string if it has none.
+  [[nodiscard]] std::string backbone() const;
+  /// Returns false for a pretrained network as it was imported, which has no columns or metrics.
+  [[nodiscard]] bool has_trained_weights() const;
+  /// Returns the class labels by class index; empty unless the model is a classifier.
   [[nodiscard]] const std::vector<std::string>& labels() const;
   /// Returns the names of the training table's columns in order, without the targets.
   [[nodiscard]] std::vector<std::string> input_names() const;
@@ -59,7 +72,7 @@ class Model {
   [[nodiscard]] const std::vector<std::string>& target_names() const;
   /// Returns the validation metrics from training by name, such as "accuracy" or "rmse".
   [[nodiscard]] std::map<std::string, double> metrics() const;
-  /// Returns the SHA-256 of the weights, in hexadecimal.
+  /// Returns the SHA-256 of the trained weights, in hexadecimal.
   [[nodiscard]] std::string parameters_sha256() const;
 
   /// Reads a table like Dataset::read(), but uses the training columns to recognise its header and
@@ -73,6 +86,13 @@ class Model {
   /// but gives no warnings, and throws for any unusable value.
   [[nodiscard]] PredictionResult predict(const MatrixView& matrix,
                                          const RunOptions& options = {}) const;
+
+  /// Predicts images or texts, according to input(). Each unreadable item gets an error.
+  [[nodiscard]] PredictionResult predict_items(std::span<const InputItem> items,
+                                               const RunOptions& options = {}) const;
+  /// Like predict_items(), but returns the embeddings of the pretrained network.
+  [[nodiscard]] PredictionResult embed(std::span<const InputItem> items,
+                                       const RunOptions& options = {}) const;
 
   /// Computes metrics on the labelled rows of a table that includes the target columns.
   [[nodiscard]] std::map<std::string, double> evaluate(Dataset data,

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -33,13 +34,20 @@ struct TrainOptions {
   std::vector<std::string> ignore{};              ///< Columns to exclude.
   std::vector<std::string> categorical{};         ///< Columns to treat as categories.
   std::vector<std::string> numeric{};             ///< Columns to treat as numbers.
+  std::vector<std::string> text{};                ///< Further columns for `backbone` to embed.
   std::string weight{};                           ///< The column of sample weights.
   std::vector<double> sample_weights{};           ///< One per row, instead of a `weight` column.
   bool balanced = false;                          ///< Gives every class the same total weight.
   std::map<std::string, double> class_weights{};  ///< Positive, by label. Excludes `balanced`.
 
-  std::optional<Dataset> validation{};  ///< By default, the training data is split.
-  std::string metric{};                 ///< The metric for model selection, such as "auc".
+  /// The frozen pretrained network that embeds the images, or the table's text columns: a model
+  /// file, a source for Model::import_pretrained() or, on a cluster, a model reference. The default
+  /// is DINOv2-small for images and none for tables.
+  std::string backbone{};
+
+  std::optional<Dataset> validation{};         ///< By default, the training data is split.
+  std::vector<InputItem> validation_images{};  ///< Likewise, for train_images().
+  std::string metric{};                        ///< The metric for model selection, such as "auc".
 
   std::string preset = "auto";          ///< "auto", "fast" or "accurate".
   std::vector<std::uint32_t> hidden{};  ///< The width of each hidden layer.
@@ -69,5 +77,12 @@ struct TrainResult {
 [[nodiscard]] TrainResult train(Dataset data,
                                 const TrainOptions& options = {},
                                 const RunOptions& run = {});
+
+/// Like train(), but trains a classifier on the embeddings of labelled images, which are cached on
+/// disk. The model includes the backbone. Unreadable images are skipped with a warning. Options
+/// that refer to a table's columns or rows must be empty.
+[[nodiscard]] TrainResult train_images(std::span<const InputItem> images,
+                                       const TrainOptions& options = {},
+                                       const RunOptions& run = {});
 
 }  // namespace gradmill

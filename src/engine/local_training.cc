@@ -158,7 +158,9 @@ class LocalTraining {
     options_.finished({.round = report.round,
                        .validation_error = report.validation_error,
                        .seconds = to_seconds(now - std::exchange(last_report_, now)),
-                       .loss = is_trial ? report.tasks.front().loss : 0});
+                       .loss = is_trial ? report.tasks.front().loss : 0,
+                       .curve = plan_.is_ensemble() ? report.tasks.front().curve
+                                                    : std::vector<ml::EpochMetrics>()});
   }
 
   void evaluate_result() {

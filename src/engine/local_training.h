@@ -22,6 +22,7 @@ struct LocalRound {
   /// The loss reported for a network of an ensemble job, such as a hyperparameter search trial,
   /// after which the model as a whole is not validated.
   double loss = 0;
+  std::vector<ml::EpochMetrics> curve{};  ///< The network's learning curve, in an ensemble job.
 };
 
 struct LocalOptions {

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/item_set.h"
 #include "model/signature.h"
 #include "protocol/job_specification.h"
 
@@ -24,6 +25,13 @@ struct PredictionJob {
                                                 const model::Rows& incomplete,
                                                 const model::Signature& signature,
                                                 PredictionPlan plan);
+
+/// Like make_prediction_job(), for images or texts. The shards are kept in temporary files.
+[[nodiscard]] PredictionJob make_item_job(std::span<const Item> items, PredictionPlan plan);
+
+/// Returns the plan of a job that embeds items with the backbone of `model`. Throws
+/// Error(kInvalidInput) if the model has no embeddings.
+[[nodiscard]] PredictionPlan embedding_plan(ServedModel model);
 
 /// Returns warnings about rows whose label is missing or unknown to the model. `labelled` lists the
 /// rows that have a label; `model` is the model name to use in the messages.

@@ -4,9 +4,8 @@
 
 namespace gradmill::engine {
 
-const char* prediction_error_message(const PredictionsView& predictions, std::size_t row) {
-  return predictions.is_incomplete(row) ? "the row has a missing or invalid numeric value"
-                                        : "the values of the row are too large for the model";
+std::string prediction_error_message(const PredictionsView& predictions, std::size_t row) {
+  return std::string(row_error_text(predictions.error_at(row).value_or(RowError::kOverflow)));
 }
 
 void append_json(std::string& to,
@@ -16,6 +15,12 @@ void append_json(std::string& to,
   const std::optional<RowPrediction> predicted = predictions.at(row);
   if (!predicted) {
     to.append("{\"error\": \"").append(prediction_error_message(predictions, row)).append("\"}");
+  } else if (predictions.layout.embedding > 0) {
+    for (std::size_t k = 0; k < predicted->values.size(); ++k) {
+      to.append(k == 0 ? "{\"embedding\": [" : ", ");
+      to += number_text(static_cast<float>(predicted->values[k]));
+    }
+    to += "]}";
   } else if (predicted->values.size() == 1) {
     to.append("{\"value\": ").append(number_text(predicted->values.front())).append("}");
   } else if (!predicted->values.empty()) {

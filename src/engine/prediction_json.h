@@ -10,14 +10,14 @@
 namespace gradmill::engine {
 
 /// Returns a human-readable explanation of why `row` has no prediction.
-[[nodiscard]] const char* prediction_error_message(const PredictionsView& predictions,
+[[nodiscard]] std::string prediction_error_message(const PredictionsView& predictions,
                                                    std::size_t row);
 
 /// Appends the prediction for `row` to `to` as a JSON object.
 ///
 /// The keys are `class`, `label`, `probability` and optionally `probabilities` for classification,
-/// `value` or `values` for regression, and `error` if there is no prediction. `labels` must already
-/// be quoted and escaped as JSON strings.
+/// `value` or `values` for regression, `embedding`, and `error` if there is no prediction. `labels`
+/// must already be quoted and escaped as JSON strings.
 void append_json(std::string& to,
                  const PredictionsView& predictions,
                  std::size_t row,

@@ -16,6 +16,7 @@
 #include "base/number.h"
 #include "base/number_text.h"
 #include "engine/budget.h"
+#include "engine/head_recipe.h"
 #include "engine/outliers.h"
 #include "engine/recipe.h"
 #include "engine/row_split.h"
@@ -112,8 +113,8 @@ const std::string& label_column_warning(const std::vector<std::string>& warnings
 /// Holds the intermediate state of make_training_job(). Each instance builds one job.
 class TrainingJobBuilder {
  public:
-  TrainingJobBuilder(DataSet data, TrainingOptions options)
-      : data_(std::move(data)), options_(std::move(options)) {}
+  TrainingJobBuilder(DataSet data, TrainingOptions options, ColumnEmbeddings embeddings)
+      : data_(std::move(data)), options_(std::move(options)), embeddings_(std::move(embeddings)) {}
 
   TrainingJob make() {
     if (!options_.init_from.empty()) {
@@ -122,6 +123,7 @@ class TrainingJobBuilder {
       signature_.prepare_table(data_.training, data_.files.training.front());
     }
     analyze_table();
+    choose_embedded_columns();
     choose_labels();
     choose_plan();
     signature_.check_encoded_size(
@@ -148,6 +150,10 @@ class TrainingJobBuilder {
   [[nodiscard]] std::span<const ml::Shard> training_shards() const {
     return {encoded_.data(), shards_.size()};
   }
+  [[nodiscard]] bool is_head() const { return embeddings_.width > 0; }
+  [[nodiscard]] std::size_t feature_count() const {
+    return signature_.encoder.features() + signature_.text_columns.size() * embeddings_.width;
+  }
   void note(std::string line) { job_.schema.notes.push_back(std::move(line)); }
   void warn(std::string line) {
     if (!line.empty()) {
@@ -159,6 +165,7 @@ class TrainingJobBuilder {
     const std::vector<table::Column>& columns = data_.training.columns;
     table::SchemaOptions options = options_.columns;
     options.keeps_numeric_columns = !options_.uses_default_recipe();
+    options.has_backbone = is_head();
     for (std::size_t left = std::min<std::size_t>(options_.target_count, columns.size()); left > 0;
          --left) {
       options.label += columns[columns.size() - left].name + (left > 1 ? "," : "");
@@ -186,6 +193,18 @@ class TrainingJobBuilder {
     if (rows_.size() < fewest) {
       throw invalid_input("too few labelled rows: " + std::to_string(rows_.size()) + "; at least " +
                           std::to_string(fewest) + " are needed for training and validation");
+    }
+  }
+
+  void choose_embedded_columns() {
+    for (std::size_t n = 0; n < job_.schema.columns.size(); ++n) {
+      if (job_.schema.is_input(n) && !job_.schema.is_feature(n)) {
+        signature_.text_columns.push_back(job_.schema.columns[n].name);
+      }
+    }
+    if (is_head() && signature_.text_columns.empty()) {
+      throw invalid_input(
+          "the table has no text column for the backbone; mark one with --as COLUMN=text");
     }
   }
 
@@ -246,7 +265,7 @@ class TrainingJobBuilder {
     }
     const DataShape shape = {
         .rows = rows_.size() + held_out_.size(),
-        .features = static_cast<std::uint32_t>(signature_.encoder.features()),
+        .features = static_cast<std::uint32_t>(feature_count()),
         .outputs = static_cast<std::uint32_t>(has_classes() ? signature_.labels.size()
                                                             : job_.schema.targets.size()),
         .objective = has_classes() ? ml::Objective::kCrossEntropy : ml::Objective::kSquaredError};
@@ -255,7 +274,7 @@ class TrainingJobBuilder {
                           " features, but the limit is " + std::to_string(ml::kUnitsMax) +
                           "; use --ignore to exclude columns");
     }
-    plan() = plan_for(shape, options_);
+    plan() = plan_for(shape, is_head() ? with_head_recipe(shape, options_) : options_);
     if (ml::parameter_count(plan().rule.topology) == 0) {
       throw invalid_input("a network with " + std::to_string(shape.features) + " features and " +
                           std::to_string(shape.outputs) +
@@ -266,8 +285,10 @@ class TrainingJobBuilder {
   }
 
   void size_search_to_budget() {
-    const ml::Shard sample = signature_.features(
-        data_.training, std::span(rows_).first(std::min<std::size_t>(256, rows_.size())));
+    const auto rows = std::span(rows_).first(std::min<std::size_t>(256, rows_.size()));
+    ml::Shard sample = signature_.features(data_.training, rows);
+    embeddings_.prepare({&data_.training}, signature_.text_columns);
+    embeddings_.append_to(sample, data_.training, rows, signature_.text_columns);
     const std::uint32_t candidates =
         plan().is_ensemble()
             ? candidates_within_budget(options_.budget, plan().rule, rows_.size(), sample)
@@ -302,6 +323,10 @@ class TrainingJobBuilder {
     }
     if (signature_.labels != formats::numbered_labels(plan().rule.topology.outputs())) {
       plan().table.labels = signature_.labels;
+    }
+    if (is_head()) {
+      plan().table.backbone = embeddings_.backbone;
+      plan().table.text_columns = signature_.text_columns;
     }
   }
 
@@ -365,9 +390,7 @@ class TrainingJobBuilder {
     } else {
       shards_ = split_round_robin(
           rows_,
-          plan().is_ensemble()
-              ? 1
-              : shard_count(rows_.size() + held_out_.size(), signature_.encoder.features()));
+          plan().is_ensemble() ? 1 : shard_count(rows_.size() + held_out_.size(), feature_count()));
     }
     check_targets(
         signature_.ground_truth(data_.training, rows_), rows_, signature_.encoder.header().targets);
@@ -379,6 +402,7 @@ class TrainingJobBuilder {
     for (const table::EncodedColumn& column : signature_.encoder.columns()) {
       used.push_back(column.name);
     }
+    used.insert(used.end(), signature_.text_columns.begin(), signature_.text_columns.end());
     return used;
   }
 
@@ -448,10 +472,9 @@ class TrainingJobBuilder {
     std::sort(rows.begin(), rows.end(), [&](std::uint32_t a, std::uint32_t b) {
       return keys[a] < keys[b];
     });
-    validation_shards_ =
-        options_.shards_by_file()
-            ? split_by_file(rows, table)
-            : split_round_robin(rows, shard_count(rows.size(), signature_.encoder.features()));
+    validation_shards_ = options_.shards_by_file()
+                             ? split_by_file(rows, table)
+                             : split_round_robin(rows, shard_count(rows.size(), feature_count()));
     std::erase(validation_shards_, model::Rows());
   }
 
@@ -463,7 +486,9 @@ class TrainingJobBuilder {
                   [&](const table::Column& one) { return !used.contains(one.name); });
     for (table::Table& part : table::split_table(std::move(table), std::move(shards))) {
       release_freed_memory();
-      encoded_.push_back(signature_.shard(part, model::rows_from(0, part.rows())));
+      const model::Rows rows = model::rows_from(0, part.rows());
+      encoded_.push_back(signature_.shard(part, rows));
+      embeddings_.append_to(encoded_.back(), part, rows, signature_.text_columns);
       part = {};
     }
   }
@@ -471,7 +496,10 @@ class TrainingJobBuilder {
   /// Encodes the training and validation tables into shards, consuming both tables.
   void encode_tables() {
     std::vector<model::Rows> of_training = shards_;
-    if (!data_.validation) {
+    if (data_.validation) {
+      embeddings_.prepare({&data_.training, &*data_.validation}, signature_.text_columns);
+    } else {
+      embeddings_.prepare({&data_.training}, signature_.text_columns);
       of_training.insert(of_training.end(), validation_shards_.begin(), validation_shards_.end());
     }
     encode(std::exchange(data_.training, {}), std::move(of_training));
@@ -512,8 +540,12 @@ class TrainingJobBuilder {
       all = ml::standardization_of(training_shards());
     } else if (!has_classes()) {
       all = ml::standardization_of(targets_only(training_shards()));
-      all.mean.insert(all.mean.begin(), signature_.encoder.features(), 0);
-      all.deviation.insert(all.deviation.begin(), signature_.encoder.features(), 1);
+      all.mean.insert(all.mean.begin(), feature_count(), 0);
+      all.deviation.insert(all.deviation.begin(), feature_count(), 1);
+    }
+    if (is_head()) {
+      standardize_embeddings(
+          all, training_shards(), signature_.encoder.features(), embeddings_.width);
     }
   }
 
@@ -569,6 +601,7 @@ class TrainingJobBuilder {
 
   DataSet data_;
   TrainingOptions options_;
+  ColumnEmbeddings embeddings_;
   std::optional<WarmStart> warm_start_;
   model::Signature signature_;
   model::Rows rows_;                 // Training rows.
@@ -584,8 +617,8 @@ class TrainingJobBuilder {
 
 }  // namespace
 
-TrainingJob make_training_job(DataSet data, TrainingOptions options) {
-  return TrainingJobBuilder(std::move(data), std::move(options)).make();
+TrainingJob make_training_job(DataSet data, TrainingOptions options, ColumnEmbeddings embeddings) {
+  return TrainingJobBuilder(std::move(data), std::move(options), std::move(embeddings)).make();
 }
 
 }  // namespace gradmill::engine

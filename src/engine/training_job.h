@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/blob.h"
+#include "engine/column_embeddings.h"
 #include "engine/data_set.h"
 #include "engine/training_options.h"
 #include "protocol/job_specification.h"
@@ -24,6 +25,10 @@ struct TrainingJob {
 /// Except with full-batch gradient descent, the job does not depend on row order, file boundaries
 /// or CSV dialect. Throws Error(kInvalidInput) if the data is unusable (for example, a single class
 /// or too few rows) or if a coordinator would reject the job.
-[[nodiscard]] TrainingJob make_training_job(DataSet data, TrainingOptions options);
+///
+/// With `embeddings`, the job trains a head; see engine/head_training.h.
+[[nodiscard]] TrainingJob make_training_job(DataSet data,
+                                            TrainingOptions options,
+                                            ColumnEmbeddings embeddings = {});
 
 }  // namespace gradmill::engine

@@ -17,6 +17,9 @@ WarmStart::WarmStart(TrainingOptions& options)
     : path_(options.init_from),
       model_(exchange::read_model_file(path_)),
       signature_(model::Signature::of(model_, path_)) {
+  if (model_.backbone) {
+    throw_conflict("a pretrained network; use --backbone to train on top of it");
+  }
   inherit_targets(options);
   inherit_architecture(options);
   if (options.rule.smooth_start > 0) {

@@ -190,6 +190,12 @@ bool has_measurements(const ValueCounts& counts) {
   return counts.numbers > kMaxCodes || !has_only_integers(counts) || are_typos;
 }
 
+bool has_sentences(const Column& column, const ValueCounts& counts) {
+  const auto is_sentence = [](std::string_view text) { return std::ranges::count(text, ' ') >= 2; };
+  return 2 * std::ranges::count_if(distinct_text_prefixes(column, counts), is_sentence) >
+         std::ssize(counts.values);
+}
+
 ColumnType infer_column_type(const Column& column, const ValueCounts& counts) {
   const std::uint64_t rows = column.cells.size();
   if (counts.values.empty() || (counts.values.size() == 1 && counts.missing == 0)) {

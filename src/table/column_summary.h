@@ -19,13 +19,19 @@ enum class ColumnType {
   kText,        ///< Free text, such as sentences or names, that is unique in most rows.
   kIdentifier,  ///< Row numbers, or IDs that are unique in most rows.
   kConstant,    ///< A constant column: the value is the same, or missing, in every row.
+  kImage,       ///< References to images. Never inferred.
 };
-inline constexpr std::array<std::string_view, 6> kColumnTypeNames = {
-    "number", "category", "date", "text", "identifier", "constant"};
+inline constexpr std::array<std::string_view, 7> kColumnTypeNames = {
+    "number", "category", "date", "text", "identifier", "constant", "image"};
 
 /// Returns whether columns of this type are used as model features by default.
 [[nodiscard]] constexpr bool is_feature(ColumnType type) {
   return type == ColumnType::kNumber || type == ColumnType::kCategory || type == ColumnType::kDate;
+}
+
+/// Returns whether columns of this type can only be used through a pretrained network.
+[[nodiscard]] constexpr bool needs_embedding(ColumnType type) {
+  return type == ColumnType::kText || type == ColumnType::kImage;
 }
 
 /// A column value, formatted as a string, and the number of rows that contain it.
@@ -85,6 +91,9 @@ struct ValueStats {
 /// Returns whether the column's numbers look like measurements rather than category codes. Distinct
 /// numbers must outnumber distinct strings at least ten to one.
 [[nodiscard]] bool has_measurements(const ValueCounts& counts);
+
+/// Returns whether most of a column's distinct values have at least three words.
+[[nodiscard]] bool has_sentences(const Column& column, const ValueCounts& counts);
 
 /// Infers a column's type from its name and value counts.
 [[nodiscard]] ColumnType infer_column_type(const Column& column, const ValueCounts& counts);

@@ -277,8 +277,7 @@ void add_data_warnings(const Table& table,
   }
   for (std::size_t n = 0; n < table.columns.size(); ++n) {
     const Column& column = table.columns[n];
-    const bool is_target = std::count(schema.targets.begin(), schema.targets.end(), n) > 0;
-    if (is_target || !schema.columns[n].is_used) {
+    if (!schema.is_feature(n)) {
       continue;
     }
     warn_about_invalid_values(column_stats[n], schema.columns[n], schema);

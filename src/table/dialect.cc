@@ -186,6 +186,19 @@ bool is_column_of_fractions(std::string_view sample) {
          counted < std::max<std::size_t>(whole.size() - 1, 2);
 }
 
+/// Returns whether the sample is one column of sentences: mostly words, below a one-word header.
+bool is_column_of_sentences(std::string_view sample) {
+  const std::vector<Fields> rows = sample_rows(sample, {' '});
+  std::ptrdiff_t fields = 0;
+  std::ptrdiff_t numbers = 0;
+  for (const Fields& row : rows) {
+    fields += std::ssize(row);
+    numbers += std::ranges::count_if(row, is_numeric_field);
+  }
+  // R quotes a header that lacks the column of row names.
+  return 4 * numbers < fields && rows[0].size() == 1 && !sample.starts_with('"');
+}
+
 std::vector<Votes> votes_in(const std::vector<Fields>& rows) {
   std::vector<Votes> columns;
   for (const Fields& row : rows) {
@@ -292,7 +305,8 @@ Dialect detect_dialect(std::string_view sample, std::optional<char> delimiter) {
     const SplitScore split = score_split(sample, candidate);
     const bool is_clear =
         split.plausibility > best.plausibility || split.consistency > best.consistency + 0.4;
-    if (split.total() > best.total() && (!is_last_resort || is_clear)) {
+    if (split.total() > best.total() &&
+        (!is_last_resort || (is_clear && !is_column_of_sentences(sample)))) {
       dialect.delimiter = candidate;
       best = split;
     }

@@ -246,7 +246,7 @@ void Encoder::name_columns(Table& table) const {
                                     columns_text(width),
                                     names.size(),
                                     header_.names.size(),
-                                    header_.has_header
+                                    header_.has_header && !columns_.empty()
                                         ? ", or a header row with column names such as " +
                                               formats::in_quotes(columns_.front().name)
                                         : ""));

@@ -96,13 +96,20 @@ class SchemaInference {
     return types;
   }
 
+  [[nodiscard]] ColumnType inferred_type(const Column& column, const ValueCounts& counts) const {
+    const ColumnType type = infer_column_type(column, counts);
+    return options_.has_backbone && type == ColumnType::kCategory && has_sentences(column, counts)
+               ? ColumnType::kText
+               : type;
+  }
+
   void summarize() {
     const std::vector<std::optional<ColumnType>> types = type_overrides();
     for (std::size_t n = 0; n < table_.columns.size(); ++n) {
       const Column& column = table_.columns[n];
       const ValueCounts counts = count_values(column);
       schema_.columns.push_back(
-          summarize_column(column, counts, types[n].value_or(infer_column_type(column, counts))));
+          summarize_column(column, counts, types[n].value_or(inferred_type(column, counts))));
       column_stats_.push_back(compute_value_stats(counts));
     }
   }
@@ -225,7 +232,9 @@ class SchemaInference {
       const bool is_kept = options_.keeps_numeric_columns && !table_.has_header &&
                            column_stats_[n].missing == 0 &&
                            column_stats_[n].numbers == column_stats_[n].values;
-      column.is_used = is_target || (!is_ignored[n] && (is_feature(column.type) || is_kept));
+      const bool is_usable =
+          needs_embedding(column.type) ? options_.has_backbone : is_feature(column.type) || is_kept;
+      column.is_used = is_target || (!is_ignored[n] && is_usable);
       if (column.is_used && !is_target && column.type == ColumnType::kIdentifier) {
         schema_.warnings.push_back("column " + formats::in_quotes(column.name) +
                                    " looks like a row number; use --ignore " +
@@ -253,6 +262,9 @@ class SchemaInference {
     if (can_override) {
       last_ignored_note_ += "; use --as " + as_argument(column.name) +
                             (column.minimum.empty() ? "=category" : "=number") + " to keep it";
+    }
+    if (column.type == ColumnType::kText) {
+      last_ignored_note_ += ", or --backbone MODEL to embed it";
     }
     // Image data has dozens of constant border pixels, so list only the first few.
     constexpr std::size_t kConstantsNamed = 3;

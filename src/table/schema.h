@@ -32,6 +32,9 @@ struct SchemaOptions {
   /// that an explicitly configured network has one input per column. Also enables a warning about
   /// feature outliers, because such a network's inputs are not clipped.
   bool keeps_numeric_columns = false;
+  /// Whether a backbone embeds text and image columns. Sentences then count as text even if they
+  /// are few or repeated.
+  bool has_backbone = false;
 };
 
 /// The inferred structure of a table, with the diagnostics to show to the user.
@@ -50,8 +53,12 @@ struct Schema {
   Cell total{};
 
   /// Returns whether the column with this index is a model input.
-  [[nodiscard]] bool is_feature(std::size_t column) const {
+  [[nodiscard]] bool is_input(std::size_t column) const {
     return columns[column].is_used && std::count(targets.begin(), targets.end(), column) == 0;
+  }
+  /// Returns whether the column is a model input that the encoder handles, rather than a backbone.
+  [[nodiscard]] bool is_feature(std::size_t column) const {
+    return is_input(column) && !needs_embedding(columns[column].type);
   }
 };
 

@@ -3,9 +3,14 @@
 
 #include <cmath>
 #include <cstddef>
+#include <functional>
+#include <optional>
+#include <span>
 #include <string>
+#include <variant>
 #include <vector>
 
+#include "engine/head_training.h"
 #include "engine/local_training.h"
 #include "engine/training_job.h"
 #include "gradmill/gradmill.h"
@@ -27,19 +32,46 @@ struct ApiAccess {
   [[nodiscard]] static SourceTable& contents(Dataset& data);
   /// Loads a model; see model::load_model().
   [[nodiscard]] static Model make_model(formats::ModelFile file, const std::string& name);
+  /// Loads the content of a safetensors file.
+  [[nodiscard]] static Model make_model(const SharedBytes& bytes, const std::string& name);
+  /// Serialises a model as a safetensors file.
+  [[nodiscard]] static SharedBytes model_bytes(const Model& trained);
 };
+
+/// Returns items that read from `items`, which must outlive them. Throws Error(kInvalidInput) if a
+/// file does not exist.
+[[nodiscard]] ItemSet borrow_items(std::span<const InputItem> items);
+
+[[nodiscard]] ModelInput input_of(const std::optional<BackboneInfo>& backbone);
+
+/// What train() or train_images() receives.
+using TrainingInput = std::variant<Dataset, std::span<const InputItem>>;
+/// Resolves TrainOptions::backbone, in this process or on a cluster.
+using BackboneOpener = std::function<FeatureExtractor(const std::string& source)>;
 
 /// Validates the arguments of train() and builds a job that either executor can run. Throws
 /// Error(kInvalidInput).
-[[nodiscard]] TrainingJob plan_training(Dataset data, const TrainOptions& options);
+[[nodiscard]] TrainingJob plan_training(TrainingInput input,
+                                        const TrainOptions& options,
+                                        const BackboneOpener& open_backbone);
 
-/// Builds the model and the diagnostics of a job that has produced weights.
-[[nodiscard]] TrainResult make_train_result(TrainingJob job, const LocalResult& result);
+/// Builds the model and the diagnostics of a job that has produced weights. `backbone` is the model
+/// file that computed its embeddings, or null.
+[[nodiscard]] TrainResult make_train_result(TrainingJob job,
+                                            const LocalResult& result,
+                                            const SharedBytes& backbone);
 
 /// Implements Model::predict() for a model that runs anywhere.
 [[nodiscard]] PredictionResult predict_table(const model::Model& loaded,
                                              Dataset data,
                                              const RunOptions& options);
+
+/// Implements Model::predict_items() for a model that runs anywhere.
+[[nodiscard]] PredictionResult predict_input_items(const model::Model& loaded,
+                                                   std::span<const InputItem> items,
+                                                   const RunOptions& options);
+
+[[nodiscard]] PredictionResult to_prediction_result(const PredictionsView& view);
 
 /// Resolves RunOptions::threads. Throws Error(kInvalidInput) if it is out of range.
 [[nodiscard]] int thread_count(const RunOptions& options);

@@ -13,6 +13,7 @@
 #include "engine/prediction_json.h"
 #include "model/evaluation/trained_model.h"
 #include "model/exchange/model_format.h"
+#include "model/pretrained/runtime.h"
 #include "model/scoring.h"
 #include "table/read_table.h"
 
@@ -32,11 +33,31 @@ PredictionResult predict_to_arrays(const model::Model& loaded,
                                    const RunOptions& options) {
   const Predictions predictions =
       loaded.predict(batch, {engine::thread_count(options), options.stop});
-  const PredictionsView view = predictions.view(loaded.layout());
-  const bool is_classifier = view.layout.target_count == 0;
+  return engine::to_prediction_result(predictions.view(loaded.layout()));
+}
+
+bool accepts_tables(const model::Signature& signature) {
+  return !signature.backbone || !signature.text_columns.empty();
+}
+
+const model::Signature& table_signature(const model::Model& loaded) {
+  const model::Signature& signature = loaded.signature();
+  if (!accepts_tables(signature)) {
+    throw invalid_input(
+        fmt::format("the model takes a list of {}, not a table",
+                    signature.backbone->input == InputKind::kImage ? "images" : "texts"));
+  }
+  return signature;
+}
+
+}  // namespace
+
+PredictionResult engine::to_prediction_result(const PredictionsView& view) {
+  const bool is_classifier = view.layout.class_bytes() > 0;
   PredictionResult result;
   result.rows = view.rows();
-  result.outputs = is_classifier ? view.layout.probabilities : view.layout.target_count;
+  result.outputs =
+      std::max({view.layout.probabilities, view.layout.target_count, view.layout.embedding});
   result.values.assign(result.rows * result.outputs, std::numeric_limits<double>::quiet_NaN());
   result.classes.assign(is_classifier ? result.rows : 0, -1);
   for (std::size_t row = 0; row < result.rows; ++row) {
@@ -53,8 +74,6 @@ PredictionResult predict_to_arrays(const model::Model& loaded,
   return result;
 }
 
-}  // namespace
-
 int engine::thread_count(const RunOptions& options) {
   constexpr int kApiThreadsMax = 1024;
   if (options.threads < 0 || options.threads > kApiThreadsMax) {
@@ -65,9 +84,16 @@ int engine::thread_count(const RunOptions& options) {
 }
 
 Model engine::ApiAccess::make_model(formats::ModelFile file, const std::string& name) {
+  if (file.backbone) {
+    // The backbone may be mapped from a file that the user overwrites while the model is in use.
+    file.backbone = formats::decode_model(formats::encode_model_file(file), name).backbone;
+  }
   auto impl = std::make_shared<Model::Impl>();
   impl->loaded = model::load_model(file, name, model::Probabilities::kAll);
   impl->file = std::move(file);
+  if (!accepts_tables(impl->loaded->signature())) {
+    return Model(std::move(impl));
+  }
   const table::Encoder& encoder = impl->loaded->signature().encoder;
   std::map<std::string_view, std::size_t> positions;
   for (const std::string& column : encoder.header().names) {
@@ -86,24 +112,41 @@ Model engine::ApiAccess::make_model(formats::ModelFile file, const std::string& 
   return Model(std::move(impl));
 }
 
+Model engine::ApiAccess::make_model(const SharedBytes& bytes, const std::string& name) {
+  formats::ModelFile file = formats::decode_model(bytes, name);
+  formats::convert_logistic_to_softmax(file, name);
+  return make_model(std::move(file), name);
+}
+
+SharedBytes engine::ApiAccess::model_bytes(const Model& trained) {
+  return formats::encode_model_file(trained.impl_->file);
+}
+
 Model::Model(std::shared_ptr<const Impl> impl) : impl_(std::move(impl)) {}
 
 Model Model::load(const std::string& path) {
   return engine::ApiAccess::make_model(exchange::read_model_file(path), path);
 }
 
+Model Model::import_pretrained(const std::string& source, const std::stop_token& stop) {
+  return load(model::import_pretrained(source, "", {.stop = stop}));
+}
+
 void Model::save(const std::string& path) const { exchange::write_model_file(path, impl_->file); }
 
 Model Model::from_bytes(std::string_view bytes) {
-  const std::string name = "the serialised model";
-  formats::ModelFile file = formats::decode_model(bytes, name);
-  formats::convert_logistic_to_softmax(file, name);
-  return engine::ApiAccess::make_model(std::move(file), name);
+  return engine::ApiAccess::make_model(share_bytes(std::string(bytes)), "the serialised model");
 }
 
-std::string Model::to_bytes() const {
-  return formats::encode_model_header(impl_->file) + impl_->file.parameters;
+std::string Model::to_bytes() const { return std::string(*engine::ApiAccess::model_bytes(*this)); }
+
+ModelInput Model::input() const { return engine::input_of(impl_->loaded->signature().backbone); }
+
+std::string Model::backbone() const {
+  return impl_->file.backbone ? impl_->file.backbone->info.source : "";
 }
+
+bool Model::has_trained_weights() const { return impl_->file.has_mlp(); }
 
 const std::vector<std::string>& Model::labels() const { return impl_->loaded->signature().labels; }
 
@@ -126,7 +169,7 @@ std::string Model::parameters_sha256() const { return sha256(impl_->file.paramet
 Dataset Model::read(const std::string& path) const {
   const std::vector<std::string> files = table::list_table_files(path);
   return engine::ApiAccess::make_dataset(
-      {engine::read_like_training_data(impl_->loaded->signature().encoder, files), files});
+      {engine::read_like_training_data(table_signature(*impl_->loaded).encoder, files), files});
 }
 
 PredictionResult engine::predict_table(const model::Model& loaded,
@@ -134,7 +177,7 @@ PredictionResult engine::predict_table(const model::Model& loaded,
                                        const RunOptions& options) {
   engine::SourceTable& source = engine::ApiAccess::contents(data);
   model::Rows incomplete;
-  loaded.signature().prepare_table(source.table, source.files.front(), &incomplete);
+  table_signature(loaded).prepare_table(source.table, source.files.front(), &incomplete);
   const model::Rows rows = model::rows_from(0, source.table.rows());
   PredictionResult result =
       predict_to_arrays(loaded, model::TableRows{&source.table, rows, incomplete}, options);
@@ -147,6 +190,9 @@ PredictionResult Model::predict(Dataset data, const RunOptions& options) const {
 }
 
 PredictionResult Model::predict(const MatrixView& matrix, const RunOptions& options) const {
+  if (!table_signature(*impl_->loaded).text_columns.empty()) {
+    throw invalid_input("the model has text columns; pass a Dataset instead of a matrix");
+  }
   const std::size_t rows = engine::matrix_rows(matrix);
   if (matrix.columns != impl_->input_names.size()) {
     throw invalid_input(fmt::format("the matrix has {} columns; the model expects {}",
@@ -167,10 +213,39 @@ PredictionResult Model::predict(const MatrixView& matrix, const RunOptions& opti
   return predict_to_arrays(*impl_->loaded, model::RecordRows{&records, rows}, options);
 }
 
+PredictionResult engine::predict_input_items(const model::Model& loaded,
+                                             std::span<const InputItem> items,
+                                             const RunOptions& options) {
+  if (!loaded.signature().takes_items()) {
+    throw invalid_input("the model takes a two-dimensional table, not a list of images or texts");
+  }
+  if (loaded.layout().embedding > 0) {
+    throw invalid_input("the model has no classes; use embed, or train with it as the backbone");
+  }
+  const Predictions predictions =
+      predict_items(loaded, borrow_items(items), {thread_count(options), options.stop});
+  return to_prediction_result(predictions.view(loaded.layout()));
+}
+
+PredictionResult Model::predict_items(std::span<const InputItem> items,
+                                      const RunOptions& options) const {
+  return engine::predict_input_items(*impl_->loaded, items, options);
+}
+
+PredictionResult Model::embed(std::span<const InputItem> items, const RunOptions& options) const {
+  const std::shared_ptr<const model::Model> embedder = impl_->loaded->embedder();
+  if (embedder == nullptr) {
+    throw invalid_input("the model has no pretrained network that computes embeddings");
+  }
+  const Predictions embeddings = engine::predict_items(
+      *embedder, engine::borrow_items(items), {engine::thread_count(options), options.stop});
+  return engine::to_prediction_result(embeddings.view(embedder->layout()));
+}
+
 std::map<std::string, double> Model::evaluate(Dataset data, const RunOptions& options) const {
   engine::SourceTable& source = engine::ApiAccess::contents(data);
   model::Rows incomplete;
-  impl_->loaded->signature().prepare_table(source.table, source.files.front(), &incomplete);
+  table_signature(*impl_->loaded).prepare_table(source.table, source.files.front(), &incomplete);
   return model::measure(
       *impl_->loaded, source.table, {engine::thread_count(options), options.stop}, incomplete);
 }

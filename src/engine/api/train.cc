@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "engine/api/api_access.h"
+#include "engine/backbone_source.h"
 #include "engine/budget.h"
 #include "engine/local_training.h"
 
@@ -60,25 +61,18 @@ class ProgressTracker {
   std::vector<ml::EpochMetrics> latest_;
 };
 
-}  // namespace
-
-TrainResult engine::make_train_result(TrainingJob job, const LocalResult& result) {
-  if (!result.warning.empty()) {
-    job.schema.warnings.push_back(result.warning);
-  }
-  formats::ModelFile file = evaluation::model_without_weights(job.specification, result.outcome);
-  file.parameters = evaluation::trained_weights(
-      job.specification.training(), result.outcome.round, *result.weights.bytes);
-  return {.model = ApiAccess::make_model(std::move(file), "the model"),
-          .notes = std::move(job.schema.notes),
-          .warnings = std::move(job.schema.warnings)};
-}
-
-TrainResult train(Dataset data, const TrainOptions& options, const RunOptions& run) {
+TrainResult train_in_process(engine::TrainingInput input,
+                             const TrainOptions& options,
+                             const RunOptions& run) {
   engine::LocalOptions local;
   local.threads = engine::thread_count(run);
   local.stop = run.stop;
-  engine::TrainingJob job = engine::plan_training(std::move(data), options);
+  Blob backbone;
+  engine::TrainingJob job =
+      engine::plan_training(std::move(input), options, [&](const std::string& source) {
+        backbone = engine::local_backbone(source, {.stop = run.stop});
+        return engine::local_extractor(backbone, {local.threads, run.stop});
+      });
   ProgressTracker tracker(job, options);
   if (options.on_progress) {
     local.finished = std::bind_front(&ProgressTracker::round_finished, &tracker);
@@ -93,9 +87,40 @@ TrainResult train(Dataset data, const TrainOptions& options, const RunOptions& r
   if (result.outcome.round == 0) {
     throw Error(ErrorCode::kCancelled, "training stopped before producing a model");
   }
-  TrainResult trained = engine::make_train_result(std::move(job), result);
+  TrainResult trained = engine::make_train_result(std::move(job), result, backbone.bytes);
   trained.interrupted = run.stop.stop_requested();
   return trained;
+}
+
+}  // namespace
+
+TrainResult engine::make_train_result(TrainingJob job,
+                                      const LocalResult& result,
+                                      const SharedBytes& backbone) {
+  if (!result.warning.empty()) {
+    job.schema.warnings.push_back(result.warning);
+  }
+  formats::ModelFile file = evaluation::model_without_weights(job.specification, result.outcome);
+  file.parameters = evaluation::trained_weights(
+      job.specification.training(), result.outcome.round, *result.weights.bytes);
+  if (backbone != nullptr) {
+    formats::attach_backbone(file,
+                             formats::decode_model(backbone, "the backbone"),
+                             job.specification.training().table.text_columns);
+  }
+  return {.model = ApiAccess::make_model(std::move(file), "the model"),
+          .notes = std::move(job.schema.notes),
+          .warnings = std::move(job.schema.warnings)};
+}
+
+TrainResult train(Dataset data, const TrainOptions& options, const RunOptions& run) {
+  return train_in_process(std::move(data), options, run);
+}
+
+TrainResult train_images(std::span<const InputItem> images,
+                         const TrainOptions& options,
+                         const RunOptions& run) {
+  return train_in_process(images, options, run);
 }
 
 }  // namespace gradmill

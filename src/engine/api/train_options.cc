@@ -39,6 +39,9 @@ table::SchemaOptions translate_columns(const TrainOptions& options) {
   for (const std::string& name : options.numeric) {
     columns.types[name] = table::ColumnType::kNumber;
   }
+  for (const std::string& name : options.text) {
+    columns.types[name] = table::ColumnType::kText;
+  }
   if (!options.task.empty()) {
     columns.task = static_cast<table::Task>(parse_choice("task", options.task, table::kTaskNames));
   }
@@ -121,9 +124,7 @@ SourceTable take_rows(Dataset data, std::string_view role) {
   return std::move(ApiAccess::contents(data));
 }
 
-}  // namespace
-
-TrainingJob plan_training(Dataset data, const TrainOptions& options) {
+TrainingOptions translate_options(const TrainOptions& options) {
   TrainingOptions translated;
   translated.columns = translate_columns(options);
   translated.class_weights = translate_class_weights(options);
@@ -133,7 +134,16 @@ TrainingJob plan_training(Dataset data, const TrainOptions& options) {
   translated.rule.seed = options.seed;
   translate_network(options, translated);
   translate_hyperparameters(options, translated);
+  return translated;
+}
 
+TrainingJob plan_from_input(Dataset data,
+                            const TrainOptions& options,
+                            const BackboneOpener& open_backbone) {
+  if (!options.validation_images.empty()) {
+    throw invalid_input("validation_images applies only to images; use validation");
+  }
+  TrainingOptions translated = translate_options(options);
   DataSet tables;
   SourceTable training = take_rows(std::move(data), "training");
   tables.training = std::move(training.table);
@@ -146,7 +156,38 @@ TrainingJob plan_training(Dataset data, const TrainOptions& options) {
     tables.validation = std::move(validation.table);
     tables.files.validation = std::move(validation.files);
   }
-  return make_training_job(std::move(tables), std::move(translated));
+  if (options.backbone.empty()) {
+    return make_training_job(std::move(tables), std::move(translated));
+  }
+  return make_text_training_job(
+      std::move(tables), std::move(translated), open_backbone(options.backbone));
+}
+
+TrainingJob plan_from_input(std::span<const InputItem> images,
+                            const TrainOptions& options,
+                            const BackboneOpener& open_backbone) {
+  TrainingOptions translated = translate_options(options);
+  if (!options.label.empty() || !options.ignore.empty() || !translated.columns.types.empty() ||
+      !options.weight.empty() || !options.sample_weights.empty() || options.validation ||
+      options.task == "regression") {
+    throw invalid_input(
+        "column options, sample weights, a validation table and regression do not apply to images");
+  }
+  const ItemSet training = borrow_items(images);
+  const ItemSet validation = borrow_items(options.validation_images);
+  const std::string source = options.backbone.empty() ? default_image_backbone() : options.backbone;
+  return make_image_training_job(
+      training, validation, std::move(translated), open_backbone(source));
+}
+
+}  // namespace
+
+TrainingJob plan_training(TrainingInput input,
+                          const TrainOptions& options,
+                          const BackboneOpener& open_backbone) {
+  return std::visit(
+      [&](auto data) { return plan_from_input(std::move(data), options, open_backbone); },
+      std::move(input));
 }
 
 }  // namespace gradmill::engine

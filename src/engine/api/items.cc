@@ -1,0 +1,48 @@
+#include "gradmill/items.h"
+
+#include <filesystem>
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "base/error.h"
+#include "engine/api/api_access.h"
+
+namespace gradmill {
+
+std::vector<InputItem> list_image_folders(const std::string& directory) {
+  std::vector<InputItem> images;
+  for (engine::Item& image : engine::list_images({directory})) {
+    images.push_back({.path = std::move(image.name), .label = std::move(image.label)});
+  }
+  if (images.empty()) {
+    throw invalid_input(directory + " contains no images");
+  }
+  return images;
+}
+
+engine::ItemSet engine::borrow_items(std::span<const InputItem> items) {
+  ItemSet borrowed;
+  borrowed.reserve(items.size());
+  for (const InputItem& item : items) {
+    if (item.path.empty()) {
+      borrowed.push_back({.name = fmt::format("item {}", borrowed.size()),
+                          .read = [&item] { return item.content; }});
+    } else if (std::error_code error; std::filesystem::is_regular_file(item.path, error)) {
+      borrowed.push_back(list_images({item.path}).at(0));
+    } else {
+      throw invalid_input(item.path + " is not a file");
+    }
+    borrowed.back().label = item.label;
+  }
+  return borrowed;
+}
+
+ModelInput engine::input_of(const std::optional<BackboneInfo>& backbone) {
+  if (!backbone || backbone->input == InputKind::kTextTable) {
+    return ModelInput::kTable;
+  }
+  return backbone->input == InputKind::kImage ? ModelInput::kImage : ModelInput::kText;
+}
+
+}  // namespace gradmill
