@@ -22,7 +22,7 @@ ROLES = {
         listFiles listFileVersions listNodes listTokens modelStatistics predict revokeToken servedModel signOut""",
     "operator": """addNode collectGarbage controlJob deleteData deleteJob deleteModel describeData importModel jobResiduals
         listData promoteModel removeNode rollbackModel setBatchRows setFaults setPolicy setScheduling submitJob uploadData
-        commitFiles deleteFiles getFiles locateFile""",
+        commitFiles deleteFiles getFiles locateFile getPreparation jobItems""",
     "admin": "addUser changeUser deleteUser listAudit listUsers",
 }
 
@@ -39,7 +39,7 @@ class Description(Case):
             self.assertEqual(answer.status, expected, (operation, answer.body))
         self.assertEqual("Retry-After" in answer.headers, answer.status in (429, 503))
         self.assertIn(str(answer.status), about["responses"], operation)
-        kind = answer.headers.get_content_type()
+        kind = re.sub("^image/.*", "image/*", answer.headers.get_content_type())
         schema = about["responses"][str(answer.status)]["content"][kind]["schema"]
         if "json" in kind:
             self.check(answer.body, schema)
@@ -55,6 +55,7 @@ class Description(Case):
         jsonschema.Draft202012Validator({**schema, "components": self.components}).validate(value)
 
     def test_every_operation_and_error(self):
+        self.enable_pretrained()
         self.start("--max-jobs", "1", "--max-http-clients", "16")
         document = self.ok("GET /openapi.json")
         self.assertEqual(document["openapi"], "3.1.0")
@@ -64,8 +65,8 @@ class Description(Case):
         self.assertEqual(len(self.operations), sum(map(len, document["paths"].values())), "names are unique")
         self.headers = self.add_user("admin")
         self.known = dict(job_id="amounts", model="fruit", reference="fruit@1", version="1", node=self.node.address, name="eve")
-        for step in (self.make, self.read, self.break_each, self.try_each_role, self.fill_the_disk, self.lose_the_node,
-                     self.remove, self.guess):
+        for step in (self.make, self.use_images, self.read, self.break_each, self.try_each_role, self.fill_the_disk,
+                     self.lose_the_node, self.remove, self.guess):
             step()
         promised = {(name, status) for name, (_, _, about) in self.operations.items() for status in about["responses"]}
         self.assertEqual({one for one in promised if one[1] != "default"}, self.met)
@@ -95,6 +96,15 @@ class Description(Case):
         self.call("setFaults.preset", body={"preset": "none"})
         self.call("collectGarbage", body={"dry_run": True})
 
+    def use_images(self):
+        imported = self.prepared(self.call("importModel.pretrained", body={"source": "hf:tiny/image"}))
+        self.known.update(preparation_id=imported["preparation_id"], row=0)
+        self.ok("PUT files/photos%2F0.png", (self.folder / "images/red/0.png").read_bytes())
+        self.finish(self.ok("POST jobs:predict", {"job_id": "photos", "data_id": "store:photos/", "model": "image"})["job_id"])
+        self.call("jobItems", job_id="photos")
+        self.call("jobItems.image", job_id="photos")
+        self.prepared(self.call("submitJob.head", body={"training": {"data_id": "store:no/"}}), "failed")
+
     def predict(self, status):
         self.call("predict", status, {"model": "fruit", "rows": [ROW]})
         self.call("predict.tensors", status, TENSORS)
@@ -108,7 +118,8 @@ class Description(Case):
                 self.call(name)
 
     def break_each(self):
-        unknown = dict(job_id="no", model="no", reference="no@1", node="127.0.0.1:1", name="no", data_id="no", token_id="no")
+        unknown = dict(job_id="no", model="no", reference="no@1", node="127.0.0.1:1", name="no", data_id="no", token_id="no",
+                       preparation_id="no")
         bodies = {"setBatchRows": {"batch_rows": 1}, "rollbackModel": {"from_version": 1}}
         for name, (method, path, about) in self.operations.items():
             kind = {"Content-Type": next(iter(about["requestBody"]["content"]))} if "requestBody" in about else {}

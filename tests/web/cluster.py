@@ -11,14 +11,17 @@ import re
 import socket
 import sqlite3
 import subprocess
+import sys
 import tempfile
 import time
 import unittest
+import unittest.mock
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BIN = pathlib.Path(os.environ.get("GRADMILL_BIN", ROOT / "build/release/bin"))
 # Sanitizers keep freed memory, so that it is measured without them.
 HAS_SANITIZER = bool(os.environ.get("GRADMILL_SANITIZE"))
+os.environ["GRADMILL_PYTHON"] = "/bin/false"  # Nodes start faster; see enable_pretrained().
 PASSWORD = "correct horse"
 ROW = {"weight": 120, "colour": "green", "picked": "2024-05-17", "price": 2.5}
 
@@ -59,6 +62,24 @@ class Case(unittest.TestCase):
         self.address, self.port = ":0", 0
         self.headers = {}  # of all requests
         self.tls = None
+
+    def enable_pretrained(self):
+        """Lets later processes run pretrained models, and caches tiny networks as hf:tiny/NAME."""
+        self.enterContext(unittest.mock.patch.dict(
+            os.environ, GRADMILL_PYTHON=sys.executable, PYTHONPATH=str(ROOT / "python"),
+            GRADMILL_CACHE=str(self.folder / "cache"), HF_HUB_OFFLINE="1"))
+        subprocess.run([sys.executable, ROOT / "python/tests/tiny_networks.py", self.folder], check=True, timeout=120)
+        (self.folder / "cache/models").mkdir(parents=True, exist_ok=True)
+        for file in self.folder.glob("*.safetensors"):
+            (self.folder / f"cache/models/tiny%2F{file.name}").hardlink_to(file)
+
+    def prepared(self, started, state="succeeded"):
+        """Waits for a preparation to end, and returns its status."""
+        line = "GET preparations/" + started["preparation_id"]
+        eventually(lambda: self.ok(line)["state"] != "running")
+        status = self.ok(line)
+        self.assertEqual(status["state"], state, status["message"])
+        return status
 
     def launch(self, words, ready=r"listening on (\S+)\n"):
         """Starts a process and waits for `ready` in its output. The first group becomes its `address`."""

@@ -78,6 +78,8 @@ constexpr auto kCalls = std::to_array<CallRule>({
     {"describeData", Right::kOperate},
     {"deleteData", Right::kOperate},
     {"jobResiduals", Right::kOperate},
+    {"jobItems", Right::kOperate},
+    {"getPreparation", Right::kOperate},
     {"setPolicy", Right::kOperate},
     {"listAudit", Right::kAdminister},
 });

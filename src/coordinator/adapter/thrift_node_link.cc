@@ -23,6 +23,8 @@ constexpr std::chrono::milliseconds kFaultsDeadline{2000};
 // Added to the time for which a call may wait at the node.
 constexpr std::chrono::milliseconds kCallMargin{3000};
 constexpr std::chrono::milliseconds kNodeChunkDeadline{10'000};
+// After the last chunk, a node verifies the whole blob at no less than this rate.
+constexpr std::uint64_t kVerifiedBytesPerMs = 10'000;
 constexpr std::size_t kNameBytesMax = 128;
 static_assert(kCallBytesMax < rpc::kFrameBytesMax, "valid rows must fit into a frame");
 // About the round-trip time of one row to a node on the same machine.
@@ -80,7 +82,9 @@ class ThriftNodeLink final : public NodeLink {
     request.fence = wire::to_wire(fence_);
     request.wait_ms = static_cast<std::int32_t>(wait.count());
     wire::TaskResponse response;
-    call(wait + kCallMargin, [&](auto& client) { client.runTask(response, request); });
+    const bool is_large = request.batch.values.size() > kBatchBytesMax;
+    call(wait + (is_large ? kNodeChunkDeadline : kCallMargin),
+         [&](auto& client) { client.runTask(response, request); });
     return checked([&] { return wire::response_from(std::move(response)); });
   }
 
@@ -177,10 +181,12 @@ class ThriftNodeLink final : public NodeLink {
       throw NoNode(other);
     }
     wire::check_version(response.protocol_version, "the node");
-    if (std::max(response.incarnation.size(), response.kernel_id.size()) > kNameBytesMax) {
+    if (std::max(
+            {response.incarnation.size(), response.kernel_id.size(), response.runtime.size()}) >
+        kNameBytesMax) {
       throw Error(ErrorCode::kUnreachable, "sent an identifier that is too long");
     }
-    if (has_controls(response.incarnation)) {  // It is stored as text.
+    if (has_controls(response.incarnation) || has_controls(response.runtime)) {
       throw Error(ErrorCode::kUnreachable, "sent an identifier that contains control characters");
     }
     if (!response.name.empty() && !is_valid_node_name(response.name)) {
@@ -191,7 +197,8 @@ class ThriftNodeLink final : public NodeLink {
               .slots = wire::unsigned_from<std::uint32_t>(response.slots, "the number of slots"),
               .load_probability =
                   response.load_probability > 0 ? std::min(response.load_probability, 1.0) : 0,
-              .name = response.name};
+              .name = response.name,
+              .runtime = response.runtime};
   }
 
   /// Uploads a blob, calling `send` for each chunk.
@@ -205,8 +212,12 @@ class ThriftNodeLink final : public NodeLink {
         request.data = std::move(chunk);
         request.fence = wire::to_wire(fence_);
         wire::PutBlobResponse response;
+        const bool is_last = offset + request.data.size() == blob.ref.bytes;
+        const auto deadline =
+            kNodeChunkDeadline +
+            std::chrono::milliseconds(is_last ? blob.ref.bytes / kVerifiedBytesPerMs : 0);
         try {
-          call(kNodeChunkDeadline, [&](auto& client) { send(client, response, request); });
+          call(deadline, [&](auto& client) { send(client, response, request); });
         } catch (const Error& error) {
           // A node can reject the first of several chunks only for the size of the blob.
           if (error.code() == ErrorCode::kInvalidInput && offset == 0 &&

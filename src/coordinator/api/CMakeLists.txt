@@ -13,4 +13,6 @@ gradmill_sources(gradmill_coordinator
           routes/predictions.cc site.cc table_models.cc tensor_rows.cc
           prediction_csv.cc openapi.cc routes/data.cc routes/jobs.cc routes/models.cc routes/monitoring.cc routes/nodes.cc
           routes/files.cc routes/page.cc routes/users.cc uploads.cc
+          backbones.cc item_rows.cc job_submission.cc preparations.cc routes/job_items.cc
+          routes/pretrained.cc stored_items.cc
   LINK gradmill_page PkgConfig::Prometheus)

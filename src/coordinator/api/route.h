@@ -16,6 +16,7 @@
 #include "coordinator/api/live/event_feed.h"
 #include "coordinator/api/live/metrics.h"
 #include "coordinator/api/live/timeline.h"
+#include "coordinator/api/preparations.h"
 #include "coordinator/api/table_models.h"
 #include "coordinator/api/uploads.h"
 #include "net/http/connection.h"
@@ -28,6 +29,7 @@ inline constexpr std::string_view kJson = "application/json";
 inline constexpr std::string_view kProblemJson = "application/problem+json";
 inline constexpr std::string_view kCsv = "text/csv";
 inline constexpr std::string_view kBytes = "application/octet-stream";
+inline constexpr std::string_view kAnyImage = "image/*";
 
 using Service = wire::CoordinatorServiceIf;
 
@@ -41,6 +43,7 @@ struct Backend : CoordinatorParts {
   EventFeed events;
   Timeline timeline{};
   ClusterMetrics metrics{};
+  Preparations preparations{};  ///< Last, because its threads use the other members.
 };
 
 struct Route;

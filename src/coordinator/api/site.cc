@@ -254,7 +254,9 @@ const Routes& all_routes() {
     add("Files", file_routes());
     add("Data", data_routes());
     add("Jobs", job_routes());
+    add("Jobs", job_item_routes());
     add("Models", model_routes());
+    add("Pretrained models", pretrained_routes());
     add("Nodes and faults", node_routes());
     add("Users", user_routes());
     add("Monitoring", monitoring_routes());

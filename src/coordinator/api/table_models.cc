@@ -11,7 +11,8 @@ TableModel describe_outputs(std::shared_ptr<const ServedModel> served) {
   constexpr std::uint64_t kNumberBytesMax = 26;
   TableModel model;
   model.name_in_json = json_line(served->model);
-  model.json_row_bytes = (3 + served->layout.target_count) * kNumberBytesMax;
+  model.json_row_bytes =
+      (3 + served->layout.target_count + served->layout.embedding) * kNumberBytesMax;
   std::size_t longest = 0;
   for (const std::string& label : served->labels) {
     const std::size_t bytes = model.labels_in_json.emplace_back(json_line(label)).size();
@@ -46,7 +47,16 @@ std::shared_ptr<const TableModel> TableModels::find(const std::string& reference
   }
   auto model = std::make_shared<TableModel>(describe_outputs(served));
   model->signature = predictor_.signature(*served);
-  model->inputs = exchange::graph_inputs(model->signature->encoder);
+  if (!model->signature->encoder.columns().empty()) {
+    model->inputs = exchange::graph_inputs(model->signature->encoder);
+  }
+  if (served->backbone) {
+    ItemColumns& columns = model->item_columns;
+    columns = {model->signature->text_columns, served->backbone->input == InputKind::kImage};
+    if (columns.names.empty()) {
+      columns.names.emplace_back(columns.holds_images ? "image" : "text");
+    }
+  }
   cache_.put(served.get(), model, 3 * metadata_bytes(*served));
   return model;
 }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/lru_cache.h"
+#include "coordinator/api/item_rows.h"
 #include "coordinator/service/coordinator.h"
 #include "coordinator/serving/remote_predictor.h"
 #include "model/exchange/onnx_file.h"
@@ -20,14 +21,15 @@ inline constexpr std::uint64_t kResponseBytesMax = 64 << 20;
 struct TableModel {
   std::shared_ptr<const ServedModel> served;
   std::shared_ptr<const model::Signature> signature;
-  std::vector<exchange::GraphInput> inputs;  ///< The same as in the model's ONNX export.
+  std::vector<exchange::GraphInput> inputs;  ///< The encoder's inputs, as in an ONNX export.
+  ItemColumns item_columns;
   std::string name_in_json;
   std::vector<std::string> labels_in_json;
   std::uint64_t json_row_bytes = 0;  ///< An upper bound for one prediction in JSON.
   std::uint64_t csv_row_bytes = 0;   ///< The same for CSV, which has only the top class.
 };
 
-/// Returns what is needed to write predictions: everything except `signature` and `inputs`.
+/// Returns what is needed to write predictions: everything except the description of the inputs.
 [[nodiscard]] TableModel describe_outputs(std::shared_ptr<const ServedModel> served);
 
 /// Throws http::HttpError(413) if `rows` predictions could exceed kResponseBytesMax.

@@ -105,32 +105,49 @@ void complete_input(InputTensor& input, std::size_t columns, std::string_view& b
 TensorRows::TensorRows(std::vector<InputTensor> inputs,
                        std::string_view binary,
                        const table::Encoder& encoder,
-                       std::span<const exchange::GraphInput> wanted)
-    : encoder_(encoder), width_(wanted.front().columns) {
-  std::map<std::string_view, json::array_t*> given;
+                       std::span<const exchange::GraphInput> wanted,
+                       const ItemColumns& item_columns)
+    : encoder_(encoder), width_(wanted.empty() ? 1 : wanted.front().columns) {
+  const std::vector<std::string>& item_names = item_columns.names;
+  std::map<std::string_view, InputTensor*> given;
   for (InputTensor& input : inputs) {
     try {
-      complete_input(input, width_, binary);
-      if (!given.emplace(input.name, &input.data).second) {
+      const bool is_item = std::ranges::find(item_names, input.name) != item_names.end();
+      complete_input(input, is_item ? 1 : width_, binary);
+      if (!given.emplace(input.name, &input).second) {
         throw invalid_input("is given twice");
       }
     } catch (const Error& error) {
       throw invalid_input("input " + formats::in_quotes(input.name) + ": " + error.what());
     }
   }
-  for (const exchange::GraphInput& input : wanted) {
-    const auto found = given.find(input.name);
+  const std::string& first_name = wanted.empty() ? item_names.at(0) : wanted.front().name;
+  const auto require = [&](const std::string& name, std::size_t columns) -> InputTensor& {
+    const auto found = given.find(name);
     if (found == given.end()) {
-      throw invalid_input("the input " + formats::in_quotes(input.name) + " is missing");
+      throw invalid_input("the input " + formats::in_quotes(name) + " is missing");
     }
-    tensors_.push_back(std::move(*found->second));
-    if (tensors_.back().size() != tensors_.front().size()) {
-      throw invalid_input("the input " + formats::in_quotes(input.name) +
+    const std::size_t count = found->second->data.size() / columns;
+    if (rows_ > 0 && count != rows_) {
+      throw invalid_input("the input " + formats::in_quotes(name) +
                           " does not have the same number of rows as " +
-                          formats::in_quotes(wanted.front().name));
+                          formats::in_quotes(first_name));
+    }
+    rows_ = count;
+    return *found->second;
+  };
+  for (const exchange::GraphInput& input : wanted) {
+    tensors_.push_back(std::move(require(input.name, width_).data));
+  }
+  for (std::size_t k = 0; k < item_names.size(); ++k) {
+    InputTensor& input = require(item_names[k], 1);
+    const bool is_base64 = item_columns.holds_images && !input.binary_bytes;
+    items_.resize(rows_ * item_names.size());
+    for (std::size_t row = 0; row < rows_; ++row) {
+      items_[row * item_names.size() + k] =
+          item_in(std::move(input.data[row]), input.name, is_base64);
     }
   }
-  rows_ = tensors_.front().size() / width_;
 }
 
 void TensorRows::add_row(std::size_t row, table::CellRows& to) const {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "coordinator/api/inference_request.h"
+#include "coordinator/api/item_rows.h"
 #include "model/exchange/onnx_file.h"
 #include "table/encoder.h"
 
@@ -14,12 +15,17 @@ namespace gradmill::coordinator::web {
 /// The inputs of a request, checked against those of a model.
 class TensorRows {
  public:
-  /// `wanted` lists the model's inputs, whose data types are ignored. `binary` holds the
+  /// `wanted` lists the encoder's inputs, whose data types are ignored. `binary` holds the
   /// concatenated binary tensors. `encoder` must outlive this object. Throws Error(kInvalidInput).
   TensorRows(std::vector<InputTensor> inputs,
              std::string_view binary,
              const table::Encoder& encoder,
-             std::span<const exchange::GraphInput> wanted);
+             std::span<const exchange::GraphInput> wanted,
+             const ItemColumns& item_columns = {});
+
+  [[nodiscard]] std::size_t rows() const { return rows_; }
+  /// Moves out the images or texts, as [rows, item columns].
+  [[nodiscard]] std::vector<std::string> release_items() { return std::move(items_); }
 
   /// Converts the tensors to cells. Throws Error(kInvalidInput) for an invalid element.
   [[nodiscard]] table::CellRows cells() const;
@@ -33,6 +39,7 @@ class TensorRows {
   const table::Encoder& encoder_;
   std::size_t width_;                             // Columns of each tensor.
   std::vector<nlohmann::json::array_t> tensors_;  // In the order of the encoder's columns.
+  std::vector<std::string> items_;
   std::size_t rows_ = 0;
 };
 

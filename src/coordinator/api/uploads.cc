@@ -81,19 +81,21 @@ FileManifest Uploads::open(const std::string& reference) const {
   return file;
 }
 
+table::ByteInput Uploads::stream(const FileManifest& file) const {
+  return {std::make_unique<StoredFileSource>(store_, file), file.info.name, bytes_max_};
+}
+
 table::Table Uploads::read(const FileManifest& file,
                            std::span<const std::string> wanted,
                            table::DecimalSeparator sign) const {
-  return table::read_untrusted_table(
-      {std::make_unique<StoredFileSource>(store_, file), file.info.name, bytes_max_}, wanted, sign);
+  return table::read_untrusted_table(stream(file), wanted, sign);
 }
 
 std::uint64_t Uploads::bytes_to_reserve(const FileManifest& file) const {
   if (file.extents.empty()) {
     return 0;
   }
-  table::ByteInput input(
-      std::make_unique<StoredFileSource>(store_, file), file.info.name, bytes_max_);
+  table::ByteInput input = stream(file);
   if (!input.is_compressed()) {
     return file.info.bytes;
   }

@@ -6,6 +6,7 @@
 
 #include "base/byte_budget.h"
 #include "coordinator/ports/file_store.h"
+#include "table/byte_input.h"
 #include "table/table.h"
 
 namespace gradmill::coordinator::web {
@@ -38,6 +39,8 @@ class Uploads {
   /// Returns the size to reserve: a table's decompressed size, counted up to the largest
   /// reservation.
   [[nodiscard]] std::uint64_t bytes_to_reserve(const FileManifest& file) const;
+  /// Returns the decompressed content as a stream.
+  [[nodiscard]] table::ByteInput stream(const FileManifest& file) const;
   /// Parses a table; see table::read_untrusted_table(). The caller must hold a Reservation.
   [[nodiscard]] table::Table read(
       const FileManifest& file,

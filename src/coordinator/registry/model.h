@@ -15,6 +15,7 @@
 #include "ml/training_rule.h"
 #include "protocol/file_name.h"
 #include "protocol/metric.h"
+#include "protocol/prediction.h"
 
 namespace gradmill::coordinator {
 
@@ -70,7 +71,7 @@ struct ModelVersion {
   std::string model;
   std::uint32_t version = 0;  ///< From 1.
   BlobRef file;               ///< The model file (safetensors), which describes itself.
-  Digest parameters;          ///< Of the file's data section: the flat parameter block.
+  Digest parameters;          ///< Of the MLP's parameter block or, without an MLP, of the file.
   ml::Topology topology;
   ml::Objective objective = ml::Objective::kCrossEntropy;
   ml::Activation activation = ml::Activation::kRelu;
@@ -81,9 +82,16 @@ struct ModelVersion {
   std::int64_t created_ms = 0;  ///< Unix time.
   std::uint32_t members = 1;
   bool has_encoder = false;  ///< Whether the file includes a feature encoder.
+  std::optional<BackboneInfo> backbone{};
+
+  /// Returns false for a pretrained model without a head, which has no topology or members.
+  [[nodiscard]] bool has_mlp() const { return !backbone || !topology.units.empty(); }
 
   friend bool operator==(const ModelVersion&, const ModelVersion&) = default;
 };
+
+/// Returns the inputs and outputs of a version as nodes serve it.
+[[nodiscard]] ServedModel served_model_of(const ModelVersion& version);
 
 /// Two versions measured on the same rows, by the metric of the candidate for promotion.
 struct Remeasurement {

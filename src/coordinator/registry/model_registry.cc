@@ -47,6 +47,19 @@ std::optional<double> recorded(const ModelVersion& of, const ModelVersion& judge
              : value_of(metric_called(metric, judge.objective), of.lineage.metrics);
 }
 
+/// Returns whether callers could switch between two models. Their backbones may differ.
+bool has_same_interface(const ServedModel& one, const ServedModel& other) {
+  const auto input_of = [](const ServedModel& model) {
+    return model.backbone ? std::optional(model.backbone->input) : std::nullopt;
+  };
+  const bool takes_tables = (one.has_encoder || other.has_encoder) &&
+                            input_of(one) != InputKind::kImage &&
+                            input_of(other) != InputKind::kImage;
+  return (takes_tables || (one.features == other.features && input_of(one) == input_of(other))) &&
+         one.labels == other.labels && one.layout.target_count == other.layout.target_count &&
+         one.layout.embedding == other.layout.embedding;
+}
+
 /// Throws unless `version` is compatible with the alias's holder, is better by its own metric, and
 /// is no worse by the holder's metric.
 void check_is_better(const ModelVersion& version,
@@ -56,10 +69,8 @@ void check_is_better(const ModelVersion& version,
   const std::string name = version_reference(version.model, version.version);
   const std::string other = version_reference(version.model, before.version);
   const std::string ending = ", which is " + alias + "; use --force to promote it anyway";
-  const bool takes_tables = version.has_encoder || before.has_encoder;
-  if (version.objective != before.objective || version.labels != before.labels ||
-      (!takes_tables && version.topology.features() != before.topology.features()) ||
-      version.topology.outputs() != before.topology.outputs()) {
+  if (version.objective != before.objective ||
+      !has_same_interface(served_model_of(version), served_model_of(before))) {
     throw invalid_input(
         fmt::format("{} differs in its features or outputs from {}{}", name, other, ending));
   }

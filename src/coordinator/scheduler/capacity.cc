@@ -64,6 +64,9 @@ std::string describe_obstacle(const Run& run, const Member& node) {
   if (run.too_small.contains(node.id)) {
     return "has too little memory: " + run.too_small.at(node.id);
   }
+  if (run.lacks_runtime(node)) {
+    return describe_missing_runtime();
+  }
   if (!run.is_eligible(node.id)) {
     return run.job->options.nodes.empty() ? "is assigned to another job" : "is excluded by --node";
   }
@@ -96,6 +99,10 @@ void enforce_capacity_timeout(ClusterState& state) {
                             describe_capacity(state, run))});
     }
   });
+}
+
+std::string describe_missing_runtime() {
+  return fmt::format("cannot run pretrained models (run {} and restart it)", kInstallPretrained);
 }
 
 std::string describe_capacity(const ClusterState& state, const Run& run) {

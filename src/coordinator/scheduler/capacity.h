@@ -14,4 +14,7 @@ void enforce_capacity_timeout(ClusterState& state);
 /// Explains for each node why it takes none of the run's tasks.
 [[nodiscard]] std::string describe_capacity(const ClusterState& state, const Run& run);
 
+/// Explains a node's lack of a runtime, in a phrase that follows the node's name.
+[[nodiscard]] std::string describe_missing_runtime();
+
 }  // namespace gradmill::coordinator::sched

@@ -72,9 +72,20 @@ std::string blocking_notice(const ClusterState& state, const JobEntry& job, Time
   return "";
 }
 
+bool has_mixed_runtimes(const ClusterState& state, const Run& run) {
+  return run.job->definition.specification->runs_backbone() &&
+         std::ranges::any_of(run.eligible, [&](NodeId node) {
+           return state.nodes.at(node).hello.runtime !=
+                  state.nodes.at(run.eligible.front()).hello.runtime;
+         });
+}
+
 IdleReason why_ineligible(const ClusterState& state, const Run& run, const Member& node) {
   if (run.too_small.contains(node.id)) {
     return {"refused", "it has too little memory: " + run.too_small.at(node.id)};
+  }
+  if (run.lacks_runtime(node)) {
+    return {"filtered", "it " + describe_missing_runtime()};
   }
   if (!run.job->options.nodes.empty()) {
     return {"filtered",
@@ -207,6 +218,11 @@ JobActivity describe_activity(const ClusterState& state, const JobEntry& job, Ti
   if (run != nullptr) {
     activity.progress = run->kind->progress();
     activity.waiting = run->tasks.waiting().size();
+    if (activity.notice.empty() && has_mixed_runtimes(state, *run)) {
+      activity.notice =
+          "the nodes have mixed runtimes (CPU types or library versions), so the output is not "
+          "bit-reproducible; select matching nodes with --node";
+    }
   }
   for (const auto& [key, progress] : job.fits) {
     std::string node;

@@ -57,6 +57,10 @@ struct Run {
   [[nodiscard]] bool is_eligible(NodeId node) const {
     return std::binary_search(eligible.begin(), eligible.end(), node);
   }
+  /// Returns whether the job runs a pretrained network and the node lacks the libraries for that.
+  [[nodiscard]] bool lacks_runtime(const Node& node) const {
+    return job->definition.specification->runs_backbone() && node.hello.runtime.empty();
+  }
   /// Returns whether the node is eligible and neither backoff nor its breaker excludes it.
   [[nodiscard]] bool can_use(const Member& node, TimePoint now) const {
     return is_eligible(node.id) && !skips(node, now);

@@ -51,7 +51,7 @@ Coordinator::Coordinator(const CoordinatorOptions& options,
       sessions_(scheduler_, *this, std::move(make_link), options.heartbeat_interval),
       computations_(scheduler_, input_loader()),
       submissions_(scheduler_, calls_, blobs_, model_keeper_, options.jobs_max),
-      jobs_(scheduler_, calls_, store, models_, job_recorders_),
+      jobs_(scheduler_, calls_, store, blobs_, models_, job_recorders_),
       results_(scheduler_, journal_, blobs_, model_keeper_),
       removal_(scheduler_, calls_, store, collector_, job_recorders_, options.scheduler.retention),
       membership_(scheduler_, calls_, sessions_, stored_.coordinator, model_keeper_) {

@@ -9,6 +9,8 @@
 #include "ml/network/task.h"
 #include "ml/server_optimizer.h"
 #include "ml/train_shard.h"
+#include "model/evaluation/trained_model.h"
+#include "model/formats/item_shard.h"
 #include "model/formats/shard_blob.h"
 #include "protocol/row_mark.h"
 #include "protocol/specification_check.h"
@@ -53,6 +55,20 @@ std::uint64_t checked_rows(const std::string& what,
   return shard.rows;
 }
 
+/// Checks a shard of items and returns its row count.
+std::uint64_t checked_item_rows(const std::string& what,
+                                const Blob& content,
+                                const PredictionPlan& plan) try {
+  const formats::ItemShard shard = formats::view_item_shard(*content.bytes);
+  if (std::ranges::max(shard.labels) >= label_of(RowMark::kEnd, plan.model.labels.size())) {
+    throw invalid_input("a label is out of range");
+  }
+  check_batch_bytes(std::min(plan.batch_rows, shard.items.rows), plan.model.layout.output_bytes());
+  return shard.items.rows;
+} catch (const Error& error) {
+  throw invalid_input(fmt::format("{}: {}", what, error.what()));
+}
+
 /// Checks a prediction job's shards and returns their row counts.
 std::vector<std::uint64_t> checked_rows(const PredictionPlan& plan,
                                         const std::vector<BlobRef>& shards,
@@ -62,6 +78,10 @@ std::vector<std::uint64_t> checked_rows(const PredictionPlan& plan,
   for (std::size_t n = 0; n < shards.size(); ++n) {
     const std::string what = fmt::format("shard {}", n + 1);
     const Blob content = load(shards[n]);
+    if (plan.model.backbone) {
+      rows.push_back(checked_item_rows(what, content, plan));
+      continue;
+    }
     const formats::ShardView shard = validated_shard(what, content);
     if (shard.features != plan.model.features) {
       throw invalid_input(fmt::format(
@@ -117,6 +137,19 @@ std::vector<std::uint64_t> checked_rows(const NetworkPlan& plan,
   return {ml::check_network_task(*load(shards.front()).bytes, *load(plan.fit).bytes)};
 }
 
+/// Rejects a head that does not fit its backbone before it is trained, instead of afterwards.
+void check_head_fits(const JobSpecification& specification, const BlobLoader& load) {
+  const TrainingPlan& plan = specification.training();
+  if (plan.table.backbone) {
+    formats::ModelFile head =
+        evaluation::model_without_weights(specification, {.job = "", .round = plan.rounds});
+    formats::attach_backbone(
+        head,
+        formats::decode_model(load(*plan.table.backbone).bytes, "the backbone"),
+        plan.table.text_columns);
+  }
+}
+
 Blob first_weights(const JobSpecification& specification, const BlobLoader& load) {
   if (!specification.is_training()) {
     return specification.network() != nullptr ? load(specification.network()->fit) : Blob{};
@@ -138,6 +171,9 @@ JobAdded admit_job(const std::string& id,
                    const std::shared_ptr<const JobSpecification>& specification,
                    const BlobLoader& load) {
   check_job_id(id);
+  if (specification->is_training()) {
+    check_head_fits(*specification, load);
+  }
   const auto check_shards = [&](const auto& plan) {
     return checked_rows(plan, specification->shards, load);
   };
@@ -147,6 +183,14 @@ JobAdded admit_job(const std::string& id,
 }
 
 void check_model_matches(const ServedModel& described, const ModelVersion& version) {
+  if (version.backbone || described.backbone) {
+    const ServedModel served = served_model_of(version);
+    const ServedModel expected = described.layout.embedding > 0 ? as_embedder(served) : served;
+    if (described.backbone != expected.backbone || described.layout != expected.layout) {
+      throw invalid_input("the model's backbone or outputs do not match the job specification");
+    }
+    return;
+  }
   const ml::Topology& topology = version.topology;
   if (topology.features() != described.features ||
       topology.outputs() != described.labels.size() + described.layout.target_count ||

@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "coordinator/service/job_intake.h"
 #include "coordinator/service/job_service.h"
+#include "model/formats/item_shard.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -22,9 +23,46 @@ void check_batch_size(const Job& job, std::uint32_t batch_rows) {
   const std::vector<BlobRef>& shards = job.definition.specification->shards;
   for (std::size_t n = 0; n < shards.size(); ++n) {
     const std::uint64_t rows = job.definition.shard_rows[n];
+    // All items of a shard fit in one call.
+    const std::uint64_t input_bytes =
+        job.definition.specification->runs_backbone() ? 0 : shards[n].bytes / rows;
     check_batch_bytes(static_cast<std::uint32_t>(std::min<std::uint64_t>(batch_rows, rows)),
-                      std::max(shards[n].bytes / rows, prediction_layout_of(job).output_bytes()));
+                      std::max(input_bytes, prediction_layout_of(job).output_bytes()));
   }
+}
+
+struct ShardPosition {
+  BlobRef shard;
+  std::uint64_t offset = 0;
+};
+
+/// Returns where the name of an existing row is stored, or nullopt if the rows have no names.
+std::optional<ShardPosition> name_position(const job::Definition& definition, std::uint64_t row) {
+  const JobSpecification& specification = *definition.specification;
+  const std::optional<BackboneInfo>& backbone = specification.prediction()->model.backbone;
+  if (!backbone || backbone->input == InputKind::kTextTable) {
+    return std::nullopt;
+  }
+  std::size_t shard = 0;
+  while (row >= definition.shard_rows[shard]) {
+    row -= definition.shard_rows[shard++];
+  }
+  return ShardPosition{specification.shards[shard], row};
+}
+
+/// Names the rows of `page`, and ends the page with the shard or when the response is full.
+void add_item_names(JobPredictions& page,
+                    const Blob& shard,
+                    std::uint64_t offset,
+                    const PredictionLayout& layout) {
+  const std::vector<std::string_view> names = formats::view_item_shard(*shard.bytes).names;
+  const std::uint64_t end = std::min<std::uint64_t>(names.size(), offset + page.rows);
+  std::uint64_t bytes = 0;
+  for (std::uint64_t row = offset; row < end && bytes < kBatchBytesMax; ++row) {
+    bytes += layout.row_bytes() + sizeof(std::uint32_t) + names[row].size();
+    page.names.emplace_back(names[row]);
+  }
+  page.rows = static_cast<std::uint32_t>(page.names.size());
 }
 
 }  // namespace
@@ -63,6 +101,7 @@ JobPredictions JobService::predictions(const std::string& id,
   const PredictionLayout layout = prediction_layout_of(job);
   const auto [begin, ref] = *std::prev(job.durable.outputs.upper_bound(first_row));
   const std::uint64_t end = begin + ref.bytes / layout.row_bytes();
+  const std::optional<ShardPosition> names = name_position(job.definition, first_row);
   lock.unlock();
 
   const std::optional<Blob> output = store_.blob(ref);
@@ -77,6 +116,9 @@ JobPredictions JobService::predictions(const std::string& id,
   }
   found.rows = static_cast<std::uint32_t>(
       std::min<std::uint64_t>({rows_max, end - first_row, kCallBytesMax / layout.row_bytes()}));
+  if (names) {
+    add_item_names(found, blobs_.load_input(names->shard), names->offset, layout);
+  }
   found.predictions = copy_of(unpacked(*output->bytes, layout).part(first_row - begin, found.rows));
   found.ended = found.ended && first_row + found.rows == rows_done;
   return found;

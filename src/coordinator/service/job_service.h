@@ -10,6 +10,7 @@
 
 #include <wire/coordinator_types.h>
 
+#include "coordinator/service/blob_repository.h"
 #include "coordinator/service/durable_calls.h"
 #include "coordinator/service/model_service.h"
 #include "coordinator/service/shared_scheduler.h"
@@ -36,11 +37,13 @@ class JobService {
   JobService(SharedScheduler& scheduler,
              DurableCalls& calls,
              JobStore& store,
+             BlobRepository& blobs,
              const ModelService& models,
              JobRecorders& recorders)
       : scheduler_(scheduler),
         calls_(calls),
         store_(store),
+        blobs_(blobs),
         models_(models),
         job_recorders_(recorders) {}
 
@@ -103,6 +106,7 @@ class JobService {
   SharedScheduler& scheduler_;
   DurableCalls& calls_;
   JobStore& store_;
+  BlobRepository& blobs_;
   const ModelService& models_;
   JobRecorders& job_recorders_;
 };

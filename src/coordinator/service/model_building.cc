@@ -142,6 +142,24 @@ ModelLineage lineage_of(const TrainedJob& trained, const evaluation::Measurement
   return lineage;
 }
 
+Blob model_blob(const formats::ModelFile& model) {
+  const SharedBytes bytes = formats::encode_model_file(model);
+  return {{sha256(*bytes), bytes->size()}, bytes};
+}
+
+/// Copies the description of an imported file's MLP to `version`.
+void describe_mlp(const formats::ModelFile& file, ModelVersion& version) {
+  check_agreement(file.metadata, file.topology);
+  version.parameters = sha256(file.parameters);
+  version.topology = file.topology;
+  version.objective = formats::objective_of(file.metadata, "the model file");
+  version.activation = activation_of(file.metadata, file.topology);
+  version.precision = file.precision;
+  version.standardized = ml::changes_features(file.standardization, file.topology.features());
+  version.members = file.members;
+  version.has_encoder = file.metadata.contains("encoder");
+}
+
 }  // namespace
 
 std::optional<ModelAdded> trained_version(const TrainedJob& trained,
@@ -158,13 +176,20 @@ std::optional<ModelAdded> trained_version(const TrainedJob& trained,
   ModelAdded added;
   ModelVersion& version = added.version;
   version.lineage = lineage_of(trained, measurement);
-  std::string file = formats::encode_model_header(evaluation::model_without_weights(
-      *trained.specification,
-      {trained.job, trained.round, version.lineage.validation_error, version.lineage.metrics}));
-  file += *weights.bytes;
-  added.file = make_blob(std::move(file));
-
   const TrainingPlan& plan = trained.specification->training();
+  formats::ModelFile file = evaluation::model_without_weights(
+      *trained.specification,
+      {trained.job, trained.round, version.lineage.validation_error, version.lineage.metrics});
+  file.parameters = *weights.bytes;
+  if (plan.table.backbone) {
+    formats::attach_backbone(
+        file,
+        formats::decode_model(load(*plan.table.backbone).bytes, "the backbone"),
+        plan.table.text_columns);
+    version.backbone = file.backbone->info;
+  }
+  added.file = model_blob(file);
+
   const ml::TrainingRule& rule = plan.rule;
   version.model = trained.model;
   version.file = added.file.ref;
@@ -181,24 +206,25 @@ std::optional<ModelAdded> trained_version(const TrainedJob& trained,
 }
 
 ModelAdded imported_version(const std::string& model, const Blob& given, std::int64_t now_ms) {
-  formats::ModelFile decoded = formats::decode_model(*given.bytes, "the model file");
-  const Blob file = formats::convert_logistic_to_softmax(decoded, "the model file")
-                        ? make_blob(formats::encode_model_header(decoded) + decoded.parameters)
-                        : given;
-  check_agreement(decoded.metadata, decoded.topology);
+  formats::ModelFile decoded = formats::decode_model(given.bytes, "the model file");
+  const bool is_converted =
+      decoded.has_mlp() && formats::convert_logistic_to_softmax(decoded, "the model file");
+  const Blob file = is_converted ? model_blob(decoded) : given;
   ModelAdded added;
   ModelVersion& version = added.version;
   version.model = model;
   version.file = file.ref;
-  version.parameters = sha256(decoded.parameters);
-  version.topology = decoded.topology;
-  version.objective = formats::objective_of(decoded.metadata, "the model file");
-  version.activation = activation_of(decoded.metadata, decoded.topology);
-  version.precision = decoded.precision;
-  version.standardized = ml::changes_features(decoded.standardization, decoded.topology.features());
+  if (decoded.has_mlp()) {
+    describe_mlp(decoded, version);
+  } else {
+    version.parameters = file.ref.digest;
+    version.members = 0;
+  }
   version.labels = formats::labels_of(decoded);
-  version.members = decoded.members;
-  version.has_encoder = decoded.metadata.contains("encoder");
+  if (decoded.backbone) {
+    version.backbone = decoded.backbone->info;
+    check_served_model(served_model_of(version));
+  }
   check_length_of(version.labels);
   version.lineage = lineage_of(decoded, version.objective);
   version.created_ms = now_ms;

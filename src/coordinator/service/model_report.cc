@@ -8,6 +8,7 @@
 #include "protocol/model_name.h"
 #include "protocol/rule_names.h"
 #include "wire/file_convert.h"
+#include "wire/prediction_convert.h"
 #include "wire/wire_convert.h"
 
 namespace gradmill::coordinator {
@@ -37,6 +38,9 @@ wire::ModelSummary summary_of(const Model& model, const ModelVersion& version) {
   }
   report_metric(version, report);
   report.topology = topology_text(version.topology);
+  if (version.backbone) {
+    report.__set_backbone(wire::to_wire(*version.backbone));
+  }
   const auto optimizer = std::find_if(lineage.rule.begin(),
                                       lineage.rule.end(),
                                       [](const auto& one) { return one.first == "optimizer"; });
@@ -132,13 +136,16 @@ wire::ModelDetails report_model(const ModelRegistry& registry, std::string_view 
   report.aliases = aliases_at(model, version.version);
   report.created = version.created_ms;
   report.topology.assign(version.topology.units.begin(), version.topology.units.end());
-  report.activation = gradmill::name_of(version.activation);
+  report.activation = version.has_mlp() ? gradmill::name_of(version.activation) : "";
   report.objective = name_of(version.objective);
   report.precision = gradmill::name_of(version.precision);
   report.standardized = version.standardized;
   report.labels = version.labels;
   report.members = static_cast<std::int32_t>(version.members);
   report.has_encoder = version.has_encoder;
+  if (version.backbone) {
+    report.__set_backbone(wire::to_wire(*version.backbone));
+  }
   report.metric = metric_called(version.lineage.metric, version.objective).name;
   report.file_sha256 = wire::to_wire(version.file.digest);
   report.file_bytes = static_cast<std::int64_t>(version.file.bytes);

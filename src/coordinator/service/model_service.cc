@@ -61,7 +61,11 @@ ModelVersion ModelService::import_version(const std::string& model,
   }
   const std::int64_t now = wall_now_ms();
   ModelAdded added = imported_version(model, *blob, now);
-  const BlobPin pin = blobs_.put(added.file);
+  const BlobPin pin = blobs_.pin({&added.file.ref, 1});
+  // Storing an uploaded file again would read and hash all of it once more.
+  if (added.file.ref != file || !blobs_.missing({&file, 1}).empty()) {
+    blobs_.put(added.file);
+  }
   const auto find = [&](const ModelRegistry& registry) {
     const ModelVersion* const existing = registry.with_file(model, added.version.file);
     added.version = existing == nullptr ? added.version : *existing;

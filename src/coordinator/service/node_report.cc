@@ -28,6 +28,7 @@ wire::NodeStatus report_node(const Scheduler& scheduler, NodeId id, TimePoint no
   wire::NodeStatus report;
   report.node = node.address.text();
   report.name = node.hello.name;
+  report.runtime = node.hello.runtime;
   report.state = wire::to_wire(node.state);
   report.source = wire::to_wire(node.source);
   report.trouble = node.state == NodeState::kAlive ? fault : node.state_reason;

@@ -49,6 +49,23 @@ void check_nodes_exist(const NodeFilter& filter, const Scheduler& scheduler) {
   }
 }
 
+/// Throws if the job may use some live nodes, but none of them can run pretrained models.
+void check_runtime_exists(const NodeFilter& filter, const Scheduler& scheduler) {
+  std::vector<const Node*> nodes = scheduler.nodes();
+  std::erase_if(nodes, [&](const Node* node) {
+    return node->state != NodeState::kAlive ||
+           !allows_node(filter, node->hello.name, node->address);
+  });
+  if (!nodes.empty() &&
+      std::ranges::all_of(nodes, [](const Node* node) { return node->hello.runtime.empty(); })) {
+    throw Error(
+        ErrorCode::kFailed,
+        fmt::format("no {}node can run pretrained models; run {} on the nodes and restart them",
+                    filter.empty() ? "" : "selected ",
+                    kInstallPretrained));
+  }
+}
+
 bool has_options(const Job& job, const SubmitOptions& options) {
   // A prediction job's digest covers the model version, whichever alias selected it.
   const bool has_model =
@@ -81,6 +98,9 @@ std::vector<Digest> Submissions::submit(const std::string& id,
       return {};
     }
     check_nodes_exist(options.nodes, *scheduler_);
+    if (specification.runs_backbone()) {
+      check_runtime_exists(options.nodes, *scheduler_);
+    }
     check_job_limit();
   }
   if (!options.model.empty() && !specification.prediction()) {

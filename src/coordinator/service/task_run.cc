@@ -38,8 +38,8 @@ class AttemptDriver {
     if (task_.prepare) {
       read_input([&] { task_.prepare(request_.input, hooks_.load); });
     }
-    const BlobRef& weights = request_.input.weights.ref;
-    inline_weights_ = weights.bytes <= kInlineBytesMax && uploads_.mark_inlined(weights.digest);
+    inline_weights_ =
+        can_inline_weights() && uploads_.mark_inlined(request_.input.weights.ref.digest);
     TaskResponse response = start();
     for (;;) {
       if (response.task != request_.id) {
@@ -62,7 +62,7 @@ class AttemptDriver {
           return {response.too_large ? AttemptStatus::kTooLarge : AttemptStatus::kNodeError,
                   response.message};
         case TaskState::kDiverged:
-          if (request_.input.operation == Operation::kPredict) {
+          if (request_.input.is_inference()) {
             return {AttemptStatus::kInvalidResult, "reported divergence for a prediction task"};
           }
           return {AttemptStatus::kDiverged};
@@ -98,6 +98,13 @@ class AttemptDriver {
       read_input([&] { blob = hooks_.load(blob.ref); });
     }
     return blob;
+  }
+
+  [[nodiscard]] bool can_inline_weights() const {
+    const TaskInput& input = request_.input;
+    const std::uint64_t bytes = input.weights.ref.bytes;
+    return bytes <= kInlineBytesMax &&
+           (!input.batch || bytes + input.batch->values.size() <= kCallBytesMax);
   }
 
   void throw_if_cancelled() {
@@ -161,7 +168,7 @@ class AttemptDriver {
     inline_weights_ = false;
     for (const Digest& digest : missing) {
       const Blob blob = input_with(digest);
-      if (blob.ref == request_.input.weights.ref && blob.ref.bytes <= kInlineBytesMax) {
+      if (blob.ref == request_.input.weights.ref && can_inline_weights()) {
         inline_weights_ = true;
       } else {
         uploads_.upload(digest, upload_sequence_, [&] { send(blob); });
@@ -178,7 +185,7 @@ class AttemptDriver {
     if (input.checkpoint && digest == input.checkpoint->ref.digest) {
       return *input.checkpoint;
     }
-    if (input.operation != Operation::kPredict && digest == input.shard.digest) {
+    if (!input.is_inference() && digest == input.shard.digest) {
       return {input.shard, nullptr};
     }
     throw Error(ErrorCode::kFailed, "requested a blob that does not belong to its task");

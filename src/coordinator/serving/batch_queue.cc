@@ -21,17 +21,18 @@ void BatchQueue::push_front(std::shared_ptr<QueuedRequest> request) {
 
 RequestBatch BatchQueue::pop_batch(std::uint64_t rows_max) {
   const ServedModel& model = *front().model;
-  const std::uint64_t row_bytes = call_bytes(front().rows, model.layout) / front().rows.rows;
-  const auto limit =
-      std::min<std::uint64_t>({rows_max, rows_at_once(model), kCallBytesMax / row_bytes});
+  const auto limit = std::min<std::uint64_t>(rows_max, rows_at_once(model));
   RequestBatch batch;
   batch.reserve(size());
   std::uint64_t taken = 0;
+  std::uint64_t bytes = 0;
   do {
+    bytes += call_bytes(front().rows, model.layout);
     taken += front().rows.rows;
     batch.push_back(std::move(requests_.front()));
     requests_.pop_front();
-  } while (!empty() && taken + front().rows.rows <= limit);
+  } while (!empty() && taken + front().rows.rows <= limit &&
+           bytes + call_bytes(front().rows, model.layout) <= kCallBytesMax);
   rows_ -= taken;
   return batch;
 }

@@ -9,6 +9,12 @@ namespace {
 
 /// Returns the time that a slow node needs. Timing out on a live node would only add to its load.
 std::chrono::milliseconds compute_allowance(std::uint64_t rows, const ServedModel& model) {
+  if (model.backbone) {
+    // The node enforces these limits on its worker process, and heartbeats detect a dead node.
+    constexpr std::chrono::seconds kLoadTimeout{120};
+    constexpr std::chrono::seconds kItemTimeout{60};
+    return kLoadTimeout + static_cast<std::int64_t>(rows) * kItemTimeout;
+  }
   constexpr std::uint64_t kWeightBytesPerMillisecond = 500'000;  // Half the slowest kernel's rate.
   return std::chrono::milliseconds(rows * model.file.bytes / kWeightBytesPerMillisecond);
 }

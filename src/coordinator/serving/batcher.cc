@@ -132,8 +132,8 @@ std::shared_ptr<QueuedRequest> Batcher::start_batch(BatchQueue& queue, TimePoint
   }
   const QueuedRequest& oldest = queue.front();
   const Digest& model = oldest.model->file.digest;
-  const std::optional<NodeId> node =
-      nodes_.choose(model, oldest.caller.nodes, oldest.failed_on, now);
+  const std::optional<NodeId> node = nodes_.choose(
+      model, oldest.caller.nodes, oldest.failed_on, now, oldest.model->backbone.has_value());
   if (!node) {
     return nullptr;
   }

@@ -76,13 +76,15 @@ bool NodePool::is_full(const Member& member, const Digest& model) const {
 std::optional<NodeId> NodePool::choose(const Digest& model,
                                        const NodeFilter& filter,
                                        std::span<const NodeId> avoided,
-                                       TimePoint now) const {
+                                       TimePoint now,
+                                       bool needs_runtime) const {
   std::optional<NodeId> best;
   std::tuple<bool, bool, bool, bool, bool, std::uint64_t, TimePoint> lowest;
   for (const auto& [id, member] : members_) {
     // A suspect node may only be slow, so a call in flight is worth waiting for.
     const bool is_alive = member.state == NodeState::kAlive;
     if ((!is_alive && member.calls.empty()) || member.rejected.contains(model) ||
+        (needs_runtime && member.hello.runtime.empty()) ||
         !allows_node(filter, member.hello.name, member.address)) {
       continue;
     }
@@ -99,12 +101,14 @@ std::optional<NodeId> NodePool::choose(const Digest& model,
     }
   }
   if (!best) {
-    throw no_node_error(model, filter);
+    throw no_node_error(model, filter, needs_runtime);
   }
   return is_full(members_.at(*best), model) ? std::nullopt : best;
 }
 
-Error NodePool::no_node_error(const Digest& model, const NodeFilter& filter) const {
+Error NodePool::no_node_error(const Digest& model,
+                              const NodeFilter& filter,
+                              bool needs_runtime) const {
   std::string reason;
   bool may_recover = false;
   for (const auto& [id, member] : members_) {
@@ -114,6 +118,9 @@ Error NodePool::no_node_error(const Digest& model, const NodeFilter& filter) con
     }
     if (const auto found = member.rejected.find(model); found != member.rejected.end()) {
       reason = found->second;
+    } else if (needs_runtime && member.state == NodeState::kAlive && member.hello.runtime.empty()) {
+      reason = fmt::format("it is a pretrained model; run {} on a node and restart the node",
+                           kInstallPretrained);
     } else {
       may_recover = true;
     }

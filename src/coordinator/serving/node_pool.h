@@ -51,11 +51,13 @@ class NodePool {
   /// Picks the least loaded node, preferring nodes that have the model. Nodes in `avoided` or with
   /// an open circuit breaker are the last resort. Returns nullopt if the request should wait for a
   /// call to end. Throws Error(kFailed) if all nodes have rejected the model, and otherwise
-  /// Error(kUnavailable) if no node is left to wait for.
+  /// Error(kUnavailable) if no node is left to wait for. With `needs_runtime`, a node that cannot
+  /// run pretrained models counts as having rejected the model.
   [[nodiscard]] std::optional<NodeId> choose(const Digest& model,
                                              const NodeFilter& filter,
                                              std::span<const NodeId> avoided,
-                                             TimePoint now) const;
+                                             TimePoint now,
+                                             bool needs_runtime = false) const;
   [[nodiscard]] bool is_idle(NodeId node) const { return members_.at(node).calls.empty(); }
 
   /// Reserves a connection to the node that choose() has just returned, for about `rows` rows.
@@ -90,7 +92,9 @@ class NodePool {
   };
 
   [[nodiscard]] bool is_full(const Member& member, const Digest& model) const;
-  [[nodiscard]] Error no_node_error(const Digest& model, const NodeFilter& filter) const;
+  [[nodiscard]] Error no_node_error(const Digest& model,
+                                    const NodeFilter& filter,
+                                    bool needs_runtime) const;
 
   NodeLinkFactory make_link_;
   std::uint32_t calls_per_node_;

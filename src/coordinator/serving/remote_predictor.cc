@@ -93,9 +93,12 @@ std::shared_ptr<const model::Signature> RemotePredictor::signature(const ServedM
   std::uint64_t bytes = metadata_bytes(version);
   if (version.has_encoder) {
     const std::string name = version_reference(version.model, version.version);
-    const formats::ModelFile file = formats::decode_model(*models_.file(version.file).bytes, name);
+    const formats::ModelFile file = formats::decode_model(models_.file(version.file).bytes, name);
     *loaded = model::Signature::of(file, name);
     bytes += file.metadata_value("encoder").size();
+  } else if (version.backbone) {  // It has no feature columns.
+    loaded->labels = version.labels;
+    loaded->backbone = version.backbone;
   } else {
     *loaded = model::Signature::plain(version);
   }
@@ -108,6 +111,11 @@ ModelPredictions RemotePredictor::predict(const std::string& reference,
                                           const PredictionCaller& caller) {
   const std::shared_ptr<const ServedModel> version = served(reference);
   check_call(rows, version->layout);
+  if ((rows.elements == ElementType::kItem) != version->backbone.has_value()) {
+    throw invalid_input(fmt::format("model {} expects {}",
+                                    version_reference(version->model, version->version),
+                                    version->backbone ? "images or texts" : "numeric features"));
+  }
   return predict(version, rows, caller);
 }
 

@@ -26,6 +26,8 @@ namespace {
 constexpr DocumentTable kBackupManifest("gradmill_backup");  ///< Property: its value.
 constexpr DocumentTable kBackupChunks("chunks");             ///< Digest, index: part of the blob.
 constexpr std::size_t kBackupChunkBytes = 4U << 20U;
+/// Larger blobs, such as pretrained models, pass through a temporary file instead of memory.
+constexpr std::uint64_t kBackupMemoryBytes = std::uint64_t{64} << 20U;
 
 /// A temporary file that is deleted unless publish() gives it its final name.
 class PendingBackup {
@@ -115,12 +117,15 @@ void write_chunks(SqlConnection& backup, const Blob& whole) {
 }
 
 Blob read_chunks(SqlConnection& backup, const std::string& digest) {
-  std::string bytes;
+  const bool is_large =
+      kBackupChunks.get(backup, digest, kBackupMemoryBytes / kBackupChunkBytes).has_value();
+  BlobBuffer buffer = is_large ? BlobBuffer(temporary_directory()) : BlobBuffer();
   std::int64_t index = 0;
   while (const auto chunk = kBackupChunks.get(backup, digest, index++)) {
-    bytes += *chunk;
+    buffer.append(*chunk);
   }
-  Blob whole = make_blob(std::move(bytes));
+  const SharedBytes bytes = buffer.finish();
+  Blob whole = {{sha256(*bytes), bytes->size()}, bytes};
   if (whole.ref.digest.hex() != digest) {
     throw backup.name().corrupt("the blob " + digest + " is incomplete");
   }
@@ -152,9 +157,10 @@ BackupSummary dump_store(const Backend& source,
   snapshot->begin_read();
   const std::string epoch = snapshot->query_row("SELECT epoch FROM gradmill")[0].string();
   copy_tables(*snapshot, backup);
+  BlobCache buffers({.memory_bytes = 4 * kBackupMemoryBytes});
   for (const SqlRow& row : referenced_blobs(backup)) {
     check_cancelled();
-    const std::optional<Blob> found = source.blobs->read(*snapshot, row[0].string());
+    const std::optional<Blob> found = source.blobs->read(*snapshot, row[0].string(), &buffers);
     if (!found) {
       throw Error(
           ErrorCode::kFailed,

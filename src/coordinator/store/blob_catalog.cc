@@ -273,8 +273,10 @@ std::optional<Blob> BlobCatalog::read(const std::string& digest, BlobCache* cach
   return load(digest, entry, cache);
 }
 
-std::optional<Blob> BlobCatalog::read(SqlConnection& snapshot, const std::string& digest) {
-  return load(digest, find_entry(snapshot, digest));
+std::optional<Blob> BlobCatalog::read(SqlConnection& snapshot,
+                                      const std::string& digest,
+                                      BlobCache* cache) {
+  return load(digest, find_entry(snapshot, digest), cache);
 }
 
 std::optional<Blob> BlobCatalog::load(const std::string& digest,

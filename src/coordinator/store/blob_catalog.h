@@ -53,7 +53,9 @@ class BlobCatalog {
   /// An object is streamed into a buffer of `cache`, if there is one.
   [[nodiscard]] std::optional<Blob> read(const std::string& digest, BlobCache* cache = nullptr);
   /// As above, but looks the blob up in the caller's snapshot.
-  [[nodiscard]] std::optional<Blob> read(SqlConnection& snapshot, const std::string& digest);
+  [[nodiscard]] std::optional<Blob> read(SqlConnection& snapshot,
+                                         const std::string& digest,
+                                         BlobCache* cache);
 
   /// Deletes unused blobs, and objects that a crash or a deposed leader left without a row.
   Garbage collect_garbage();

@@ -30,6 +30,9 @@ constexpr auto enum_names(AliasChange /*tag*/) { return kAliasChangeNames; }
 constexpr std::array<std::string_view, 3> enum_names(NodeSource /*tag*/) {
   return {"listed", "joined", "added"};
 }
+constexpr std::array<std::string_view, 3> enum_names(InputKind /*tag*/) {
+  return {"image", "text", "text_table"};
+}
 constexpr std::array<std::string_view, 7> enum_names(JobState /*tag*/) {
   return {"pending", "running", "recovering", "paused", "succeeded", "failed", "cancelled"};
 }
@@ -108,10 +111,19 @@ void visit_fields(MaybeConst<TrainingPlan> auto& plan, const auto& field) {
   field("labels", plan.table.labels);
   field("validation_rows", plan.table.validation_rows);
   field("lacks_far_rows", plan.table.lacks_far_rows);
+  field("backbone", plan.table.backbone);
+  field("text_columns", plan.table.text_columns);
   field("server_optimizer", plan.server.optimizer);
   for (const ml::ServerHyperparameter& parameter : ml::kServerHyperparameters) {
     field(parameter.name, plan.server.*parameter.field);
   }
+}
+
+void visit_fields(MaybeConst<BackboneInfo> auto& backbone, const auto& field) {
+  field("input", backbone.input);
+  field("source", backbone.source);
+  field("revision", backbone.revision);
+  field("embedding", backbone.embedding);
 }
 
 void visit_fields(MaybeConst<PredictionPlan> auto& plan, const auto& field) {
@@ -122,7 +134,9 @@ void visit_fields(MaybeConst<PredictionPlan> auto& plan, const auto& field) {
   field("labels", plan.model.labels);
   field("regression_targets", plan.model.layout.target_count);
   field("probabilities", plan.model.layout.probabilities);
+  field("embedding", plan.model.layout.embedding);
   field("has_encoder", plan.model.has_encoder);
+  field("backbone", plan.model.backbone);
   field("batch_rows", plan.batch_rows);
   field("labelled", plan.labelled);
 }
@@ -248,6 +262,7 @@ void visit_fields(MaybeConst<ModelVersion> auto& version, const auto& field) {
   field("created_ms", version.created_ms);
   field("members", version.members);
   field("has_encoder", version.has_encoder);
+  field("backbone", version.backbone);
 }
 
 void visit_fields(MaybeConst<ModelAliases> auto& aliases, const auto& field) {

@@ -31,6 +31,8 @@ std::optional<Blob> BlobReceiver::add(const BlobRef& blob,
       digest_.emplace();
       if (cache_ != nullptr) {
         bytes_ = cache_->allocate(blob.bytes);
+      } else if (!directory_.empty()) {
+        bytes_ = BlobBuffer(directory_);
       }
     }
     bytes_.append(chunk);

@@ -25,6 +25,10 @@ class BlobReceiver {
   /// which grows with the bytes received rather than with the size that the sender declares.
   explicit BlobReceiver(std::uint64_t blob_bytes_max, BlobCache* cache = nullptr)
       : blob_bytes_max_(blob_bytes_max), cache_(cache) {}
+  /// Creates a receiver that buffers in temporary files in `directory`, or in memory if it is
+  /// empty.
+  BlobReceiver(std::uint64_t blob_bytes_max, std::string directory)
+      : blob_bytes_max_(blob_bytes_max), cache_(nullptr), directory_(std::move(directory)) {}
 
   /// Appends a chunk and returns the blob once it is complete. Offset 0 starts a new transfer. An
   /// empty blob is sent as one empty chunk.
@@ -46,6 +50,7 @@ class BlobReceiver {
 
   const std::uint64_t blob_bytes_max_;
   BlobCache* const cache_;
+  const std::string directory_;
   std::optional<BlobRef> blob_;   // The blob being received, if any.
   BlobBuffer bytes_;              // The data received so far.
   std::optional<Sha256> digest_;  // The running digest of bytes_.
@@ -105,10 +110,14 @@ void send_chunks(const Blob& blob, Put&& put) {
 ///
 /// `get(std::uint64_t offset, std::int32_t bytes_max)` must return the chunk at `offset` as a
 /// std::string; its exceptions propagate. Throws Error(kInvalidInput) if the digest does not match
-/// or, before downloading anything, if the blob exceeds `blob_bytes_max`.
+/// or, before downloading anything, if the blob exceeds `blob_bytes_max`. Unless `directory` is
+/// empty, the blob is kept in a temporary file there.
 template <class Get>
-[[nodiscard]] Blob receive_chunks(const BlobRef& blob, std::uint64_t blob_bytes_max, Get&& get) {
-  BlobReceiver receiver(blob_bytes_max);
+[[nodiscard]] Blob receive_chunks(const BlobRef& blob,
+                                  std::uint64_t blob_bytes_max,
+                                  Get&& get,
+                                  const std::string& directory = "") {
+  BlobReceiver receiver(blob_bytes_max, directory);
   if (blob.bytes == 0 || blob.bytes > blob_bytes_max) {
     return receiver.add(blob, 0, {}).value();
   }

@@ -91,6 +91,23 @@ TEST_F(ModelRegistryTest, PromotesAModelOfOtherDataOnlyByForce) {
   EXPECT_EQ(registry_.promote("letters@4", "champion", true, 9).to, 4U);
 }
 
+TEST_F(ModelRegistryTest, PromotesAcrossBackbonesButNotAcrossKindsOfInput) {
+  const auto add_head = [&](InputKind input, std::uint32_t width, double error) {
+    ModelVersion version = version_of("head", error);
+    version.topology.units.front() = width;
+    version.backbone = BackboneInfo{.input = input, .embedding = width};
+    version.has_encoder = input != InputKind::kImage;
+    registry_.add(version);
+  };
+  add_head(InputKind::kImage, 384, 0.3);
+  add_head(InputKind::kText, 384, 0.1);
+  add_head(InputKind::kImage, 2048, 0.2);
+  EXPECT_NE(refusal(ErrorCode::kInvalidInput,
+                    [&] { return registry_.promote("head@2", "champion", false, 9); }),
+            "");
+  EXPECT_EQ(registry_.promote("head@3", "champion", false, 9).to, 3U);
+}
+
 TEST_F(ModelRegistryTest, PromotesOnlyWhatIsBetter) {
   EXPECT_EQ(refusal(ErrorCode::kInvalidInput,
                     [&] { return registry_.promote("letters@3", "champion", false, 9); }),

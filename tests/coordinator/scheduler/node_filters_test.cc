@@ -42,6 +42,25 @@ TEST_F(NodeFilters, MatchNamesAndAddresses) {
   EXPECT_EQ(node(1).tally.tasks, 0U);
 }
 
+TEST_F(NodeFilters, PretrainedJobsNeedARuntimeAndReportMixedRuntimes) {
+  const auto notice = [&] { return scheduler_->activity(job("job"), now_).notice; };
+  const auto install = [&](NodeId id, const char* runtime) {
+    nodes_[id].beat.hello.runtime = runtime;
+    restart(id);
+  };
+  start(3);
+  submit("job", {.operation = Operation::kPredict, .tasks = 20, .runs_backbone = true});
+  EXPECT_THAT(notice(), testing::HasSubstr(std::string(kInstallPretrained)));
+  install(0, "one");
+  EXPECT_EQ(notice(), "");
+  EXPECT_THAT(idle_reasons("job"), testing::ElementsAre("", "filtered", "filtered"));
+  install(1, "another");
+  EXPECT_THAT(notice(), testing::HasSubstr("mixed runtimes"));
+  finish("job");
+  EXPECT_EQ(job("job").state, JobState::kSucceeded);
+  EXPECT_EQ(node(2).tally.tasks, 0U);
+}
+
 TEST_F(NodeFilters, JobsConfinedToOneSlotDoNotStarveEachOther) {
   start(5);
   submit("wide", {.tasks = 1000, .task_time = 500ms});

@@ -108,7 +108,11 @@ StoredJob SchedulerFixture::define(const std::string& id, const TestJob& job) {
   jobs_[id] = job;
   StoredJob stored;
   stored.id = stored.durable.summary.kind = id;
-  stored.definition.specification = std::make_shared<JobSpecification>();
+  const auto specification = std::make_shared<JobSpecification>();
+  if (job.runs_backbone) {
+    specification->plan.emplace<PredictionPlan>().model.backbone.emplace();
+  }
+  stored.definition.specification = specification;
   stored.options = {.priority = job.priority, .nodes = job.nodes};
   if (job.operation == Operation::kPredict) {
     stored.durable.summary.rows = std::uint64_t{job.tasks} * job.rows;

@@ -29,6 +29,7 @@ struct TestJob {
   std::uint32_t rows = 1;  ///< Per task.
   JobPriority priority{};
   NodeFilter nodes{};
+  bool runs_backbone = false;
 };
 
 inline constexpr std::uint32_t kEndless = 1'000'000;

@@ -62,7 +62,7 @@ class PredictionJobs : public ServiceTest {
 
   /// Predicts all rows in this process.
   [[nodiscard]] Predictions expected() const {
-    const auto loaded = model::load_served_model(*file_.bytes);
+    const auto loaded = model::load_served_model(file_.bytes);
     Predictions all;
     for (const Blob& blob : blobs_) {
       const formats::ShardView shard = formats::view_shard(*blob.bytes);

@@ -24,6 +24,13 @@ TEST(StoreCodec, IntegersAreExact) {
   EXPECT_THROW(std::ignore = deserialize<JobEvent>(R"({"time_ms":9223372036854775808})"), Error);
 }
 
+TEST(StoreCodec, BackbonesAreOptional) {
+  ModelVersion version = deserialize<ModelVersion>(R"({"model":"old"})");
+  EXPECT_FALSE(version.backbone);
+  version.backbone = BackboneInfo{InputKind::kTextTable, "hf:owner/name", "commit", 384};
+  EXPECT_EQ(deserialize<ModelVersion>(serialize(version)), version);
+}
+
 TEST(StoreCodec, RealNumbersAreExact) {
   RoundReport report;
   for (const double seconds : {1.0 / 3, 5e-324, HUGE_VAL, -HUGE_VAL}) {

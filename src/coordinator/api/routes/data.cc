@@ -1,15 +1,11 @@
 // Uploads tables and submits jobs on them.
-#include <filesystem>
-
-#include "base/random_id.h"
+#include "coordinator/api/job_submission.h"
 #include "coordinator/api/routes/routes.h"
+#include "coordinator/api/stored_items.h"
 #include "coordinator/service/file_report.h"
 #include "engine/decimal_separator.h"
 #include "engine/prediction_job.h"
 #include "engine/training_job.h"
-#include "ml/hyperparameters.h"
-#include "protocol/model_name.h"
-#include "protocol/specification_check.h"
 #include "wire/prediction_convert.h"
 #include "wire/schema_convert.h"
 
@@ -42,19 +38,27 @@ wire::DataPage list_data(Call& call, const wire::PageRequest& request) {
   query.cursor = request.cursor;
   const wire::FilePage files = list_files(call.backend.files, query);
   wire::DataPage page;
-  std::ranges::transform(files.files, std::back_inserter(page.data), report_table);
+  for (const wire::FileInfo& file : files.files) {
+    if (!engine::is_image_name(file.name)) {
+      page.data.push_back(report_table(file));
+    }
+  }
   if (files.__isset.next_cursor) {
     page.__set_next_cursor(files.next_cursor);
   }
   return page;
 }
 
-std::vector<std::string> names_in(const table::Table& table) {
-  std::vector<std::string> names;
-  for (const table::Column& column : table.columns) {
-    names.push_back(column.name);
+/// Infers the schema, assuming a backbone only if the table is unusable without one.
+table::Schema trainable_schema(const table::Table& table, table::SchemaOptions options) {
+  try {
+    return table::infer_schema(table, options);
+  } catch (const Error&) {
+    options.has_backbone = true;
   }
-  return names;
+  table::Schema schema = table::infer_schema(table, options);
+  schema.notes.emplace_back("all features are free text, so training requires a backbone");
+  return schema;
 }
 
 wire::DataDescription describe_data(Call& call, const wire::DescribeDataRequest& request) {
@@ -67,7 +71,7 @@ wire::DataDescription describe_data(Call& call, const wire::DescribeDataRequest&
   description.names = names_in(table);
   try {
     description.__set_schema(
-        wire::to_wire(table::infer_schema(table, wire::schema_options_from(request.columns))));
+        wire::to_wire(trainable_schema(table, wire::schema_options_from(request.columns))));
   } catch (const Error& error) {
     description.obstacle = error.what();  // The caller can still choose another label by name.
   }
@@ -82,112 +86,17 @@ wire::Nothing delete_data(Call& call, const wire::DataRequest& request) {
   return {};
 }
 
-engine::TrainingOptions training_options_in(const wire::TrainDataRequest& request) {
-  engine::TrainingOptions settings;
-  settings.columns = wire::schema_options_from(request.columns);
-  settings.class_weights.balanced = request.balanced;
-  settings.metric = request.metric;
-  settings.effort = request.preset == wire::Preset::FAST       ? engine::Effort::kFast
-                    : request.preset == wire::Preset::ACCURATE ? engine::Effort::kAccurate
-                                                               : engine::Effort::kAuto;
-  settings.rule = engine::default_recipe_rule();
-  settings.rule.seed = wire::unsigned_from<std::uint32_t>(request.seed, "'seed'");
-  if (request.search != 0) {
-    if (const NumberRange& range = ml::find_hyperparameter("search")->range;
-        !range.contains(request.search)) {
-      throw invalid_input("'search' must be " + range.description());
-    }
-    settings.rule.search = static_cast<std::uint32_t>(request.search);
-    settings.given.emplace("search");
-  }
-  return settings;
-}
-
-/// Derives a valid model name from a file name.
-std::string model_of_table(const std::string& file) {
-  const std::filesystem::path path = file;
-  std::string name = (path.extension() == ".gz" ? path.stem() : path).stem();
-  std::replace(name.begin(), name.end(), '@', '_');
-  name.erase(0, name.find_first_not_of("-."));
-  return name.empty() ? "model" : name;
-}
-
-// The coordinator encodes a table in memory, unlike the shards that clients upload.
-constexpr std::uint64_t kEncodedBytesMax = std::uint64_t{4} << 30U;
-
-/// Submits a job and returns its id once it is durable. The caller must have freed the table.
-template <class Request, class Job>
-std::string submit(Call& call,
-                   const Request& request,
-                   const Job& job,
-                   SubmitOptions options,
-                   Uploads::Reservation& reservation) {
-  Coordinator& coordinator = call.backend.coordinator;
-  std::string id = call.subject = request.job_id.empty() ? "job-" + random_id(8) : request.job_id;
-  check_job_id(id);
-  options.priority = {request.priority,
-                      wire::unsigned_from<std::uint32_t>(request.weight, "'weight'")};
-  const std::string change = request.call_id.empty() ? random_id(32) : request.call_id;
-  options.nodes = request.nodes;
-  const BlobPin pin = coordinator.blobs().pin(job.specification.blobs());
-  for (bool has_uploaded = false;;) {
-    try {
-      const std::vector<Digest> missing =
-          coordinator.submissions().submit(id, job.specification, options, change);
-      if (missing.empty()) {
-        return id;
-      }
-      if (std::exchange(has_uploaded, true)) {
-        throw Error(ErrorCode::kUnavailable,
-                    "the job's data cannot be read back from the store; try again");
-      }
-      for (const Blob& input : job.blobs) {
-        if (std::ranges::find(missing, input.ref.digest) != missing.end()) {
-          coordinator.blobs().put(input);
-        }
-      }
-    } catch (const NotDurableYet&) {
-      // Keep waiting unless the client chose an id, because its retry would create a second job.
-      if (!request.job_id.empty()) {
-        throw;
-      }
-      reservation.release();
-    }
-  }
-}
-
 wire::JobAccepted train_data(Call& call, const wire::TrainDataRequest& request) {
-  Uploads& uploads = call.backend.uploads;
   engine::TrainingOptions settings = training_options_in(request);
-  settings.feature_bytes_max = kEncodedBytesMax;
-  const FileManifest file = uploads.open(request.data_id);
-  const FileManifest validation =
-      request.validation_id.empty() ? FileManifest() : uploads.open(request.validation_id);
-  const std::string model = request.model.empty() ? model_of_table(file.info.name) : request.model;
-  check_model_name(model);
-
-  Uploads::Reservation reservation(
-      uploads,
-      call.caller(),
-      uploads.bytes_to_reserve(file) + uploads.bytes_to_reserve(validation));
-  SubmitOptions options{.model = model, .inputs = {file.info.ref()}};
-  engine::DataSet data;
-  data.files.training = {file.info.name};
-  data.training = uploads.read(file);
-  if (!request.validation_id.empty()) {
-    options.inputs.push_back(validation.info.ref());
-    data.files.validation = {validation.info.name};
-    data.validation =
-        engine::read_like_training_data(data.training, [&](table::DecimalSeparator sign) {
-          return uploads.read(validation, names_in(data.training), sign);
-        });
-  }
-  const engine::TrainingJob job = engine::make_training_job(std::move(data), std::move(settings));
-  wire::JobAccepted accepted;
-  accepted.job_id = submit(call, request, job, std::move(options), reservation);
-  accepted.notes = job.schema.notes;
-  accepted.warnings = job.schema.warnings;
-  return accepted;
+  Submission submission = submission_of(request);
+  call.subject = submission.id;
+  StoredTables tables(call.backend.uploads, call.caller(), request);
+  submission.options.model = model_name_in(request);
+  submission.options.inputs = tables.inputs();
+  submission.reservation = &tables.reservation();
+  return submit_training(call.backend.coordinator,
+                         submission,
+                         engine::make_training_job(tables.read(), std::move(settings)));
 }
 
 /// Returns the model reference or, for a resubmission, the version that it first resolved to.
@@ -198,29 +107,52 @@ std::string reference_for(const Call& call, const wire::PredictDataRequest& requ
   return request.model;
 }
 
+engine::PredictionJob table_job(const Uploads& uploads,
+                                const FileManifest& file,
+                                const model::Signature& signature,
+                                const PredictionPlan& plan) {
+  const table::Encoder& encoder = signature.encoder;
+  table::Table table = engine::read_like_training_data(encoder, [&](table::DecimalSeparator sign) {
+    return uploads.read(file, encoder.header().names, sign);
+  });
+  signature.check_encoded_size(table.rows(), kEncodedBytesMax);
+  model::Rows incomplete;
+  signature.prepare_table(table, file.info.name, &incomplete);
+  return engine::make_prediction_job(table, incomplete, signature, plan);
+}
+
 wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& request) {
-  const FileManifest file = call.backend.uploads.open(request.data_id);
+  Uploads& uploads = call.backend.uploads;
   const std::string reference = reference_for(call, request);
   const std::shared_ptr<const TableModel> model = call.backend.models.find(reference);
-  Uploads::Reservation reservation(
-      call.backend.uploads, call.caller(), call.backend.uploads.bytes_to_reserve(file));
-  const std::string name = file.info.name;
-  const table::Encoder& encoder = model->signature->encoder;
-  table::Table table = engine::read_like_training_data(encoder, [&](table::DecimalSeparator sign) {
-    return call.backend.uploads.read(file, encoder.header().names, sign);
-  });
-  model->signature->check_encoded_size(table.rows(), kEncodedBytesMax);
-  model::Rows incomplete;
-  model->signature->prepare_table(table, name, &incomplete);
-  const engine::PredictionJob job =
-      engine::make_prediction_job(table,
-                                  incomplete,
-                                  *model->signature,
-                                  {.model = *model->served, .labelled = request.labelled});
-  table = {};
+  const model::Signature& signature = *model->signature;
+  const PredictionPlan plan = {
+      .model = *model->served,
+      .batch_rows = wire::unsigned_from<std::uint32_t>(request.batch_size, "'batch_size'"),
+      .labelled = request.labelled};
+  const auto limit = wire::unsigned_from<std::uint32_t>(request.limit, "'limit'");
+  if (limit > 0 && !signature.takes_items()) {
+    throw invalid_input("'limit' applies only to images and texts");
+  }
+  Submission submission = submission_of(request);
+  call.subject = submission.id;
+
+  const bool takes_images = model->item_columns.holds_images;
+  const FileManifest file = takes_images ? FileManifest() : uploads.open(request.data_id);
+  Uploads::Reservation reservation(uploads, call.caller(), uploads.bytes_to_reserve(file));
+  submission.reservation = &reservation;
+  engine::PredictionJob job;
+  if (takes_images) {
+    job = engine::make_item_job(stored_images(call.backend.files, request.data_id, limit), plan);
+  } else {
+    submission.options.inputs = {file.info.ref()};
+    job = signature.takes_items()
+              ? engine::make_item_job(stored_texts(uploads, file, signature, limit), plan)
+              : table_job(uploads, file, signature, plan);
+  }
+  submit_job(call.backend.coordinator, submission, job.specification, job.blobs);
   wire::JobAccepted accepted;
-  accepted.job_id = submit(
-      call, request, job, {.model = request.model, .inputs = {file.info.ref()}}, reservation);
+  accepted.job_id = submission.id;
   accepted.notes = call.backend.models.notes_on(reference, *model);
   accepted.warnings = job.notes;
   return accepted;
@@ -229,10 +161,7 @@ wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& reque
 /// Makes a submission idempotent, even if its table or model is deleted before the retry.
 template <class Request, wire::JobAccepted (*kAccept)(Call&, const Request&)>
 wire::JobAccepted accept_once(Call& call, const Request& request) {
-  Request named = request;
-  if (named.job_id.empty() && !named.call_id.empty()) {
-    named.job_id = "job-" + named.call_id.substr(0, 12);  // Of a digest: see with_own_call_id().
-  }
+  const Request named = with_job_id(request);
   try {
     return kAccept(call, named);
   } catch (const Error&) {
@@ -257,7 +186,10 @@ Routes data_routes() {
           .taking({kCsv})
           .taking({kBytes})
           .returning({kJson, "DataFile"}),
-      route("GET /api/v1/data", "listData", "List uploaded tables.", list_data),
+      route("GET /api/v1/data",
+            "listData",
+            "List uploaded tables. Images are skipped, so a page may be short or empty.",
+            list_data),
       route("POST /api/v1/data/{data_id}:describe",
             "describeData",
             "Infer a table's schema and report likely problems.",
@@ -276,7 +208,7 @@ Routes data_routes() {
           .failing(503),
       route("POST /api/v1/jobs:predict",
             "submitJob.prediction",
-            "Start a batch prediction job on a table.",
+            "Start a batch prediction job on a table, a text file or a folder of images.",
             accept_once<wire::PredictDataRequest, predict_data>)
           .needing("data_id")
           .needing("model")

@@ -1,9 +1,11 @@
 #include <ctime>
 
+#include "base/number.h"
 #include "base/number_text.h"
 #include "coordinator/api/routes/routes.h"
 #include "model/exchange/onnx_file.h"
 #include "model/formats/npz_file.h"
+#include "wire/prediction_convert.h"
 
 namespace gradmill::coordinator::web {
 namespace {
@@ -61,7 +63,23 @@ wire::ModelColumns model_columns(Call& call, const wire::ServedModelRequest& req
       column.typical = column.values.empty() ? "" : column.values.front();
     }
   }
+  for (const std::string& name : model->item_columns.names) {
+    wire::ModelColumn& column = all.columns.emplace_back();
+    column.name = name;
+    column.type = model->item_columns.holds_images ? "image" : "text";
+  }
+  if (const std::optional<BackboneInfo>& backbone = model->served->backbone) {
+    all.__set_backbone(wire::to_wire(*backbone));
+  }
   return all;
+}
+
+http::BodySource stream_of(const SharedBytes& bytes) {
+  return {bytes->size(), [bytes, sent = std::size_t{0}](std::size_t bytes_max) mutable {
+            const std::string_view part = bytes->substr(sent, bytes_max);
+            sent += part.size();
+            return part;
+          }};
 }
 
 http::Response model_file(Call& call, const wire::ModelFileRequest& request) {
@@ -70,34 +88,55 @@ http::Response model_file(Call& call, const wire::ModelFileRequest& request) {
       request.format == Format::UNKNOWN ? Format::SAFETENSORS : request.format;
   const std::shared_ptr<const ModelVersion> version =
       call.backend.coordinator.models().resolve(request.model);
-  call.exchange.reserve_memory(4 * version->file.bytes);
-  std::string bytes(*call.backend.coordinator.results().get_blob(version->file).bytes);
-  if (format != Format::SAFETENSORS) {
-    const formats::ModelFile model = formats::decode_model(bytes, request.model);
-    bytes = format == Format::ONNX ? exchange::encode_onnx(model) : formats::encode_npz(model);
-  }
   const std::string name =
       version->model + '-' + std::to_string(version->version) + '.' + wire::enum_name(format);
-  return {.type = kBytes,
-          .body = std::move(bytes),
-          .headers = {{"Content-Disposition",
-                       "attachment; filename*=UTF-8''" + http::percent_encode(name)}}};
+  http::Response response = {
+      .type = kBytes,
+      .headers = {
+          {"Content-Disposition", "attachment; filename*=UTF-8''" + http::percent_encode(name)}}};
+  if (!version->backbone) {  // A backbone stays mapped, and cannot be converted.
+    call.exchange.reserve_memory(4 * version->file.bytes);
+  }
+  const SharedBytes file = call.backend.coordinator.results().get_blob(version->file).bytes;
+  if (format != Format::SAFETENSORS) {
+    const formats::ModelFile model = formats::decode_model(file, request.model);
+    response.body =
+        format == Format::ONNX ? exchange::encode_onnx(model) : formats::encode_npz(model);
+  } else if (version->backbone) {
+    response.source = stream_of(file);
+  } else {
+    response.body = *file;
+  }
+  return response;
 }
 
 void check_signature(const Blob& file) {
-  formats::ModelFile model = formats::decode_model(*file.bytes, "the body");
+  formats::ModelFile model = formats::decode_model(file.bytes, "the body");
   formats::convert_logistic_to_softmax(model, "the body");
   static_cast<void>(model::Signature::of(model, "the body"));
 }
 
+/// Reads the request body into the blob cache, which keeps a large file on disk.
+Blob receive_model(Call& call) {
+  constexpr std::uint64_t kFileBytesMax = std::uint64_t{1} << 30U;
+  constexpr std::uint64_t kParameterBytes = 96 << 20;  // Parsing copies an MLP, but no backbone.
+  const auto announced = parse_integer<std::uint64_t>(call.request().header("content-length"));
+  BlobBuffer buffer = call.backend.coordinator.blobs().cache().allocate(
+      std::min(announced.value_or(kFileBytesMax), kFileBytesMax));
+  call.exchange.read(kFileBytesMax, [&](std::string_view part) { buffer.append(part); });
+  call.exchange.reserve_memory(2 * std::min(buffer.size(), kParameterBytes));
+  call.check_right();
+  const SharedBytes bytes = buffer.finish();
+  return {{sha256(*bytes), bytes->size()}, bytes};
+}
+
 http::Response import_model(Call& call) {
-  constexpr std::uint64_t kFileBytesMax = 96 << 20;
   if (call.request().media_type() != kBytes) {
     throw wrong_type(call.request(), kBytes);
   }
   wire::ImportModelRequest request;
   request.model = call.subject = parse_url<wire::ServedModelRequest>(call).model;
-  const Blob file = make_blob(call.read_change(kFileBytesMax));
+  const Blob file = receive_model(call);
   check_signature(file);
   request.file = wire::to_wire(file.ref);
   const BlobPin pin = call.backend.coordinator.blobs().put(file);

@@ -51,6 +51,9 @@ std::vector<wire::TensorMetadata> inputs_of(const TableModel& model) {
                                                                     : "FP32",
                                 input.columns));
   }
+  for (const std::string& name : model.item_columns.names) {
+    all.push_back(tensor_called(name, "BYTES", 0));
+  }
   return all;
 }
 
@@ -62,6 +65,9 @@ struct OutputTensor {
 };
 
 std::vector<OutputTensor> outputs_of(const PredictionLayout& layout) {
+  if (layout.embedding > 0) {
+    return {{"embedding", "FP32", layout.embedding}};
+  }
   if (layout.target_count > 0) {
     return {{"amounts", "FP64", layout.target_count}};
   }
@@ -132,6 +138,10 @@ void visit_elements(const OutputTensor& output,
       }
     } else if (output.name == "probability") {
       number(one->probability);
+    } else if (output.name == "embedding") {
+      for (const double value : one->values) {
+        number(static_cast<float>(value));
+      }
     } else {
       std::for_each(one->probabilities.begin(), one->probabilities.end(), number);
       std::for_each(one->values.begin(), one->values.end(), number);
@@ -236,18 +246,21 @@ http::Response infer(Call& call) {
   const bool takes_errors =
       std::ranges::find(outputs, kErrorOutput.name, &OutputTensor::name) != outputs.end();
   std::vector<std::uint32_t> invalid_rows;
+  std::vector<std::string> items;
+  std::size_t count = 0;
   const table::CellRows rows = [&] {
-    const TensorRows tensors(
-        std::move(request.inputs), binary, model->signature->encoder, model->inputs);
+    TensorRows tensors(std::move(request.inputs),
+                       binary,
+                       model->signature->encoder,
+                       model->inputs,
+                       model->item_columns);
+    items = tensors.release_items();
+    count = tensors.rows();
     return takes_errors ? tensors.cells_with_placeholders(invalid_rows) : tensors.cells();
   }();
   request.outputs = std::vector<RequestedOutput>();  // Its memory is not counted from here on.
-  const std::size_t count = rows.cells.size() / model->signature->encoder.columns().size();
-  const Predictions predictions = predict_batch(call,
-                                                *model,
-                                                model::RecordRows{&rows, count, invalid_rows},
-                                                body.size(),
-                                                model->json_row_bytes);
+  const Predictions predictions =
+      predict_records(call, *model, {&rows, count, invalid_rows, items}, body.size());
   if (!takes_errors) {
     require_all_rows(predictions.view(model->served->layout));
   }
@@ -302,9 +315,17 @@ wire::InferenceHealth server_ready(Call& call, const wire::Nothing& request) {
 
 template <class Path>
 wire::InferenceHealth model_ready(Call& call, const Path& /*path*/) {
-  const std::string name = call.backend.predictor.served(reference_in(call))->model;
+  const auto model = call.backend.predictor.served(reference_in(call));
   wire::InferenceHealth health = server_ready(call, {});
-  health.name = name;
+  const auto has_runtime = [](const wire::NodeStatus& node) {
+    return node.state == wire::NodeState::ALIVE && !node.runtime.empty();
+  };
+  if (model->backbone &&
+      std::ranges::none_of(call.backend.coordinator.membership().nodes(), has_runtime)) {
+    throw Error(ErrorCode::kUnavailable,
+                fmt::format("no live node runs pretrained models; run {}", kInstallPretrained));
+  }
+  health.name = model->model;
   return health;
 }
 

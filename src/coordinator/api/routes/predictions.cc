@@ -52,11 +52,11 @@ table::Table table_for(const Call& call,
             {body, "the file"}, signature.encoder.header().names, written, sign);
       });
   try {
-    signature.encoder.name_columns(whole);
+    signature.name_columns(whole);
   } catch (const Error& error) {
     throw invalid_input(std::string("the file ") + error.what());
   }
-  std::set<std::string_view> names;
+  std::set<std::string_view> names(signature.text_columns.begin(), signature.text_columns.end());
   for (const table::EncodedColumn& column : signature.encoder.columns()) {
     names.insert(column.name);
   }
@@ -81,6 +81,9 @@ http::Response predict_table(Call& call,
                              const TableModel& model,
                              const std::string& body,
                              std::vector<std::string> notes) {
+  if (model.served->backbone && !model.served->has_encoder) {
+    throw wrong_type(call.request(), "application/json, because the model does not take a table");
+  }
   model::Rows incomplete;
   table::RawRows written;
   const table::Table table = table_for(call, *model.signature, body, written, incomplete);
@@ -117,6 +120,8 @@ http::Response predict_json(Call& call,
                             std::vector<std::string> notes) {
   const table::Encoder& encoder = model.signature->encoder;
   check_response_size(model.json_row_bytes, rows.size());
+  const std::vector<std::string> items =
+      take_items(rows, model.item_columns, encoder.columns().size());
   table::CellRows cells;
   model::Rows invalid_rows;
   try {
@@ -134,22 +139,31 @@ http::Response predict_json(Call& call,
     row.clear();  // The destructor would first move all cells to a stack of its own.
   }
   const std::size_t count = std::exchange(rows, nullptr).size();
-  const Predictions predictions = predict_batch(call,
-                                                model,
-                                                model::RecordRows{&cells, count, invalid_rows},
-                                                body_bytes,
-                                                model.json_row_bytes);
+  const Predictions predictions =
+      predict_records(call, model, {&cells, count, invalid_rows, items}, body_bytes);
   return predictions_response(model, predictions, notes);
+}
+
+http::Response predict_image(Call& call,
+                             const TableModel& model,
+                             const std::string& body,
+                             const std::vector<std::string>& notes) {
+  if (!model.item_columns.holds_images) {
+    throw wrong_type(call.request(), "application/json, because the model does not take images");
+  }
+  const model::RecordRows record = {.rows = 1, .texts = {&body, 1}};
+  return predictions_response(model, predict_records(call, model, record, body.size()), notes);
 }
 
 http::Response predict_rows(Call& call) {
   const std::string type = call.request().media_type();
-  if (type != kJson && type != kCsv) {
-    throw wrong_type(call.request(), "application/json or text/csv");
+  const bool is_image = type.starts_with("image/");
+  if (type != kJson && type != kCsv && !is_image) {
+    throw wrong_type(call.request(), "application/json, text/csv or image/*");
   }
   std::string reference =
       call.request().query.empty() ? "" : parse_url<wire::PredictModelRequest>(call).model;
-  const std::string body = call.exchange.read_all(kRowsBytesMax, kParsedFactor);
+  const std::string body = call.exchange.read_all(kRowsBytesMax, is_image ? 3 : kParsedFactor);
   nlohmann::json fields = type == kJson ? parse_object(body) : nlohmann::json::object();
   for (const auto& [name, value] : fields.get_ref<const nlohmann::json::object_t&>()) {
     if (name == "model" && value.is_string() && reference.empty()) {
@@ -167,6 +181,9 @@ http::Response predict_rows(Call& call) {
   const std::shared_ptr<const TableModel> model = call.backend.models.find(reference);
   call.requested_model = model->served;
   std::vector<std::string> notes = call.backend.models.notes_on(reference, *model);
+  if (is_image) {
+    return predict_image(call, *model, body, notes);
+  }
   if (type == kCsv) {
     return predict_table(call, *model, body, std::move(notes));
   }
@@ -189,6 +206,7 @@ JobPredictions known_predictions(const Call& call,
     }
     all.predictions.classes += part.predictions.classes;
     all.predictions.values += part.predictions.values;
+    all.names.insert(all.names.end(), part.names.begin(), part.names.end());
     all.rows += part.rows;
     all.ended = part.ended;
     has_more = part.rows > 0 && !part.ended;
@@ -218,6 +236,9 @@ http::Response job_output(Call& call, const wire::JobOutputRequest& request) {
   response.body.insert(
       response.body.rfind('}'),
       ", \"next_row\": " + (known.ended ? "null" : std::to_string(known.first_row + known.rows)));
+  if (!known.names.empty()) {
+    response.body.insert(response.body.rfind('}'), ", \"names\": " + json_line(known.names));
+  }
   return response;
 }
 
@@ -252,16 +273,31 @@ Predictions predict_batch(const Call& call,
   return predictions;
 }
 
+Predictions predict_records(const Call& call,
+                            const TableModel& model,
+                            const model::RecordRows& records,
+                            std::size_t body_bytes) {
+  if (!model.signature->takes_items()) {
+    return predict_batch(call, model, records, body_bytes, model.json_row_bytes);
+  }
+  ItemBatch items;
+  for (const std::string& item : records.texts) {
+    items.add({.bytes = item});
+  }
+  return predict_batch(call, model, items.view(), body_bytes, model.json_row_bytes);
+}
+
 Routes prediction_routes() {
   return {
       body_route<wire::PredictModelRequest>(
           "POST /api/v1/predictions",
           "predict",
-          "Predict JSON rows or a CSV table of up to 8 MiB. With Accept: text/csv, the response is "
-          "the table with predictions appended.",
+          "Predict JSON rows, a CSV table or an image, of up to 8 MiB. With Accept: text/csv, the "
+          "response is the table with predictions appended.",
           predict_rows)
           .taking({kJson, "PredictionRequest"})
           .taking({kCsv})
+          .taking({kAnyImage})
           .returning({kJson, "Predictions"})
           .returning({kCsv})
           .failing(404)

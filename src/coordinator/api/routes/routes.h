@@ -7,6 +7,7 @@ namespace gradmill::coordinator::web {
 
 [[nodiscard]] Routes data_routes();
 [[nodiscard]] Routes file_routes();
+[[nodiscard]] Routes job_item_routes();
 [[nodiscard]] Routes job_routes();
 [[nodiscard]] Routes model_routes();
 [[nodiscard]] Routes monitoring_routes();
@@ -14,6 +15,7 @@ namespace gradmill::coordinator::web {
 [[nodiscard]] Routes open_inference_routes();
 [[nodiscard]] Routes page_routes();
 [[nodiscard]] Routes prediction_routes();
+[[nodiscard]] Routes pretrained_routes();
 [[nodiscard]] Routes user_routes();
 
 /// Returns all routes with their groups set. Thread-safe.
@@ -32,6 +34,12 @@ namespace gradmill::coordinator::web {
                                         const model::Batch& batch,
                                         std::size_t body_bytes,
                                         std::uint64_t response_row_bytes);
+
+/// Like predict_batch(), for a JSON response. `records.texts` holds the model's item columns.
+[[nodiscard]] Predictions predict_records(const Call& call,
+                                          const TableModel& model,
+                                          const model::RecordRows& records,
+                                          std::size_t body_bytes);
 
 /// Returns whether a path belongs to the Open Inference Protocol, which has its own error format.
 [[nodiscard]] inline bool is_open_inference(std::string_view path) {

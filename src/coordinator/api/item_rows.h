@@ -1,0 +1,27 @@
+// Images and texts in prediction requests.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include <nlohmann/json.hpp>
+
+namespace gradmill::coordinator::web {
+
+/// The input columns that a backbone reads. They follow the encoder's columns.
+struct ItemColumns {
+  std::vector<std::string> names{};
+  bool holds_images = false;  ///< JSON carries images in base64.
+};
+
+/// Returns the content of an item in `column`; null is an empty item. Throws Error(kInvalidInput).
+[[nodiscard]] std::string item_in(nlohmann::json value, const std::string& column, bool is_base64);
+
+/// Moves the items out of JSON rows, and returns them as [rows, item columns]. A row that is an
+/// array keeps its first `other_columns` cells. Throws Error(kInvalidInput).
+[[nodiscard]] std::vector<std::string> take_items(nlohmann::json& rows,
+                                                  const ItemColumns& columns,
+                                                  std::size_t other_columns);
+
+}  // namespace gradmill::coordinator::web

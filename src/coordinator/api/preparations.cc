@@ -1,0 +1,72 @@
+#include "coordinator/api/preparations.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/error.h"
+#include "base/plain_text.h"
+#include "base/random_id.h"
+
+namespace gradmill::coordinator::web {
+
+wire::Preparation Preparations::start(Work work) {
+  constexpr int kRunningMax = 4;
+  constexpr std::size_t kRememberedMax = 64;
+  const auto is_running = [](const Entry& entry) {
+    return entry.status.state == wire::PreparationState::RUNNING;
+  };
+  const std::lock_guard lock(mutex_);
+  if (std::ranges::count_if(entries_, is_running) >= kRunningMax) {
+    throw Error(ErrorCode::kUnavailable,
+                "the coordinator is busy with other imports or feature extractions; try again");
+  }
+  if (entries_.size() >= kRememberedMax) {
+    entries_.erase(std::ranges::find_if_not(entries_, is_running));
+  }
+  Entry& entry = entries_.emplace_back();
+  entry.thread = std::jthread([this, &entry, task = std::move(work)](const std::stop_token& stop) {
+    run(task, stop, entry.status);
+  });
+  entry.status.preparation_id = random_id(16);
+  entry.status.state = wire::PreparationState::RUNNING;
+  entry.status.message = "starting";
+  return entry.status;
+}
+
+wire::Preparation Preparations::status(const std::string& id) const {
+  const std::lock_guard lock(mutex_);
+  for (const Entry& entry : entries_) {
+    if (entry.status.preparation_id == id) {
+      return entry.status;
+    }
+  }
+  throw Error(ErrorCode::kNotFound,
+              "no such preparation " + quoted_value(id, 100) +
+                  "; if the coordinator has restarted, repeat the request");
+}
+
+void Preparations::run(const Work& work,
+                       const std::stop_token& stop,
+                       wire::Preparation& published) {
+  const auto report = [&](const std::string& step, std::size_t items_done, std::size_t items) {
+    const std::lock_guard lock(mutex_);
+    published.message = plain_line(step);
+    published.items_done = static_cast<std::int64_t>(items_done);
+    published.items = static_cast<std::int64_t>(items);
+  };
+  wire::Preparation result;
+  try {
+    result = work({stop, report});
+    result.state = wire::PreparationState::SUCCEEDED;
+  } catch (const std::exception&) {
+    result.message = plain_line(message_for_peers());
+    result.state = wire::PreparationState::FAILED;
+  }
+  const std::lock_guard lock(mutex_);
+  result.preparation_id = published.preparation_id;
+  result.items = published.items;
+  result.items_done = published.items_done;
+  published = result;
+}
+
+}  // namespace gradmill::coordinator::web

@@ -1,0 +1,45 @@
+// Runs operations that take too long for one HTTP request.
+#pragma once
+
+#include <functional>
+#include <list>
+#include <mutex>
+#include <stop_token>
+#include <string>
+#include <thread>
+
+#include <wire/web_types.h>
+
+namespace gradmill::coordinator::web {
+
+/// Lets a running preparation report its progress and notice a shutdown.
+struct PreparationContext {
+  std::stop_token stop;
+  std::function<void(const std::string& step, std::size_t items_done, std::size_t items)> report;
+};
+
+/// Runs each preparation on its own thread and remembers the most recent ones in memory. The
+/// destructor stops and joins the threads. Thread-safe.
+class Preparations {
+ public:
+  /// Returns the fields of the result, or throws Error to fail the preparation.
+  using Work = std::function<wire::Preparation(const PreparationContext&)>;
+
+  /// Returns the initial status. Throws Error(kUnavailable) if too many preparations are running.
+  [[nodiscard]] wire::Preparation start(Work work);
+  /// Throws Error(kNotFound).
+  [[nodiscard]] wire::Preparation status(const std::string& id) const;
+
+ private:
+  struct Entry {
+    wire::Preparation status;
+    std::jthread thread;
+  };
+
+  void run(const Work& work, const std::stop_token& stop, wire::Preparation& published);
+
+  mutable std::mutex mutex_;  // Guards the entries.
+  std::list<Entry> entries_;  // Oldest first.
+};
+
+}  // namespace gradmill::coordinator::web

@@ -1,0 +1,97 @@
+#include "coordinator/api/stored_items.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "base/lru_cache.h"
+
+namespace gradmill::coordinator::web {
+namespace {
+
+/// Small files share chunks, and the store verifies a whole chunk on every read.
+using ChunkCache = LruCache<Digest, std::string_view>;
+
+void check_item_count(std::size_t items) {
+  constexpr std::size_t kStoredItemsMax = 1'000'000;
+  if (items > kStoredItemsMax) {
+    throw invalid_input(
+        "the data has more than a million items; submit the job from the command line");
+  }
+}
+
+std::string read_stored_image(FileStore& store, const FileRef& ref, ChunkCache& chunks) {
+  const FileManifest file = store.open(ref);
+  std::string bytes;
+  for (const FileExtent& extent : file.extents) {
+    SharedBytes chunk = chunks.find(extent.chunk.digest);
+    if (chunk == nullptr) {
+      chunk = store.read_chunk(extent.chunk).bytes;
+      chunks.put(extent.chunk.digest, chunk, chunk->size());
+    }
+    bytes += chunk->substr(extent.offset, extent.bytes);
+    if (bytes.size() > kItemBytesMax) {
+      break;
+    }
+  }
+  return bytes;
+}
+
+std::size_t count_lines(table::ByteInput input) {
+  std::size_t lines = 0;
+  for (std::string chunk; input.read(chunk); chunk.clear()) {
+    lines += static_cast<std::size_t>(std::ranges::count(chunk, '\n'));
+  }
+  return lines;
+}
+
+}  // namespace
+
+engine::ItemSet stored_images(FileStore& store, const std::string& folder, std::size_t limit) {
+  if (!folder.ends_with('/')) {
+    throw invalid_input(quoted_value(folder, 200) +
+                        " is not a folder of images; expected store:PREFIX/");
+  }
+  const std::string prefix =
+      folder.substr(folder.starts_with(kStoreScheme) ? kStoreScheme.size() : 0);
+  check_file_name(prefix.substr(0, prefix.size() - 1));
+  const auto chunks = std::make_shared<ChunkCache>(4 * kFileChunkBytesMax);
+  engine::ItemSet items;
+  for (auto page = store.list(prefix, "", kFilesPerCallMax); !page.empty();
+       page = store.list(prefix, page.back().name, kFilesPerCallMax)) {
+    for (const FileVersion& file : page) {
+      const std::string relative = file.name.substr(prefix.size());
+      if (!engine::is_image_name(relative)) {
+        continue;
+      }
+      const auto read = [&store, chunks, ref = file.ref()] {
+        return read_stored_image(store, ref, *chunks);
+      };
+      items.push_back({file.name, engine::class_folder(relative), read});
+      check_item_count(items.size());
+      if (items.size() == limit) {
+        return items;
+      }
+    }
+  }
+  if (items.empty()) {
+    throw Error(ErrorCode::kNotFound, "no images are stored below " + quoted_value(prefix, 200));
+  }
+  return items;
+}
+
+engine::ItemSet stored_texts(const Uploads& uploads,
+                             const FileManifest& file,
+                             const model::Signature& signature,
+                             std::size_t limit) {
+  check_item_count(count_lines(uploads.stream(file)));
+  engine::ItemSet items =
+      engine::is_text_table_name(file.info.name)
+          ? engine::table_texts(uploads.read(file, signature.text_columns), signature, {})
+          : engine::line_texts(uploads.stream(file));
+  if (limit > 0 && items.size() > limit) {
+    items.resize(limit);
+  }
+  return items;
+}
+
+}  // namespace gradmill::coordinator::web

@@ -1,0 +1,27 @@
+// Lists stored images and texts as the items of a job.
+//
+// A positive `limit` keeps only the leading items. The functions throw FileStore's errors, and
+// Error(kInvalidInput) for more than a million items.
+#pragma once
+
+#include <cstddef>
+#include <string>
+
+#include "coordinator/api/uploads.h"
+#include "engine/item_set.h"
+
+namespace gradmill::coordinator::web {
+
+/// Lists the images below `[store:]PREFIX/`, labelled by their folders. `store` must outlive the
+/// items. Throws Error(kNotFound) if there are none.
+[[nodiscard]] engine::ItemSet stored_images(FileStore& store,
+                                            const std::string& folder,
+                                            std::size_t limit = 0);
+
+/// Reads a stored file like engine::read_texts(). The caller must hold a reservation.
+[[nodiscard]] engine::ItemSet stored_texts(const Uploads& uploads,
+                                           const FileManifest& file,
+                                           const model::Signature& signature,
+                                           std::size_t limit);
+
+}  // namespace gradmill::coordinator::web

@@ -1,0 +1,148 @@
+"""Images and texts over HTTP, with tiny networks in real worker processes."""
+
+import base64
+import concurrent.futures
+import os
+
+import numpy as np
+import tritonclient.http as triton
+from cluster import BIN, Case, eventually
+
+COLOURS = ["red", "green", "blue"]
+PNG = {"Content-Type": "image/png"}
+
+
+def encoded(image):
+    return base64.b64encode(image).decode()
+
+
+def labels(response):
+    return [one.get("label") for one in response["predictions"]]
+
+
+def tensor(name, data, datatype="BYTES"):
+    return {"name": name, "datatype": datatype, "shape": [len(data)], "data": data}
+
+
+class Pretrained(Case):
+    def setUp(self):
+        super().setUp()
+        self.enable_pretrained()
+        self.images = [(self.folder / f"images/{colour}/0.png").read_bytes() for colour in COLOURS]
+
+    def register(self, *names):
+        for name in names:
+            file = (self.folder / f"{name}.safetensors").read_bytes()
+            self.ok(f"POST models?model={name}", file, {"Content-Type": "application/octet-stream"})
+            self.assertEqual(self.ok(f"GET models/{name}/file"), file)
+
+    def predict(self, model, rows):
+        return self.ok("POST predictions", {"model": model, "rows": rows})
+
+    def run_job(self, **fields):
+        return self.finish(self.ok("POST jobs:predict", fields)["job_id"])
+
+    def train_head(self, backbone, **training):
+        request = {"backbone": backbone, "training": {"preset": "fast", **training}, "epochs": 60}
+        status = self.prepared(self.ok("POST preparations:train", request))
+        self.finish(status["job"]["job_id"])
+        return status
+
+    def test_online_predictions(self):
+        self.start()
+        self.register("image", "text", "text-backbone")
+        rows = [{"image": encoded(image)} for image in [*self.images, b"corrupt"]] * 5
+        response = self.predict("image", rows)
+        self.assertEqual(labels(response), [*COLOURS, None] * 5)
+        self.assertEqual(list(response["predictions"][3]), ["error"])
+        self.assertEqual(labels(self.predict("text", [{"text": "we love you"}, ["awful"]])), ["POSITIVE", "NEGATIVE"])
+        self.refused(400, "base64", "POST predictions", {"model": "image", "rows": [{"image": "photo.jpg"}]})
+        self.refused(400, "no column 'text'", "POST predictions", {"model": "text", "rows": rows})
+        self.refused(415, "does not take images", "POST predictions?model=text", self.images[0], PNG)
+        self.refused(400, "pretrained", "GET models/image/file?format=onnx")
+
+        # Merged requests must fit in one call to the node, whatever their sizes.
+        padded = [image + bytes(size) for size in (0, 5 << 20, 0, 5 << 20) for image in self.images]
+        with concurrent.futures.ThreadPoolExecutor(len(padded)) as pool:
+            responses = pool.map(lambda image: self.ok("POST predictions?model=image", image, PNG), padded)
+            self.assertEqual([labels(one)[0] for one in responses], COLOURS * 4)
+
+        client = self.enterContext(triton.InferenceServerClient(f"127.0.0.1:{self.port}"))
+
+        def infer(model, items):
+            (spec,) = client.get_model_metadata(model)["inputs"]
+            given = triton.InferInput(spec["name"], [len(items)], spec["datatype"])
+            return client.infer(model, [given.set_data_from_numpy(np.array(items, object))])
+
+        self.assertEqual(list(infer("image", self.images).as_numpy("label")), [b"red", b"green", b"blue"])
+        embedding = self.predict("text-backbone", [["a film"]])["predictions"][0]["embedding"]
+        np.testing.assert_array_equal(infer("text-backbone", ["a film"]).as_numpy("embedding"), np.float32([embedding]))
+        request = {"inputs": [tensor("image", [encoded(self.images[1]), ""])]}
+        self.refused(400, "row 2", "POST /v2/models/image/infer", request)
+        request["outputs"] = [{"name": "label"}, {"name": "error"}]
+        self.assertEqual(self.ok("POST /v2/models/image/infer", request)["outputs"][0]["data"], ["green", ""])
+
+    def test_machines_without_the_extra(self):
+        capable = self.launch([BIN / "compute_node", "0", "0", "--slots", "1"])
+        os.environ["GRADMILL_PYTHON"] = "/bin/false"
+        self.start()
+        self.register("image")
+        self.refused(500, "pip install", "POST predictions?model=image", self.images[0], PNG)
+        self.refused(503, "pip install", "GET /v2/models/image/ready")
+        failed = self.prepared(self.ok("POST preparations:import", {"source": "hf:tiny/text"}), "failed")
+        self.assertIn("pip install", failed["message"])
+        self.client("node", "join", capable.address)
+        eventually(lambda: self.ask("GET /v2/models/image/ready").status == 200)
+        self.assertEqual(labels(self.ok("POST predictions?model=image", self.images[0], PNG)), ["red"])
+
+        self.ok("PUT files/p%2Fa.png", self.images[0])
+        self.ok("PUT files/p%2Fb.png", b"<svg onload='alert(1)'/>")
+        self.run_job(job_id="p", model="image", data_id="store:p/")
+        self.assertEqual(self.ok("GET jobs/p/items/0/image"), self.images[0])
+        self.refused(404, "no image", "GET jobs/p/items/1/image")
+
+    def test_training_and_jobs_on_images(self):
+        self.start()
+        self.client("file", "put", "--recursive", "images", "colours")
+        self.assertEqual(self.ok("GET data")["data"], [])
+        self.refused(400, "hf:OWNER/NAME", "POST preparations:import", {"source": str(self.folder / "image-source")})
+        by_path = {"backbone": "image.safetensors", "training": {"data_id": "store:colours/"}}
+        self.prepared(self.ok("POST preparations:train", by_path), "failed")
+        first, retry = [self.train_head("hf:tiny/image-backbone", data_id="store:colours/", call_id="once") for _ in range(2)]
+        self.assertEqual((first["items_done"], retry["items_done"]), (30, 0), "the features are cached")
+        self.assertEqual(first["job"]["job_id"], retry["job"]["job_id"])
+        self.assertIn({"name": "epochs", "value": "60"}, self.ok("GET models/colours")["rule"])
+
+        self.ok("PUT files/colours%2Fgreen%2F0.png", self.images[0])
+        self.ok("PUT files/colours%2Fred%2F0.png", b"corrupt")
+        job = self.run_job(job_id="j", model="colours", data_id="store:colours/", labelled=True, limit=25, batch_size=4)
+        self.assertEqual([job["prediction"][key] for key in ("rows", "wrong", "batch_size")], [25, 2, 4])
+        page = self.ok("GET jobs/j/items?misclassified=true&limit=1")
+        self.assertEqual([(one["row"], one["name"], one["label"], one["actual"]) for one in page["items"]],
+                         [(10, "colours/green/0.png", "red", "green")])
+        page = self.ok(f"GET jobs/j/items?misclassified=true&first_row={page['next_row']}")
+        self.assertEqual(([(one["row"], bool(one["error"])) for one in page["items"]], page["next_row"]), ([(20, True)], None))
+        self.assertEqual(self.ask("GET jobs/j/items/10/image").headers["Content-Type"], "image/jpeg")
+        self.refused(404, "25 rows", "GET jobs/j/items/25/image")
+
+    def test_training_and_jobs_on_texts(self):
+        self.start()
+        self.register("text")
+        self.ok("PUT files/lines.txt", b"good, great\r\nawful\nbad\n")
+        self.run_job(job_id="lines", model="text", data_id="store:lines.txt", limit=2)
+        output = self.ok("GET jobs/lines/predictions")
+        self.assertEqual((output["names"], labels(output)), (["good, great", "awful"], ["POSITIVE", "NEGATIVE"]))
+
+        rows = [(n % 7, f"we {'love' if n % 2 else 'hate'} the film number {n}", "fan" if n % 2 else "critic") for n in range(80)]
+        table = ("age,review,author\n" + "".join("%d,%s,%s\n" % row for row in rows)).encode()
+        ages, reviews, authors = map(list, zip(*rows))
+        data = self.upload(table, "reviews.csv")
+        for model, ignored in ("mixed", []), ("plain", ["age"]):
+            self.train_head("text", data_id=data, model=model, columns={"ignore": ignored})
+            expected = self.ok(f"POST predictions?model={model}", table, {"Content-Type": "text/csv"})["predictions"]
+            self.assertEqual([one["label"] for one in expected], authors)
+            self.assertEqual(self.predict(model, [{"review": row[1], "age": row[0]} for row in rows])["predictions"], expected)
+            self.assertEqual(self.predict(model, [row[len(ignored):2] for row in rows])["predictions"], expected)
+            inputs = [tensor("review", reviews), tensor("features", ages, "FP32")]
+            self.assertEqual(self.ok(f"POST /v2/models/{model}/infer", {"inputs": inputs})["outputs"][0]["data"], authors)
+            self.assertEqual(self.run_job(model=model, data_id=data, labelled=True)["prediction"]["accuracy"], 1)
