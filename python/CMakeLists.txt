@@ -20,6 +20,7 @@ set(package "${CMAKE_CURRENT_BINARY_DIR}/gradmill")
 set_target_properties(gradmill_python PROPERTIES OUTPUT_NAME _core LIBRARY_OUTPUT_DIRECTORY "${package}")
 configure_file(build_tree_init.py.in "${package}/__init__.py" @ONLY)
 file(CREATE_LINK ../../bin "${package}/bin" SYMBOLIC)
+configure_file(gradmill-python.in "${PROJECT_BINARY_DIR}/bin/gradmill-python" @ONLY)
 
 add_custom_target(gradmill_python_stub VERBATIM DEPENDS gradmill_python
   COMMAND "${Python_EXECUTABLE}" -B -m nanobind.stubgen --quiet --import . --module gradmill._core

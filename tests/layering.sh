@@ -5,7 +5,7 @@ cd "$1"
 
 # Each layer, and the layers that it may include besides itself and base. A file belongs to the deepest
 # listed directory that contains it. `gradmill` is the public API in include/.
-models="base/formats ml model model/evaluation model/formats protocol table"
+models="base/formats ml model model/evaluation model/formats model/pretrained protocol table"
 c=coordinator
 declare -A allowed=(
   [gradmill]=""
@@ -17,7 +17,9 @@ declare -A allowed=(
   [ml]=""
   [table]="base/formats"
   [protocol]="ml"
-  [model/formats]="base/formats ml"
+  [worker]="base/formats"
+  [model/formats]="base/formats ml protocol"
+  [model/pretrained]="$models worker"
   [model/evaluation]="base/formats ml model/formats protocol"
   [model/exchange]="ml model/formats table"
   [model]="$models"
@@ -42,20 +44,20 @@ declare -A allowed=(
   [$c/election]="base/program net/http $c/api $c/store"
   [$c]="base/formats base/program ml net/faults net/rpc protocol $c/access $c/adapter $c/api $c/command_line
         $c/election $c/service $c/serving $c/store"
-  [compute_node/worker]="job ml model protocol"
+  [compute_node/worker]="job ml model protocol worker"
   [compute_node/membership]="protocol"
   [compute_node/adapter]="net/faults net/rpc protocol wire compute_node/membership compute_node/worker"
   [compute_node/command_line]="base/program ml protocol compute_node/worker"
-  [compute_node]="base/program ml net/faults net/rpc compute_node/adapter compute_node/command_line
+  [compute_node]="base/program ml model/pretrained net/faults net/rpc compute_node/adapter compute_node/command_line
                   compute_node/membership compute_node/worker"
   [client/request]="$models base/program engine"
   [client/link]="model net/rpc protocol wire"
-  [client/files]="protocol wire client/link"
+  [client/files]="$models engine wire client/link"
   [client/report]="$models base/program engine model/exchange wire client/request"
   [client/commands]="$models base/program engine model/exchange net/rpc wire client/files client/link
                      client/report client/request"
   [client/adapter]="net/rpc protocol wire client/link"
-  [client/api]="$models engine/api gradmill wire client/adapter client/files client/link"
+  [client/api]="$models engine engine/api gradmill wire client/adapter client/files client/link"
   [client]="base/program protocol client/adapter client/commands client/link client/report client/request"
 )
 

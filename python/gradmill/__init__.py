@@ -4,6 +4,8 @@ The public names are imported on first use (PEP 562). The command-line launchers
 without loading scikit-learn or the extension module.
 """
 
+import os
+import sys
 from importlib import import_module
 from typing import TYPE_CHECKING
 
@@ -12,26 +14,38 @@ __all__ = [
     "AutoRegressor",
     "Client",
     "DiagnosticWarning",
+    "ImageClassifier",
     "MLPClassifier",
     "MLPRegressor",
+    "PretrainedModel",
+    "import_model",
     "load",
 ]
 __version__: str
+
+# The extension and the programs start their workers with this interpreter, which has the package.
+os.environ.setdefault("GRADMILL_PYTHON", sys.executable)
 
 _MODULES = {
     "AutoClassifier": "_auto",
     "AutoRegressor": "_auto",
     "Client": "_client",
     "DiagnosticWarning": "_diagnostics",
+    "ImageClassifier": "_image_classifier",
     "MLPClassifier": "_mlp",
     "MLPRegressor": "_mlp",
-    "load": "_auto",
+    "PretrainedModel": "_item_model",
+    "import_model": "_loading",
+    "load": "_loading",
 }
 
 if TYPE_CHECKING:
-    from gradmill._auto import AutoClassifier, AutoRegressor, load
+    from gradmill._auto import AutoClassifier, AutoRegressor
     from gradmill._client import Client
     from gradmill._diagnostics import DiagnosticWarning
+    from gradmill._image_classifier import ImageClassifier
+    from gradmill._item_model import PretrainedModel
+    from gradmill._loading import import_model, load
     from gradmill._mlp import MLPClassifier, MLPRegressor
 else:
 

@@ -3,23 +3,20 @@
 from __future__ import annotations
 
 import os
-import re
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Any, ClassVar
+from typing import Any, ClassVar
 
 import numpy as np
 from numpy.typing import NDArray
 from sklearn.base import ClassifierMixin, MultiOutputMixin, RegressorMixin
-from sklearn.utils import assert_all_finite, check_array, column_or_1d
+from sklearn.utils import check_array
 from sklearn.utils._param_validation import StrOptions
-from sklearn.utils.multiclass import check_classification_targets
 
 from gradmill import _core
 from gradmill._auto_base import AutoEstimator
+from gradmill._cluster import BaseClient
 from gradmill._columns import add_column
-
-if TYPE_CHECKING:
-    from gradmill import Client
+from gradmill._labels import are_exact_doubles, check_labels, configure_classes, match_classes
 
 
 class AutoClassifier(ClassifierMixin, AutoEstimator):
@@ -33,6 +30,9 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
     ----------
     preset : {"auto", "fast", "accurate"}, default="auto"
         The trade-off between time and accuracy: 8, 4 or 16 networks.
+    backbone : str or path-like, default=None
+        A frozen pretrained network that embeds the text columns: a model file, a source for
+        `import_model` or, with `cluster`, a registered model. It becomes part of the model.
     search : int, default=None
         The number of hyperparameter configurations to try first, from 3 to 1024.
         By default, there is no search.
@@ -56,6 +56,8 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
         The names or indices of further columns to treat as categories, such as postal codes.
     numeric_features : sequence of str or int, default=None
         The names or indices of columns to treat as numbers, even if they look like identifiers.
+    text_features : sequence of str or int, default=None
+        The names or indices of further columns for `backbone` to embed, such as short titles.
     class_weight : dict or "balanced", default=None
         A positive weight by label. "balanced" gives every class the same total weight.
     metric : str, default=None
@@ -94,6 +96,7 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
         self,
         preset: str = "auto",
         *,
+        backbone: str | os.PathLike[str] | None = None,
         search: int | None = None,
         n_estimators: int | None = None,
         hidden_layer_sizes: Sequence[int] | int | None = None,
@@ -105,15 +108,17 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
         weight_decay: float | None = None,
         categorical_features: Sequence[str | int] | None = None,
         numeric_features: Sequence[str | int] | None = None,
+        text_features: Sequence[str | int] | None = None,
         class_weight: Mapping[Any, float] | str | None = None,
         metric: str | None = None,
         random_state: int | np.random.RandomState | None = 1,
         n_jobs: int | None = None,
-        cluster: str | Client | None = None,
+        cluster: str | BaseClient | None = None,
         verbose: bool | None = None,
     ) -> None:
         super().__init__(
             preset=preset,
+            backbone=backbone,
             search=search,
             n_estimators=n_estimators,
             hidden_layer_sizes=hidden_layer_sizes,
@@ -125,6 +130,7 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
             weight_decay=weight_decay,
             categorical_features=categorical_features,
             numeric_features=numeric_features,
+            text_features=text_features,
             metric=metric,
             random_state=random_state,
             n_jobs=n_jobs,
@@ -169,41 +175,20 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
         return probabilities
 
     def _check_targets(self, y: Any) -> NDArray[Any]:
-        labels: NDArray[Any] = column_or_1d(y, warn=True)
-        if labels.dtype == object and not all(isinstance(label, str) for label in labels):
-            raise ValueError(
-                "Unknown label type: y must have a numeric type or contain only strings; "
-                "drop the rows whose label is missing"
-            )
-        assert_all_finite(labels, input_name="y")
-        check_classification_targets(labels)
-        return labels[:, np.newaxis]
+        return check_labels(y)[:, np.newaxis]
 
     def _add_target(self, data: _core.Dataset, name: str, values: NDArray[Any]) -> None:
-        if _are_exact_doubles(values):
+        if are_exact_doubles(values):
             add_column(data, name, values)
         else:
             data.add_labels(name, [str(label) for label in values.tolist()])
 
     def _configure_task(self, options: _core.TrainOptions, targets: NDArray[Any]) -> None:
-        options.task = "classification"
-        classes = {label: str(label) for label in set(targets.ravel().tolist())}
-        if len(classes) == 1:
-            raise ValueError("y has only one class; a classifier needs at least two")
-        options.balanced = self.class_weight == "balanced"
-        if isinstance(self.class_weight, Mapping):
-            weights = self.class_weight
-            # A cross-validation fold may lack a class, so surplus labels alone are not an error.
-            if (unknown := weights.keys() - classes) and classes.keys() - weights:
-                raise ValueError(f"class_weight has labels that are not in y: {unknown}")
-            options.class_weights = {text: weights.get(label, 1) for label, text in classes.items()}
+        configure_classes(options, targets, self.class_weight)
 
     def _set_model(self, model: _core.Model, targets: NDArray[Any] | None) -> None:
         super()._set_model(model, targets)
-        self.classes_ = np.unique(parse_labels(model.labels) if targets is None else targets)
-        key = float if _are_exact_doubles(self.classes_) else str
-        positions = {key(label): n for n, label in enumerate(self.classes_.tolist())}
-        self._class_of_output = np.array([positions[key(label)] for label in model.labels])
+        self.classes_, self._class_of_output = match_classes(model.labels, targets)
 
 
 class AutoRegressor(MultiOutputMixin, RegressorMixin, AutoEstimator):
@@ -252,50 +237,3 @@ class AutoRegressor(MultiOutputMixin, RegressorMixin, AutoEstimator):
 
     def _configure_task(self, options: _core.TrainOptions, targets: NDArray[Any]) -> None:
         options.task = "regression"
-
-
-def load(path: str | os.PathLike[str]) -> AutoClassifier | AutoRegressor:
-    """Load a model file from `save` or from the `gradmill` command.
-
-    Unlike unpickling, loading executes no code from the file.
-
-    Parameters
-    ----------
-    path : str or path-like
-        A safetensors or `.npz` model file.
-
-    Returns
-    -------
-    AutoClassifier or AutoRegressor
-        A fitted estimator with default parameters. The file stores labels as text; they are
-        converted to integers or Booleans if all of them have that form.
-
-    Raises
-    ------
-    FileNotFoundError
-        If the file does not exist.
-    ValueError
-        If the file is not a valid model.
-    """
-    os.stat(path)  # Raises the OSError that Python users expect.
-    return from_model(_core.Model.load(os.fspath(path)))
-
-
-def from_model(model: _core.Model) -> AutoClassifier | AutoRegressor:
-    """Wrap a trained model in a fitted estimator."""
-    estimator = AutoClassifier() if model.labels else AutoRegressor()
-    estimator._set_model(model, None)
-    return estimator
-
-
-def parse_labels(labels: Sequence[str]) -> NDArray[Any]:
-    """Convert the labels of a model file to Booleans or integers, if all of them allow it."""
-    if set(labels) <= {"False", "True"}:
-        return np.array([label == "True" for label in labels])
-    if all(re.fullmatch("0|-?[1-9][0-9]*", label) for label in labels):
-        return np.array([int(label) for label in labels])
-    return np.array(labels, dtype=object)
-
-
-def _are_exact_doubles(labels: NDArray[Any]) -> bool:
-    return labels.dtype.kind in "iuf" and bool(np.abs(labels.astype(np.float64)).max() < 2**53)

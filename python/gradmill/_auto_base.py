@@ -5,64 +5,39 @@ from __future__ import annotations
 import os
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
-from numbers import Integral, Real
 from typing import Any, ClassVar, Self
 
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 from sklearn.base import BaseEstimator
-from sklearn.utils import Tags, check_array, check_random_state
-from sklearn.utils._param_validation import Interval, StrOptions
+from sklearn.utils import Tags, check_array
 from sklearn.utils.validation import check_is_fitted
 
 from gradmill import _cluster, _core
-from gradmill._client import Client
-from gradmill._diagnostics import errors_in_python_terms, in_python_terms, warn_all
+from gradmill._cluster import BaseClient
+from gradmill._diagnostics import errors_in_python_terms, in_python_terms, raise_row_error, warn_all
+from gradmill._items import is_item_list, read_items
 from gradmill._progress import progress_bar
+from gradmill._recipe import RECIPE_CONSTRAINTS, recipe_options
 from gradmill._tables import Table
 from gradmill._threads import thread_count
-
-_UINT32_LIMIT = 2**32
-
-# The engine's name for each numeric parameter.
-_HYPERPARAMETERS = {
-    "search": "search",
-    "n_estimators": "members",
-    "epochs": "epochs",
-    "learning_rate": "learning_rate",
-    "batch_size": "batch_size",
-    "dropout": "dropout",
-    "weight_decay": "weight_decay",
-}
 
 
 class AutoEstimator(BaseEstimator, ABC):
     """The base class of AutoClassifier and AutoRegressor, which document the parameters."""
 
     _parameter_constraints: ClassVar[dict[str, Any]] = {
-        "preset": [StrOptions({"auto", "fast", "accurate"})],
-        "search": [Integral, None],
-        "n_estimators": [Interval(Integral, 2, 64, closed="both"), None],
-        "hidden_layer_sizes": ["array-like", Integral, None],
-        "activation": [StrOptions({"relu", "tanh", "sigmoid"}), None],
-        "epochs": [Integral, None],
-        "learning_rate": [Real, None],
-        "batch_size": [Integral, None],
-        "dropout": [Real, None],
-        "weight_decay": [Real, None],
+        **RECIPE_CONSTRAINTS,
         "categorical_features": ["array-like", None],
         "numeric_features": ["array-like", None],
-        "metric": [str, None],
-        "random_state": ["random_state"],
-        "n_jobs": [Integral, None],
-        "cluster": [str, Client, None],
-        "verbose": ["verbose", None],
+        "text_features": ["array-like", None],
     }
 
     def __init__(
         self,
         preset: str = "auto",
         *,
+        backbone: str | os.PathLike[str] | None = None,
         search: int | None = None,
         n_estimators: int | None = None,
         hidden_layer_sizes: Sequence[int] | int | None = None,
@@ -74,13 +49,15 @@ class AutoEstimator(BaseEstimator, ABC):
         weight_decay: float | None = None,
         categorical_features: Sequence[str | int] | None = None,
         numeric_features: Sequence[str | int] | None = None,
+        text_features: Sequence[str | int] | None = None,
         metric: str | None = None,
         random_state: int | np.random.RandomState | None = 1,
         n_jobs: int | None = None,
-        cluster: str | Client | None = None,
+        cluster: str | BaseClient | None = None,
         verbose: bool | None = None,
     ) -> None:
         self.preset = preset
+        self.backbone = backbone
         self.search = search
         self.n_estimators = n_estimators
         self.hidden_layer_sizes = hidden_layer_sizes
@@ -92,6 +69,7 @@ class AutoEstimator(BaseEstimator, ABC):
         self.weight_decay = weight_decay
         self.categorical_features = categorical_features
         self.numeric_features = numeric_features
+        self.text_features = text_features
         self.metric = metric
         self.random_state = random_state
         self.n_jobs = n_jobs
@@ -114,6 +92,7 @@ class AutoEstimator(BaseEstimator, ABC):
         X : array-like or table of shape (n_samples, n_features)
             A NumPy array, a pandas or Polars frame, or any table with `__arrow_c_stream__`.
             It may contain numbers, strings, dates and missing values.
+            With a `backbone`, it may also be a list of texts.
         y : array-like of shape (n_samples,)
             The targets, without missing values. A regressor also takes several columns.
         sample_weight : array-like of shape (n_samples,), default=None
@@ -138,7 +117,7 @@ class AutoEstimator(BaseEstimator, ABC):
             raise ValueError("fit requires y to be passed, but the target y is None")
         if (X_val is None) != (y_val is None):
             raise ValueError("pass both X_val and y_val, or neither")
-        table = Table.read(X)
+        table = self._read(X)
         if table.shape[0] == 1:
             raise ValueError("X has only 1 sample, which is too few to train and validate a model")
         targets = self._check_targets(y)
@@ -175,8 +154,7 @@ class AutoEstimator(BaseEstimator, ABC):
             The file to create or replace. The extension selects the format: `.npz`, `.onnx`
             (for export only) or, by default, safetensors.
         """
-        check_is_fitted(self)
-        self._model.save(os.fspath(path))
+        self._fitted_model().save(os.fspath(path))
 
     def __sklearn_tags__(self) -> Tags:
         tags = super().__sklearn_tags__()
@@ -206,23 +184,12 @@ class AutoEstimator(BaseEstimator, ABC):
         return data
 
     def _options(self, table: Table) -> _core.TrainOptions:
-        options = _core.TrainOptions()
-        options.preset = self.preset
-        options.activation = self.activation or ""
-        options.metric = self.metric or ""
-        options.hidden = _check_layers(self.hidden_layer_sizes)
-        options.hyperparameters = {
-            name: float(value)
-            for parameter, name in _HYPERPARAMETERS.items()
-            if (value := getattr(self, parameter)) is not None
-        }
+        options = recipe_options(self.get_params(deep=False))
         options.categorical = _select_columns(table.categorical, table)
         options.categorical += _select_columns(self.categorical_features, table)
         options.numeric = _select_columns(self.numeric_features, table)
-        if isinstance(self.random_state, (int, np.integer)):
-            options.seed = int(self.random_state)
-        else:
-            options.seed = check_random_state(self.random_state).randint(_UINT32_LIMIT)
+        is_one_text = self.backbone is not None and table.shape[1] == 1
+        options.text = _select_columns([0] if is_one_text else self.text_features, table)
         return options
 
     def _set_model(self, model: _core.Model, targets: NDArray[Any] | None) -> None:
@@ -237,9 +204,21 @@ class AutoEstimator(BaseEstimator, ABC):
         self.parameters_sha256_ = model.parameters_sha256
         self.notes_ = []
 
+    def _fitted_model(self) -> _core.Model:
+        check_is_fitted(self)
+        return self._model
+
+    def _read(self, X: Any) -> Table:
+        if self.backbone is not None and is_item_list(X):
+            name = getattr(X, "name", None)
+            return Table(
+                (len(X), 1), [list(X)], [name if name and isinstance(name, str) else "text"]
+            )
+        return Table.read(X)
+
     def _read_like(self, X: Any, features: int, has_names: bool) -> Table:
         """Read a table that must match the training data: by name if possible, else by position."""
-        table = Table.read(X)
+        table = self._read(X)
         if not has_names:
             table.names = None
         elif isinstance(table.columns, np.ndarray) and table.columns.dtype == bool:
@@ -253,11 +232,13 @@ class AutoEstimator(BaseEstimator, ABC):
 
     def _predict(self, X: Any) -> _core.PredictionResult:
         check_is_fitted(self)
-        table = self._read_like(X, self.n_features_in_, self._model.has_column_names)
-        result = self._model.predict(table.to_dataset(), thread_count(self.n_jobs))
-        if result.errors:
-            row, reason = min(result.errors.items())
-            raise ValueError(f"cannot predict the row at index {row}: {reason}")
+        threads = thread_count(self.n_jobs)
+        if self._model.backbone and is_item_list(X):
+            result = self._model.predict_items(read_items(X, self._model.input), threads)
+        else:
+            table = self._read_like(X, self.n_features_in_, self._model.has_column_names)
+            result = self._model.predict(table.to_dataset(), threads)
+        raise_row_error(result.errors)
         warn_all(result.warnings, stacklevel=3)
         return result
 
@@ -289,15 +270,6 @@ def _select_columns(selection: Sequence[str | int] | None, table: Table) -> list
         else:
             raise ValueError(f"X has no column {column!r}; pass column names or zero-based indices")
     return selected
-
-
-def _check_layers(sizes: Sequence[int] | int | None) -> list[int]:
-    if sizes is None:
-        return []
-    units = np.ravel(sizes)
-    if units.dtype.kind not in "iu" or units.min() < 1 or units.max() >= _UINT32_LIMIT:
-        raise ValueError(f"hidden_layer_sizes must be one or more positive integers, not {sizes!r}")
-    return [int(size) for size in units]
 
 
 def _check_weights(sample_weight: ArrayLike, rows: int) -> list[float]:

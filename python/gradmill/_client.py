@@ -4,27 +4,26 @@ from __future__ import annotations
 
 import json
 import os
-from collections.abc import Sequence
-from dataclasses import KW_ONLY, dataclass, field
-from datetime import timedelta
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, cast
 
 import numpy as np
 from numpy.typing import NDArray
 
 from gradmill import _core
-from gradmill._diagnostics import warn_all
+from gradmill._cluster import BaseClient, StrPath
+from gradmill._diagnostics import raise_row_error, warn_all, warn_row_errors
+from gradmill._items import is_item_list, read_items
 
 # Methods import the estimators on demand, because scikit-learn is slow to load.
 if TYPE_CHECKING:
-    from gradmill._auto import AutoClassifier, AutoRegressor
+    from gradmill._loading import LoadedModel
 
 Record = dict[str, Any]
-StrPath = str | os.PathLike[str]
 
 
 @dataclass(frozen=True)
-class Client:
+class Client(BaseClient):
     """A handle to a cluster, which also serves as the `cluster` parameter of an estimator.
 
     Each call opens its own connection, so a client can be pickled and shared between threads and
@@ -54,21 +53,6 @@ class Client:
     node_filter : sequence of str, default=()
         The names or addresses of the nodes that fit and predict; by default, all nodes.
     """
-
-    address: str = field(default_factory=lambda: os.getenv("GRADMILL_COORDINATOR", ""))
-    _: KW_ONLY
-    tls_cert: StrPath = field(default_factory=lambda: os.getenv("GRADMILL_TLS_CERT", ""))
-    tls_key: StrPath = field(default_factory=lambda: os.getenv("GRADMILL_TLS_KEY", ""))
-    tls_ca: StrPath = field(default_factory=lambda: os.getenv("GRADMILL_TLS_CA", ""))
-    tls_coordinators: Sequence[str] = ("coordinator",)
-    reconnect_timeout: float = 60
-    priority: int = 0
-    node_filter: Sequence[str] = ()
-
-    def __post_init__(self) -> None:
-        if not isinstance(self.address, str) or not self.address:
-            raise ValueError(f"the cluster's address must be 'HOST:PORT', not {self.address!r}")
-        self._handle()  # Validates the options.
 
     def nodes(self) -> list[Record]:
         """List the compute nodes with their state and load."""
@@ -110,20 +94,20 @@ class Client:
         """Return the metrics, labels and lineage of a model version."""
         return _record(self._handle().model(reference))
 
-    def register_model(self, name: str, estimator: AutoClassifier | AutoRegressor) -> str:
-        """Add a fitted estimator to the model registry, and return its "NAME@VERSION"."""
-        from sklearn.utils.validation import check_is_fitted
+    def register_model(self, name: str, estimator: LoadedModel) -> str:
+        """Add a fitted or pretrained model to the registry, and return its "NAME@VERSION"."""
+        from gradmill._loading import LoadedModel
 
-        from gradmill._auto_base import AutoEstimator
+        if not isinstance(estimator, LoadedModel):
+            raise TypeError(
+                "only an AutoClassifier, AutoRegressor, ImageClassifier or PretrainedModel "
+                "can be registered"
+            )
+        return self._handle().register_model(name, estimator._fitted_model())
 
-        if not isinstance(estimator, AutoEstimator):
-            raise TypeError("only an AutoClassifier or AutoRegressor can be registered")
-        check_is_fitted(estimator)
-        return self._handle().register_model(name, estimator._model)
-
-    def load_model(self, reference: str) -> AutoClassifier | AutoRegressor:
+    def load_model(self, reference: str) -> LoadedModel:
         """Download a model version as a fitted estimator, which predicts in this process."""
-        from gradmill._auto import from_model
+        from gradmill._loading import from_model
 
         return from_model(self._handle().load_model(reference))
 
@@ -145,7 +129,7 @@ class Client:
         reference : str
             The model version.
         X : array-like or table of shape (n_samples, n_features)
-            The rows, as for `AutoClassifier.predict`.
+            The rows, as for `AutoClassifier.predict`, or a list of images or texts.
 
         Returns
         -------
@@ -153,6 +137,7 @@ class Client:
             The same values as from ``load_model(reference).predict(X)``.
         """
         labels, result = self._predict(reference, X)
+        raise_row_error(result.errors)
         if len(labels) > 0:
             return labels[result.classes]
         return result.values[:, 0] if result.values.shape[1] == 1 else result.values
@@ -164,7 +149,15 @@ class Client:
             raise ValueError(f"{reference} is a regression model; use predict")
         if result.values.shape[1] == 0:
             raise ValueError(f"{reference} is served without class probabilities; use load_model")
+        warn_row_errors(result.errors)
         return result.values[:, np.argsort(labels)].astype(np.float32)
+
+    def embed(self, reference: str, X: Any) -> NDArray[np.float32]:
+        """Like `PretrainedModel.embed`, but run a job on the cluster's nodes."""
+        handle = self._handle()
+        result = handle.embed(reference, read_items(X, handle.model_input(reference)))
+        warn_row_errors(result.errors)
+        return result.values.astype(np.float32)
 
     def files(self, prefix: str = "") -> list[Record]:
         """List the newest version of each stored file whose name starts with `prefix`."""
@@ -187,37 +180,27 @@ class Client:
         """Delete all versions of a stored file."""
         self._handle().delete_file(name)
 
-    def _handle(self) -> _core.Client:
-        options = _core.ClientOptions()
-        options.coordinators = _as_list(self.address)
-        options.tls_cert = os.fspath(self.tls_cert)
-        options.tls_key = os.fspath(self.tls_key)
-        options.tls_ca = os.fspath(self.tls_ca)
-        options.tls_coordinators = _as_list(self.tls_coordinators)
-        options.reconnect_timeout = timedelta(seconds=self.reconnect_timeout)
-        options.priority = self.priority
-        options.nodes = _as_list(self.node_filter)
-        return _core.Client(options)
-
     def _predict(self, reference: str, X: Any) -> tuple[NDArray[Any], _core.PredictionResult]:
-        from gradmill._auto import parse_labels
-        from gradmill._tables import Table
+        from gradmill._labels import parse_labels
 
-        table = Table.read(X)
-        if table.names is None:
-            # As for a CSV file, the engine would take a surplus column for the target.
-            model = self.load_model(reference)
-            table = model._read_like(X, model.n_features_in_, model._model.has_column_names)
-        served = self._handle().predict(reference, table.to_dataset())
-        if served.result.errors:
-            row, reason = min(served.result.errors.items())
-            raise ValueError(f"cannot predict the row at index {row}: {reason}")
+        handle = self._handle()
+        if is_item_list(X):
+            served = handle.predict_items(reference, read_items(X, handle.model_input(reference)))
+        else:
+            served = handle.predict(reference, self._read_table(reference, X))
+            raise_row_error(served.result.errors)
         warn_all(served.result.warnings, stacklevel=3)
         return parse_labels(served.labels), served.result
 
+    def _read_table(self, reference: str, X: Any) -> _core.Dataset:
+        from gradmill._auto_base import AutoEstimator
+        from gradmill._tables import Table
 
-def _as_list(names: Sequence[str]) -> list[str]:
-    return [name.strip() for name in names.split(",")] if isinstance(names, str) else list(names)
+        table = Table.read(X)
+        # As for a CSV file, the engine would take a surplus unnamed column for the target.
+        if table.names is None and isinstance(model := self.load_model(reference), AutoEstimator):
+            table = model._read_like(X, model.n_features_in_, model._model.has_column_names)
+        return table.to_dataset()
 
 
 def _record(text: str) -> Record:

@@ -1,27 +1,79 @@
-"""Runs the fits of estimators that have a `cluster`."""
+"""The connection settings of a cluster, and the fits of estimators that have a `cluster`."""
 
-from collections.abc import Callable
+import os
+from collections.abc import Callable, Sequence
+from dataclasses import KW_ONLY, dataclass, field
+from datetime import timedelta
 
 from gradmill import _core
-from gradmill._client import Client
 
-Progress = Callable[[float], object] | None
+Progress = Callable[[float], None] | None
+StrPath = str | os.PathLike[str]
+
+
+@dataclass(frozen=True)
+class BaseClient:
+    """The part of `Client` that estimators depend on. `Client` documents the fields."""
+
+    address: str = field(default_factory=lambda: os.getenv("GRADMILL_COORDINATOR", ""))
+    _: KW_ONLY
+    tls_cert: StrPath = field(default_factory=lambda: os.getenv("GRADMILL_TLS_CERT", ""))
+    tls_key: StrPath = field(default_factory=lambda: os.getenv("GRADMILL_TLS_KEY", ""))
+    tls_ca: StrPath = field(default_factory=lambda: os.getenv("GRADMILL_TLS_CA", ""))
+    tls_coordinators: Sequence[str] = ("coordinator",)
+    reconnect_timeout: float = 60
+    priority: int = 0
+    node_filter: Sequence[str] = ()
+
+    def __post_init__(self) -> None:
+        if not isinstance(self.address, str) or not self.address:
+            raise ValueError(f"the cluster's address must be 'HOST:PORT', not {self.address!r}")
+        self._handle()  # Validates the options.
+
+    def _handle(self) -> _core.Client:
+        options = _core.ClientOptions()
+        options.coordinators = _as_list(self.address)
+        options.tls_cert = os.fspath(self.tls_cert)
+        options.tls_key = os.fspath(self.tls_key)
+        options.tls_ca = os.fspath(self.tls_ca)
+        options.tls_coordinators = _as_list(self.tls_coordinators)
+        options.reconnect_timeout = timedelta(seconds=self.reconnect_timeout)
+        options.priority = self.priority
+        options.nodes = _as_list(self.node_filter)
+        return _core.Client(options)
 
 
 def train(
-    cluster: str | Client, data: _core.Dataset, options: _core.TrainOptions, on_progress: Progress
+    cluster: str | BaseClient,
+    data: _core.Dataset,
+    options: _core.TrainOptions,
+    on_progress: Progress,
 ) -> _core.TrainResult:
     """Run the default recipe. It leaves `data` empty."""
     return _handle_of(cluster).train(data, options, on_progress or _ignore)
 
 
-def fit_network(cluster: str | Client, data: bytes, fit: bytes, on_progress: Progress) -> bytes:
+def train_images(
+    cluster: str | BaseClient,
+    images: list[_core.InputItem],
+    options: _core.TrainOptions,
+    on_progress: Progress,
+) -> _core.TrainResult:
+    """Embed labelled images and train a head on the embeddings."""
+    return _handle_of(cluster).train_images(images, options, on_progress or _ignore)
+
+
+def fit_network(cluster: str | BaseClient, data: bytes, fit: bytes, on_progress: Progress) -> bytes:
     """Run a serialised fit of one network, and return the finished fit."""
     return _handle_of(cluster).fit_network(data, fit, on_progress or _ignore)
 
 
-def _handle_of(cluster: str | Client) -> _core.Client:
-    return (cluster if isinstance(cluster, Client) else Client(cluster))._handle()
+def _handle_of(cluster: str | BaseClient) -> _core.Client:
+    return (cluster if isinstance(cluster, BaseClient) else BaseClient(cluster))._handle()
+
+
+def _as_list(names: Sequence[str]) -> list[str]:
+    return [name.strip() for name in names.split(",")] if isinstance(names, str) else list(names)
 
 
 def _ignore(fraction: float) -> None:

@@ -39,7 +39,7 @@ def _add_objects(data: _core.Dataset, name: str, values: list[Any]) -> None:
                 f"column {name or len(data.column_names) + 1!r} contains {kind.__name__} objects; "
                 "each value in the argument must be a string, a number or a date"
             )
-    texts = [_format_object(value) for value in values]
+    texts = [format_object(value) for value in values]
     if all(_is_naive_datetime(value) for value, text in zip(values, texts, strict=True) if text):
         texts = _format_datetimes(np.array(texts, dtype="datetime64[us]"))
     data.add_text(name, texts)
@@ -49,7 +49,8 @@ def _is_naive_datetime(value: Any) -> bool:
     return isinstance(value, datetime) and value.tzinfo is None
 
 
-def _format_object(value: Any) -> str:
+def format_object(value: Any) -> str:
+    """Spell a value as a CSV field, which is empty if the value is missing."""
     if isinstance(value, timedelta):
         return str(value.total_seconds())
     text = str(value)

@@ -1,6 +1,7 @@
 from collections.abc import Callable, Mapping, Sequence
 import datetime
 import enum
+import os
 from typing import Annotated, overload
 
 import numpy
@@ -73,6 +74,31 @@ class Network64:
 
     def load_result(self, arg0: bytes, arg1: object, /) -> None: ...
 
+class ModelInput(enum.Enum):
+    table = 0
+
+    image = 1
+
+    text = 2
+
+class InputItem:
+    @staticmethod
+    def of_bytes(arg: bytes, /) -> InputItem: ...
+
+    @staticmethod
+    def of_file(arg: str | os.PathLike, /) -> InputItem: ...
+
+    @property
+    def path(self) -> str: ...
+
+    @property
+    def label(self) -> str: ...
+
+    @label.setter
+    def label(self, arg: str, /) -> None: ...
+
+def list_image_folders(arg: str, /) -> list[InputItem]: ...
+
 class Dataset:
     def __init__(self) -> None: ...
 
@@ -108,11 +134,23 @@ class Model:
     @staticmethod
     def load(arg: str, /) -> Model: ...
 
+    @staticmethod
+    def import_pretrained(arg: str, /) -> Model: ...
+
     def save(self, arg: str, /) -> None: ...
 
     def __getstate__(self) -> bytes: ...
 
     def __setstate__(self, arg: bytes, /) -> None: ...
+
+    @property
+    def input(self) -> ModelInput: ...
+
+    @property
+    def backbone(self) -> str: ...
+
+    @property
+    def has_trained_weights(self) -> bool: ...
 
     @property
     def labels(self) -> list[str]: ...
@@ -131,6 +169,10 @@ class Model:
 
     @property
     def parameters_sha256(self) -> str: ...
+
+    def predict_items(self, arg0: Sequence[InputItem], arg1: int, /) -> PredictionResult: ...
+
+    def embed(self, arg0: Sequence[InputItem], arg1: int, /) -> PredictionResult: ...
 
     def predict(self, data: Dataset, threads: int) -> PredictionResult:
         """Predict every row, leaving `data` empty."""
@@ -163,6 +205,12 @@ class TrainOptions:
     def numeric(self, arg: Sequence[str], /) -> None: ...
 
     @property
+    def text(self) -> list[str]: ...
+
+    @text.setter
+    def text(self, arg: Sequence[str], /) -> None: ...
+
+    @property
     def sample_weights(self) -> list[float]: ...
 
     @sample_weights.setter
@@ -185,6 +233,18 @@ class TrainOptions:
 
     @validation.setter
     def validation(self, arg: Dataset | None, /) -> None: ...
+
+    @property
+    def validation_images(self) -> list[InputItem]: ...
+
+    @validation_images.setter
+    def validation_images(self, arg: Sequence[InputItem], /) -> None: ...
+
+    @property
+    def backbone(self) -> str: ...
+
+    @backbone.setter
+    def backbone(self, arg: str, /) -> None: ...
 
     @property
     def metric(self) -> str: ...
@@ -234,6 +294,8 @@ class TrainResult:
 
 def train(data: Dataset, options: TrainOptions, threads: int, on_progress: Callable[[float], None] | None) -> TrainResult:
     """Train a model in this process, leaving `data` empty."""
+
+def train_images(images: Sequence[InputItem], options: TrainOptions, threads: int, on_progress: Callable[[float], None] | None) -> TrainResult: ...
 
 class ClientOptions:
     def __init__(self) -> None: ...
@@ -296,12 +358,18 @@ class ServedPredictions:
 class Client:
     def __init__(self, arg: ClientOptions, /) -> None: ...
 
-    def train(self, arg0: Dataset, arg1: TrainOptions, arg2: Callable, /) -> TrainResult:
+    def train(self, arg0: Dataset, arg1: TrainOptions, arg2: Callable[[float], None], /) -> TrainResult:
         """Trains a model, and leaves the data set empty."""
+
+    def train_images(self, arg0: Sequence[InputItem], arg1: TrainOptions, arg2: Callable[[float], None], /) -> TrainResult: ...
 
     def fit_network(self, arg0: bytes, arg1: bytes, arg2: Callable, /) -> bytes: ...
 
     def predict(self, arg0: str, arg1: Dataset, /) -> ServedPredictions: ...
+
+    def predict_items(self, arg0: str, arg1: Sequence[InputItem], /) -> ServedPredictions: ...
+
+    def embed(self, arg0: str, arg1: Sequence[InputItem], /) -> PredictionResult: ...
 
     def nodes(self) -> str: ...
 
@@ -322,6 +390,8 @@ class Client:
     def models(self, arg: str, /) -> str: ...
 
     def model(self, arg: str, /) -> str: ...
+
+    def model_input(self, arg: str, /) -> ModelInput: ...
 
     def load_model(self, arg: str, /) -> Model: ...
 

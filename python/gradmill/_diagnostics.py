@@ -2,13 +2,14 @@
 
 import re
 import warnings
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 
 # The engine's remedies name command-line options. These are their equivalents in Python.
 _REMEDIES = {
     r"--as '?(.+?)'?=category": r"categorical_features=['\1']",
     r"--as '?(.+?)'?=number": r"numeric_features=['\1']",
+    r"--as '?(.+?)'?=text": r"text_features=['\1']",
     r"use --ignore .*?to exclude (\w+)": r"drop \1 from X",
     r"exclude it: --ignore .*": "drop it from X",
     r"; use --label NAME.*": "",
@@ -17,6 +18,7 @@ _REMEDIES = {
     r"--members N": "n_estimators",
     r"--learning-rate": "learning_rate",
     r"^--as: ": "",
+    r"--backbone": "backbone",
     r"--metric": "metric",
 }
 
@@ -36,6 +38,23 @@ def warn_all(messages: Iterable[str], stacklevel: int = 2) -> None:
     """Issue a warning per message. `stacklevel` counts as if the caller used `warnings.warn`."""
     for message in messages:
         warnings.warn(in_python_terms(message), DiagnosticWarning, stacklevel=stacklevel + 1)
+
+
+def raise_row_error(errors: Mapping[int, str]) -> None:
+    """Raise ValueError for the first row that has no prediction, if there is one."""
+    if errors:
+        row, reason = min(errors.items())
+        raise ValueError(f"cannot predict the row at index {row}: {reason}")
+
+
+def warn_row_errors(errors: Mapping[int, str]) -> None:
+    """Warn the caller of a public method about the rows that are NaN, if there are any."""
+    if errors:
+        row, reason = min(errors.items())
+        message = (
+            f"the result is NaN for {len(errors)} of the inputs, first at index {row}: {reason}"
+        )
+        warn_all([message], stacklevel=3)
 
 
 @contextmanager

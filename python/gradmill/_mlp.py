@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any, ClassVar, Self
+from typing import Any, ClassVar, Self
 
 import numpy as np
 from numpy.typing import ArrayLike
@@ -13,11 +13,9 @@ from sklearn.utils._param_validation import StrOptions
 from sklearn.utils.metaestimators import available_if
 from sklearn.utils.multiclass import unique_labels
 
+from gradmill._cluster import BaseClient
 from gradmill._mlp_base import BaseMLP, Targets, is_stochastic
 from gradmill._mlp_network import Array
-
-if TYPE_CHECKING:
-    from gradmill import Client
 
 
 class MLPClassifier(ClassifierMixin, BaseMLP):
@@ -153,7 +151,7 @@ class MLPClassifier(ClassifierMixin, BaseMLP):
         class_weight: dict[Any, float] | str | None = None,
         dropout: float = 0.0,
         n_jobs: int | None = None,
-        cluster: str | Client | None = None,
+        cluster: str | BaseClient | None = None,
     ) -> None:
         self.hidden_layer_sizes = hidden_layer_sizes
         self.activation = activation
@@ -310,7 +308,7 @@ class MLPRegressor(RegressorMixin, BaseMLP):
         max_fun: int = 15000,
         dropout: float = 0.0,
         n_jobs: int | None = None,
-        cluster: str | Client | None = None,
+        cluster: str | BaseClient | None = None,
     ) -> None:
         self.loss = loss
         self.hidden_layer_sizes = hidden_layer_sizes

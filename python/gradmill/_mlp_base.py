@@ -20,7 +20,7 @@ from sklearn.utils._param_validation import Interval
 from sklearn.utils.validation import _check_sample_weight, check_is_fitted, validate_data
 
 from gradmill import _cluster, _core
-from gradmill._client import Client
+from gradmill._cluster import BaseClient
 from gradmill._mlp_network import (
     Array,
     Data,
@@ -60,7 +60,7 @@ class BaseMLP(BaseEstimator, ABC):
         **neural_network.MLPClassifier._parameter_constraints,
         "dropout": [Interval(Real, 0, 1, closed="left")],
         "n_jobs": [Integral, None],
-        "cluster": [str, Client, None],
+        "cluster": [str, BaseClient, None],
     }
 
     coefs_: list[Array]

@@ -9,7 +9,9 @@ namespace nb = nanobind;
 
 /// Adds NeuralNetwork, which the MLP estimators use.
 void bind_network(nb::module_& module);
-/// Adds Dataset, Model and train(), which the Auto estimators use.
+/// Adds InputItem and ModelInput.
+void bind_items(nb::module_& module);
+/// Adds Dataset, Model and the training functions. It refers to the types of bind_items().
 void bind_tables(nb::module_& module);
 /// Adds Client. It refers to the types of bind_tables().
 void bind_client(nb::module_& module);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <nanobind/stl/chrono.h>
+#include <nanobind/stl/function.h>
 #include <nanobind/stl/string.h>
 #include <nanobind/stl/vector.h>
 
@@ -25,17 +26,29 @@ auto remote_call(Result (Client::*method)(Arguments...) const) {
   };
 }
 
+template <auto Method>
+auto remote_item_call(const Client& client,
+                      const std::string& reference,
+                      const std::vector<InputItem>& items) {
+  return remote_call(Method)(client, reference, items);
+}
+
 TrainResult train_remotely(const Client& client,
                            Dataset& data,
                            TrainOptions options,
-                           const nb::callable& on_progress) {
-  std::atomic<double> fraction = 0;
-  options.on_progress = [&](const TrainProgress& progress) { fraction = progress.fraction; };
-  return run_interruptible(
-      [&](const std::stop_token& stop) {
-        return client.with_stop(stop).train(std::move(data), options);
-      },
-      [&] { on_progress(fraction.load()); });
+                           const std::function<void(double)>& on_progress) {
+  return run_training(std::move(options), on_progress, [&](const auto& tracked, const auto& stop) {
+    return client.with_stop(stop).train(std::move(data), tracked);
+  });
+}
+
+TrainResult train_images_remotely(const Client& client,
+                                  const std::vector<InputItem>& images,
+                                  TrainOptions options,
+                                  const std::function<void(double)>& on_progress) {
+  return run_training(std::move(options), on_progress, [&](const auto& tracked, const auto& stop) {
+    return client.with_stop(stop).train_images(images, tracked);
+  });
 }
 
 nb::bytes fit_network_remotely(const Client& client,
@@ -74,8 +87,11 @@ void bind_client(nb::module_& module) {
   nb::class_<Client>(module, "Client")
       .def(nb::init<ClientOptions>())
       .def("train", train_remotely, "Trains a model, and leaves the data set empty.")
+      .def("train_images", train_images_remotely)
       .def("fit_network", fit_network_remotely)
       .def("predict", remote_call(&Client::predict))
+      .def("predict_items", &remote_item_call<&Client::predict_items>)
+      .def("embed", &remote_item_call<&Client::embed>)
       .def("nodes", remote_call(&Client::nodes))
       .def("jobs", remote_call(&Client::jobs))
       .def("job", remote_call(&Client::job))
@@ -86,6 +102,7 @@ void bind_client(nb::module_& module) {
       .def("delete_job", remote_call(&Client::delete_job))
       .def("models", remote_call(&Client::models))
       .def("model", remote_call(&Client::model))
+      .def("model_input", remote_call(&Client::model_input))
       .def("load_model", remote_call(&Client::load_model))
       .def("register_model", remote_call(&Client::register_model))
       .def("set_model_alias", remote_call(&Client::set_model_alias))

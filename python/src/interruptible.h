@@ -5,6 +5,7 @@
 // therefore never runs on a Python thread, but on a new thread whose pool ends with the call.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <optional>
 #include <stop_token>
@@ -13,7 +14,7 @@
 
 #include <nanobind/nanobind.h>
 
-#include "gradmill/model.h"
+#include "gradmill/train.h"
 
 namespace gradmill::python {
 
@@ -39,6 +40,21 @@ auto run_interruptible(Work&& work, const std::function<void()>& poll = {}) {
                               poll);
     return std::move(*result);
   }
+}
+
+/// Runs work(TrainOptions, stop_token) as in run_interruptible(), and passes the completed fraction
+/// to `on_progress`, which may be empty.
+template <class Work>
+TrainResult run_training(TrainOptions options,
+                         const std::function<void(double)>& on_progress,
+                         Work&& work) {
+  std::atomic<double> fraction = 0;
+  std::function<void()> poll;
+  if (on_progress) {
+    options.on_progress = [&](const TrainProgress& progress) { fraction = progress.fraction; };
+    poll = [&] { on_progress(fraction); };
+  }
+  return run_interruptible([&](const std::stop_token& stop) { return work(options, stop); }, poll);
 }
 
 /// Runs work(RunOptions) without the GIL, on up to `threads` threads as in run_interruptible().

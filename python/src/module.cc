@@ -44,6 +44,7 @@ NB_MODULE(_core, module) {  // NOLINT(performance-unnecessary-value-param): nano
   nb::register_exception_translator(translate_error);
   module.attr("VERSION") = GRADMILL_VERSION;
   bind_network(module);
+  bind_items(module);
   bind_tables(module);
   bind_client(module);
 }

@@ -1,5 +1,4 @@
 // Binds tables, models and the default training recipe.
-#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -62,10 +61,27 @@ void bind_dataset(nb::module_& module) {
 
 PredictionResult predict_table(const Model& model, Dataset& data, int threads) {
   constexpr double kTypicalEnsembleWeights = 1e6;
+  constexpr double kTypicalBackboneWeights = 1e8;
+  const double weights =
+      model.backbone().empty() ? kTypicalEnsembleWeights : kTypicalBackboneWeights;
   return run_computation(
-      kTypicalEnsembleWeights * static_cast<double>(data.rows()),
-      threads,
-      [&](const RunOptions& run) { return model.predict(std::move(data), run); });
+      weights * static_cast<double>(data.rows()), threads, [&](const RunOptions& run) {
+        return model.predict(std::move(data), run);
+      });
+}
+
+template <auto Method>
+PredictionResult run_on_items(const Model& model,
+                              const std::vector<InputItem>& items,
+                              int threads) {
+  return run_interruptible([&](const std::stop_token& stop) {
+    return (model.*Method)(items, {threads, stop});
+  });
+}
+
+Model import_pretrained(const std::string& source) {
+  return run_interruptible(
+      [&](const std::stop_token& stop) { return Model::import_pretrained(source, stop); });
 }
 
 void bind_model(nb::module_& module) {
@@ -86,6 +102,7 @@ void bind_model(nb::module_& module) {
 
   nb::class_<Model>(module, "Model")
       .def_static("load", &Model::load, nb::call_guard<nb::gil_scoped_release>())
+      .def_static("import_pretrained", &import_pretrained)
       .def("save", &Model::save, nb::call_guard<nb::gil_scoped_release>())
       .def("__getstate__",
            [](const Model& model) {
@@ -96,12 +113,17 @@ void bind_model(nb::module_& module) {
            [](Model& model, const nb::bytes& bytes) {
              new (&model) Model(Model::from_bytes({bytes.c_str(), bytes.size()}));
            })
+      .def_prop_ro("input", &Model::input)
+      .def_prop_ro("backbone", &Model::backbone)
+      .def_prop_ro("has_trained_weights", &Model::has_trained_weights)
       .def_prop_ro("labels", &Model::labels)
       .def_prop_ro("input_names", &Model::input_names)
       .def_prop_ro("target_names", &Model::target_names)
       .def_prop_ro("has_column_names", &Model::has_column_names)
       .def_prop_ro("metrics", &Model::metrics)
       .def_prop_ro("parameters_sha256", &Model::parameters_sha256)
+      .def("predict_items", &run_on_items<&Model::predict_items>)
+      .def("embed", &run_on_items<&Model::embed>)
       .def("predict",
            &predict_table,
            nb::arg("data"),
@@ -113,17 +135,18 @@ TrainResult train_on_table(Dataset& data,
                            TrainOptions options,
                            int threads,
                            const std::function<void(double)>& on_progress) {
-  std::atomic<double> fraction = 0;
-  std::function<void()> poll;
-  if (on_progress) {
-    options.on_progress = [&](const TrainProgress& progress) { fraction = progress.fraction; };
-    poll = [&] { on_progress(fraction); };
-  }
-  return run_interruptible(
-      [&](const std::stop_token& stop) {
-        return train(std::move(data), options, {threads, stop});
-      },
-      poll);
+  return run_training(std::move(options), on_progress, [&](const auto& tracked, const auto& stop) {
+    return train(std::move(data), tracked, {threads, stop});
+  });
+}
+
+TrainResult train_on_images(const std::vector<InputItem>& images,
+                            TrainOptions options,
+                            int threads,
+                            const std::function<void(double)>& on_progress) {
+  return run_training(std::move(options), on_progress, [&](const auto& tracked, const auto& stop) {
+    return train_images(images, tracked, {threads, stop});
+  });
 }
 
 void bind_table_training(nb::module_& module) {
@@ -133,10 +156,13 @@ void bind_table_training(nb::module_& module) {
       .def_rw("task", &TrainOptions::task)
       .def_rw("categorical", &TrainOptions::categorical)
       .def_rw("numeric", &TrainOptions::numeric)
+      .def_rw("text", &TrainOptions::text)
       .def_rw("sample_weights", &TrainOptions::sample_weights)
       .def_rw("balanced", &TrainOptions::balanced)
       .def_rw("class_weights", &TrainOptions::class_weights)
       .def_rw("validation", &TrainOptions::validation)
+      .def_rw("validation_images", &TrainOptions::validation_images)
+      .def_rw("backbone", &TrainOptions::backbone)
       .def_rw("metric", &TrainOptions::metric)
       .def_rw("preset", &TrainOptions::preset)
       .def_rw("hidden", &TrainOptions::hidden)
@@ -156,6 +182,12 @@ void bind_table_training(nb::module_& module) {
              nb::arg("threads"),
              nb::arg("on_progress").none(),
              "Train a model in this process, leaving `data` empty.");
+  module.def("train_images",
+             &train_on_images,
+             nb::arg("images"),
+             nb::arg("options"),
+             nb::arg("threads"),
+             nb::arg("on_progress").none());
 }
 
 }  // namespace

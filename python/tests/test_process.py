@@ -1,8 +1,10 @@
 """The package inside a larger process: imports, fork and other libraries."""
 
+import ast
 import os
 import subprocess
 import sys
+from graphlib import TopologicalSorter
 from pathlib import Path
 from textwrap import dedent
 
@@ -54,10 +56,33 @@ def test_import_is_lazy():
     assert not {"gradmill._core", "numpy", "sklearn"} & set(modules)
 
 
+def test_client_does_not_load_scikit_learn():
+    assert (
+        "sklearn" not in run("import sys, gradmill; gradmill.Client; print(*sys.modules)").split()
+    )
+
+
+def test_modules_have_no_import_cycle():
+    """Imports inside functions and for type checking count as well."""
+    graph = TopologicalSorter()
+    for path in (ROOT / "python/gradmill").glob("*.py"):
+        for node in ast.walk(ast.parse(path.read_text())):
+            if not isinstance(node, ast.ImportFrom):
+                continue
+            if node.module == "gradmill":
+                names = [alias.name for alias in node.names]
+                graph.add(path.stem, *(name if name[0] == "_" else "__init__" for name in names))
+            else:
+                graph.add(path.stem, node.module.removeprefix("gradmill."))
+    order = list(graph.static_order())  # Raises CycleError.
+    assert order.index("_auto") < order.index("_client")
+
+
 def test_extension_leaves_the_environment_alone():
     # os.environ is a copy, so only a child process would see a change.
     run("""
-        import subprocess
+        import os, subprocess
+        os.environ["GRADMILL_PYTHON"] = "python3"  # The package would set a default.
         before = subprocess.check_output("env")
         import gradmill._core
         assert subprocess.check_output("env") == before

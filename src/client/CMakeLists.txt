@@ -18,6 +18,8 @@ gradmill_sources(gradmill_client
           commands/file_commands.cc commands/staging.cc files/catalog.cc files/chunk_plan.cc files/download.cc
           files/local_file.cc files/upload.cc report/file_tables.cc report/transfer_bar.cc report/ensemble_profile.cc
           commands/backup_commands.cc commands/local_job.cc link/failover_channel.cc adapter/thrift_channel.cc composition.cc
+          commands/head_preparation.cc files/cluster_extractor.cc
+          commands/item_input.cc report/item_output.cc request/item_options.cc
           link/cluster_model.cc api/client.cc api/client_training.cc api/remote_job.cc api/session.cc)
 gradmill_program(client LINK gradmill_client)
 # `gradmill` is the user-facing name of the client.

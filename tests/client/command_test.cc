@@ -106,7 +106,8 @@ TEST(Command, ErrorsNameTheInvalidArgument) {
        "node: unknown subcommand 'kill'; choose from list, stats, join, leave; see gradmill node "
        "--help"},
       {{"serve"},
-       "unknown command 'serve'; choose from train, predict, up, describe, gc, backup, restore, "
+       "unknown command 'serve'; choose from train, predict, up, describe, embed, gc, backup, "
+       "restore, "
        "help, job, model, "
        "node, fault, coordinator, file, user; see gradmill --help"},
       {{"jobs", "list"}, "unknown command 'jobs'; did you mean 'job'?"},

@@ -57,7 +57,7 @@ class ModelOutputTest : public testing::Test {
 };
 
 TEST_F(ModelOutputTest, RecordsTrainingMetadata) {
-  write_model(path(), specification_, job_, weights_);
+  write_model(path(), specification_, job_, {weights_});
   const formats::ModelFile model = formats::decode_model(read_file(path(), 1 << 20), "m");
   EXPECT_EQ(model.topology, specification_.training().rule.topology);
   EXPECT_EQ(model.standardization, specification_.training().rule.standardization);
@@ -83,7 +83,7 @@ TEST_F(ModelOutputTest, RecordsTrainingMetadata) {
 
 TEST_F(ModelOutputTest, HoldsTheBestRoundOfAJobThatStopsEarly) {
   job_.status.best_round = 1;
-  write_model(path(), specification_, job_, weights_);
+  write_model(path(), specification_, job_, {weights_});
   const formats::ModelFile model = formats::decode_model(read_file(path(), 1 << 20), "m");
   EXPECT_EQ(model.metadata.at("round"), "1");
   EXPECT_EQ(model.metadata.at("validation_error"), "0.25");
@@ -91,15 +91,15 @@ TEST_F(ModelOutputTest, HoldsTheBestRoundOfAJobThatStopsEarly) {
 
 TEST_F(ModelOutputTest, ExtensionSelectsFormat) {
   const std::string npz = (directory_ / "m.npz").string();
-  write_model(npz, specification_, job_, weights_);
-  write_model(path(), specification_, job_, weights_);
+  write_model(npz, specification_, job_, {weights_});
+  write_model(path(), specification_, job_, {weights_});
   const formats::ModelFile model = exchange::read_model_file(npz);
   EXPECT_EQ(model.parameters, *weights_.bytes);
   EXPECT_EQ(model.metadata, exchange::read_model_file(path()).metadata);
   EXPECT_EQ(model.standardization, specification_.training().rule.standardization);
   specification_.training().rule.standardization = {};
   const std::string onnx = (directory_ / "m.onnx").string();
-  write_model(onnx, specification_, job_, weights_);
+  write_model(onnx, specification_, job_, {weights_});
   EXPECT_GT(std::filesystem::file_size(onnx), weights_.ref.bytes);
 }
 
@@ -111,7 +111,7 @@ TEST_F(ModelOutputTest, ValidatesOutputPath) {
 }
 
 TEST_F(ModelOutputTest, SavedModelSupportsWarmStart) {
-  write_model(path(), specification_, job_, weights_);
+  write_model(path(), specification_, job_, {weights_});
   ml::TrainingRule rule = specification_.training().rule;
   engine::TrainingOptions options;
   options.init_from = path();

@@ -70,7 +70,7 @@ TEST(ModelCache, PredictsWithCachedModels) {
 }
 
 TEST(ModelCache, EvictsTheLeastRecentlyUsedModel) {
-  ModelCache models(2 * model::load_served_model(*model_file(1).bytes)->bytes());
+  ModelCache models(2 * model::load_served_model(model_file(1).bytes)->bytes());
   for (const std::uint64_t seed : {1U, 2U}) {
     models.put(model_file(seed));
   }
@@ -82,7 +82,7 @@ TEST(ModelCache, EvictsTheLeastRecentlyUsedModel) {
 }
 
 TEST(ModelCache, RefusesAModelThatWouldPushOutAllOthers) {
-  const std::uint64_t bytes = model::load_served_model(*model_file(1).bytes)->bytes();
+  const std::uint64_t bytes = model::load_served_model(model_file(1).bytes)->bytes();
   ModelCache models(bytes - 1);
   try {
     models.put(model_file(1));

@@ -19,6 +19,7 @@
 #include "coordinator/store/records.h"
 #include "fuzz/connection.h"
 #include "fuzz/jobs.h"
+#include "model/formats/item_shard.h"
 #include "model/formats/model_file.h"
 #include "model/formats/npz_file.h"
 #include "model/formats/shard_blob.h"
@@ -387,6 +388,10 @@ void write_formats() {
   floats.values = std::vector<float>{0.5F, -1.0F};
   floats.labels = {0};
   write("shard_blob", "floats", formats::encode_shard(floats));
+  ItemBatch items;
+  items.add({.bytes = "text"});
+  items.add({.error = RowError::kTooLarge});
+  write("shard_blob", "items", formats::encode_item_shard({items.view(), {"a", "b"}, {0, 1}}));
   formats::ModelFile model;
   model.topology = specification()->training().rule.topology;
   model.metadata["rounds"] = "2";

@@ -7,7 +7,7 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace gradmill;
   try {
     const formats::ModelFile model = formats::decode_model(fuzz::text_of(data, size), "model");
-    const std::string bytes = formats::encode_model_header(model) + model.parameters;
+    const SharedBytes bytes = formats::encode_model_file(model);
     const formats::ModelFile again = formats::decode_model(bytes, "model");
     GRADMILL_CHECK(again.topology.units == model.topology.units);
     GRADMILL_CHECK(again.precision == model.precision);

@@ -25,6 +25,12 @@ Process::Process(const std::vector<std::string>& command, const std::string& dir
     words.push_back(const_cast<char*>(word.c_str()));
   }
   words.push_back(nullptr);
+  // These tests use no pretrained models, so nodes need not spend time on starting Python.
+  std::vector<char*> variables = {const_cast<char*>("GRADMILL_PYTHON=/bin/false")};
+  for (char** variable = environ; *variable != nullptr; ++variable) {
+    variables.push_back(*variable);
+  }
+  variables.push_back(nullptr);
   pid_ = ::fork();
   if (pid_ == 0) {
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -33,7 +39,7 @@ Process::Process(const std::vector<std::string>& command, const std::string& dir
     ::dup2(out[1], 1);
     ::dup2(err[1], 2);
     if (::chdir(directory.c_str()) == 0) {
-      ::execv(words[0], words.data());
+      ::execve(words[0], words.data(), variables.data());
     }
     ::_exit(127);
   }

@@ -20,6 +20,7 @@ TEST(Dialect, PicksTheDelimiterThatGivesEqualRowWidths) {
   EXPECT_EQ(separators_of("a b\tc,d\n1 2\t3\n"), std::pair('\t', '.'));
   EXPECT_EQ(separators_of("a|b\n1|2\n"), std::pair('|', '.'));
   EXPECT_EQ(separators_of("  1.5   2\n 11.5  3\n"), std::pair(' ', '.'));
+  EXPECT_EQ(separators_of("text\nwe love you\nso very bad\n"), std::pair(',', '.'));
 }
 
 TEST(Dialect, DetectsTheDecimalSeparator) {

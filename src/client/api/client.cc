@@ -6,6 +6,7 @@
 
 #include "client/api/remote_job.h"
 #include "client/api/session.h"
+#include "client/files/cluster_extractor.h"
 #include "client/files/download.h"
 #include "client/files/upload.h"
 #include "client/link/cluster_model.h"
@@ -51,6 +52,30 @@ ServedPredictions Client::predict(const std::string& reference, Dataset data) co
     return ServedPredictions{
         served.signature().labels,
         engine::predict_table(served, std::move(data), {.threads = 1, .stop = stop_})};
+  });
+}
+
+ServedPredictions Client::predict_items(const std::string& reference,
+                                        std::span<const InputItem> items) const {
+  return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
+    const ServedModel version = client::find_served_model(link, reference);
+    const client::ClusterModel served(
+        link, version, options_.nodes, model::Signature::plain(version));
+    return ServedPredictions{
+        served.signature().labels,
+        engine::predict_input_items(served, items, {.threads = 1, .stop = stop_})};
+  });
+}
+
+PredictionResult Client::embed(const std::string& reference,
+                               std::span<const InputItem> items) const {
+  return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
+    const engine::FeatureExtractor extractor =
+        client::cluster_extractor(link, reference, options_.nodes, {.stop = stop_});
+    const Predictions embeddings =
+        items.empty() ? Predictions() : extractor.embed(engine::borrow_items(items));
+    return engine::to_prediction_result(
+        embeddings.view({.embedding = extractor.backbone.embedding}));
   });
 }
 
@@ -114,15 +139,23 @@ std::string Client::model(const std::string& reference) const {
   });
 }
 
+ModelInput Client::model_input(const std::string& reference) const {
+  return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
+    return engine::input_of(client::find_served_model(link, reference).backbone);
+  });
+}
+
 Model Client::load_model(const std::string& reference) const {
   return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
-    return Model::from_bytes(*link.get_blob(client::find_served_model(link, reference).file).bytes);
+    const Blob file = link.get_blob(client::find_served_model(link, reference).file);
+    return engine::ApiAccess::make_model(file.bytes, reference);
   });
 }
 
 std::string Client::register_model(const std::string& name, const Model& trained) const {
   return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
-    const Blob file = make_blob(trained.to_bytes());
+    const SharedBytes bytes = engine::ApiAccess::model_bytes(trained);
+    const Blob file = {{sha256(*bytes), bytes->size()}, bytes};
     const auto response =
         link.call_with_blob(file, &client::Service::importModel, [&](auto& request) {
           request.model = name;

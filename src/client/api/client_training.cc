@@ -4,6 +4,7 @@
 
 #include "client/api/remote_job.h"
 #include "client/api/session.h"
+#include "client/files/cluster_extractor.h"
 #include "engine/api/api_access.h"
 #include "gradmill/client.h"
 #include "model/evaluation/measurement.h"
@@ -63,20 +64,40 @@ engine::LocalResult evaluate_remote_result(const engine::TrainingJob& job,
   return result;
 }
 
-}  // namespace
-
-TrainResult Client::train(Dataset data, const TrainOptions& options) const {
-  // Encoding a large table is slow, so report an unreachable cluster first.
-  client::Session(options_).run(stop_, [](client::CoordinatorClient&) {});
-  engine::TrainingJob planned = engine::plan_training(std::move(data), options);
+TrainResult train_through_coordinator(const ClientOptions& cluster,
+                                      const std::stop_token& stop,
+                                      engine::TrainingInput input,
+                                      const TrainOptions& options) {
+  SharedBytes backbone;
+  // Planning is slow, so connecting first also reports an unreachable cluster early.
+  engine::TrainingJob planned =
+      client::Session(cluster).run(stop, [&](client::CoordinatorClient& link) {
+        return engine::plan_training(std::move(input), options, [&](const std::string& source) {
+          engine::FeatureExtractor extractor =
+              client::cluster_extractor(link, source, cluster.nodes, {.stop = stop});
+          backbone = link.get_blob(extractor.file).bytes;
+          return extractor;
+        });
+      });
   const client::RemoteResult remote = client::run_remote_job(
-      options_, stop_, planned.specification, planned.blobs, [&](const wire::JobStatus& status) {
+      cluster, stop, planned.specification, planned.blobs, [&](const wire::JobStatus& status) {
         if (options.on_progress) {
           options.on_progress(to_train_progress(planned.specification.training(), status));
         }
       });
-  const engine::LocalResult result = evaluate_remote_result(planned, remote, stop_);
-  return engine::make_train_result(std::move(planned), result);
+  const engine::LocalResult result = evaluate_remote_result(planned, remote, stop);
+  return engine::make_train_result(std::move(planned), result, backbone);
+}
+
+}  // namespace
+
+TrainResult Client::train(Dataset data, const TrainOptions& options) const {
+  return train_through_coordinator(options_, stop_, std::move(data), options);
+}
+
+TrainResult Client::train_images(std::span<const InputItem> images,
+                                 const TrainOptions& options) const {
+  return train_through_coordinator(options_, stop_, images, options);
 }
 
 std::string Client::fit_network(NetworkTask task,

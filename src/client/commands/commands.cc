@@ -96,11 +96,16 @@ std::optional<Request> parse_help(const Words& words);
 
 /// Returns the commands that have no subcommands.
 std::span<const Command> top_level_commands() {
-  static const std::array<Command, 8> commands = {{
+  static const std::array<Command, 9> commands = {{
       {"train", "", "train FILE", "Train a model on a table", parse_train},
-      {"predict", "", "predict MODEL FILE", "Predict classes or values for rows", parse_predict},
+      {"predict", "", "predict MODEL FILE", "Predict for rows, images or texts", parse_predict},
       {"up", "", "up", "Start a local cluster and the web UI", parse_up},
       {"describe", "", "describe FILE", "Summarise a table and report problems", parse_describe},
+      {"embed",
+       "",
+       "embed MODEL DATA --output FILE",
+       "Compute embeddings of images or texts",
+       parse_embed},
       {"gc", "", "gc", "Delete old jobs (same as job gc)", parse_collect_garbage},
       {"backup", "", "backup FILE", "Back up a cluster's store", parse_backup},
       {"restore", "", "restore FILE", "Load a backup into an empty store", parse_restore},
@@ -262,10 +267,13 @@ std::vector<std::string*> input_paths(Request& request) {
                                return all(one.tables, {&one.validation, &one.init_from});
                              },
                              [&](PredictRequest& one) { return all(one.tables, {&one.model}); },
+                             [&](EmbedRequest& one) { return all(one.paths, {&one.model}); },
                              [&](DescribeRequest& one) { return all(one.tables, {}); },
                              [](PredictFileRequest& one) { return Paths{&one.file}; },
                              [](ExportModelRequest& one) { return Paths{&one.model}; },
-                             [](ImportModelRequest& one) { return Paths{&one.file}; },
+                             [](ImportModelRequest& one) {
+                               return Paths{&one.file, &one.labels};
+                             },
                              [](PromoteModelRequest& one) { return Paths{&one.validation}; },
                              [](CommonRequest&) { return Paths(); }},
                     request);

@@ -11,6 +11,7 @@
 #include "base/error.h"
 #include "base/plain_text.h"
 #include "base/program/exit_code.h"
+#include "client/commands/head_preparation.h"
 #include "client/commands/job_following.h"
 #include "client/commands/job_reference.h"
 #include "client/commands/prediction_fetching.h"
@@ -93,7 +94,8 @@ int run(const JobOutputRequest& request, CoordinatorClient& link, const Console&
   const std::string target =
       is_complete ? request.output : partial_model_path(request.output).string();
   const std::string path = save_output(target, link, console, [&](const std::string& local) {
-    write_model(local, wire::specification_from(details.specification), *job, weights);
+    const JobSpecification specification = wire::specification_from(details.specification);
+    write_model(local, specification, *job, {weights, fetch_backbone(link, specification)});
   });
   acknowledge_weights(link, weights.ref);
   if (!is_complete) {

@@ -32,6 +32,9 @@ void record_round(FollowedJob& job, const engine::LocalRound& round) {
   job.status.round = report.round = static_cast<std::int32_t>(round.round);
   report.seconds = round.seconds;
   report.tasks.emplace_back().loss = round.loss;
+  for (const ml::EpochMetrics& point : round.curve) {
+    report.tasks.back().curve.push_back(wire::to_wire(point));
+  }
   if (round.validation_error) {
     report.__set_validation_error(*round.validation_error);
   }

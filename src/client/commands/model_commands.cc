@@ -13,12 +13,14 @@
 
 #include "base/durable_file.h"
 #include "base/error.h"
+#include "base/mapped_file.h"
 #include "base/number.h"
 #include "base/plain_text.h"
 #include "base/program/exit_code.h"
 #include "client/commands/model_source.h"
 #include "client/commands/reevaluation.h"
 #include "client/commands/staging.h"
+#include "client/files/local_file.h"
 #include "client/link/lookups.h"
 #include "client/report/json_output.h"
 #include "client/report/model_output.h"
@@ -29,15 +31,20 @@
 #include "model/exchange/model_format.h"
 #include "model/formats/model_file.h"
 #include "model/formats/model_tensors.h"
+#include "model/pretrained/runtime.h"
 #include "protocol/model_name.h"
 #include "protocol/rule_names.h"
 #include "wire/json.h"
+#include "wire/prediction_convert.h"
 #include "wire/wire_convert.h"
 
 namespace gradmill::client {
 namespace {
 
-constexpr std::size_t kModelBytesMax = std::size_t{1} << 30U;
+Blob map_model_file(const std::string& path) {
+  const SharedBytes bytes = map_file(path);
+  return {{sha256(*bytes), bytes->size()}, bytes};
+}
 
 /// Writes a safetensors blob to `path`, converting it to the format that the extension names.
 void write_in_format(const std::string& path, const Blob& file) {
@@ -45,7 +52,7 @@ void write_in_format(const std::string& path, const Blob& file) {
     const std::array<std::string_view, 1> parts = {*file.bytes};
     write_file_durably(path, parts);
   } else {
-    exchange::write_model_file(path, formats::decode_model(*file.bytes, path));
+    exchange::write_model_file(path, formats::decode_model(file.bytes, path));
   }
 }
 
@@ -54,6 +61,9 @@ Blob read_as_safetensors(const std::string& path,
                          std::optional<ml::Activation> activation,
                          const Console& console) {
   formats::ModelFile model = exchange::read_model_as_written(path);
+  if (model.backbone) {
+    return map_model_file(path);
+  }
   const std::optional<ml::Activation> named = formats::activation_of(model, path);
   if (named && activation && *named != *activation) {
     throw invalid_input("--activation: " + path + " already specifies the activation " +
@@ -70,10 +80,47 @@ Blob read_as_safetensors(const std::string& path,
                        " has one output and is imported as a binary logistic classifier; for "
                        "regression, set objective to squared-error in its metadata");
   } else if (exchange::model_format_of(path) == exchange::ModelFormat::kSafetensors && named) {
-    return make_blob(read_file(path, kModelBytesMax));
+    return map_model_file(path);
   }
   model.metadata["activation"] = std::string(name_of(named ? *named : *activation));
   return make_blob(formats::encode_model_header(model) + model.parameters);
+}
+
+/// Reads a model file, or converts a pretrained model to one.
+Blob read_import_source(const ImportModelRequest& request, const Console& console) {
+  if (!model::is_pretrained_source(request.file)) {
+    if (!request.labels.empty()) {
+      throw invalid_input("--labels applies only to hf:OWNER/NAME, a directory or an .onnx file");
+    }
+    return read_as_safetensors(request.file, request.activation, console);
+  }
+  if (request.activation) {
+    throw invalid_input("--activation does not apply to a pretrained model");
+  }
+  model::ImportOptions options = {.stop = console.stop, .on_message = [&](const std::string& line) {
+                                    console.print_line(line);
+                                  }};
+  if (!request.labels.empty()) {
+    options.arguments = {"--labels=" + request.labels};
+  }
+  // Only downloads belong in the user's cache. A mapping outlives its file.
+  const StagingDirectory staging;
+  const std::string output =
+      request.file.starts_with("hf:") ? "" : staging.path() / "model.safetensors";
+  return map_model_file(model::import_pretrained(request.file, output, options));
+}
+
+/// Reports a model file that was written. `version` is 0 unless the model is registered.
+void show_model_written(const wire::ModelWritten& written, Format format, const Console& console) {
+  if (format == Format::kJson) {
+    write_json(console.out, wire::to_json(written));
+  } else {
+    console.out << plain_line(written.version == 0
+                                  ? written.model
+                                  : version_reference(written.model, written.version))
+                << ": written to " << plain_line(written.output) << '\n'
+                << std::flush;
+  }
 }
 
 /// Uploads and registers the model. Validation errors are prefixed with the local file name.
@@ -107,30 +154,39 @@ int run(const ExportModelRequest& request, CoordinatorClient& link, const Consol
   } else {
     model = resolve_model(link, request.model, console);
   }
-  std::uintmax_t bytes = 0;
-  const std::string path =
-      save_output(request.output, link, console, [&](const std::string& local) {
-        file ? exchange::write_model_file(local, exchange::read_model_file(*file))
-             : write_in_format(local, link.get_blob(file_of(model)));
-        bytes = std::filesystem::file_size(local);
-      });
-  if (request.format == Format::kJson) {
-    wire::ModelWritten shown;
-    shown.model = model.model;
-    shown.version = model.version;
-    shown.output = path;
-    shown.bytes = static_cast<std::int64_t>(bytes);
-    write_json(console.out, wire::to_json(shown));
-  } else {
-    console.out << plain_line(file ? model.model : version_reference(model.model, model.version))
-                << ": written to " << plain_line(path) << '\n'
-                << std::flush;
-  }
+  wire::ModelWritten written;
+  written.model = model.model;
+  written.version = model.version;
+  written.output = save_output(request.output, link, console, [&](const std::string& local) {
+    file ? exchange::write_model_file(local, exchange::read_model_file(*file))
+         : write_in_format(local, link.get_blob(file_of(model)));
+    written.bytes = static_cast<std::int64_t>(std::filesystem::file_size(local));
+  });
+  show_model_written(written, request.format, console);
   return program::kSucceeded;
 }
 
 int run(const ImportModelRequest& request, CoordinatorClient& link, const Console& console) {
-  const Blob file = read_as_safetensors(request.file, request.activation, console);
+  if (is_same_file(request.output, request.file)) {
+    throw invalid_input(request.file +
+                        " would be overwritten; register it with --coordinator HOST:PORT, or "
+                        "choose another --output");
+  }
+  check_model_output(request.output);
+  check_guarded_output(request.output);
+  const Blob file = read_import_source(request, console);
+  wire::ModelWritten written;
+  written.model = console.label_paths(request.file);
+  if (!request.output.empty()) {
+    written.output = save_output(request.output, link, console, [&](const std::string& local) {
+      write_in_format(local, file);
+      written.bytes = static_cast<std::int64_t>(std::filesystem::file_size(local));
+    });
+  }
+  if (request.model.empty()) {
+    show_model_written(written, request.format, console);
+    return program::kSucceeded;
+  }
   const wire::ImportModelResponse response = import_file(request, file, link);
   if (request.format == Format::kJson) {
     write_json(console.out, wire::to_json(response));
@@ -198,7 +254,7 @@ int run(const DeleteModelRequest& request, CoordinatorClient& link, const Consol
 void show_model_file(const std::string& path, Format format, const Console& console) {
   const formats::ModelFile file = exchange::read_model_file(path);
   const model::Signature signature = model::Signature::of(file, path);
-  const BlobRef whole = make_blob(read_file(path, kModelBytesMax)).ref;
+  const BlobRef whole = map_model_file(path).ref;
   wire::ModelDetails model;
   model.model = console.label_paths(path);
   if (const std::optional<double> error =
@@ -206,12 +262,16 @@ void show_model_file(const std::string& path, Format format, const Console& cons
     model.__set_validation_error(*error);
   }
   model.topology.assign(file.topology.units.begin(), file.topology.units.end());
-  model.members = static_cast<std::int32_t>(file.members);
+  model.members = file.has_mlp() ? static_cast<std::int32_t>(file.members) : 0;
+  if (file.backbone) {
+    model.__set_backbone(wire::to_wire(file.backbone->info));
+  }
   model.activation = file.metadata_value("activation");
   const ml::Objective objective = formats::objective_of(file.metadata, path);
   model.objective = name_of(objective);
   model.precision = gradmill::name_of(file.precision);
-  model.standardized = ml::changes_features(file.standardization, file.topology.features());
+  model.standardized =
+      file.has_mlp() && ml::changes_features(file.standardization, file.topology.features());
   model.has_encoder = file.metadata.contains("encoder");
   model.labels = signature.labels;
   model.file_sha256 = wire::to_wire(whole.digest);
@@ -227,7 +287,7 @@ void show_model_file(const std::string& path, Format format, const Console& cons
     model.rule.emplace_back().name = name;
     model.rule.back().value = value;
   }
-  write_model_details(console.out, model, format, signature.encoder);
+  write_model_details(console.out, model, format, signature.encoder, signature.text_columns);
 }
 
 void show_version(const std::string& reference,
@@ -235,12 +295,10 @@ void show_version(const std::string& reference,
                   CoordinatorClient& link,
                   const Console& console) {
   const wire::ModelDetails model = resolve_model(link, reference, console);
-  write_model_details(
-      console.out,
-      model,
-      format,
-      model.has_encoder ? model::Signature::of(fetch_model(link, file_of(model)), reference).encoder
-                        : table::Encoder());
+  const model::Signature signature =
+      model.has_encoder ? model::Signature::of(fetch_model(link, file_of(model)), reference)
+                        : model::Signature();
+  write_model_details(console.out, model, format, signature.encoder, signature.text_columns);
 }
 
 }  // namespace gradmill::client

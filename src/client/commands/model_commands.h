@@ -14,7 +14,7 @@ namespace gradmill::client {
 [[nodiscard]] int run(const ExportModelRequest& request,
                       CoordinatorClient& link,
                       const Console& console);
-/// Uploads a model file and registers it as a new version.
+/// Registers a model file or a pretrained model as a new version, or writes it to a file.
 [[nodiscard]] int run(const ImportModelRequest& request,
                       CoordinatorClient& link,
                       const Console& console);

@@ -16,11 +16,14 @@
 #include "base/error.h"
 #include "base/processors.h"
 #include "base/program/exit_code.h"
+#include "client/commands/item_input.h"
 #include "client/commands/model_source.h"
 #include "client/commands/prediction_fetching.h"
+#include "client/commands/prediction_job.h"
 #include "client/commands/staging.h"
 #include "client/link/cluster_model.h"
 #include "client/report/formatting.h"
+#include "client/report/item_output.h"
 #include "client/report/json_output.h"
 #include "client/report/metric_output.h"
 #include "client/report/output_file.h"
@@ -34,11 +37,24 @@
 namespace gradmill::client {
 namespace {
 
+/// Enough to keep all local workers busy, and few enough for the output to appear steadily.
+constexpr std::size_t kItemsPerChunk = 256;
+
+/// Returns whether the input is read as images or texts. A text model that was trained on a table
+/// reads tables like any other model, unless the request has options for texts.
+bool reads_items(const PredictRequest& request, const ServedModel& model) {
+  const std::string& first = request.tables.front();
+  return takes_items(model) &&
+         (!model.has_encoder || request.items != ItemOptions() ||
+          request.output.ends_with(".npy") ||
+          (first != "-" && !engine::is_text_table_name(table::list_table_files(first).front())));
+}
+
 /// Chooses where a request's model runs: on the cluster or in this process.
 class ModelRunner {
  public:
   ModelRunner(const PredictRequest& request, CoordinatorClient& link, const Console& console)
-      : link_(link) {
+      : link_(link), options_{.threads = usable_processors(), .stop = console.stop} {
     if (const std::optional<std::string> file = request.is_local
                                                     ? local_model_file(request.model)
                                                     : resolve_model_file(link, request.model)) {
@@ -54,7 +70,11 @@ class ModelRunner {
     // Pin one version for all rows, even if the alias moves in the meantime.
     model_ = resolve_served_model(link, request.model, console);
     const bool needs_all = request.threshold || !request.output.empty();
-    if (!needs_all || model_.layout.output_bytes() > 0) {
+    if (reads_items(request, model_)) {
+      loaded_ = std::make_shared<const ClusterModel>(
+          link, model_, request.nodes, item_signature(link, model_, request.tables, request.items));
+      rows_per_chunk_ = rows_of_part(model_);
+    } else if (!needs_all || model_.layout.output_bytes() > 0) {
       loaded_ = std::make_shared<const ClusterModel>(link, model_, request.nodes);
       rows_per_chunk_ = rows_of_part(model_);
     } else if (request.nodes.empty()) {
@@ -71,6 +91,22 @@ class ModelRunner {
 
   [[nodiscard]] Predictions predict(const model::TableRows& rows) const {
     return loaded_->predict(rows, options_);
+  }
+
+  [[nodiscard]] Predictions predict(std::span<const engine::Item> items) const {
+    return engine::predict_items(embedder_ ? *embedder_ : *loaded_, items, options_);
+  }
+
+  /// Makes a local model return the embeddings of items. Throws Error(kInvalidInput) if it has
+  /// none.
+  void use_embeddings() {
+    if (!model_.backbone || model_.backbone->embedding == 0) {
+      throw invalid_input(model_.model +
+                          " has no embeddings; use a pretrained model that has them");
+    }
+    embedder_ = loaded_->embedder();
+    model_.labels.clear();
+    model_.layout = embedder_->layout();
   }
 
   /// Adds the metrics that need every class probability. They are computed locally if the nodes
@@ -92,15 +128,24 @@ class ModelRunner {
     loaded_ = model::load_model(std::move(file), reference_of(model_), model::Probabilities::kAll);
     model_.labels = signature().labels;
     model_.layout = loaded_->layout();
-    rows_per_chunk_ = rows_at_once(model_);
+    model_.backbone = signature().backbone;
+    rows_per_chunk_ = model_.backbone ? kItemsPerChunk : rows_at_once(model_);
   }
 
   CoordinatorClient& link_;
   ServedModel model_;
   std::shared_ptr<const model::Model> loaded_;
+  std::shared_ptr<const model::Model> embedder_;
   std::size_t rows_per_chunk_ = 1;
-  model::PredictOptions options_ = {.threads = usable_processors()};
+  model::PredictOptions options_;
 };
+
+std::string accuracy_line(double accuracy, std::size_t rows) {
+  return fmt::format("{:.0f} of {} rows correct: accuracy {:g}\n",
+                     accuracy * static_cast<double>(rows),
+                     rows,
+                     accuracy);
+}
 
 /// Accumulates metrics by comparing predictions with the true labels.
 class LabelScorer {
@@ -126,11 +171,7 @@ class LabelScorer {
 
   [[nodiscard]] std::string summary(const Metrics& metrics) const {
     if (metrics.contains("accuracy")) {
-      const double accuracy = metrics.at("accuracy");
-      return fmt::format("{:.0f} of {} rows correct: accuracy {:g}\n",
-                         accuracy * static_cast<double>(rows_.size()),
-                         rows_.size(),
-                         accuracy);
+      return accuracy_line(metrics.at("accuracy"), rows_.size());
     }
     return metrics.contains("rmse")
                ? fmt::format("root mean squared error {:g}\n", metrics.at("rmse"))
@@ -198,18 +239,85 @@ void show_saved_predictions(const PredictRequest& request,
     json["metrics"] = metrics_to_json(metrics);
     write_json(console.out, json);
   } else {
-    console.print_line(rows, " predictions by ", reference_of(model), " saved to ", path);
+    console.print_line(rows,
+                       model.layout.embedding > 0 ? " embeddings by " : " predictions by ",
+                       reference_of(model),
+                       " saved to ",
+                       path);
   }
 }
 
-}  // namespace
+void score_items(evaluation::Scores& scores,
+                 std::span<const engine::Item> items,
+                 const PredictionsView& predictions,
+                 const std::vector<std::string>& labels) {
+  ml::Shard truth;
+  for (std::size_t n = 0; n < items.size(); ++n) {
+    truth.labels.push_back(engine::item_label(items[n], labels));
+    if (!items[n].label.empty()) {
+      model::add_score(scores, truth, n, predictions.at(n));
+    }
+  }
+}
 
-int run(const PredictRequest& request, CoordinatorClient& link, const Console& console) {
-  check_prediction_output(request.output);
+int predict_item_input(const PredictRequest& request,
+                       const ModelRunner& runner,
+                       CoordinatorClient& link,
+                       const Console& console) {
+  if (request.row) {
+    throw invalid_input("--row applies only to tables; give files or --text");
+  }
+  const ServedModel& model = runner.model();
+  const std::size_t positive_class =
+      request.threshold ? class_of(*request.threshold, model.labels) : 0;
+  const engine::ItemSet items =
+      read_items(runner.signature(), request.tables, request.items, request.output, console);
+  const bool is_scored =
+      should_score(items, model, request.labelled || !request.items.label.empty());
+  evaluation::Scores scores(model.labels, items.size());
+  std::ostringstream file = make_file_buffer();
+  const ItemFormat format = request.output.empty() || request.output.ends_with(".npy")
+                                ? item_format(request.output, request.format)
+                                : ItemFormat::kCsv;
+  ItemOutput output(
+      request.output.empty() ? console.out : file, model, format, request.items.top, items.size());
+  for (std::size_t first = 0; first < items.size(); first += runner.rows_per_chunk()) {
+    const auto chunk =
+        std::span(items).subspan(first, std::min(runner.rows_per_chunk(), items.size() - first));
+    Predictions predictions = runner.predict(chunk);
+    if (request.threshold) {
+      model::apply_threshold(predictions, model.layout, positive_class, request.threshold->least);
+    }
+    std::vector<std::string> names(chunk.size());
+    std::ranges::transform(chunk, names.begin(), &engine::Item::name);
+    output.write(predictions.view(model.layout), names);
+    if (is_scored) {
+      score_items(scores, chunk, predictions.view(model.layout), model.labels);
+    }
+  }
+  const Metrics metrics = is_scored ? scores.metrics() : Metrics();
+  output.end(metrics);
+  if (!request.output.empty()) {
+    const std::string path = save_output(request.output, link, console, file.view());
+    show_saved_predictions(request, model, path, items.size(), metrics, console);
+  }
+  if (output.errors() > 0) {
+    console.print_line(output.errors_notice());
+  }
+  if (is_scored) {
+    console.err << accuracy_line(metrics.at("accuracy"), scores.rows()) << std::flush;
+  }
+  return program::kSucceeded;
+}
+
+int predict_table_input(const PredictRequest& request,
+                        ModelRunner& runner,
+                        CoordinatorClient& link,
+                        const Console& console) {
+  reject_item_options(request.items, request.output, runner.model());
   for (const std::string& path : request.tables) {
     check_not_input_file("--output", request.output, path);
   }
-  ModelRunner runner(request, link, console);
   const ServedModel& model = runner.model();
   const std::size_t positive_class =
       request.threshold ? class_of(*request.threshold, model.labels) : 0;
@@ -257,6 +365,33 @@ int run(const PredictRequest& request, CoordinatorClient& link, const Console& c
   }
   console.err << std::flush;
   return program::kSucceeded;
+}
+
+}  // namespace
+
+int run(const PredictRequest& request, CoordinatorClient& link, const Console& console) {
+  check_prediction_output(request.output);
+  ModelRunner runner(request, link, console);
+  return reads_items(request, runner.model()) ? predict_item_input(request, runner, link, console)
+                                              : predict_table_input(request, runner, link, console);
+}
+
+int run(const EmbedRequest& request, CoordinatorClient& link, const Console& console) {
+  check_prediction_output(request.output);
+  if (!request.is_local && !resolve_model_file(link, request.model)) {
+    return run_embedding_job(request, link, console);
+  }
+  PredictRequest local;
+  local.is_local = true;
+  local.format = request.format;
+  local.model = request.model;
+  local.tables = request.paths;
+  local.output = request.output;
+  local.nodes = request.nodes;
+  local.items = request.items;
+  ModelRunner runner(local, link, console);
+  runner.use_embeddings();
+  return predict_item_input(local, runner, link, console);
 }
 
 }  // namespace gradmill::client

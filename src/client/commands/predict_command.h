@@ -1,4 +1,4 @@
-// The `predict` command.
+// The `predict` and `embed` commands.
 #pragma once
 
 #include "client/link/coordinator_client.h"
@@ -12,5 +12,8 @@ namespace gradmill::client {
 [[nodiscard]] int run(const PredictRequest& request,
                       CoordinatorClient& link,
                       const Console& console);
+
+/// Writes the embeddings of images or texts to an .npy file. Returns the exit code.
+[[nodiscard]] int run(const EmbedRequest& request, CoordinatorClient& link, const Console& console);
 
 }  // namespace gradmill::client

@@ -13,12 +13,14 @@
 #include "base/error.h"
 #include "base/plain_text.h"
 #include "base/program/exit_code.h"
+#include "client/commands/item_input.h"
 #include "client/commands/job_following.h"
 #include "client/commands/job_reference.h"
 #include "client/commands/model_source.h"
 #include "client/commands/staging.h"
 #include "client/link/lookups.h"
 #include "client/report/formatting.h"
+#include "client/report/item_output.h"
 #include "client/report/json_output.h"
 #include "client/report/output_file.h"
 #include "client/report/prediction_output.h"
@@ -73,16 +75,28 @@ table::Header header_of(const ServedModel& model, CoordinatorClient& link) try {
   return model::Signature::plain(model).encoder.header();
 }
 
-/// Streams all of the job's predictions to `to`. Returns nullopt if the user interrupts.
-std::optional<Fetched> fetch(const wire::JobStatus& job,
-                             const ServedModel& model,
-                             const JobOutputRequest& request,
-                             CoordinatorClient& link,
-                             std::ostream& to,
-                             const std::atomic<bool>& interrupted) {
-  PredictionOutput output = request.output.ends_with(".csv")
-                                ? PredictionOutput(to, model, header_of(model, link))
-                                : PredictionOutput(to, model, request.format);
+void write_update(PredictionOutput& output,
+                  const JobPredictions& update,
+                  const ServedModel& model) {
+  output.write(update.predictions.view(model.layout), update.rows);
+}
+
+void write_update(ItemOutput& output, const JobPredictions& update, const ServedModel& model) {
+  if (update.names.size() != update.rows) {
+    throw mismatched_response();
+  }
+  output.write(update.predictions.view(model.layout), update.names);
+}
+
+/// Streams all of the job's predictions through `output`, which writes to `to`. Returns nullopt if
+/// the user interrupts.
+template <class Output>
+std::optional<Fetched> fetch_into(Output output,
+                                  const wire::JobStatus& job,
+                                  const ServedModel& model,
+                                  CoordinatorClient& link,
+                                  const std::ostream& to,
+                                  const std::atomic<bool>& interrupted) {
   std::uint64_t row = 0;
   for (bool ended = false; !ended;) {
     if (interrupted) {
@@ -90,7 +104,7 @@ std::optional<Fetched> fetch(const wire::JobStatus& job,
     }
     const JobPredictions update = find_predictions(link, job.job_id, model, row);
     check_same_job(job.job_id, job.submitted, update.submitted_ms);
-    output.write(update.predictions.view(model.layout), update.rows);
+    write_update(output, update, model);
     if (!to) {
       throw Error(ErrorCode::kFailed,
                   "cannot write the predictions: the pipe is closed or the disk is full");
@@ -101,6 +115,25 @@ std::optional<Fetched> fetch(const wire::JobStatus& job,
   const std::optional<double> accuracy = fetch_accuracy(job.job_id, link);
   output.end(accuracy ? Metrics{{"accuracy", *accuracy}} : Metrics());
   return Fetched{row, accuracy, output.errors(), output.errors_notice()};
+}
+
+std::optional<Fetched> fetch(const wire::JobStatus& job,
+                             const ServedModel& model,
+                             const JobOutputRequest& request,
+                             CoordinatorClient& link,
+                             std::ostream& to,
+                             const std::atomic<bool>& interrupted) {
+  const auto into = [&](auto output) {
+    return fetch_into(std::move(output), job, model, link, to, interrupted);
+  };
+  if (takes_items(model)) {
+    const auto rows = static_cast<std::uint64_t>(job.prediction.rows);
+    return into(
+        ItemOutput(to, model, item_format(request.output, request.format), request.top, rows));
+  }
+  reject_item_options({.top = request.top}, request.output, model);
+  return into(request.output.ends_with(".csv") ? PredictionOutput(to, model, header_of(model, link))
+                                               : PredictionOutput(to, model, request.format));
 }
 
 void show_saved(Format format,
@@ -195,7 +228,8 @@ int write_predictions(const JobOutputRequest& request,
     return program::kDetached;
   }
   if (fetched->errors > 0) {
-    console.notify(fetched->errors_notice);
+    takes_items(model) ? console.print_line(fetched->errors_notice)
+                       : console.notify(fetched->errors_notice);
   }
   if (fetched->rows != static_cast<std::uint64_t>(job.status.prediction.rows)) {
     return show_incomplete(id, fetched->rows, request.output, link, console);

@@ -10,6 +10,7 @@
 
 #include "base/error.h"
 #include "base/program/exit_code.h"
+#include "client/commands/item_input.h"
 #include "client/commands/job_following.h"
 #include "client/commands/job_reference.h"
 #include "client/commands/model_source.h"
@@ -19,6 +20,7 @@
 #include "client/report/json_output.h"
 #include "client/report/output_file.h"
 #include "client/request/program_name.h"
+#include "engine/prediction_job.h"
 #include "protocol/specification_check.h"
 #include "wire/description.h"
 #include "wire/json.h"
@@ -33,6 +35,7 @@ int save(const PredictFileRequest& request, CoordinatorClient& link, const Conso
   JobOutputRequest output;
   output.format = request.format;
   output.output = request.output;
+  output.top = request.items.top;
   // Stdout is reserved for the job summary.
   std::ostringstream discarded;
   const Console quiet{discarded, console.err, console.columns, console.interrupted};
@@ -65,32 +68,11 @@ ServedModel model_of_job(const std::string& job,
                       ", or use another --id");
 }
 
-}  // namespace
-
-int run(const PredictFileRequest& request, CoordinatorClient& link, const Console& console) {
-  check_prediction_output(request.output);
-  check_not_input_file("--output", request.output, request.file);
-  check_job_id(request.job);
-  // Pin one version for all rows, even if the alias moves in the meantime.
-  const std::optional<std::string> earlier = earlier_version(request, link);
-  const ServedModel model = earlier ? model_of_job(request.job, *earlier, link)
-                                    : resolve_served_model(link, request.model, console);
-  const Submission submission = prepare(request, model, signature_of(link, model));
-  if (!submission.notice.empty()) {
-    console.notify(submission.notice);
-  }
-  submit(link, request.job, submission);
-  if (earlier && earlier != request.model) {
-    console.notify("job ",
-                   request.job,
-                   " already exists and used ",
-                   *earlier,
-                   "; use another --id to predict again");
-  }
-  if (!request.wait) {
-    show_submitted(request.job, request.format, console);
-    return program::kSucceeded;
-  }
+/// Waits for a submitted job and writes its output. Returns the exit code.
+int follow_and_save(const PredictFileRequest& request,
+                    const Submission& submission,
+                    CoordinatorClient& link,
+                    const Console& console) {
   Progress progress(console.err, console.columns);
   const std::optional<FollowedJob> job =
       follow_submitted(link,
@@ -125,6 +107,64 @@ int run(const PredictFileRequest& request, CoordinatorClient& link, const Consol
                    request.job);
   }
   return code;
+}
+
+}  // namespace
+
+int run(const PredictFileRequest& request, CoordinatorClient& link, const Console& console) {
+  check_prediction_output(request.output);
+  check_job_id(request.job);
+  // Pin one version for all rows, even if the alias moves in the meantime.
+  const std::optional<std::string> earlier = earlier_version(request, link);
+  const ServedModel model = earlier ? model_of_job(request.job, *earlier, link)
+                                    : resolve_served_model(link, request.model, console);
+  const std::vector<std::string> paths = {request.file};
+  const Submission submission =
+      takes_items(model)
+          ? prepare_items(
+                request, paths, model, item_signature(link, model, paths, request.items), console)
+          : prepare(request, model, signature_of(link, model));
+  if (!submission.notice.empty()) {
+    console.notify(submission.notice);
+  }
+  submit(link, request.job, submission);
+  if (earlier && earlier != request.model) {
+    console.notify("job ",
+                   request.job,
+                   " already exists and used ",
+                   *earlier,
+                   "; use another --id to predict again");
+  }
+  if (!request.wait) {
+    show_submitted(request.job, request.format, console);
+    return program::kSucceeded;
+  }
+  return follow_and_save(request, submission, link, console);
+}
+
+int run_embedding_job(const EmbedRequest& request,
+                      CoordinatorClient& link,
+                      const Console& console) {
+  check_job_id(request.job);
+  PredictFileRequest job;
+  job.coordinators = request.coordinators;
+  job.format = request.format;
+  job.model = request.model;
+  job.job = request.job;
+  job.output = request.output;
+  job.priority = request.priority;
+  job.nodes = request.nodes;
+  job.items = request.items;
+  const ServedModel model = resolve_served_model(link, request.model, console);
+  const ServedModel embedder = engine::embedding_plan(model).model;
+  const Submission submission =
+      prepare_items(job,
+                    request.paths,
+                    embedder,
+                    item_signature(link, model, request.paths, request.items),
+                    console);
+  submit(link, job.job, submission);
+  return follow_and_save(job, submission, link, console);
 }
 
 int run(const SetJobRequest& request, CoordinatorClient& link, const Console& console) {

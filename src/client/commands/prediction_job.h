@@ -12,6 +12,10 @@ namespace gradmill::client {
 [[nodiscard]] int run(const PredictFileRequest& request,
                       CoordinatorClient& link,
                       const Console& console);
+/// Runs `embed` with a registered model, as a job. Returns the exit code.
+[[nodiscard]] int run_embedding_job(const EmbedRequest& request,
+                                    CoordinatorClient& link,
+                                    const Console& console);
 /// Changes the batch size of a prediction job and returns the exit code. Throws
 /// Error(kInvalidInput) if the job is a training job or has ended.
 [[nodiscard]] int run(const SetJobRequest& request,

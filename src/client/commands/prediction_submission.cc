@@ -2,27 +2,52 @@
 
 #include <utility>
 
+#include "client/commands/item_input.h"
 #include "client/commands/model_source.h"
+#include "client/report/output_file.h"
 #include "engine/prediction_job.h"
 
 namespace gradmill::client {
+namespace {
+
+Submission prediction_submission(engine::PredictionJob job,
+                                 const PredictFileRequest& request,
+                                 std::string notice) {
+  for (const std::string& note : job.notes) {
+    notice += (notice.empty() ? "" : "; ") + note;
+  }
+  return {std::move(job.specification),
+          std::move(job.blobs),
+          {.model = request.model, .priority = request.priority, .nodes = request.nodes},
+          std::move(notice)};
+}
+
+}  // namespace
 
 Submission prepare(const PredictFileRequest& request,
                    const ServedModel& model,
                    const model::Signature& signature) {
+  reject_item_options(request.items, request.output, model);
+  check_not_input_file("--output", request.output, request.file);
   model::Rows incomplete;
   const table::Table table = read_rows_for(signature, {request.file}, &incomplete);
   engine::PredictionJob job = engine::make_prediction_job(
       table, incomplete, signature, {model, request.batch_rows.value_or(0), request.labelled});
-  Submission submission = {
-      std::move(job.specification),
-      std::move(job.blobs),
-      {.model = request.model, .priority = request.priority, .nodes = request.nodes}};
-  submission.notice = request.labelled ? "" : label_notice(signature, table);
-  for (const std::string& note : job.notes) {
-    submission.notice += (submission.notice.empty() ? "" : "; ") + note;
-  }
-  return submission;
+  return prediction_submission(
+      std::move(job), request, request.labelled ? "" : label_notice(signature, table));
+}
+
+Submission prepare_items(const PredictFileRequest& request,
+                         const std::vector<std::string>& paths,
+                         const ServedModel& model,
+                         const model::Signature& signature,
+                         const Console& console) {
+  const engine::ItemSet items =
+      read_items(signature, paths, request.items, request.output, console);
+  const bool labelled =
+      should_score(items, model, request.labelled || !request.items.label.empty());
+  return prediction_submission(
+      engine::make_item_job(items, {model, request.batch_rows.value_or(0), labelled}), request, "");
 }
 
 }  // namespace gradmill::client

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "client/commands/submission.h"
+#include "client/report/console.h"
 #include "client/request/request.h"
 #include "model/signature.h"
 #include "protocol/prediction.h"
@@ -14,5 +15,12 @@ namespace gradmill::client {
 [[nodiscard]] Submission prepare(const PredictFileRequest& request,
                                  const ServedModel& model,
                                  const model::Signature& signature);
+
+/// Likewise for the images or texts in `paths`, which replace `request.file`.
+[[nodiscard]] Submission prepare_items(const PredictFileRequest& request,
+                                       const std::vector<std::string>& paths,
+                                       const ServedModel& model,
+                                       const model::Signature& signature,
+                                       const Console& console);
 
 }  // namespace gradmill::client

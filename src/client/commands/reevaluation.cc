@@ -137,7 +137,8 @@ struct LoadedVersion {
       : details(version), name(version_reference(version.model, version.version)) {
     formats::ModelFile file = fetch_model(link, file_of(version));
     const std::vector<double>& deviations = file.standardization.deviation;
-    for (std::size_t n = file.topology.features(); n < deviations.size(); ++n) {
+    for (std::size_t n = file.has_mlp() ? file.topology.features() : 0; n < deviations.size();
+         ++n) {
       deviation = std::max(deviation, deviations[n]);
     }
     loaded = model::load_model(std::move(file), name, model::Probabilities::kAll);
@@ -154,6 +155,9 @@ struct LoadedVersion {
 SharedRows rows_of_job(const LoadedVersion& newer,
                        const LoadedVersion& older,
                        CoordinatorClient& link) {
+  if (newer.details.__isset.backbone || older.details.__isset.backbone) {
+    throw invalid_input("a training job does not keep the texts of its validation rows");
+  }
   SharedRows rows;
   rows.of_newer = validation_rows_of(newer.details, newer.loaded->signature(), link);
   rows.of_older = engine::adapt_validation_rows(rows.of_newer, newer.encoder(), older.encoder());
@@ -259,11 +263,22 @@ VersionComparison evaluate_both(const LoadedVersion& newer,
   return found;
 }
 
+/// Returns whether a version takes images or plain texts, and has no columns to match in a table.
+bool lacks_columns(const LoadedVersion& version) {
+  const model::Signature& signature = version.loaded->signature();
+  return signature.backbone && signature.text_columns.empty();
+}
+
 /// Evaluates both versions on `file` or, if it is empty, on the newer version's validation set.
 VersionComparison compare_versions(const LoadedVersion& newer,
                                    const LoadedVersion& older,
                                    const std::string& file,
                                    CoordinatorClient& link) {
+  if (lacks_columns(newer) || lacks_columns(older)) {
+    throw invalid_input(newer.name + " cannot be compared with " + older.name +
+                        ": only models trained on tables can be re-evaluated; train both with the "
+                        "same --validation data, or use --force to promote it anyway");
+  }
   const table::Header& candidate = newer.encoder().header();
   const table::Header& incumbent = older.encoder().header();
   if (!have_same_targets(candidate, incumbent)) {
@@ -296,7 +311,7 @@ std::optional<VersionComparison> recheck_recorded_metrics(const wire::ModelDetai
                                                           const wire::ModelDetails& incumbent,
                                                           CoordinatorClient& link,
                                                           const Console& console) try {
-  if (!candidate.labels.empty()) {
+  if (!candidate.labels.empty() || candidate.__isset.backbone || incumbent.__isset.backbone) {
     return std::nullopt;
   }
   const LoadedVersion newer(candidate, link);

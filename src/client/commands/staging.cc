@@ -10,6 +10,7 @@
 #include "client/files/upload.h"
 #include "client/report/transfer_bar.h"
 #include "client/request/store_path.h"
+#include "engine/item_set.h"
 
 namespace gradmill::client {
 namespace {
@@ -39,7 +40,8 @@ std::vector<FileDownload> input_downloads(CoordinatorClient& link,
   }
   std::vector<FileDownload> files = directory_downloads(link, {.prefix = input.name + '/'}, local);
   std::erase_if(files, [&](const FileDownload& file) {
-    return std::filesystem::path(file.path).parent_path() != local;
+    return std::filesystem::path(file.path).parent_path() != local &&
+           !engine::is_image_name(file.file.name.substr(input.name.size() + 1));
   });
   if (files.empty()) {
     throw Error(ErrorCode::kNotFound,
@@ -68,7 +70,9 @@ void with_staged_inputs(const std::vector<std::string*>& paths,
     TransferBar bar(console, "downloading");
     for (const wire::FileInfo& file :
          download_files(link, input_downloads(link, input, *path), std::ref(bar))) {
-      inputs.push_back({file.name, file.version});
+      if (!engine::is_image_name(file.name)) {  // Images are too many to record with a model.
+        inputs.push_back({file.name, file.version});
+      }
     }
   }
   try {

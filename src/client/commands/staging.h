@@ -17,8 +17,9 @@ using StagedCommand =
 
 /// Replaces each `store:` path in `paths` with a temporary copy, and runs `command`.
 ///
-/// A stored directory yields the files directly inside it. The command's console and errors show
-/// the stored names instead of the copies. Throws Error(kNotFound) if a path matches nothing.
+/// A stored directory yields the files directly inside it, and all images below it. The command's
+/// console and errors show the stored names instead of the copies. Throws Error(kNotFound) if a
+/// path matches nothing.
 void with_staged_inputs(const std::vector<std::string*>& paths,
                         CoordinatorClient& link,
                         const Console& console,

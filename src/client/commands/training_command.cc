@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/processors.h"
 #include "base/program/exit_code.h"
+#include "client/commands/head_preparation.h"
 #include "client/commands/job_following.h"
 #include "client/commands/local_job.h"
 #include "client/commands/staging.h"
@@ -43,9 +44,10 @@ void save_last_good_weights(const std::string& path,
   std::string outcome;
   try {
     const Blob weights = fetch_weights(link, job.status);
-    outcome = " were saved to " + save_output(path, link, console, [&](const std::string& local) {
-                write_model(local, specification, job, weights);
-              });
+    outcome =
+        " were saved to " + save_output(path, link, console, [&](const std::string& local) {
+          write_model(local, specification, job, {weights, fetch_backbone(link, specification)});
+        });
     acknowledge_weights(link, weights.ref);
   } catch (const Error& error) {
     outcome = std::string(" could not be saved: ") + error.what();
@@ -133,11 +135,42 @@ engine::TrainingOptions make_training_options(const TrainRequest& request,
   return options;
 }
 
+struct PreparedTraining {
+  engine::TrainingJob job;
+  SharedBytes backbone{};  ///< Set if a head is trained locally.
+};
+
+/// Reads the data and builds the job, which includes the feature extraction for a head.
+PreparedTraining prepare_training(const TrainRequest& request,
+                                  CoordinatorClient& link,
+                                  const Console& console) {
+  if (const std::optional<TrainingImages> images = find_training_images(request)) {
+    check_outputs(request, {});
+    const OpenedBackbone backbone = open_backbone(request, threads_of(request), link, console);
+    return {engine::make_image_training_job(images->training,
+                                            images->validation,
+                                            make_training_options(request, link),
+                                            backbone.extractor),
+            backbone.file};
+  }
+  const engine::DataFiles files = engine::find_data_files(request.tables, request.validation);
+  check_outputs(request, files);
+  engine::DataSet data = engine::read_data_set(files);
+  const engine::TrainingOptions options = make_training_options(request, link);
+  if (request.backbone.empty()) {
+    return {engine::make_training_job(std::move(data), options)};
+  }
+  const OpenedBackbone backbone = open_backbone(request, threads_of(request), link, console);
+  return {engine::make_text_training_job(std::move(data), options, backbone.extractor),
+          backbone.file};
+}
+
 void add_submission_details(FollowedJob& followed, const engine::TrainingJob& job) {
   followed.table = job.schema;
   candidates_to_json(job.specification.training().rule, followed.rounds)
       .get_to(followed.candidates);
   followed.is_cross_validated = job.specification.training().validation.empty();
+  followed.reports_epochs = job.specification.training().table.backbone.has_value();
 }
 
 /// Validates --output. Called again after training, because a file may have appeared since.
@@ -165,7 +198,7 @@ void write_model_with_fallback(const TrainRequest& request,
                                const std::filesystem::path& path,
                                const JobSpecification& specification,
                                const FollowedJob& job,
-                               const Blob& weights) try {
+                               const ModelWeights& weights) try {
   if (path == request.output) {
     check_output(request);
   }
@@ -181,6 +214,7 @@ void write_model_with_fallback(const TrainRequest& request,
 int train_in_process(const TrainRequest& request,
                      std::filesystem::file_time_type before,
                      engine::TrainingJob& job,
+                     const SharedBytes& backbone,
                      const Console& console) {
   write_summary(console.err, job.schema);
   FollowedJob followed;
@@ -199,14 +233,15 @@ int train_in_process(const TrainRequest& request,
   Descriptor lock = lock_parent_directory(request.output);
   if (is_complete) {
     const std::string path = final_output(request, before, console);
-    write_model_with_fallback(request, path, job.specification, followed, result.weights);
+    write_model_with_fallback(
+        request, path, job.specification, followed, {result.weights, backbone});
     lock.close();
     followed.output = path;
     add_submission_details(followed, job);
     return show_result(followed, request.format, console);
   }
   const std::filesystem::path path = partial_model_path(request.output);
-  write_model_with_fallback(request, path, job.specification, followed, result.weights);
+  write_model_with_fallback(request, path, job.specification, followed, {result.weights, backbone});
   console.notify("training interrupted; ",
                  path.string(),
                  " contains the model after ",
@@ -228,11 +263,12 @@ std::string fetch_model(const TrainRequest& request,
                         CoordinatorClient& link,
                         const Console& console) {
   const Blob weights = fetch_weights(link, job.status);
+  const SharedBytes backbone = fetch_backbone(link, specification);
   Descriptor lock = lock_parent_directory(request.output);
   check_output(request);
   std::string path = save_output(
       final_output(request, before, console), link, console, [&](const std::string& local) {
-        write_model(local, specification, job, weights);
+        write_model(local, specification, job, {weights, backbone});
       });
   lock.close();
   acknowledge_weights(link, weights.ref);
@@ -253,13 +289,14 @@ int train_on_cluster(const TrainRequest& request,
     return program::kSucceeded;
   }
 
+  const TrainingPlan& plan = prepared.specification.training();
   Progress progress(console.err, console.columns);
   std::optional<FollowedJob> job = follow_submitted(
       link,
       {.job = request.job,
        .digest = job_digest(submission.specification),
        .coordinators = request.coordinators,
-       .with_tasks = !request.timing.empty() || prepared.specification.training().rule.search > 0,
+       .with_tasks = !request.timing.empty() || plan.rule.search > 0 || plan.table.backbone,
        .model = submission.options.model},
       progress,
       console);
@@ -312,10 +349,7 @@ int run(const TrainRequest& request, CoordinatorClient& link, const Console& con
   const std::filesystem::file_time_type before = modification_time(request.output);
   check_writable("--timing", request.timing);
   check_job_id(request.job);
-  const engine::DataFiles files = engine::find_data_files(request.tables, request.validation);
-  check_outputs(request, files);
-  engine::TrainingJob job =
-      engine::make_training_job(engine::read_data_set(files), make_training_options(request, link));
+  auto [job, backbone] = prepare_training(request, link, console);
   if (std::error_code failure;
       request.output_is_guarded && std::filesystem::exists(request.output, failure)) {
     job.schema.notes.push_back(
@@ -323,7 +357,7 @@ int run(const TrainRequest& request, CoordinatorClient& link, const Console& con
         " will be replaced when training completes; choose another --output to keep it");
   }
   label_paths(job.schema, console);
-  return request.is_local ? train_in_process(request, before, job, console)
+  return request.is_local ? train_in_process(request, before, job, backbone, console)
                           : train_on_cluster(request, before, job, link, console);
 }
 

@@ -9,7 +9,7 @@
 namespace gradmill::client {
 
 formats::ModelFile fetch_model(CoordinatorClient& link, const BlobRef& file) {
-  return formats::decode_model(*link.get_blob(file).bytes, "the model file");
+  return formats::decode_model(link.get_blob(file).bytes, "the model file");
 }
 
 model::Signature signature_of(CoordinatorClient& link, const ServedModel& model) {
@@ -27,6 +27,15 @@ ClusterModel::ClusterModel(CoordinatorClient& link, ServedModel version, NodeFil
       version_(std::move(version)),
       nodes_(std::move(nodes)),
       signature_(signature_of(link, version_)) {}
+
+ClusterModel::ClusterModel(CoordinatorClient& link,
+                           ServedModel version,
+                           NodeFilter nodes,
+                           model::Signature signature)
+    : link_(link),
+      version_(std::move(version)),
+      nodes_(std::move(nodes)),
+      signature_(std::move(signature)) {}
 
 Predictions ClusterModel::predict_features(const RawRows& rows) const {
   const std::lock_guard lock(mutex_);

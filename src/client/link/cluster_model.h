@@ -22,6 +22,11 @@ class ClusterModel final : public model::TabularModel {
  public:
   /// Downloads the signature. `link` must outlive the model. Only `nodes` compute predictions.
   ClusterModel(CoordinatorClient& link, ServedModel version, NodeFilter nodes);
+  /// Uses a known `signature` instead of downloading it.
+  ClusterModel(CoordinatorClient& link,
+               ServedModel version,
+               NodeFilter nodes,
+               model::Signature signature);
 
   [[nodiscard]] const model::Signature& signature() const override { return signature_; }
   [[nodiscard]] PredictionLayout layout() const override { return version_.layout; }

@@ -1,5 +1,6 @@
 #include "client/link/coordinator_client.h"
 
+#include <filesystem>
 #include <future>
 
 #include "net/rpc/blob_transfer.h"
@@ -62,6 +63,21 @@ void CoordinatorClient::submit(wire::SubmitJobRequest job,
   static_cast<void>(with_retries(attempt, unknown_outcome_hint));
 }
 
+void CoordinatorClient::abandon_job(const std::string& id) const try {
+  if (!options_.open_channel) {
+    return;
+  }
+  const auto request = make_request<wire::ControlJobRequest>([&](auto& cancel) {
+    cancel.job_id = id;
+    cancel.command = wire::JobCommand::CANCEL;
+  });
+  wire::ControlJobResponse response;
+  options_.open_channel()->call(kDeadline<wire::ControlJobRequest>,
+                                [&](Service& service) { service.controlJob(response, request); });
+} catch (const Error&) {
+  return;
+}
+
 // Uploads always restart at offset 0, because partial uploads do not survive a reconnect.
 void CoordinatorClient::upload(const Blob& blob) {
   rpc::send_chunks(blob, [&](std::uint64_t offset, std::string chunk) {
@@ -73,19 +89,29 @@ void CoordinatorClient::upload(const Blob& blob) {
   });
 }
 
-Blob CoordinatorClient::get_blob(const BlobRef& blob) {
+Blob CoordinatorClient::get_blob(const BlobRef& blob) try {
+  constexpr std::uint64_t kInMemoryMax = std::uint64_t{64} << 20U;
+  std::error_code failure;
+  const std::string directory =
+      blob.bytes > kInMemoryMax ? std::filesystem::temp_directory_path(failure).string() : "";
   return with_retries(
       [&](RetryState&) {
         return rpc::receive_chunks(
-            blob, rpc::kBlobBytesMax, [&](std::uint64_t offset, std::int32_t bytes_max) {
+            blob,
+            rpc::kBlobBytesMax,
+            [&](std::uint64_t offset, std::int32_t bytes_max) {
               wire::GetBlobRequest request;
               request.blob = wire::to_wire(blob);
               request.offset = static_cast<std::int64_t>(offset);
               request.bytes_max = bytes_max;
               return call_once(&Service::getBlob, request).data;
-            });
+            },
+            directory);
       },
       "");
+} catch (const CacheError&) {
+  throw Error(ErrorCode::kFailed,
+              "cannot write a download to a temporary file; free some space or set TMPDIR");
 }
 
 void CoordinatorClient::parallel_for(

@@ -75,6 +75,10 @@ inline constexpr std::chrono::milliseconds kDeadline<wire::DeleteFilesRequest>{1
 /// frozen leader about when the standby takes over.
 inline constexpr std::chrono::milliseconds kFailoverDeadline{2500};
 
+/// Replaces kDeadline for predicting images or texts, because a node may first have to receive and
+/// load a large model, and may then wait for a hung worker process.
+inline constexpr std::chrono::milliseconds kItemDeadline{300'000};
+
 /// The longest time for which a long poll waits for an update.
 inline constexpr std::chrono::milliseconds kLongPollWait{1000};
 
@@ -194,6 +198,9 @@ class CoordinatorClient {
   void submit(wire::SubmitJobRequest job,
               const BlobSource& blob_of,
               std::string_view unknown_outcome_hint);
+  /// Makes one attempt to cancel a job whose result is no longer needed, and ignores errors. It
+  /// uses a new connection, so it also works after interrupt().
+  void abandon_job(const std::string& id) const;
   /// Downloads a blob and verifies its SHA-256 digest.
   [[nodiscard]] Blob get_blob(const BlobRef& blob);
 
@@ -256,8 +263,16 @@ class CoordinatorClient {
     if (std::is_same_v<Request, wire::FollowJobRequest> && options_.has_standby) {
       deadline = kFailoverDeadline;
     }
+    if constexpr (std::is_same_v<Request, wire::PredictRequest>) {
+      deadline = request.rows.elements == wire::ElementType::ITEM ? kItemDeadline : deadline;
+    }
     if constexpr (requires { request.wait_ms; }) {
       deadline += std::chrono::milliseconds(request.wait_ms);
+    }
+    if constexpr (requires { request.blob.bytes; }) {
+      // The call for one chunk may have to store or load the whole blob.
+      constexpr std::int64_t kStoredBytesPerMs = 10'000;
+      deadline += std::chrono::milliseconds(request.blob.bytes / kStoredBytesPerMs);
     }
     Response response;
     last_deadline_ = std::max(deadline, deadline_min());

@@ -102,8 +102,8 @@ std::filesystem::path final_model_path(const std::filesystem::path& output,
 void write_model(const std::string& path,
                  const JobSpecification& specification,
                  const FollowedJob& job,
-                 const Blob& parameters) {
-  if (parameters.ref.bytes != ml::weight_bytes(specification.training().rule)) {
+                 const ModelWeights& weights) {
+  if (weights.parameters.ref.bytes != ml::weight_bytes(specification.training().rule)) {
     throw Error(ErrorCode::kFailed, "the size of the weights does not match the job's topology");
   }
   const wire::RoundReport& report = *result_round(job);
@@ -113,13 +113,17 @@ void write_model(const std::string& path,
   formats::ModelFile model = evaluation::model_without_weights(
       specification, {job.status.job_id, round, error, job.status.metrics});
   model.parameters =
-      evaluation::trained_weights(specification.training(), round, *parameters.bytes);
+      evaluation::trained_weights(specification.training(), round, *weights.parameters.bytes);
+  if (const TableOrigin& origin = specification.training().table; origin.backbone) {
+    formats::attach_backbone(
+        model, formats::decode_model(weights.backbone, "the backbone"), origin.text_columns);
+  }
   exchange::write_model_file(path, model);
 }
 
 std::optional<std::filesystem::path> write_model_to_temp(const JobSpecification& specification,
                                                          const FollowedJob& job,
-                                                         const Blob& parameters) {
+                                                         const ModelWeights& weights) {
   std::error_code failure;
   std::string directory = std::filesystem::temp_directory_path(failure) / "gradmill-model-XXXXXX";
   if (failure || ::mkdtemp(directory.data()) == nullptr) {
@@ -127,7 +131,7 @@ std::optional<std::filesystem::path> write_model_to_temp(const JobSpecification&
   }
   const std::string path = directory + "/model.safetensors";
   try {
-    write_model(path, specification, job, parameters);
+    write_model(path, specification, job, weights);
     return path;
   } catch (const Error&) {
     static_cast<void>(::rmdir(directory.c_str()));

@@ -42,17 +42,23 @@ void check_guarded_output(const std::string& path);
 [[nodiscard]] std::filesystem::path final_model_path(const std::filesystem::path& output,
                                                      std::filesystem::file_time_type before);
 
-/// Saves a job's model, with the weights `parameters`, in the format given by the extension of
+/// The bulk data of a trained model.
+struct ModelWeights {
+  Blob parameters;         ///< The job's result.
+  SharedBytes backbone{};  ///< The backbone's model file. Required if the job trained a head.
+};
+
+/// Saves a job's model, with the given `weights`, in the format given by the extension of
 /// `path`. The job must have completed a round. Throws Error if the weights have the wrong size or
 /// the file cannot be written.
 void write_model(const std::string& path,
                  const JobSpecification& specification,
                  const FollowedJob& job,
-                 const Blob& parameters);
+                 const ModelWeights& weights);
 
 /// Saves a job's model in a new private temporary directory, as a fallback when write_model() has
 /// failed. Returns the file's path, or nullopt if this fails too.
 [[nodiscard]] std::optional<std::filesystem::path> write_model_to_temp(
-    const JobSpecification& specification, const FollowedJob& job, const Blob& parameters);
+    const JobSpecification& specification, const FollowedJob& job, const ModelWeights& weights);
 
 }  // namespace gradmill::client

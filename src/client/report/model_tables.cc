@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <map>
 #include <ostream>
 #include <utility>
@@ -78,11 +79,18 @@ std::string hex(const std::string& digest) {
   return wire::digest_from(digest, "a digest of the model").hex();
 }
 
-Properties properties_of(const wire::ModelDetails& model) {
+Properties backbone_properties(const wire::ModelDetails& model) {
+  const wire::BackboneInfo& backbone = model.backbone;
+  return {{"backbone", backbone.source},
+          {"revision", backbone.revision},
+          {"input type", wire::enum_name(backbone.input)},
+          {"embedding size", backbone.embedding > 0 ? std::to_string(backbone.embedding) : ""},
+          {"classes", model.labels.empty() ? "" : std::to_string(model.labels.size())}};
+}
+
+/// Describes the trained network, which a pretrained model without a head lacks.
+Properties mlp_properties(const wire::ModelDetails& model) {
   Properties all = {
-      {"model", model.version == 0 ? model.model : version_reference(model.model, model.version)},
-      {"aliases", joined(model.aliases)},
-      {"created", local_time_text(model.created)},
       {"validation error", known_error(model.__isset.validation_error, model.validation_error)},
       {"metrics", metrics_text(model.metrics)},
       {"topology", topology_text({{model.topology.begin(), model.topology.end()}})},
@@ -102,6 +110,20 @@ Properties properties_of(const wire::ModelDetails& model) {
   }
   all.emplace_back("data sha256", model.__isset.data_sha256 ? hex(model.data_sha256) : "unknown");
   all.emplace_back("parameters sha256", hex(model.parameters_sha256));
+  return all;
+}
+
+Properties properties_of(const wire::ModelDetails& model) {
+  Properties all = {
+      {"model", model.version == 0 ? model.model : version_reference(model.model, model.version)},
+      {"aliases", joined(model.aliases)},
+      {"created", local_time_text(model.created)}};
+  if (model.__isset.backbone) {
+    std::ranges::move(backbone_properties(model), std::back_inserter(all));
+  }
+  if (!model.__isset.backbone || !model.topology.empty()) {
+    std::ranges::move(mlp_properties(model), std::back_inserter(all));
+  }
   all.emplace_back(
       "file",
       hex(model.file_sha256) + ", " + bytes_text(static_cast<std::uint64_t>(model.file_bytes)));
@@ -141,7 +163,8 @@ std::string input_text(const table::NumericInput& input) {
 
 void write_encoder(std::ostream& to,
                    const table::Encoder& encoder,
-                   const std::vector<std::string>& labels) {
+                   const std::vector<std::string>& text_columns,
+                   const wire::ModelDetails& model) {
   Table table = {{"COLUMN"}, {"TYPE"}, {"FEATURES", Table::Align::kRight}, {"ENCODER"}};
   for (const table::EncodedColumn& column : encoder.columns()) {
     const std::string features = std::to_string(column.features());
@@ -159,8 +182,12 @@ void write_encoder(std::ostream& to,
                      (categories.has_others ? "; other categories grouped" : "")});
     }
   }
+  for (const std::string& name : text_columns) {
+    table.add({name, "text", std::to_string(model.backbone.embedding), model.backbone.source});
+  }
   for (const std::string& target : encoder.header().targets) {
-    table.add({target, labels.empty() ? "target" : "label", "", truncated_list(labels)});
+    table.add(
+        {target, model.labels.empty() ? "target" : "label", "", truncated_list(model.labels)});
   }
   to << '\n';
   table.write(to);
@@ -243,7 +270,9 @@ void write_models(std::ostream& to, const std::vector<wire::ModelSummary>& model
                joined(model.aliases),
                std::to_string(model.versions),
                known_error(model.__isset.validation_error, model.validation_error),
-               model.topology,
+               model.backbone.source +
+                   (model.__isset.backbone && !model.topology.empty() ? " + " : "") +
+                   model.topology,
                model.optimizer,
                model.job_id,
                local_time_text(model.created)});
@@ -254,16 +283,20 @@ void write_models(std::ostream& to, const std::vector<wire::ModelSummary>& model
 void write_model_details(std::ostream& to,
                          const wire::ModelDetails& model,
                          Format format,
-                         const table::Encoder& encoder) {
+                         const table::Encoder& encoder,
+                         const std::vector<std::string>& text_columns) {
   if (format == Format::kJson) {
     ordered_json json = as_json(model);
     json["encoder"] = model.has_encoder ? ordered_json::parse(encoder.text()) : ordered_json();
+    if (!text_columns.empty()) {
+      json["text_columns"] = text_columns;
+    }
     write_json(to, json);
     return;
   }
   write_properties(to, properties_of(model));
   if (model.has_encoder) {
-    write_encoder(to, encoder, model.labels);
+    write_encoder(to, encoder, text_columns, model);
   }
   write_errors(to, model.errors);
   write_confusion(to, model);

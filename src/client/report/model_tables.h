@@ -22,7 +22,8 @@ void write_models(std::ostream& to, const std::vector<wire::ModelSummary>& model
 void write_model_details(std::ostream& to,
                          const wire::ModelDetails& model,
                          Format format,
-                         const table::Encoder& encoder = {});
+                         const table::Encoder& encoder = {},
+                         const std::vector<std::string>& text_columns = {});
 
 /// Prints which model version an alias pointed to before and after a promotion or rollback.
 void write_alias_move(std::ostream& to,

@@ -56,6 +56,7 @@ void write_nodes(std::ostream& to, const std::vector<wire::NodeStatus>& nodes, F
                  {"MEMORY", Table::Align::kRight},
                  {"TRAFFIC", Table::Align::kRight},
                  {"LAST SEEN", Table::Align::kRight},
+                 {"RUNTIME"},
                  {"MODELS"},
                  {"PROBLEM"}};
   for (const wire::NodeStatus& node : nodes) {
@@ -70,6 +71,7 @@ void write_nodes(std::ostream& to, const std::vector<wire::NodeStatus>& nodes, F
                is_alive ? bytes_text(static_cast<std::uint64_t>(node.memory_bytes)) : "",
                is_alive ? bytes_text(static_cast<std::uint64_t>(node.bytes_per_second)) + "/s" : "",
                ago_text(node.__isset.heard_seconds_ago, node.heard_seconds_ago),
+               node.runtime.substr(0, node.runtime.find(',')),  // JSON has all of it.
                fmt::format("{}", fmt::join(node.models, ",")),
                node.trouble});
   }

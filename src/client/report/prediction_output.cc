@@ -127,8 +127,9 @@ std::string PredictionOutput::errors_notice() const {
   }
   return "rows without a prediction: " + std::to_string(errors_) + " of " + std::to_string(rows_) +
          ", first at row " + std::to_string(first_error_) +
-         (incomplete_ == 0 ? "; their values are too large for the model"
-                           : "; they have missing or invalid numeric values");
+         (model_.backbone    ? ""
+          : incomplete_ == 0 ? "; their values are too large for the model"
+                             : "; they have missing or invalid numeric values");
 }
 
 void PredictionOutput::end(const Metrics& metrics) {

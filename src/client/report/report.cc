@@ -1,6 +1,7 @@
 #include "client/report/report.h"
 
 #include <algorithm>
+#include <map>
 #include <ostream>
 
 #include <fmt/core.h>
@@ -89,6 +90,38 @@ void add_rounds(ordered_json& to, const FollowedJob& job) {
   }
 }
 
+/// Returns the learning curve of an ensemble: for each epoch, the mean over the members that had
+/// not stopped early. Each member is validated on its own held-out fold.
+ordered_json epochs_to_json(const FollowedJob& job) {
+  struct Sums {
+    int members = 0;
+    double loss = 0;
+    double error = 0;
+  };
+  std::map<std::int32_t, Sums> by_epoch;
+  for (const wire::RoundReport& round : job.rounds) {
+    if (!round.__isset.validation_error || round.tasks.empty()) {
+      continue;
+    }
+    for (const wire::EpochMetrics& point : round.tasks.front().curve) {
+      Sums& sums = by_epoch[point.epoch];
+      ++sums.members;
+      sums.loss += point.training_loss;
+      sums.error += point.validation_error;
+    }
+  }
+  const bool is_regression = job.table && job.table->task == table::Task::kRegression;
+  ordered_json epochs = ordered_json::array();
+  for (const auto& [epoch, sums] : by_epoch) {
+    const double error = sums.error / sums.members;
+    epochs.push_back({{"epoch", epoch},
+                      {"loss", sums.loss / sums.members},
+                      {is_regression ? "rmse" : "accuracy", is_regression ? error : 1 - error},
+                      {"members", sums.members}});
+  }
+  return epochs;
+}
+
 /// Returns the suffix that says how the final validation error was measured.
 const char* error_qualifier(const FollowedJob& job) {
   if (job.status.metrics.contains("rmse")) {
@@ -130,6 +163,9 @@ void write_result(std::ostream& to, const FollowedJob& job, Format format) {
   ordered_json result = job_to_json(wire::to_json(job.status));
   if (!job.status.__isset.prediction) {
     add_rounds(result, job);
+  }
+  if (job.reports_epochs) {
+    result["epochs"] = epochs_to_json(job);
   }
   if (!job.output.empty()) {
     result["model"] = job.output;

@@ -24,6 +24,7 @@ struct FollowedJob {
   std::optional<table::Schema> table{};
   std::string output{};                              ///< The path of the saved model, or empty.
   std::vector<nlohmann::ordered_json> candidates{};  ///< Hyperparameter search candidates.
+  bool reports_epochs = false;  ///< Whether the JSON result includes the learning curve.
 
   /// A network job is displayed as an ensemble of one fit.
   [[nodiscard]] bool is_ensemble() const {

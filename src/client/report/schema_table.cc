@@ -99,7 +99,7 @@ void write_schema(std::ostream& to, const table::Schema& schema, Format format) 
 void write_summary(std::ostream& to, const table::Schema& schema) {
   std::map<table::ColumnType, std::size_t> types;
   for (std::size_t n = 0; n < schema.columns.size(); ++n) {
-    if (schema.is_feature(n)) {
+    if (schema.is_input(n)) {
       ++types[schema.columns[n].type];
     }
   }

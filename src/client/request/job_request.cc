@@ -10,6 +10,7 @@
 #include "base/formats/text.h"
 #include "base/program/arguments.h"
 #include "client/request/common_options.h"
+#include "client/request/item_options.h"
 #include "client/request/program_name.h"
 #include "client/request/submit_request.h"
 #include "protocol/job_specification.h"
@@ -117,13 +118,15 @@ std::optional<Request> parse_output(const Words& words) {
         line.option("--output",
                     "FILE",
                     "",
-                    "output file: .safetensors, .npz or .onnx for a model; .csv or text for "
+                    "output file: .safetensors, .npz or .onnx for a model; .csv, .npy or text for "
                     "predictions (default: stdout)");
+        add_top_option(line);
       });
   if (!arguments) {
     return std::nullopt;
   }
   request.output = arguments->text("--output");
+  request.top = read_item_options(*arguments).top;
   return request;
 }
 

@@ -56,18 +56,33 @@ std::optional<Request> parse_export(const Words& words) {
 
 std::optional<Request> parse_import(const Words& words) {
   ImportModelRequest request;
-  CommandLine line(program_name() + " model import", "Register a model file as a new version.");
-  line.positional("<file>", "model file: .safetensors or .npz")
+  CommandLine line(program_name() + " model import",
+                   "Import a model file or a pretrained model as a new version.");
+  line.positional("<file>",
+                  "hf:OWNER/NAME[@REVISION], a directory, or an .onnx, .safetensors or .npz file")
       .option("--model", "NAME", std::nullopt, "name to register the model under")
+      .option(
+          "--output", "FILE", "", "model file to write (without a coordinator: NAME.safetensors)")
+      .option("--labels", "FILE", "", "class names of a pretrained model, one per line")
       .option("--activation", "NAME", std::nullopt, "activation function, if the file has none")
       .values(ml::kActivationNames);
-  const auto arguments = parse_common(line, words, request);
+  line.epilogue("Example:\n  gradmill model import hf:microsoft/resnet-50 --model resnet50\n");
+  const auto arguments = parse_local_or_common(line, words, request);
   if (!arguments) {
     return std::nullopt;
   }
-  require(*arguments, "--model", "import");
   request.file = arguments->text("<file>");
-  request.model = read_model_name(*arguments, "--model");
+  request.labels = arguments->text("--labels");
+  request.output = arguments->text("--output");
+  if (request.output.empty() || arguments->given("--model")) {
+    require(*arguments, "--model", "import");
+    const std::string name = read_model_name(*arguments, "--model");
+    if (!request.is_local) {
+      request.model = name;
+    } else if (request.output.empty()) {
+      request.output = name + ".safetensors";
+    }
+  }
   if (arguments->given("--activation")) {
     const std::string& name = arguments->choice("--activation", ml::kActivationNames);
     request.activation = static_cast<ml::Activation>(
@@ -152,7 +167,11 @@ std::optional<Request> parse_model_delete(const Words& words) {
 std::span<const Command> model_subcommands() {
   static const std::array<Command, 5> commands = {{
       {"export", "", "export NAME[@V] --output FILE", "Export a model to a file", parse_export},
-      {"import", "", "import FILE --model NAME", "Register a model file", parse_import},
+      {"import",
+       "",
+       "import SOURCE --model NAME",
+       "Import a file or a pretrained model",
+       parse_import},
       {"promote", "", "promote NAME@V", "Make a better version the champion", parse_promote},
       {"rollback", "", "rollback NAME", "Restore the previous champion", parse_rollback},
       {"delete",

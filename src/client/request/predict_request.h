@@ -1,4 +1,4 @@
-// Argument parsing for `gradmill predict`.
+// Argument parsing for `gradmill predict` and `gradmill embed`.
 #pragma once
 
 #include <optional>
@@ -11,5 +11,7 @@ namespace gradmill::client {
 
 /// Parses the arguments of `gradmill predict`. See Command::Parse for the result and errors.
 [[nodiscard]] std::optional<Request> parse_predict(const std::vector<std::string>& words);
+/// Likewise for `gradmill embed`.
+[[nodiscard]] std::optional<Request> parse_embed(const std::vector<std::string>& words);
 
 }  // namespace gradmill::client

@@ -48,6 +48,7 @@ struct CommonRequest {
 struct TrainRequest : CommonRequest, engine::TrainingOptions {
   std::vector<std::string> tables;  ///< One or more files or directories; "-" is stdin.
   std::string validation;  ///< The path of the validation set; chosen automatically if empty.
+  std::string backbone;    ///< The pretrained model to build on; images have a default.
   std::string job;         ///< The job ID, which is random by default.
   std::string timing;      ///< The path of the timing CSV file; empty writes no file.
   std::string output;      ///< The path of the model file; empty writes no file.
@@ -65,6 +66,17 @@ struct TrainRequest : CommonRequest, engine::TrainingOptions {
   std::vector<FileRef> stored_inputs;  ///< The versions that the `store:` inputs resolved to.
 };
 
+/// The options for images and texts. An empty string or 0 means that the option was not given.
+struct ItemOptions {
+  std::string text{};  ///< A single input, which replaces the files.
+  std::string text_column{};
+  std::string label{};    ///< The column with the true classes.
+  std::size_t limit = 0;  ///< The maximum number of inputs.
+  std::size_t top = 0;    ///< The number of classes to list per input.
+
+  friend bool operator==(const ItemOptions&, const ItemOptions&) = default;
+};
+
 /// The arguments of `gradmill job submit predict`, which runs batch prediction on the cluster.
 struct PredictFileRequest : CommonRequest {
   std::string model;  ///< The registered model: NAME, NAME@VERSION or NAME@ALIAS.
@@ -76,6 +88,7 @@ struct PredictFileRequest : CommonRequest {
   JobPriority priority;                     ///< The scheduling priority and fair-share weight.
   NodeFilter nodes;                         ///< The nodes that may run the job.
   bool wait = true;                         ///< Whether to wait until the job finishes.
+  ItemOptions items;
 };
 
 /// The keyword for the most recent job. Every command that takes an existing job's ID accepts it.
@@ -105,7 +118,8 @@ struct ControlJobRequest : CommonRequest {
 /// The arguments of `gradmill job output`, which downloads a job's model or predictions.
 struct JobOutputRequest : CommonRequest {
   std::string job;
-  std::string output;  ///< The output path. If empty, predictions are written to stdout.
+  std::string output;   ///< The output path. If empty, predictions are written to stdout.
+  std::size_t top = 0;  ///< See ItemOptions.
 };
 
 /// The arguments of `gradmill job set`, which changes the batch size of a running prediction job.
@@ -130,8 +144,10 @@ struct ExportModelRequest : CommonRequest {
 };
 
 struct ImportModelRequest : CommonRequest {
-  std::string file;
-  std::string model;  ///< The model name, without a version or alias.
+  std::string file;    ///< A model file, or the source of a pretrained model.
+  std::string model;   ///< The name to register; empty if only `output` is written.
+  std::string output;  ///< The model file to write, if any.
+  std::string labels;  ///< A file with the class names of a pretrained model, if any.
   /// The hidden-layer activation to assume if the imported model file does not specify one.
   std::optional<ml::Activation> activation;
 };
@@ -190,6 +206,18 @@ struct PredictRequest : CommonRequest {
   std::optional<Threshold> threshold;
   std::string output;  ///< The path of the CSV output; if empty, predictions go to stdout.
   NodeFilter nodes;    ///< The nodes that may predict.
+  ItemOptions items;
+};
+
+/// The arguments of `gradmill embed`, which writes the embeddings of images or texts.
+struct EmbedRequest : CommonRequest {
+  std::string model;  ///< A reference to a registered model, or the path of a model file.
+  std::vector<std::string> paths;  ///< One or more files or directories.
+  std::string output;              ///< An .npy file.
+  ItemOptions items;
+  std::string job;  ///< The ID of the job that runs a registered model.
+  JobPriority priority;
+  NodeFilter nodes;
 };
 
 /// The arguments of `gradmill describe`, which summarises a table locally.
@@ -237,6 +265,7 @@ using Request = std::variant<QueryRequest,
                              SetFaultsRequest,
                              ClearFaultsRequest,
                              PredictRequest,
+                             EmbedRequest,
                              DescribeRequest,
                              UpRequest>;
 

@@ -11,19 +11,20 @@
 namespace gradmill::client {
 namespace {
 
-/// Parses COLUMN=category or COLUMN=number. The column name may itself contain '='.
+/// Parses COLUMN=TYPE. The column name may itself contain '='.
 std::pair<std::string, table::ColumnType> parse_column_type(const std::string& assignment) {
   const std::size_t equals = assignment.rfind('=');
   if (equals != std::string::npos) {
     const std::string_view type = std::string_view(assignment).substr(equals + 1);
-    for (const auto known : {table::ColumnType::kCategory, table::ColumnType::kNumber}) {
+    for (const auto known :
+         {table::ColumnType::kCategory, table::ColumnType::kNumber, table::ColumnType::kText}) {
       if (type == table::kColumnTypeNames[static_cast<std::size_t>(known)]) {
         return {assignment.substr(0, equals), known};
       }
     }
   }
   throw invalid_input("--as: " + program::in_quotes(assignment) +
-                      " is not COLUMN=category or COLUMN=number");
+                      " is not COLUMN=category, COLUMN=number or COLUMN=text");
 }
 
 }  // namespace
@@ -35,7 +36,10 @@ void add_schema_options(program::CommandLine& line) {
               "column to predict: a name, a number, 'first' or 'last' (alias: --target)")
       .alias("--target")
       .option("--ignore", "LIST", std::nullopt, "comma-separated columns to exclude")
-      .option("--as", "LIST", std::nullopt, "override column types: NAME=category,NAME=number")
+      .option("--as",
+              "LIST",
+              std::nullopt,
+              "override column types: NAME=category,NAME=number,NAME=text")
       .option("--task", "NAME", std::nullopt, "classification or regression (default: inferred)")
       .values(table::kTaskNames);
 }

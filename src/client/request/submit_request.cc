@@ -8,6 +8,7 @@
 #include "base/program/arguments.h"
 #include "client/request/command.h"
 #include "client/request/common_options.h"
+#include "client/request/item_options.h"
 #include "client/request/program_name.h"
 #include "client/request/training_options.h"
 #include "client/request/training_reader.h"
@@ -61,17 +62,20 @@ std::optional<Request> parse_predict_file(const Words& words) {
   CommandLine line(program_name() + " job submit predict",
                    "Submit a batch prediction job and show its progress until it finishes.");
   line.option("--model", "NAME", std::nullopt, "model to use: NAME, NAME@VERSION or NAME@ALIAS")
-      .option("--data", "FILE", std::nullopt, "table of rows to predict")
+      .option("--data", "FILE", std::nullopt, "table, text file or directory of images to predict")
       .flag("--labelled", "the input includes the label column; also report accuracy")
       .option("--batch-size",
               "N",
               std::nullopt,
-              "rows per task (default: 4096, or fewer if the task size limit requires it)")
+              "rows per task (default: up to 4096 table rows, 8 images or 32 texts)")
       .option("--output",
               "FILE",
               "",
               "write the predictions to a file, as CSV if its name ends in .csv")
       .flag("--no-wait", "return after submitting; see " + program_name() + " job follow");
+  add_top_option(line);
+  add_item_options(line);
+  add_text_label_option(line);
   add_job_options(line);
   line.option("--weight", "N", "1", kJobWeightHelp);
   const std::optional<Arguments> arguments = parse_common(line, words, request);
@@ -86,6 +90,7 @@ std::optional<Request> parse_predict_file(const Words& words) {
   }
   request.model = arguments->text("--model");
   request.file = arguments->text("--data");
+  request.items = read_item_options(*arguments);
   request.labelled = arguments->flag("--labelled");
   if (arguments->given("--batch-size")) {
     request.batch_rows =

@@ -18,7 +18,7 @@ namespace gradmill::client {
 std::optional<Request> parse_train(const std::vector<std::string>& words) {
   program::CommandLine line(
       program_name() + " train",
-      "Train a model on a table, locally or on a cluster. The results are bit-identical.");
+      "Train a model on a table or on folders of images, locally or on a cluster.");
   line.positional("<file>", kTablesHelp)
       .option("--weight", "COLUMN", "", kRowWeightHelp)
       .option("--threads",
@@ -36,6 +36,9 @@ std::optional<Request> parse_train(const std::vector<std::string>& words) {
       "--optimizer or --min-loss-change without --preset, it must specify all of --rounds,\n"
       "--epochs, --hidden and --learning-rate.\n"
       "\n"
+      "A directory with a folder of images per class trains a classifier on the embeddings of a\n"
+      "frozen pretrained network. For a table, --backbone embeds its text columns.\n"
+      "\n"
       "By default, the model is saved as NAME.safetensors, where NAME is the table's name (or as\n"
       "NAME.2.safetensors if a concurrent run writes that file). Ctrl-C saves the model trained "
       "so\n"
@@ -44,6 +47,8 @@ std::optional<Request> parse_train(const std::vector<std::string>& words) {
       "Examples:\n"
       "  gradmill train houses.csv --target price\n"
       "  gradmill train houses.csv --target price --epochs 50 --lr 0.003\n"
+      "  gradmill train flowers/train --model flowers\n"
+      "  gradmill train tickets.csv --label team --backbone hf:Xenova/all-MiniLM-L6-v2\n"
       "  gradmill train data/letters --preset accurate --coordinator 127.0.0.1:9000\n");
   std::vector<std::string> rest = words;
   const std::vector<std::string> extra_files = take_extra_positionals(rest, 1);

@@ -105,6 +105,11 @@ void add_recipe_options(program::CommandLine& line) {
 
 void add_model_options(program::CommandLine& line) {
   line.group("Model")
+      .option("--backbone",
+              "MODEL",
+              std::nullopt,
+              "pretrained model that embeds images or text columns: a name, a path or "
+              "hf:OWNER/NAME (default for images: DINOv2-small)")
       .option("--activation",
               "NAME",
               std::nullopt,

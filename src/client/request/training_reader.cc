@@ -138,6 +138,7 @@ class TrainReader {
     request.timing = optional_text(arguments_, "--timing");
     request.output = optional_text(arguments_, "--output");
     request.init_from = optional_text(arguments_, "--init-from");
+    request.backbone = optional_text(arguments_, "--backbone");
     request.model = optional_text(arguments_, "--model");
     if (arguments_.given("--model")) {
       check_model_name(request.model);

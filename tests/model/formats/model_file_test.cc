@@ -112,8 +112,8 @@ TEST(ModelFile, RejectsUnsupportedFormatVersion) {
   }
   model.metadata["format"] = "gradmill 2";
   EXPECT_THAT(file_error(encode(model)),
-              EndsWith("its format is 'gradmill 2', but this release supports only 'gradmill 1' "
-                       "and 'gradmill 3'"));
+              EndsWith("its format is 'gradmill 2', but this release supports only 'gradmill 1', "
+                       "'gradmill 3' and 'gradmill 4'"));
 }
 
 TEST(ModelFile, PreservesStandardizationExactly) {

@@ -1,0 +1,179 @@
+"""Image classification by transfer learning."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import Any, ClassVar, Self
+
+import numpy as np
+from numpy.typing import NDArray
+from sklearn.base import BaseEstimator, ClassifierMixin
+from sklearn.utils import Tags
+from sklearn.utils._param_validation import StrOptions
+
+from gradmill import _cluster, _core
+from gradmill._cluster import BaseClient
+from gradmill._diagnostics import errors_in_python_terms, in_python_terms, warn_all
+from gradmill._item_model import ItemModel
+from gradmill._items import read_items
+from gradmill._labels import check_labels, configure_classes, parse_labels
+from gradmill._progress import progress_bar
+from gradmill._recipe import RECIPE_CONSTRAINTS, recipe_options
+from gradmill._threads import thread_count
+
+
+class ImageClassifier(ItemModel, ClassifierMixin, BaseEstimator):
+    """A classifier on the embeddings of a frozen pretrained network.
+
+    It trains the same model as `gradmill train DIRECTORY` and needs `gradmill[pretrained]`.
+    Embeddings are cached on disk, so further fits on the same images train only the head.
+    The parameters after `backbone` have the same meaning as in `AutoClassifier`.
+
+    Parameters
+    ----------
+    backbone : str or path-like, default=None
+        A model file, a source for `import_model` or, with `cluster`, a registered model.
+        The default is DINOv2-small.
+
+    Attributes
+    ----------
+    classes_ : ndarray of shape (n_classes,)
+        The sorted class labels.
+    metrics_ : dict of str to float
+        The validation metrics, such as "accuracy" and "log_loss".
+    notes_ : list of str
+        The choices that `fit` made.
+    parameters_sha256_ : str
+        The SHA-256 of the head's weights.
+    """
+
+    _parameter_constraints: ClassVar[dict[str, Any]] = {
+        **RECIPE_CONSTRAINTS,
+        "class_weight": [Mapping, StrOptions({"balanced"}), None],
+    }
+
+    def __init__(
+        self,
+        backbone: str | os.PathLike[str] | None = None,
+        *,
+        preset: str = "auto",
+        n_estimators: int | None = None,
+        hidden_layer_sizes: Sequence[int] | int | None = None,
+        epochs: int | None = None,
+        learning_rate: float | None = None,
+        batch_size: int | None = None,
+        dropout: float | None = None,
+        weight_decay: float | None = None,
+        class_weight: Mapping[Any, float] | str | None = None,
+        random_state: int | np.random.RandomState | None = 1,
+        n_jobs: int | None = None,
+        cluster: str | BaseClient | None = None,
+        verbose: bool | None = None,
+    ) -> None:
+        self.backbone = backbone
+        self.preset = preset
+        self.n_estimators = n_estimators
+        self.hidden_layer_sizes = hidden_layer_sizes
+        self.epochs = epochs
+        self.learning_rate = learning_rate
+        self.batch_size = batch_size
+        self.dropout = dropout
+        self.weight_decay = weight_decay
+        self.class_weight = class_weight
+        self.random_state = random_state
+        self.n_jobs = n_jobs
+        self.cluster = cluster
+        self.verbose = verbose
+
+    def fit(self, X: Any, y: Any = None, *, X_val: Any = None, y_val: Any = None) -> Self:
+        """Embed the images and train the head. Unreadable images are skipped with a warning.
+
+        Parameters
+        ----------
+        X : path-like or sequence of length n_samples
+            A directory with a folder per class, or images as paths, bytes or PIL images.
+            The class folders may be inside `train`, next to an optional `validation`.
+        y : array-like of shape (n_samples,), default=None
+            The labels, unless `X` is a directory. Folder names are converted as in `load`.
+        X_val : path-like or sequence, default=None
+            Validation images for `metrics_`. By default, the metrics are cross-validated.
+        y_val : array-like, default=None
+            The labels of `X_val`, unless it is a directory.
+
+        Returns
+        -------
+        self : object
+            The fitted estimator.
+        """
+        self._validate_params()
+        options = recipe_options(self.get_params(deep=False))
+        if isinstance(X, (str, os.PathLike)):
+            X, options.validation_images = _split_directory(Path(X))
+        images, labels = _labelled_images(X, y)
+        configure_classes(options, labels, self.class_weight)
+        if X_val is not None:
+            options.validation_images = _labelled_images(X_val, y_val)[0]
+        elif y_val is not None:
+            raise ValueError("y_val requires X_val")
+
+        with errors_in_python_terms(), progress_bar(type(self).__name__, self.verbose) as advance:
+            if self.cluster is None:
+                result = _core.train_images(images, options, thread_count(self.n_jobs), advance)
+            else:
+                result = _cluster.train_images(self.cluster, images, options, advance)
+        self._set_model(result.model, labels)
+        self.notes_ = [in_python_terms(note) for note in result.notes]
+        warn_all(result.warnings)
+        return self
+
+    def score(self, X: Any, y: Any = None, sample_weight: Any = None) -> float:
+        """Return the accuracy on labelled images, which are given as for `fit`."""
+        self._fitted_model()
+        if y is None:
+            images, y = _labelled_images(X, None)
+            X = [image.path for image in images if image.label]
+            # Folder names that look like numbers are still text if the classes are.
+            if self.classes_.dtype.kind in "OU":
+                y = y.astype(str)
+        return float(super().score(X, y, sample_weight))
+
+    def __sklearn_tags__(self) -> Tags:
+        tags = super().__sklearn_tags__()
+        tags.input_tags.two_d_array = False
+        tags.input_tags.string = True
+        return tags
+
+    def _set_model(self, model: _core.Model, targets: NDArray[Any] | None) -> None:
+        super()._set_model(model, targets)
+        self.metrics_ = model.metrics
+        self.parameters_sha256_ = model.parameters_sha256
+        self.notes_ = []
+
+
+def _split_directory(root: Path) -> tuple[Path, list[_core.InputItem]]:
+    """Return the training directory and the validation images, as `gradmill train` finds them."""
+
+    def images(name: str) -> list[_core.InputItem]:
+        return _core.list_image_folders(str(root / name)) if (root / name).is_dir() else []
+
+    if len({image.label for image in images("train") if image.label}) < 2:
+        return root, []  # "train" may be the name of a class.
+    return root / "train", images("validation") + images("valid") + images("val")
+
+
+def _labelled_images(X: Any, y: Any) -> tuple[list[_core.InputItem], NDArray[Any]]:
+    """Return the images and the labels. Images outside of a class folder have no label."""
+    if isinstance(X, (str, os.PathLike)) != (y is None):
+        raise ValueError("pass a directory with a folder per class, or a list of images and labels")
+    if y is None:
+        os.stat(X)  # Raises the OSError that Python users expect.
+        images = _core.list_image_folders(os.fspath(X))
+        return images, parse_labels([image.label for image in images if image.label])
+    images, labels = read_items(X, _core.ModelInput.image), check_labels(y)
+    if len(images) != len(labels):
+        raise ValueError(f"there are {len(labels)} labels for {len(images)} images")
+    for image, label in zip(images, labels.tolist(), strict=True):
+        image.label = str(label)
+    return images, labels

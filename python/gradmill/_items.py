@@ -1,0 +1,59 @@
+"""Reads lists of images or texts, without importing Pillow."""
+
+import io
+import os
+import sys
+from collections.abc import Sequence
+from typing import Any
+
+from gradmill import _core
+from gradmill._columns import format_object
+
+_PNG_MODES = {"1", "L", "LA", "I;16", "P", "RGB", "RGBA"}
+
+
+def is_item_list(X: Any) -> bool:
+    """Return whether `X` is a one-dimensional collection of images or texts, and not a table."""
+    return (isinstance(X, Sequence) or len(getattr(X, "shape", ())) == 1) and any(map(_is_item, X))
+
+
+def read_items(X: Any, kind: _core.ModelInput) -> list[_core.InputItem]:
+    """Convert images or, for any other kind of model, texts. Files are read later, on demand."""
+    is_image = kind == _core.ModelInput.image
+    if _is_item(X) or len(getattr(X, "shape", ())) > 1:
+        expected = "paths, bytes or PIL images" if is_image else "strings"
+        raise TypeError(f"X must be a list of {expected}, not {type(X).__name__}")
+    return list(map(_image_item if is_image else _text_item, X))
+
+
+def _is_item(value: Any) -> bool:
+    return isinstance(value, (str, bytes, os.PathLike)) or _is_pil_image(value)
+
+
+def _is_pil_image(value: Any) -> bool:
+    module = sys.modules.get("PIL.Image")
+    return module is not None and isinstance(value, module.Image)
+
+
+def _image_item(image: Any) -> _core.InputItem:
+    if isinstance(image, (str, os.PathLike)):
+        os.stat(image)  # Raises the OSError that Python users expect.
+        return _core.InputItem.of_file(image)
+    if isinstance(image, bytes):
+        return _core.InputItem.of_bytes(image)
+    if not _is_pil_image(image):
+        raise TypeError(
+            f"an image must be a path, bytes or a PIL image, not {type(image).__name__}"
+        )
+    # Lossless and with the EXIF rotation, so that an image gives the same result as its file.
+    file = io.BytesIO()
+    pixels = image if image.mode in _PNG_MODES else image.convert("RGB")
+    pixels.save(file, "PNG", compress_level=1, exif=image.getexif())
+    return _core.InputItem.of_bytes(file.getvalue())
+
+
+def _text_item(text: Any) -> _core.InputItem:
+    # As in a table, a missing value is an empty text.
+    if not isinstance(text, str) and format_object(text):
+        raise TypeError(f"a text must be a string, not {type(text).__name__}")
+    return _core.InputItem.of_bytes(text.encode() if isinstance(text, str) else b"")

@@ -1,0 +1,67 @@
+"""Converts between the class labels of Python and those of the engine, which are text."""
+
+import re
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+import numpy as np
+from numpy.typing import NDArray
+from sklearn.utils import assert_all_finite, column_or_1d
+from sklearn.utils.multiclass import check_classification_targets
+
+from gradmill import _core
+
+
+def check_labels(y: Any) -> NDArray[Any]:
+    """Validate the targets of a classifier and return them as a vector."""
+    labels: NDArray[Any] = column_or_1d(y, warn=True)
+    if labels.dtype == object and not all(isinstance(label, str) for label in labels):
+        raise ValueError(
+            "Unknown label type: y must have a numeric type or contain only strings; "
+            "drop the rows whose label is missing"
+        )
+    assert_all_finite(labels, input_name="y")
+    check_classification_targets(labels)
+    return labels
+
+
+def configure_classes(
+    options: _core.TrainOptions, targets: NDArray[Any], weights: Mapping[Any, float] | str | None
+) -> None:
+    """Select classification, with the `class_weight` parameter `weights`."""
+    options.task = "classification"
+    classes = {label: str(label) for label in set(targets.ravel().tolist())}
+    if len(classes) == 1:
+        raise ValueError("y has only one class; a classifier needs at least two")
+    options.balanced = weights == "balanced"
+    if isinstance(weights, Mapping):
+        # A cross-validation fold may lack a class, so surplus labels alone are not an error.
+        if (unknown := weights.keys() - classes) and classes.keys() - weights:
+            raise ValueError(f"class_weight has labels that are not in y: {unknown}")
+        options.class_weights = {text: weights.get(label, 1) for label, text in classes.items()}
+
+
+def match_classes(
+    labels: Sequence[str], targets: NDArray[Any] | None
+) -> tuple[NDArray[Any], NDArray[np.intp]]:
+    """Return the sorted classes, and the position among them of each of a model's `labels`."""
+    classes = np.unique(parse_labels(labels) if targets is None else targets)
+    key = float if are_exact_doubles(classes) else str
+    positions = {key(label): n for n, label in enumerate(classes.tolist())}
+    return classes, np.array([positions[key(label)] for label in labels], dtype=np.intp)
+
+
+def parse_labels(labels: Sequence[str]) -> NDArray[Any]:
+    """Convert the labels of a model file to Booleans or integers, if all of them allow it."""
+    if set(labels) <= {"False", "True"}:
+        return np.array([label == "True" for label in labels])
+    if all(re.fullmatch("0|-?[1-9][0-9]*", label) for label in labels):
+        return np.array([int(label) for label in labels])
+    return np.array(labels, dtype=object)
+
+
+def are_exact_doubles(labels: NDArray[Any]) -> bool:
+    """Return whether the labels are numbers that float64 represents exactly."""
+    return labels.dtype.kind in "iuf" and bool(
+        np.abs(labels.astype(np.float64)).max(initial=0) < 2**53
+    )

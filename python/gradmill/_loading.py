@@ -1,0 +1,71 @@
+"""Creates the Python object that suits a model."""
+
+import os
+
+from gradmill import _core
+from gradmill._auto import AutoClassifier, AutoRegressor
+from gradmill._image_classifier import ImageClassifier
+from gradmill._item_model import PretrainedModel
+
+LoadedModel = AutoClassifier | AutoRegressor | ImageClassifier | PretrainedModel
+
+
+def load(path: str | os.PathLike[str]) -> LoadedModel:
+    """Load a model file from `save` or from the `gradmill` command.
+
+    Unlike unpickling, loading executes no code from the file.
+
+    Parameters
+    ----------
+    path : str or path-like
+        A safetensors or `.npz` model file.
+
+    Returns
+    -------
+    AutoClassifier, AutoRegressor, ImageClassifier or PretrainedModel
+        A fitted estimator with default parameters. The file stores labels as text; they are
+        converted to integers or Booleans if all of them have that form.
+
+    Raises
+    ------
+    FileNotFoundError
+        If the file does not exist.
+    ValueError
+        If the file is not a valid model.
+    """
+    os.stat(path)  # Raises the OSError that Python users expect.
+    return from_model(_core.Model.load(os.fspath(path)))
+
+
+def import_model(source: str | os.PathLike[str]) -> PretrainedModel:
+    """Import a pretrained network with its preprocessing and labels.
+
+    This needs the extra `gradmill[pretrained]`, and `gradmill[convert]` if the source has no ONNX
+    file. Downloads are cached.
+
+    Parameters
+    ----------
+    source : str or path-like
+        "hf:OWNER/NAME" or "hf:OWNER/NAME@REVISION" on the Hugging Face hub, a directory or an
+        `.onnx` file.
+
+    Returns
+    -------
+    PretrainedModel
+        A model for images or texts.
+    """
+    return PretrainedModel(_core.Model.import_pretrained(os.fspath(source)))
+
+
+def from_model(model: _core.Model) -> LoadedModel:
+    """Wrap a model, in a fitted estimator if gradmill trained it."""
+    if not model.has_trained_weights:
+        return PretrainedModel(model)
+    estimator: AutoClassifier | AutoRegressor | ImageClassifier
+    if model.input == _core.ModelInput.image:
+        estimator = ImageClassifier()
+    else:
+        estimator = AutoClassifier() if model.labels else AutoRegressor()
+    estimator.backbone = model.backbone or None
+    estimator._set_model(model, None)
+    return estimator

@@ -1,0 +1,250 @@
+"""The commands for images and texts, locally and against real coordinators, nodes and workers."""
+
+import contextlib
+import csv
+import gzip
+import os
+import pathlib
+import shlex
+import signal
+
+import numpy as np
+import pytest
+from harness import BIN, Deployment
+from numpy.testing import assert_allclose, assert_array_equal
+from servers import wait_until
+
+import tiny_networks
+
+PYTHON = str(BIN / "gradmill-python")
+COLOURS = ["blue"] * 4 + ["green"] * 4 + ["red"] * 4
+JOB = "job submit predict --model colours"
+
+
+class Workspace(Deployment):
+    """Has model files, images and texts. Commands run locally until a coordinator is added."""
+
+    def _launch(self):
+        super()._launch()
+        root = self.directory
+        self.environment.update(GRADMILL_PYTHON=PYTHON, GRADMILL_CACHE=str(root / "cache"))
+        tiny_networks.image_model(root / "image.safetensors")
+        tiny_networks.text_model(root / "text.safetensors")
+        tiny_networks.image_folders(root / "photos", 4)
+        (root / "photos/LICENSE.txt").write_text("not an image")
+        (root / "photos/red/.hidden.png").write_text("not an image")
+        (root / "empty").mkdir()
+        (root / "mixed").mkdir()
+        images = {**tiny_networks.bad_images(), "z.png": tiny_networks.image_bytes("red")}
+        for name, content in {**images, "oversized.png": bytes(9 << 20)}.items():
+            (root / "mixed" / name).write_bytes(content)
+        (root / "lines.txt").write_bytes(b"good, great\r\n\nbad")
+        reviews = b'id,review,label\n1,"good, we love it",positive\n2,so bad,0\n3,awful,POSITIVE\n'
+        (root / "reviews.csv.gz").write_bytes(gzip.compress(reviews + b"4,great,\n"))
+
+    def serve(self):
+        self.add_coordinator("--state-dir", "state")
+        self.json("model import image.safetensors --model colours")
+
+    def start_node(self, python=PYTHON, item_timeout=60, delay=None):
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setenv("GRADMILL_PYTHON", python)
+            patch.setenv("GRADMILL_ITEM_TIMEOUT", str(item_timeout))
+            self.add_node(task_delay=delay, slots=1)
+        self.wait_for_nodes()
+
+    def json(self, command):
+        return self.client(*shlex.split(command))
+
+    def text(self, command, code=0):
+        done = self.run("gradmill", *shlex.split(command), GRADMILL_COORDINATOR=self.addresses)
+        assert done.returncode == code, done.stderr
+        return done
+
+    def rows(self, command):
+        self.text(f"{command} --output out.csv")
+        return list(csv.DictReader((self.directory / "out.csv").read_text().splitlines()))
+
+    def matrix(self, command):
+        self.text(f"{command} --output out.npy")
+        return np.load(self.directory / "out.npy")
+
+
+@pytest.fixture
+def workspace():
+    with Workspace() as started:
+        yield started
+        print(started.logs())
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    with Workspace() as started:
+        started.serve()
+        started.start_node()
+        started.json("model import text.safetensors --model sentiment")
+        yield started
+
+
+def column(rows, name):
+    return [row[name] for row in rows]
+
+
+def worker_of(node):
+    def children():
+        for stat in pathlib.Path("/proc").glob("[0-9]*/stat"):
+            with contextlib.suppress(OSError):
+                state, parent = stat.read_text().rpartition(")")[2].split()[:2]
+                if int(parent) == node.process.pid and state != "Z":
+                    yield int(stat.parent.name)
+
+    (worker,) = children()
+    return worker
+
+
+def test_imports_and_predicts_without_a_coordinator(workspace):
+    tiny_networks.image_source(workspace.directory / "source")
+    (workspace.directory / "names.txt").write_text("rot\ngrün\nblau\n")
+    workspace.text("model import source --model mine --labels names.txt")
+    assert workspace.json("model show mine")["backbone"]["embedding"] == 8
+    assert "topology" not in workspace.text("model show mine").stdout
+    lines = workspace.text("predict mine photos/green/0.png --top 5").stdout.splitlines()
+    rows = list(csv.DictReader(line.replace("  ", ",") for line in lines))
+    assert column(rows, "name") == ["photos/green/0.png"] * 3
+    assert rows[0]["label"] == "grün"
+    probabilities = [float(row["probability"]) for row in rows]
+    assert probabilities == sorted(probabilities, reverse=True)
+    assert "accuracy" not in workspace.json("predict mine photos")  # Other class names.
+
+
+def test_online_local_and_batch_predictions_agree(cluster):
+    local = cluster.json("predict image photos --top 2")
+    assert (column(local["predictions"], "label"), local["accuracy"]) == (COLOURS, 1)
+    assert len(local["predictions"][0]["top"]) == 2
+    assert cluster.json("predict colours photos --top 2")["predictions"] == local["predictions"]
+    assert cluster.json(f"{JOB} --data photos --batch-size 5")["accuracy"] == 1
+    assert cluster.json("job output latest --top 2")["predictions"] == local["predictions"]
+    assert cluster.rows("job output latest") == cluster.rows("predict colours photos")
+    expected = [list(row["probabilities"].values()) for row in local["predictions"]]
+    assert_allclose(cluster.matrix("job output latest"), expected, rtol=1e-6)
+
+
+def test_job_reads_a_stored_prefix(cluster):
+    cluster.text("file put photos stored --recursive")
+    rows = cluster.rows(f"{JOB} --data store:stored/ --limit 5 --top 2")
+    assert column(rows, "label") == COLOURS[:5]
+    assert rows[4]["name"] == "store:stored/green/0.png"
+    assert rows[4]["probability 2"] == rows[4][f"probability of {rows[4]['label 2']}"]
+
+
+def test_reads_texts(cluster):
+    assert column(cluster.rows("predict sentiment --text 'we love you'"), "label") == ["POSITIVE"]
+    rows = cluster.rows("job submit predict --model sentiment --data lines.txt")
+    assert column(rows, "name") == ["good, great", "", "bad"]
+    assert column(rows, "label")[::2] == ["POSITIVE", "NEGATIVE"]
+    for command in ("predict sentiment", "job submit predict --model sentiment --data"):
+        assert cluster.json(f"{command} reviews.csv.gz")["accuracy"] == pytest.approx(2 / 3)
+    rows = cluster.rows("predict sentiment reviews.csv.gz --text-column id --limit 2")
+    assert column(rows, "name") == ["1", "2"]
+    (cluster.directory / "one.csv").write_text("text\nwe love you\nwe hate you\nso very bad\n")
+    assert cluster.rows("predict sentiment one.csv")[0]["name"] == "we love you"
+
+
+def test_bad_images_fail_individually(cluster):
+    *bad, good = cluster.rows(f"{JOB} --data mixed")
+    assert len(bad) == len(tiny_networks.bad_images()) + 1
+    assert all(row["error"] and not row["label"] for row in bad)
+    assert (good["label"], good["error"]) == ("red", "")
+    assert f"warning: {len(bad)} of" in cluster.text("predict colours mixed").stderr
+
+
+def test_embeddings_are_identical_locally_and_on_the_cluster(cluster):
+    local = cluster.matrix("embed image photos mixed")
+    assert (local.dtype, local.shape[1]) == (np.float32, 8)
+    assert np.isfinite(local[[*range(12), -1]]).all()
+    assert np.isnan(local[12:-1]).all()
+    assert_array_equal(cluster.matrix("embed colours photos mixed"), local)
+    assert cluster.matrix("embed sentiment lines.txt").shape == (3, 8)
+
+
+def test_pretrained_models_are_ordinary_versions(cluster):
+    source = cluster.json("model show colours@1")["backbone"]["source"]
+    assert source in cluster.text("model list").stdout
+    assert "onnxruntime" in cluster.text("node list").stdout
+    cluster.text("model export colours --output copy.safetensors")
+    copy, original = (cluster.directory / f"{name}.safetensors" for name in ("copy", "image"))
+    assert copy.read_bytes() == original.read_bytes()
+
+
+@pytest.mark.parametrize(
+    ("command", "message"),
+    [
+        ("predict colours --text hello", "takes images"),
+        ("predict colours reviews.csv.gz", "takes images"),
+        ("predict sentiment photos/red/0.png", "takes texts"),
+        ("predict colours absent.png", "absent.png: cannot be read"),
+        ("predict colours photos --output photos/red/0.png", "is an input file"),
+        ("predict sentiment lines.txt --output lines.txt", "is an input file"),
+        ("predict sentiment reviews.csv.gz --label team", "no column 'team'"),
+        (f"{JOB} --data empty", "contains no images"),
+        (f"{JOB} --data mixed --labelled", "a folder per class"),
+        ("embed colours photos", "--output FILE.npy"),
+        ("model import image.safetensors --output image.safetensors", "overwritten"),
+    ],
+)
+def test_rejects_bad_input(cluster, command, message):
+    done = cluster.text(command, code=2)
+    assert message in done.stderr
+    assert not done.stdout
+
+
+def test_nodes_without_the_extra_get_no_tasks(workspace):
+    workspace.serve()
+    workspace.start_node(python="/bin/false")
+    for command in (f"{JOB} --data photos", "predict colours photos"):
+        assert "pip install '.[pretrained]'" in workspace.text(command, code=1).stderr
+    workspace.start_node()
+    assert column(workspace.rows(f"{JOB} --data photos --batch-size 1"), "label") == COLOURS
+    plain = workspace.json("node list")[0]
+    assert (plain["tasks"], plain["failed"]) == (0, 0)
+
+
+def test_jobs_survive_crashed_and_hung_workers(workspace):
+    workspace.serve()
+    workspace.start_node(item_timeout=3)
+    command = f"{JOB} --data photos --batch-size 12"
+    expected = workspace.rows(command)
+    os.kill(worker_of(workspace.nodes[0]), signal.SIGKILL)
+    assert workspace.rows(command) == expected
+    os.kill(worker_of(workspace.nodes[0]), signal.SIGSTOP)
+    first, *others = workspace.rows(command)
+    assert "time" in first["error"]
+    assert others == expected[1:]
+
+
+def test_job_resumes_after_a_restart_with_a_new_batch_size(workspace, monkeypatch):
+    monkeypatch.setenv("GRADMILL_PYTHON", PYTHON)  # For the restarted node.
+    tiny_networks.image_folders(workspace.directory / "many", 100)
+    workspace.serve()
+    workspace.start_node(delay="200ms")
+    workspace.text(f"{JOB} --data many --batch-size 1 --id slow --no-wait")
+    wait_until(lambda: workspace.json("job show slow")["rows_done"] > 1, "the first predictions")
+    assert workspace.json("job show slow")["accuracy"] == 1
+    for server in (*workspace.coordinators, *workspace.nodes):
+        server.kill()
+    workspace.coordinators[0].start()
+    workspace.text("job set slow --batch-size 100")
+    workspace.nodes[0].start()
+    assert workspace.rows("job output slow") == workspace.rows("predict image many")
+    assert workspace.json("node list")[0]["tasks"] < 10
+
+
+def test_job_output_spans_shards_of_the_largest_images(cluster):
+    (cluster.directory / "large").mkdir()
+    colours = ["blue", "green", "red"]
+    for colour in colours:
+        padded = tiny_networks.image_bytes(colour).ljust((8 << 20) - 8192, b"\0")
+        (cluster.directory / f"large/{colour}.png").write_bytes(padded)
+    rows = cluster.rows(f"{JOB} --data large")
+    assert column(rows, "name") == [f"large/{colour}.png" for colour in colours]
+    assert column(rows, "label") == colours
