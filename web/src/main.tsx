@@ -11,6 +11,7 @@ import { JobsPage } from "./pages/jobs";
 import { ModelPage, ModelsPage } from "./pages/models";
 import { NodesPage } from "./pages/nodes";
 import { TrainPage } from "./pages/train";
+import { TrainImagesPage } from "./pages/train_images";
 import { UploadPage } from "./pages/upload";
 import { SignInPage, UsersPage } from "./pages/users";
 import { link } from "./text";
@@ -32,6 +33,7 @@ function Page({ part, id }: { part: string; id?: string }) {
   if (part === "files") return id ? <FilePage name={id} /> : <FilesPage />;
   if (part === "nodes") return <NodesPage />;
   if (part === "users") return <UsersPage />;
+  if (id?.endsWith("/")) return <TrainImagesPage id={id} />;
   return id ? <TrainPage id={id} /> : <UploadPage />;
 }
 

@@ -47,7 +47,7 @@ export function sentence(line: string): string {
     .split("; ")
     .filter((clause, n) => n === 0 || !/--(label|ignore|as|task|class-weight|force|validation|metric)\b/.test(clause))
     .join("; ");
-  return `${text.replace(/^[a-z]+ /, (word) => word[0].toUpperCase() + word.slice(1))}${text.endsWith("?") ? "" : "."}`;
+  return `${text.replace(/^[a-z]+ /, (word) => word[0].toUpperCase() + word.slice(1))}${/[.?]$/.test(text) ? "" : "."}`;
 }
 
 /** Builds the URL fragment of a page from its path segments. */

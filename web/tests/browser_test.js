@@ -4,15 +4,27 @@ import { execSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { after, afterEach, before, describe, it } from "node:test";
-import axe from "axe-core";
-import { Cluster, launchBrowser, ROOT } from "./cluster.js";
+import {
+  card,
+  cluster,
+  download,
+  expand,
+  find,
+  follow,
+  inspect,
+  open,
+  page,
+  press,
+  problems,
+  row,
+  see,
+  startBrowser,
+  stopAll,
+  upload,
+} from "./browser.js";
 
 const MODEL = "homes-sold_in_a_month";
 const STORED = "data/Köln #1 + 100%.csv"; // Needs escaping in URLs.
-const WIDE = { width: 1200, height: 800 };
-const cluster = new Cluster();
-const problems = [];
-let browser, page;
 
 /** Generates a CSV file as a European spreadsheet exports it: BOM, semicolons and decimal commas. */
 function homes() {
@@ -37,28 +49,6 @@ function homes() {
   return `\ufeffid;area;district;built;rooms;listed;price;sold in a month\r\n${rows.join("\r\n")}\r\n`;
 }
 
-async function open(route = "") {
-  const one = await browser.newPage({ viewport: WIDE });
-  one.on("pageerror", (error) => problems.push(error.stack));
-  one.on("console", (line) => /Content.Security/.test(line.text()) && problems.push(line.text()));
-  one.on("request", (request) => request.url().includes(cluster.url) || problems.push(request.url()));
-  one.on("dialog", (dialog) => dialog.accept());
-  await one.goto(`${cluster.url}/${route}`);
-  return one;
-}
-
-const press = (name, on = page) => on.getByRole("button", { name, exact: true }).first().click();
-const follow = (name, on = page) => on.getByRole("link", { name, exact: true }).first().click();
-const see = (text, on = page) => on.getByText(text).filter({ visible: true }).first().waitFor();
-const find = (selector, on = page) => on.locator(selector).first().waitFor({ state: "attached" });
-const card = (name) => page.getByRole("region", { name });
-const expand = (title) => page.locator("summary", { hasText: title }).first().click();
-const download = async (start) =>
-  readFileSync(await (await Promise.all([page.waitForEvent("download"), start()]))[0].path());
-const upload = (button, name, content) =>
-  page.getByLabel(button).setInputFiles({ name, mimeType: "application/octet-stream", buffer: Buffer.from(content) });
-const row = (name) => page.getByRole("row", { name });
-
 async function drop(name, text) {
   await page.waitForFunction(() => window.ondrop !== null);
   const dataTransfer = await page.evaluateHandle(
@@ -72,41 +62,16 @@ async function drop(name, text) {
   await page.dispatchEvent(".drop", "drop", { dataTransfer });
 }
 
-/** Saves screenshots and checks accessibility, in dark mode at phone size and light mode at desktop size. */
-async function inspect(name) {
-  await page.evaluate(axe.source);
-  for (const [colorScheme, size] of [
-    ["dark", { width: 360, height: 740 }],
-    ["light", WIDE],
-  ]) {
-    await page.setViewportSize(size);
-    await page.emulateMedia({ colorScheme });
-    const { violations } = await page.evaluate(() => window.axe.run({ resultTypes: ["violations"] }));
-    await page.evaluate(() => scrollTo(0, 0));
-    await page.screenshot({
-      path: `${ROOT}/build/screenshots/${name}-${colorScheme}.png`,
-      fullPage: true,
-      caret: "initial",
-    });
-    for (const { id, impact, nodes } of violations) {
-      if (["serious", "critical"].includes(impact)) problems.push(`${name}, ${colorScheme}: ${id} ${nodes[0].html}`);
-    }
-    if ((await page.evaluate(() => document.documentElement.scrollWidth)) > size.width)
-      problems.push(`${name} is too wide`);
-  }
-}
-
 describe("the web UI", () => {
   before(async () => {
     await cluster.startCoordinator();
     await cluster.startNode();
     await cluster.startNode("0.3");
     writeFileSync(`${cluster.directory}/homes.csv`, homes());
-    browser = await launchBrowser();
-    page = await open();
+    await startBrowser();
   });
   afterEach(() => assert.deepEqual(problems.splice(0), []));
-  after(() => Promise.all([browser?.close(), cluster.stop()]));
+  after(stopAll);
 
   it("is small, paints quickly and warns that authentication is off", async () => {
     await see("No users");

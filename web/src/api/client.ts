@@ -2,6 +2,7 @@
 import createClient from "openapi-fetch";
 import type { components, paths } from "./schema";
 
+export type { paths };
 export type Api = components["schemas"];
 export type Training = Partial<paths["/api/v1/jobs"]["post"]["requestBody"]["content"]["application/json"]>;
 

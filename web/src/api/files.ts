@@ -10,11 +10,17 @@ export const downloadUrl = ({ name, version }: FileVersion) => `${fileUrl(name)}
 export const storeReference = ({ name, version }: FileVersion) => `store:${name}@${version}`;
 
 /** Stores `file` as the next version of `name`. Throws Problem. */
-export const putFile = (name: string, file: File, onProgress: (share: number) => void) =>
+export const putFile = (name: string, file: File, onProgress?: (share: number) => void) =>
   sendFile<Api["FileInfo"]>(fileUrl(name), file, { method: "PUT", type: "application/octet-stream", onProgress });
 
 /** Returns a full page of files. A filtered response can be short or empty, so this may take several requests. */
-export async function listFiles(query: { glob?: string; server?: string; cursor: string; limit: number }) {
+export async function listFiles(query: {
+  prefix?: string;
+  glob?: string;
+  server?: string;
+  cursor: string;
+  limit: number;
+}) {
   const files: Api["FileInfo"][] = [];
   let cursor: string | null = query.cursor;
   while (cursor !== null && files.length < query.limit) {

@@ -5,6 +5,7 @@ import { useAction, useQuery, useMayOperate } from "../api/hooks";
 import { loadStored } from "../api/storage";
 import { Badge, Card, KeyValues, Collapsible, Pager, Table, Title, ErrorMessage, Warning } from "../parts/basics";
 import { Chart } from "../parts/chart";
+import { JobItems, MisclassifiedImages } from "../parts/job_items";
 import { LearningCurves } from "../parts/learning_curves";
 import { Percentiles, Progress, rateText, stepOf, timeText } from "../parts/progress";
 import { Quality } from "../parts/quality";
@@ -106,15 +107,16 @@ function Result({ version, champion }: { version: string; champion: number }) {
           </>
         )}
       </div>
+      {useMayOperate() && data && <MisclassifiedImages model={data} />}
     </>
   );
 }
 
+const useSpecification = (job: Job) =>
+  useQuery(() => unwrap(api.GET("/api/v1/jobs/{job_id}/specification", jobParams(job.job_id))), [job.job_digest]).data;
+
 function Curves({ job }: Props) {
-  const { data } = useQuery(
-    () => unwrap(api.GET("/api/v1/jobs/{job_id}/specification", jobParams(job.job_id))),
-    [job.job_digest],
-  );
+  const data = useSpecification(job);
   if (!data) return null;
   if (job.kind === "network") return <LearningCurves job={job} hasClasses={false} />;
   const hasClasses = data.specification.training?.rule.objective !== "squared-error";
@@ -165,9 +167,9 @@ function Curves({ job }: Props) {
   );
 }
 
-function Output({ job }: Props) {
+function Rows({ job }: Props) {
   const SIZE = 10;
-  const { rows_done, accuracy, model, version } = job.prediction!;
+  const { rows_done } = job.prediction!;
   const [chosen, setChosen] = useState<number>();
   const first = chosen ?? (job.ended ? 0 : Math.max(0, rows_done - SIZE));
   const { data, error } = useQuery(
@@ -182,6 +184,34 @@ function Output({ job }: Props) {
     [first, Math.min(rows_done, first + SIZE)],
   );
   return (
+    <>
+      <ErrorMessage error={error} />
+      <Table
+        name="Predictions"
+        rows={data?.predictions}
+        columns={{
+          Row: (_, n) => number(data!.first + n + 1),
+          Input: !!data?.names && ((_, n) => <span class="cut">{data.names![n]}</span>),
+          Prediction: predictionText,
+          "#Probability": (one) => percent(one.probability),
+        }}
+      />
+      <Pager
+        onPrevious={first > 0 ? () => setChosen(Math.max(0, first - SIZE)) : undefined}
+        onNext={first + SIZE < rows_done ? () => setChosen(first + SIZE) : undefined}
+      />
+    </>
+  );
+}
+
+function Output({ job }: Props) {
+  const { rows_done, accuracy, model, version } = job.prediction!;
+  const [misclassified, setMisclassified] = useState(false);
+  const plan = useSpecification(job)?.specification.prediction;
+  // Only operators may see a job's input data.
+  const showsItems =
+    useMayOperate() && !!plan?.backbone && plan.backbone.input !== "text-table" && plan.labels.length > 0;
+  return (
     <Card title="Output">
       <KeyValues
         of={{
@@ -194,20 +224,18 @@ function Output({ job }: Props) {
           ...(accuracy != null && { Accuracy: percent(accuracy) }),
         }}
       />
-      <ErrorMessage error={error} />
-      <Table
-        name="Predictions"
-        rows={data?.predictions}
-        columns={{
-          Row: (_, n) => number(data!.first + n + 1),
-          Prediction: predictionText,
-          "#Probability": (one) => percent(one.probability),
-        }}
-      />
-      <Pager
-        onPrevious={first > 0 ? () => setChosen(Math.max(0, first - SIZE)) : undefined}
-        onNext={first + SIZE < rows_done ? () => setChosen(first + SIZE) : undefined}
-      />
+
+      {showsItems && plan.labelled && (
+        <label class="tick">
+          <input type="checkbox" checked={misclassified} onChange={() => setMisclassified(!misclassified)} />
+          Only misclassified
+        </label>
+      )}
+      {showsItems ? (
+        <JobItems key={`${misclassified}`} job={job.job_id} misclassified={misclassified} />
+      ) : (
+        plan && <Rows job={job} />
+      )}
     </Card>
   );
 }
@@ -314,6 +342,9 @@ export function JobPage({ id }: { id: string }) {
             : "")
         }
       />
+      {loadStored<string[]>(`warnings of ${id}`)?.map((text) => (
+        <Warning text={text} />
+      ))}
       {job.state === "failed" && <ErrorMessage error={job} />}
       {job.registered && <Result version={job.registered} champion={job.champion} />}
       {job.prediction ? <Output job={job} /> : <Curves job={job} />}

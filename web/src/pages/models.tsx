@@ -14,6 +14,8 @@ import {
   ErrorMessage,
   useSlice,
 } from "../parts/basics";
+import { MisclassifiedImages } from "../parts/job_items";
+import { ImportModel } from "../parts/pretrained";
 import { Percentiles } from "../parts/progress";
 import { Quality } from "../parts/quality";
 import { TryIt, useColumns } from "../parts/try_it";
@@ -53,6 +55,7 @@ export function ModelsPage() {
         />
         <Pager {...pages} />
       </div>
+      {useMayOperate() && <ImportModel />}
     </>
   );
 }
@@ -114,22 +117,29 @@ function Usage({ version }: { version: string }) {
   const { data } = useColumns(version);
   const { has_users } = useContext(Session);
   const row = Object.fromEntries(
-    data?.columns.map(({ name, type, typical }) => [name, type === "number" ? +typical : typical]) ?? [],
+    data?.columns.map(({ name, type, typical }) => [
+      name,
+      type === "number" ? +typical : type === "text" ? "An example sentence." : typical,
+    ]) ?? [],
   );
   const body = JSON.stringify({ model: version, rows: [row] });
-  const url = `${location.origin}/api/v1/predictions`;
+  const takesImage = data?.backbone?.input === "image";
+  const url = `${location.origin}/api/v1/predictions${takesImage ? `?model=${encodeURIComponent(version)}` : ""}`;
+  const curlBody = takesImage
+    ? "-H 'Content-Type: image/jpeg' --data-binary @photo.jpg"
+    : `--json '${body.replaceAll("'", "'\\''")}'`;
   const python = [
     `import json, ${has_users ? "os, " : ""}urllib.request`,
-    `body = ${body}`,
-    `headers = {"Content-Type": "application/json"${has_users ? ', "Authorization": "Bearer " + os.environ["TOKEN"]' : ""}}`,
-    `request = urllib.request.Request("${url}", json.dumps(body).encode(), headers)`,
+    takesImage ? 'body = open("photo.jpg", "rb").read()' : `body = json.dumps(${body}).encode()`,
+    `headers = {"Content-Type": "${takesImage ? "image/jpeg" : "application/json"}"${has_users ? ', "Authorization": "Bearer " + os.environ["TOKEN"]' : ""}}`,
+    `request = urllib.request.Request("${url}", body, headers)`,
     `print(json.load(urllib.request.urlopen(request))["predictions"])`,
   ];
   return (
     <Card title="Usage">
       <div class="row">
         Download as{" "}
-        {["safetensors", "onnx", "npz"].map((format) => (
+        {(data?.backbone ? ["safetensors"] : ["safetensors", "onnx", "npz"]).map((format) => (
           <a class="button" download href={`/api/v1/models/${encodeURIComponent(version)}/file?format=${format}`}>
             {format}
           </a>
@@ -143,9 +153,7 @@ function Usage({ version }: { version: string }) {
       {data && (
         <>
           <h3>curl</h3>
-          <Code
-            text={`curl ${url}${has_users ? ' -H "Authorization: Bearer $TOKEN"' : ""} \\\n  --json '${body.replaceAll("'", "'\\''")}'`}
-          />
+          <Code text={`curl "${url}"${has_users ? ' -H "Authorization: Bearer $TOKEN"' : ""} \\\n  ${curlBody}`} />
           <h3>Python</h3>
           <Code text={python.join("\n")} />
         </>
@@ -165,7 +173,8 @@ function Lineage({ model }: { model: Api["ModelDetails"] }) {
           Data: digest(model.data_sha256),
           Weights: digest(model.parameters_sha256),
           Seed: model.seed,
-          Networks: `${model.members} × ${model.topology.join("-")}`,
+          ...(model.backbone && { Backbone: model.backbone.source }),
+          ...(model.members > 0 && { Networks: `${model.members} × ${model.topology.join("-")}` }),
           File: bytes(model.file_bytes),
         }}
       />
@@ -238,6 +247,7 @@ export function ModelPage({ id }: { id: string }) {
         <Quality model={data} />
         <TryIt version={nameOf(data)} />
       </div>
+      {mayOperate && <MisclassifiedImages key={data.version} model={data} />}
       <Versions model={name} />
       <Usage key={nameOf(data)} version={nameOf(data)} />
       <Collapsible title="Lineage">

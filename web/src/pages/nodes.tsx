@@ -118,6 +118,7 @@ export function NodesPage() {
               <>
                 {one.name || one.node}
                 {one.name && <small>{one.node}</small>}
+                {one.runtime && <small title={one.runtime}>runs pretrained models</small>}
               </>
             ),
             State: (one) => <Badge word={one.state} />,

@@ -2,12 +2,17 @@
 import { useMemo, useRef } from "preact/hooks";
 import { api, unwrap, type Api, type Training } from "../api/client";
 import { useAction, useQuery } from "../api/hooks";
+import { usePreparation } from "../api/preparations";
 import { saveStored, useStoredState } from "../api/storage";
 import { Bars, Card, Collapsible, Pager, Select, Table, Title, ErrorMessage, useSlice, Warning } from "../parts/basics";
+import { BackboneSelect, PreparationProgress, TEXT_BACKBONE } from "../parts/pretrained";
 import { baseName, link, number, sentence } from "../text";
 
 type ColumnOptions = NonNullable<Training["columns"]>;
 type Column = Api["ColumnReport"];
+
+/** The column types that need no backbone. */
+const PLAIN_TYPES = ["number", "category", "date"];
 
 function Label({ schema }: { schema: Api["TableSchema"] }) {
   const column = schema.columns.find((one) => one.name === schema.labels[0])!;
@@ -38,10 +43,12 @@ function Label({ schema }: { schema: Api["TableSchema"] }) {
 function Columns({
   schema,
   overrides,
+  usesText,
   onChange,
 }: {
   schema: Api["TableSchema"];
   overrides: ColumnOptions;
+  usesText: boolean;
   onChange: (overrides: ColumnOptions) => void;
 }) {
   const shown = useSlice(
@@ -49,7 +56,7 @@ function Columns({
     50,
   );
   const { ignore = [], types = {} } = overrides;
-  const isUsable = (column: Column) => ["number", "category", "date"].includes(column.type);
+  const isUsable = (column: Column) => PLAIN_TYPES.includes(column.type) || (usesText && column.type === "text");
   const toggle = ({ name }: Column) =>
     onChange({
       ...overrides,
@@ -75,7 +82,7 @@ function Columns({
   return (
     <Card
       title="Features"
-      hint="Untick columns that will not be available at prediction time. Identifiers and free text are excluded."
+      hint="Untick columns that will not be available at prediction time. Identifiers are excluded, and free text requires a backbone."
     >
       <Table
         name="Columns"
@@ -110,7 +117,7 @@ function Columns({
       />
       <Pager {...shown} />
       {schema.notes
-        .filter((note) => !note.startsWith("the label is"))
+        .filter((note) => !note.startsWith("the label is") && !(usesText && note.includes("free text")))
         .map((note) => (
           <p class="hint">{sentence(note)}</p>
         ))}
@@ -193,8 +200,10 @@ export function TrainPage({ id }: { id: string }) {
   const lastGood = useRef<{ schema?: Api["TableSchema"]; overrides: ColumnOptions }>({ overrides: {} });
   if (data?.schema && !stale) lastGood.current = { schema: data.schema, overrides };
   const action = useAction();
+  const preparation = usePreparation();
+  const [backbone, setBackbone] = useStoredState(`backbone ${id}`, "");
   // A stable job ID suffix makes a second click idempotent if the first response was lost.
-  const tag = useMemo(() => Math.random().toString(36).slice(2, 8), [overrides, options]);
+  const tag = useMemo(() => Math.random().toString(36).slice(2, 8), [overrides, options, backbone]);
   if (!data)
     return (
       <>
@@ -207,6 +216,15 @@ export function TrainPage({ id }: { id: string }) {
   const { schema } = lastGood.current;
   const model = modelName(baseName(file.name), schema?.labels[0] ?? "");
   const hasClasses = schema?.task === "classification";
+  const features =
+    schema?.columns.filter(({ name }) => !schema.labels.includes(name) && !overrides.ignore?.includes(name)) ?? [];
+  const hasText = features.some(({ type }) => type === "text");
+  const hasOnlyText = hasText && !features.some(({ type }) => PLAIN_TYPES.includes(type));
+  const textBackbone = hasText ? backbone || (hasOnlyText ? TEXT_BACKBONE : "") : "";
+  const backbones: [string, string][] = [
+    ["", "none (ignore free text)"],
+    [TEXT_BACKBONE, "MiniLM (English)"],
+  ];
   const train = async () => {
     const job_id = `${
       model
@@ -214,18 +232,18 @@ export function TrainPage({ id }: { id: string }) {
         .replace(/\p{M}/gu, "")
         .match(/[a-z0-9][\w-]{0,40}/i)?.[0] ?? "job"
     }-${tag}`;
-    await unwrap(
-      api.POST("/api/v1/jobs", {
-        body: {
-          ...options,
-          model: options.model || model,
-          balanced: hasClasses && options.balanced,
-          job_id,
-          data_id: id,
-          columns: overrides,
-        },
-      }),
-    );
+    const training = {
+      ...options,
+      model: options.model || model,
+      balanced: hasClasses && options.balanced,
+      job_id,
+      data_id: id,
+      columns: overrides,
+    };
+    const job = textBackbone
+      ? await preparation.train({ training, backbone: textBackbone })
+      : await unwrap(api.POST("/api/v1/jobs", { body: training }));
+    if (!job) return;
     saveStored(`table of ${job_id}`, id);
     location.hash = link("jobs", job_id);
   };
@@ -261,18 +279,27 @@ export function TrainPage({ id }: { id: string }) {
             ]}
             onChange={(task) => setOverrides({ ...overrides, task })}
           />
+          {hasText && (
+            <BackboneSelect
+              input="text"
+              standard={backbones.slice(hasOnlyText ? 1 : 0)}
+              value={textBackbone}
+              onChange={setBackbone}
+            />
+          )}
           <button class="main" disabled={!data.schema || stale || action.busy} onClick={() => action.act(train)}>
             {action.busy ? "Starting…" : "Train"}
           </button>
         </div>
+        <PreparationProgress of={preparation.running} />
         <ErrorMessage error={obstacle ? { message: obstacle } : action.error} />
         {obstacle && Object.keys(overrides).length > 0 && (
           <button onClick={() => setOverrides(lastGood.current.overrides)}>Undo change</button>
         )}
         {!schema && (
           <p class="hint">
-            Features must be numeric, dates or categorical (such as towns or colours). Free text is not supported.
-            Choose another column or table.
+            Features must be numeric, dates, categorical (such as towns or colours) or free text. Choose another column
+            or table.
           </p>
         )}
         {schema?.warnings.map((text) => (
@@ -281,7 +308,14 @@ export function TrainPage({ id }: { id: string }) {
         {schema && <Label schema={schema} />}
         <Options options={options} hasClasses={hasClasses} onChange={setOptions} />
       </Card>
-      {schema && <Columns schema={schema} overrides={overrides} onChange={setOverrides} />}
+      {schema && (
+        <Columns
+          schema={schema}
+          overrides={overrides}
+          usesText={!!(backbone || textBackbone)}
+          onChange={setOverrides}
+        />
+      )}
     </>
   );
 }

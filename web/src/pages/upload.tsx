@@ -1,20 +1,59 @@
-// The first step of training: upload or select a table.
+// The first step of training: upload or select a table or a folder of images.
 import { useEffect, useState } from "preact/hooks";
 import { sendFile, type Api } from "../api/client";
 import { listFiles, storeReference } from "../api/files";
 import { useAction, usePages } from "../api/hooks";
+import { filesBelow, imageSetOf, isImageName, uploadImageSet, type ChosenFile } from "../api/image_sets";
 import { Card, FileButton, Pager, Table, Title, ErrorMessage } from "../parts/basics";
 import { bytes, date, link } from "../text";
 
+type Source = Api["FileInfo"] & { isImageSet?: boolean };
+
+/** Lists the files that are not images, and one entry per set of images. */
+async function listSources({ cursor, limit }: { cursor: string; limit: number }) {
+  const sources = new Map<string, Source>();
+  let next: string | null = cursor;
+  // Pages grow, so that thousands of images take few requests.
+  for (let size = limit; next !== null && sources.size < limit; size = Math.min(4 * size, 1000)) {
+    const page = await listFiles({ cursor: next, limit: size });
+    for (const file of page.files) {
+      const isImageSet = isImageName(file.name);
+      const name = isImageSet ? imageSetOf(file.name) : file.name;
+      if (name) sources.set(name, { ...file, name, isImageSet });
+    }
+    next = page.next_cursor;
+  }
+  return { files: [...sources.values()], next_cursor: next };
+}
+
+function FolderButton({ onFiles }: { onFiles: (files: ChosenFile[]) => void }) {
+  return (
+    <label class="button">
+      Choose a folder of images
+      <input
+        type="file"
+        class="unseen"
+        {...{ webkitdirectory: true }}
+        onChange={({ currentTarget }) => {
+          onFiles(
+            Array.from(currentTarget.files ?? [], (file) => ({ path: file.webkitRelativePath.split("/"), file })),
+          );
+          currentTarget.value = "";
+        }}
+      />
+    </label>
+  );
+}
+
 function StoredFiles() {
-  const pages = usePages(listFiles);
+  const pages = usePages(listSources);
   if (!pages.data?.files.length && !pages.onPrevious) return <ErrorMessage error={pages.error} />;
   return (
     <Card
       title="Stored files"
       hint={
         <>
-          Choose a table to train on. To search, delete or use an earlier version, go to{" "}
+          Choose a table or a set of images to train on. To search, delete or use an earlier version, go to{" "}
           <a href={link("files")}>Files</a>.
         </>
       }
@@ -24,9 +63,11 @@ function StoredFiles() {
         rows={pages.data?.files}
         id={(file) => file.name}
         columns={{
-          File: (file) => <a href={link("train", storeReference(file))}>{file.name}</a>,
-          "#Version": (file) => file.version,
-          "#Size": (file) => bytes(file.bytes),
+          File: (file) => (
+            <a href={link("train", file.isImageSet ? `store:${file.name}` : storeReference(file))}>{file.name}</a>
+          ),
+          "#Version": (file) => (file.isImageSet ? "–" : file.version),
+          "#Size": (file) => (file.isImageSet ? "–" : bytes(file.bytes)),
           Uploaded: (file) => date(file.created),
         }}
       />
@@ -46,12 +87,22 @@ export function UploadPage() {
       });
       location.hash = link("train", stored.data_id);
     });
+  const uploadImages = (files: ChosenFile[] | Promise<ChosenFile[]>) =>
+    act(async () => {
+      setShare(0);
+      location.hash = link("train", `store:${await uploadImageSet(await files, setShare)}`);
+    });
+  const accept = ({ items, files }: DataTransfer) => {
+    const entries = Array.from(items).flatMap((item) => item.webkitGetAsEntry() ?? []);
+    if (entries.some((entry) => entry.isDirectory || isImageName(entry.name))) uploadImages(filesBelow(entries));
+    else if (files[0]) upload(files[0]);
+  };
   // Accept drops anywhere in the window. Otherwise a near miss makes the browser open the file.
   useEffect(() => {
     const handle = (event: DragEvent) => {
       event.preventDefault();
       setOver(event.type === "dragover");
-      if (event.type === "drop" && event.dataTransfer?.files[0]) upload(event.dataTransfer.files[0]);
+      if (event.type === "drop" && event.dataTransfer) accept(event.dataTransfer);
     };
     window.ondragover = window.ondragleave = window.ondrop = handle;
     return () => void (window.ondragover = window.ondragleave = window.ondrop = null);
@@ -59,20 +110,25 @@ export function UploadPage() {
   return (
     <>
       <Title text="Train a model" />
-      <p class="hint">Upload a table and choose the column to predict. The other columns become the features.</p>
+      <p class="hint">Upload a table and choose the column to predict, or upload images to train a classifier.</p>
       <div class={isOver ? "drop over" : "drop"}>
         <p class="verdict" role="status">
-          {!busy ? "Drop a table here" : share < 1 ? "Uploading…" : "Parsing…"}
+          {!busy ? "Drop a table or folders of images here" : share < 1 ? "Uploading…" : "Parsing…"}
         </p>
         {busy ? (
           <progress aria-label="Upload" value={share} />
         ) : (
-          <FileButton main text="Choose a file" onFile={upload} />
+          <div class="row">
+            <FileButton main text="Choose a file" onFile={upload} />
+            <FolderButton onFiles={uploadImages} />
+          </div>
         )}
         <p class="hint">
-          Use a CSV file with one row per example. Numbers, categories, dates and missing values are supported.
+          Use a CSV file with one row per example. Numbers, categories, dates, text and missing values are supported.
           <br />
           From a spreadsheet: File → Save as → CSV.
+          <br />
+          For images, use one folder per class.
         </p>
       </div>
       <ErrorMessage error={error} />

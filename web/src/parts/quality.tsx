@@ -103,6 +103,22 @@ function Baseline({ model: { labels, confusion } }: Props) {
 export function Quality({ model }: Props) {
   const mayOperate = useMayOperate();
   const { accuracy, balanced_accuracy, auc, log_loss, mae, rmse, r2 } = model.metrics;
+  if (model.backbone && model.members === 0) {
+    const { source, revision, input, embedding } = model.backbone;
+    return (
+      <Card title="Pretrained model">
+        <KeyValues
+          of={{
+            Source: source,
+            Revision: revision.slice(0, 12) || "–",
+            Input: input,
+            Classes: number(model.labels.length || null),
+            "Embedding size": number(embedding || null),
+          }}
+        />
+      </Card>
+    );
+  }
   return (
     <Card
       title="Evaluation"

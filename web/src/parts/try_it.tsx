@@ -1,5 +1,5 @@
 // An interactive prediction form with one field per input column.
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { api, unwrap, modelParams, sendFile, type Api } from "../api/client";
 import { useAction, useQuery } from "../api/hooks";
 import { number, percent } from "../text";
@@ -12,6 +12,7 @@ export const useColumns = (version: string) =>
 export const predictionText = (prediction: Api["Prediction"]) =>
   prediction.error ??
   prediction.label ??
+  (prediction.embedding && `embedding of ${prediction.embedding.length} values`) ??
   (prediction.values ?? [prediction.value]).map((value) => number(value, 5)).join(", ");
 const nameOf = (column: string) => (/^\d+$/.test(column) ? `column ${column}` : column);
 
@@ -20,11 +21,12 @@ function Prediction({ model, prediction }: Props & { prediction: Api["Prediction
     prediction.probabilities ?? (prediction.label ? { [prediction.label]: prediction.probability! } : {}),
   )
     .sort((a, b) => b[1] - a[1])
-    .slice(0, 4);
+    .slice(0, 5);
+  if (prediction.error) return <ErrorMessage error={{ message: prediction.error }} />;
   return (
     <>
       <p class="verdict" role="status">
-        {model.targets.map(nameOf).join(", ")}: <b>{predictionText(prediction)}</b>
+        {model.targets.map(nameOf).join(", ") || "Prediction"}: <b>{predictionText(prediction)}</b>
       </p>
       <Bars rows={likeliest.map(([name, share]) => ({ name, share, text: percent(share) }))} />
     </>
@@ -97,6 +99,7 @@ function Fields({ model }: Props) {
     () => unwrap(api.POST("/api/v1/predictions", { body: { model: `${model.model}@${model.version}`, rows: [row] } })),
     [row],
   );
+  const isBlank = model.columns.every(({ name, type }) => type === "text" && !row[name]);
   const shown = useSlice(model.columns, 24);
   const field = ({ name, type, values, typical }: Api["ModelColumn"]) =>
     type === "category" ? (
@@ -107,6 +110,16 @@ function Fields({ model }: Props) {
         options={[...values, ["", "(other or missing)"]]}
         onChange={(value) => setRow({ ...row, [name]: value })}
       />
+    ) : type === "text" ? (
+      <label key={name} class="wide">
+        {nameOf(name)}
+        <textarea
+          rows={3}
+          placeholder="Type a sentence"
+          value={row[name]}
+          onInput={(event) => setRow({ ...row, [name]: event.currentTarget.value })}
+        />
+      </label>
     ) : (
       <label key={name}>
         {nameOf(name)}
@@ -125,7 +138,7 @@ function Fields({ model }: Props) {
   return (
     <div>
       <div class="answer">
-        {typeof data === "object" && <Prediction model={model} prediction={data.predictions[0]} />}
+        {!isBlank && typeof data === "object" && <Prediction model={model} prediction={data.predictions[0]} />}
         <ErrorMessage error={error} />
       </div>
       <div class="grid">{shown.some.map(field)}</div>
@@ -137,15 +150,44 @@ function Fields({ model }: Props) {
   );
 }
 
+function ImageField({ model }: Props) {
+  const { act, busy, error } = useAction();
+  const [result, setResult] = useState<{ url: string; prediction: Api["Prediction"] }>();
+  useEffect(() => result && (() => URL.revokeObjectURL(result.url)), [result]);
+  const predict = async (file: File) => {
+    setResult(undefined);
+    const url = `/api/v1/predictions?model=${encodeURIComponent(`${model.model}@${model.version}`)}`;
+    const { predictions } = await sendFile<Api["Predictions"]>(url, file, { type: "image/*" });
+    setResult({ url: URL.createObjectURL(file), prediction: predictions[0] });
+  };
+  return (
+    <>
+      <div class="row">
+        <FileButton main text="Choose an image" onFile={(file) => act(() => predict(file))} />
+        {busy && <progress aria-label="Predicting" />}
+      </div>
+      <ErrorMessage error={error} />
+      {result && !result.prediction.error && <img class="preview" src={result.url} alt="Your input" />}
+      {result && <Prediction model={model} prediction={result.prediction} />}
+    </>
+  );
+}
+
 export function TryIt({ version }: { version: string }) {
   const { data, error } = useColumns(version);
+  if (data?.backbone?.input === "image")
+    return (
+      <Card title="Try it">
+        <ImageField key={data.version} model={data} />
+      </Card>
+    );
   return (
     <Card title="Try it" hint="The prediction updates as you type.">
       <ErrorMessage error={error} />
       {data && (
         <>
           <Fields key={data.version} model={data} />
-          <WholeFile model={data} />
+          {data.targets.length > 0 && <WholeFile model={data} />}
         </>
       )}
     </Card>

@@ -1,0 +1,79 @@
+// The second step of training on images: review the classes, choose a backbone and start.
+import { useAction, useQuery } from "../api/hooks";
+import { countClasses } from "../api/image_sets";
+import { usePreparation } from "../api/preparations";
+import { saveStored, useStoredState } from "../api/storage";
+import { Card, ErrorMessage, Form, Pager, Table, Title, useSlice } from "../parts/basics";
+import { BackboneSelect, PreparationProgress } from "../parts/pretrained";
+import { baseName, link, number } from "../text";
+
+/** `id` is store:PREFIX/, with the folders train and, optionally, validation. */
+export function TrainImagesPage({ id }: { id: string }) {
+  const prefix = id.replace(/^store:/, "");
+  const name = baseName(prefix.slice(0, -1));
+  const { data, error } = useQuery(
+    () => Promise.all([countClasses(`${prefix}train/`), countClasses(`${prefix}validation/`)]),
+    [],
+  );
+  const [training, validation] = data ?? [];
+  const classes = useSlice([...(training?.keys() ?? [])], 20);
+  const [backbone, setBackbone] = useStoredState(`backbone ${id}`, "");
+  const action = useAction();
+  const preparation = usePreparation();
+  const train = async (model: string) => {
+    const job = await preparation.train({
+      backbone,
+      training: { model, data_id: `${id}train/`, validation_id: validation?.size ? `${id}validation/` : "" },
+    });
+    if (!job) return;
+    saveStored(`table of ${job.job_id}`, id);
+    saveStored(`warnings of ${job.job_id}`, job.warnings);
+    location.hash = link("jobs", job.job_id);
+  };
+  return (
+    <>
+      <Title text={name}>
+        <a href={link("train")}>Choose other data</a>
+      </Title>
+      <Card
+        title="Image classifier"
+        hint={
+          <>
+            A pretrained backbone extracts features, and a small network learns your classes from them. Import other
+            backbones under <a href={link("models")}>Models</a>.
+          </>
+        }
+      >
+        <Form onSubmit={({ model }) => action.act(() => train(model))}>
+          <BackboneSelect
+            input="image"
+            standard={[["", "DINOv2-small (default)"]]}
+            value={backbone}
+            onChange={setBackbone}
+          />
+          <label>
+            Model name
+            <input name="model" required defaultValue={name.match(/[\p{L}\p{M}\p{N}]+/gu)?.join("-")} />
+          </label>
+          <button class="main" disabled={!data || action.busy}>
+            {action.busy ? "Preparing…" : "Train"}
+          </button>
+        </Form>
+        <PreparationProgress of={preparation.running} />
+        <ErrorMessage error={error ?? action.error} />
+      </Card>
+      <Card title="Classes" hint={`The images are stored below ${prefix}`}>
+        <Table
+          name="Images per class"
+          rows={classes.some}
+          columns={{
+            Class: (label) => label,
+            "#Training": (label) => number(training?.get(label)),
+            "#Validation": (label) => number(validation?.get(label) ?? 0),
+          }}
+        />
+        <Pager {...classes} />
+      </Card>
+    </>
+  );
+}

@@ -1,0 +1,138 @@
+// The images or texts of a prediction job, with their predictions.
+import { useState } from "preact/hooks";
+import { api, jobParams, unwrap, type Api } from "../api/client";
+import { useAction, useQuery } from "../api/hooks";
+import { loadStored } from "../api/storage";
+import { baseName, link, number, percent, sentence } from "../text";
+import { Card, ErrorMessage, Form, Pager, Table, Warning } from "./basics";
+import { Progress } from "./progress";
+
+type Item = Api["JobItem"];
+const PAGE_SIZE = 24;
+
+/** Continues `before` until it has one item more than a page, which starts the next page. */
+async function fillPage(job_id: string, misclassified: boolean, before: Api["JobItemPage"]) {
+  let page = before;
+  while (page.next_row !== null && page.items.length <= PAGE_SIZE) {
+    const query = { first_row: page.next_row, limit: PAGE_SIZE + 1, misclassified };
+    const more = await unwrap(api.GET("/api/v1/jobs/{job_id}/items", { params: { path: { job_id }, query } }));
+    page = { ...more, items: page.items.concat(more.items) };
+    if (more.next_row === query.first_row) break;
+  }
+  return page;
+}
+
+function Thumbnail({ job, item }: { job: string; item: Item }) {
+  return (
+    <figure>
+      {item.error ? (
+        <span class="warning">{sentence(item.error)}</span>
+      ) : (
+        <img loading="lazy" alt={item.name} src={`/api/v1/jobs/${encodeURIComponent(job)}/items/${item.row}/image`} />
+      )}
+      <figcaption>
+        {item.label != null && (
+          <>
+            <b>{item.label}</b> {percent(item.probability)}
+          </>
+        )}
+        {item.actual != null && item.actual !== item.label && <small class="warning">Actual: {item.actual}</small>}
+        <small class="cut" title={item.name}>
+          {baseName(item.name)}
+        </small>
+      </figcaption>
+    </figure>
+  );
+}
+
+/** A paged list that fills while the job runs. Give it a new key when its properties change. */
+export function JobItems({ job, misclassified }: { job: string; misclassified: boolean }) {
+  const [starts, setStarts] = useState([0]);
+  const { data, error, stale } = useQuery<Api["JobItemPage"]>(
+    (before) => fillPage(job, misclassified, before ?? { input: null, items: [], next_row: starts[0] }),
+    [starts[0]],
+    { topic: "jobs", key: job, pause: 500 },
+  );
+  if (!data) return <ErrorMessage error={error} />;
+  const items = data.items.slice(0, PAGE_SIZE);
+  const next = data.items.at(PAGE_SIZE);
+  return (
+    <>
+      {data.input === "image" ? (
+        <div class="gallery">
+          {items.map((item) => (
+            <Thumbnail key={item.row} job={job} item={item} />
+          ))}
+        </div>
+      ) : (
+        <Table<Item>
+          name="Predictions"
+          rows={items}
+          columns={{
+            Row: (one) => number(one.row + 1),
+            Text: (one) => (
+              <span class="cut" title={one.name}>
+                {one.name}
+              </span>
+            ),
+            Prediction: (one) => one.error ?? one.label,
+            Actual: items.some((one) => one.actual != null) && ((one) => one.actual),
+            "#Probability": (one) => percent(one.probability),
+          }}
+        />
+      )}
+      {misclassified && !items.length && data.next_row === null && <p class="hint">Nothing was misclassified.</p>}
+      <Pager
+        onPrevious={starts.length > 1 ? () => setStarts(starts.slice(1)) : undefined}
+        onNext={next && (() => stale || setStarts([next.row, ...starts]))}
+      />
+    </>
+  );
+}
+
+function Review({ id }: { id: string }) {
+  const { data: job, error } = useQuery(() => unwrap(api.GET("/api/v1/jobs/{job_id}", jobParams(id))), [], {
+    topic: "jobs",
+    key: id,
+  });
+  if (!job || job.state === "failed") return <ErrorMessage error={job ?? error} />;
+  return (
+    <>
+      <div class="row">
+        <Progress job={job} />
+        <b>{number(job.prediction?.wrong ?? 0)} misclassified</b>
+        <a href={link("jobs", id)}>All predictions</a>
+      </div>
+      <Warning text={job.notice} />
+      <JobItems job={id} misclassified />
+    </>
+  );
+}
+
+/** Runs an image classifier on a stored folder of labelled images, and shows its mistakes. */
+export function MisclassifiedImages({ model }: { model: Api["ModelDetails"] }) {
+  const { act, busy, error } = useAction();
+  const [job, setJob] = useState<Api["JobAccepted"]>();
+  if (model.backbone?.input !== "image" || !model.labels.length) return null;
+  const trainedOn = loadStored<string>(`table of ${model.job_id}`)?.replace(/^store:/, "") ?? `images/${model.model}/`;
+  const review = async (folder: string) => {
+    const body = { model: `${model.model}@${model.version}`, data_id: folder.replace(/\/?$/, "/"), labelled: true };
+    setJob(await unwrap(api.POST("/api/v1/jobs:predict", { body })));
+  };
+  return (
+    <Card title="Misclassified images" hint="Classifies a stored folder that has one subfolder per class.">
+      <Form onSubmit={({ folder }) => act(() => review(folder))}>
+        <label>
+          Stored folder
+          <input name="folder" required size={36} defaultValue={model.job_id && `${trainedOn}validation/`} />
+        </label>
+        <button disabled={busy}>Find mistakes</button>
+      </Form>
+      <ErrorMessage error={error} />
+      {job?.warnings.map((text) => (
+        <Warning text={text} />
+      ))}
+      {job && <Review key={job.job_id} id={job.job_id} />}
+    </Card>
+  );
+}

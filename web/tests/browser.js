@@ -1,0 +1,63 @@
+// The cluster, the browser and the page actions of a test file.
+import { readFileSync } from "node:fs";
+import axe from "axe-core";
+import { Cluster, launchBrowser, ROOT } from "./cluster.js";
+
+const WIDE = { width: 1200, height: 800 };
+export const cluster = new Cluster();
+export const problems = [];
+export let page;
+let browser;
+
+export async function open(route = "") {
+  const one = await browser.newPage({ viewport: WIDE });
+  one.on("pageerror", (error) => problems.push(error.stack));
+  one.on("console", (line) => /Content.Security/.test(line.text()) && problems.push(line.text()));
+  one.on("request", (request) => request.url().includes(cluster.url) || problems.push(request.url()));
+  one.on("dialog", (dialog) => dialog.accept());
+  await one.goto(`${cluster.url}/${route}`);
+  return one;
+}
+
+export async function startBrowser() {
+  browser = await launchBrowser();
+  page = await open();
+}
+
+export const stopAll = () => Promise.all([browser?.close(), cluster.stop()]);
+
+export const press = (name, on = page) => on.getByRole("button", { name, exact: true }).first().click();
+export const follow = (name, on = page) => on.getByRole("link", { name, exact: true }).first().click();
+export const see = (text, on = page) => on.getByText(text).filter({ visible: true }).first().waitFor();
+export const find = (selector, on = page) => on.locator(selector).first().waitFor({ state: "attached" });
+export const card = (name) => page.getByRole("region", { name });
+export const expand = (title) => page.locator("summary", { hasText: title }).first().click();
+export const download = async (start) =>
+  readFileSync(await (await Promise.all([page.waitForEvent("download"), start()]))[0].path());
+export const upload = (button, name, content) =>
+  page.getByLabel(button).setInputFiles({ name, mimeType: "application/octet-stream", buffer: Buffer.from(content) });
+export const row = (name) => page.getByRole("row", { name });
+
+/** Saves screenshots and checks accessibility, in dark mode at phone size and light mode at desktop size. */
+export async function inspect(name) {
+  await page.evaluate(axe.source);
+  for (const [colorScheme, size] of [
+    ["dark", { width: 360, height: 740 }],
+    ["light", WIDE],
+  ]) {
+    await page.setViewportSize(size);
+    await page.emulateMedia({ colorScheme });
+    const { violations } = await page.evaluate(() => window.axe.run({ resultTypes: ["violations"] }));
+    await page.evaluate(() => scrollTo(0, 0));
+    await page.screenshot({
+      path: `${ROOT}/build/screenshots/${name}-${colorScheme}.png`,
+      fullPage: true,
+      caret: "initial",
+    });
+    for (const { id, impact, nodes } of violations) {
+      if (["serious", "critical"].includes(impact)) problems.push(`${name}, ${colorScheme}: ${id} ${nodes[0].html}`);
+    }
+    if ((await page.evaluate(() => document.documentElement.scrollWidth)) > size.width)
+      problems.push(`${name} is too wide`);
+  }
+}

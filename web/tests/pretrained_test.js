@@ -1,0 +1,158 @@
+// Tests the web UI's image and text workflows with tiny networks. The tests must run in order.
+import assert from "node:assert/strict";
+import { execFileSync, execSync } from "node:child_process";
+import { cpSync, writeFileSync } from "node:fs";
+import { after, afterEach, before, describe, it } from "node:test";
+import {
+  card,
+  cluster,
+  follow,
+  inspect,
+  page,
+  press,
+  problems,
+  row,
+  see,
+  startBrowser,
+  stopAll,
+  upload,
+} from "./browser.js";
+import { ROOT } from "./cluster.js";
+
+const PYTHON = `${ROOT}/build/venv/bin/python`;
+const local = (name) => `${cluster.directory}/${name}`;
+
+/** Drops real folders, which a script in the page cannot construct. */
+async function dropFolders(...files) {
+  await page.waitForFunction(() => window.ondrop !== null);
+  const session = await page.context().newCDPSession(page);
+  for (const type of ["dragEnter", "dragOver", "drop"])
+    await session.send("Input.dispatchDragEvent", {
+      type,
+      x: 600,
+      y: 250,
+      data: { items: [], files, dragOperationsMask: 1 },
+    });
+}
+
+async function seeImages(region, count) {
+  await region.scrollIntoViewIfNeeded();
+  await page.waitForFunction(
+    ([root, count]) => [...root.querySelectorAll("img")].filter((image) => image.naturalWidth > 0).length === count,
+    [await region.elementHandle(), count],
+  );
+}
+
+describe("images and texts in the web UI", () => {
+  before(async () => {
+    Object.assign(process.env, {
+      GRADMILL_PYTHON: PYTHON,
+      PYTHONPATH: `${ROOT}/python`,
+      GRADMILL_CACHE: local("cache"),
+      HF_HUB_OFFLINE: "1",
+    });
+    execFileSync(PYTHON, [`${ROOT}/python/tests/tiny_networks.py`, cluster.directory]);
+    // The importer finds these in its cache, so the tests need no network.
+    cpSync(local("text.safetensors"), local("cache/models/tiny%2Fsentiment.safetensors"));
+    cpSync(local("image-backbone.safetensors"), local("cache/models/facebook%2Fdinov2-small.safetensors"));
+    await cluster.startCoordinator();
+    await cluster.startNode();
+    await startBrowser();
+  });
+  afterEach(() => assert.deepEqual(problems.splice(0), []));
+  after(stopAll);
+
+  it("imports a model by name and classifies a sentence", async () => {
+    await follow("Models");
+    await page.getByLabel("Repository").fill("tiny/absent");
+    await press("Import");
+    await see("tiny/absent", page.getByRole("alert"));
+    await inspect("import");
+    await page.getByLabel("Repository").fill("tiny/sentiment");
+    await press("Import");
+    for (const [text, label] of [
+      ["awful film", "NEGATIVE"],
+      ["we love you", "POSITIVE"],
+    ]) {
+      await card("Try it").getByRole("textbox").fill(text);
+      await see(`Prediction: ${label}`);
+    }
+    await inspect("sentence");
+  });
+
+  it("trains on a dropped folder, classifies an image and finds the mistakes", async () => {
+    cpSync(local("images"), local("colours"), { recursive: true });
+    cpSync(local("images/blue/4.png"), local("colours/red/4.png")); // The fifth image is held out.
+    cpSync(local("bad/corrupt.jpg"), local("colours/red/corrupt.jpg"));
+    await follow("Train");
+    await dropFolders(local("colours/red"));
+    await see("at least two folders");
+    await dropFolders(local("colours"));
+    await row("green 8 2").waitFor();
+    await inspect("train-images");
+    await press("Train");
+    await see("Accuracy: 83.3%");
+    await see("corrupt.jpg");
+    await upload("Choose an image", "empty.png", "no image");
+    await card("Try it").getByRole("alert").waitFor();
+    await page.getByLabel("Choose an image").setInputFiles(local("images/green/0.png"));
+    await see("Prediction: green");
+    await seeImages(card("Try it"), 1);
+    await press("Find mistakes");
+    await see("Actual: red");
+    await seeImages(card("Misclassified images"), 1);
+    await inspect("image-result");
+  });
+
+  it("shows working code examples for an image model", async () => {
+    await follow("colours@1");
+    await see("@photo.jpg");
+    cpSync(local("images/blue/0.png"), local("photo.jpg"));
+    const [curl, input] = await card("Usage").locator("pre").allTextContents();
+    const options = { cwd: cluster.directory, encoding: "utf8", stdio: "pipe" };
+    assert.match(execSync(curl, options), /"label": "blue"/);
+    assert.match(execSync("python3", { ...options, input }), /'label': 'blue'/);
+  });
+
+  it("pages through the thumbnails of a job", async () => {
+    cluster.client(..."job submit predict --model colours --data colours --id photos --no-wait".split(" "));
+    await follow("Jobs");
+    await follow("photos");
+    await seeImages(card("Output"), 24);
+    await press("Next");
+    await see("corrupt.jpg");
+    await seeImages(card("Output"), 6);
+    await inspect("thumbnails");
+    await page.getByLabel("Only misclassified").check();
+    await seeImages(card("Output"), 1);
+  });
+
+  it("keeps a given split, and never merges two uploads", async () => {
+    for (const split of ["train", "test"])
+      cpSync(local("images"), local(`split/colours/${split}`), { recursive: true });
+    await follow("Train");
+    await page.getByLabel("Choose a folder").setInputFiles(local("split/colours"));
+    await row("green 10 10").waitFor();
+    await follow("Choose other data");
+    await row("images/colours-2/").waitFor();
+    assert.equal(await card("Stored files").locator("tbody tr").count(), 2);
+  });
+
+  it("trains on a table of texts and lists the texts of a job", async () => {
+    const rows = Array.from(
+      { length: 80 },
+      (_, n) => `we ${n % 2 ? "love" : "hate"} the film number ${n},${n % 2 ? "fan" : "critic"}`,
+    );
+    writeFileSync(local("reviews.csv"), ["review,author", ...rows].join("\n"));
+    await page.getByLabel("Choose a file").setInputFiles(local("reviews.csv"));
+    await page.getByLabel("Backbone for texts").selectOption("sentiment");
+    await inspect("train-texts");
+    await press("Train");
+    await card("Try it").getByLabel("review").fill("we love the film number one");
+    await see("author: fan");
+    cluster.client(..."job submit predict --model reviews-author --data reviews.csv --id texts --no-wait".split(" "));
+    await follow("Jobs");
+    await follow("texts");
+    await row("we hate the film number 2 critic").waitFor();
+  });
+});
