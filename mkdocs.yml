@@ -37,6 +37,7 @@ nav:
       - how-to/install-python.md
       - how-to/train.md
       - how-to/predict.md
+      - how-to/pretrained.md
       - how-to/web-ui.md
       - how-to/cluster.md
       - how-to/high-availability.md
@@ -47,6 +48,7 @@ nav:
       - how-to/http.md
       - how-to/python.md
       - how-to/python-cluster.md
+      - how-to/python-pretrained.md
       - how-to/cpp.md
       - how-to/monitor.md
       - how-to/secure.md
@@ -58,6 +60,7 @@ nav:
       - reference/training.md
       - reference/input-data.md
       - reference/model-files.md
+      - reference/pretrained.md
       - reference/python.md
       - reference/mlp.md
       - reference/http-api.md
