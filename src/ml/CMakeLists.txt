@@ -51,9 +51,12 @@ target_compile_options(gradmill_eigen PRIVATE
 
 gradmill_sources(gradmill_ml
   SOURCES batch_kernel.cc batch_trainer.cc block_kernel.cc evaluator.cc exact_math.cc dropout.cc eigen_kernel.cc gradient_kernel.cc
-          gradient_reference.cc hyperparameters.cc initial_parameters.cc kernel/kernels.cc ensemble.cc member.cc nonzeros.cc optimizer.cc parallel.cc predictor.cc
+          gradient_reference.cc hyperparameters.cc initial_parameters.cc kernel/kernels.cc member.cc nonzeros.cc optimizer.cc parallel.cc predictor.cc
           fit_checkpoint.cc fold_metrics.cc resumable_fit.cc row_order.cc sample_blocks.cc sample_rows.cc samples.cc schedule.cc search.cc
+          compact_inputs.cc compact_kernel.cc compact_training.cc embedding_optimizer.cc fit_start.cc input_expander.cc
+          input_layout.cc input_relevance.cc input_scales.cc label_variance.cc link.cc target_statistics.cc
           team.cc topology.cc train_shard.cc trainer.cc
+          ensemble_selection.cc completed_fits.cc fit_record.cc portfolio.cc portfolio_model.cc
           network/array_source.cc network/checks.cc network/codec.cc network/fit.cc network/packed_network.cc
           network/solver.cc network/task.cc network/validation_score.cc
           $<TARGET_OBJECTS:gradmill_eigen>)

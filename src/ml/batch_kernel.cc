@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "ml/compact_inputs.h"
 #include "ml/kernel_arguments.h"
 #include "ml/parallel.h"
 #include "ml/squared_error.h"
@@ -82,6 +83,17 @@ BatchKernel<T>::BatchKernel(const Topology& topology,
   outputs_.resize(layers_.size());
   nonzero_inputs_.resize(layers_.size());
   pre_dropout_outputs_.resize(layers_.size() - 1);
+}
+
+// NOLINTNEXTLINE(cppcoreguidelines-pro-type-member-init)
+template <class T>
+BatchKernel<T>::BatchKernel(const TrainingRule& rule,
+                            int threads,
+                            CompactInputs<T>* compact,
+                            const Kernels& set)
+    : BatchKernel(rule.topology, rule.activation, rule.label_smoothing, threads, set) {
+  link_ = rule.output.link;
+  compact_ = compact;
 }
 
 /// Views a buffer as a [rows_reserved_][units] matrix in panel layout. A matrix narrower than one
@@ -225,10 +237,20 @@ double BatchKernel<T>::batch(const SampleRows<T>& samples,
                              T* negative_gradient,
                              const Step& step,
                              const Dropout& dropout) {
-  GRADMILL_CHECK(samples.features() == topology_.features());
-  sums_by_parts_ = negative_gradient == nullptr && samples.has_bins();
+  const bool is_compact = compact_ != nullptr;
+  GRADMILL_CHECK(samples.features() == (is_compact ? compact_->row_width() : topology_.features()));
+  sums_by_parts_ = is_compact ? compact_->writes_differences()
+                              : negative_gradient == nullptr && samples.has_bins();
   const auto forward_and_loss = [&](std::span<const std::uint32_t> part, const Dropout& mask) {
-    gather(samples, part);
+    if (is_compact) {
+      compact_->gather(samples.compact_values(),
+                       part,
+                       parameters + size_,
+                       panels(features_, topology_.features()));
+    } else {
+      gather(samples, part);
+    }
+    gather_targets(samples, part);
     training_forward(parameters, part.size(), mask);
     return built_in_loss(part.size());
   };
@@ -293,6 +315,8 @@ double BatchKernel<T>::backpropagate(const Forward& forward_and_loss,
         const Layer& layer = layers_[n];
         table_.transpose_panels(
             transposed_weights_[n].data(), parameters + layer.weight, layer.out, layer.in);
+      } else if (compact_ != nullptr) {
+        compact_->backpropagate(outputs(0));
       }
       gradient(n, negative_gradient, count, first > 0, is_last ? &step : nullptr);
       if (n > 0) {
@@ -319,15 +343,20 @@ void BatchKernel<T>::gather(const SampleRows<T>& samples, std::span<const std::u
         std::memcpy(target, from + unit, kLaneBytes);
       }
     }
+  }
+}
+
+template <class T>
+void BatchKernel<T>::gather_targets(const SampleRows<T>& samples,
+                                    std::span<const std::uint32_t> rows) {
+  regression_targets_.clear();
+  for (std::size_t k = 0; k < rows.size(); ++k) {
     if (samples.target_count() == 0) {
       labels_[k] = samples.labels()[rows[k]];
     }
-  }
-  regression_targets_.clear();
-  for (std::size_t k = 0; k < rows.size() && samples.target_count() > 0; ++k) {
-    const T* const targets = samples.targets(rows[k]);
-    regression_targets_.insert(
-        regression_targets_.end(), targets, targets + samples.target_count());
+    for (std::size_t target = 0; target < samples.target_count(); ++target) {
+      regression_targets_.push_back(samples.link_target(link_, rows[k], target));
+    }
   }
 }
 
@@ -391,14 +420,19 @@ void BatchKernel<T>::training_forward(const T* parameters,
     const Layer& layer = layers_[n];
     const T* const weights =
         n == 0 && sums_by_parts_ ? prefix_sums(parameters) : parameters + layer.weight;
+    const bool has_embeddings = n == 0 && compact_ != nullptr && compact_->has_embeddings();
     find_nonzeros(nonzero_inputs_[n], inputs(n), {layer.vectors, layer.in, rows});
     for_each_slice(rows, [&](std::size_t first, std::size_t count) {
-      table_.unit_forward(function_of(n),
+      table_.unit_forward(has_embeddings ? KernelActivation::kIdentity : function_of(n),
                           from_row(outputs(n), first),
                           from_row(inputs(n), first),
                           weights,
                           parameters + layer.bias,
                           {layer.vectors, layer.in, count, nonzero_inputs_[n].row_masks(first)});
+      if (has_embeddings) {
+        compact_->add_embeddings(
+            function_of(n), parameters + size_, from_row(outputs(n), first), first, count);
+      }
       if (!dropout.is_disabled() && n + 1 < layers_.size()) {
         if (needs_pre_dropout_outputs(dropout)) {
           save_pre_dropout_outputs(n, first, count);
@@ -413,8 +447,8 @@ template <class T>
 double BatchKernel<T>::built_in_loss(std::size_t rows) {
   const FlushSubnormals flush;
   if (!regression_targets_.empty()) {
-    return squared_error<T>(
-        outputs(layers_.size() - 1), regression_targets_, topology_.outputs(), rows);
+    return half_deviance<T>(
+        link_, outputs(layers_.size() - 1), regression_targets_, topology_.outputs(), rows);
   }
   return table_.unit_softmax(outputs(layers_.size() - 1),
                              scratch_.data(),
@@ -437,6 +471,12 @@ void BatchKernel<T>::gradient(
                           : chunks_.data() + static_cast<std::size_t>(worker) * max_chunk_size_;
     if (work.chunk.is_weight) {
       weight_gradient(n, work, target, rows, accumulate);
+      // Each input is a suffix sum of the differences. Convert once, after the batch's last pass.
+      if (n == 0 && sums_by_parts_ && step != nullptr) {
+        T* const last = target + (work.inputs - 1) * work.width;
+        table_.prefix_sums(
+            last, last, -static_cast<std::ptrdiff_t>(work.width), work.width, work.inputs);
+      }
     } else {
       table_.unit_bias_gradient(target, delta, layer.vectors, rows, accumulate);
     }
@@ -461,11 +501,6 @@ void BatchKernel<T>::weight_gradient(
                        rows,
                        accumulate,
                        nonzero_inputs_[n].column_masks(work.first_in / kPanelUnits<T>));
-  if (n == 0 && sums_by_parts_) {  // Each input is a suffix sum of the differences.
-    T* const last = target + (work.inputs - 1) * work.width;
-    table_.prefix_sums(
-        last, last, -static_cast<std::ptrdiff_t>(work.width), work.width, work.inputs);
-  }
 }
 
 /// Turns the outputs of layer n - 1 into its deltas.
@@ -581,6 +616,52 @@ void BatchKernel<T>::raw_outputs(
   for_each_slice(rows, [&](std::size_t first, std::size_t count) {
     forward({features + first * stride, stride, kPanelUnits<T>}, parameters, first, count);
   });
+  copy_outputs(rows, result);
+}
+
+template <class T>
+void BatchKernel<T>::sample_outputs(const SampleRows<T>& samples,
+                                    std::span<const std::uint32_t> rows,
+                                    const T* parameters,
+                                    T* result) {
+  if (compact_ == nullptr) {
+    return GradientKernel<T>::sample_outputs(samples, rows, parameters, result);
+  }
+  sums_by_parts_ = compact_->writes_differences();
+  compact_outputs(samples.compact_values(), rows, parameters, result);
+}
+
+template <class T>
+void BatchKernel<T>::freeze(T* parameters) {
+  if (compact_->writes_differences()) {
+    std::copy_n(prefix_sums(parameters), layers_[0].bias, parameters);
+  }
+}
+
+template <class T>
+void BatchKernel<T>::frozen_outputs(const float* values,
+                                    std::span<const std::uint32_t> rows,
+                                    const T* parameters,
+                                    T* result) {
+  sums_by_parts_ = false;
+  compact_outputs(values, rows, parameters, result);
+}
+
+template <class T>
+void BatchKernel<T>::compact_outputs(const float* values,
+                                     std::span<const std::uint32_t> rows,
+                                     const T* parameters,
+                                     T* result) {
+  GRADMILL_CHECK(!rows.empty() && rows.size() <= kMaxRowsPerPass);
+  reserve(rows.size());
+  skips_zeros_ = true;
+  compact_->gather(values, rows, parameters + size_, panels(features_, topology_.features()));
+  training_forward(parameters, rows.size(), {});
+  copy_outputs(rows.size(), result);
+}
+
+template <class T>
+void BatchKernel<T>::copy_outputs(std::size_t rows, T* result) {
   const UnitPanels<T> from = outputs(layers_.size() - 1);
   const std::size_t out = topology_.outputs();
   for (std::size_t unit = 0; unit < out; unit += kPanelUnits<T>) {

@@ -59,6 +59,12 @@ class BatchKernel final : public GradientKernel<T> {
               KernelActivation function,
               int threads,
               const Kernels& set = kernels());
+  /// Creates a kernel with the loss of `rule`. Unless `compact` is null, batch() and
+  /// sample_outputs() read compact rows through it, and its parameters follow the first size().
+  BatchKernel(const TrainingRule& rule,
+              int threads,
+              CompactInputs<T>* compact,
+              const Kernels& set = kernels());
 
   [[nodiscard]] std::size_t size() const override { return size_; }
   void import_parameters(std::span<const T> flat, T* block) const override;
@@ -106,11 +112,24 @@ class BatchKernel final : public GradientKernel<T> {
                    std::size_t rows,
                    const T* parameters,
                    T* result) override;
+  void sample_outputs(const SampleRows<T>& samples,
+                      std::span<const std::uint32_t> rows,
+                      const T* parameters,
+                      T* result) override;
+
+  /// Precomputes in place what summation by parts needs for compact rows. Afterwards `parameters`
+  /// are good only for frozen_outputs().
+  void freeze(T* parameters);
+  /// Like sample_outputs(), for the given `rows` of the compact `values`.
+  void frozen_outputs(const float* values,
+                      std::span<const std::uint32_t> rows,
+                      const T* parameters,
+                      T* result);
 
  private:
   /// The location of one layer's weights and biases in the parameter buffer. The weights come
   /// first, grouped into panels of adjacent output units: [panel][inputs][panel width].
-  /// network/packed_network.cc relies on this layout.
+  /// network/packed_network.cc and input_scales.cc rely on this layout.
   struct Layer {
     std::size_t in;
     std::size_t out;
@@ -132,6 +151,12 @@ class BatchKernel final : public GradientKernel<T> {
   void reserve(std::size_t rows);
   void reserve_backward_buffers();
   void gather(const SampleRows<T>& samples, std::span<const std::uint32_t> rows);
+  void gather_targets(const SampleRows<T>& samples, std::span<const std::uint32_t> rows);
+  void compact_outputs(const float* values,
+                       std::span<const std::uint32_t> rows,
+                       const T* parameters,
+                       T* result);
+  void copy_outputs(std::size_t rows, T* result);
   void forward(const UnitPanels<const T>& features,
                const T* parameters,
                std::size_t first,
@@ -174,6 +199,8 @@ class BatchKernel final : public GradientKernel<T> {
   Topology topology_;
   KernelActivation function_;
   Targets<T> targets_;
+  Link link_ = Link::kIdentity;
+  CompactInputs<T>* compact_ = nullptr;
   int threads_;
   std::size_t size_ = 0;
   std::vector<Layer> layers_;

@@ -5,8 +5,10 @@
 #include <cstdint>
 #include <numeric>
 #include <span>
+#include <utility>
 #include <vector>
 
+#include "base/error.h"
 #include "ml/delta.h"
 #include "ml/full_batch.h"
 #include "ml/parameter_bytes.h"
@@ -18,9 +20,16 @@ namespace gradmill::ml {
 template <class T>
 BatchTrainer<T>::BatchTrainer(const TrainingRule& rule, int threads)
     : rule_(rule),
-      kernel_(make_gradient_kernel<T>(rule, threads)),
+      inputs_(rule.inputs.empty()
+                  ? nullptr
+                  : std::make_unique<CompactInputs<T>>(member_spec(rule), kernels())),
+      kernel_(make_gradient_kernel<T>(rule, threads, inputs_.get())),
       optimizer_(rule.optimizer, kernel_->size()),
-      block_(kernel_->size()) {}
+      block_(kernel_->size() + (inputs_ ? inputs_->size() : 0)) {
+  if (inputs_ && rule.optimizer == Optimizer::kGd) {
+    throw invalid_input("an input layout needs a mini-batch optimizer");
+  }
+}
 
 template <class T>
 T* BatchTrainer<T>::full_gradient_buffer() {
@@ -34,7 +43,8 @@ template <class T>
 bool BatchTrainer<T>::is_compatible(const TrainingRule& rule) const {
   return rule.topology == rule_.topology && rule.activation == rule_.activation &&
          rule.objective == rule_.objective && rule.label_smoothing == rule_.label_smoothing &&
-         rule.optimizer == rule_.optimizer;
+         rule.optimizer == rule_.optimizer && rule.inputs == rule_.inputs &&
+         rule.output == rule_.output;
 }
 
 template <class T>
@@ -55,9 +65,16 @@ TrainingResult BatchTrainer<T>::train(const TrainingRule& rule,
 }
 
 template <class T>
-void BatchTrainer<T>::start(const TrainingRule& rule, std::span<const T> parameters) {
-  kernel_->import_parameters(parameters, block_.data());
+void BatchTrainer<T>::start(const TrainingRule& rule,
+                            std::span<const T> parameters,
+                            FittedInputs fitted) {
+  if (!unflatten(parameters, block_.span())) {
+    throw invalid_input("the weights do not match the topology");
+  }
   optimizer_.start(rule);
+  if (inputs_) {
+    compact_ = std::make_unique<CompactTraining<T>>(rule, *inputs_, std::move(fitted));
+  }
 }
 
 template <class T>
@@ -123,6 +140,10 @@ void BatchTrainer<T>::run_steps(const TrainingRule& rule,
                  {range.rows, samples.weights()});
   const typename GradientKernel<T>::Step update =
       [&](const typename GradientKernel<T>::Chunk& chunk) {
+        if (compact_ && compact_->scales().covers(chunk)) {
+          compact_->scales().update_chunk(block_.data(), chunk, optimizer_);
+          return;
+        }
         optimizer_.update_chunk(
             block_.data(), chunk.negative_gradient, chunk.offset, chunk.size, chunk.inputs);
       };
@@ -132,24 +153,57 @@ void BatchTrainer<T>::run_steps(const TrainingRule& rule,
   for (std::uint64_t step = range.first; step < range.end; ++step) {
     const std::span<const std::uint32_t> batch = order.next();
     const double done = schedule_position(range.position, step, range.end);
-    optimizer_.begin_step(schedule_factor(rule.schedule, done), batch.size());
+    const double factor = schedule_factor(rule.schedule, done);
+    // With a layout, the rows of an epoch's short last batch weigh no more than other rows.
+    optimizer_.begin_step(factor, compact_ ? batch_size : batch.size());
     const Dropout dropout(dropout_rate(rule, done), rule.seed, shard, steps_before + step);
+    if (compact_) {
+      compact_->begin_step(dropout);
+    }
     const double loss =
         kernel_->batch(samples, batch, block_.data(), negative_gradient, update, dropout);
+    if (compact_) {
+      compact_->end_step(block_.data() + kernel_->size(), factor, optimizer_);
+    }
     if (stop.stop_requested() || !after_step(batch.size(), loss)) {
       return;
     }
   }
 }
 
+/// Parameters include those of the input stage, whereas moments cover only the layers.
+template <class T>
+std::size_t BatchTrainer<T>::flat_size(std::size_t buffer_size) const {
+  if (buffer_size > kernel_->size()) {
+    return member_spec(rule_).parameter_size();
+  }
+  return buffer_size == 0 ? 0 : parameter_count(rule_.topology);
+}
+
 template <class T>
 std::vector<T> BatchTrainer<T>::flatten(std::span<const T> buffer) const {
-  if (buffer.empty()) {
-    return {};
+  std::vector<T> flat(flat_size(buffer.size()));
+  if (!buffer.empty()) {
+    kernel_->export_parameters(buffer.data(), flat);
   }
-  std::vector<T> flat(parameter_count(rule_.topology));
-  kernel_->export_parameters(buffer.data(), flat);
+  if (buffer.size() > kernel_->size()) {
+    inputs_->export_parameters(buffer.data() + kernel_->size(), flat);
+  }
   return flat;
+}
+
+template <class T>
+bool BatchTrainer<T>::unflatten(std::span<const T> flat, std::span<T> buffer) const {
+  if (flat.size() != flat_size(buffer.size())) {
+    return false;
+  }
+  if (!buffer.empty()) {
+    kernel_->import_parameters(flat, buffer.data());
+  }
+  if (buffer.size() > kernel_->size()) {
+    inputs_->import_parameters(flat, buffer.data() + kernel_->size());
+  }
+  return true;
 }
 
 template <class T>
@@ -159,23 +213,19 @@ TrainerSnapshot<T> BatchTrainer<T>::snapshot() const {
           .first = flatten({state.first.data(), state.first.size()}),
           .second = flatten({state.second.data(), state.second.size()}),
           .beta1_power = state.beta1_power,
-          .beta2_power = state.beta2_power};
+          .beta2_power = state.beta2_power,
+          .inputs = compact_ ? compact_->state() : std::vector<T>()};
 }
 
 template <class T>
 bool BatchTrainer<T>::restore(const TrainerSnapshot<T>& snapshot) {
-  const auto load = [&](const std::vector<T>& flat, AlignedArray<T>& buffer) {
-    const bool fits = flat.size() == (buffer.size() == 0 ? 0 : parameter_count(rule_.topology));
-    if (fits && !flat.empty()) {
-      kernel_->import_parameters(flat, buffer.data());
-    }
-    return fits;
-  };
   auto& state = optimizer_.state();
   state.beta1_power = snapshot.beta1_power;
   state.beta2_power = snapshot.beta2_power;
-  return load(snapshot.parameters, block_) && load(snapshot.first, state.first) &&
-         load(snapshot.second, state.second);
+  return unflatten(snapshot.parameters, block_.span()) &&
+         unflatten(snapshot.first, state.first.span()) &&
+         unflatten(snapshot.second, state.second.span()) &&
+         (!compact_ || compact_->restore(snapshot.inputs));
 }
 
 template class BatchTrainer<float>;

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "ml/aligned.h"
+#include "ml/compact_training.h"
 #include "ml/gradient_kernel.h"
 #include "ml/optimizer.h"
 #include "ml/sample_rows.h"
@@ -28,6 +29,7 @@ struct TrainerSnapshot {
   std::vector<T> second;
   double beta1_power = 1;
   double beta2_power = 1;
+  std::vector<T> inputs{};  ///< See CompactTraining::state().
 };
 
 /// Selects the mini-batch steps [first, end) of a task that has `end` steps in all.
@@ -46,6 +48,7 @@ using AfterStep = std::function<bool(std::size_t rows, double loss)>;
 template <class T>
 class BatchTrainer {
  public:
+  /// Throws Error(kInvalidInput) if the input layout does not suit the rest of `rule`.
   BatchTrainer(const TrainingRule& rule, int threads);
 
   /// Returns whether the training configuration `rule` has the architecture, loss and optimiser
@@ -61,7 +64,7 @@ class BatchTrainer {
                                      const std::stop_token& stop);
 
   /// Loads `parameters` and resets the optimiser.
-  void start(const TrainingRule& rule, std::span<const T> parameters);
+  void start(const TrainingRule& rule, std::span<const T> parameters, FittedInputs fitted = {});
   /// Takes mini-batch steps from the current state. `stop` may interrupt a step, which is then not
   /// reported and leaves the state unspecified.
   void run_steps(const TrainingRule& rule,
@@ -77,8 +80,11 @@ class BatchTrainer {
   [[nodiscard]] GradientKernel<T>& kernel() { return *kernel_; }
   /// Returns the current parameters in the kernel's layout.
   [[nodiscard]] std::span<const T> block() const { return {block_.data(), block_.size()}; }
-  /// Converts a buffer from the kernel's layout to layer order. An empty buffer stays empty.
+  /// Converts parameters or moments from the kernel's layout to layer order. An empty buffer stays
+  /// empty.
   [[nodiscard]] std::vector<T> flatten(std::span<const T> buffer) const;
+  /// The inverse of flatten(). Returns false if the sizes do not match.
+  bool unflatten(std::span<const T> flat, std::span<T> buffer) const;
 
  private:
   TrainingResult train_full_batch(const TrainingRule& rule,
@@ -89,8 +95,11 @@ class BatchTrainer {
                                     const TaskPosition& position,
                                     const std::stop_token& stop);
   T* full_gradient_buffer();
+  [[nodiscard]] std::size_t flat_size(std::size_t buffer_size) const;
 
   TrainingRule rule_;  // only the fields that is_compatible() compares are used
+  std::unique_ptr<CompactInputs<T>> inputs_;     // null without an input layout
+  std::unique_ptr<CompactTraining<T>> compact_;  // likewise
   std::unique_ptr<GradientKernel<T>> kernel_;
   BatchOptimizer<T> optimizer_;
   AlignedArray<T> block_;              // the parameters, in the kernel's layout

@@ -20,6 +20,8 @@ class Dropout {
   Dropout(double rate, std::uint64_t seed, std::uint32_t shard, std::uint64_t step);
 
   [[nodiscard]] bool is_disabled() const { return bound_ == 0; }
+  /// Returns a seed for the step's other random choices, whatever the rate.
+  [[nodiscard]] std::uint64_t step_seed() const { return ~key_; }
 
   /// Returns the dropout mask for the remainder of the batch after its first `rows` rows.
   [[nodiscard]] Dropout after(std::size_t rows) const;

@@ -1,6 +1,7 @@
 #include "ml/evaluator.h"
 
 #include <algorithm>
+#include <cmath>
 #include <cstddef>
 #include <numeric>
 #include <span>
@@ -8,6 +9,7 @@
 
 #include "ml/aligned.h"
 #include "ml/block_kernel.h"
+#include "ml/compact_kernel.h"
 #include "ml/gradient_kernel.h"
 #include "ml/parameter_bytes.h"
 
@@ -21,6 +23,28 @@ std::vector<EvaluatedRow> compare_with_labels(const std::int32_t* labels,
     rows[row] = {labels[row], classes[row], row_error(labels[row], classes[row])};
   }
   return rows;
+}
+
+/// Evaluates one row from the network's raw outputs.
+template <class T>
+EvaluatedRow evaluate_outputs(const OutputTransform& output,
+                              const SampleRows<T>& samples,
+                              std::size_t row,
+                              std::span<const T> outputs) {
+  if (samples.target_count() == 0) {
+    const std::int32_t label = samples.labels()[row];
+    const bool is_finite =
+        std::all_of(outputs.begin(), outputs.end(), [](T z) { return std::isfinite(z); });
+    const auto best = std::max_element(outputs.begin(), outputs.end()) - outputs.begin();
+    const std::int32_t predicted = is_finite ? static_cast<std::int32_t>(best) : -1;
+    return {label, predicted, row_error(label, predicted)};
+  }
+  double sum = 0;
+  for (std::size_t k = 0; k < outputs.size(); ++k) {
+    const double residual = samples.prediction(output, outputs[k], k) - samples.raw_targets(row)[k];
+    sum += residual * residual;
+  }
+  return {.error = sum / static_cast<double>(outputs.size())};
 }
 
 }  // namespace
@@ -58,6 +82,7 @@ class Evaluator::BatchNetwork final : public Network {
  public:
   BatchNetwork(const TrainingRule& rule, std::string_view parameters, int threads)
       : standardization_(rule.standardization),
+        output_(rule.output),
         kernel_(make_gradient_kernel<T>(rule, threads)),
         block_(kernel_->size()) {
     kernel_->import_parameters(parameters_from<T>(parameters), block_.data());
@@ -84,20 +109,60 @@ class Evaluator::BatchNetwork final : public Network {
           samples.row(first), samples.stride(), rows, block_.data(), predicted.data());
       for (std::size_t row = 0; row < rows; ++row) {
         const std::span targets(samples.targets(first + row), samples.target_count());
-        evaluated[first + row].error = row_error(
-            targets, &predicted[row * targets.size()], standardization_, samples.features());
+        const std::span<const T> outputs(&predicted[row * targets.size()], targets.size());
+        evaluated[first + row].error =
+            output_ == OutputTransform()
+                ? row_error(targets, outputs.data(), standardization_, samples.features())
+                : evaluate_outputs(output_, samples, first + row, outputs).error;
       }
     }
     return evaluated;
   }
 
   Standardization standardization_;
+  OutputTransform output_;
   std::unique_ptr<GradientKernel<T>> kernel_;
+  AlignedArray<T> block_;
+};
+
+template <class T>
+class Evaluator::CompactNetwork final : public Network {
+ public:
+  CompactNetwork(const TrainingRule& rule, std::string_view parameters)
+      : output_(rule.output),
+        width_(rule.topology.outputs()),
+        kernel_(member_spec(rule), rule.activation),
+        block_(kernel_.prepare(parameters_from<T>(parameters))) {}
+
+  [[nodiscard]] std::vector<EvaluatedRow> evaluate(const Samples& samples) override {
+    constexpr std::size_t kMaxRowsPerPass = GradientKernel<T>::kMaxRowsPerPass;
+    const auto& rows = std::get<SampleRows<T>>(samples.layout);
+    std::vector<EvaluatedRow> evaluated(rows.rows());
+    std::vector<T> outputs(std::min(kMaxRowsPerPass, rows.rows()) * width_);
+    for (std::size_t first = 0; first < rows.rows(); first += kMaxRowsPerPass) {
+      const std::size_t count = std::min(kMaxRowsPerPass, rows.rows() - first);
+      kernel_.raw_outputs(
+          rows.compact_values() + first * rows.features(), count, block_.data(), outputs.data());
+      for (std::size_t k = 0; k < count; ++k) {
+        evaluated[first + k] =
+            evaluate_outputs<T>(output_, rows, first + k, {&outputs[k * width_], width_});
+      }
+    }
+    return evaluated;
+  }
+
+ private:
+  OutputTransform output_;
+  std::size_t width_;
+  CompactKernel<T> kernel_;
   AlignedArray<T> block_;
 };
 
 Evaluator::Evaluator(const TrainingRule& rule, std::string_view parameters, int threads) {
   const auto make = [&]<class T>(T /*element*/) -> std::unique_ptr<Network> {
+    if (!rule.inputs.empty()) {
+      return std::make_unique<CompactNetwork<T>>(rule, parameters);
+    }
     if (uses_blocks(rule)) {
       return std::make_unique<BlockNetwork<T>>(rule, parameters, threads);
     }

@@ -22,7 +22,7 @@ struct EvaluatedRow {
 /// samples into chunks does not change the results. Not thread-safe.
 class Evaluator {
  public:
-  /// Creates an evaluator that uses up to `threads` threads. `parameters` holds parameter_count()
+  /// Creates an evaluator that uses up to `threads` threads. `parameters` holds one network as
   /// little-endian values in the floating-point type `rule.precision`.
   Evaluator(const TrainingRule& rule, std::string_view parameters, int threads);
   Evaluator(Evaluator&&) noexcept;
@@ -39,6 +39,8 @@ class Evaluator {
   class BlockNetwork;
   template <class T>
   class BatchNetwork;
+  template <class T>
+  class CompactNetwork;
   std::unique_ptr<Network> network_;
 };
 

@@ -6,7 +6,7 @@
 
 namespace gradmill::ml {
 
-/// Returns exp(x) for x <= 0 with a relative error of about 1e-13. Clamps x to at least -700.
+/// Returns exp(x) for x <= 700 with a relative error of about 1e-13. Clamps x to at least -700.
 [[nodiscard]] double exact_exp(double x);
 
 /// Returns log(y) for a positive normal number y, accurate to a few units in the last place.

@@ -22,8 +22,12 @@ void serialize_checkpoint(Archive& archive, Checkpoint& checkpoint) {
   auto& state = checkpoint.state;
   auto& trainer = checkpoint.trainer;
   fields(checkpoint.fingerprint, state.step, state.epoch_loss);
-  fields(state.best_epoch, state.best_score, state.best_loss, checkpoint.best_parameters);
-  fields(trainer.parameters, trainer.first, trainer.second);
+  fields(state.best_epoch,
+         state.best_score,
+         state.best_squares,
+         state.best_loss,
+         checkpoint.best_parameters);
+  fields(trainer.parameters, trainer.first, trainer.second, trainer.inputs);
   fields(trainer.beta1_power, trainer.beta2_power);
   archive.length(checkpoint.curve, kCurvePointsMax);
   for (auto& point : checkpoint.curve) {
@@ -34,7 +38,8 @@ void serialize_checkpoint(Archive& archive, Checkpoint& checkpoint) {
 }  // namespace
 
 std::uint64_t checkpoint_bytes_max(const TrainingRule& rule) {
-  return checkpoint_size_bound(network_bytes(rule));
+  return checkpoint_size_bound(network_bytes(rule)) +
+         compact_state_size_max(rule) * element_bytes(rule.precision);
 }
 
 bool is_intact_checkpoint(std::string_view checkpoint) {

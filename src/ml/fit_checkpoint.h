@@ -20,6 +20,7 @@ struct FitState {
   double epoch_loss = 0;         ///< The summed training loss of the current epoch.
   std::uint32_t best_epoch = 0;  ///< 0 until an epoch has a finite score.
   double best_score = std::numeric_limits<double>::infinity();
+  double best_squares = std::numeric_limits<double>::infinity();
   double best_loss = std::numeric_limits<double>::infinity();
 };
 

@@ -17,7 +17,7 @@ struct EpochMetrics {
   friend bool operator==(const EpochMetrics&, const EpochMetrics&) = default;
 };
 
-/// The curve of a fit with more epochs than this has every n-th epoch.
+/// The curve of a fit with more validations than this has every n-th.
 inline constexpr std::size_t kCurvePointsMax = 512;
 
 struct FitProgress {

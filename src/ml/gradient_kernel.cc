@@ -7,17 +7,23 @@
 namespace gradmill::ml {
 
 template <class T>
-std::unique_ptr<GradientKernel<T>> make_gradient_kernel(const TrainingRule& rule, int threads) {
-  if (chosen_kernel() == KernelChoice::kEigen) {
+std::unique_ptr<GradientKernel<T>> make_gradient_kernel(const TrainingRule& rule,
+                                                        int threads,
+                                                        CompactInputs<T>* compact) {
+  if (chosen_kernel() == KernelChoice::kEigen && compact == nullptr &&
+      rule.output.link == Link::kIdentity) {
     return std::make_unique<EigenKernel<T>>(
         rule.topology, rule.activation, rule.label_smoothing, threads, rule.objective);
   }
-  return std::make_unique<BatchKernel<T>>(
-      rule.topology, rule.activation, rule.label_smoothing, threads);
+  return std::make_unique<BatchKernel<T>>(rule, threads, compact);
 }
 
-template std::unique_ptr<GradientKernel<float>> make_gradient_kernel(const TrainingRule&, int);
-template std::unique_ptr<GradientKernel<double>> make_gradient_kernel(const TrainingRule&, int);
+template std::unique_ptr<GradientKernel<float>> make_gradient_kernel(const TrainingRule&,
+                                                                     int,
+                                                                     CompactInputs<float>*);
+template std::unique_ptr<GradientKernel<double>> make_gradient_kernel(const TrainingRule&,
+                                                                      int,
+                                                                      CompactInputs<double>*);
 
 int training_team_size(int threads) {
   // The Eigen kernel opens its own parallel regions, which would be serial inside a team.

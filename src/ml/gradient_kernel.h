@@ -1,6 +1,7 @@
 // The common interface of the tuned and Eigen mini-batch kernels.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -13,6 +14,9 @@
 #include "ml/training_rule.h"
 
 namespace gradmill::ml {
+
+template <class T>
+class CompactInputs;
 
 /// Computes an MLP's predictions, loss and gradient for batches of rows.
 ///
@@ -58,7 +62,7 @@ class GradientKernel {
   /// Writes the negative gradient of the summed loss to `negative_gradient`, [size()]. For batches
   /// of at most kMaxRowsPerPass rows, `negative_gradient` may be null; each chunk's gradient then
   /// stays in the CPU cache. Returns the sum over the rows of -log(probability of the label +
-  /// 1e-6), or of half the squared error for regression. Label smoothing affects the gradient but
+  /// 1e-6), or of half the deviance for regression. Label smoothing affects the gradient but
   /// not the returned loss.
   [[nodiscard]] virtual double batch(const SampleRows<T>& samples,
                                      std::span<const std::uint32_t> rows,
@@ -95,6 +99,19 @@ class GradientKernel {
   virtual void raw_outputs(
       const T* features, std::size_t stride, std::size_t rows, const T* parameters, T* result) = 0;
 
+  /// Like raw_outputs(), for the samples with the indices `rows`.
+  virtual void sample_outputs(const SampleRows<T>& samples,
+                              std::span<const std::uint32_t> rows,
+                              const T* parameters,
+                              T* result) {
+    const std::size_t stride = samples.stride();
+    auto features = AlignedArray<T>::uninitialized(rows.size() * stride);
+    for (std::size_t k = 0; k < rows.size(); ++k) {
+      std::copy_n(samples.row(rows[k]), stride, features.data() + k * stride);
+    }
+    raw_outputs(features.data(), stride, rows.size(), parameters, result);
+  }
+
  protected:
   [[nodiscard]] bool is_stopped() const { return stop_.stop_requested(); }
 
@@ -103,10 +120,11 @@ class GradientKernel {
 };
 
 /// Creates the gradient implementation (hand-tuned or Eigen, see choose_kernel()) for the network
-/// described by `rule`. The implementation uses up to `threads` threads.
+/// described by `rule`. The implementation uses up to `threads` threads. Links and a `compact`
+/// input stage, which must outlive the result, always use the hand-tuned one.
 template <class T>
-[[nodiscard]] std::unique_ptr<GradientKernel<T>> make_gradient_kernel(const TrainingRule& rule,
-                                                                      int threads);
+[[nodiscard]] std::unique_ptr<GradientKernel<T>> make_gradient_kernel(
+    const TrainingRule& rule, int threads, CompactInputs<T>* compact = nullptr);
 
 /// Returns the size of the team (see with_team()) in which to train with `threads` threads.
 [[nodiscard]] int training_team_size(int threads);

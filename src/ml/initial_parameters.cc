@@ -1,5 +1,6 @@
 #include "ml/initial_parameters.h"
 
+#include <algorithm>
 #include <cmath>
 #include <cstddef>
 #include <cstdint>
@@ -23,7 +24,8 @@ double bound_of(const TrainingRule& rule, std::size_t n) {
   const double in = rule.topology.units[n];
   const double out = rule.topology.units[n + 1];
   const bool before_relu = rule.activation == Activation::kRelu && n + 1 < rule.topology.layers();
-  return std::sqrt(6 / (before_relu ? in : in + out));
+  const bool is_scaled = n + 1 == rule.topology.layers() && rule.output_init_scale > 0;
+  return (is_scaled ? rule.output_init_scale : 1) * std::sqrt(6 / (before_relu ? in : in + out));
 }
 
 }  // namespace
@@ -31,7 +33,8 @@ double bound_of(const TrainingRule& rule, std::size_t n) {
 template <class T>
 std::vector<T> initial_parameters(const TrainingRule& rule) {
   std::mt19937 generator(static_cast<std::uint32_t>(rule.seed));
-  std::vector<T> parameters(parameter_count(rule.topology));
+  const MemberSpec spec = member_spec(rule);
+  std::vector<T> parameters(spec.parameter_size());
   const std::vector<LayerView> layers = layer_views(rule.topology);
   const bool has_biases = rule.optimizer == Optimizer::kGd;
   for (std::size_t n = layers.size(); n-- > 0;) {
@@ -47,6 +50,11 @@ std::vector<T> initial_parameters(const TrainingRule& rule) {
       }
     }
   }
+  // Zeros would leave a network whose only input is text without a gradient.
+  constexpr double kEmbeddingBound = 0.02;
+  std::generate_n(parameters.data() + parameter_count(rule.topology), spec.embedding_size(), [&] {
+    return static_cast<T>((2 * uniform(generator) - 1) * kEmbeddingBound);
+  });
   return parameters;
 }
 

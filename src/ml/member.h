@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "ml/fold_metrics.h"
+#include "ml/fit_record.h"
 #include "ml/resumable_fit.h"
 #include "ml/training_rule.h"
 
@@ -12,34 +12,27 @@ namespace gradmill::ml {
 
 /// One call of run_fit().
 struct FitAttempt {
-  std::uint32_t fit = 0;
+  FitRequest request;
   std::string_view checkpoint;  ///< Empty to start from the beginning.
   FitControl control;
-};
-
-struct FoldResult {
-  /// Describes the best epoch: `training.loss` is its validation loss, and `training.delta` holds
-  /// its full parameters rather than an update.
-  FitResult fit;
-  double score = 0;  ///< FoldMetrics::score at the best epoch.
 };
 
 /// Returns a copy of the training configuration `rule` with a distinct random seed for the given
 /// ensemble member.
 [[nodiscard]] TrainingRule member_rule(TrainingRule rule, std::uint32_t member);
 
-/// Trains one network from the parameters `start`, with early stopping on the held-out `fold`.
+/// Trains one network and selects an epoch on its held-out fold; see run_fit().
 ///
-/// Returns the epoch with the lowest validation Brier score or, for regression, mean squared error.
-/// (The error rate is too coarse for this, and the cross-entropy stops too early because a few
-/// confident mistakes dominate it.) Training stops after `rule.epochs / 3` epochs without
-/// improvement. If cancelled, it returns the best epoch so far, if any. There must be at least as
-/// many samples as folds. Yields and resumes as described for run_fit().
+/// The best epoch has the lowest FoldMetrics::score. (The error rate is too coarse for this, and
+/// the cross-entropy stops too early because a few confident mistakes dominate it.)
+///
+/// Without an input layout, every epoch is validated, the best one is kept, and training stops
+/// after `rule.epochs / 3` epochs without improvement. With a layout, about 16 epochs are validated
+/// and the schedule runs to its end. The annealed last epoch is then kept unless its
+/// FoldMetrics::squares is over 5 % worse, because a small lead on one fold is mostly noise.
 template <class T>
-[[nodiscard]] FoldResult train_member(const TrainingRule& rule,
-                                      const SampleRows<T>& samples,
-                                      std::string_view start,
-                                      const Fold& fold,
-                                      const FitAttempt& attempt);
+[[nodiscard]] FitResult train_member(const TrainingRule& rule,
+                                     const SampleRows<T>& samples,
+                                     const FitAttempt& attempt);
 
 }  // namespace gradmill::ml

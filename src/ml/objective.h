@@ -41,8 +41,10 @@ inline constexpr std::array<std::string_view, 2> kObjectiveNames = {"cross-entro
 }
 
 /// Returns the number of columns to standardise: features plus regression targets.
-[[nodiscard]] inline std::size_t columns_of(Objective objective, const Topology& topology) {
-  return std::size_t{topology.features()} + regression_target_count(objective, topology);
+[[nodiscard]] inline std::size_t columns_of(Objective objective,
+                                            const Topology& topology,
+                                            std::uint32_t row_width) {
+  return std::size_t{row_width} + regression_target_count(objective, topology);
 }
 
 /// Returns the zero-one loss of a row: 0 if the predicted class is correct, otherwise 1.

@@ -56,6 +56,21 @@ void BatchOptimizer<T>::begin_step(double factor, std::size_t rows) {
 }
 
 template <class T>
+T BatchOptimizer<T>::layer_scale(std::size_t inputs) const {
+  return inputs > 0 && learning_rate_fan_in_ > 0
+             ? static_cast<T>(std::sqrt(learning_rate_fan_in_ / static_cast<double>(inputs)))
+             : T(1);
+}
+
+template <class T>
+AdamStep<T> BatchOptimizer<T>::adam_coefficients(std::size_t inputs) const {
+  AdamStep<T> adam = adam_;
+  adam.keep = inputs > 0 ? keep_ : T(1);
+  adam.rate *= layer_scale(inputs);
+  return adam;
+}
+
+template <class T>
 void BatchOptimizer<T>::update_chunk(T* parameters,
                                      const T* negative_gradient,
                                      std::size_t offset,
@@ -63,31 +78,25 @@ void BatchOptimizer<T>::update_chunk(T* parameters,
                                      std::size_t inputs) {
   T* const p = parameters + offset;
   const T keep = inputs > 0 ? keep_ : T(1);
-  const T layer_scale =
-      inputs > 0 && learning_rate_fan_in_ > 0
-          ? static_cast<T>(std::sqrt(learning_rate_fan_in_ / static_cast<double>(inputs)))
-          : T(1);
   if (optimizer_ == Optimizer::kAdam) {
-    AdamStep<T> adam = adam_;
-    adam.keep = keep;
-    adam.rate *= layer_scale;
     table_.adam_step(p,
                      state_.first.data() + offset,
                      state_.second.data() + offset,
                      negative_gradient,
                      size,
-                     adam);
+                     adam_coefficients(inputs));
   } else if (optimizer_ == Optimizer::kMomentum) {
     table_.momentum_step(p,
                          state_.first.data() + offset,
                          negative_gradient,
                          size,
                          scale_,
-                         scheduled_rate_ * layer_scale,
+                         scheduled_rate_ * layer_scale(inputs),
                          keep,
                          momentum_);
   } else {
-    table_.sgd_step(p, negative_gradient, size, scheduled_rate_ * layer_scale * scale_, keep);
+    table_.sgd_step(
+        p, negative_gradient, size, scheduled_rate_ * layer_scale(inputs) * scale_, keep);
   }
 }
 

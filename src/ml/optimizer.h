@@ -35,6 +35,9 @@ class BatchOptimizer {
                     std::size_t size,
                     std::size_t inputs);
 
+  /// Returns Adam's coefficients in the current step. `inputs` is as for update_chunk().
+  [[nodiscard]] AdamStep<T> adam_coefficients(std::size_t inputs) const;
+
   /// What the optimiser carries from one step to the next. The arrays have the layout of the
   /// parameters, and are empty if the optimiser does not use them.
   struct State {
@@ -48,6 +51,8 @@ class BatchOptimizer {
   [[nodiscard]] const State& state() const { return state_; }
 
  private:
+  [[nodiscard]] T layer_scale(std::size_t inputs) const;
+
   const KernelTable<T>& table_;
   Optimizer optimizer_;
   double learning_rate_ = 0;

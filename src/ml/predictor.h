@@ -6,16 +6,18 @@
 #include <memory>
 #include <string>
 #include <variant>
+#include <vector>
 
+#include "ml/member_spec.h"
 #include "ml/standardization.h"
 #include "ml/topology.h"
 #include "ml/training_rule.h"
 
 namespace gradmill::ml {
 
-/// A trained network, or an ensemble of networks with the same topology, as stored in a model file.
+/// A trained network, or an ensemble of networks, as stored in a model file.
 struct Network {
-  Topology topology;
+  Topology topology;  ///< Of the first member.
   Objective objective = Objective::kCrossEntropy;
   Activation activation = Activation::kRelu;
   Precision precision = Precision::kFloat;
@@ -24,6 +26,13 @@ struct Network {
   std::string parameters;
   /// Whether predictions include every class probability or only the most probable class.
   bool returns_all_probabilities = false;
+  /// Describes each member. If empty, the members are equally weighted MLPs with `topology`.
+  std::vector<MemberSpec> specs{};
+
+  /// Returns the number of values in an input row.
+  [[nodiscard]] std::uint32_t row_width() const {
+    return specs.empty() ? topology.features() : specs.front().row_width();
+  }
 };
 
 /// A non-owning view of unstandardised features: row-major [rows, features], as bytes or floats.
@@ -44,6 +53,7 @@ class PreparedNetwork {
   ~PreparedNetwork();
 
   [[nodiscard]] const Topology& topology() const;
+  [[nodiscard]] std::uint32_t row_width() const;
   [[nodiscard]] Objective objective() const;
   /// Returns the approximate memory use of the loaded network in bytes.
   [[nodiscard]] std::size_t bytes() const;
@@ -69,7 +79,8 @@ class Predictor {
   /// Writes the most probable class of each row and its probability; both arrays are [rows].
   ///
   /// Ties go to the lowest class index. On numeric overflow the probability is the canonical quiet
-  /// NaN. `rows.features` must match the network. For ensembles, use predict_outputs() instead.
+  /// NaN. `rows.features` must match the network. For ensembles and networks with
+  /// specs, use predict_outputs() instead.
   void predict(const RowsView& rows, std::uint16_t* classes, float* probabilities);
   /// Writes class probabilities or predicted regression values to `outputs`, [rows, outputs].
   ///

@@ -29,27 +29,26 @@ struct FitResult {
   /// Non-empty if the fit yielded: its weights, optimiser state, position, early-stopping state and
   /// curve, followed by a checksum. It does not depend on the CPU or the thread count.
   std::string checkpoint;
-  /// Valid unless the fit yielded. `delta` holds the bytes to store at fit_result_range(), and a
-  /// trial's `loss` is its validation score. A cancelled fit returns its best epoch so far, if any.
+  /// Valid unless the fit yielded. `delta` is an encoded FitRecord, and `epochs` and `loss`
+  /// describe the epoch that was kept. A cancelled fit returns its best epoch so far; `delta` is
+  /// empty if there is none, or if the fit diverged.
   TrainingResult training;
   FitProgress progress;
 };
 
-/// Trains the search trial or ensemble member with index `fit` (see ensemble.h), resuming from
-/// `checkpoint` unless that is empty. The result is bit-identical wherever and however often it
-/// yields.
+/// Runs the fit that `request`, an encoded FitRequest, describes, with its candidate's `rule`.
+/// Resumes from `checkpoint` unless that is empty. The result is bit-identical wherever and however
+/// often it yields.
 ///
-/// `weights` is the job's weight buffer with the results of all earlier rungs. Throws
-/// Error(kInvalidInput) if `fit` is out of range, there are fewer rows than folds, or the
-/// checkpoint is corrupt or belongs to another fit.
+/// Throws Error(kInvalidInput) if the request does not match the rule, there are no training or no
+/// held-out rows, or the checkpoint is corrupt or belongs to another fit.
 [[nodiscard]] FitResult run_fit(const TrainingRule& rule,
                                 const Samples& samples,
-                                std::string_view weights,
-                                std::uint32_t fit,
+                                std::string_view request,
                                 std::string_view checkpoint,
                                 const FitControl& control);
 
-/// Returns an upper bound on the size of any checkpoint of a job's fits.
+/// Returns an upper bound on the size of any checkpoint of a fit under `rule`.
 [[nodiscard]] std::uint64_t checkpoint_bytes_max(const TrainingRule& rule);
 
 /// Returns whether `checkpoint` matches its own checksum.

@@ -6,41 +6,55 @@
 namespace gradmill::ml {
 
 template <class T>
-SampleRows<T>::SampleRows(const BorrowedShard& shard, const Standardization& standardization)
+SampleRows<T>::SampleRows(const BorrowedShard& shard,
+                          const Standardization& standardization,
+                          bool is_compact)
     : rows_(shard.rows),
       features_(shard.features),
       target_count_(shard.target_count),
-      values_(rows_ * row_stride<T>(features_)),
+      values_(is_compact ? 0 : rows_ * row_stride<T>(features_)),
       labels_(shard.labels.size()),
       targets_(shard.targets.size()),
-      weights_(shard.weights) {
-  const StandardizedRows<T> rows(shard, standardization);
-  for (std::size_t row = 0; row < rows_; ++row) {
-    rows.write(row, values_.data() + row * stride());
-  }
+      weights_(shard.weights),
+      raw_targets_(shard.targets),
+      blocks_(shard.blocks) {
   std::copy(shard.labels.begin(), shard.labels.end(), labels_.data());
   for (std::size_t n = 0; n < targets_.size(); ++n) {
     targets_[n] = standardized<T>(shard.targets[n], standardization, features_ + n % target_count_);
+  }
+  for (std::size_t k = features_; k < features_ + target_count_; ++k) {
+    target_moments_.mean.push_back(standardization.empty() ? 0 : standardization.mean[k]);
+    target_moments_.deviation.push_back(standardization.empty() ? 1 : standardization.deviation[k]);
+  }
+  if (is_compact) {
+    keep_compact(shard);
+    return;
+  }
+  const StandardizedRows<T> rows(shard, standardization);
+  for (std::size_t row = 0; row < rows_; ++row) {
+    rows.write(row, values_.data() + row * stride());
   }
   has_bins_ = find_bins();
 }
 
 template <class T>
-SampleRows<T>::SampleRows(const SampleRows& all, std::span<const std::uint32_t> features)
-    : rows_(all.rows_),
-      features_(features.size()),
-      target_count_(all.target_count_),
-      values_(rows_ * row_stride<T>(features_)),
-      labels_(all.labels_.size()),
-      targets_(all.targets_),
-      weights_(all.weights_) {
-  for (std::size_t n = 0; n < rows_; ++n) {
-    for (std::size_t k = 0; k < features_; ++k) {
-      values_.data()[n * stride() + k] = all.row(n)[features[k]];
-    }
+void SampleRows<T>::keep_compact(const BorrowedShard& shard) {
+  const auto* const floats = std::get_if<const float*>(&shard.values);
+  if (floats != nullptr && shard.owner != nullptr) {
+    borrowed_ = std::shared_ptr<const float>(shard.owner, *floats);
+  } else {
+    std::visit([this](const auto* values) { compact_.assign(values, values + rows_ * features_); },
+               shard.values);
   }
-  std::copy_n(all.labels_.data(), labels_.size(), labels_.data());
-  has_bins_ = find_bins();
+}
+
+template <class T>
+T SampleRows<T>::link_target(Link link, std::size_t row, std::size_t k) const {
+  if (link == Link::kIdentity) {
+    return targets(row)[k];
+  }
+  const double mean = target_moments_.mean[k];
+  return static_cast<T>(raw_targets(row)[k] / (link == Link::kLog && mean > 0 ? mean : 1));
 }
 
 template <class T>

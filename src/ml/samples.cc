@@ -10,7 +10,7 @@ namespace gradmill::ml {
 
 bool uses_blocks(const TrainingRule& rule) {
   return chosen_kernel() == KernelChoice::kGradmill && rule.optimizer == Optimizer::kGd &&
-         has_classes(rule.objective) && rule.label_smoothing == 0 &&
+         has_classes(rule.objective) && rule.label_smoothing == 0 && rule.inputs.empty() &&
          parameter_count(rule.topology) <= BlockKernel<float>::kMaxParameters;
 }
 
@@ -20,12 +20,13 @@ Samples prepare_samples(const BorrowedShard& shard, const TrainingRule& rule) {
     return in_double ? Samples{SampleBlocks<double>(shard, rule.standardization)}
                      : Samples{SampleBlocks<float>(shard, rule.standardization)};
   }
-  return in_double ? Samples{SampleRows<double>(shard, rule.standardization)}
-                   : Samples{SampleRows<float>(shard, rule.standardization)};
+  const bool is_compact = !rule.inputs.empty();
+  return in_double ? Samples{SampleRows<double>(shard, rule.standardization, is_compact)}
+                   : Samples{SampleRows<float>(shard, rule.standardization, is_compact)};
 }
 
 std::string samples_key(const TrainingRule& rule) {
-  std::string key = uses_blocks(rule) ? "blocks" : "rows";
+  std::string key = uses_blocks(rule) ? "blocks" : rule.inputs.empty() ? "rows" : "compact";
   key += rule.precision == Precision::kDouble ? " double" : " float";
   for (const std::vector<double>* list :
        {&rule.standardization.mean, &rule.standardization.deviation}) {

@@ -1,153 +1,97 @@
 #include "ml/search.h"
 
 #include <algorithm>
-#include <numeric>
+#include <initializer_list>
+#include <utility>
 
+#include "ml/exact_math.h"
 #include "ml/split_mix.h"
 
 namespace gradmill::ml {
 namespace {
 
-/// Returns the indices of `scores`, sorted from best (lowest) to worst.
-std::vector<std::uint32_t> ranked(std::span<const double> scores) {
-  std::vector<std::uint32_t> places(scores.size());
-  std::iota(places.begin(), places.end(), 0U);
-  std::stable_sort(places.begin(), places.end(), [&](std::uint32_t a, std::uint32_t b) {
-    return scores[a] < scores[b];
-  });
-  return places;
+template <class T>
+T draw_one_of(SplitMix64& random, std::initializer_list<T> choices) {
+  return choices.begin()[random.below(static_cast<std::uint32_t>(choices.size()))];
 }
 
-/// Returns a topology with at most `layers` hidden layers, each 1 / `parts` as wide as the
-/// narrowest hidden layer of `whole`. It keeps one hidden layer if `whole` is too narrow to embed a
-/// linear model, which takes two ReLU units per output.
-Topology narrowed(const Topology& whole, std::size_t layers, std::uint32_t parts) {
-  const std::uint32_t narrowest = *std::min_element(whole.units.begin() + 1, whole.units.end() - 1);
-  const std::size_t fewest = 2 * whole.outputs() <= narrowest ? 0 : 1;
-  Topology part = {{whole.features(), whole.outputs()}};
-  part.units.insert(part.units.begin() + 1,
-                    std::clamp(layers, fewest, whole.layers() - 1),
-                    std::max(1U, narrowest / parts));
-  return part;
+double draw_log_uniform(SplitMix64& random, double least, double most) {
+  constexpr std::uint32_t kLevels = 1024;
+  return most * exact_exp(exact_log(least / most) * random.below(kLevels + 1) / kLevels);
 }
 
-/// Samples a candidate's hyperparameters. The effect of weight decay is proportional to the
-/// learning rate; these choices assume a rate of about 0.004.
-void draw_variant(std::uint32_t number, Candidate& candidate) {
-  SplitMix64 random(SplitMix64(number).next());
-  const auto one_of = [&](std::initializer_list<double> all) {
-    return all.begin()[random.below(static_cast<std::uint32_t>(all.size()))];
-  };
-  TrainingRule& rule = candidate.rule;
-  candidate.uses_bins = random.below(3) > 0;
-  if (const std::uint32_t shape = random.below(5); shape < 3) {
-    rule.topology =
-        shape == 0 ? narrowed(rule.topology, 1, 4) : narrowed(rule.topology, kLayersMax, 2);
+void resize_network(TrainingRule& rule,
+                    std::uint32_t depth,
+                    std::uint32_t width,
+                    double epoch_factor) {
+  Topology topology = {{rule.topology.features(), rule.topology.outputs()}};
+  topology.units.insert(topology.units.begin() + 1, depth, width);
+  rule.topology = std::move(topology);
+  rule.epochs =
+      static_cast<std::uint32_t>(std::clamp<double>(rule.epochs * epoch_factor, 1, kEpochsMax));
+}
+
+void vary_inputs(SplitMix64& random, TrainingRule& rule) {
+  rule.inputs.clip = draw_one_of(random, {3.0F, 6.0F, 10.0F});
+  rule.embedding_rate = draw_log_uniform(random, 0.03, 0.3);
+  rule.category_dropout = draw_one_of(random, {0.0, 0.1, 0.3});
+  if (random.below(4) == 0) {
+    for (InputField& field : rule.inputs.fields) {
+      field.edges.clear();
+    }
+    rule.topology.units.front() = rule.inputs.dense_inputs();
   }
-  rule.learning_rate *= one_of({0.2, 0.4, 0.7, 1, 1.5});
-  rule.dropout = one_of({0, 0.1, 0.2, 0.35, 0.5});
-  rule.weight_decay = one_of({0, 0, 0.1, 0.4});
-  rule.label_smoothing *= one_of({0, 0.5, 1});
-  rule.smooth_start = one_of({0, 0.7, 1.5});
+  if (rule.optimizer == Optimizer::kAdam) {
+    rule.input_scale_rate = draw_one_of(random, {0.0, 0.03, 0.1});
+    rule.input_l1 = draw_one_of(random, {0.0, 0.05, 0.2});
+  }
+}
+
+/// Draws a size by rejection sampling, and keeps the present size if no draw is affordable.
+TrainingRule with_varied_size(SplitMix64& random, const TrainingRule& rule, double row_work_max) {
+  constexpr int kDraws = 16;
+  const std::uint64_t size_max =
+      std::max<std::uint64_t>(member_spec(rule).parameter_size(), 1'000'000);
+  for (int draw = 0; draw < kDraws; ++draw) {
+    const std::uint32_t depth = draw_one_of(random, {1U, 2U, 3U});
+    const std::uint32_t width = draw_one_of(random, {64U, 128U, 256U, 512U});
+    TrainingRule resized = rule;
+    resize_network(resized, depth, width, draw_log_uniform(random, 0.25, 4));
+    if (fit_work(resized, 1) <= row_work_max && member_spec(resized).parameter_size() <= size_max) {
+      return resized;
+    }
+  }
+  return rule;
 }
 
 }  // namespace
 
-Candidate candidate_of(const TrainingRule& rule, std::uint32_t number) {
-  Candidate candidate = {rule, number != 1};
-  candidate.rule.members = 0;
-  candidate.rule.search = 0;
-  if (number == 2) {
-    candidate.rule.topology = narrowed(rule.topology, 0, 1);
-  } else if (number == 3) {
-    candidate.rule.topology = narrowed(rule.topology, 1, 4);
-    candidate.rule.dropout = 0.3;
-    candidate.rule.weight_decay = 0.4;
-  } else if (number > 3) {
-    draw_variant(number, candidate);
+TrainingRule grown_rule(TrainingRule rule) {
+  resize_network(rule, 2, 256, 2);
+  if (has_classes(rule.objective) && rule.dropout > 0) {
+    rule.dropout = std::max(rule.dropout, 0.15);
   }
-  return candidate;
+  return rule;
 }
 
-std::uint32_t trial_count(const TrainingRule& rule) {
-  return rule.search == 0 ? 0 : rule.search + std::max(kFinalists, rule.search / 4);
-}
-
-TrialBudget trial_budget(const TrainingRule& rule, std::size_t rows, std::uint32_t rung) {
-  // A tiny sample of a large table would favour networks that underfit the full table.
-  const std::uint32_t sample = std::max(1000U, static_cast<std::uint32_t>(rows / 4));
-  return {sample * (rung + 1), std::max(1U, rule.epochs / (rung == 0 ? 5 : 2))};
-}
-
-std::vector<std::uint32_t> second_rung(const TrainingRule& rule, std::span<const double> scores) {
-  std::vector<std::uint32_t> best = ranked(scores.first(rule.search));
-  std::erase(best, 0);
-  best.insert(best.begin(), 0);
-  best.resize(trial_count(rule) - rule.search);
-  std::sort(best.begin(), best.end());
-  return best;
-}
-
-std::vector<std::uint32_t> finalists(const TrainingRule& rule, std::span<const double> scores) {
-  const std::vector<std::uint32_t> tried = second_rung(rule, scores);
-  constexpr double kClearlyLower = 0.95;
-  std::vector<std::uint32_t> chosen = {0};
-  for (const std::uint32_t place : ranked(scores.subspan(rule.search, tried.size()))) {
-    const bool is_better = scores[tried[place]] < scores[0] &&
-                           scores[rule.search + place] < kClearlyLower * scores[rule.search];
-    if (is_better && chosen.size() < kFinalists) {
-      chosen.push_back(tried[place]);
-    }
+TrainingRule varied_rule(const TrainingRule& base,
+                         const Portfolio& portfolio,
+                         std::uint32_t number) {
+  SplitMix64 random(SplitMix64(number).next());
+  TrainingRule rule = candidate_rule(base, portfolio, number % portfolio.listed());
+  // Only the listed links are known to suit the targets.
+  rule.output = candidate_rule(base, portfolio, random.below(portfolio.listed())).output;
+  rule.learning_rate *= draw_log_uniform(random, 0.4, 2.5);
+  rule.dropout = draw_one_of(random, {0.0, 0.05, 0.15, 0.3});
+  rule.weight_decay = draw_one_of(random, {0.01, 0.1, 1.0});
+  if (!rule.inputs.empty()) {
+    vary_inputs(random, rule);
   }
-  chosen.resize(kFinalists, 0);
-  return chosen;
-}
-
-template <class T>
-std::vector<T> embed_network(std::span<const T> parameters,
-                             const Topology& part,
-                             std::span<const std::uint32_t> features,
-                             const Topology& whole) {
-  const std::vector<LayerView> from = layer_views(part);
-  const std::vector<LayerView> to = layer_views(whole);
-  std::vector<T> all(parameter_count(whole));
-  const auto copy = [&](std::size_t n, const LayerView& layer, std::size_t first, T sign) {
-    for (std::size_t out = 0; out < from[n].out; ++out) {
-      all[layer.bias + first + out] = sign * parameters[from[n].bias + out];
-      for (std::size_t in = 0; in < from[n].in; ++in) {
-        all[layer.weight + (first + out) * layer.in + (n == 0 ? features[in] : in)] =
-            sign * parameters[from[n].weight + out * from[n].in + in];
-      }
-    }
-  };
-  const auto pass_on = [&](const LayerView& layer, std::size_t units, std::size_t first, T sign) {
-    for (std::size_t k = 0; k < units; ++k) {
-      all[layer.weight + k * layer.in + first + k] = sign;
-    }
-  };
-  const bool is_linear = from.size() == 1;
-  for (std::size_t n = 0; n + 1 < to.size(); ++n) {
-    n == 0 || n + 1 < from.size()
-        ? copy(n, to[n], 0, 1)
-        : pass_on(to[n], is_linear ? 2 * part.outputs() : from.back().in, 0, 1);
+  double row_work = fit_work(base, 1);
+  for (const TrainingRule& alternative : portfolio.alternatives) {
+    row_work = std::max(row_work, fit_work(alternative, 1));
   }
-  if (is_linear) {  // z = relu(z) - relu(-z)
-    copy(0, to.front(), part.outputs(), -1);
-    pass_on(to.back(), part.outputs(), 0, 1);
-    pass_on(to.back(), part.outputs(), part.outputs(), -1);
-  } else {
-    copy(from.size() - 1, to.back(), 0, 1);
-  }
-  return all;
+  return with_varied_size(random, rule, 4 * row_work);
 }
-
-template std::vector<float> embed_network(std::span<const float>,
-                                          const Topology&,
-                                          std::span<const std::uint32_t>,
-                                          const Topology&);
-template std::vector<double> embed_network(std::span<const double>,
-                                           const Topology&,
-                                           std::span<const std::uint32_t>,
-                                           const Topology&);
 
 }  // namespace gradmill::ml

@@ -6,6 +6,8 @@
 #include <variant>
 #include <vector>
 
+#include "base/blob.h"
+
 namespace gradmill::ml {
 
 /// A partition of a dataset, held in memory. Features are row-major [rows, features]. They are
@@ -22,6 +24,9 @@ struct Shard {
   /// Positive sample weights, [rows]. Training draws rows in proportion to their weights. If empty,
   /// rows are weighted equally.
   std::vector<float> weights{};
+  /// Each row's block, in [0, 2 * folds), or empty for row % (2 * folds). A row's cross-validation
+  /// fold is block % folds. Blocks are also the inner folds of target statistics.
+  std::vector<std::uint8_t> blocks{};
 
   /// Returns one feature value as a float, regardless of the storage type.
   [[nodiscard]] float value(std::size_t row, std::size_t column) const {
@@ -46,7 +51,8 @@ struct BorrowedShard {
         values(lent),
         labels(shard.labels),
         targets(shard.targets),
-        weights(shard.weights) {}
+        weights(shard.weights),
+        blocks(shard.blocks) {}
   // NOLINTNEXTLINE(google-explicit-constructor): implicit, like string to string_view
   BorrowedShard(const Shard& shard)
       : BorrowedShard(
@@ -60,6 +66,8 @@ struct BorrowedShard {
   std::vector<std::uint16_t> labels;
   std::vector<double> targets;
   std::vector<float> weights;
+  std::vector<std::uint8_t> blocks{};
+  SharedBytes owner{};  ///< If set, keeps `values` alive, so that training need not copy them.
 };
 
 }  // namespace gradmill::ml

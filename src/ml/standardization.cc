@@ -16,14 +16,22 @@ constexpr std::size_t kByteValues = 256;
 }  // namespace
 
 Standardization standardization_of(std::span<const Shard> shards) {
-  GRADMILL_CHECK(!shards.empty());
+  return standardization_of(shards.size(),
+                            [&](std::size_t n) -> const Shard& { return shards[n]; });
+}
+
+Standardization standardization_of(std::size_t count,
+                                   const std::function<const Shard&(std::size_t)>& load) {
+  GRADMILL_CHECK(count > 0);
+  const Shard& first = load(0);
+  const std::size_t features = first.features;
+  const std::size_t target_count = first.target_count;
   const auto mean_of = [&](const auto& term) {
-    const std::size_t features = shards.front().features;
-    const std::size_t target_count = shards.front().target_count;
     Eigen::ArrayXd x = Eigen::ArrayXd::Zero(static_cast<Eigen::Index>(features + target_count));
     Eigen::ArrayXd sum = x;
     double rows = 0;
-    for (const Shard& shard : shards) {
+    for (std::size_t n = 0; n < count; ++n) {
+      const Shard& shard = load(n);
       GRADMILL_CHECK(shard.features == features && shard.target_count == target_count);
       rows += shard.rows;
       for (std::size_t row = 0; row < shard.rows; ++row) {

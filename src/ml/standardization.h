@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <span>
 #include <vector>
 
@@ -23,6 +24,9 @@ struct Standardization {
 /// Computes the mean and population standard deviation of each column over all shards, in two
 /// passes. A constant column gets a deviation of 1. There must be at least one row.
 [[nodiscard]] Standardization standardization_of(std::span<const Shard> shards);
+/// The same for `count` shards. A shard from `load` must stay valid only until the next call.
+[[nodiscard]] Standardization standardization_of(
+    std::size_t count, const std::function<const Shard&(std::size_t)>& load);
 
 /// Returns whether standardising with `stats` changes any of the first `features` columns. A
 /// non-empty standardisation may leave the features unchanged and scale only the regression

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 
+#include "ml/member_spec.h"
 #include "ml/objective.h"
 #include "ml/standardization.h"
 #include "ml/topology.h"
@@ -74,6 +75,18 @@ struct TrainingRule {
   /// bins, so that the network learns a column's overall trend before its detail. A value of 1
   /// makes those weights as large as in a network without bins; 0 leaves them unchanged.
   double smooth_start = 0;
+  /// Expands compact rows to the network's inputs. If not empty, it needs a mini-batch optimiser,
+  /// and `standardization` applies only to the targets.
+  InputLayout inputs{};
+  OutputTransform output{};
+  double embedding_rate = 0;    ///< The Adagrad learning rate of the embeddings.
+  double category_dropout = 0;  ///< The probability of treating an embedded category as unknown.
+  double text_dropout = 0;      ///< The probability of dropping a term of a text.
+  // The next three need `inputs` and Adam; see input_scales.h and input_relevance.h.
+  double input_scale_rate = 0;  ///< The learning rate of the inputs' scales.
+  double input_l1 = 0;          ///< The L1 shrinkage of the first layer, relative to its step size.
+  double relevance_power = 0;   ///< A member scales each input by its relevance to this power.
+  double output_init_scale = 0;  ///< Multiplies the last layer's initial weights, unless it is 0.
 
   friend bool operator==(const TrainingRule&, const TrainingRule&) = default;
 };
@@ -85,9 +98,6 @@ inline constexpr std::uint32_t kBatchMax = 1'000'000'000;
 /// Upper limits on the number of ensemble members and of search candidates.
 inline constexpr std::uint32_t kMembersMax = 64;
 inline constexpr std::uint32_t kCandidatesMax = 1024;
-/// The number of hyperparameter search candidates that are trained on every fold and form the final
-/// ensemble.
-inline constexpr std::uint32_t kFinalists = 3;
 
 /// Identifies a task within its job: its one-based round, the total rounds, and its shard index.
 struct TaskPosition {
@@ -101,17 +111,27 @@ struct TaskPosition {
   return precision == Precision::kFloat ? 4 : 8;
 }
 
+/// Describes the network that `rule` trains.
+[[nodiscard]] inline MemberSpec member_spec(const TrainingRule& rule) {
+  return {.topology = rule.topology, .inputs = rule.inputs, .output = rule.output};
+}
+
+/// Returns the number of feature values in a row of a shard.
+[[nodiscard]] inline std::uint32_t row_width(const TrainingRule& rule) {
+  return rule.inputs.empty() ? rule.topology.features() : rule.inputs.row_width();
+}
+
 /// Returns the size of one network's parameters in bytes.
 [[nodiscard]] inline std::uint64_t network_bytes(const TrainingRule& rule) {
-  return parameter_count(rule.topology) * element_bytes(rule.precision);
+  return member_spec(rule).parameter_size() * element_bytes(rule.precision);
 }
 
-/// Returns the number of networks in the trained model: 1 unless the model is an ensemble.
+/// Returns the number of networks that `rule` trains: 1, or one per fold.
 [[nodiscard]] inline std::uint32_t network_count(const TrainingRule& rule) {
-  return rule.members == 0 ? 1 : rule.members * (rule.search == 0 ? 1 : kFinalists);
+  return rule.members == 0 ? 1 : rule.members;
 }
 
-/// Returns the size in bytes of a job's weights: the concatenated parameters of all its networks.
+/// Returns the size in bytes of the concatenated parameters of network_count() networks.
 [[nodiscard]] inline std::uint64_t weight_bytes(const TrainingRule& rule) {
   return network_count(rule) * network_bytes(rule);
 }

@@ -8,14 +8,17 @@ if(GRADMILL_TESTS STREQUAL "threads")
   return()
 endif()
 
+gradmill_test(ml_fit_test unit
+  SOURCES compact_test.cc ensemble_test.cc portfolio_test.cc resumable_fit_test.cc LINK gradmill_ml)
+
 gradmill_test(ml_test unit
-  SOURCES course_test.cc divergence_test.cc dropout_test.cc eigen_kernel_test.cc ensemble_test.cc exact_math_test.cc
+  SOURCES course_test.cc divergence_test.cc dropout_test.cc eigen_kernel_test.cc exact_math_test.cc
     finite_difference_test.cc golden_losses_test.cc gradient_reference_test.cc contention_backoff_test.cc hyperparameters_test.cc
     initial_parameters_test.cc kernel_sets_test.cc lane_math_test.cc lanes_test.cc
     optimizer_reference_test.cc predictor_test.cc rounds_test.cc row_order_test.cc sample_blocks_test.cc
     sample_rows_test.cc sample_tiles_test.cc samples_test.cc schedule_test.cc squared_error_test.cc server_optimizer_test.cc
     softmax_limits_test.cc standardization_test.cc tile_loops_test.cc topology_test.cc
-    resumable_fit_test.cc train_batches_test.cc train_shard_test.cc trainer_test.cc unit_tiles_test.cc
+    train_batches_test.cc train_shard_test.cc trainer_test.cc unit_tiles_test.cc
   LINK gradmill_ml gradmill_model)
 target_compile_definitions(ml_test PRIVATE GRADMILL_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 # Some tests instantiate kernel templates directly; use this machine's widest SIMD registers.
@@ -29,7 +32,8 @@ foreach(set baseline avx2 avx512)
   if(TARGET gradmill_kernels_${set})
     set(test "${configuration}.KernelChoice.${set}")
     add_test(NAME "${test}" COMMAND ml_test "--gtest_filter=Kernels.*:GoldenLosses.*")
-    set_tests_properties("${test}" PROPERTIES LABELS unit TIMEOUT 60
+    add_test(NAME "${test}.compact" COMMAND ml_fit_test "--gtest_filter=*.TrainToAKnownChecksum*")
+    set_tests_properties("${test}" "${test}.compact" PROPERTIES LABELS unit TIMEOUT 60
       ENVIRONMENT "GRADMILL_KERNEL=${set}")
   endif()
 endforeach()

@@ -1,24 +1,21 @@
-#include "ml/ensemble.h"
-
 #include <algorithm>
 #include <cmath>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <set>
 #include <string>
 #include <vector>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "ml/gradients.h"
 #include "ml/member.h"
 #include "ml/parameter_bytes.h"
 #include "ml/plain_forward.h"
 #include "ml/predictor.h"
 #include "ml/random_shard.h"
 #include "ml/row_order.h"
-#include "ml/search.h"
 #include "ml/train_shard.h"
 
 namespace gradmill::ml {
@@ -36,12 +33,18 @@ TrainingRule rule_of_ensemble() {
   return rule;
 }
 
+std::vector<double> trained_member(const TrainingRule& rule,
+                                   const Shard& shard,
+                                   std::uint32_t fold) {
+  const std::string request = encode_fit_request({.spec = {.fold = fold}});
+  const FitResult result = run_fit(rule, prepare_samples(shard, rule), request, "", {});
+  return parameters_from<double>(decode_fit_records(result.training.delta).at(0).parameters);
+}
+
 TEST(Ensemble, MemberEqualsASingleNetworkTrainedWithoutItsFold) {
   const TrainingRule rule = rule_of_ensemble();
   const Shard all = random_shard(30, rule.topology, 1);
-  const std::vector<double> member = parameters_from<double>(
-      run_fit(rule, prepare_samples(all, rule), initial_parameter_bytes(rule), 2, "", {})
-          .training.delta);
+  const std::vector<double> member = trained_member(rule, all, 2);
 
   TrainingRule plain = member_rule(rule, 2);
   plain.members = 0;
@@ -73,8 +76,7 @@ TEST(Ensemble, SmoothStartEnlargesOnlyNonBinWeights) {
   }
   const std::string bytes = initial_parameter_bytes(rule);
   const std::vector<double> start = parameters_from<double>(bytes);
-  const std::vector<double> member = parameters_from<double>(
-      run_fit(rule, prepare_samples(shard, rule), bytes, 0, "", {}).training.delta);
+  const std::vector<double> member = trained_member(rule, shard, 0);
   ASSERT_EQ(member.size(), parameter_count(rule.topology));
   for (std::size_t k = 0; k < member.size(); ++k) {
     ASSERT_NEAR(member[k], start[k] * (k < 5 * 16 && !is_bin(k) ? 2 * std::sqrt(2.5) : 1), 1e-9)
@@ -107,52 +109,6 @@ TEST(Ensemble, PredictsTheMeanOfMemberProbabilities) {
                 Network{rule.topology, rule.objective, rule.activation, rule.precision, {}, bytes}))
       .predict_outputs(view, predicted.data());
   EXPECT_THAT(predicted, testing::Pointwise(testing::DoubleNear(1e-12), mean));
-}
-
-TEST(Search, EmbeddingPreservesEachCandidatesFunction) {
-  const TrainingRule whole = rule_of_ensemble();
-  const Shard shard = random_shard(1, whole.topology, 3);
-  const std::vector<std::uint32_t> features = {0, 3, 4};
-  Shard fewer = shard;
-  fewer.features = 3;
-  fewer.values = std::vector{shard.value(0, 0), shard.value(0, 3), shard.value(0, 4)};
-  std::set<std::size_t> depths;
-  for (std::uint32_t number = 0; number < 32; ++number) {
-    Topology part = candidate_of(whole, number).rule.topology;
-    part.units.front() = 3;
-    depths.insert(part.layers());
-    std::vector<double> own(parameter_count(part));
-    for (std::size_t k = 0; k < own.size(); ++k) {
-      own[k] = std::sin(static_cast<double>(k * k + number));
-    }
-    EXPECT_THAT(plain_forward(whole.topology,
-                              Activation::kRelu,
-                              shard,
-                              0,
-                              embed_network<double>(own, part, features, whole.topology))
-                    .logits,
-                testing::Pointwise(testing::DoubleNear(1e-12),
-                                   plain_forward(part, Activation::kRelu, fewer, 0, own).logits));
-  }
-  EXPECT_EQ(depths.size(), 3U);
-}
-
-TEST(Search, PromotesTheBestAndTheBaselineAndBreaksTiesByIndex) {
-  TrainingRule rule = rule_of_ensemble();
-  rule.search = 6;
-  const std::vector<double> scores = {9, 2, 2, 2, 8, 1, /* the second rung: */ 5, 4, 3};
-  EXPECT_THAT(second_rung(rule, scores), testing::ElementsAre(0, 1, 5));
-  EXPECT_THAT(finalists(rule, scores), testing::ElementsAre(0, 5, 1));
-  EXPECT_THAT(finalists(rule, std::vector<double>{9, 2, 2, 2, 8, 1, 5, 4, 4}),
-              testing::ElementsAre(0, 1, 5));
-  EXPECT_THAT(finalists(rule, std::vector<double>{9, 2, 2, 2, 8, 1, 5, 4.9, 3}),
-              testing::ElementsAre(0, 5, 0))
-      << "a marginal improvement does not qualify";
-  EXPECT_THAT(finalists(rule, std::vector<double>{0, 2, 2, 2, 8, 1, 5, 4, 3}),
-              testing::ElementsAre(0, 0, 0))
-      << "winning only one rung does not qualify";
-  EXPECT_THAT((std::vector{end_of_rung(rule, 5), end_of_rung(rule, 6), end_of_rung(rule, 9)}),
-              testing::ElementsAre(6, 9, 21));
 }
 
 TEST(RowOrder, SamplesRowsInProportionToTheirWeights) {

@@ -9,9 +9,9 @@
 #include <gtest/gtest.h>
 
 #include "base/error.h"
-#include "ml/ensemble.h"
+#include "ml/compact_reference.h"
+#include "ml/fit_record.h"
 #include "ml/random_shard.h"
-#include "ml/train_shard.h"
 
 namespace gradmill::ml {
 namespace {
@@ -20,13 +20,17 @@ class ResumableFit : public testing::Test {
  protected:
   ResumableFit() { yield.request_stop(); }
 
+  /// Fits 0 and 1 are members, 2 is a search trial and 3 is a refit.
+  static FitSpec spec_of(std::uint32_t fit) {
+    return {.fold = fit % 2, .refit_epoch = fit == 3 ? 5U : 0U, .keeps_network = fit != 2};
+  }
+
   [[nodiscard]] FitResult run(std::uint32_t fit,
                               std::string_view checkpoint,
                               const FitControl& control) const {
     return run_fit(rule,
                    prepare_samples(shard, rule),
-                   initial_parameter_bytes(rule),
-                   fit,
+                   encode_fit_request({spec_of(fit)}),
                    checkpoint,
                    control);
   }
@@ -45,7 +49,7 @@ class ResumableFit : public testing::Test {
       resumed = step(fit, resumed.checkpoint);
       ASSERT_LE(resumed.checkpoint.size(), checkpoint_bytes_max(rule));
     }
-    ASSERT_EQ(resumed.training.delta.size(), fit_result_range(rule, fit).bytes);
+    ASSERT_EQ(fit_record_defect(resumed.training.delta, rule, spec_of(fit)), "");
     EXPECT_TRUE(resumed.checkpoint.empty());
     EXPECT_TRUE(resumed.training.delta == expected.training.delta);
     EXPECT_EQ(resumed.training.epochs, expected.training.epochs);
@@ -81,8 +85,20 @@ TEST_F(ResumableFit, ResumesBitIdentically) {
   }
 }
 
-TEST_F(ResumableFit, ResumesTheTrialsAndMembersOfAWeightedRegressionSearch) {
-  rule.search = 6;
+TEST_F(ResumableFit, ResumesWithEmbeddingsStatisticsAndInputScales) {
+  rule = compact_rule();
+  rule.members = 2;
+  rule.epochs = 20;
+  rule.batch_size = 16;
+  rule.dropout = rule.category_dropout = rule.text_dropout = 0.2;
+  shard = compact_shard(42, rule);
+  expect_unchanged_by_yielding_at_every_step(0);
+  rule.precision = Precision::kFloat;
+  rule.activation = Activation::kSigmoid;
+  expect_unchanged_by_yielding_at_every_step(3);
+}
+
+TEST_F(ResumableFit, ResumesTheTrialsMembersAndRefitsOfAWeightedRegression) {
   rule.objective = Objective::kSquaredError;
   rule.label_smoothing = 0;
   rule.topology.units.back() = shard.target_count = 1;
@@ -92,7 +108,7 @@ TEST_F(ResumableFit, ResumesTheTrialsAndMembersOfAWeightedRegressionSearch) {
     shard.targets.push_back(shard.value(row, 0));
     shard.weights.push_back(static_cast<float>(1 + row % 3));
   }
-  for (std::uint32_t fit = 0; fit < fit_count(rule); ++fit) {
+  for (std::uint32_t fit = 0; fit < 4; ++fit) {
     expect_unchanged_by_yielding_at_every_step(fit);
   }
 }

@@ -1,6 +1,7 @@
 // Compiled once for each instruction set, with GRADMILL_ISA naming it.
 #include "ml/kernel/kernel_table.h"
 
+#include "ml/kernel/input_steps.h"
 #include "ml/kernel/optimizer_steps.h"
 #include "ml/kernel/output_layer.h"
 #include "ml/kernel/sample_softmax.h"
@@ -85,6 +86,15 @@ void unit_backward_by(KernelActivation function,
 }
 
 template <class T>
+void add_embeddings_by(KernelActivation function,
+                       const UnitPanels<T>& sums,
+                       const T* embeddings,
+                       const TokenRows& tokens) {
+  with_activation(function,
+                  [&]<class Unit>(Unit) { add_embeddings<Unit>(sums, embeddings, tokens); });
+}
+
+template <class T>
 constexpr KernelTable<T> table_of() {
   return {
       .dense_order = dense_order,
@@ -116,6 +126,12 @@ constexpr KernelTable<T> table_of() {
       .penalized_adam_step = penalized_adam_step<T>,
       .activate_outputs = activate_outputs<T>,
       .weighted_log_sum = weighted_log_sum<T>,
+      .expand_numbers = expand_numbers<T>,
+      .store_inputs = store_inputs<T>,
+      .add_embeddings = add_embeddings_by<T>,
+      .embedding_gradient = embedding_gradient<T>,
+      .adagrad_row_step = adagrad_row_step<T>,
+      .scaled_adam_step = scaled_adam_step<T>,
   };
 }
 

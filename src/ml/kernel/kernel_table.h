@@ -77,6 +77,40 @@ struct LayerSize {
   const Mask* nonzeros = nullptr;
 };
 
+/// The expansion of a numeric field; see InputEncoding::kNumber.
+template <class T>
+struct NumberEncoding {
+  T inverse_clip;
+  const T* edges;    ///< The lower edge of each bin.
+  const T* slopes;   ///< 1 / width, or 0 for padding, which expands to 0.
+  std::size_t bins;  ///< Including the padding to whole vectors.
+};
+
+/// One term of the sparse part of a network's input.
+struct Token {
+  std::uint32_t row;  ///< In the embedding matrix.
+  float weight;
+};
+
+/// A sparse matrix in CSR form: sample r has tokens[starts[r]] up to tokens[starts[r + 1]].
+struct TokenRows {
+  const Token* tokens;
+  const std::size_t* starts;
+  std::size_t rows;
+  std::size_t units;  ///< The padded width of an embedding.
+};
+
+/// The per-input coefficients of an update of weights [inputs][units].
+template <class T>
+struct ScaledRows {
+  std::size_t inputs;
+  std::size_t units;
+  const T* gains;   ///< Multiply the learning rate.
+  const T* ratios;  ///< Multiply the old weights.
+  T l1;             ///< The soft threshold, relative to an input's learning rate.
+  T* products;      ///< Receives each input's sum of old weight * negative mean gradient, padded.
+};
+
 template <class T>
 struct KernelTable {
   // Vectorised across samples; see sample_tiles.h and sample_softmax.h.
@@ -225,6 +259,24 @@ struct KernelTable {
                            std::size_t units,
                            std::size_t rows);
   T (*weighted_log_sum)(const T* factors, const T* values, std::size_t size);
+
+  // Compact rows; see input_steps.h.
+  void (*expand_numbers)(
+      T* to, std::size_t ld, const T* numbers, std::size_t rows, const NumberEncoding<T>& encoding);
+  void (*store_inputs)(const UnitPanels<T>& to,
+                       const T* from,
+                       std::size_t ld,
+                       std::size_t units,
+                       std::size_t rows,
+                       bool differences);
+  void (*add_embeddings)(KernelActivation function,
+                         const UnitPanels<T>& sums,
+                         const T* embeddings,
+                         const TokenRows& tokens);
+  void (*embedding_gradient)(T* gradient, const UnitPanels<T>& deltas, const TokenRows& tokens);
+  void (*adagrad_row_step)(T* p, T* negative_gradient, T* accumulator, std::size_t units, T rate);
+  void (*scaled_adam_step)(
+      T* p, T* first, T* second, const T* negative_gradient, ScaledRows<T> rows, AdamStep<T> step);
 };
 
 /// The number of samples that the softmax kernel processes at a time. The scratch buffer for

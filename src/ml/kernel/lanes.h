@@ -107,6 +107,21 @@ struct Lanes {
       *reinterpret_cast<Register*>(to + p * kPerPart) = part[p];
     }
   }
+  static Lanes load_unaligned(const T* from) {
+    Lanes lanes{};
+    for (std::size_t p = 0; p < kParts; ++p) {
+      Register value;
+      __builtin_memcpy(&value, from + p * kPerPart, sizeof value);
+      lanes.part[p] = value;
+    }
+    return lanes;
+  }
+  void store_unaligned(T* to) const {
+    for (std::size_t p = 0; p < kParts; ++p) {
+      const Register value = part[p];
+      __builtin_memcpy(to + p * kPerPart, &value, sizeof value);
+    }
+  }
   static Lanes splat(T value) {
     Lanes lanes{};
     // Subtraction preserves the sign of zero, whereas -0 + 0 would be +0.

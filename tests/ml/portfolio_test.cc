@@ -1,0 +1,159 @@
+#include "ml/portfolio.h"
+
+#include <cmath>
+#include <functional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "base/error.h"
+#include "ml/ensemble_selection.h"
+#include "ml/parameter_bytes.h"
+
+namespace gradmill::ml {
+namespace {
+
+/// Runs the schedule of a regression job whose fits each predict one row with the target 0.
+class PortfolioJob : public testing::Test {
+ protected:
+  /// `error_of` gives a candidate's prediction, or NaN to let it diverge.
+  void run(const std::function<double(std::uint32_t)>& error_of, std::uint32_t best_epoch = 10) {
+    bytes = kFitRecordsHeader;
+    done.clear();
+    double work = 0;
+    for (Stage stage; !(stage = next_stage(base, portfolio, done)).fits.empty();) {
+      for (const FitSpec& spec : stage.fits) {
+        const TrainingRule rule = candidate_rule(base, portfolio, spec.candidate);
+        const std::string network(spec.keeps_network ? network_bytes(rule) : 0, '\0');
+        const double error = error_of(spec.candidate);
+        const HeldOut held_out = {{spec.fold}, {0}, {}, {error}};
+        bytes += encode_fit_record(
+            std::isnan(error) ? FitRecord{spec} : FitRecord{spec, best_epoch, held_out, network});
+        work += fit_work(rule, 100);
+      }
+      done = decode_fit_records(bytes);
+      ASSERT_LE(done.size(), stage.fit_count);
+      ASSERT_LE(stage.fit_count, fit_count_max(base, portfolio));
+    }
+    EXPECT_LE(work, job_work_max(base, portfolio, 100));
+    selection = select_ensemble(base, portfolio, done);
+    ensemble = assemble_ensemble(base, portfolio, done, selection);
+  }
+
+  TrainingRule base = {.topology = {{2, 128, 128, 1}},
+                       .objective = Objective::kSquaredError,
+                       .optimizer = Optimizer::kAdam,
+                       .learning_rate = 0.01,
+                       .epochs = 10,
+                       .members = 4};
+  Portfolio portfolio = {.alternatives = {base, base}, .pilot_folds = 2};
+  std::string bytes;
+  std::vector<FitRecord> done;
+  Selection selection;
+  Ensemble ensemble;
+};
+
+TEST_F(PortfolioJob, OneCandidateTrainsAllFoldsAtOnce) {
+  portfolio = {};
+  EXPECT_EQ(next_stage(base, portfolio, {}).fits.size(), 4U);
+  run([](std::uint32_t) { return 2; });
+  EXPECT_EQ(done.size(), fit_count_max(base, portfolio));
+  EXPECT_EQ(ensemble.members, std::vector(4, member_spec(base)));
+  EXPECT_EQ(selection.candidates.at(0).loss, 2);
+}
+
+TEST_F(PortfolioJob, CompletesOnlyUsefulCandidatesAndCancelsTheirErrors) {
+  run([](std::uint32_t candidate) { return std::vector{50, 1, -3}.at(candidate); });
+  EXPECT_EQ(done.size(), 2U + 4 + 4);
+  ASSERT_EQ(ensemble.members.size(), 8U);
+  EXPECT_EQ(ensemble.members.front().weight, 0.75);
+  EXPECT_EQ(ensemble.members.back().weight, 0.25);
+  EXPECT_EQ(selection.out_of_fold.outputs, std::vector(4, 0.0));
+  for (; !done.empty(); done.pop_back()) {
+    EXPECT_FALSE(assemble_ensemble(base, portfolio, done, select_ensemble(base, portfolio, done))
+                     .members.empty())
+        << "an unfinished job has a model";
+  }
+}
+
+TEST_F(PortfolioJob, GrowsOnlyWhileImprovingAndKeepsOnlyAClearGain) {
+  portfolio.may_grow = true;
+  const auto with_grown = [](double error) {
+    return [error](std::uint32_t candidate) { return candidate == 3 ? error : 1.0 + candidate; };
+  };
+  run(with_grown(0.5), 5);
+  EXPECT_EQ(done.size(), 6U + 2);
+  run(with_grown(0.99));
+  EXPECT_EQ(done.size(), 6U + 1 + 2);
+  EXPECT_EQ(ensemble.members.at(0).topology, base.topology);
+  run(with_grown(0.5));
+  EXPECT_EQ(done.size(), 6U + 4);
+  EXPECT_EQ(ensemble.members.at(0).topology.units[1], 256U);
+}
+
+TEST_F(PortfolioJob, RetrainsTheBestTrialAndSurvivesDivergence) {
+  base.search = 4;
+  run([](std::uint32_t candidate) {
+    return candidate == 8 ? 0.1 : candidate % 2 == 1 ? NAN : 1.0;
+  });
+  EXPECT_EQ(ensemble.members, std::vector(4, member_spec(candidate_rule(base, portfolio, 8))));
+  EXPECT_EQ(selection.out_of_fold.outputs, std::vector(4, 0.1));
+}
+
+TEST_F(PortfolioJob, ATemporalJobIsScoredOnItsLatestRowsAndRefitted) {
+  portfolio.is_temporal = true;
+  run([](std::uint32_t candidate) { return 3 - candidate; }, 7);
+  EXPECT_EQ(done.size(), 3U + 4);
+  EXPECT_EQ(done.back().spec, (FitSpec{.candidate = 2, .fold = 3, .refit_epoch = 7}));
+  EXPECT_EQ(selection.out_of_fold.rows, std::vector{0U});
+  EXPECT_EQ(ensemble.members.size(), 4U);
+}
+
+TEST_F(PortfolioJob, TheSearchIsVariedAndBoundedInWork) {
+  std::set<std::vector<std::uint32_t>> shapes;
+  for (std::uint32_t candidate = 6; candidate < 100; ++candidate) {
+    const TrainingRule rule = candidate_rule(base, portfolio, candidate);
+    shapes.insert(rule.topology.units);
+    EXPECT_LE(fit_work(rule, 1), 4 * fit_work(base, 1));
+  }
+  EXPECT_GE(shapes.size(), 8U);
+}
+
+TEST_F(PortfolioJob, RejectsDefectiveRecords) {
+  run([](std::uint32_t) { return 1; });
+  FitRecord& record = done.front();
+  const std::string valid = encode_fit_record(record);
+  EXPECT_EQ(fit_record_defect(valid, base, {}), "");
+  EXPECT_NE(fit_record_defect(valid, base, {.fold = 1}), "");
+  EXPECT_NE(fit_record_defect(valid + valid, base, {}), "");
+  EXPECT_NE(fit_record_defect(valid.substr(0, 60), base, {}), "");
+  record.held_out.outputs = {NAN};
+  EXPECT_EQ(fit_record_defect(encode_fit_record(record), base, {}), "it is not finite");
+  record.held_out.outputs = {};
+  EXPECT_THROW(static_cast<void>(select_ensemble(base, portfolio, done)), Error);
+}
+
+TEST(TemperatureScaling, MatchesTheWeightedFrequencyAndScalesOnlyTheLastLayer) {
+  const TrainingRule rule = {.topology = {{1, 1, 2}}, .epochs = 1, .members = 2};
+  const std::string ones = bytes_from<float>(std::vector(6, 1.0F));
+  const std::vector<FitRecord> done = {{{}, 1, {{0, 2}, {0, 1}, {3, 1}, {3, 0, 3, 0}}, ones}};
+  const Selection selection = select_ensemble(rule, {}, done);
+  EXPECT_NEAR(selection.out_of_fold.outputs.at(0), 0.75, 1e-3);
+  const auto parameters =
+      parameters_from<float>(assemble_ensemble(rule, {}, done, selection).parameters);
+  for (std::size_t n = 0; n < 6; ++n) {
+    EXPECT_NEAR(parameters.at(n), n < 2 ? 1 : std::log(3) / 3, 1e-3);
+  }
+}
+
+TEST(TemperatureScaling, IsBoundedForSeparableAndForWrongPredictions) {
+  HeldOut right = {{0}, {0}, {}, {2, 0}};
+  HeldOut wrong = {{0}, {1}, {}, {900, 0}};
+  EXPECT_NEAR(calibrate(right), 2, 0.02);
+  EXPECT_NEAR(calibrate(wrong), 0.25, 0.02);
+}
+
+}  // namespace
+}  // namespace gradmill::ml
