@@ -4,6 +4,7 @@ target_include_directories(gradmill_model SYSTEM PUBLIC "$<BUILD_INTERFACE:${FAS
 gradmill_sources(gradmill_model
   SOURCES array_columns.cc array_table.cc byte_input.cc cell_text.cc cells.cc column_summary.cc date_text.cc
           decimal_vote.cc dialect.cc encoder.cc encoder_fit.cc encoder_text.cc join_files.cc names.cc
-          preamble.cc quoted_lines.cc read_table.cc relevance.cc row_order.cc schema.cc diagnostics.cc table.cc
+          preamble.cc quoted_lines.cc read_table.cc row_order.cc schema.cc diagnostics.cc table.cc
           text_input.cc text_pool.cc text_table.cc value_counts.cc raw_rows.cc gzip_reader.cc
-  LINK ZLIB::ZLIB)
+          compact_row.cc text_features.cc
+  LINK PkgConfig::Utf8proc ZLIB::ZLIB)

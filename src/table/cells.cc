@@ -5,8 +5,11 @@
 #include <cmath>
 #include <cstring>
 #include <limits>
+#include <string>
 #include <type_traits>
 #include <utility>
+
+#include "base/spilled_bytes.h"
 
 // A codec can represent a cell if encoding and decoding it gives identical bits. Every stored cell
 // is checked this way, so losslessness does not depend on an analysis of rounding errors.
@@ -115,9 +118,19 @@ constexpr std::array kCodecs = {
 }  // namespace
 
 [[gnu::always_inline]] inline Cell Cells::Chunk::at(std::size_t n) const {
+  const char* const data = sealed == nullptr ? codes.data() : sealed.get();
   // Bytes are decoded inline because an indirect call would cost more than the decoding.
-  return codec == 0 ? unpack<std::uint8_t>(codes.data(), n, 1)
-                    : kCodecs[codec].unpack(codes.data(), n, kCodecs[codec].scale);
+  return codec == 0 ? unpack<std::uint8_t>(data, n, 1)
+                    : kCodecs[codec].unpack(data, n, kCodecs[codec].scale);
+}
+
+void Cells::Chunk::seal() {
+  constexpr std::size_t kSealedBytesMin = 1024;  // Smaller chunks are not worth a system call.
+  if (codes.size() >= kSealedBytesMin) {
+    const SharedBytes bytes = share_or_spill(std::string(codes.data(), codes.size()));
+    sealed = {bytes, bytes->data()};
+    codes = std::vector<char>();
+  }
 }
 
 std::size_t Cells::Chunk::append_while_exact(std::span<const Cell> cells, std::size_t capacity) {
@@ -131,6 +144,10 @@ std::size_t Cells::Chunk::append_while_exact(std::span<const Cell> cells, std::s
 }
 
 void Cells::Chunk::append(std::span<const Cell> cells, std::size_t capacity) {
+  if (sealed != nullptr) {
+    codes.assign(sealed.get(), sealed.get() + size * kCodecs[codec].bytes);
+    sealed.reset();
+  }
   cells = cells.subspan(append_while_exact(cells, capacity));
   if (cells.empty()) {
     return;
@@ -153,6 +170,7 @@ Cells::Cells(std::span<const Cell> cells) {
   for (std::size_t row = 0; row < cells.size(); row += kChunkCells) {
     const std::size_t count = std::min(cells.size() - row, kChunkCells);
     chunks_.emplace_back().append(cells.subspan(row, count), count);
+    chunks_.back().seal();
   }
 }
 
@@ -181,7 +199,8 @@ Cells Cells::without_numbers() const {
 std::size_t Cells::bytes() const {
   std::size_t sum = 0;
   for (const Chunk& chunk : chunks_) {
-    sum += chunk.codes.capacity();
+    sum +=
+        chunk.sealed == nullptr ? chunk.codes.capacity() : chunk.size * kCodecs[chunk.codec].bytes;
   }
   return sum;
 }
@@ -196,6 +215,9 @@ void Cells::append(std::span<const Cell> cells) {
     // The first chunk grows by doubling, so that short, very wide tables do not waste memory.
     last.append(cells.first(count),
                 chunks_.size() == 1 ? std::bit_ceil(last.size + count) : kChunkCells);
+    if (last.size == kChunkCells) {
+      last.seal();
+    }
     cells = cells.subspan(count);
   }
 }

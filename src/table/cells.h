@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <iterator>
+#include <memory>
 #include <span>
 #include <vector>
 
@@ -46,8 +47,9 @@ class Cell {
 ///
 /// Each fixed-size chunk uses the narrowest encoding that represents all its cells exactly: 1, 2 or
 /// 4 bytes for missing values, string indices and decimals of up to nine digits, 4 bytes for
-/// floats, and 8 bytes otherwise. Appending a cell re-encodes at most one chunk. Concurrent reads
-/// are safe; writes need exclusive access.
+/// floats, and 8 bytes otherwise. Appending a cell re-encodes at most one chunk. Complete chunks
+/// are immutable and may move to disk (see share_or_spill()). Concurrent reads are safe; writes
+/// need exclusive access.
 class Cells {
  public:
   static constexpr std::size_t kChunkCells = 16'384;
@@ -91,7 +93,7 @@ class Cells {
   [[nodiscard]] Iterator end() const { return {*this, size()}; }
   /// Returns a column's text and missing cells in row order, skipping its numbers.
   [[nodiscard]] Cells without_numbers() const;
-  /// Returns the number of bytes allocated for the encoded cells.
+  /// Returns the number of bytes allocated for the encoded cells, in memory or on disk.
   [[nodiscard]] std::size_t bytes() const;
 
   /// Appends a batch of cells. This is several times faster than calling push_back() per cell.
@@ -104,11 +106,13 @@ class Cells {
  private:
   struct Chunk {
     std::vector<char> codes;
+    std::shared_ptr<const char> sealed;  // Replaces `codes` once the chunk is complete.
     std::uint32_t size = 0;
     std::uint8_t codec = 0;  // Index into kCodecs.
     bool is_all_numeric = true;
 
     [[nodiscard]] Cell at(std::size_t n) const;
+    void seal();
     // Both methods reserve memory for at least `capacity` cells.
     void append(std::span<const Cell> cells, std::size_t capacity);
     [[nodiscard]] std::size_t append_while_exact(std::span<const Cell> cells, std::size_t capacity);

@@ -29,7 +29,7 @@ inline constexpr std::array<std::string_view, 7> kColumnTypeNames = {
   return type == ColumnType::kNumber || type == ColumnType::kCategory || type == ColumnType::kDate;
 }
 
-/// Returns whether columns of this type can only be used through a pretrained network.
+/// Returns whether columns of this type are passed to the backbone, if a job has one.
 [[nodiscard]] constexpr bool needs_embedding(ColumnType type) {
   return type == ColumnType::kText || type == ColumnType::kImage;
 }

@@ -147,6 +147,17 @@ bool is_perfectly_correlated(const Column& column, const Column& target) {
   return rows > kMinCount && xy * xy > kAlmostOne * xx * yy && xx > 0 && yy > 0;
 }
 
+bool leaks_label(const Table& table, std::size_t n, const ValueStats& stats, const Schema& schema) {
+  const Column& column = table.columns[n];
+  if (schema.task == Task::kRegression && schema.target_classes.empty()) {
+    return is_perfectly_correlated(column, table.columns[schema.targets.front()]);
+  }
+  return std::ranges::any_of(schema.targets, [&](std::size_t target) {
+    const Column& label = table.columns[target];
+    return determines_label(column, stats, label) || separates_classes(column, label, schema);
+  });
+}
+
 /// Returns whether the values look like row numbers of a table from which rows were removed.
 bool may_be_row_numbers(const ValueStats& stats, std::uint64_t rows) {
   constexpr std::uint64_t kMinCount = 50;
@@ -225,22 +236,13 @@ void warn_about_degenerate_target(const ColumnSummary& label, Schema& schema) {
 
 }  // namespace
 
-void check_categories(const Schema& schema) {
+void check_class_count(const Schema& schema) {
   constexpr std::uint64_t kTooMany = 100'000;
   if (schema.classes.size() >= kTooMany) {
     throw invalid_input(fmt::format("the label {} has {} classes, too many for classification{}",
                                     formats::in_quotes(schema.columns[schema.targets.front()].name),
                                     schema.classes.size(),
                                     kLabelHint));
-  }
-  for (const ColumnSummary& column : schema.columns) {
-    if (column.is_used && column.type == ColumnType::kCategory && column.values >= kTooMany) {
-      throw invalid_input(fmt::format(
-          "column {} has {} categories, too many to encode; use --ignore {} to exclude it",
-          formats::in_quotes(column.name),
-          column.values,
-          as_argument(column.name)));
-    }
   }
 }
 
@@ -253,24 +255,24 @@ void add_data_warnings(const Table& table,
   const bool has_classes = schema.task == Task::kClassification;
   if (has_classes) {
     warn_about_classes(label, label_counts, schema);
-  } else {
+  } else if (schema.target_classes.empty()) {
     warn_about_degenerate_target(schema.columns[target], schema);
     warn_about_target_outlier(label, label_counts, schema);
   }
   std::uint64_t unlabelled = 0;
   for (std::size_t row = 0; row < schema.rows; ++row) {
     const auto is_missing = [&](std::size_t n) {
-      const Cell cell = table.columns[n].cells[row];
-      return has_classes ? cell.is_missing() : !cell.is_number();
+      return !schema.is_label(table.columns[n].cells[row]);
     };
     unlabelled += std::any_of(schema.targets.begin(), schema.targets.end(), is_missing) ? 1 : 0;
   }
   if (unlabelled > 0) {
-    schema.warnings.push_back(fmt::format(
-        "skipping {} of {}{}",
-        unlabelled,
-        schema.rows,
-        has_classes ? " rows with a missing label" : " rows with a missing or non-numeric label"));
+    schema.warnings.push_back(fmt::format("skipping {} of {}{}",
+                                          unlabelled,
+                                          schema.rows,
+                                          has_classes || !schema.target_classes.empty()
+                                              ? " rows with a missing label"
+                                              : " rows with a missing or non-numeric label"));
   }
   if (has_classes && schema.classes.size() < 2) {
     return;
@@ -281,17 +283,37 @@ void add_data_warnings(const Table& table,
       continue;
     }
     warn_about_invalid_values(column_stats[n], schema.columns[n], schema);
-    if (schema.columns[n].type == ColumnType::kNumber) {
+    if (schema.columns[n].type == ColumnType::kNumber && schema.time != n) {
       warn_about_numeric_id(column, column_stats[n], schema);
     }
-    if (has_classes ? determines_label(column, column_stats[n], label) ||
-                          separates_classes(column, label, schema)
-                    : is_perfectly_correlated(column, label)) {
+    if (leaks_label(table, n, column_stats[n], schema)) {
+      schema.suspects_leak = true;
       schema.warnings.push_back("column " + formats::in_quotes(column.name) +
                                 " predicts the label perfectly (possible leakage); if it is not "
                                 "available at prediction time, exclude it: --ignore " +
                                 as_argument(column.name));
     }
+  }
+}
+
+void warn_about_count_label(const ValueCounts& label_counts, Schema& schema) {
+  constexpr std::ptrdiff_t kTailValuesMin = 3;
+  const std::vector<ValueCount>& values = label_counts.values;
+  if (schema.task != Task::kClassification || label_counts.numbers < values.size() ||
+      !has_only_integers(label_counts) || values.front().value.number() < 0) {
+    return;
+  }
+  const auto mode = std::ranges::max_element(values, {}, &ValueCount::rows);
+  const auto rises_significantly = [](const ValueCount& a, const ValueCount& b) {
+    return b.rows > a.rows && (b.rows - a.rows) * (b.rows - a.rows) > 9 * (a.rows + b.rows);
+  };
+  if (values.end() - mode > kTailValuesMin && 10 * values.back().rows <= mode->rows &&
+      std::adjacent_find(mode, values.end(), rises_significantly) == values.end()) {
+    schema.warnings.push_back(
+        fmt::format("the label {} looks like a count or a rating but is treated as {} classes; use "
+                    "--task regression to predict its expected value",
+                    formats::in_quotes(schema.columns[schema.targets.front()].name),
+                    values.size()));
   }
 }
 

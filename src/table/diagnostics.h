@@ -9,16 +9,20 @@
 
 namespace gradmill::table {
 
-/// Throws Error(kInvalidInput) if the label or a feature has 100,000 or more categories.
-void check_categories(const Schema& schema);
+/// Throws Error(kInvalidInput) if the label has 100,000 or more classes.
+void check_class_count(const Schema& schema);
 
 /// Appends to schema.warnings the data problems that would silently produce a poor model, such as
-/// label leakage or very rare classes, and sets schema.total if there is a totals row.
+/// label leakage or very rare classes, and sets schema.total and schema.suspects_leak.
 /// `column_stats` has one entry per column; `label_counts` describes the first label column.
 void add_data_warnings(const Table& table,
                        std::span<const ValueStats> column_stats,
                        const ValueCounts& label_counts,
                        Schema& schema);
+
+/// Appends a warning that suggests regression if the classes are distributed like counts: they are
+/// non-negative integers whose frequencies fall from the mode to a thin tail.
+void warn_about_count_label(const ValueCounts& label_counts, Schema& schema);
 
 /// Appends a warning for the first numeric feature that has an extreme outlier. Standardising such
 /// a column makes its other values nearly equal, and leaving it unscaled can make training diverge.

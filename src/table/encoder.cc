@@ -6,12 +6,14 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <type_traits>
 #include <utility>
 
 #include <fmt/core.h>
 
 #include "base/error.h"
 #include "base/formats/text.h"
+#include "table/compact_row.h"
 #include "table/date_text.h"
 #include "table/names.h"
 
@@ -24,9 +26,10 @@ std::size_t features_of(const NumericInput& input) {
 }
 
 std::size_t features_of(const CategoricalInput& input) {
-  const bool is_pair = input.values.size() == 2 && !input.has_others;
-  return is_pair ? 1 : input.values.size() + (input.has_others ? 1 : 0);
+  return input.is_binary() ? 1 : input.values.size() + (input.has_others ? 1 : 0);
 }
+
+std::size_t features_of(const NgramInput& input) { return std::size_t{2} * input.slots; }
 
 constexpr double kClipLimit = 3;
 constexpr double kFloatStep = 1e-7;  // Approximately the machine epsilon of float.
@@ -56,17 +59,13 @@ double inverse_smooth_clip(double feature) {
     const double fraction = (x - input.edges[n]) / (input.edges[n + 1] - input.edges[n]);
     *to++ = static_cast<float>(std::clamp(fraction, 0.0, 1.0) - 0.5);
   }
-  for (const double period : input.periods) {
-    for (const double turns : {x / period, x / period + 0.25}) {
-      *to++ = static_cast<float>(4 * std::abs(turns - std::floor(turns) - 0.5) - 1);
-    }
-  }
+  write_periodic_features(input, x, to);
 }
 
 /// Writes the features of a category to `to`. nullopt means a rare, unseen or missing value.
 void write(const CategoricalInput& input, std::optional<std::size_t> index, float* to) {
   const std::size_t features = features_of(input);
-  if (input.values.size() == 2 && !input.has_others) {
+  if (input.is_binary()) {
     *to = !index ? 0.0F : *index == 0 ? -1.0F : 1.0F;
     return;
   }
@@ -138,6 +137,26 @@ std::optional<std::size_t> value_for(const CategoricalInput& input,
              : std::nullopt;
 }
 
+template <class Input>
+[[gnu::always_inline]] inline void encode_cell(const Input& input,
+                                               const CellSource& column,
+                                               Cell cell,
+                                               std::uint32_t row,
+                                               bool is_compact,
+                                               float* to) {
+  if constexpr (std::is_same_v<Input, NgramInput>) {
+    input.encode(column.texts.format_cell(cell), {to, features_of(input)});
+  } else if (is_compact) {
+    write_compact(input, value_for(input, column, cell, row), to);
+  } else {
+    write(input, value_for(input, column, cell, row), to);
+  }
+}
+
+Cell decode_value(const NgramInput& /*input*/, const float* /*features*/, TextPool& /*texts*/) {
+  return {};
+}
+
 Cell decode_value(const NumericInput& input, const float* features, TextPool& /*texts*/) {
   const double x =
       (input.is_clipped ? inverse_smooth_clip(*features) : *features) * input.deviation +
@@ -148,9 +167,8 @@ Cell decode_value(const NumericInput& input, const float* features, TextPool& /*
 }
 
 Cell decode_value(const CategoricalInput& input, const float* features, TextPool& texts) {
-  const bool is_pair = features_of(input) < input.values.size();
   for (std::size_t n = 0; n < input.values.size(); ++n) {
-    if (is_pair ? *features == (n == 0 ? -1.0F : 1.0F) : features[n] == 1) {
+    if (input.is_binary() ? *features == (n == 0 ? -1.0F : 1.0F) : features[n] == 1) {
       return Cell::of_text(texts.intern(input.values[n]));
     }
   }
@@ -192,11 +210,29 @@ std::size_t EncodedColumn::features() const {
   return std::visit([](const auto& one) { return features_of(one); }, input);
 }
 
-Encoder::Encoder(Header header, std::vector<EncodedColumn> columns)
-    : header_(std::move(header)), columns_(std::move(columns)) {
+Encoder::Encoder(Header header, std::vector<EncodedColumn> columns, bool is_compact)
+    : header_(std::move(header)), columns_(std::move(columns)), is_compact_(is_compact) {
+  std::size_t width = 0;
   for (const EncodedColumn& column : columns_) {
-    features_ += column.features();
+    offsets_.push_back(width);
+    width += is_compact ? ml::InputLayout{compact_fields(column)}.row_width() : column.features();
   }
+  features_ = is_compact ? input_layout().row_width() : width;
+}
+
+ml::InputLayout Encoder::input_layout() const {
+  ml::InputLayout layout;
+  if (!is_compact_) {
+    return layout;
+  }
+  for (const EncodedColumn& column : columns_) {
+    const std::vector<ml::InputField> fields = compact_fields(column);
+    layout.fields.insert(layout.fields.end(), fields.begin(), fields.end());
+  }
+  if (layout.dense_inputs() == 0) {
+    layout.fields.push_back({.encoding = ml::InputEncoding::kDense});
+  }
+  return layout;
 }
 
 Encoder Encoder::plain(std::size_t features, std::size_t targets) {
@@ -262,8 +298,8 @@ std::vector<float> Encoder::encode(const Table& table, std::span<const std::uint
     by_name.emplace(column.name, &column);
   }
   std::vector<float> features(rows.size() * features_);
-  std::size_t first = 0;
-  for (const EncodedColumn& column : columns_) {
+  for (std::size_t k = 0; k < columns_.size(); ++k) {
+    const EncodedColumn& column = columns_[k];
     const auto found = by_name.find(column.name);
     if (found == by_name.end()) {
       throw invalid_input("the table has no column " + formats::in_quotes(column.name) +
@@ -274,13 +310,15 @@ std::vector<float> Encoder::encode(const Table& table, std::span<const std::uint
         [&](const auto& input) {
           for (std::size_t n = 0; n < rows.size(); ++n) {
             const std::uint32_t origin = table.origins.empty() ? rows[n] : table.origins[rows[n]];
-            write(input,
-                  value_for(input, {from.name, from.texts}, from.cells[rows[n]], origin),
-                  &features[n * features_ + first]);
+            encode_cell(input,
+                        {from.name, from.texts},
+                        from.cells[rows[n]],
+                        origin,
+                        is_compact_,
+                        &features[n * features_ + offsets_[k]]);
           }
         },
         column.input);
-    first += column.features();
   }
   return features;
 }
@@ -292,14 +330,15 @@ std::vector<float> Encoder::encode(const CellRows& rows,
   float* to = features.data();
   const Cell* cell = rows.cells.data() + first * columns_.size();
   for (auto row = static_cast<std::uint32_t>(first); row < first + count; ++row) {
-    for (const EncodedColumn& column : columns_) {
+    for (std::size_t k = 0; k < columns_.size(); ++k) {
       std::visit(
           [&](const auto& input) {
-            write(input, value_for(input, {column.name, rows.texts}, *cell++, row), to);
-            to += features_of(input);
+            encode_cell(
+                input, {columns_[k].name, rows.texts}, *cell++, row, is_compact_, to + offsets_[k]);
           },
-          column.input);
+          columns_[k].input);
     }
+    to += features_;
   }
   return features;
 }
@@ -309,16 +348,16 @@ Table Encoder::decode(std::span<const float> features) const {
   table.has_header = header_.has_header;
   table.has_dates_as_seconds = true;
   table.columns.reserve(columns_.size() + header_.targets.size());
-  std::size_t first = 0;
-  for (const EncodedColumn& encoded : columns_) {
+  for (std::size_t k = 0; k < columns_.size(); ++k) {
     Column& column = table.columns.emplace_back();
-    column.name = encoded.name;
-    for (std::size_t at = first; at < features.size(); at += features_) {
-      column.cells.push_back(std::visit(
-          [&](const auto& input) { return decode_value(input, &features[at], column.texts); },
-          encoded.input));
+    column.name = columns_[k].name;
+    for (std::size_t at = offsets_[k]; at < features.size(); at += features_) {
+      const auto read_expanded = [&](const auto& input) {
+        return decode_value(input, &features[at], column.texts);
+      };
+      column.cells.push_back(is_compact_ ? read_compact(columns_[k], &features[at], column.texts)
+                                         : std::visit(read_expanded, columns_[k].input));
     }
-    first += encoded.features();
   }
   return table;
 }

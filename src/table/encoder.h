@@ -1,18 +1,20 @@
 // Encodes table columns as numeric features. The fitted encoder is saved with the model.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <set>
 #include <span>
 #include <string>
 #include <string_view>
 #include <variant>
 #include <vector>
 
+#include "ml/input_layout.h"
 #include "table/schema.h"
 #include "table/table.h"
+#include "table/text_features.h"
 
 namespace gradmill::table {
 
@@ -42,6 +44,9 @@ struct NumericInput {
   /// Whether unparsable text is treated as missing instead of as an error. Set if the training
   /// table had such text in this column.
   bool allows_invalid_text = false;
+  /// The ascending values that a compact row also identifies exactly, because they may be codes
+  /// such as postcodes. For dates, these are days since 1970.
+  std::vector<double> codes{};
 
   /// Returns whether `number` can be encoded as a model feature without overflowing a float.
   [[nodiscard]] bool can_encode(double number) const;
@@ -61,25 +66,42 @@ struct CategoricalInput {
   std::vector<std::string> values;  ///< The categories, sorted bytewise.
   bool has_others = false;  ///< Whether rare, unseen and missing values share an "other" feature.
 
+  [[nodiscard]] bool is_binary() const { return values.size() == 2 && !has_others; }
+
   friend bool operator==(const CategoricalInput&, const CategoricalInput&) = default;
 };
 
 /// A feature column's name and its encoding.
 struct EncodedColumn {
   std::string name;
-  std::variant<NumericInput, CategoricalInput> input;
+  std::variant<NumericInput, CategoricalInput, NgramInput> input;
 
-  /// Returns the number of features that the column expands to.
+  /// Returns the number of features that the column expands to if the encoder is not compact.
   [[nodiscard]] std::size_t features() const;
 
   friend bool operator==(const EncodedColumn&, const EncodedColumn&) = default;
 };
+
+/// Categorical columns with more values than this are not one-hot encoded by default.
+inline constexpr std::uint32_t kOneHotCategoriesMax = 32;
+/// The bound on the magnitude of a standardised number in a compact row.
+inline constexpr double kCompactNumberMax = 1e6;
+
+/// Returns the fields that `column` occupies in a compact row:
+///   - A number or date: its standardised value, then optionally the id of its code, the
+///     missing-value indicator and the periodic features.
+///   - A category: -1 or 1 as described at CategoricalInput, or else its id. "Other" is the last.
+///   - A text: (id, weight) pairs.
+/// An id is an index plus 1, or 0 for an unknown value.
+[[nodiscard]] std::vector<ml::InputField> compact_fields(const EncodedColumn& column);
 
 /// The column layout of the table that a model was trained on.
 struct Header {
   std::vector<std::string> names;    ///< Names of all columns, in table order.
   std::vector<std::string> targets;  ///< Names of the label columns, which the model predicts.
   bool has_header = false;  ///< Whether the table had a header. If not, names are "1", "2", ...
+  /// For multi-label classification, the values of each target that are encoded as 0 and 1.
+  std::vector<std::array<std::string, 2>> target_classes{};
 
   /// Returns the column names under which predictions are written. `unnamed` is the fallback name
   /// if the training table had no header. With several targets it is numbered: "value" gives "value
@@ -96,9 +118,8 @@ struct EncoderOptions {
   /// Whether to standardise and clip numeric columns. If false, values pass through unchanged,
   /// except that the median is subtracted if a large offset would lose precision in a float.
   bool standardizes = true;
-  /// Indices of numeric columns to down-weight because they are probably noise. They get no bins
-  /// and are scaled down by a factor of five, so a network can still use them but overfits less.
-  std::set<std::size_t> downweighted{};
+  bool is_compact = false;  ///< See Encoder. Requires `standardizes`.
+  bool finds_codes = true;  ///< Whether a compact encoder treats repeating integers as codes too.
 };
 
 /// Lightweight row storage for prediction requests, where building a Table would take longer than
@@ -109,17 +130,20 @@ struct CellRows {
 };
 
 /// Converts table rows to feature vectors. Immutable and thread-safe.
+///
+/// A compact encoder leaves clipping, bins and one-hot vectors to each network's ml::InputLayout,
+/// so that rows stay small and different networks can share them. See compact_fields().
 class Encoder {
  public:
   Encoder() = default;
-  Encoder(Header header, std::vector<EncodedColumn> columns);
+  Encoder(Header header, std::vector<EncodedColumn> columns, bool is_compact = false);
 
   /// Returns the identity encoder, for models saved without an encoder. It describes a headerless
   /// table of `features` numeric columns, passed through unchanged, followed by `targets` labels.
   [[nodiscard]] static Encoder plain(std::size_t features, std::size_t targets);
 
   /// Fits an encoder for the schema's feature columns, computing statistics from `rows` only. The
-  /// result does not depend on the order of the rows.
+  /// result does not depend on the order of the rows or on their labels.
   static Encoder fitted(const Table& table,
                         const Schema& schema,
                         std::span<const std::uint32_t> rows,
@@ -128,6 +152,10 @@ class Encoder {
   /// Returns whether the encoder passes a headerless numeric table through unchanged, apart from
   /// imputing missing values.
   [[nodiscard]] bool is_plain() const;
+  [[nodiscard]] bool is_compact() const { return is_compact_; }
+  /// Returns the layout that uses every field of a compact row, or an empty one if the encoder is
+  /// not compact. If no column gives a dense input, a last field holds the constant 0.
+  [[nodiscard]] ml::InputLayout input_layout() const;
   [[nodiscard]] const Header& header() const { return header_; }
   [[nodiscard]] const std::vector<EncodedColumn>& columns() const { return columns_; }
   /// Returns the number of features in an encoded row.
@@ -150,7 +178,7 @@ class Encoder {
                                           std::size_t first,
                                           std::size_t count) const;
   /// Converts encoded feature vectors back to approximate table values. Numbers are recovered to
-  /// float precision, dates as seconds, and categories encoded as "other" as missing values.
+  /// float precision, dates as seconds, and texts and "other" categories as missing values.
   [[nodiscard]] Table decode(std::span<const float> features) const;
 
   /// Serialises the encoder as JSON for the model's metadata.
@@ -164,6 +192,8 @@ class Encoder {
  private:
   Header header_;
   std::vector<EncodedColumn> columns_;
+  bool is_compact_ = false;
+  std::vector<std::size_t> offsets_;  // Of each column within an encoded row.
   std::size_t features_ = 0;
 };
 

@@ -11,12 +11,19 @@
 #include <utility>
 #include <vector>
 
+#include "table/compact_row.h"
 #include "table/date_text.h"
 #include "table/encoder.h"
 #include "table/value_counts.h"
 
 namespace gradmill::table {
 namespace {
+
+// The columns of a compact encoder share these limits, which bound the size of a model.
+constexpr std::size_t kCategoryBytesMax = std::size_t{2} << 20U;
+constexpr std::size_t kBytesPerCategory = 10;  // Counted in addition to its text.
+constexpr std::size_t kCodesMax = 65'536;
+constexpr std::size_t kTermsMax = 16'384;
 
 /// Distinct numbers in ascending order, each with its row count.
 using Counts = std::vector<std::pair<double, std::uint64_t>>;
@@ -44,6 +51,39 @@ std::vector<double> bin_edges(const Counts& counts, std::uint64_t rows, std::siz
     }
   }
   return edges.size() >= kMinCount ? edges : std::vector<double>();
+}
+
+/// Like bin_edges(), but a frequent value cannot use up several quantiles, and a column with few
+/// values gets an edge at each of them.
+std::vector<double> spread_bin_edges(Counts counts, std::uint64_t rows, std::size_t bins) {
+  if (bins == 0) {
+    return {};
+  }
+  const std::uint64_t cap = counts.size() <= bins + 1 ? 1 : 1 + rows / (4 * bins);
+  std::uint64_t capped_rows = 0;
+  for (auto& one : counts) {
+    one.second = std::min(one.second, cap);
+    capped_rows += one.second;
+  }
+  return bin_edges(counts, capped_rows, bins);
+}
+
+/// Returns the distinct values if they can be codes: integers that repeat, and too many for bins to
+/// separate them. Each fit tests whether they are informative.
+std::vector<double> possible_codes(const Counts& counts) {
+  constexpr std::size_t kSeparatedByBins = 17;
+  std::vector<double> codes;
+  std::uint64_t rows = 0;
+  for (const auto& [value, count] : counts) {
+    if (value != std::floor(value)) {
+      return {};
+    }
+    if (codes.empty() || value != codes.back()) {
+      codes.push_back(value);
+    }
+    rows += count;
+  }
+  return codes.size() > kSeparatedByBins && 2 * codes.size() < rows ? codes : std::vector<double>();
 }
 
 /// Returns the 5th and 95th percentiles. If they are equal, as in a column of mostly zeros, the
@@ -94,7 +134,9 @@ void fit_scale(const Counts& counts, double rows, NumericInput& input) {
   input.deviation = deviation > 1e-15 * std::abs(input.mean) ? deviation : 1;
 }
 
-NumericInput number_input(const Counts& counts, std::uint64_t missing, std::size_t bins) {
+NumericInput number_input(const Counts& counts,
+                          std::uint64_t missing,
+                          const EncoderOptions& options) {
   NumericInput input;
   input.has_missing_indicator = missing > 0;
   std::uint64_t rows = 0;
@@ -104,7 +146,13 @@ NumericInput number_input(const Counts& counts, std::uint64_t missing, std::size
   if (rows > 0) {
     fit_scale(winsorized(counts, rows), static_cast<double>(rows), input);
     input.median = quantile(counts, rows, 0.5);
-    input.edges = bin_edges(counts, rows, bins);
+    input.edges = options.is_compact ? spread_bin_edges(counts, rows, options.bins)
+                                     : bin_edges(counts, rows, options.bins);
+  }
+  // In a float, centring merges the small values of a column that spans many orders of magnitude.
+  if (options.is_compact && compact_edges(input).size() < input.edges.size() &&
+      std::abs(input.mean) < input.deviation) {
+    input.mean = 0;
   }
   return input;
 }
@@ -128,7 +176,7 @@ std::vector<double> periods_of(const Counts& seconds) {
 NumericInput date_input(const Column& column,
                         const ValueCounts& counts,
                         const ColumnSummary& summary,
-                        std::size_t bins) {
+                        const EncoderOptions& options) {
   const std::string_view format = summary.date_format;
   std::map<double, std::uint64_t> rows_by_time;
   std::uint64_t words = 0;
@@ -137,16 +185,24 @@ NumericInput date_input(const Column& column,
     (time ? rows_by_time[*time] : words) += one.rows;
   }
   const Counts seconds(rows_by_time.begin(), rows_by_time.end());
-  NumericInput input = number_input(seconds, counts.missing + words, bins);
+  NumericInput input = number_input(seconds, counts.missing + words, options);
   input.date_format = format;
   input.allows_invalid_text = !summary.invalid_example.empty();
   input.periods = periods_of(seconds);
+  if (options.is_compact) {
+    Counts days = seconds;
+    for (auto& one : days) {
+      one.first = day_number(one.first);
+    }
+    input.codes = possible_codes(days);
+  }
   return input;
 }
 
 CategoricalInput category_input(const Column& column,
                                 const ValueCounts& counts,
-                                const EncoderOptions& options) {
+                                const EncoderOptions& options,
+                                std::size_t bytes_left) {
   std::vector<ValueFrequency> all;
   for (const ValueCount& one : counts.values) {
     all.push_back({column.format_cell(one.value), one.rows});
@@ -157,7 +213,10 @@ CategoricalInput category_input(const Column& column,
   CategoricalInput input;
   input.has_others = counts.missing > 0;
   for (ValueFrequency& one : all) {
-    if (input.values.size() < options.max_categories && one.rows >= options.min_category_rows) {
+    const std::size_t bytes = one.value.size() + kBytesPerCategory;
+    if (input.values.size() < options.max_categories && one.rows >= options.min_category_rows &&
+        bytes <= bytes_left) {
+      bytes_left -= bytes;
       input.values.push_back(std::move(one.value));
     } else {
       input.has_others = true;
@@ -182,11 +241,6 @@ void leave_unscaled(const Counts& counts, NumericInput& input) {
   input.is_clipped = false;
 }
 
-void downweight(NumericInput& input) {
-  input.edges.clear();
-  input.deviation = std::min(5 * input.deviation, std::numeric_limits<double>::max());
-}
-
 NumericInput numeric_column_input(const Column& whole,
                                   const ValueCounts& counts,
                                   const EncoderOptions& options) {
@@ -200,14 +254,27 @@ NumericInput numeric_column_input(const Column& whole,
       missing += one.rows;
     }
   }
-  NumericInput input = number_input(numbers, missing, options.bins);
+  NumericInput input = number_input(numbers, missing, options);
   const Cells others = whole.cells.without_numbers();
   input.allows_invalid_text =
       std::any_of(others.begin(), others.end(), [](Cell cell) { return cell.is_text(); });
   if (!options.standardizes) {
     leave_unscaled(numbers, input);
   }
+  if (options.is_compact && options.finds_codes) {
+    input.codes = possible_codes(numbers);
+  }
   return input;
+}
+
+/// Counts the feature columns of `type` with at least `values` distinct values. Never returns 0.
+std::size_t columns_sharing_limit(const Schema& schema, ColumnType type, std::uint64_t values) {
+  std::size_t count = 0;
+  for (std::size_t n = 0; n < schema.columns.size(); ++n) {
+    const ColumnSummary& column = schema.columns[n];
+    count += column.type == type && column.values >= values && schema.is_feature(n) ? 1U : 0U;
+  }
+  return std::max<std::size_t>(1, count);
 }
 
 }  // namespace
@@ -218,12 +285,20 @@ Encoder Encoder::fitted(const Table& table,
                         const EncoderOptions& options) {
   Header header;
   header.has_header = table.has_header;
+  header.target_classes = schema.target_classes;
   for (const std::size_t target : schema.targets) {
     header.targets.push_back(table.columns[target].name);
   }
   // Sort the indices once so that every column is read sequentially.
   std::vector<std::uint32_t> ascending(rows.begin(), rows.end());
   std::sort(ascending.begin(), ascending.end());
+  const std::size_t category_bytes =
+      options.is_compact
+          ? kCategoryBytesMax / columns_sharing_limit(schema, ColumnType::kCategory, 1000)
+          : SIZE_MAX;
+  const auto terms =
+      static_cast<std::uint32_t>(kTermsMax / columns_sharing_limit(schema, ColumnType::kText, 0));
+  std::size_t codes_left = kCodesMax;
   std::vector<EncodedColumn> columns;
   for (std::size_t n = 0; n < table.columns.size(); ++n) {
     const Column& whole = table.columns[n];
@@ -231,21 +306,27 @@ Encoder Encoder::fitted(const Table& table,
     if (!schema.is_feature(n)) {
       continue;
     }
+    const ColumnSummary& summary = schema.columns[n];
+    if (summary.type == ColumnType::kText) {
+      columns.push_back({whole.name, NgramInput::fitted(whole, ascending, terms)});
+      continue;
+    }
     const Column part = whole.part(ascending);
     const ValueCounts counts = count_values(part);
-    if (schema.columns[n].type == ColumnType::kCategory) {
-      columns.push_back({whole.name, category_input(part, counts, options)});
-    } else if (schema.columns[n].type == ColumnType::kDate) {
-      columns.push_back({whole.name, date_input(part, counts, schema.columns[n], options.bins)});
-    } else {
-      NumericInput input = numeric_column_input(whole, counts, options);
-      if (options.downweighted.contains(n)) {
-        downweight(input);
-      }
-      columns.push_back({whole.name, std::move(input)});
+    if (summary.type == ColumnType::kCategory) {
+      columns.push_back({whole.name, category_input(part, counts, options, category_bytes)});
+      continue;
     }
+    NumericInput input = summary.type == ColumnType::kDate
+                             ? date_input(part, counts, summary, options)
+                             : numeric_column_input(whole, counts, options);
+    if (input.codes.size() > codes_left) {
+      input.codes.clear();
+    }
+    codes_left -= input.codes.size();
+    columns.push_back({whole.name, std::move(input)});
   }
-  return {std::move(header), std::move(columns)};
+  return {std::move(header), std::move(columns), options.is_compact};
 }
 
 }  // namespace gradmill::table

@@ -17,16 +17,24 @@ namespace {
 using nlohmann::ordered_json;
 
 ordered_json in_json(const NumericInput& input) {
-  return {{"type", input.date_format.empty() ? "number" : "date"},
-          {"mean", input.mean},
-          {"deviation", input.deviation},
-          {"median", input.median.value_or(0)},
-          {"gaps", input.has_missing_indicator},
-          {"format", input.date_format},
-          {"edges", input.edges},
-          {"periods", input.periods},
-          {"bent", input.is_clipped},
-          {"words", input.allows_invalid_text}};
+  ordered_json json = {{"type", input.date_format.empty() ? "number" : "date"},
+                       {"mean", input.mean},
+                       {"deviation", input.deviation},
+                       {"median", input.median.value_or(0)},
+                       {"gaps", input.has_missing_indicator},
+                       {"format", input.date_format},
+                       {"edges", input.edges},
+                       {"periods", input.periods},
+                       {"bent", input.is_clipped},
+                       {"words", input.allows_invalid_text}};
+  if (!input.codes.empty()) {
+    json["codes"] = input.codes;
+  }
+  return json;
+}
+
+ordered_json in_json(const NgramInput& input) {
+  return {{"type", "text"}, {"terms", input.terms}, {"idf", input.idf}, {"slots", input.slots}};
 }
 
 ordered_json in_json(const CategoricalInput& input) {
@@ -40,7 +48,7 @@ bool is_usable(const NumericInput& input) {
          std::all_of(
              input.periods.begin(), input.periods.end(), [](double one) { return one >= 1; }) &&
          std::all_of(input.edges.begin(), input.edges.end(), is_finite) &&
-         input.edges.size() != 1 &&
+         input.edges.size() != 1 && std::ranges::is_sorted(input.codes) &&
          std::adjacent_find(input.edges.begin(), input.edges.end(), std::greater_equal<>()) ==
              input.edges.end();
 }
@@ -50,7 +58,21 @@ bool is_usable(const CategoricalInput& input) {
          std::is_sorted(input.values.begin(), input.values.end());
 }
 
-std::variant<NumericInput, CategoricalInput> input_from(const nlohmann::json& json) {
+bool is_usable(const NgramInput& input) {
+  return input.slots >= 1 && input.slots <= NgramInput::kSlotsMax &&
+         input.idf.size() == input.terms.size() && std::ranges::is_sorted(input.terms) &&
+         std::ranges::all_of(input.idf, [](float one) { return one > 0 && std::isfinite(one); });
+}
+
+decltype(EncodedColumn::input) input_from(const nlohmann::json& json) {
+  if (json.at("type") == "text") {
+    NgramInput input;
+    json.at("terms").get_to(input.terms);
+    json.at("idf").get_to(input.idf);
+    const nlohmann::json& slots = json.at("slots");
+    input.slots = slots.is_number_unsigned() ? slots.get<std::uint32_t>() : 0;
+    return input;
+  }
   if (json.at("type") == "category") {
     return CategoricalInput{.values = json.at("values").get<std::vector<std::string>>(),
                             .has_others = json.at("others").get<bool>()};
@@ -63,7 +85,8 @@ std::variant<NumericInput, CategoricalInput> input_from(const nlohmann::json& js
                       .edges = json.at("edges").get<std::vector<double>>(),
                       .periods = json.at("periods").get<std::vector<double>>(),
                       .is_clipped = json.at("bent").get<bool>(),
-                      .allows_invalid_text = json.at("words").get<bool>()};
+                      .allows_invalid_text = json.at("words").get<bool>(),
+                      .codes = json.value("codes", std::vector<double>())};
 }
 
 /// Rejects deeply nested JSON, which would use excessive memory. This is a separate pass that
@@ -86,22 +109,31 @@ std::string Encoder::text() const {
     json.update(std::visit([](const auto& input) { return in_json(input); }, column.input));
     list.push_back(std::move(json));
   }
-  return ordered_json{{"columns", header_.names},
+  ordered_json all = {{"columns", header_.names},
                       {"targets", header_.targets},
                       {"named", header_.has_header},
-                      {"inputs", std::move(list)}}
-      .dump(-1, ' ', false, ordered_json::error_handler_t::replace);
+                      {"inputs", std::move(list)}};
+  if (is_compact_) {
+    all["compact"] = true;
+  }
+  if (!header_.target_classes.empty()) {
+    all["target_classes"] = header_.target_classes;
+  }
+  return all.dump(-1, ' ', false, ordered_json::error_handler_t::replace);
 }
 
 Encoder Encoder::from_text(std::string_view text) {
   std::vector<EncodedColumn> columns;
   Header header;
+  bool is_compact = false;
   try {
     check_depth(text);
     const nlohmann::json all = nlohmann::json::parse(text);
     all.at("columns").get_to(header.names);
     all.at("targets").get_to(header.targets);
     all.at("named").get_to(header.has_header);
+    is_compact = all.value("compact", false);
+    header.target_classes = all.value("target_classes", header.target_classes);
     for (const nlohmann::json& json : all.at("inputs")) {
       columns.push_back({json.at("name").get<std::string>(), input_from(json)});
     }
@@ -111,6 +143,7 @@ Encoder Encoder::from_text(std::string_view text) {
   // Every input and target must refer to a distinct column of the header.
   std::set<std::string> left(header.names.begin(), header.names.end());
   if (left.size() < header.names.size() ||
+      (!header.target_classes.empty() && header.target_classes.size() != header.targets.size()) ||
       !std::all_of(header.targets.begin(), header.targets.end(), [&](const std::string& name) {
         return left.erase(name) == 1;
       })) {
@@ -118,11 +151,12 @@ Encoder Encoder::from_text(std::string_view text) {
   }
   for (const EncodedColumn& column : columns) {
     if (left.erase(column.name) == 0 ||
+        (!is_compact && std::holds_alternative<NgramInput>(column.input)) ||
         !std::visit([](const auto& input) { return is_usable(input); }, column.input)) {
       throw invalid_input("the model's encoder is corrupt");
     }
   }
-  return {std::move(header), std::move(columns)};
+  return {std::move(header), std::move(columns), is_compact};
 }
 
 }  // namespace gradmill::table

@@ -4,6 +4,7 @@
 #include <bit>
 #include <cstddef>
 #include <map>
+#include <span>
 
 namespace gradmill::table {
 namespace {
@@ -16,13 +17,19 @@ std::uint64_t mixed(std::uint64_t value) {
   return value ^ (value >> 31U);
 }
 
-/// Mixes the column's values into the hash of each row.
-void add_to_keys(const Column& column, std::vector<std::uint64_t>& keys) {
-  for (std::size_t row = 0; row < keys.size(); ++row) {
-    const Cell cell = column.cells[row];
-    const std::uint64_t of_cell =
-        cell.is_text() ? column.texts.key(cell.text()) : std::bit_cast<std::uint64_t>(cell);
-    keys[row] = mixed(keys[row] * 3 + of_cell);
+constexpr std::size_t kHashedRows = 4096;  // Rows whose hashes stay in the processor's cache.
+
+/// Mixes the values of `columns` into `keys`, the hashes of the rows from `first` on.
+void add_to_keys(std::span<const Column* const> columns,
+                 std::size_t first,
+                 std::span<std::uint64_t> keys) {
+  for (const Column* const column : columns) {
+    for (std::size_t n = 0; n < keys.size(); ++n) {
+      const Cell cell = column->cells[first + n];
+      const std::uint64_t of_cell =
+          cell.is_text() ? column->texts.key(cell.text()) : std::bit_cast<std::uint64_t>(cell);
+      keys[n] = mixed(keys[n] * 3 + of_cell);
+    }
   }
 }
 
@@ -47,25 +54,29 @@ struct KeyedRow {
 }  // namespace
 
 std::vector<std::uint32_t> canonical_row_order(const Table& table, const Schema& schema) {
-  std::vector<std::uint64_t> keys(table.rows());
+  std::vector<const Column*> hashed;
   for (std::size_t n = 0; n < table.columns.size(); ++n) {
-    if (schema.columns[n].is_used || schema.weight == n) {
-      add_to_keys(table.columns[n], keys);
+    if (schema.columns[n].is_used || schema.weight == n || schema.group == n || schema.time == n) {
+      hashed.push_back(&table.columns[n]);
     }
   }
   const auto has_missing_label = [&](std::uint32_t row) {
     return std::any_of(schema.targets.begin(), schema.targets.end(), [&](std::size_t target) {
-      const Cell cell = table.columns[target].cells[row];
-      return schema.task == Task::kRegression ? !cell.is_number() : cell.is_missing();
+      return !schema.is_label(table.columns[target].cells[row]);
     });
   };
   const Column& target = table.columns[schema.targets.front()];
   std::vector<KeyedRow> keyed;
-  keyed.reserve(keys.size());
-  for (std::uint32_t row = 0; row < keys.size(); ++row) {
+  keyed.reserve(table.rows());
+  std::vector<std::uint64_t> keys;
+  for (std::uint32_t row = 0; row < table.rows(); ++row) {
+    if (row % kHashedRows == 0) {
+      keys.assign(std::min(kHashedRows, table.rows() - row), 0);
+      add_to_keys(hashed, row, keys);
+    }
     if (!has_missing_label(row) && target.cells[row] != schema.total &&
         (!schema.weight || table.columns[*schema.weight].cells[row].number() > 0)) {
-      keyed.push_back({target.cells[row], keys[row], row});
+      keyed.push_back({target.cells[row], keys[row % kHashedRows], row});
     }
   }
   std::sort(keyed.begin(), keyed.end(), [&](const KeyedRow& a, const KeyedRow& b) {
@@ -84,11 +95,16 @@ std::vector<std::uint64_t> row_hashes(const Table& table, const std::vector<std:
   for (const Column& column : table.columns) {
     by_name.emplace(column.name, &column);
   }
-  std::vector<std::uint64_t> keys(table.rows());
+  std::vector<const Column*> hashed;
   for (const std::string& name : names) {
     if (const auto found = by_name.find(name); found != by_name.end()) {
-      add_to_keys(*found->second, keys);
+      hashed.push_back(found->second);
     }
+  }
+  std::vector<std::uint64_t> keys(table.rows());
+  for (std::size_t row = 0; row < keys.size(); row += kHashedRows) {
+    add_to_keys(
+        hashed, row, std::span(keys).subspan(row, std::min(kHashedRows, keys.size() - row)));
   }
   return keys;
 }

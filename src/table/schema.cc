@@ -64,14 +64,19 @@ class SchemaInference {
   Schema find() {
     schema_.rows = table_.rows();
     schema_.notes = table_.notes;
+    schema_.encodes_text = options_.uses_text && !options_.has_backbone;
     summarize();
     find_targets();
     label_counts_ = count_values(table_.columns[schema_.targets.front()]);
     find_task();
     find_weight();
+    find_split();
     choose_features();
-    check_categories(schema_);
+    check_class_count(schema_);
     add_data_warnings(table_, column_stats_, label_counts_, schema_);
+    if (!options_.task) {
+      warn_about_count_label(label_counts_, schema_);
+    }
     if (options_.keeps_numeric_columns) {
       warn_about_feature_outliers(table_, column_stats_, schema_);
     }
@@ -168,7 +173,29 @@ class SchemaInference {
            2 * counts.numbers > schema_.rows - counts.missing;
   }
 
+  /// Returns the two classes of each label column, or nothing unless all columns are binary.
+  [[nodiscard]] std::vector<std::array<std::string, 2>> binary_classes() const {
+    std::vector<std::array<std::string, 2>> classes;
+    for (const std::size_t n : schema_.targets) {
+      const ValueStats& stats = column_stats_[n];
+      const bool has_fractions = stats.numbers > 0 && !stats.has_only_integers;
+      if (stats.values != 2 || (has_fractions && !options_.task)) {
+        return {};
+      }
+      const Column& column = table_.columns[n];
+      classes.push_back({column.format_cell(stats.first), column.format_cell(stats.last)});
+    }
+    return classes;
+  }
+
   void find_task() {
+    if (schema_.targets.size() > 1 && options_.task != Task::kRegression) {
+      schema_.target_classes = binary_classes();
+    }
+    if (!schema_.target_classes.empty()) {
+      schema_.task = Task::kRegression;
+      return;
+    }
     const std::size_t target = schema_.targets.front();
     const bool is_regression = schema_.targets.size() > 1 || is_regression_target(label_counts_);
     schema_.task =
@@ -180,7 +207,9 @@ class SchemaInference {
       return;
     }
     if (schema_.targets.size() > 1) {
-      throw invalid_input("--label: multiple label columns are only supported for regression");
+      throw invalid_input(
+          "--label: multi-label classification requires exactly two values in each label column; "
+          "train a model per column instead");
     }
     for (const ValueCount& one : label_counts_.values) {
       schema_.classes.push_back({table_.columns[target].format_cell(one.value), one.rows});
@@ -192,7 +221,10 @@ class SchemaInference {
     if (stats.numbers < stats.values && !has_measurements(count_values(table_.columns[n]))) {
       throw invalid_input("column " + formats::in_quotes(table_.columns[n].name) + " has " +
                           formats::in_quotes(table_.columns[n].format_cell(stats.last)) +
-                          ", which is not a number; regression requires a numeric label");
+                          ", which is not a number; regression requires a numeric label" +
+                          (schema_.targets.size() > 1
+                               ? ", and multi-label classification two values in each label column"
+                               : ""));
     }
   }
 
@@ -217,6 +249,45 @@ class SchemaInference {
                             formats::in_quotes(table_.columns[n].name));
   }
 
+  [[nodiscard]] std::size_t find_split_column(const std::string& name, const char* option) const {
+    const std::size_t n = find_column(table_, name, option);
+    if (std::ranges::count(schema_.targets, n) > 0) {
+      throw invalid_input(
+          fmt::format("{}: column {} is the label; choose another column, or use --label NAME",
+                      option,
+                      formats::in_quotes(name)));
+    }
+    return n;
+  }
+
+  void find_split() {
+    if (!options_.group.empty() && !options_.time.empty()) {
+      throw invalid_input(
+          "--group cannot be used with --time; use --validation FILE to supply a split that "
+          "respects both");
+    }
+    if (!options_.group.empty()) {
+      schema_.group = find_split_column(options_.group, "--group");
+      schema_.notes.push_back("rows with the same " +
+                              formats::in_quotes(table_.columns[*schema_.group].name) +
+                              " stay in one fold; the column is not a feature");
+    }
+    if (options_.time.empty()) {
+      return;
+    }
+    schema_.time = find_split_column(options_.time, "--time");
+    ColumnSummary& column = schema_.columns[*schema_.time];
+    if (column.minimum.empty()) {
+      throw invalid_input("--time: column " + formats::in_quotes(column.name) +
+                          " must contain dates or numbers");
+    }
+    if (column.type == ColumnType::kIdentifier) {  // Consecutive time steps look like row numbers.
+      column.type = ColumnType::kNumber;
+    }
+    schema_.notes.push_back("the latest fifth of the rows by " + formats::in_quotes(column.name) +
+                            " is used for validation");
+  }
+
   void choose_features() {
     std::vector<bool> is_ignored(table_.columns.size());
     for (const std::string& name : options_.ignored) {
@@ -225,6 +296,9 @@ class SchemaInference {
     if (schema_.weight) {
       is_ignored[*schema_.weight] = true;
     }
+    if (schema_.group) {
+      is_ignored[*schema_.group] = true;
+    }
     bool has_features = false;
     for (std::size_t n = 0; n < table_.columns.size(); ++n) {
       ColumnSummary& column = schema_.columns[n];
@@ -232,8 +306,9 @@ class SchemaInference {
       const bool is_kept = options_.keeps_numeric_columns && !table_.has_header &&
                            column_stats_[n].missing == 0 &&
                            column_stats_[n].numbers == column_stats_[n].values;
-      const bool is_usable =
-          needs_embedding(column.type) ? options_.has_backbone : is_feature(column.type) || is_kept;
+      const bool is_usable = needs_embedding(column.type)
+                                 ? options_.has_backbone || options_.uses_text
+                                 : is_feature(column.type) || is_kept;
       column.is_used = is_target || (!is_ignored[n] && is_usable);
       if (column.is_used && !is_target && column.type == ColumnType::kIdentifier) {
         schema_.warnings.push_back("column " + formats::in_quotes(column.name) +
@@ -264,7 +339,7 @@ class SchemaInference {
                             (column.minimum.empty() ? "=category" : "=number") + " to keep it";
     }
     if (column.type == ColumnType::kText) {
-      last_ignored_note_ += ", or --backbone MODEL to embed it";
+      last_ignored_note_ += ", or train with the default recipe or --backbone MODEL";
     }
     // Image data has dozens of constant border pixels, so list only the first few.
     constexpr std::size_t kConstantsNamed = 3;

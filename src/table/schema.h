@@ -35,6 +35,12 @@ struct SchemaOptions {
   /// Whether a backbone embeds text and image columns. Sentences then count as text even if they
   /// are few or repeated.
   bool has_backbone = false;
+  /// The column that identifies subjects whose rows must share a fold. It is not a feature.
+  std::string group{};
+  /// The numeric or date column whose latest rows are used for validation. It remains a feature.
+  std::string time{};
+  /// Whether the encoder can turn free text into n-gram features. A backbone takes precedence.
+  bool uses_text = false;
 };
 
 /// The inferred structure of a table, with the diagnostics to show to the user.
@@ -51,6 +57,19 @@ struct Schema {
   /// Identifies a spreadsheet-style totals row, which is excluded from training, by its value in
   /// the first label column. A missing value means that the table has no totals row.
   Cell total{};
+  std::optional<std::size_t> group{};  ///< Index of the column named by SchemaOptions::group.
+  std::optional<std::size_t> time{};   ///< Index of the column named by SchemaOptions::time.
+  bool suspects_leak = false;          ///< Whether a feature predicts the label perfectly.
+  /// For multi-label classification, the negative and the positive class of each label column.
+  /// The task is then kRegression, and the targets are 0 and 1. Empty otherwise.
+  std::vector<std::array<std::string, 2>> target_classes{};
+  bool encodes_text = false;  ///< Whether text inputs become n-grams instead of embeddings.
+
+  /// Returns whether a cell of a label column is a usable label.
+  [[nodiscard]] bool is_label(Cell cell) const {
+    return task == Task::kRegression && target_classes.empty() ? cell.is_number()
+                                                               : !cell.is_missing();
+  }
 
   /// Returns whether the column with this index is a model input.
   [[nodiscard]] bool is_input(std::size_t column) const {
@@ -58,12 +77,12 @@ struct Schema {
   }
   /// Returns whether the column is a model input that the encoder handles, rather than a backbone.
   [[nodiscard]] bool is_feature(std::size_t column) const {
-    return is_input(column) && !needs_embedding(columns[column].type);
+    return is_input(column) && (encodes_text || !needs_embedding(columns[column].type));
   }
 };
 
 /// Infers the schema of `table`. Throws Error(kInvalidInput) if an option names an unknown column
-/// or contradicts the data, if a column has too many categories, or if no feature column remains.
+/// or contradicts the data, if the label has too many classes, or if no feature column remains.
 [[nodiscard]] Schema infer_schema(const Table& table, const SchemaOptions& options);
 
 /// Replaces unparsable values in the date feature columns of `table` with missing values.

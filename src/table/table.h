@@ -1,4 +1,4 @@
-// An in-memory columnar table of numbers, strings and missing values.
+// A columnar table of numbers, strings and missing values. Large tables spill to disk.
 #pragma once
 
 #include <cstddef>

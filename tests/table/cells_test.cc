@@ -1,5 +1,7 @@
 #include "table/cells.h"
 
+#include <malloc.h>
+
 #include <algorithm>
 #include <cmath>
 #include <random>
@@ -8,6 +10,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/spilled_bytes.h"
 #include "model/formats/error_of.h"
 #include "table/encoder.h"
 #include "table/table_file.h"
@@ -106,6 +109,22 @@ TEST(Cells, WidenOnlyTheChunkWithAnOutlier) {
     cells.push_back(Cell::of_number(row == 20'000 ? 1e300 : 7));
   }
   EXPECT_EQ(cells.bytes(), (1 + 8 + 1) * Cells::kChunkCells);
+}
+
+TEST(Cells, SpillToDiskAndRemainAppendable) {
+  const SharedBytes filler = share_or_spill(std::string(kUnspilledBytesMax, 'x'));
+  std::vector<Cell> plain(1'000'000);
+  for (std::size_t row = 0; row < plain.size(); ++row) {
+    plain[row] = Cell::of_number(std::sqrt(row));
+  }
+  const std::size_t before = ::mallinfo2().uordblks;
+  const Cells start{std::span<const Cell>(plain).first(400'000)};
+  Cells all = start;
+  all.append(std::span(plain).subspan(start.size()));
+  EXPECT_LT(::mallinfo2().uordblks, before + all.bytes() / 10);
+  EXPECT_TRUE(are_same_cells(all, plain));
+  plain.resize(400'000);
+  EXPECT_TRUE(are_same_cells(start, plain));
 }
 
 TEST(SplitTable, ErrorsReportOriginalRowNumbers) {

@@ -92,6 +92,55 @@ TEST(Encoder, RoundTripsThroughJson) {
   }
 }
 
+constexpr EncoderOptions kCompactOptions = {
+    .bins = 16, .max_categories = SIZE_MAX, .min_category_rows = 1, .is_compact = true};
+
+TEST(Encoder, CompactRowsIdentifyEveryCategoryAndCode) {
+  std::string text = "zip,shop,y\n";
+  for (int n = 0; n < 900; ++n) {
+    text += (n == 7 ? "" : std::to_string(10'000 + n % 40 * 37)) + ",s" + std::to_string(n % 150) +
+            (n % 7 < 3 ? ",a\n" : ",b\n");
+  }
+  const Table table = table_of(text);
+  const Encoder encoder = fitted(table, kCompactOptions);
+  EXPECT_EQ(Encoder::from_text(encoder.text()), encoder);
+  EXPECT_EQ(encoder.input_layout().embedding_rows(), 150U);
+  const Table again = encoder.decode(encoder.encode(table, all_rows(table)));
+  EXPECT_EQ(column_strings(again, 0), column_strings(table, 0));
+  EXPECT_EQ(column_strings(again, 1), column_strings(table, 1));
+  const Table rows = table_of("zip,shop\n10037,s0\n1e30,new\n");
+  EXPECT_THAT(encoder.encode(rows, all_rows(rows)),
+              ElementsAre(testing::Lt(0), 2, 0, 1, 1e6F, 0, 0, 0));
+}
+
+TEST(Encoder, CompactRowsKeepTheBinsOfTinyValues) {
+  std::string text = "p,y\n";
+  for (int n = 0; n < 200; ++n) {
+    text += number_text(std::pow(10.0, -n / 10.0)) + (n % 2 == 0 ? ",a\n" : ",b\n");
+  }
+  EXPECT_EQ(fitted(table_of(text), kCompactOptions).input_layout().fields[0].edges.size(), 17U);
+}
+
+TEST(NgramInput, KeepsRepeatedTermsAndIgnoresCaseAndPunctuation) {
+  const Table table = table_of("text,y\nÖl up,1\nöl down,2\nzebra,3\n");
+  const NgramInput input = NgramInput::fitted(table.columns[0], all_rows(table), 100);
+  EXPECT_THAT(input.terms, ElementsAre("# öl", "# öl ", "#öl ", "öl"));
+  std::vector<float> pairs(std::size_t{2} * input.slots, -1);
+  input.encode("(ÖL!) \xFF öl", pairs);
+  std::vector<float> expected = {1, 0.5F, 2, 0.5F, 3, 0.5F, 4, 0.5F};
+  expected.resize(pairs.size());
+  EXPECT_EQ(pairs, expected);
+  input.encode("zebra", pairs);
+  EXPECT_THAT(pairs, testing::Each(0));
+}
+
+TEST(NgramInput, KeepsTheRarestTermsOfALongText) {
+  const NgramInput input = {.terms = {"a", "b", "c"}, .idf = {3, 1, 4}, .slots = 2};
+  std::vector<float> pairs(4);
+  input.encode("c b a", pairs);
+  EXPECT_THAT(pairs, ElementsAre(1, 0.6F, 3, 0.8F));
+}
+
 TEST(Encoder, SentinelDoesNotDominateTheScaleOfASparseColumn) {
   for (const std::string code : {"999999999", "-3.4028235e38"}) {
     std::string text = "refund,y\n0,a\n500,b\n" + code + ",b\n";

@@ -132,7 +132,7 @@ TEST(LargeTable, HugeLineIsRejectedEarly) {
               testing::HasSubstr("line 3 is longer than 16 MiB"));
 }
 
-TEST(LargeTable, HundredThousandCategoriesAreRejected) {
+TEST(LargeTable, HundredThousandValuesAreRejectedOnlyAsClasses) {
   std::string text = "user,x,label\n";
   for (int n = 0; n < 200'000; ++n) {
     text += "u" + std::to_string(n / 2) + (n % 2 == 0 ? ",1,0\n" : ",2,1\n");
@@ -140,7 +140,7 @@ TEST(LargeTable, HundredThousandCategoriesAreRejected) {
   const Table table = table_of(text);
   SchemaOptions options;
   const auto describe = [&] { return infer_schema(table, options); };
-  EXPECT_THAT(formats::error_of(describe), testing::HasSubstr("'user' has 100000 categories"));
+  EXPECT_TRUE(describe().is_feature(0));
   options.label = "user";
   EXPECT_THAT(formats::error_of(describe), testing::HasSubstr("'user' has 100000 classes"));
 }

@@ -209,5 +209,19 @@ TEST(Schema, WarnsAboutNonNumericValuesAndThresholdLeakage) {
               ElementsAre(HasSubstr("as 'ill'"), HasSubstr("--ignore 'test score'")));
 }
 
+TEST(Schema, UsesTextOnlyIfSomethingCanEncodeIt) {
+  const Table table = generate_table("note,x,label", 30, [](int n) {
+    return "note number " + std::to_string(n) + "," + cyclic_decimal(n) + "," +
+           std::to_string(n % 2);
+  });
+  SchemaOptions options;
+  EXPECT_FALSE(infer_schema(table, options).is_input(0));
+  options.uses_text = true;
+  EXPECT_TRUE(infer_schema(table, options).is_feature(0));
+  options.has_backbone = true;
+  EXPECT_TRUE(infer_schema(table, options).is_input(0));
+  EXPECT_FALSE(infer_schema(table, options).is_feature(0));
+}
+
 }  // namespace
 }  // namespace gradmill::table
