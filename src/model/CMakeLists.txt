@@ -1,4 +1,5 @@
 gradmill_sources(gradmill_model
-  SOURCES formats/backbone_file.cc formats/item_shard.cc formats/model_file.cc formats/model_tensors.cc
-          formats/npz_file.cc formats/shard_blob.cc mlp_model.cc model.cc pretrained/backbone_runner.cc
+  SOURCES formats/backbone_file.cc formats/item_shard.cc formats/model_file.cc formats/model_members.cc
+          formats/model_tensors.cc formats/npz_file.cc formats/shard_blob.cc mlp_model.cc model.cc
+          pretrained/backbone_runner.cc
           pretrained/pretrained_model.cc pretrained/runtime.cc scoring.cc signature.cc tabular_model.cc text_rows.cc)

@@ -133,7 +133,7 @@ class MlpModel final : public TabularModel {
     if (rows.elements == ElementType::kItem) {
       throw invalid_input("the model takes table rows, not images or texts");
     }
-    if (const std::uint32_t features = network_->topology().features(); rows.features != features) {
+    if (const std::uint32_t features = network_->row_width(); rows.features != features) {
       throw invalid_input(
           fmt::format("the rows have {} features, the model has {}", rows.features, features));
     }

@@ -8,6 +8,10 @@
 
 namespace gradmill::model {
 
+evaluation::Scores make_scores(const Signature& signature, std::uint64_t rows) {
+  return {signature.labels, rows, !signature.encoder.header().target_classes.empty()};
+}
+
 Metrics measure(const Model& model,
                 const table::Table& table,
                 const PredictOptions& options,
@@ -15,7 +19,7 @@ Metrics measure(const Model& model,
   const Rows rows = model.signature().labelled_rows(table);
   const ml::Shard truth = model.signature().ground_truth(table, rows);
   const Predictions predicted = model.predict(TableRows{&table, rows, incomplete}, options);
-  evaluation::Scores scores(model.signature().labels, rows.size());
+  evaluation::Scores scores = make_scores(model.signature(), rows.size());
   for (std::size_t row = 0; row < rows.size(); ++row) {
     add_score(scores, truth, row, predicted.view(model.layout()).at(row));
   }

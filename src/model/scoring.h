@@ -11,6 +11,9 @@
 
 namespace gradmill::model {
 
+/// Creates an accumulator for the metrics of about `rows` predictions of a model.
+[[nodiscard]] evaluation::Scores make_scores(const Signature& signature, std::uint64_t rows);
+
 /// Computes metrics over the labelled rows of a table checked by Signature::prepare_table(). Rows
 /// listed in `incomplete` are scored as having no prediction.
 [[nodiscard]] Metrics measure(const Model& model,

@@ -50,7 +50,8 @@ std::string normalized_label(const std::string& label) {
 /// occur in training. Otherwise returns an empty string.
 std::string unseen_values_warning(const table::Column& column, const table::EncodedColumn& known) {
   const auto* const categorical = std::get_if<table::CategoricalInput>(&known.input);
-  if (categorical == nullptr && std::get<table::NumericInput>(known.input).has_missing_indicator) {
+  const auto* const number = std::get_if<table::NumericInput>(&known.input);
+  if (categorical == nullptr && (number == nullptr || number->has_missing_indicator)) {
     return "";
   }
   const auto is_new = [&](table::Cell cell) {
@@ -62,8 +63,12 @@ std::string unseen_values_warning(const table::Column& column, const table::Enco
   };
   const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_new);
   const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_new));
-  // Unseen categories are expected in a column that had rare categories in training.
-  const std::size_t tenths = categorical != nullptr && categorical->has_others ? 8 : 1;
+  // Unseen categories are expected in a column that had many or rare categories in training.
+  const std::size_t tenths =
+      categorical != nullptr &&
+              (categorical->has_others || categorical->values.size() > table::kOneHotCategoriesMax)
+          ? 8
+          : 1;
   if (count == 0 || 10 * count < tenths * column.cells.size()) {
     return "";
   }
@@ -273,6 +278,30 @@ std::vector<std::uint16_t> classes_of(const table::Column& column,
   return classes;
 }
 
+double numeric_target(const table::Column& column, std::uint32_t row) {
+  const table::Cell cell = column.cells[row];
+  if (!cell.is_number()) {
+    throw invalid_input(fmt::format("row {}: the target {} is not a number",
+                                    row + 1,
+                                    formats::in_quotes(column.format_cell(cell))));
+  }
+  return cell.number();
+}
+
+double binary_target(const table::Column& column,
+                     std::uint32_t row,
+                     const std::array<std::string, 2>& classes) {
+  const std::string label = column.format_cell(column.cells[row]);
+  if (label != classes[0] && label != classes[1]) {
+    throw invalid_input(fmt::format("the label column {} has {}; the model expects {} or {}",
+                                    formats::in_quotes(column.name),
+                                    formats::in_quotes(label),
+                                    formats::in_quotes(classes[0]),
+                                    formats::in_quotes(classes[1])));
+  }
+  return label == classes[1] ? 1 : 0;
+}
+
 }  // namespace
 
 Rows rows_from(std::size_t first, std::size_t count) {
@@ -304,8 +333,8 @@ Signature Signature::of(const formats::ModelFile& model, const std::string& name
   }
   signature.encoder = model.metadata.contains("encoder")
                           ? table::Encoder::from_text(model.metadata_value("encoder"))
-                          : table::Encoder::plain(model.topology.features(), targets);
-  if (signature.encoder.features() + embedded != model.topology.features() ||
+                          : table::Encoder::plain(model.row_width(), targets);
+  if (signature.encoder.features() + embedded != model.row_width() ||
       signature.encoder.header().targets.size() != targets) {
     throw invalid_input("its encoder does not match its tensor shapes");
   }
@@ -375,9 +404,10 @@ void Signature::check_encoded_size(std::size_t rows, std::uint64_t bytes_max) co
 
 Rows Signature::labelled_rows(const table::Table& table) const {
   Rows rows = rows_from(0, table.rows());
+  const bool is_regression = labels.empty() && encoder.header().target_classes.empty();
   for (const table::Column* const column : targets_in(table, encoder.header().targets)) {
     std::erase_if(rows, [&](std::uint32_t row) {
-      return labels.empty() ? !column->cells[row].is_number() : column->cells[row].is_missing();
+      return is_regression ? !column->cells[row].is_number() : column->cells[row].is_missing();
     });
   }
   return rows;
@@ -392,7 +422,7 @@ ml::Shard Signature::features(const table::Table& table,
   const auto is_byte = [](float one) {
     return one >= 0 && one <= 255 && one == static_cast<float>(static_cast<int>(one));
   };
-  if (std::all_of(values.begin(), values.end(), is_byte)) {
+  if (!encoder.is_compact() && std::all_of(values.begin(), values.end(), is_byte)) {
     shard.values = std::vector<std::uint8_t>(values.begin(), values.end());
   } else {
     shard.values = std::move(values);
@@ -413,16 +443,12 @@ ml::Shard Signature::ground_truth(const table::Table& table,
   }
   shard.target_count = static_cast<std::uint32_t>(targets.size());
   shard.targets.resize(rows.size() * targets.size());
+  const auto& classes = encoder.header().target_classes;
   for (std::size_t k = 0; k < targets.size(); ++k) {
-    const table::Column& column = *targets[k];
     for (std::size_t n = 0; n < rows.size(); ++n) {
-      const table::Cell cell = column.cells[rows[n]];
-      if (!cell.is_number()) {
-        throw invalid_input(fmt::format("row {}: the target {} is not a number",
-                                        rows[n] + 1,
-                                        formats::in_quotes(column.format_cell(cell))));
-      }
-      shard.targets[n * targets.size() + k] = cell.number();
+      shard.targets[n * targets.size() + k] = classes.empty()
+                                                  ? numeric_target(*targets[k], rows[n])
+                                                  : binary_target(*targets[k], rows[n], classes[k]);
     }
   }
   return shard;
@@ -442,6 +468,7 @@ table::Table Signature::decode_shards(std::span<const ml::Shard> shards) const {
                one.values);
   }
   table::Table table = encoder.decode(all);
+  const auto& classes = encoder.header().target_classes;
   const std::vector<std::string>& targets = encoder.header().targets;
   for (std::size_t k = 0; k < targets.size(); ++k) {
     table::Column& column = table.columns.emplace_back();
@@ -452,7 +479,9 @@ table::Table Signature::decode_shards(std::span<const ml::Shard> shards) const {
             table::Cell::of_text(column.texts.intern(label < labels.size() ? labels[label] : "")));
       }
       for (std::size_t n = k; n < one.targets.size(); n += targets.size()) {
-        column.cells.push_back(table::Cell::of_number(one.targets[n]));
+        column.cells.push_back(classes.empty() ? table::Cell::of_number(one.targets[n])
+                                               : table::Cell::of_text(column.texts.intern(
+                                                     classes[k][one.targets[n] == 0 ? 0 : 1])));
       }
     }
   }

@@ -69,11 +69,11 @@ struct Signature {
   [[nodiscard]] Rows labelled_rows(const table::Table& table) const;
 
   /// Encodes `rows` into a shard without targets. Features are stored as bytes if all are integers
-  /// in [0, 255], and as floats otherwise.
+  /// in [0, 255] and the encoder is not compact, and as floats otherwise.
   [[nodiscard]] ml::Shard features(const table::Table& table,
                                    std::span<const std::uint32_t> rows) const;
   /// Returns a shard with only the ground truth of `rows`: class indices or regression targets.
-  /// Unknown labels get the index labels.size().
+  /// Unknown labels get the index labels.size(). Multi-label targets are 0 or 1.
   [[nodiscard]] ml::Shard ground_truth(const table::Table& table,
                                        std::span<const std::uint32_t> rows) const;
   /// Encodes `rows` into a shard with both features and ground truth.

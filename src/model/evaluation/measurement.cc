@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "model/evaluation/trained_model.h"
+#include "model/evaluation/trained_network.h"
 #include "model/formats/shard_blob.h"
 
 namespace gradmill::evaluation {
@@ -16,7 +17,7 @@ namespace {
 /// Returns whether the standardized targets fit the kernel's precision. Per-round validation skips
 /// rows that do not, and the metrics must agree with it.
 bool targets_fit_precision(const ml::TrainingRule& rule, std::span<const double> targets) {
-  std::size_t column = rule.topology.features();
+  std::size_t column = ml::row_width(rule);
   return rule.precision != ml::Precision::kFloat ||
          std::all_of(targets.begin(), targets.end(), [&](double target) {
            return std::abs(ml::standardized<double>(target, rule.standardization, column++)) <=
@@ -39,103 +40,112 @@ Measurement::Measurement(std::shared_ptr<const JobSpecification> specification,
 
 void Measurement::begin() {
   const TrainingPlan& plan = specification_->training();
-  parts_.clear();
-  std::uint64_t all = 0;
-  const auto add = [&](const BlobRef& ref,
-                       std::string_view parameters,
-                       std::uint32_t first,
-                       std::uint32_t stride) {
-    shard_ = load_(ref);
-    const std::uint32_t rows =
-        (formats::view_shard(*shard_.bytes).rows - first + stride - 1) / stride;
-    parts_.push_back({ref, parameters, first, rows, stride});
-    all += rows;
-  };
-  const std::string_view trained = trained_weights(plan, round_, *weights_.bytes);
-  for (const BlobRef& shard : plan.validation) {
-    add(shard, trained, 0, 1);
-  }
-  if (plan.is_ensemble() && plan.validation.empty()) {
-    const std::uint64_t fold_bytes = ml::weight_bytes(plan.rule) / plan.rule.members;
-    for (std::uint32_t fold = 0; fold * fold_bytes < trained.size(); ++fold) {
-      add(specification_->shards.front(),
-          trained.substr(fold * fold_bytes, fold_bytes),
-          fold,
-          plan.rule.members);
-    }
-  }
-  const auto every = static_cast<std::uint32_t>(1 + all / rows_max_);
-  for (Part& part : parts_) {
-    part.rows = (part.rows + every - 1) / every;
-    part.stride *= every;
-  }
-  scores_.emplace(labels_of(plan), all / every);
-}
-
-bool Measurement::advance() {
   // Work per call, in weight bytes times rows: about one millisecond on one core.
   constexpr std::uint64_t kBytesAtOnce = 80'000'000;
   // Cost of softmax and scoring per output, in equivalent weight bytes.
   constexpr std::uint64_t kBytesOfOutput = 500;
+  std::uint64_t cost_per_row = kBytesOfOutput * plan.rule.topology.outputs();
+  std::uint64_t all = 0;
+  parts_.clear();
+  if (plan.records_fits && plan.validation.empty()) {
+    out_of_fold_ =
+        ml::select_ensemble(plan.rule, plan.portfolio, ml::decode_fit_records(*weights_.bytes))
+            .out_of_fold;
+    all = out_of_fold_.rows.size();
+  } else if (TrainedNetwork trained = trained_network(plan, round_, *weights_.bytes);
+             trained.members > 0) {
+    for (const BlobRef& ref : plan.validation) {
+      shard_ = load_(ref);
+      parts_.push_back({.shard = ref, .rows = formats::view_shard(*shard_.bytes).rows});
+      all += parts_.back().rows;
+    }
+    cost_per_row += trained.network.parameters.size();
+    predictor_.emplace(std::make_shared<const ml::PreparedNetwork>(std::move(trained.network)));
+  }
+  chunk_rows_ =
+      static_cast<std::uint32_t>(std::clamp<std::uint64_t>(kBytesAtOnce / cost_per_row, 16, 2048));
+  stride_ = static_cast<std::uint32_t>(1 + all / rows_max_);
+  for (Part& part : parts_) {
+    part.rows = (part.rows + stride_ - 1) / stride_;
+  }
+  scores_.emplace(labels_of(plan), all / stride_, plan.rule.output.link == ml::Link::kLogit);
+}
+
+bool Measurement::advance() {
   if (!scores_) {
     begin();
   }
-  if (part_ == parts_.size()) {
+  if (part_ < parts_.size()) {
+    advance_part();
+  } else if (out_of_fold_row_ < out_of_fold_.rows.size()) {
+    advance_out_of_fold();
+  } else {
     return scores_->advance_auc();
-  }
-  Part& part = parts_[part_];
-  if (shard_.ref != part.shard) {
-    shard_ = load_(part.shard);
-  }
-  const ml::TrainingRule& rule = specification_->training().rule;
-  if (!predictor_) {
-    predictor_.emplace(
-        std::make_shared<const ml::PreparedNetwork>(ml::Network{rule.topology,
-                                                                rule.objective,
-                                                                rule.activation,
-                                                                rule.precision,
-                                                                rule.standardization,
-                                                                std::string(part.parameters)}));
-  }
-  const std::uint64_t cost_per_row =
-      part.parameters.size() + kBytesOfOutput * rule.topology.outputs();
-  const auto chunk_rows =
-      static_cast<std::uint32_t>(std::clamp<std::uint64_t>(kBytesAtOnce / cost_per_row, 16, 2048));
-  const std::uint32_t rows = std::min(part.rows, chunk_rows);
-  score(formats::decode_rows(formats::view_shard(*shard_.bytes), part.first, rows, part.stride));
-  part.first += rows * part.stride;
-  part.rows -= rows;
-  if (part.rows == 0 && ++part_ < parts_.size() &&
-      parts_[part_].parameters.data() != part.parameters.data()) {
-    predictor_.reset();
   }
   return true;
 }
 
-void Measurement::score(const ml::Shard& rows) {
+void Measurement::advance_part() {
+  Part& part = parts_[part_];
+  if (shard_.ref != part.shard) {
+    shard_ = load_(part.shard);
+  }
+  const std::uint32_t rows = std::min(part.rows, chunk_rows_);
+  score(formats::decode_rows(formats::view_shard(*shard_.bytes), part.first, rows, stride_));
+  part.first += rows * stride_;
+  part.rows -= rows;
+  if (part.rows == 0) {
+    ++part_;
+  }
+}
+
+void Measurement::advance_out_of_fold() {
   const ml::TrainingRule& rule = specification_->training().rule;
-  const std::uint32_t width = rule.topology.outputs();
+  const std::size_t width = rule.topology.outputs();
+  std::size_t& row = out_of_fold_row_;
+  for (std::uint32_t n = 0; n < chunk_rows_ && row < out_of_fold_.rows.size();
+       ++n, row += stride_) {
+    const std::span<const double> outputs(&out_of_fold_.outputs[row * width], width);
+    if (ml::has_classes(rule.objective)) {
+      score_class(static_cast<std::uint32_t>(out_of_fold_.truth[row]), outputs);
+    } else {
+      score_targets({&out_of_fold_.truth[row * width], width}, outputs);
+    }
+  }
+}
+
+void Measurement::score(const ml::Shard& rows) {
+  const std::size_t width = specification_->training().rule.topology.outputs();
   ml::RowsView view = {.rows = rows.rows, .features = rows.features, .values = {}};
   std::visit([&](const auto& values) { view.values = values.data(); }, rows.values);
-  std::vector<double> outputs(std::size_t{rows.rows} * width);
-  predictor_->predict_outputs(view, outputs.data());
+  std::vector<double> all(rows.rows * width);
+  predictor_->predict_outputs(view, all.data());
   for (std::size_t row = 0; row < rows.rows; ++row) {
-    const std::span<const double> row_outputs(&outputs[row * width], width);
-    const bool has_none = std::isnan(row_outputs.front());
-    if (rows.target_count > 0 &&
-        (has_none || !targets_fit_precision(rule, {&rows.targets[row * width], width}))) {
-      ++rows_left_out_;
-    } else if (rows.target_count > 0) {
-      scores_->add({&rows.targets[row * width], width}, row_outputs);
-    } else if (has_none) {
-      scores_->add(rows.labels[row], width, {});
+    const std::span<const double> outputs(&all[row * width], width);
+    if (rows.target_count == 0) {
+      score_class(rows.labels[row], outputs);
     } else {
-      scores_->add(
-          rows.labels[row],
-          static_cast<std::uint32_t>(std::max_element(row_outputs.begin(), row_outputs.end()) -
-                                     row_outputs.begin()),
-          row_outputs);
+      score_targets({&rows.targets[row * width], width}, outputs);
     }
+  }
+}
+
+void Measurement::score_class(std::uint32_t label, std::span<const double> probabilities) {
+  if (std::isnan(probabilities.front())) {
+    scores_->add(label, static_cast<std::uint32_t>(probabilities.size()), {});
+  } else {
+    const auto best = std::ranges::max_element(probabilities) - probabilities.begin();
+    scores_->add(label, static_cast<std::uint32_t>(best), probabilities);
+  }
+}
+
+void Measurement::score_targets(std::span<const double> targets,
+                                std::span<const double> predicted) {
+  if (std::isnan(predicted.front()) ||
+      !targets_fit_precision(specification_->training().rule, targets)) {
+    ++rows_left_out_;
+  } else {
+    scores_->add(targets, predicted);
   }
 }
 

@@ -5,10 +5,11 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
-#include <string_view>
+#include <span>
 #include <vector>
 
 #include "base/blob_loader.h"
+#include "ml/fit_record.h"
 #include "ml/predictor.h"
 #include "model/evaluation/scores.h"
 #include "protocol/job_specification.h"
@@ -16,7 +17,8 @@
 namespace gradmill::evaluation {
 
 /// Incrementally evaluates a job's model on its validation rows. An ensemble without validation
-/// rows is cross-validated: each trained member predicts its held-out fold. Not thread-safe.
+/// rows is cross-validated: it is scored by the out-of-fold predictions that its fits recorded. Not
+/// thread-safe.
 class Measurement {
  public:
   /// Prepares to evaluate the model `weights` from training round `round` on a job's validation
@@ -38,18 +40,19 @@ class Measurement {
   [[nodiscard]] std::uint64_t rows_left_out() const { return rows_left_out_; }
 
  private:
-  /// Evenly spaced rows of one data shard, such as a cross-validation fold, that remain to be
-  /// evaluated with the same model weights.
+  /// Evenly spaced rows of one validation shard that remain to be evaluated.
   struct Part {
     BlobRef shard;
-    std::string_view parameters;
     std::uint32_t first = 0;
     std::uint32_t rows = 0;
-    std::uint32_t stride = 1;
   };
 
   void begin();
+  void advance_part();
+  void advance_out_of_fold();
   void score(const ml::Shard& rows);
+  void score_class(std::uint32_t label, std::span<const double> probabilities);
+  void score_targets(std::span<const double> targets, std::span<const double> predicted);
 
   const std::shared_ptr<const JobSpecification> specification_;
   const BlobLoader load_;
@@ -59,7 +62,11 @@ class Measurement {
   const std::uint64_t rows_max_;
   std::vector<Part> parts_;
   std::size_t part_ = 0;
+  std::uint32_t stride_ = 1;
+  std::uint32_t chunk_rows_ = 0;
   std::optional<ml::Predictor> predictor_;
+  ml::HeldOut out_of_fold_;
+  std::size_t out_of_fold_row_ = 0;
   std::optional<Scores> scores_;
   std::uint64_t rows_left_out_ = 0;
 };

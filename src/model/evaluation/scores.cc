@@ -12,6 +12,7 @@ namespace {
 
 constexpr std::uint64_t kProbabilitiesKept = 1U << 20U;
 constexpr std::uint64_t kExamplesKept = 1000;
+constexpr double kProbabilityMin = 1e-15;  // Keeps the log loss finite.
 
 /// A running mean, which is NaN until a value is added.
 struct Mean {
@@ -34,8 +35,9 @@ Metrics finite_metrics(Metrics metrics) {
 
 }  // namespace
 
-Scores::Scores(std::vector<std::string> labels, std::uint64_t rows)
+Scores::Scores(std::vector<std::string> labels, std::uint64_t rows, bool is_multi_label)
     : labels_(std::move(labels)),
+      is_multi_label_(is_multi_label),
       sampled_every_(1 + rows * labels_.size() / kProbabilitiesKept),
       example_every_(1 + rows / kExamplesKept),
       classes_(labels_.size()) {}
@@ -43,7 +45,6 @@ Scores::Scores(std::vector<std::string> labels, std::uint64_t rows)
 void Scores::add(std::uint32_t label,
                  std::uint32_t predicted,
                  std::span<const double> probabilities) {
-  constexpr double kLeast = 1e-15;
   const bool is_known = label < classes_.size();
   ++rows_;
   if (is_known) {
@@ -60,7 +61,8 @@ void Scores::add(std::uint32_t label,
     return;
   }
   const bool is_sampled = rows_with_probabilities_++ % sampled_every_ == 0;
-  log_loss_ -= ml::exact_log(is_known ? std::max(probabilities[label], kLeast) : kLeast);
+  log_loss_ -=
+      ml::exact_log(is_known ? std::max(probabilities[label], kProbabilityMin) : kProbabilityMin);
   for (std::size_t k = 0; k < classes_.size(); ++k) {
     if (k == label) {
       classes_[k].roc.add_positive(static_cast<float>(probabilities[k]));
@@ -84,6 +86,21 @@ void Scores::add(std::span<const double> targets, std::span<const double> predic
     sums.squares += (predicted[k] - target) * (predicted[k] - target);
     sums.absolute_errors += std::abs(predicted[k] - target);
   }
+  if (is_multi_label_) {
+    add_labels(targets, predicted);
+  }
+}
+
+void Scores::add_labels(std::span<const double> targets, std::span<const double> probabilities) {
+  std::uint64_t wrong = 0;
+  for (std::size_t k = 0; k < targets.size(); ++k) {
+    const bool is_positive = targets[k] > 0.5;
+    wrong += is_positive == (probabilities[k] > 0.5) ? 0U : 1U;
+    log_loss_ -= ml::exact_log(
+        std::max(is_positive ? probabilities[k] : 1 - probabilities[k], kProbabilityMin));
+  }
+  wrong_labels_ += wrong;
+  exact_matches_ += wrong == 0 ? 1U : 0U;
 }
 
 bool Scores::advance_auc() {
@@ -142,9 +159,15 @@ Metrics Scores::regression_metrics() const {
     absolute_errors += one.absolute_errors;
     r2.add(one.spread > 0 ? static_cast<double>(1 - one.squares / one.spread) : 0);
   }
-  return {{"rmse", static_cast<double>(std::sqrt(squares / count))},
-          {"mae", static_cast<double>(absolute_errors / count)},
-          {"r2", r2.value()}};
+  Metrics all = {{"rmse", static_cast<double>(std::sqrt(squares / count))},
+                 {"mae", static_cast<double>(absolute_errors / count)},
+                 {"r2", r2.value()}};
+  if (is_multi_label_) {
+    all["hamming_loss"] = static_cast<double>(wrong_labels_) / static_cast<double>(count);
+    all["subset_accuracy"] = static_cast<double>(exact_matches_) / static_cast<double>(rows_);
+    all["log_loss"] = log_loss_ / static_cast<double>(count);
+  }
+  return all;
 }
 
 double Scores::auc_null_standard_error() const {
@@ -157,12 +180,14 @@ double Scores::auc_null_standard_error() const {
   return mean.value();
 }
 
-Metrics Scores::baseline() const {
+Metrics Scores::baseline(std::span<const double> means) const {
   const auto rows = static_cast<double>(rows_);
   if (!targets_.empty()) {
     long double spread = 0;
-    for (const TargetSums& one : targets_) {
-      spread += one.spread / static_cast<long double>(targets_.size());
+    for (std::size_t k = 0; k < targets_.size(); ++k) {
+      const TargetSums& one = targets_[k];
+      const long double bias = k < means.size() ? one.mean - means[k] : 0.0L;
+      spread += (one.spread + rows * bias * bias) / static_cast<long double>(targets_.size());
     }
     return finite_metrics({{"rmse", static_cast<double>(std::sqrt(spread / rows))}, {"r2", 0}});
   }

@@ -22,8 +22,9 @@ class Scores {
   using Confusions = std::map<std::pair<std::uint32_t, std::uint32_t>, std::uint64_t>;
 
   /// Creates a metrics accumulator for the class `labels` (empty for regression). `rows` is the
-  /// expected number of rows and determines the subsampling rates.
-  Scores(std::vector<std::string> labels, std::uint64_t rows);
+  /// expected number of rows and determines the subsampling rates. Multi-label classification is
+  /// scored as a regression of probabilities on targets of 0 and 1, with further metrics.
+  Scores(std::vector<std::string> labels, std::uint64_t rows, bool is_multi_label = false);
 
   /// Adds one classification result. An out-of-range index denotes an unknown label or a missing
   /// prediction and counts as an error. `probabilities` has one entry per class, or is empty.
@@ -45,13 +46,15 @@ class Scores {
   ///
   /// `auc` (one-vs-rest), `f1` and `balanced_accuracy` are macro averages; `r2` is averaged over
   /// the targets. Beyond a million probabilities, `auc` subsamples the negative examples.
+  /// Multi-label scores add `hamming_loss`, `subset_accuracy` and the mean `log_loss` per label.
   [[nodiscard]] Metrics metrics() const;
   /// Returns an upper bound on the standard error of `auc` for an uninformative model, exact for
   /// two classes without ties. Returns NaN if `auc` is undefined.
   [[nodiscard]] double auc_null_standard_error() const;
   /// Returns the metrics, except `mae`, of a baseline that ignores the features and predicts the
-  /// majority class or the mean.
-  [[nodiscard]] Metrics baseline() const;
+  /// majority class or the mean. `means` has one value per regression target, or is empty to use
+  /// the means of the added rows.
+  [[nodiscard]] Metrics baseline(std::span<const double> means = {}) const;
 
  private:
   struct ClassCounts {
@@ -68,10 +71,14 @@ class Scores {
     long double absolute_errors = 0;
   };
 
+  void add_labels(std::span<const double> targets, std::span<const double> probabilities);
   [[nodiscard]] Metrics classification_metrics() const;
   [[nodiscard]] Metrics regression_metrics() const;
 
   std::vector<std::string> labels_;
+  bool is_multi_label_;
+  std::uint64_t wrong_labels_ = 0;
+  std::uint64_t exact_matches_ = 0;  // Rows whose labels are all correct.
   std::uint64_t sampled_every_;
   std::uint64_t example_every_;
   std::uint64_t rows_ = 0;

@@ -9,12 +9,37 @@
 #include "base/error.h"
 #include "base/formats/strict_json.h"
 #include "base/number_text.h"
-#include "ml/ensemble.h"
+#include "base/plain_text.h"
+#include "model/evaluation/trained_network.h"
 #include "protocol/model_metadata.h"
 #include "protocol/rule_names.h"
 
 namespace gradmill::evaluation {
 namespace {
+
+constexpr const char* kLeakWarning =
+    "the score is not reliable, because a feature seems to leak the label; use --ignore NAME if "
+    "that column is unknown at prediction time";
+constexpr std::size_t kLineBytesMax = 2'000;  // Stored texts must fit in an RPC response.
+
+/// Names the constant prediction that a model has to beat.
+std::string baseline_name(const ml::TrainingRule& rule) {
+  if (ml::has_classes(rule.objective)) {
+    return "majority class";
+  }
+  return rule.output.link == ml::Link::kLogit ? "label frequencies" : "mean";
+}
+
+/// Returns the targets' training means if validation is by time, and nothing otherwise. The mean of
+/// the later rows would be an unfair baseline, because no forecast can know it.
+std::span<const double> baseline_means(const TrainingPlan& plan) {
+  const std::span<const double> means = plan.rule.standardization.mean;
+  const std::size_t features = ml::row_width(plan.rule);
+  if (!plan.table.split.starts_with("time ") || means.size() <= features) {
+    return {};
+  }
+  return means.subspan(features);
+}
 
 std::string hyperparameters_text(const TrainingPlan& plan) {
   std::string text;
@@ -77,40 +102,31 @@ const char* poor_model_advice(const TrainingPlan& plan, double baseline_error) {
              : "check that the features are related to the label";
 }
 
-}  // namespace
-
-std::vector<std::string> labels_of(const TrainingPlan& plan) {
-  return ml::has_classes(plan.rule.objective) && plan.table.labels.empty()
-             ? formats::numbered_labels(plan.rule.topology.classes())
-             : plan.table.labels;
+std::string candidates_text(const TrainingPlan& plan,
+                            std::span<const ml::CandidateResult> candidates) {
+  nlohmann::json list = nlohmann::json::array();
+  for (const ml::CandidateResult& result : candidates) {
+    const ml::TrainingRule rule = ml::candidate_rule(plan.rule, plan.portfolio, result.candidate);
+    const std::vector<std::uint32_t>& units = rule.topology.units;
+    list.push_back({{"candidate", result.candidate + 1},
+                    {"hidden", std::vector(units.begin() + 1, units.end() - 1)},
+                    {"epochs", rule.epochs},
+                    {"eta", rule.learning_rate},
+                    {"dropout", rule.dropout},
+                    {"link", ml::kLinkNames.at(static_cast<std::size_t>(rule.output.link))},
+                    {"folds", result.folds},
+                    {"loss", result.loss},
+                    {"weight", result.weight}});
+  }
+  return list.dump();
 }
 
-std::string_view trained_weights(const TrainingPlan& plan,
-                                 std::uint32_t round,
-                                 std::string_view weights) {
-  return plan.is_ensemble()
-             ? weights.substr(0,
-                              ml::networks_after(plan.rule, round) * ml::network_bytes(plan.rule))
-             : weights;
-}
-
-formats::ModelFile model_without_weights(const JobSpecification& specification,
-                                         const Outcome& outcome) {
+/// Returns the metadata that does not depend on the trained networks.
+std::map<std::string, std::string> job_metadata(const JobSpecification& specification,
+                                                const Outcome& outcome) {
   const TrainingPlan& plan = specification.training();
   const ml::TrainingRule& rule = plan.rule;
-  formats::ModelFile model;
-  model.topology = rule.topology;
-  model.precision = rule.precision;
-  model.standardization = rule.standardization;
-  model.members = plan.is_ensemble() ? ml::networks_after(rule, outcome.round) : 1;
-  if (model.members == 0) {
-    throw Error(ErrorCode::kNotFound, "the search ended before it produced a model");
-  }
-  const bool is_bare =
-      model.members == 1 && plan.table.encoder.empty() && plan.table.labels.empty();
-  auto& metadata = model.metadata;
-  metadata["format"] = is_bare ? formats::kNetworkFormat : formats::kTableModelFormat;
-  metadata["topology"] = topology_text(rule.topology);
+  std::map<std::string, std::string> metadata;
   metadata["activation"] = name_of(rule.activation);
   metadata["job"] = outcome.job;
   metadata["round"] = std::to_string(outcome.round);
@@ -136,7 +152,68 @@ formats::ModelFile model_without_weights(const JobSpecification& specification,
       list += (list.empty() ? "" : ",") + label;
     }
   }
+  if (!plan.table.warnings.empty()) {
+    metadata["warnings"] = nlohmann::json(plan.table.warnings)
+                               .dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+  }
+  if (plan.table.suspects_leak) {
+    metadata["suspects_leak"] = "true";
+  }
+  if (!plan.table.split.empty()) {
+    metadata["split"] = plain_line(plan.table.split);
+  }
+  return metadata;
+}
+
+formats::ModelFile model_from(const JobSpecification& specification,
+                              const Outcome& outcome,
+                              TrainedNetwork trained) {
+  const TrainingPlan& plan = specification.training();
+  ml::Network& network = trained.network;
+  formats::ModelFile model = {.topology = std::move(network.topology),
+                              .precision = network.precision,
+                              .standardization = std::move(network.standardization),
+                              .metadata = job_metadata(specification, outcome),
+                              .parameters = std::move(network.parameters),
+                              .members = trained.members,
+                              .specs = std::move(network.specs)};
+  const bool is_bare =
+      model.members == 1 && plan.table.encoder.empty() && plan.table.labels.empty();
+  model.metadata["format"] = !model.specs.empty() ? formats::kMemberSpecFormat
+                             : is_bare            ? formats::kNetworkFormat
+                                                  : formats::kTableModelFormat;
+  model.metadata["topology"] = topology_text(model.topology);
+  if (trained.candidates.size() > 1) {
+    model.metadata["candidates"] = candidates_text(plan, trained.candidates);
+  }
   return model;
+}
+
+}  // namespace
+
+std::vector<std::string> labels_of(const TrainingPlan& plan) {
+  return ml::has_classes(plan.rule.objective) && plan.table.labels.empty()
+             ? formats::numbered_labels(plan.rule.topology.classes())
+             : plan.table.labels;
+}
+
+formats::ModelFile trained_model(const JobSpecification& specification,
+                                 const Outcome& outcome,
+                                 std::string_view weights) {
+  TrainedNetwork trained = trained_network(specification.training(), outcome.round, weights);
+  if (trained.members == 0) {
+    throw Error(ErrorCode::kNotFound, "the search ended before it produced a model");
+  }
+  return model_from(specification, outcome, std::move(trained));
+}
+
+formats::ModelFile untrained_model(const JobSpecification& specification) {
+  return model_from(specification, {}, untrained_network(specification.training()));
+}
+
+Digest parameters_digest(const TrainingPlan& plan, std::string_view weights) {
+  return plan.records_fits ? sha256(trained_network(plan, plan.rounds, weights).network.parameters)
+                           : sha256(weights);
 }
 
 void check_model_fits_file(const JobSpecification& specification) {
@@ -152,7 +229,7 @@ void check_model_fits_file(const JobSpecification& specification) {
       last.metrics[std::string(kF1Of) + label] = 0;
     }
   }
-  const formats::ModelFile model = model_without_weights(specification, last);
+  const formats::ModelFile model = model_from(specification, last, untrained_network(plan));
   try {
     static_cast<void>(formats::encode_model_header(model));
   } catch (const Error&) {
@@ -170,6 +247,31 @@ Metrics stored_metrics(const formats::ModelFile& model) try {
   return {};
 } catch (const nlohmann::json::exception&) {
   return {};
+}
+
+std::vector<std::string> stored_warnings(const formats::ModelFile& model) try {
+  constexpr std::size_t kLinesMax = 100;
+  auto lines =
+      formats::parse_strict_json("{\"all\":" + model.metadata_value("warnings") + '}', "warnings")
+          .at("all")
+          .get<std::vector<std::string>>();
+  lines.resize(std::min(lines.size(), kLinesMax));
+  for (std::string& line : lines) {
+    line = plain_line(line.substr(0, kLineBytesMax));
+  }
+  return lines;
+} catch (const Error&) {
+  return {};
+} catch (const nlohmann::json::exception&) {
+  return {};
+}
+
+std::string stored_split(const formats::ModelFile& model) {
+  return plain_line(model.metadata_value("split").substr(0, kLineBytesMax));
+}
+
+std::string leak_warning(const formats::ModelFile& model) {
+  return model.metadata_value("suspects_leak") == "true" ? kLeakWarning : "";
 }
 
 std::vector<std::pair<std::string, std::string>> stored_hyperparameters(
@@ -206,7 +308,7 @@ std::string quality_warning(const TrainingPlan& plan,
                             const Metrics& metrics,
                             std::span<const double> errors) {
   const bool has_classes = ml::has_classes(plan.rule.objective);
-  const Metrics baseline = scores.baseline();
+  const Metrics baseline = scores.baseline(baseline_means(plan));
   const Metric& error = metric_called("", plan.rule.objective);
   const double baseline_error = value_of(error, baseline).value_or(0);
   if (has_classes && plan.rule.topology.classes() == 1) {
@@ -214,6 +316,9 @@ std::string quality_warning(const TrainingPlan& plan,
   }
   if (has_classes && baseline.empty() && scores.rows() > 0) {
     return "no validation row has a label that the model knows; check the spelling of the labels";
+  }
+  if (plan.table.suspects_leak) {
+    return kLeakWarning;
   }
   if (baseline_error == 0) {
     return "";  // No model can beat the baseline on constant validation labels.
@@ -230,8 +335,9 @@ std::string quality_warning(const TrainingPlan& plan,
            "; a smaller --learning-rate may help";
   }
   if (!has_classes && value_of(error, metrics) > 10 * baseline_error) {
-    return "the model is far worse than always guessing the mean; try a smaller --learning-rate, "
-           "and check that the validation data resembles the training data";
+    return "the model is far worse than always guessing the " + baseline_name(plan.rule) +
+           "; try a smaller --learning-rate, and check that the validation data resembles the "
+           "training data";
   }
   const Metric& asked = metric_called(plan.metric, plan.rule.objective);
   const Metric& metric = has_classes && value_of(asked, metrics) ? asked : error;
@@ -249,7 +355,7 @@ std::string quality_warning(const TrainingPlan& plan,
     return "";
   }
   return std::string(seems_better ? "with so few rows, the model may be" : "the model is") +
-         " no better than always guessing the " + (has_classes ? "majority class: " : "mean: ") +
+         " no better than always guessing the " + baseline_name(plan.rule) + ": " +
          std::string(metric.name) + ' ' + rounded_text(reached) + " versus " +
          rounded_text(baseline_value) + "; " + poor_model_advice(plan, baseline_error);
 }

@@ -27,17 +27,18 @@ struct Outcome {
 /// Returns the class labels by class index, or an empty list for regression.
 [[nodiscard]] std::vector<std::string> labels_of(const TrainingPlan& plan);
 
-/// Returns the leading part of a job's `weights` that has been trained by the end of round `round`:
-/// the completed members of an ensemble, or all weights of a single network.
-[[nodiscard]] std::string_view trained_weights(const TrainingPlan& plan,
-                                               std::uint32_t round,
+/// Builds the model file for a job's `weights` after round `outcome.round`. Client and coordinator
+/// both use it, so they write identical files. Throws Error(kNotFound) if the job has not kept a
+/// network yet, and the errors of trained_network().
+[[nodiscard]] formats::ModelFile trained_model(const JobSpecification& specification,
+                                               const Outcome& outcome,
                                                std::string_view weights);
 
-/// Builds a model file with topology and metadata but no parameters. Client and coordinator both
-/// use it, so they write identical files. Throws Error(kNotFound) if a hyperparameter search has
-/// not trained an ensemble member yet.
-[[nodiscard]] formats::ModelFile model_without_weights(const JobSpecification& specification,
-                                                       const Outcome& outcome);
+/// Builds a model file without parameters, for checks before training.
+[[nodiscard]] formats::ModelFile untrained_model(const JobSpecification& specification);
+
+/// Returns the SHA-256 of the parameters of the model that a job's `weights` stand for.
+[[nodiscard]] Digest parameters_digest(const TrainingPlan& plan, std::string_view weights);
 
 /// Throws Error(kInvalidInput) if the job's class labels and encoder, once escaped, would together
 /// exceed the size limit of a model header. The job must have passed check_specification().
@@ -45,6 +46,15 @@ void check_model_fits_file(const JobSpecification& specification);
 
 /// Returns the metrics stored in a model's metadata; empty if they are absent or malformed.
 [[nodiscard]] Metrics stored_metrics(const formats::ModelFile& model);
+
+/// Returns the warnings about a model's training data, as lines of bounded number and length.
+[[nodiscard]] std::vector<std::string> stored_warnings(const formats::ModelFile& model);
+
+/// Returns a model's TableOrigin::split as a line of bounded length.
+[[nodiscard]] std::string stored_split(const formats::ModelFile& model);
+
+/// Returns the quality warning of a model with a suspected target leak, or else an empty string.
+[[nodiscard]] std::string leak_warning(const formats::ModelFile& model);
 
 /// Returns the hyperparameters stored in a model's metadata, as (name, value) pairs.
 [[nodiscard]] std::vector<std::pair<std::string, std::string>> stored_hyperparameters(
@@ -55,8 +65,8 @@ void check_model_fits_file(const JobSpecification& specification);
 [[nodiscard]] std::string stored_selection_metric(const formats::ModelFile& model,
                                                   ml::Objective objective);
 
-/// Returns a warning if the model does not beat a constant baseline or if training ended far worse
-/// than its best round, and an empty string otherwise.
+/// Returns a warning if a target leak is suspected, the model does not beat a constant baseline, or
+/// training ended far worse than its best round, and an empty string otherwise.
 ///
 /// With imbalanced classes, an AUC clearly above chance counts as beating the baseline. `metrics`
 /// is scores.metrics(); `errors` holds the error of each validated round, in order.

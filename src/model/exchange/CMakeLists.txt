@@ -1,3 +1,3 @@
 gradmill_sources(gradmill_engine
-  SOURCES model_format.cc onnx_encoder.cc onnx_file.cc onnx_graph.cc
+  SOURCES model_format.cc onnx_encoder.cc onnx_file.cc onnx_graph.cc onnx_inputs.cc
   LINK onnx_proto)

@@ -92,6 +92,12 @@ ModelFormat model_format_of(const std::string& path) {
   return ModelFormat::kSafetensors;
 }
 
+void check_exportable(const formats::ModelFile& model, const std::string& path) {
+  if (model_format_of(path) == ModelFormat::kOnnx) {
+    check_onnx_support(model);
+  }
+}
+
 void write_model_file(const std::string& path, const formats::ModelFile& model) {
   const ModelFormat format = model_format_of(path);
   Encoded file;

@@ -18,6 +18,10 @@ enum class ModelFormat { kSafetensors, kNpz, kOnnx };
 /// Returns the format implied by the extension of `path`, defaulting to safetensors.
 [[nodiscard]] ModelFormat model_format_of(const std::string& path);
 
+/// Throws Error(kInvalidInput) if the format of `path` cannot hold this kind of model. Does not
+/// read the parameters, so it can run before training.
+void check_exportable(const formats::ModelFile& model, const std::string& path);
+
 /// Writes `model` to `path` atomically. Throws Error(kInvalidInput), naming `path`, on failure.
 void write_model_file(const std::string& path, const formats::ModelFile& model);
 

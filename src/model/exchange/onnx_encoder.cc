@@ -26,6 +26,9 @@ bool needs_double(const table::NumericInput& input) {
       return true;
     }
   }
+  if (std::ranges::any_of(input.codes, [](double code) { return std::abs(code) > 0x1p24; })) {
+    return true;
+  }
   // An unscaled column has an offset only if the encoder found float too coarse for it.
   return !input.date_format.empty() || is_coarse(input.mean, input.deviation) ||
          (!input.is_clipped && input.mean != 0);
@@ -71,20 +74,28 @@ struct FeatureGroup {
   }
 };
 
+std::string as_doubles(OnnxGraph& graph, const std::string& numbers) {
+  return graph.node("Cast", numbers + ".double", {numbers}, {{"to", TensorProto::DOUBLE}});
+}
+
 /// Builds the graph nodes that encode columns. `position` is the index of a column's first feature.
 class FeatureNodes {
  public:
-  FeatureNodes(OnnxGraph& graph, std::size_t features) : graph_(graph), order_(features) {}
+  FeatureNodes(OnnxGraph& graph, const table::Encoder& encoder)
+      : graph_(graph), is_compact_(encoder.is_compact()), order_(encoder.features()) {}
 
   void plan_number(const table::NumericInput& input, std::size_t position) {
     const std::int64_t source = std::ssize(medians_);
     medians_.push_back(input.median.value_or(std::numeric_limits<double>::quiet_NaN()));
-    (input.is_clipped ? soft_clipped_ : linear_)
+    (input.is_clipped && !is_compact_ ? soft_clipped_ : linear_)
         .add(source, position++, input.mean, input.deviation);
+    if (is_compact_ && !input.codes.empty()) {
+      coded_.push_back({&input, source, position++});
+    }
     if (input.has_missing_indicator) {
       missing_.add(source, position++);
     }
-    for (std::size_t n = 0; n + 1 < input.edges.size(); ++n) {
+    for (std::size_t n = 0; !is_compact_ && n + 1 < input.edges.size(); ++n) {
       bins_.add(source, position++, input.edges[n], input.edges[n + 1] - input.edges[n]);
     }
     for (const double period : input.periods) {
@@ -100,7 +111,12 @@ class FeatureNodes {
     const std::string filled =
         graph_.node("Where", "filled", {known, numbers, graph_.list("medians", medians_)});
     if (!linear_.indices.empty()) {
-      keep(scaled("straight", filled, linear_), linear_.indices);
+      const std::string z = scaled("straight", filled, linear_);
+      keep(is_compact_ ? clipped(z, -table::kCompactNumberMax, table::kCompactNumberMax) : z,
+           linear_.indices);
+    }
+    for (const CodedColumn& column : coded_) {
+      add_code(column, filled, known);
     }
     if (!soft_clipped_.indices.empty()) {
       const std::string z = clipped(scaled("bent", filled, soft_clipped_), -1e9, 1e9);
@@ -111,7 +127,8 @@ class FeatureNodes {
       keep(graph_.node("Div", "bent", {z, root}), soft_clipped_.indices);
     }
     if (!missing_.indices.empty()) {
-      keep(graph_.node("Not", "gaps", {gather_columns("gaps.known", known, missing_.sources)}),
+      keep(graph_.node(
+               "Not", "gaps", {graph_.gather_columns("gaps.known", known, missing_.sources)}),
            missing_.indices);
     }
     if (!bins_.indices.empty()) {
@@ -130,7 +147,17 @@ class FeatureNodes {
   void add_category(const table::EncodedColumn& column,
                     const std::string& categories,
                     std::size_t position) {
-    const std::vector<std::string>& values = std::get<table::CategoricalInput>(column.input).values;
+    const auto& input = std::get<table::CategoricalInput>(column.input);
+    const std::vector<std::string>& values = input.values;
+    if (is_compact_ && !input.is_binary()) {
+      std::vector<float> ids(values.size());
+      std::iota(ids.begin(), ids.end(), 1.0F);
+      const float other = input.has_others ? static_cast<float>(values.size() + 1) : 0;
+      keep(values.empty() ? graph_.look_up(categories, {""}, {other}, other)
+                          : graph_.look_up(categories, values, ids, other),
+           {position});
+      return;
+    }
     std::vector<std::size_t> indices(column.features());
     std::iota(indices.begin(), indices.end(), position);
     if (indices.empty()) {
@@ -152,24 +179,62 @@ class FeatureNodes {
     }
   }
 
+  /// Adds the constant feature of a compact row that has only ids.
+  void add_zero(std::size_t position) {
+    keep(graph_.node("Sub", "zero", {parts_.front(), parts_.front()}), {position});
+  }
+
   std::string joined() {
     const std::string all = graph_.node("Concat", "encoded", parts_, {{"axis", 1}});
-    return std::is_sorted(order_.begin(), order_.end()) ? all
-                                                        : gather_columns("ordered", all, order_);
+    return std::is_sorted(order_.begin(), order_.end())
+               ? all
+               : graph_.gather_columns("ordered", all, order_);
   }
 
  private:
-  std::string gather_columns(const std::string& name,
-                             const std::string& matrix,
-                             const std::vector<std::int64_t>& columns) {
-    return graph_.node(
-        "Gather", name, {matrix, graph_.list(name + ".columns", columns)}, {{"axis", 1}});
+  struct CodedColumn {
+    const table::NumericInput* input = nullptr;
+    std::int64_t source = 0;
+    std::size_t position = 0;
+  };
+
+  /// Adds the id of a number's exact value or of a date's day, which is 0 if it is unknown.
+  void add_code(const CodedColumn& column, const std::string& filled, const std::string& known) {
+    constexpr double kSecondsPerDay = 86'400;
+    constexpr double kIntegerMax = 0x1p62;
+    const std::string name = "codes." + std::to_string(column.source);
+    std::string x = graph_.gather_columns(name + ".number", filled, {column.source});
+    if (!column.input->date_format.empty()) {
+      x = floor(with("Div", name + ".days", x, kSecondsPerDay));
+    }
+    std::vector<std::int64_t> keys;
+    for (const double code : column.input->codes) {
+      keys.push_back(static_cast<std::int64_t>(std::clamp(code, -kIntegerMax, kIntegerMax)));
+    }
+    const std::string integer =
+        graph_.node("Cast", name + ".integer", {x}, {{"to", TensorProto::INT64}});
+    const std::string is_exact =
+        graph_.node("Equal", name + ".exact", {x, as_doubles(graph_, integer)});
+    const std::string is_valid =
+        graph_.node("And",
+                    name + ".valid",
+                    {is_exact, graph_.gather_columns(name + ".known", known, {column.source})});
+    const std::string mask =
+        graph_.node("Cast", name + ".mask", {is_valid}, {{"to", TensorProto::FLOAT}});
+    keep(graph_.node("Mul", name, {graph_.look_up_ids(integer, keys), mask}), {column.position});
+  }
+
+  /// Older runtimes have no Floor for doubles.
+  std::string floor(const std::string& x) {
+    const std::string nearest = graph_.node("Round", x + ".nearest", {x});
+    const std::string is_above = graph_.node("Greater", x + ".above", {nearest, x});
+    return graph_.node("Sub", x + ".floor", {nearest, as_doubles(graph_, is_above)});
   }
 
   std::string scaled(const std::string& name,
                      const std::string& numbers,
                      const FeatureGroup& group) {
-    const std::string x = gather_columns(name + ".numbers", numbers, group.sources);
+    const std::string x = graph_.gather_columns(name + ".numbers", numbers, group.sources);
     const std::string centered =
         graph_.node("Sub", name + ".centered", {x, graph_.list(name + ".offsets", group.offsets)});
     return graph_.node(
@@ -197,16 +262,14 @@ class FeatureNodes {
   }
 
   OnnxGraph& graph_;
+  bool is_compact_;
+  std::vector<CodedColumn> coded_;
   std::vector<double> medians_;
   FeatureGroup linear_, soft_clipped_, missing_, bins_, periodic_;
   std::vector<std::string> parts_;
   std::vector<std::int64_t> order_;  ///< Column index of each feature in the concatenated parts.
   std::int64_t kept_ = 0;
 };
-
-std::string as_doubles(OnnxGraph& graph, const std::string& numbers) {
-  return graph.node("Cast", numbers + ".double", {numbers}, {{"to", TensorProto::DOUBLE}});
-}
 
 bool is_plain_numeric(const table::EncodedColumn& column) {
   const auto* const number = std::get_if<table::NumericInput>(&column.input);
@@ -242,7 +305,7 @@ std::string add_encoder(OnnxGraph& graph, const table::Encoder& encoder) {
   if (is_matrix) {
     numbers.push_back(as_doubles(graph, inputs.front()));
   }
-  FeatureNodes features(graph, encoder.features());
+  FeatureNodes features(graph, encoder);
   std::size_t position = 0;
   for (std::size_t n = 0; n < columns.size(); ++n) {
     if (const auto* const number = std::get_if<table::NumericInput>(&columns[n].input)) {
@@ -253,7 +316,12 @@ std::string add_encoder(OnnxGraph& graph, const table::Encoder& encoder) {
     } else {
       features.add_category(columns[n], inputs[n], position);
     }
-    position += columns[n].features();
+    position += encoder.is_compact()
+                    ? ml::InputLayout{table::compact_fields(columns[n])}.row_width()
+                    : columns[n].features();
+  }
+  if (position < encoder.features()) {
+    features.add_zero(position);
   }
   if (!numbers.empty()) {
     features.add_numbers(graph.node("Concat", "numbers", numbers, {{"axis", 1}}));

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -13,9 +14,11 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "base/plain_text.h"
 #include "ml/parameter_bytes.h"
 #include "model/exchange/onnx_encoder.h"
 #include "model/exchange/onnx_graph.h"
+#include "model/exchange/onnx_inputs.h"
 #include "model/formats/model_tensors.h"
 
 namespace gradmill::exchange {
@@ -119,15 +122,42 @@ std::string add_standardization(OnnxGraph& graph,
   return graph.node("Div", "standardized", {centered, deviations});
 }
 
-/// Adds the layers of one ensemble member. Returns the name of its raw output (logits).
+/// The names of the first layer's inputs. `embedded` is added to its sums, unless it is empty.
+struct MemberInputs {
+  std::string dense;
+  std::string embedded{};
+};
+
+std::string member_prefix(const formats::ModelFile& model, std::uint32_t member) {
+  return model.members == 1 ? "" : "members." + std::to_string(member) + ".";
+}
+
+/// Adds the lookup tables of the member whose parameters start at index `first`.
+MemberInputs add_lookups(InputNodes& nodes,
+                         const formats::ModelFile& model,
+                         std::uint32_t member,
+                         std::size_t first) {
+  const ml::MemberSpec& spec = model.specs[member];
+  const std::string prefix = member_prefix(model, member);
+  const std::size_t layers = ml::parameter_count(spec.topology);
+  const std::vector<float> values = ml::parameters_from<float>(
+      parameters(model, first + layers, spec.parameter_size() - layers, "a lookup table"));
+  const std::span<const float> embeddings(values.data(), spec.embedding_size());
+  return {nodes.dense(prefix, std::span(values).subspan(embeddings.size())),
+          embeddings.empty() ? "" : nodes.embedded(prefix, embeddings)};
+}
+
+/// Adds the layers of the member whose parameters start at index `first`. Returns the name of its
+/// raw output (logits).
 std::string add_member(OnnxGraph& graph,
                        const formats::ModelFile& model,
                        std::uint32_t member,
+                       std::size_t first,
                        ml::Activation activation,
-                       std::string last) {
-  const std::string prefix = model.members == 1 ? "" : "members." + std::to_string(member) + ".";
-  const std::size_t first = member * ml::parameter_count(model.topology);
-  const auto views = ml::layer_views(model.topology);
+                       const MemberInputs& inputs) {
+  const std::string prefix = member_prefix(model, member);
+  const auto views = ml::layer_views(model.spec(member).topology);
+  std::string last = inputs.dense;
   for (std::size_t n = 0; n < views.size(); ++n) {
     const ml::LayerView& view = views[n];
     const std::string layer = prefix + "layers." + std::to_string(n);
@@ -140,6 +170,9 @@ std::string add_member(OnnxGraph& graph,
     const std::string sums = layer + ".sums";
     const std::string units = layer + ".units";
     last = graph.node("Gemm", sums, {last, weight, bias}, {{"transB", 1}});
+    if (n == 0 && !inputs.embedded.empty()) {
+      last = graph.node("Add", layer + ".embedded", {last, inputs.embedded});
+    }
     const char* const type = operator_of(activation);
     if (n + 1 < views.size() && type != nullptr) {
       last = graph.node(type, units, {last});
@@ -148,23 +181,120 @@ std::string add_member(OnnxGraph& graph,
   return last;
 }
 
-/// Adds the inputs, encoder and standardization. Returns the name of the first layer's input.
+/// Adds the inputs and the encoder. Returns the name of the encoded rows.
 std::string add_inputs(OnnxGraph& graph, const formats::ModelFile& model) {
-  const std::uint32_t features = model.topology.features();
+  const std::uint32_t features = model.row_width();
   std::string last;
   if (const std::string text = model.metadata_value("encoder"); text.empty()) {
     last = graph.input(kFeatures, onnx::TensorProto::FLOAT, features);
   } else {
     const table::Encoder encoder = table::Encoder::from_text(text);
-    if (encoder.features() != features) {
+    if (encoder.features() != features || encoder.columns().empty()) {
       throw invalid_input("the model's encoder produces " + std::to_string(encoder.features()) +
                           " features, but its first layer expects " + std::to_string(features));
     }
     last = add_encoder(graph, encoder);
   }
-  return model.standardization.empty()
-             ? last
-             : add_standardization(graph, part_of(model.standardization, 0, features), last);
+  return last;
+}
+
+/// Adds all networks. Returns the names of their raw outputs.
+std::vector<std::string> add_members(OnnxGraph& graph,
+                                     const formats::ModelFile& model,
+                                     ml::Activation activation,
+                                     const std::string& rows) {
+  std::optional<std::string> standardized;
+  std::optional<InputNodes> nodes;
+  std::vector<std::string> sums;
+  std::size_t first = 0;
+  for (std::uint32_t member = 0; member < model.members; ++member) {
+    const ml::MemberSpec spec = model.spec(member);
+    MemberInputs inputs = {rows};
+    if (!spec.inputs.empty()) {
+      if (!nodes || nodes->layout() != spec.inputs) {
+        nodes.emplace(graph, spec.inputs, rows);
+      }
+      inputs = add_lookups(*nodes, model, member, first);
+    } else if (!model.standardization.empty()) {
+      if (!standardized) {
+        standardized =
+            add_standardization(graph, part_of(model.standardization, 0, model.row_width()), rows);
+      }
+      inputs.dense = *standardized;
+    }
+    sums.push_back(add_member(graph, model, member, first, activation, inputs));
+    first += spec.parameter_size();
+  }
+  return sums;
+}
+
+void add_weighted_mean(OnnxGraph& graph,
+                       const std::string& name,
+                       const std::vector<ml::MemberSpec>& specs,
+                       std::vector<std::string> members) {
+  double total = 0;
+  for (const ml::MemberSpec& spec : specs) {
+    total += spec.weight;
+  }
+  for (std::size_t n = 0; n < specs.size(); ++n) {
+    members[n] = graph.with_floats(
+        "Mul", members[n] + ".weighted", members[n], {static_cast<float>(specs[n].weight / total)});
+  }
+  graph.node("Sum", name, members);
+}
+
+/// Adds the equivalent of ml::OutputTransform::apply() to the raw output `z`.
+std::string add_link(OnnxGraph& graph,
+                     const ml::OutputTransform& output,
+                     const ml::Standardization& targets,
+                     const std::string& z) {
+  const auto means = ml::parameters_from<float>(as_floats(targets.mean, "a mean"));
+  std::string value;
+  switch (output.link) {
+    case ml::Link::kIdentity:
+      value =
+          graph.with_floats("Mul",
+                            z + ".scaled",
+                            z,
+                            ml::parameters_from<float>(deviations_as_floats(targets.deviation)));
+      value = graph.with_floats("Add", z + ".value", value, means);
+      break;
+    case ml::Link::kLog:
+      value = graph.with_floats("Mul", z + ".value", graph.node("Exp", z + ".exp", {z}), means);
+      break;
+    case ml::Link::kLogit:
+      value = graph.node("Sigmoid", z + ".value", {z});
+      break;
+  }
+  const auto bound = [](double limit) {
+    constexpr double kFloatMax = std::numeric_limits<float>::max();
+    return static_cast<float>(std::clamp(limit, -kFloatMax, kFloatMax));
+  };
+  return graph.clip_floats(value, bound(output.lowest), bound(output.highest));
+}
+
+/// Adds the regression output. `members` names the raw output of each ensemble member.
+void add_targets(OnnxGraph& graph,
+                 const formats::ModelFile& model,
+                 std::vector<std::string> members) {
+  const std::uint32_t count = model.topology.outputs();
+  const ml::Standardization targets =
+      model.standardization.empty()
+          ? ml::Standardization{std::vector<double>(count, 0), std::vector<double>(count, 1)}
+          : part_of(model.standardization, model.row_width(), count);
+  graph.output(kRegressionOutput, onnx::TensorProto::FLOAT, count);
+  if (model.specs.empty()) {
+    // Undoing the standardization is affine, so it can be applied once, after averaging.
+    add_regression_output(
+        graph,
+        targets,
+        members.size() == 1 ? members.front() : graph.node("Mean", "sums", members));
+    return;
+  }
+  for (std::size_t n = 0; n < members.size(); ++n) {
+    members[n] = add_link(graph, model.specs[n].output, targets, members[n]);
+  }
+  add_weighted_mean(graph, kRegressionOutput, model.specs, std::move(members));
 }
 
 /// Adds the classification outputs. `members` names the logits of each ensemble member.
@@ -175,8 +305,10 @@ void add_classes(OnnxGraph& graph,
     const std::string name = members.size() == 1 ? kProbabilities : one + ".softmax";
     one = graph.node("Softmax", name, {one}, {{"axis", 1}});
   }
-  if (members.size() > 1) {
+  if (members.size() > 1 && model.specs.empty()) {
     graph.node("Mean", kProbabilities, members);
+  } else if (members.size() > 1) {
+    add_weighted_mean(graph, kProbabilities, model.specs, members);
   }
   graph.output(kProbabilities, onnx::TensorProto::FLOAT, model.topology.outputs());
   if (!model.metadata_value("encoder").empty()) {
@@ -202,10 +334,30 @@ void add_metadata(onnx::ModelProto& file, const formats::ModelFile& model) {
 
 }  // namespace
 
-std::string encode_onnx(const formats::ModelFile& model) {
+void check_onnx_support(const formats::ModelFile& model) {
   if (model.backbone) {
     throw invalid_input("a model with a pretrained network can be exported only as .safetensors");
   }
+  if (const std::string text = model.metadata_value("encoder"); !text.empty()) {
+    const table::Encoder encoder = table::Encoder::from_text(text);
+    for (const table::EncodedColumn& column : encoder.columns()) {
+      if (std::holds_alternative<table::NgramInput>(column.input)) {
+        throw invalid_input(
+            "ONNX export does not support the free text in column '" + plain_line(column.name) +
+            "'; save the model as .safetensors, or train it with --ignore for that column");
+      }
+    }
+  }
+  for (const ml::MemberSpec& spec : model.specs) {
+    if (std::ranges::count(spec.inputs.fields, ml::InputEncoding::kBag, &ml::InputField::encoding) >
+        0) {
+      throw invalid_input("ONNX export does not support text features");
+    }
+  }
+}
+
+std::string encode_onnx(const formats::ModelFile& model) {
+  check_onnx_support(model);
   GRADMILL_CHECK(ml::parameter_count(model.topology) != 0);
   const auto activation = formats::activation_of(model, "the model");
   if (!activation) {
@@ -226,23 +378,11 @@ std::string encode_onnx(const formats::ModelFile& model) {
     operators.set_domain(kMlDomain);
     operators.set_version(kMlOpset);
   }
-  std::vector<std::string> sums(model.members);
-  for (std::uint32_t member = 0; member < model.members; ++member) {
-    sums[member] = add_member(graph, model, member, *activation, features);
-  }
+  const std::vector<std::string> sums = add_members(graph, model, *activation, features);
   if (ml::has_classes(formats::objective_of(model.metadata, "the model"))) {
     add_classes(graph, model, sums);
   } else {
-    // Undoing the standardization is affine, so it can be applied once, after averaging.
-    const std::string last = sums.size() == 1 ? sums.front() : graph.node("Mean", "sums", sums);
-    graph.output(kRegressionOutput, onnx::TensorProto::FLOAT, model.topology.outputs());
-    const ml::Standardization& all = model.standardization;
-    add_regression_output(
-        graph,
-        all.empty() ? ml::Standardization{std::vector<double>(model.topology.outputs(), 0),
-                                          std::vector<double>(model.topology.outputs(), 1)}
-                    : part_of(all, model.topology.features(), model.topology.outputs()),
-        last);
+    add_targets(graph, model, sums);
   }
   std::string bytes;
   GRADMILL_CHECK(file.SerializeToString(&bytes));  // Model size limits keep this below 2 GiB.

@@ -10,7 +10,7 @@
 // denote missing values.
 //
 // Numeric inputs are float, except that an input is double if any of its columns:
-// - holds dates;
+// - holds dates, or codes whose magnitude exceeds 2^24;
 // - has a mean or bin edge whose magnitude exceeds 2^24, or 1000 standard deviations or bin widths;
 // - has a scale outside [1e-30, 1e30]; or
 // - is unscaled but has an offset.
@@ -28,8 +28,12 @@ namespace gradmill::exchange {
 ///
 /// Weights and standardization are rounded to float. Throws Error(kInvalidInput) if a value is out
 /// of float range, the activation is unspecified, the encoder does not match the first layer, or
-/// the metadata is not UTF-8.
+/// the metadata is not UTF-8, and as check_onnx_support() does.
 [[nodiscard]] std::string encode_onnx(const formats::ModelFile& model);
+
+/// Throws Error(kInvalidInput) if the model has free text or a pretrained network, which the export
+/// does not cover. Does not read the parameters.
+void check_onnx_support(const formats::ModelFile& model);
 
 /// Describes one input tensor of an exported graph, with shape [N, columns].
 struct GraphInput {

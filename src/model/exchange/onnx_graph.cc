@@ -1,5 +1,9 @@
 #include "model/exchange/onnx_graph.h"
 
+#include <numeric>
+
+#include "ml/parameter_bytes.h"
+
 namespace gradmill::exchange {
 namespace {
 
@@ -74,16 +78,58 @@ std::string OnnxGraph::node(const char* type,
   return added.name();
 }
 
+std::string OnnxGraph::with_floats(const char* type,
+                                   const std::string& name,
+                                   const std::string& x,
+                                   const std::vector<float>& operand) {
+  return node(
+      type,
+      name,
+      {x, tensor(name + ".operand", {std::ssize(operand)}, ml::bytes_from<float>(operand))});
+}
+
+std::string OnnxGraph::clip_floats(const std::string& x, float low, float high) {
+  return node("Clip",
+              x + ".clipped",
+              {x,
+               tensor(x + ".low", {}, ml::bytes_from<float>({&low, 1})),
+               tensor(x + ".high", {}, ml::bytes_from<float>({&high, 1}))});
+}
+
+std::string OnnxGraph::gather_columns(const std::string& name,
+                                      const std::string& matrix,
+                                      const std::vector<std::int64_t>& columns) {
+  return node("Gather", name, {matrix, list(name + ".columns", columns)}, {{"axis", 1}});
+}
+
+std::string OnnxGraph::look_up_ids(const std::string& numbers,
+                                   const std::vector<std::int64_t>& keys) {
+  std::vector<float> ids(keys.size());
+  std::iota(ids.begin(), ids.end(), 1.0F);
+  std::string name = label_encoder(numbers, ids, 0);
+  attribute("keys_int64s", onnx::AttributeProto::INTS)
+      .mutable_ints()
+      ->Add(keys.begin(), keys.end());
+  return name;
+}
+
 std::string OnnxGraph::look_up(const std::string& categories,
                                const std::vector<std::string>& keys,
                                const std::vector<float>& values,
                                float other) {
-  std::string name = node("LabelEncoder", categories + ".code", {categories});
-  graph_.mutable_node()->rbegin()->set_domain(kMlDomain);
-  uses_ml_domain_ = true;
+  std::string name = label_encoder(categories, values, other);
   attribute("keys_strings", onnx::AttributeProto::STRINGS)
       .mutable_strings()
       ->Add(keys.begin(), keys.end());
+  return name;
+}
+
+std::string OnnxGraph::label_encoder(const std::string& input,
+                                     const std::vector<float>& values,
+                                     float other) {
+  std::string name = node("LabelEncoder", input + ".code", {input});
+  graph_.mutable_node()->rbegin()->set_domain(kMlDomain);
+  uses_ml_domain_ = true;
   attribute("values_floats", onnx::AttributeProto::FLOATS)
       .mutable_floats()
       ->Add(values.begin(), values.end());

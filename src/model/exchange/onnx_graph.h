@@ -51,6 +51,19 @@ class OnnxGraph {
                    const std::string& name,
                    const std::vector<std::string>& inputs,
                    const std::vector<Attribute>& attributes = {});
+  /// Adds a binary operator on the float matrix `x` and a constant: one value, or one per column.
+  std::string with_floats(const char* type,
+                          const std::string& name,
+                          const std::string& x,
+                          const std::vector<float>& operand);
+  /// Adds a node that limits the float tensor `x` to [low, high].
+  std::string clip_floats(const std::string& x, float low, float high);
+  std::string gather_columns(const std::string& name,
+                             const std::string& matrix,
+                             const std::vector<std::int64_t>& columns);
+  /// Adds a LabelEncoder node that maps the int64 tensor `numbers` from `keys[i]` to the float
+  /// i + 1, and any unlisted number to 0.
+  std::string look_up_ids(const std::string& numbers, const std::vector<std::int64_t>& keys);
   /// Adds a LabelEncoder node that maps each string of the tensor `categories` from `keys[i]` to
   /// `values[i]`, and any unlisted string to `other`.
   std::string look_up(const std::string& categories,
@@ -61,6 +74,10 @@ class OnnxGraph {
   [[nodiscard]] bool uses_ml_domain() const { return uses_ml_domain_; }
 
  private:
+  /// Adds a LabelEncoder node that still lacks its keys.
+  std::string label_encoder(const std::string& input,
+                            const std::vector<float>& values,
+                            float other);
   std::string unique_name(std::string name);
   onnx::TensorProto& constant(const std::string& name,
                               Type type,

@@ -25,7 +25,7 @@ void describe_head(ModelFile& model, const std::string& name) {
   }
   const std::size_t embedded =
       (is_text ? backbone.text_columns.size() : 1) * backbone.info.embedding;
-  const std::size_t features = model.topology.features();
+  const std::size_t features = model.row_width();
   if (embedded == 0 || is_text != model.metadata.contains("encoder") ||
       (is_text ? features < embedded : features != embedded || !backbone.text_columns.empty())) {
     throw not_a_model(name, "its head does not match its backbone");

@@ -19,6 +19,7 @@
 #include "base/plain_text.h"
 #include "ml/activation_name.h"
 #include "model/formats/backbone_file.h"
+#include "model/formats/model_members.h"
 #include "model/formats/model_tensors.h"
 
 namespace gradmill::formats {
@@ -79,10 +80,10 @@ Tensor read_tensor(const std::string& key, const json& value, const std::string&
                       key + " has dtype " + in_quotes(dtype->get_ref<const std::string&>()) +
                           "; F32 and F64 are supported");
   }
-  set_shape(tensor.info,
-            read_integers(value, "shape", tensor.info.bias ? 1 : 2)
-                .value_or(std::vector<std::uint64_t>{}),
-            name);
+  set_shape(
+      tensor.info,
+      read_integers(value, "shape", tensor.info.rank()).value_or(std::vector<std::uint64_t>{}),
+      name);
   const auto offsets = read_integers(value, "data_offsets", 2);
   if (!offsets) {
     throw not_a_model(name, key + " needs data_offsets [begin, end]");
@@ -216,7 +217,7 @@ std::string encode_model_header(const ModelFile& model) {
   GRADMILL_CHECK(model.members == 0 || ml::parameter_count(model.topology) != 0);
   json header = json::object();
   std::uint64_t begin = 0;
-  for (const TensorInfo& tensor : tensors_of(model.topology, model.precision, model.members)) {
+  for (const TensorInfo& tensor : tensors_of(model)) {
     header[tensor.name()] = {{"dtype", dtype_of(model.precision)},
                              {"shape", tensor.shape},
                              {"data_offsets", json::array({begin, begin + tensor.bytes()})}};
@@ -230,7 +231,7 @@ std::string encode_model_header(const ModelFile& model) {
       begin += bytes.size();
     }
   }
-  std::map<std::string, std::string> metadata = model.metadata;
+  std::map<std::string, std::string> metadata = metadata_with_members(model);
   if (!model.standardization.empty()) {
     metadata[kMeanKey] = json(model.standardization.mean).dump();
     metadata[kDeviationKey] = json(model.standardization.deviation).dump();
@@ -301,7 +302,7 @@ std::vector<std::string> labels_of(const ModelFile& model) {
 
 bool convert_logistic_to_softmax(ModelFile& model, const std::string& name) {
   if (model.backbone || model.topology.outputs() != 1 || model.members != 1 ||
-      !ml::has_classes(objective_of(model.metadata, name)) ||
+      !model.specs.empty() || !ml::has_classes(objective_of(model.metadata, name)) ||
       model.metadata_value("format").starts_with("gradmill")) {
     return false;
   }
@@ -328,8 +329,9 @@ ml::Network network_of(ModelFile model) {
           .precision = model.precision,
           .standardization = std::move(model.standardization),
           .parameters = std::move(model.parameters),
-          .returns_all_probabilities =
-              model.members > 1 || model.backbone || model.metadata.contains("encoder")};
+          .returns_all_probabilities = model.members > 1 || model.backbone ||
+                                       model.metadata.contains("encoder") || !model.specs.empty(),
+          .specs = std::move(model.specs)};
 }
 
 namespace {
@@ -338,16 +340,13 @@ void read_mlp(ModelFile& model,
               std::vector<Tensor> tensors,
               std::string_view data,
               const std::string& name) {
-  const std::vector<TensorInfo> infos = sort_into_file_order(tensors);
-  model.topology = topology_of(infos, name);
+  read_members(model, sort_into_file_order(tensors), name);
   check_layout(tensors, data.size(), name);
-  model.precision = infos.front().precision;
-  model.members = infos.back().member.value_or(0) + 1;
   if (const auto wrong = find_non_finite(data, model.precision)) {
     throw not_a_model(name, "parameter " + std::to_string(*wrong) + " is not finite");
   }
-  model.standardization = take_standardization(
-      model.metadata, ml::columns_of(objective_of(model.metadata, name), model.topology), name);
+  model.standardization =
+      take_standardization(model.metadata, standardized_columns(model, name), name);
   model.parameters = data;
 }
 

@@ -3,7 +3,8 @@
 // The data section holds the little-endian tensors `layers.N.weight` [out, in] and `layers.N.bias`
 // [out], ordered by layer with the weight before the bias. It is identical to the flat parameter
 // vector, so its SHA-256 is `parameters_sha256`. An ensemble prefixes each name with `members.M.`
-// and is ordered by member first.
+// and is ordered by member first. A member's layers may be followed by its lookup tables
+// `embedding` and `statistics`; model_members.h has the metadata that describes them.
 //
 // The metadata keys `standardization_mean` and `standardization_deviation` are optional JSON arrays
 // with one number per feature, followed by one per regression target. A model trained on a table
@@ -36,6 +37,8 @@ inline constexpr std::string_view kNetworkFormat = "gradmill 1";
 inline constexpr std::string_view kTableModelFormat = "gradmill 3";
 /// The format version of a model file that holds a pretrained network.
 inline constexpr std::string_view kPretrainedFormat = "gradmill 4";
+/// The format version of a model file whose members have input layouts, links or unequal weights.
+inline constexpr std::string_view kMemberSpecFormat = "gradmill 5";
 
 /// A pretrained network inside a model file. Cheap to copy.
 struct Backbone {
@@ -48,12 +51,12 @@ struct Backbone {
 
 /// The in-memory contents of a model file: architecture, parameters and metadata.
 struct ModelFile {
-  ml::Topology topology;
+  ml::Topology topology;  ///< Of the first member.
   ml::Precision precision = ml::Precision::kFloat;
   /// The per-column scaling to apply whenever the model is used. Empty if there is none.
   ml::Standardization standardization;
   /// The model file's key-value metadata (safetensors `__metadata__`), without the standardization
-  /// statistics.
+  /// statistics and `specs`.
   std::map<std::string, std::string> metadata;
   /// The raw bytes of every ensemble member's flat parameter vector, concatenated.
   std::string parameters;
@@ -61,6 +64,17 @@ struct ModelFile {
   std::uint32_t members = 1;
   /// If set, the MLP is a head on this network's embeddings, or is absent.
   std::optional<Backbone> backbone{};
+  /// Describes each member. If empty, the members are equally weighted MLPs with `topology`.
+  std::vector<ml::MemberSpec> specs{};
+
+  /// Returns the description of a member, whether or not `specs` is empty.
+  [[nodiscard]] ml::MemberSpec spec(std::size_t member) const {
+    return specs.empty() ? ml::MemberSpec{.topology = topology} : specs[member];
+  }
+  /// Returns the number of values in an encoded row. The model must have an MLP.
+  [[nodiscard]] std::uint32_t row_width() const {
+    return specs.empty() ? topology.features() : specs.front().row_width();
+  }
 
   /// Returns false for a pretrained model without a head, whose topology is empty.
   [[nodiscard]] bool has_mlp() const { return !backbone || !parameters.empty(); }

@@ -25,7 +25,11 @@ bool is_finite(const char* bytes, Bits exponent) {
 }  // namespace
 
 std::string TensorInfo::name() const {
-  return (member ? "members." + std::to_string(*member) + '.' : "") + tensor_name(layer, bias);
+  const std::string prefix = member ? "members." + std::to_string(*member) + '.' : "";
+  if (is_lookup_table()) {
+    return prefix + (kind == TensorKind::kEmbedding ? "embedding" : "statistics");
+  }
+  return prefix + tensor_name(layer, kind == TensorKind::kBias);
 }
 
 std::uint64_t TensorInfo::bytes() const {
@@ -44,21 +48,6 @@ std::string tensor_name(std::size_t layer, bool bias) {
   return "layers." + std::to_string(layer) + (bias ? ".bias" : ".weight");
 }
 
-std::vector<TensorInfo> tensors_of(const ml::Topology& topology,
-                                   ml::Precision precision,
-                                   std::uint32_t members) {
-  std::vector<TensorInfo> all;
-  for (std::uint32_t n = 0; n < members; ++n) {
-    const std::optional<std::uint32_t> member = members > 1 ? std::optional(n) : std::nullopt;
-    for (std::size_t layer = 0; layer < topology.layers(); ++layer) {
-      const std::uint32_t out = topology.units[layer + 1];
-      all.push_back({layer, false, precision, {out, topology.units[layer]}, member});
-      all.push_back({layer, true, precision, {out}, member});
-    }
-  }
-  return all;
-}
-
 TensorInfo parse_tensor_name(std::string_view key, const std::string& name) {
   constexpr std::string_view kMemberPrefix = "members.";
   constexpr std::string_view kPrefix = "layers.";
@@ -71,14 +60,14 @@ TensorInfo parse_tensor_name(std::string_view key, const std::string& name) {
   }
   const std::size_t dot = key.rfind('.');
   if (key.starts_with(kPrefix) && dot >= kPrefix.size()) {
-    const auto layer =
-        parse_integer<std::uint32_t>(key.substr(kPrefix.size(), dot - kPrefix.size()));
-    tensor.layer = layer.value_or(0);
-    tensor.bias = key.ends_with(".bias");
-    if (layer && *layer < ml::kLayersMax && tensor.member < ml::kMembersMax &&
-        whole == tensor.name()) {
-      return tensor;
-    }
+    tensor.layer =
+        parse_integer<std::uint32_t>(key.substr(kPrefix.size(), dot - kPrefix.size())).value_or(0);
+    tensor.kind = key.ends_with(".bias") ? TensorKind::kBias : TensorKind::kWeight;
+  } else {
+    tensor.kind = key == "embedding" ? TensorKind::kEmbedding : TensorKind::kStatistics;
+  }
+  if (tensor.layer < ml::kLayersMax && tensor.member < kFileMembersMax && whole == tensor.name()) {
+    return tensor;
   }
   throw not_a_model(
       name,
@@ -86,32 +75,33 @@ TensorInfo parse_tensor_name(std::string_view key, const std::string& name) {
 }
 
 void set_shape(TensorInfo& tensor, std::span<const std::uint64_t> shape, const std::string& name) {
-  if (shape.size() != (tensor.bias ? 1 : 2)) {
-    throw not_a_model(name,
-                      tensor.name() + " needs shape " + (tensor.bias ? "[out]" : "[out, in]"));
+  if (shape.size() != tensor.rank()) {
+    throw not_a_model(
+        name, tensor.name() + " needs shape " + (tensor.rank() == 1 ? "[out]" : "[out, in]"));
   }
+  const std::uint64_t limit = tensor.is_lookup_table() ? ml::kParametersMax : ml::kUnitsMax;
   for (const std::uint64_t units : shape) {
-    if (units == 0 || units > ml::kUnitsMax) {
+    if (units == 0 || units > limit) {
       throw not_a_model(name,
                         tensor.name() + " has " + std::to_string(units) + " in its shape; 1 to " +
-                            std::to_string(ml::kUnitsMax) + " are allowed");
+                            std::to_string(limit) + " are allowed");
     }
     tensor.shape.push_back(static_cast<std::uint32_t>(units));
   }
 }
 
 bool in_file_order(const TensorInfo& a, const TensorInfo& b) {
-  return std::tie(a.member, a.layer, a.bias) < std::tie(b.member, b.layer, b.bias);
+  return std::tuple(a.member, a.is_lookup_table(), a.layer, a.kind) <
+         std::tuple(b.member, b.is_lookup_table(), b.layer, b.kind);
 }
 
-namespace {
-
-ml::Topology topology_of_network(std::span<const TensorInfo> tensors, const std::string& name) {
+ml::Topology topology_of(std::span<const TensorInfo> tensors, const std::string& name) {
   ml::Topology topology;
   for (std::size_t i = 0; i < tensors.size() || i % 2 != 0; ++i) {
     const std::size_t layer = i / 2;
     const bool bias = i % 2 != 0;
-    if (i == tensors.size() || tensors[i].layer != layer || tensors[i].bias != bias) {
+    if (i == tensors.size() || tensors[i].layer != layer ||
+        (tensors[i].kind == TensorKind::kBias) != bias) {
       throw not_a_model(name, tensor_name(layer, bias) + " is missing");
     }
     const TensorInfo& tensor = tensors[i];
@@ -138,32 +128,17 @@ ml::Topology topology_of_network(std::span<const TensorInfo> tensors, const std:
   return topology;
 }
 
-}  // namespace
-
-ml::Topology topology_of(std::span<const TensorInfo> tensors, const std::string& name) {
-  const auto second = std::find_if(tensors.begin(), tensors.end(), [&](const TensorInfo& one) {
-    return one.member != tensors.front().member;
-  });
-  ml::Topology topology = topology_of_network({tensors.begin(), second}, name);
-  const std::vector<TensorInfo> expected =
-      tensors_of(topology, tensors.front().precision, tensors.back().member.value_or(0) + 1);
-  if (!std::equal(expected.begin(), expected.end(), tensors.begin(), tensors.end())) {
-    throw not_a_model(name,
-                      "an ensemble needs at least two members of the same shape, numbered from 0");
-  }
-  return topology;
-}
-
 void check_model_format(const std::map<std::string, std::string>& metadata,
                         const std::string& name) {
   const auto format = metadata.find("format");
   if (format != metadata.end() && format->second.starts_with(kFormatPrefix) &&
       format->second != kNetworkFormat && format->second != kTableModelFormat &&
-      format->second != kPretrainedFormat) {
+      format->second != kPretrainedFormat && format->second != kMemberSpecFormat) {
     throw not_a_model(name,
                       "its format is " + in_quotes(format->second) +
                           ", but this release supports only " + in_quotes(kNetworkFormat) + ", " +
-                          in_quotes(kTableModelFormat) + " and " + in_quotes(kPretrainedFormat));
+                          in_quotes(kTableModelFormat) + ", " + in_quotes(kPretrainedFormat) +
+                          " and " + in_quotes(kMemberSpecFormat));
   }
 }
 

@@ -18,18 +18,25 @@
 
 namespace gradmill::formats {
 
-/// Describes one weight or bias tensor of a model file.
+/// The limit on the networks in a file. An ensemble has one per fold and candidate.
+inline constexpr std::uint32_t kFileMembersMax = 512;
+
+enum class TensorKind { kWeight, kBias, kEmbedding, kStatistics };
+
+/// Describes one tensor of a model file's networks.
 struct TensorInfo {
-  std::size_t layer = 0;
-  bool bias = false;
+  std::size_t layer = 0;  ///< 0 for a lookup table.
+  TensorKind kind = TensorKind::kWeight;
   ml::Precision precision = ml::Precision::kFloat;
-  /// The tensor's shape: [out, in] for a weight, [out] for a bias.
+  /// The tensor's shape: [out, in] for a weight, [out] for a bias, [ids, values] for a table.
   std::vector<std::uint32_t> shape;
   std::optional<std::uint32_t> member{};  ///< Ensemble member index; unset for a single network.
 
+  [[nodiscard]] bool is_lookup_table() const { return kind >= TensorKind::kEmbedding; }
+  [[nodiscard]] std::size_t rank() const { return kind == TensorKind::kBias ? 1 : 2; }
   /// Returns the tensor's name in the file, such as "members.0.layers.1.bias".
   [[nodiscard]] std::string name() const;
-  /// Returns the size of the tensor's data. The limit on layer width keeps it below 2^36 bytes.
+  /// Returns the size of the tensor's data. The limits of set_shape() prevent overflow.
   [[nodiscard]] std::uint64_t bytes() const;
 
   friend bool operator==(const TensorInfo&, const TensorInfo&) = default;
@@ -41,20 +48,16 @@ struct TensorInfo {
 /// Returns the tensor name "layers.N.weight" or "layers.N.bias".
 [[nodiscard]] std::string tensor_name(std::size_t layer, bool bias);
 
-/// Lists the tensors of an ensemble of `members` networks with the given topology, in file order.
-[[nodiscard]] std::vector<TensorInfo> tensors_of(const ml::Topology& topology,
-                                                 ml::Precision precision,
-                                                 std::uint32_t members);
-
 /// Parses a tensor name such as "layers.0.bias", leaving precision and shape unset. Throws
 /// Error(kInvalidInput) unless `key` is a canonical name; leading zeros, for example, are rejected.
 [[nodiscard]] TensorInfo parse_tensor_name(std::string_view key, const std::string& name);
 
 /// Sets the shape of `tensor`. Throws Error(kInvalidInput) if the rank is wrong or a dimension is
-/// outside [1, ml::kUnitsMax].
+/// outside [1, ml::kUnitsMax], or [1, ml::kParametersMax] in a lookup table.
 void set_shape(TensorInfo& tensor, std::span<const std::uint64_t> shape, const std::string& name);
 
-/// Orders tensors as they are stored: by ensemble member, then by layer, weight before bias.
+/// Orders tensors as they are stored: by ensemble member, then by layer, weight before bias, and
+/// lookup tables last.
 [[nodiscard]] bool in_file_order(const TensorInfo& a, const TensorInfo& b);
 
 /// Sorts `tensors` as a model file stores them (by ensemble member, then layer, weight before bias)
@@ -72,10 +75,10 @@ template <class Tensor>
   return infos;
 }
 
-/// Infers the layer sizes from `tensors`, which must be in file order.
+/// Infers one network's layer sizes from its weights and biases, which must be in file order.
 ///
 /// Throws Error(kInvalidInput) if a tensor is missing or duplicated, adjacent shapes do not match,
-/// precisions differ, the network is too large, or ensemble members differ in shape.
+/// precisions differ, or the network is too large.
 [[nodiscard]] ml::Topology topology_of(std::span<const TensorInfo> tensors,
                                        const std::string& name);
 

@@ -16,6 +16,7 @@
 #include "base/formats/text.h"
 #include "base/formats/zip_archive.h"
 #include "ml/parameter_bytes.h"
+#include "model/formats/model_members.h"
 #include "model/formats/model_tensors.h"
 
 namespace gradmill::formats {
@@ -180,11 +181,10 @@ std::string encode_npz(const ModelFile& model) {
   }
   GRADMILL_CHECK(ml::parameter_count(model.topology) != 0);
   const std::string dtype = numpy_dtype(model.precision);
-  const std::size_t element = ml::element_bytes(model.precision);
   std::string_view data = model.parameters;
-  GRADMILL_CHECK(data.size() == ml::parameter_count(model.topology) * element * model.members);
   std::vector<ZipContent> contents;
-  for (const TensorInfo& tensor : tensors_of(model.topology, model.precision, model.members)) {
+  for (const TensorInfo& tensor : tensors_of(model)) {
+    GRADMILL_CHECK(tensor.bytes() <= data.size());
     contents.push_back(content(tensor.name(),
                                dtype,
                                {tensor.shape.begin(), tensor.shape.end()},
@@ -197,8 +197,8 @@ std::string encode_npz(const ModelFile& model) {
     contents.push_back(content(kDeviation, "<f8", {deviation.size()}, bytes_of(deviation)));
   }
   std::string text;
-  if (!model.metadata.empty()) {
-    text = to_utf32_json(model.metadata);
+  if (const auto metadata = metadata_with_members(model); !metadata.empty()) {
+    text = to_utf32_json(metadata);
     contents.push_back(
         content(kMetadata, "<U" + std::to_string(text.size() / kCharacterBytes), {}, text));
   }
@@ -232,13 +232,8 @@ ModelFile decode_npz(std::string_view bytes, const std::string& name) {
       tensors.push_back(read_tensor(std::move(array), key, name));
     }
   }
-  const std::vector<TensorInfo> infos = sort_into_file_order(tensors);
-  model.topology = topology_of(infos, name);
-  model.precision = infos.front().precision;
-  model.members = infos.back().member.value_or(0) + 1;
-  check_standardization(model.standardization,
-                        ml::columns_of(objective_of(model.metadata, name), model.topology),
-                        name);
+  read_members(model, sort_into_file_order(tensors), name);
+  check_standardization(model.standardization, standardized_columns(model, name), name);
   model.parameters = concatenate_data(std::move(tensors));
   return model;
 }

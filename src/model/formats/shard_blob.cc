@@ -24,6 +24,8 @@ constexpr std::uint32_t kVersion = 1;
 constexpr std::uint32_t kRegressionVersion = 2;
 constexpr std::uint16_t kElementByte = 0;
 constexpr std::uint16_t kElementFloat = 1;
+constexpr std::uint16_t kHasWeights = 1;
+constexpr std::uint16_t kHasBlocks = 2;
 
 /// The header fields that follow the magic string, in file order.
 struct Header {
@@ -32,13 +34,17 @@ struct Header {
   std::uint32_t features = 0;
   std::uint32_t classes = 0;
   std::uint16_t element = 0;
-  std::uint16_t weighted = 0;
+  std::uint16_t flags = 0;
   std::uint32_t target_count = 0;
 
   /// Returns the size in bytes of one row's class label or regression targets.
   [[nodiscard]] std::uint64_t target_bytes() const {
     return target_count == 0 ? sizeof(std::uint16_t) : target_count * sizeof(double);
   }
+  [[nodiscard]] std::uint64_t weight_bytes() const {
+    return (flags & kHasWeights) != 0 ? sizeof(float) : 0;
+  }
+  [[nodiscard]] std::uint64_t block_bytes() const { return (flags & kHasBlocks) != 0 ? 1 : 0; }
 };
 constexpr std::size_t kHeaderBytes = 32;
 static_assert(kShardMagic.size() + sizeof(Header) == kHeaderBytes);
@@ -120,13 +126,13 @@ Header checked_header(std::string_view bytes) {
     throw invalid_shard("has " + std::to_string(header.classes) + " classes; 1 to " +
                         std::to_string(kClassesMax) + " are allowed, or 0 for regression");
   }
-  if (header.element > kElementFloat || header.weighted > 1) {
+  if (header.element > kElementFloat || header.flags > (kHasWeights | kHasBlocks)) {
     throw invalid_shard("has an unknown element type");
   }
   // The row count fits in 32 bits and the row size in 20 bits, so this cannot overflow.
   const std::uint64_t row_bytes =
       std::uint64_t{header.features} * (header.element == kElementByte ? 1 : sizeof(float)) +
-      header.target_bytes() + header.weighted * sizeof(float);
+      header.target_bytes() + header.weight_bytes() + header.block_bytes();
   const std::uint64_t expected = kHeaderBytes + header.rows * row_bytes;
   if (bytes.size() != expected) {
     throw invalid_shard("has " + std::to_string(bytes.size()) + " bytes; its header declares " +
@@ -144,7 +150,12 @@ ml::Shard without_features(std::string_view bytes) {
   shard.features = header.features;
   shard.classes = header.classes;
   shard.target_count = header.target_count;
-  if (header.weighted != 0) {
+  if (header.block_bytes() != 0) {
+    std::string_view last = bytes.substr(bytes.size() - shard.rows);
+    shard.blocks = take<std::uint8_t>(last, shard.rows);
+    bytes.remove_suffix(shard.rows);
+  }
+  if (header.weight_bytes() != 0) {
     std::string_view last = bytes.substr(bytes.size() - shard.rows * sizeof(float));
     shard.weights = take<float>(last, shard.rows);
     if (!all_finite(shard.weights) ||
@@ -191,6 +202,7 @@ std::string encode_shard(const ml::Shard& shard) {
   GRADMILL_CHECK(count == std::size_t{shard.rows} * shard.features);
   GRADMILL_CHECK(shard.classes == classes_of(shard.labels));
   GRADMILL_CHECK(shard.weights.empty() || shard.weights.size() == shard.rows);
+  GRADMILL_CHECK(shard.blocks.empty() || shard.blocks.size() == shard.rows);
 
   Header header;
   header.version = shard.target_count == 0 ? kVersion : kRegressionVersion;
@@ -199,10 +211,12 @@ std::string encode_shard(const ml::Shard& shard) {
   header.classes = shard.classes;
   header.element = floats != nullptr ? kElementFloat : kElementByte;
   header.target_count = shard.target_count;
-  header.weighted = shard.weights.empty() ? 0 : 1;
+  header.flags = static_cast<std::uint16_t>((shard.weights.empty() ? 0 : kHasWeights) |
+                                            (shard.blocks.empty() ? 0 : kHasBlocks));
   std::string bytes;
   bytes.reserve(kHeaderBytes + count * (floats != nullptr ? sizeof(float) : 1) +
-                shard.rows * header.target_bytes() + shard.weights.size() * sizeof(float));
+                shard.rows *
+                    (header.target_bytes() + header.weight_bytes() + header.block_bytes()));
   bytes += kShardMagic;
   std::array<char, sizeof header> numbers{};
   std::memcpy(numbers.data(), &header, sizeof header);
@@ -211,12 +225,14 @@ std::string encode_shard(const ml::Shard& shard) {
   append(bytes, shard.labels);
   append(bytes, shard.targets);
   append(bytes, shard.weights);
+  append(bytes, shard.blocks);
   return bytes;
 }
 
 ShardView view_shard(std::string_view bytes) {
   const Header header = checked_header(bytes);
-  bytes.remove_suffix(sizeof(float) * header.weighted * header.rows);
+  const std::string_view blocks = bytes.substr(bytes.size() - header.rows * header.block_bytes());
+  bytes.remove_suffix(blocks.size() + header.rows * header.weight_bytes());
   const std::size_t end = bytes.size() - header.rows * header.target_bytes();
   const std::string_view target_data = bytes.substr(end);
   return {.rows = header.rows,
@@ -226,7 +242,8 @@ ShardView view_shard(std::string_view bytes) {
           .has_floats = header.element == kElementFloat,
           .values = bytes.substr(kHeaderBytes, end - kHeaderBytes),
           .labels = header.target_count == 0 ? target_data : std::string_view{},
-          .targets = header.target_count == 0 ? std::string_view{} : target_data};
+          .targets = header.target_count == 0 ? std::string_view{} : target_data,
+          .blocks = blocks};
 }
 
 ml::Shard decode_rows(const ShardView& shard,

@@ -3,10 +3,11 @@
 // All numbers are little-endian. A blob consists of:
 //   - the 8 bytes "GMSHARD1";
 //   - u32 version (1 for classification, 2 for regression), u32 rows, u32 features, u32 classes,
-//     u16 feature type (0 for u8, 1 for f32), u16 weighted (0 or 1), u32 regression targets;
+//     u16 feature type (0 for u8, 1 for f32), u16 flags, u32 regression targets;
 //   - the row-major feature matrix [rows, features];
 //   - u16 class labels [rows], or f64 regression targets [rows, targets];
-//   - f32 sample weights [rows], if the shard is weighted.
+//   - f32 sample weights [rows], if bit 0 of the flags is set;
+//   - u8 validation blocks [rows], if bit 1 is set.
 #pragma once
 
 #include <cstdint>
@@ -33,9 +34,10 @@ struct ShardView {
   std::uint32_t classes = 0;
   std::uint32_t target_count = 0;
   bool has_floats = false;
-  std::string_view values;   ///< Row-major features: float if `has_floats`, otherwise uint8.
-  std::string_view labels;   ///< One uint16 class label per row; empty for regression.
-  std::string_view targets;  ///< Row-major regression targets (double); empty for classification.
+  std::string_view values;    ///< Row-major features: float if `has_floats`, otherwise uint8.
+  std::string_view labels;    ///< One uint16 class label per row; empty for regression.
+  std::string_view targets;   ///< Row-major regression targets (double); empty for classification.
+  std::string_view blocks{};  ///< One byte per row, or empty; see ml::Shard::blocks.
 };
 
 /// Locates the sections of a shard blob without copying or validating their values. Throws
@@ -43,7 +45,7 @@ struct ShardView {
 [[nodiscard]] ShardView view_shard(std::string_view bytes);
 
 /// Copies `count` rows from an already validated shard, starting at row `first` and stepping by
-/// `stride`. Sample weights are omitted. Aborts if a row is out of range.
+/// `stride`. Weights and blocks are omitted. Aborts if a row is out of range.
 [[nodiscard]] ml::Shard decode_rows(const ShardView& shard,
                                     std::uint32_t first,
                                     std::uint32_t count,

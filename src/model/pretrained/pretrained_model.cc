@@ -159,7 +159,7 @@ std::shared_ptr<const Model> load_pretrained(formats::ModelFile file, Signature 
                             : static_cast<std::uint32_t>(signature.labels.size());
   std::shared_ptr<const Model> head;
   if (file.has_mlp()) {
-    width = file.topology.features();
+    width = file.row_width();
     head = load_mlp(std::move(file), {}, Probabilities::kAsServed);
   }
   return std::make_shared<const PretrainedModel>(

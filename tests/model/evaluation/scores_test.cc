@@ -1,5 +1,6 @@
 #include "model/evaluation/scores.h"
 
+#include <cmath>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -111,6 +112,16 @@ TEST(QualityWarning, IsNotSuppressedByAnUnconvincingAuc) {
   EXPECT_THAT(warning_for_auc(2, 0.88), warns) << "too few positives";
   EXPECT_THAT(warning_for_auc(500, 0.88), warns) << "the classes are balanced";
   EXPECT_THAT(warning_for_auc(20, 0.88, 1), warns) << "98% of the predictions are wrong";
+}
+
+TEST(MultiLabelScores, CountWrongLabelsAndExactMatches) {
+  Scores scores({}, 2, true);
+  scores.add(std::vector{1.0, 0.0}, std::vector{0.8, 0.4});
+  scores.add(std::vector{1.0, 1.0}, std::vector{0.9, 0.25});
+  const Metrics metrics = scores.metrics();
+  EXPECT_EQ(metrics.at("hamming_loss"), 0.25);
+  EXPECT_EQ(metrics.at("subset_accuracy"), 0.5);
+  EXPECT_NEAR(metrics.at("log_loss"), -std::log(0.8 * 0.6 * 0.9 * 0.25) / 4, 1e-12);
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 // Exported table models in ONNX Runtime, which scripts/fetch-onnxruntime provides.
 #include <algorithm>
+#include <array>
 #include <cstdlib>
 #include <filesystem>
 #include <numeric>
@@ -29,6 +30,26 @@ struct Trial {
   std::size_t unseen = 0;  ///< Number of trailing rows excluded when fitting the encoder.
 };
 
+/// Gives each member another link and weight, and another encoding of its ids.
+void vary_members(formats::ModelFile& model, const table::Encoder& encoder) {
+  using ml::InputEncoding;
+  constexpr std::array kEncodings = {
+      InputEncoding::kEmbedding, InputEncoding::kStatistics, InputEncoding::kOneHot};
+  for (std::uint32_t n = 0; n < model.members; ++n) {
+    ml::MemberSpec spec = {.inputs = encoder.input_layout(),
+                           .output = {static_cast<ml::Link>(n), -2, 2},
+                           .weight = n + 1.0};
+    spec.inputs.clip += static_cast<float>(n);
+    spec.inputs.statistics = 3;
+    for (ml::InputField& field : spec.inputs.fields) {
+      field.encoding = field.vocabulary > 0 ? kEncodings.at(n) : field.encoding;
+    }
+    spec.topology.units = {spec.inputs.dense_inputs(), 8 + n, model.topology.outputs()};
+    model.specs.push_back(spec);
+  }
+  model.topology = model.specs.front().topology;
+}
+
 formats::ModelFile random_model(const table::Encoder& encoder,
                                 const table::Schema& schema,
                                 const Trial& trial) {
@@ -50,7 +71,13 @@ formats::ModelFile random_model(const table::Encoder& encoder,
                           static_cast<std::uint32_t>(target_count + schema.classes.size())};
   std::mt19937 random(1);
   std::uniform_real_distribution<float> draw(-0.5F, 0.5F);
-  std::vector<float> weights(model.members * ml::parameter_count(model.topology));
+  if (encoder.is_compact()) {
+    vary_members(model, encoder);
+  }
+  std::vector<float> weights;
+  for (std::uint32_t n = 0; n < model.members; ++n) {
+    weights.resize(weights.size() + model.spec(n).parameter_size());
+  }
   std::generate(weights.begin(), weights.end(), [&] { return draw(random); });
   model.parameters = ml::bytes_from<float>(weights);
   for (std::size_t n = 0; trial.standardizes && n < encoder.features() + target_count; ++n) {
@@ -82,7 +109,7 @@ json native_predictions(const formats::ModelFile& model,
   const std::size_t width = model.topology.outputs();
   std::vector<double> outputs(rows * width);
   ml::Predictor(std::make_shared<ml::PreparedNetwork>(formats::network_of(model)))
-      .predict_outputs({rows, model.topology.features(), features.data()}, outputs.data());
+      .predict_outputs({rows, model.row_width(), features.data()}, outputs.data());
   json result = {{"rows", rows}, {"outputs", outputs}, {"labels", json::array()}};
   const std::vector<std::string> labels = formats::labels_of(model);
   for (std::size_t n = 0; n < rows && !labels.empty(); ++n) {
@@ -106,7 +133,8 @@ std::string compare(const table::Table& data, const Trial& trial) {
   onnx::ModelProto file;
   EXPECT_TRUE(file.ParseFromString(bytes));
   onnx::checker::check_model(file);
-  EXPECT_LT(file.graph().node_size(), 60 + 3 * file.graph().input_size());
+  EXPECT_LT(file.graph().node_size(),
+            60 + 50 * std::ssize(model.specs) + 3 * file.graph().input_size());
 
   json expected = native_predictions(model, encoder.encode(data, rows), rows.size());
   std::string inputs;
@@ -212,6 +240,28 @@ TEST(OnnxRuntime, AvoidsCollisionsBetweenColumnAndGraphNames) {
   trial.schema_options.label = "y";
   EXPECT_EQ(compare(synthetic_table("wpaaa", "label,label_,mean,numbers,probabilities"), trial),
             "label__:string label_:string mean:float32 numbers:float32 probabilities_:float32 ");
+}
+
+TEST(OnnxRuntime, ExpandsCompactRowsForEachMember) {
+  Trial trial{.options = {.bins = 4, .is_compact = true}, .members = 3, .unseen = 2};
+  compare(synthetic_table("gwdpox", "g,w,d,p,o,x"), trial);
+  trial.standardizes = true;
+  trial.schema_options.label = "a,b";
+  compare(synthetic_table("aagw", "a,b,g,w"), trial);
+}
+
+TEST(OnnxRuntime, LooksUpCodesDaysAndManyCategories) {
+  std::ostringstream text;
+  text << "code,day,shop,y\n";
+  for (int n = 0; n < 200; ++n) {
+    text << 1000 + n % 23 * 100 << ',' << 1960 + n % 19 << "-03-04 " << 10 + n % 7 << ":00:00,s"
+         << n % 41 << ",kind" << n % 3 << '\n';
+  }
+  text << "1100.5,1975-01-01 10:00:00,new,kind0\n,,,kind1\n";
+  Trial trial{.options = {.is_compact = true}, .members = 3, .unseen = 2};
+  compare(table::table_of(text.str()), trial);
+  trial.schema_options.ignored = {"code", "day"};
+  compare(table::table_of(text.str()), trial);
 }
 
 TEST(OnnxRuntime, NeedsFewNodesForManyColumns) {

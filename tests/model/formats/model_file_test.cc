@@ -113,7 +113,7 @@ TEST(ModelFile, RejectsUnsupportedFormatVersion) {
   model.metadata["format"] = "gradmill 2";
   EXPECT_THAT(file_error(encode(model)),
               EndsWith("its format is 'gradmill 2', but this release supports only 'gradmill 1', "
-                       "'gradmill 3' and 'gradmill 4'"));
+                       "'gradmill 3', 'gradmill 4' and 'gradmill 5'"));
 }
 
 TEST(ModelFile, PreservesStandardizationExactly) {

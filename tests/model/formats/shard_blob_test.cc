@@ -80,6 +80,8 @@ void expect_equal(const ml::Shard& a, const ml::Shard& b) {
   EXPECT_EQ(a.labels, b.labels);
   EXPECT_EQ(a.target_count, b.target_count);
   EXPECT_EQ(a.targets, b.targets);
+  EXPECT_EQ(a.weights, b.weights);
+  EXPECT_EQ(a.blocks, b.blocks);
 }
 
 TEST(ShardBlob, EncodesTheExpectedBytes) {
@@ -100,6 +102,20 @@ TEST(ShardBlob, RoundTrips) {
   expect_equal(decode_shard(encode_shard(byte_shard())), byte_shard());
   expect_equal(decode_shard(encode_shard(float_shard())), float_shard());
   expect_equal(decode_shard(encode_shard(regression_shard())), regression_shard());
+}
+
+TEST(ShardBlob, RoundTripsBlocksWithAndWithoutWeights) {
+  for (const std::vector<float>& weights : {std::vector<float>(), std::vector{0.5F, 1.0F}}) {
+    for (ml::Shard shard : {float_shard(), regression_shard()}) {
+      shard.weights = weights;
+      shard.blocks = {7, 2};
+      const std::string bytes = encode_shard(shard);
+      expect_equal(decode_shard(bytes), shard);
+      EXPECT_EQ(borrow_shard(bytes).blocks, shard.blocks);
+      EXPECT_EQ(decode_rows(view_shard(bytes), 0, 2).labels, shard.labels);
+      EXPECT_TRUE(refused(bytes.substr(0, bytes.size() - 1)));
+    }
+  }
 }
 
 TEST(ShardBlob, DecodesRowsWithRegressionTargets) {

@@ -1,0 +1,151 @@
+"""Trained table models in each file format, as warm starts, and in the registry."""
+
+import csv
+import json
+import shlex
+
+import numpy as np
+import onnxruntime
+import pytest
+from harness import Deployment
+from numpy.testing import assert_allclose
+
+LABELS = ("price", "kind", "grade", "heavy", "late")
+
+
+def sales(count=600):
+    """Returns rows with every kind of feature but text, and every kind of label."""
+    random = np.random.default_rng(1)
+    effects = random.normal(size=50)
+    rows = []
+    for n in range(count):
+        shop, area, day = random.integers(0, [50, 40, 30])
+        size = round(random.normal(), 3)
+        score = size + effects[shop] + effects[area] + random.normal() / 2
+        kind = "high" if score > 0 else "low"
+        rows.append(
+            {
+                "size": size if n % 17 else "",
+                "shop": f"s{shop}",
+                "area": 10_000 + 7 * area,
+                "day": f"2024-03-{day + 1:02}",
+                "colour": ("red", "green", "blue")[n % 3],
+                "price": round(np.exp(score / 2), 3),
+                "kind": kind,
+                "grade": "top" if score > 1.5 else kind,
+                "heavy": "yes" if size + random.normal() / 4 > 0 else "no",
+                "late": "yes" if score > 1 else "no",
+            }
+        )
+    return rows
+
+
+class Workspace(Deployment):
+    """Commands run locally until a coordinator is added."""
+
+    def command(self, line, code=0):
+        done = self.run("gradmill", *shlex.split(line), GRADMILL_COORDINATOR=self.addresses)
+        assert done.returncode == code, done.stderr
+        return done
+
+    def json(self, line):
+        return json.loads(self.command(f"{line} --format json").stdout)
+
+    def write(self, name, rows, label):
+        columns = [one for one in rows[0] if one not in LABELS] + label.split(",")
+        with (self.directory / name).open("w") as file:
+            writer = csv.DictWriter(file, columns, extrasaction="ignore")
+            writer.writeheader()
+            writer.writerows(rows)
+
+    def outputs(self, model, data):
+        rows = self.json(f"predict {model} {data}")["predictions"]
+        if "probabilities" in rows[0]:
+            return np.array([list(row["probabilities"].values()) for row in rows])
+        return np.array([row.get("values") or [row["value"]] for row in rows])
+
+
+@pytest.fixture
+def workspace():
+    with Workspace() as started:
+        yield started
+
+
+def onnx_outputs(path, rows):
+    session = onnxruntime.InferenceSession(path)
+    feeds = {}
+    for column in session.get_inputs():
+        cells = np.array([[str(row[column.name])] for row in rows])
+        if column.name == "day":
+            cells = cells.astype("datetime64[s]").astype(np.float64)
+        elif column.type != "tensor(string)":
+            dtype = np.float32 if column.type == "tensor(float)" else np.float64
+            cells = np.where(cells == "", "nan", cells).astype(dtype)
+        feeds[column.name] = cells
+    return session.run(None, feeds)[0]
+
+
+@pytest.mark.parametrize("label", ["price", "grade", "heavy,late"])
+def test_all_formats_predict_alike(workspace, label):
+    rows = sales()
+    workspace.write("train.csv", rows, label)
+    job = workspace.json(f"train train.csv --label {label} --preset fast --output m.safetensors")
+    unseen = {"shop": "new", "area": 10_007.5, "day": "2024-05-01", "colour": "", "size": 1e9}
+    rows = [*rows[:50], rows[0] | unseen, rows[1] | {"area": ""}]
+    workspace.write("new.csv", rows, label)
+    expected = workspace.outputs("m.safetensors", "new.csv")
+    assert expected.min() >= 0
+
+    workspace.command("model export m.safetensors --output m.npz")
+    assert (workspace.outputs("m.npz", "new.csv") == expected).all()
+    assert workspace.json("model show m.npz")["parameters_sha256"] == job["parameters_sha256"]
+    workspace.command("model export m.npz --output m.onnx")
+    actual = onnx_outputs(workspace.directory / "m.onnx", rows)
+    assert_allclose(actual, expected, rtol=1e-4, atol=1e-5)
+
+    warm = "train train.csv --init-from m.npz --epochs 1 --learning-rate 1e-9 --output warm.npz"
+    workspace.command(warm)
+    assert np.abs(workspace.outputs("warm.npz", "new.csv") - expected).mean() < 0.1 * expected.std()
+
+
+def test_a_warm_start_with_target_statistics_learns_a_new_class(workspace):
+    workspace.write("two.csv", sales(), "kind")
+    workspace.write("three.csv", [row | {"kind": row["grade"]} for row in sales()], "kind")
+    workspace.command("train two.csv --preset fast --output two.npz")
+    job = workspace.json("train three.csv --init-from two.npz --output three.npz")
+    assert job["metrics"]["f1_by_class"]["top"] > 0.25
+    for name, columns in (("two.npz", 2), ("three.npz", 4)):
+        with np.load(workspace.directory / name) as model:
+            assert model["members.0.statistics"].shape[1] == columns
+
+
+def test_onnx_export_refuses_text(workspace):
+    note = "the {colour} one from {shop} has size {size}"
+    rows = [row | {"note": note.format(**row)} for row in sales(200)]
+    workspace.write("notes.csv", rows, "kind")
+    train = "train notes.csv --members 2 --epochs 1 --hidden 8 --output"
+    workspace.command(f"{train} m.npz")
+    for line in (f"{train} m.onnx", "model export m.npz --output m.onnx"):
+        assert "free text in column 'note'" in workspace.command(line, code=2).stderr
+
+
+def test_a_leak_warning_stays_with_the_model(workspace):
+    workspace.add_coordinator("--state-dir", "state")
+    workspace.add_node()
+    workspace.write("d.csv", [row | {"refund": row["kind"][0]} for row in sales()], "kind")
+    train = "train d.csv --model m --members 2 --epochs 20 --hidden 16"
+    job = workspace.json(train)
+    workspace.command("model export m@1 --output m.npz")
+    workspace.command("model import m.npz --model copy")
+    for model in ("m@1", "m.npz", "copy@1"):
+        shown = workspace.json(f"model show {model}")
+        assert not shown.get("aliases")
+        assert shown["parameters_sha256"] == job["parameters_sha256"]
+        assert "--ignore refund" in workspace.command(f"model show {model}").stdout
+    assert (workspace.outputs("m@1", "d.csv") == workspace.outputs("m.npz", "d.csv")).all()
+
+    workspace.command(f"{train} --ignore refund")
+    assert workspace.json("model show m@2")["aliases"] == ["champion"]
+    assert "target leak" in workspace.command("model promote m@1", code=2).stderr
+    workspace.command("model promote m@1 --force")
+    workspace.command("model promote m@2")

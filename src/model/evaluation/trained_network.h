@@ -1,0 +1,29 @@
+// Extracts the trained networks from a job's weights.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "ml/portfolio.h"
+#include "ml/predictor.h"
+#include "protocol/job_specification.h"
+
+namespace gradmill::evaluation {
+
+struct TrainedNetwork {
+  ml::Network network;        ///< Has no specs if the members are plain, equally weighted MLPs.
+  std::uint32_t members = 0;  ///< 0 if the job has not kept a network yet.
+  std::vector<ml::CandidateResult> candidates{};  ///< Empty unless the job records its fits.
+};
+
+/// Returns the networks that a job has trained by the end of `round`, given that round's `weights`.
+/// Throws Error(kFailed) or Error(kInvalidInput) if the weights cannot belong to the job.
+[[nodiscard]] TrainedNetwork trained_network(const TrainingPlan& plan,
+                                             std::uint32_t round,
+                                             std::string_view weights);
+
+/// Returns a network without parameters that has each of the plan's candidates once per fold.
+[[nodiscard]] TrainedNetwork untrained_network(const TrainingPlan& plan);
+
+}  // namespace gradmill::evaluation
