@@ -5,7 +5,7 @@
 namespace cpp gradmill.wire
 
 /** The protocol version. Increment it for any change that an older peer would misinterpret. */
-const i32 PROTOCOL_VERSION = 12
+const i32 PROTOCOL_VERSION = 13
 
 /** The kind of program at one end of a connection. */
 enum Role { UNKNOWN = 0, CLIENT = 1, COORDINATOR = 2, NODE = 3 }
@@ -184,6 +184,11 @@ struct TrainingRule {
                                    // are standardised as (x - mean) / deviation.
   16: list<double> deviation,      // Standard deviation of each column, above 0. If both lists are
                                    // empty, values are not standardised.
+  19: optional string inputs,      // How the network expands a row to its inputs, as JSON. If
+                                   // unset, rows are used as they are.
+  20: optional string link,        // The link function: identity (the default), log or logit.
+  21: optional double lowest,      // The lower bound of predicted values.
+  22: optional double highest,     // The upper bound of predicted values.
   17: map<string, double> numbers  // Numeric hyperparameters by key, such as eta (the learning
                                    // rate). Omitted keys take their defaults; unknown keys are
                                    // rejected.

@@ -34,10 +34,17 @@ struct PredictionPlan {
                      // classes.
 }
 
+/** The configurations among which an ensemble job chooses, besides its own rule. */
+struct Portfolio {
+  1: list<common.TrainingRule> alternatives,
+  2: i32 pilot_folds,  // Number of folds on which the candidates are compared.
+  3: bool may_grow,    // Try a larger network if the best candidate underfits.
+  4: bool is_temporal  // Validate on the latest rows only, then refit on all rows.
+}
+
 /**
  * Specifies a training job. If `rule.numbers` contains `members`, the job trains an ensemble. It
- * then has one round for each member and each search trial, and lists its single shard once per
- * round.
+ * then has one round for each fit that it may need, and lists its single shard once per round.
  */
 struct TrainingPlan {
   1: common.TrainingRule rule,
@@ -67,7 +74,11 @@ struct TrainingPlan {
                                                // range were excluded.
   16: optional common.BlobRef backbone,  // The model file whose embeddings are the last features of
                                          // each row.
-  17: list<string> text_columns  // The embedded columns, in feature order; empty for images.
+  17: list<string> text_columns,  // The embedded columns, in feature order; empty for images.
+  18: optional Portfolio portfolio,  // Required to submit an ensemble.
+  19: list<string> warnings,  // Likely problems with the data. They are stored in the model.
+  20: bool suspects_leak,  // True if a feature seems to reveal the label.
+  21: string split  // Either group COLUMN or time COLUMN; empty for a random validation split.
 }
 
 /**
@@ -147,7 +158,9 @@ struct TaskReport {
   7: double loss,      // Training loss summed over the last epoch, or the mean over all steps
                        // scaled to one epoch.
   8: i32 offers,       // Number of attempts at this task, across all nodes.
-  9: list<common.EpochMetrics> curve  // The learning curve, if the task is a fit.
+  9: list<common.EpochMetrics> curve,  // The learning curve, if the task is a fit.
+  10: optional i32 candidate,  // The configuration of an ensemble's fit, starting at 1.
+  11: optional i32 fold        // Its cross-validation fold, starting at 1.
 }
 
 /** The progress of an ensemble member or a search trial. */
@@ -210,7 +223,8 @@ struct JobStatus {
                                                  // weight fields do not apply.
   11: i32 round,                                 // The current round (from 1) of a running job;
                                                  // otherwise the last finished round.
-  12: i32 rounds,                                // Total number of rounds.
+  12: i32 rounds,                                // Total number of rounds. For an ensemble, an
+                                                 // upper bound until its candidates are chosen.
   13: i32 shards,                                // Number of tasks per round.
   14: i32 shards_done,                           // Tasks finished in the current round.
   15: optional i32 best_round,                   // The best round so far, for jobs with keep_best
@@ -218,7 +232,9 @@ struct JobStatus {
   16: bool exact,                                // True if every round included every shard.
   17: optional common.Digest parameters_sha256,  // Digest of the weights of the last finished
                                                  // round, or of `best_round` if set.
-  18: i64 parameters_bytes,                      // Size of the weights in bytes.
+  18: i64 parameters_bytes,                      // Size of the blob with the weights, in bytes.
+  31: optional common.Digest fits_sha256,        // Set for a complete ensemble: the digest of that
+                                                 // blob, which holds the results of all fits.
   19: optional string registered,                // The model that a successful job registered, as
                                                  // NAME@VERSION.
   20: i64 champion,                              // The champion version of the registered model, or
@@ -570,6 +586,11 @@ struct ModelDetails {
                                                // independent of their encoding.
   29: string doubt,                            // A warning that explains why the version was not
                                                // promoted to champion automatically.
+  32: list<string> warnings,                   // Likely problems with the training data.
+  33: string split,                            // Either group COLUMN or time COLUMN; empty for a
+                                               // random validation split.
+  34: i32 row_width,                           // Number of values in an encoded row.
+  35: bool suspects_leak,                      // True if a feature seems to reveal the label.
   30: list<files.FileRef> inputs,              // The stored files that the training job read.
   22: list<AliasMove> history,                 // Alias changes, oldest first.
   31: optional common.BackboneInfo backbone  // Set if the model has a pretrained network.

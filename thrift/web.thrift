@@ -81,7 +81,7 @@ struct DataRequest {
 enum LearningTask { UNKNOWN = 0, CLASSIFICATION = 1, REGRESSION = 2 }
 
 /** A column type that overrides the inferred type. */
-enum ColumnTypeOverride { UNKNOWN = 0, NUMBER = 1, CATEGORY = 2 }
+enum ColumnTypeOverride { UNKNOWN = 0, NUMBER = 1, CATEGORY = 2, TEXT = 3 }
 
 /** Overrides for schema inference. Columns are identified by name or by position, starting at 1. */
 struct ColumnOptions {
@@ -89,7 +89,9 @@ struct ColumnOptions {
   2: list<string> ignore,            // Columns to exclude (--ignore).
   3: map<string, ColumnTypeOverride> types,  // Column type overrides (--as).
   4: LearningTask task,              // Classification or regression (--task).
-  5: string weight                   // The column that holds sample weights (--weight).
+  5: string weight,                  // The column that holds sample weights (--weight).
+  6: string group,                   // Keep rows with equal values in one fold (--group).
+  7: string time                     // Validate on the latest rows by this column (--time).
 }
 
 struct DescribeDataRequest {

@@ -21,9 +21,11 @@ struct TaskReport {
   double compute = 0;   ///< Summed in the same way.
   double wait = 0;      ///< The rest: queueing, failed attempts and simulated load.
   std::uint32_t epochs = 0;
-  double loss = 0;                        ///< See ml::TrainingResult.
-  std::uint32_t attempts = 0;             ///< Not counting continuations after a yield.
-  std::vector<ml::EpochMetrics> curve{};  ///< Fits only.
+  double loss = 0;                           ///< See ml::TrainingResult.
+  std::uint32_t attempts = 0;                ///< Not counting continuations after a yield.
+  std::vector<ml::EpochMetrics> curve{};     ///< Fits only.
+  std::optional<std::uint32_t> candidate{};  ///< Fits of ensembles only; see ml::FitSpec.
+  std::uint32_t fold = 0;
 };
 
 /// A finished training round, or a fit that was added to an ensemble. Times are in seconds.
@@ -39,10 +41,10 @@ struct RoundReport {
 
 /// A job's user-visible progress. Fields that do not apply to its kind keep their defaults.
 struct Summary {
-  std::string kind;         ///< Such as training, ensemble, search or prediction.
-  std::uint32_t round = 0;  ///< The last finished round.
-  std::uint32_t rounds = 0;
-  std::uint32_t best_round = 0;              ///< 0 unless the result is the best round.
+  std::string kind;              ///< Such as training, ensemble, search or prediction.
+  std::uint32_t round = 0;       ///< The last finished round.
+  std::uint32_t rounds = 0;      ///< An ensemble lowers it when it has chosen its candidates.
+  std::uint32_t best_round = 0;  ///< 0 unless the result is the best round.
   std::optional<double> validation_error{};  ///< Of the last validated round.
   bool exact = true;                         ///< Whether every round included every shard.
   std::uint64_t rows = 0;                    ///< The input rows of a batch job.
@@ -50,6 +52,8 @@ struct Summary {
   std::uint64_t wrong = 0;                   ///< Among `rows_done`.
   std::uint64_t unlabelled = 0;              ///< Among `rows_done`.
   std::uint32_t batch_rows = 0;
+  /// The digest of a complete ensemble's parameters, which are only a part of its output.
+  std::optional<Digest> parameters{};
 };
 
 /// The most blobs that one entry may have.

@@ -93,7 +93,7 @@ using Event = std::variant<Started,
 /// Progress that need not be durable yet.
 struct Progress {
   std::uint32_t round = 0;       ///< The current round, from 1.
-  std::uint32_t tasks_done = 0;  ///< In the current round or rung.
+  std::uint32_t tasks_done = 0;  ///< In the current round or stage.
 };
 
 /// The resource that jobs of equal priority share in proportion to their weights.

@@ -32,7 +32,7 @@ using RoundValidator = std::function<ValidationResult(
 [[nodiscard]] RoundValidator make_validator(std::shared_ptr<evaluation::ValidationRows> rows);
 
 /// Returns the commit that creates a job. `weights` are the initial weights of a training job or
-/// the fit of a network job, with digest and bytes. Prediction jobs ignore them.
+/// the fit of a network job, with digest and bytes. Ensembles and prediction jobs ignore them.
 [[nodiscard]] Commit initial_commit(const Definition& definition, const Blob& weights);
 
 /// Whether a training job hashes its weights after each round. Only nodes and stores need digests.

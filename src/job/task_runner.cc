@@ -14,9 +14,9 @@ namespace {
 
 void check_training_input(const TaskInput& input, const PreparedShard& shard) {
   const ml::TrainingRule& rule = *input.rule;
-  if (shard.features != rule.topology.features() || shard.classes > rule.topology.outputs() ||
+  if (shard.features != ml::row_width(rule) || shard.classes > rule.topology.outputs() ||
       shard.targets != ml::regression_target_count(rule.objective, rule.topology) ||
-      input.weights.bytes->size() != ml::weight_bytes(rule)) {
+      (rule.members == 0 && input.weights.bytes->size() != ml::weight_bytes(rule))) {
     throw invalid_input("the shard or the weights do not match the topology");
   }
   if ((input.operation == Operation::kFit) != (rule.members > 0)) {
@@ -76,15 +76,16 @@ RunResult run_prediction(const model::Model& model,
 
 std::shared_ptr<const PreparedShard> prepare_shard(const Blob& shard,
                                                    const ml::TrainingRule& rule) {
-  const ml::BorrowedShard rows = formats::borrow_shard(*shard.bytes);
-  if (rows.features != rule.topology.features() ||
+  ml::BorrowedShard rows = formats::borrow_shard(*shard.bytes);
+  rows.owner = rule.inputs.empty() ? nullptr : shard.bytes;
+  if (rows.features != ml::row_width(rule) ||
       rows.target_count != ml::regression_target_count(rule.objective, rule.topology)) {
     throw invalid_input("the shard does not match the topology");
   }
   ml::Samples samples = ml::prepare_samples(rows, rule);
   const std::uint64_t bytes = samples.bytes();
-  return std::make_shared<const PreparedShard>(
-      PreparedShard{std::move(samples), rows.features, rows.classes, rows.target_count, bytes});
+  return std::make_shared<const PreparedShard>(PreparedShard{
+      std::move(samples), rows.features, rows.classes, rows.target_count, bytes, rows.owner});
 }
 
 RunResult TaskRunner::run(TaskKey key,
@@ -120,7 +121,6 @@ RunResult TaskRunner::run(TaskKey key,
   return to_run_result(ml::run_fit(*input.rule,
                                    shard->samples,
                                    weights,
-                                   key.shard,
                                    input.checkpoint ? *input.checkpoint->bytes : std::string_view(),
                                    fit_control));
 }

@@ -24,7 +24,8 @@ struct PreparedShard {
   std::uint32_t features = 0;
   std::uint32_t classes = 0;  ///< The largest label plus one; 0 for regression.
   std::uint32_t targets = 0;  ///< Regression targets per row; 0 for classification.
-  std::uint64_t bytes = 0;    ///< Its memory use.
+  std::uint64_t bytes = 0;    ///< Its memory use, excluding `borrowed`.
+  SharedBytes borrowed{};     ///< The blob, if `samples` reads its rows in place.
 };
 
 /// Decodes a shard for training with `rule`. Throws Error(kInvalidInput) if it is malformed.

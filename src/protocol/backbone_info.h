@@ -19,7 +19,8 @@ struct BackboneInfo {
   friend bool operator==(const BackboneInfo&, const BackboneInfo&) = default;
 };
 
-/// The command that enables a machine to run pretrained models, for error messages.
-inline constexpr std::string_view kInstallPretrained = "pip install '.[pretrained]'";
+/// How to enable a machine to run pretrained models. Error messages put it after "run".
+inline constexpr std::string_view kInstallPretrained =
+    "pip install '.[pretrained]' in the gradmill repository";
 
 }  // namespace gradmill

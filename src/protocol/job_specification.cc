@@ -9,7 +9,6 @@
 #include <fmt/core.h>
 
 #include "base/number_text.h"
-#include "ml/ensemble.h"
 #include "ml/hyperparameters.h"
 #include "protocol/rule_names.h"
 
@@ -52,6 +51,31 @@ void add_list(std::string& text, const char* field, const std::vector<Number>& v
     }
   }
   text += '\n';
+}
+
+void add_inputs_and_output(std::string& text, const ml::TrainingRule& rule) {
+  if (!rule.inputs.empty()) {
+    add(text, "inputs", rule.inputs.text());
+  }
+  if (rule.output != ml::OutputTransform{}) {
+    add(text, "link", ml::kLinkNames.at(static_cast<std::size_t>(rule.output.link)));
+    add_list(text, "bounds", std::vector{rule.output.lowest, rule.output.highest});
+  }
+}
+
+void add_portfolio(std::string& text, const ml::Portfolio& portfolio) {
+  add(text,
+      "portfolio",
+      fmt::format("{} {} {}", portfolio.pilot_folds, portfolio.may_grow, portfolio.is_temporal));
+  for (const ml::TrainingRule& rule : portfolio.alternatives) {
+    add_list(text, "alternative", rule.topology.units);
+    Hyperparameters all;
+    add_optimizer(all, rule);
+    for (const auto& [name, value] : all) {
+      add(text, name, value);
+    }
+    add_inputs_and_output(text, rule);
+  }
 }
 
 /// Omits the batch size, which does not affect results.
@@ -149,6 +173,13 @@ Digest job_digest(const JobSpecification& specification) {
     add(text, name, value);
   }
   add(text, "seed", std::to_string(rule.seed));
+  add_inputs_and_output(text, rule);
+  if (plan.records_fits) {
+    add_portfolio(text, plan.portfolio);
+  }
+  if (!plan.table.split.empty()) {
+    add(text, "split", fmt::format("{} {}", plan.table.split.size(), plan.table.split));
+  }
   if (!rule.standardization.empty()) {
     add_list(text, "mean", rule.standardization.mean);
     add_list(text, "deviation", rule.standardization.deviation);
@@ -179,7 +210,7 @@ Digest job_digest(const JobSpecification& specification) {
 
 bool is_validated(const TrainingPlan& plan, std::uint32_t round) {
   if (plan.is_ensemble()) {
-    return ml::networks_after(plan.rule, round) > 0;
+    return round > ml::trial_count(plan.rule, plan.portfolio);
   }
   return plan.early_stop > 0 || round == plan.rounds || round % plan.validate_every == 0;
 }

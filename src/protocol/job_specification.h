@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/blob.h"
+#include "ml/portfolio.h"
 #include "ml/server_optimizer.h"
 #include "ml/training_rule.h"
 #include "protocol/prediction.h"
@@ -32,10 +33,14 @@ struct TableOrigin {
   /// The model file whose embeddings follow the encoded features of each row.
   std::optional<BlobRef> backbone{};
   std::vector<std::string> text_columns{};  ///< In feature order; empty for images.
+  std::vector<std::string> warnings{};      ///< Likely problems with the data.
+  bool suspects_leak = false;               ///< Whether a feature seems to reveal the label.
+  std::string split{};  ///< "group COLUMN" or "time COLUMN"; empty for a random split.
 };
 
-/// The settings of a training job. An ensemble has one round and one shard per fit (ml/ensemble.h):
-/// each round adds one fit's result, and every shard is the same blob with all rows.
+/// The settings of a training job. Each round of an ensemble adds the result of one fit
+/// (ml/portfolio.h). It has ml::fit_count_max() rounds, of which it may need fewer, and as many
+/// shards, which are all the same blob.
 struct TrainingPlan {
   ml::TrainingRule rule;
   ml::ServerRule server;
@@ -51,6 +56,10 @@ struct TrainingPlan {
   bool keep_best = false;  ///< Return the best validated round. Implied by `early_stop`.
   std::string metric{};    ///< Selects the best round (protocol/metric.h); by default the error.
   TableOrigin table{};
+  ml::Portfolio portfolio{};
+  /// Whether the job's weights are fit records (ml/fit_record.h). Every new ensemble must set it.
+  /// Stored ensembles of earlier releases have plain parameters, and can be read but not resumed.
+  bool records_fits = false;
 
   [[nodiscard]] bool is_ensemble() const { return rule.members > 0; }
   [[nodiscard]] bool takes_best_round() const { return keep_best || early_stop > 0; }
@@ -99,7 +108,7 @@ struct JobSpecification {
 [[nodiscard]] Digest job_digest(const JobSpecification& specification);
 
 /// Returns whether a one-based round is validated: every `validate_every`-th and the last one,
-/// every round with early stopping, and every round that adds a member to an ensemble.
+/// every round with early stopping, and every round of an ensemble after its search trials.
 [[nodiscard]] bool is_validated(const TrainingPlan& plan, std::uint32_t round);
 
 /// Limits on submitted jobs.

@@ -18,11 +18,11 @@ const Metric& metric_called(std::string_view name, ml::Objective objective) {
     }
     known += (known.empty() ? "" : ", ") + std::string(metric.name);
   }
-  throw invalid_input(fmt::format("the metric {} is not available for {}{}",
-                                  quoted_name(name),
-                                  ml::has_classes(objective) ? "classification; choose one of: "
-                                                             : "regression; choose one of: ",
-                                  known));
+  throw invalid_input(fmt::format(
+      "the metric {} is not available for {}; choose one of: {}",
+      quoted_name(name),
+      ml::has_classes(objective) ? "classification" : "multi-label classification or regression",
+      known));
 }
 
 std::optional<double> value_of(const Metric& metric, const Metrics& metrics) {

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <set>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include <fmt/core.h>
@@ -12,9 +13,7 @@
 #include "base/error.h"
 #include "base/number_range.h"
 #include "base/plain_text.h"
-#include "ml/ensemble.h"
 #include "ml/hyperparameters.h"
-#include "ml/search.h"
 #include "protocol/metric.h"
 #include "protocol/model_name.h"
 #include "protocol/rule_names.h"
@@ -35,7 +34,7 @@ void check_topology(const ml::TrainingRule& rule) {
               ml::kLayersMax,
               ml::kUnitsMax,
               ml::kParametersMax));
-  require(ml::columns_of(rule.objective, rule.topology) <= ml::kUnitsMax,
+  require(ml::columns_of(rule.objective, rule.topology, ml::row_width(rule)) <= ml::kUnitsMax,
           fmt::format("there can be at most {} features and targets in total", ml::kUnitsMax));
   require(rule.activation != ml::Activation::kMlPy || rule.topology.layers() == 2,
           "activation ml-py requires exactly one hidden layer");
@@ -62,21 +61,33 @@ void check_numbers(const ml::TrainingRule& rule) {
           "exactly one of epochs and steps-per-round must be set");
 }
 
+void check_inputs_and_output(const ml::TrainingRule& rule) {
+  require(rule.inputs.empty() || rule.inputs.dense_inputs() == rule.topology.features(),
+          "the input layout does not match the topology");
+  require(rule.inputs.empty() || rule.optimizer != ml::Optimizer::kGd,
+          "an input layout cannot be used with optimizer gd");
+  require(rule.inputs.statistics_size() == 0 || rule.members > 0,
+          "target statistics require an ensemble");
+  const ml::OutputTransform& output = rule.output;
+  require(std::isfinite(output.lowest) && std::isfinite(output.highest) &&
+              output.lowest <= output.highest,
+          "the bounds of the predictions must be finite and in ascending order");
+  require(!ml::has_classes(rule.objective) || output.link == ml::Link::kIdentity,
+          "a link function requires numeric targets");
+}
+
 void check_search(const ml::TrainingRule& rule) {
-  require(
-      rule.members > 0 && ml::network_count(rule) <= ml::kMembersMax,
-      "a search requires members to be 1 to " + std::to_string(ml::kMembersMax / ml::kFinalists));
-  require(rule.activation == ml::Activation::kRelu && rule.topology.layers() > 1,
-          "a search requires hidden layers with activation relu");
-  require(ml::trial_count(rule) <= ml::parameter_count(rule.topology),
-          "the network is too small for a search with this many candidates");
+  require(rule.members > 0, "a search requires ensemble members");
+  require(rule.activation != ml::Activation::kMlPy, "a search cannot use activation ml-py");
 }
 
 void check_standardization(const ml::TrainingRule& rule) {
   const auto& [mean, deviation] = rule.standardization;
   const auto fits = [&](const std::vector<double>& list) {
     return list.size() ==
-           (rule.standardization.empty() ? 0 : ml::columns_of(rule.objective, rule.topology));
+           (rule.standardization.empty()
+                ? 0
+                : ml::columns_of(rule.objective, rule.topology, ml::row_width(rule)));
   };
   require(fits(mean) && fits(deviation),
           "standardization requires one mean and one standard deviation per column");
@@ -105,12 +116,41 @@ void check_quorum(const TrainingPlan& plan, std::size_t shards) {
           "quorum must be at most the number of training shards, " + std::to_string(shards));
 }
 
-void check_ensemble(const TrainingPlan& plan, const std::vector<BlobRef>& shards) {
-  require(plan.rule.search == 0 || !plan.initial_weights,
+void check_portfolio(const TrainingPlan& plan) {
+  const ml::Portfolio& portfolio = plan.portfolio;
+  require(plan.is_ensemble(), "only an ensemble can have candidates");
+  require(portfolio.alternatives.size() <= ml::kAlternativesMax && portfolio.pilot_folds > 0,
+          fmt::format("an ensemble requires a pilot fold and at most {} alternatives",
+                      ml::kAlternativesMax));
+  const auto shared = [](const ml::TrainingRule& rule) {
+    return std::tuple(ml::row_width(rule),
+                      rule.inputs.empty(),
+                      rule.topology.outputs(),
+                      rule.members,
+                      rule.objective,
+                      rule.activation,
+                      rule.precision,
+                      rule.standardization);
+  };
+  std::uint64_t parameters = ml::member_spec(plan.rule).parameter_size();
+  for (const ml::TrainingRule& rule : portfolio.alternatives) {
+    check_rule(rule);
+    require(shared(rule) == shared(plan.rule),
+            "all candidates must share their columns, folds, objective, activation and precision");
+    parameters += ml::member_spec(rule).parameter_size();
+  }
+  require(parameters * plan.rule.members <= ml::kParametersMax,
+          fmt::format("the candidates have more than {} parameters in total", ml::kParametersMax));
+  require(!plan.initial_weights ||
+              (plan.rule.search == 0 && portfolio.listed() == 1 && !portfolio.may_grow),
           "a search cannot start from an existing model");
-  require(
-      plan.rounds == ml::fit_count(plan.rule) && shards == std::vector(plan.rounds, shards.front()),
-      "an ensemble requires one round per fit and the same shard for every fit");
+  require(plan.rounds == ml::fit_count_max(plan.rule, portfolio),
+          "an ensemble requires one round per fit");
+}
+
+void check_ensemble(const TrainingPlan& plan, const std::vector<BlobRef>& shards) {
+  require(shards == std::vector(plan.rounds, shards.front()),
+          "an ensemble requires the same shard for every fit");
   require(plan.quorum == 0 && !plan.takes_best_round() && plan.validate_every == 1 &&
               plan.server.optimizer == ml::ServerOptimizer::kAverage,
           "an ensemble cannot use a quorum, best-round selection or a server optimizer");
@@ -128,6 +168,8 @@ void check_table(const TrainingPlan& plan) {
   const std::vector<std::string>& texts = plan.table.text_columns;
   require(texts.empty() || plan.table.backbone, "text columns require a backbone");
   require(std::all_of(texts.begin(), texts.end(), is_utf8), "column names must be UTF-8");
+  require(std::ranges::all_of(plan.table.warnings, is_utf8) && is_utf8(plan.table.split),
+          "warnings and split must be UTF-8");
   require(plan.table.encoder.size() <= kEncoderBytesMax,
           "too many columns to store in a model; exclude some with --ignore");
 }
@@ -142,12 +184,13 @@ bool is_id_character(char c) {
 void check_rule(const ml::TrainingRule& rule) {
   check_topology(rule);
   check_numbers(rule);
+  check_inputs_and_output(rule);
   if (rule.search > 0) {
     check_search(rule);
   }
   require(rule.members == 0 || rule.epochs > 0,
           "ensemble members require epochs, not steps-per-round");
-  require(ml::network_count(rule) * ml::parameter_count(rule.topology) <= ml::kParametersMax,
+  require(ml::network_count(rule) * ml::member_spec(rule).parameter_size() <= ml::kParametersMax,
           fmt::format("the members have more than {} parameters in total", ml::kParametersMax));
   require(rule.optimizer != ml::Optimizer::kGd || rule.schedule == ml::Schedule::kConstant,
           "schedule " + std::string(name_of(rule.schedule)) + " cannot be used with optimizer gd");
@@ -218,6 +261,9 @@ void check_specification(const JobSpecification& specification) {
   }
   if (plan.is_ensemble()) {
     check_ensemble(plan, specification.shards);
+  }
+  if (plan.records_fits) {
+    check_portfolio(plan);
   }
   check_table(plan);
   static_cast<void>(metric_called(plan.metric, plan.rule.objective));

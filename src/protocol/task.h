@@ -50,8 +50,9 @@ enum class Operation {
 struct TaskInput {
   Operation operation = Operation::kTrainShard;
   std::shared_ptr<const ml::TrainingRule> rule{};  ///< Null for kPredict and kFitNetwork.
-  std::uint32_t rounds = 1;          ///< The job's total, for the learning rate schedule.
-  Blob weights{};                    ///< The starting weights or, for kPredict, the model file.
+  std::uint32_t rounds = 1;  ///< The job's total, for the learning rate schedule.
+  /// The starting weights; for kFit an ml::FitRequest, and for kPredict the model file.
+  Blob weights{};
   BlobRef shard{};                   ///< Not needed by nodes for kPredict, which uses `batch`.
   std::optional<Blob> checkpoint{};  ///< Where a fit resumes.
   std::optional<RawRows> batch{};    ///< The rows for kPredict: a view into `batch_owner`.

@@ -49,6 +49,28 @@ ml::ServerRule server_rule_from(const ServerRule& rule) {
   return to;
 }
 
+Portfolio portfolio_to_wire(const ml::Portfolio& portfolio) {
+  Portfolio to;
+  for (const ml::TrainingRule& rule : portfolio.alternatives) {
+    to.alternatives.push_back(to_wire(rule));
+  }
+  to.pilot_folds = static_cast<std::int32_t>(portfolio.pilot_folds);
+  to.may_grow = portfolio.may_grow;
+  to.is_temporal = portfolio.is_temporal;
+  return to;
+}
+
+ml::Portfolio portfolio_from(const Portfolio& portfolio) {
+  ml::Portfolio to;
+  for (const TrainingRule& rule : portfolio.alternatives) {
+    to.alternatives.push_back(rule_from(rule));
+  }
+  to.pilot_folds = unsigned_from<std::uint32_t>(portfolio.pilot_folds, "the number of pilot folds");
+  to.may_grow = portfolio.may_grow;
+  to.is_temporal = portfolio.is_temporal;
+  return to;
+}
+
 TrainingPlan training_to_wire(const gradmill::TrainingPlan& plan) {
   TrainingPlan to;
   to.rule = to_wire(plan.rule);
@@ -73,6 +95,12 @@ TrainingPlan training_to_wire(const gradmill::TrainingPlan& plan) {
     to.__set_backbone(to_wire(*plan.table.backbone));
   }
   to.text_columns = plan.table.text_columns;
+  to.warnings = plan.table.warnings;
+  to.suspects_leak = plan.table.suspects_leak;
+  to.split = plan.table.split;
+  if (plan.records_fits) {
+    to.__set_portfolio(portfolio_to_wire(plan.portfolio));
+  }
   if (plan.initial_weights) {
     to.__set_initial_weights(to_wire(*plan.initial_weights));
   }
@@ -101,6 +129,13 @@ gradmill::TrainingPlan training_from(const TrainingPlan& plan) {
     to.table.backbone = blob_from(plan.backbone, "the backbone");
   }
   to.table.text_columns = plan.text_columns;
+  to.table.warnings = plan.warnings;
+  to.table.suspects_leak = plan.suspects_leak;
+  to.table.split = plan.split;
+  to.records_fits = plan.__isset.portfolio;
+  if (to.records_fits) {
+    to.portfolio = portfolio_from(plan.portfolio);
+  }
   if (plan.__isset.initial_weights) {
     to.initial_weights = blob_from(plan.initial_weights, "the initial weights");
   }
@@ -160,6 +195,12 @@ gradmill::SubmitOptions submit_options_from(const SubmitJobRequest& request) {
                        .weight = unsigned_from<std::uint32_t>(request.weight, "the weight")},
           .inputs = file_refs_from(request.inputs),
           .nodes = request.nodes};
+}
+
+gradmill::BlobRef weights_ref(const JobStatus& status) {
+  return {digest_from(status.__isset.fits_sha256 ? status.fits_sha256 : status.parameters_sha256,
+                      "the weights"),
+          unsigned_from<std::uint64_t>(status.parameters_bytes, "the size of the weights")};
 }
 
 }  // namespace gradmill::wire

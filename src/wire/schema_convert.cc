@@ -44,9 +44,12 @@ table::SchemaOptions schema_options_from(const ColumnOptions& columns) {
   options.label = columns.label;
   options.ignored = columns.ignore;
   options.weight = columns.weight;
+  options.group = columns.group;
+  options.time = columns.time;
   for (const auto& [name, type] : columns.types) {
     if (type != ColumnTypeOverride::UNKNOWN) {
       options.types[name] = type == ColumnTypeOverride::NUMBER ? table::ColumnType::kNumber
+                            : type == ColumnTypeOverride::TEXT ? table::ColumnType::kText
                                                                : table::ColumnType::kCategory;
     }
   }

@@ -12,6 +12,7 @@
 #include "base/plain_text.h"
 #include "ml/hyperparameters.h"
 #include "protocol/model_name.h"
+#include "protocol/rule_names.h"
 #include "protocol/specification_check.h"
 
 namespace gradmill::wire {
@@ -69,6 +70,19 @@ const ml::Hyperparameter& hyperparameter_from(const std::string& name) {
   return *found;
 }
 
+ml::OutputTransform output_transform_from(const TrainingRule& rule) {
+  ml::OutputTransform to;
+  if (rule.__isset.link) {
+    if (std::ranges::count(ml::kLinkNames, std::string_view(rule.link)) == 0) {
+      throw invalid_input("unknown link function " + quoted_name(rule.link));
+    }
+    to.link = named<ml::Link>(rule.link, ml::kLinkNames);
+  }
+  to.lowest = rule.__isset.lowest ? rule.lowest : to.lowest;
+  to.highest = rule.__isset.highest ? rule.highest : to.highest;
+  return to;
+}
+
 }  // namespace
 
 std::optional<double> error_from(bool given, double value) {
@@ -118,6 +132,14 @@ TrainingRule to_wire(const ml::TrainingRule& rule) {
   to.mean = rule.standardization.mean;
   to.deviation = rule.standardization.deviation;
   to.numbers = numbers_to_wire(rule);
+  if (!rule.inputs.empty()) {
+    to.__set_inputs(rule.inputs.text());
+  }
+  if (rule.output != ml::OutputTransform{}) {
+    to.__set_link(std::string(ml::kLinkNames.at(static_cast<std::size_t>(rule.output.link))));
+    to.__set_lowest(rule.output.lowest);
+    to.__set_highest(rule.output.highest);
+  }
   return to;
 }
 
@@ -139,6 +161,8 @@ ml::TrainingRule rule_from(const TrainingRule& rule) {
   for (const auto& [name, value] : rule.numbers) {
     hyperparameter_from(name).set(to, value);
   }
+  to.inputs = ml::InputLayout::from_text(rule.inputs);
+  to.output = output_transform_from(rule);
   check_rule(to);
   return to;
 }

@@ -9,6 +9,7 @@
 #include "base/cache_corruption.h"
 #include "base/error.h"
 #include "compute_node/worker_fixture.h"
+#include "ml/fit_record.h"
 #include "ml/parameter_bytes.h"
 #include "ml/train_shard.h"
 #include "model/formats/shard_blob.h"
@@ -182,7 +183,7 @@ class GatedWorkerTest : public WorkerTest {
     rule_.optimizer = ml::Optimizer::kAdam;
     rule_.batch_size = 8;
     rule_.members = 2;
-    weights_ = make_blob(ml::initial_parameter_bytes(rule_));
+    weights_ = make_blob(ml::encode_fit_request({}));
   }
   /// Returns how an attempt ends that is running when the node starts to leave.
   TaskState leave_during_attempt() {
@@ -285,6 +286,45 @@ TEST_F(WorkerTest, RequestsACorruptCachedShardAgain) {
   corrupt_cache_file(worker.blobs().put(shard_).bytes);
   EXPECT_THAT(run(request(1)).message, HasSubstr("is corrupt"));
   EXPECT_EQ(worker.run(kFence, request(2), kPatience).missing, std::vector{shard_.ref.digest});
+}
+
+/// Trains on rows that stay in the disk cache.
+class CompactShardTest : public WorkerTest {
+ protected:
+  CompactShardTest() {
+    rule_.optimizer = ml::Optimizer::kAdam;
+    rule_.batch_size = 2;
+    rule_.inputs.fields = {{.encoding = ml::InputEncoding::kDense, .width = 2}};
+    use_shard(0);
+  }
+  void use_shard(int number) {
+    shard_ = make_blob(
+        formats::encode_shard({.rows = 2,
+                               .features = 2,
+                               .classes = 2,
+                               .values = std::vector<float>{0.5F, 1, 2, static_cast<float>(number)},
+                               .labels = {0, 1}}));
+  }
+};
+
+TEST_F(CompactShardTest, CorruptionIsDetectedAfterDecoding) {
+  Worker& worker = start({.cache = {.memory_bytes = 0}});
+  ASSERT_EQ(run(request(1)).state, TaskState::kDone);
+  corrupt_cache_file(worker.blobs().put(shard_).bytes);
+  worker.blobs().erase(shard_.ref.digest);  // Otherwise the last check is trusted for some seconds.
+  EXPECT_THAT(run(request(2)).message, HasSubstr("is corrupt"));
+  EXPECT_EQ(run(request(3)).state, TaskState::kDone);
+}
+
+TEST_F(CompactShardTest, DecodedShardsDoNotOverfillTheDiskCache) {
+  Worker& worker = start({.cache = {.disk_bytes = 3 * shard_.ref.bytes, .memory_bytes = 0}});
+  for (int number = 1; number <= 10; ++number) {
+    use_shard(number);
+    ASSERT_EQ(run(request(static_cast<std::uint64_t>(number))).state, TaskState::kDone);
+  }
+  // Only the inputs of the latest task may exceed the capacity.
+  EXPECT_LE(worker.blobs().disk_bytes(),
+            worker.blobs().disk_capacity() + shard_.ref.bytes + weights_.ref.bytes);
 }
 
 TEST_F(WorkerTest, PredictsABatchLikeTheModel) {

@@ -8,8 +8,8 @@
 #include <gtest/gtest.h>
 
 #include "job/task_runner.h"
+#include "ml/fit_record.h"
 #include "ml/random_shard.h"
-#include "ml/train_shard.h"
 #include "model/formats/shard_blob.h"
 
 namespace gradmill::job {
@@ -39,7 +39,7 @@ class FitTask : public testing::Test {
   Task task = {.key = {1, 1},
                .input = {.operation = Operation::kFit,
                          .rule = std::make_shared<ml::TrainingRule>(rule),
-                         .weights = make_blob(ml::initial_parameter_bytes(rule))}};
+                         .weights = make_blob(ml::encode_fit_request({{.fold = 1}}))}};
 };
 
 TEST_F(FitTask, ResumesFromACheckedCheckpoint) {
@@ -61,8 +61,10 @@ TEST_F(FitTask, RejectsInconsistentInputs) {
   task.input.operation = Operation::kTrainShard;
   EXPECT_THAT([&] { return run(); },
               testing::ThrowsMessage<Error>(testing::HasSubstr("operation")));
+  task.input.operation = Operation::kFit;
   task.input.weights = make_blob("abcd");
-  EXPECT_THAT([&] { return run(); }, testing::ThrowsMessage<Error>(testing::HasSubstr("topology")));
+  EXPECT_THAT([&] { return run(); },
+              testing::ThrowsMessage<Error>(testing::HasSubstr("malformed")));
 }
 
 TEST_F(FitTask, RejectsDefectiveResults) {

@@ -6,7 +6,6 @@
 #include <gmock/gmock.h>
 
 #include "job/kind_driver.h"
-#include "ml/ensemble.h"
 #include "ml/parameter_bytes.h"
 
 namespace gradmill::job {
@@ -175,22 +174,37 @@ class Ensembles : public TrainingKind {
   void start_fits(std::uint32_t candidates = 0) {
     plan.rule.members = 3;
     plan.rule.search = candidates;
-    start(ml::fit_count(plan.rule), std::vector<std::uint64_t>(ml::fit_count(plan.rule), 10));
+    plan.rule.epochs = 1;
+    plan.records_fits = true;
+    const std::uint32_t fits = ml::fit_count_max(plan.rule, plan.portfolio);
+    start(fits, std::vector<std::uint64_t>(fits, 10));
+  }
+
+  [[nodiscard]] ml::FitSpec spec_of(std::uint32_t fit) const {
+    return ml::decode_fit_request(*tasks.at({1, fit}).input.weights.bytes).spec;
+  }
+
+  /// Finishes a fit with weights of fit + 1, and one row whose true class leads by `margin`.
+  void finish_fit(std::uint32_t fit, double margin = 0) {
+    const ml::FitSpec spec = spec_of(fit);
+    const std::string network = spec.keeps_network ? network_of(static_cast<float>(fit + 1)) : "";
+    finish({1, fit},
+           ml::encode_fit_record({spec, 1, {{spec.fold}, {0}, {}, {margin, 0}}, network}));
   }
 };
 
 TEST_F(Ensembles, MembersJoinInOrderAndAreNotTrainedAgainAfterARestart) {
   start_fits();
-  finish({1, 2}, network_of(3));
-  finish({1, 1}, network_of(2));
+  finish_fit(2);
+  finish_fit(1);
   settle();
   EXPECT_TRUE(reports.empty());
   restart();
   EXPECT_THAT(tasks, ElementsAre(Key(TaskKey{1, 0})));
-  finish({1, 0}, network_of(1));
+  finish_fit(0);
   settle();
   EXPECT_TRUE(outcome.value().succeeded);
-  EXPECT_EQ(outputs.at(kWeightsOutput), network_of(1) + network_of(2) + network_of(3));
+  EXPECT_EQ(durable.summary.parameters, sha256(network_of(1) + network_of(2) + network_of(3)));
   EXPECT_THAT(reports.at(2).tasks.at(0).curve, ElementsAre(ml::EpochMetrics{1, 0.1, 0.2}));
   EXPECT_EQ(reports.at(2).tasks.at(0).node, "a:1");
   EXPECT_THAT(durable.entries, ElementsAre(Key(0)));
@@ -221,24 +235,47 @@ TEST_F(Ensembles, DivergenceWaitsForEarlierMembersAndCancelsLaterMembers) {
   diverge({1, 1});
   ASSERT_FALSE(outcome);
   EXPECT_THAT(tasks, ElementsAre(Key(TaskKey{1, 0})));
-  finish({1, 0}, network_of(1));
+  finish_fit(0);
   settle();
-  EXPECT_THAT(outcome.value().message, HasSubstr("the loss of member 2 is no longer finite"));
+  EXPECT_THAT(outcome.value().message, HasSubstr("the loss of fit 2 is no longer finite"));
   EXPECT_EQ(durable.summary.round, 1U);
 }
 
-TEST_F(Ensembles, ARungStartsWithAllScoresOfThePreviousRung) {
+TEST_F(Ensembles, TheLastStageFollowsFromAllPilotsAndSurvivesRestarts) {
   start_fits(3);
-  std::string scores;
-  for (std::uint32_t fit = 0; fit < 3; ++fit) {
-    EXPECT_EQ(tasks.size(), 3 - fit);
-    const std::string score = network_of(static_cast<float>(fit + 1)).substr(0, sizeof(float));
-    scores += score;
-    finish({1, fit}, score);
+  diverge({1, 0});
+  finish_fit(1, 5);
+  finish_fit(3);
+  settle();
+  restart();
+  ASSERT_THAT(tasks, ElementsAre(Key(TaskKey{1, 2})));
+  finish_fit(2);
+  settle();
+  restart();
+  EXPECT_EQ(tasks.size(), 3U + 2);
+  EXPECT_EQ(spec_of(4), (ml::FitSpec{.candidate = 3}));
+  EXPECT_EQ(reports.at(1).tasks.at(0).candidate, 3U);
+}
+
+TEST_F(Ensembles, EndsBeforeItsUpperBoundIfACandidateIsDropped) {
+  plan.portfolio.alternatives = {plan.rule};
+  plan.portfolio.alternatives[0].epochs = 1;
+  start_fits();
+  EXPECT_EQ(durable.summary.rounds, 6U);
+  for (std::uint32_t fit = 0; fit < 4; ++fit) {
+    finish_fit(fit, fit);
     settle();
   }
-  const std::string_view weights = *tasks.at({1, 3}).input.weights.bytes;
-  EXPECT_TRUE(weights.substr(ml::fit_result_range(plan.rule, 0).offset).starts_with(scores));
+  EXPECT_EQ(durable.summary.rounds, 4U);
+  restart();
+  EXPECT_TRUE(outcome.value().succeeded);
+}
+
+TEST_F(Ensembles, AJobOfAnEarlierReleaseFailsInsteadOfResuming) {
+  start_fits();
+  plan.records_fits = false;
+  restart();
+  EXPECT_THAT(outcome.value().message, HasSubstr("submit it again"));
 }
 
 }  // namespace

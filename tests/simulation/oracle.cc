@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <vector>
 
-#include "ml/ensemble.h"
 #include "model/formats/shard_blob.h"
 #include "simulation/world.h"
 
@@ -11,6 +10,10 @@ namespace gradmill::simulation {
 
 Oracle::Oracle(const Workload& job)
     : job_(job), weights_(job.weights.bytes ? *job.weights.bytes : "") {
+  if (job.specification.is_ensemble()) {
+    weights_ = ml::kFitRecordsHeader;
+    plan_fits();
+  }
   for (const Blob& shard : job.shards) {
     features_ += formats::view_shard(*shard.bytes).values;
   }
@@ -75,9 +78,11 @@ void Oracle::check_round(const job::RoundReport& report) {
 void Oracle::aggregate(const job::RoundReport& report) {
   const TrainingPlan& plan = job_.specification.training();
   if (plan.is_ensemble()) {
-    const ml::ResultRange range = ml::fit_result_range(plan.rule, report.round - 1);
-    weights_.replace(
-        range.offset, range.bytes, training_output(job_, {1, report.round - 1}, weights_));
+    const std::uint32_t fit = report.round - 1;
+    weights_ += training_output(job_, {1, fit}, ml::encode_fit_request({fits_.at(fit)}));
+    if (report.round == fits_.size()) {
+      plan_fits();
+    }
     return;
   }
   std::vector<std::string> outputs(job_.shard_rows.size());
@@ -93,12 +98,19 @@ void Oracle::aggregate(const job::RoundReport& report) {
       ml::server_step(weights_, deltas, plan.rule.precision, plan.server, report.round, server_);
 }
 
+void Oracle::plan_fits() {
+  const TrainingPlan& plan = job_.specification.training();
+  const ml::Stage stage =
+      ml::next_stage(plan.rule, plan.portfolio, ml::decode_fit_records(weights_));
+  fits_.insert(fits_.end(), stage.fits.begin(), stage.fits.end());
+}
+
 bool Oracle::is_complete() const {
   if (job_.specification.prediction() != nullptr) {
     return expected_.rows_done == features_.size();
   }
   const TrainingPlan& plan = job_.specification.training();
-  return expected_.round == plan.rounds ||
+  return expected_.round == (plan.is_ensemble() ? fits_.size() : plan.rounds) ||
          (plan.early_stop > 0 && expected_.round - expected_.best_round >= plan.early_stop);
 }
 

@@ -23,12 +23,14 @@ class Oracle {
  private:
   void check_range(std::uint64_t first_row, const Blob& output);
   void check_round(const job::RoundReport& report);
+  void plan_fits();
   void aggregate(const job::RoundReport& report);
   [[nodiscard]] bool is_complete() const;
 
   const Workload& job_;
   job::Summary expected_;
-  std::string features_;  // Of all rows of a prediction job.
+  std::string features_;           // Of all rows of a prediction job.
+  std::vector<ml::FitSpec> fits_;  // Of all stages so far.
   std::string weights_;
   std::string result_;
   ml::ServerState server_;

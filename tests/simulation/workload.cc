@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "base/checksum.h"
-#include "ml/ensemble.h"
 #include "ml/parameter_bytes.h"
 #include "model/formats/shard_blob.h"
 #include "simulation/random.h"
@@ -50,7 +49,9 @@ Workload ensemble_job(std::string id,
   TrainingPlan plan;
   plan.rule.members = members;
   plan.rule.search = candidates;
-  plan.rounds = ml::fit_count(plan.rule);
+  plan.rule.epochs = 1;
+  plan.records_fits = true;
+  plan.rounds = ml::fit_count_max(plan.rule, plan.portfolio);
   return training_job(std::move(id), task_time, plan, plan.rounds);
 }
 
@@ -85,15 +86,18 @@ Workload prediction_job(std::string id,
 
 std::string training_output(const Workload& job, TaskKey key, std::string_view weights) {
   const ml::TrainingRule& rule = job.specification.training().rule;
-  std::uint64_t seed = mixed(mixed(checksum(job.id) + rule.seed + key.round) + key.shard);
+  const std::uint64_t seed = mixed(mixed(checksum(job.id) + rule.seed + key.round) + key.shard);
   if (!job.specification.is_ensemble()) {
     return random_floats(seed ^ checksum(weights), weights.size());
   }
-  for (std::uint32_t trial = 0; ml::end_of_rung(rule, trial) <= key.shard; ++trial) {
-    const ml::ResultRange score = ml::fit_result_range(rule, trial);
-    seed = mixed(seed ^ checksum(weights.substr(score.offset, score.bytes)));
+  const ml::FitSpec spec = ml::decode_fit_request(weights).spec;
+  if (job.diverges == key) {
+    return ml::encode_fit_record({spec});
   }
-  return random_floats(seed, ml::fit_result_range(rule, key.shard).bytes);
+  const ml::TrainingRule own = ml::candidate_rule(rule, {}, spec.candidate);
+  const std::string network = random_floats(seed, spec.keeps_network ? ml::network_bytes(own) : 0);
+  const auto logit = static_cast<double>(seed % 4);
+  return ml::encode_fit_record({spec, 1, {{spec.fold}, {0}, {}, {logit, 0, 0, 0}}, network});
 }
 
 std::string prediction_output(std::string_view features) {

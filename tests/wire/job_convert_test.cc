@@ -12,6 +12,7 @@
 
 #include "base/error.h"
 #include "ml/other_value.h"
+#include "protocol/portfolio_job.h"
 #include "wire/refusals.h"
 #include "wire/wire_convert.h"
 
@@ -61,6 +62,16 @@ void expect_equal(const gradmill::JobSpecification& a, const gradmill::JobSpecif
 TEST(JobConvert, SpecificationsRoundTrip) {
   const gradmill::JobSpecification job = specification();
   expect_equal(specification_from(to_wire(job)), job);
+}
+
+TEST(JobConvert, APortfolioRoundTripsAndEntersTheDigest) {
+  const gradmill::JobSpecification job = portfolio_job();
+  gradmill::JobSpecification back = specification_from(to_wire(job));
+  expect_equal(back, job);
+  EXPECT_EQ(back.training().portfolio, job.training().portfolio);
+  EXPECT_EQ(back.training().table.warnings, job.training().table.warnings);
+  back.training().portfolio.alternatives.at(0).inputs.clip = 6;
+  EXPECT_NE(job_digest(back), job_digest(job));
 }
 
 TEST(JobConvert, EveryChoiceRoundTrips) {

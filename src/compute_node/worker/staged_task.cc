@@ -1,5 +1,6 @@
 #include "compute_node/worker/staged_task.h"
 
+#include <algorithm>
 #include <optional>
 
 #include "base/error.h"
@@ -13,12 +14,13 @@ StagedTask::StagedTask(TaskKey key, TaskInput input, NodeCaches& caches)
   } else if (input_.rule != nullptr) {
     sample_key_ = {input_.shard.digest, ml::samples_key(*input_.rule)};
     samples_ = caches_.samples.find(sample_key_);
+    shard_.bytes = samples_ == nullptr ? nullptr : samples_->borrowed;
   }
 }
 
 std::vector<Blob*> StagedTask::needed_blobs() {
   std::vector<Blob*> blobs;
-  if (!input_.is_inference() && samples_ == nullptr) {
+  if (!input_.is_inference() && (samples_ == nullptr || shard_.bytes != nullptr)) {
     blobs.push_back(&shard_);
   }
   if (model_ == nullptr) {
@@ -48,6 +50,7 @@ std::vector<Digest> StagedTask::gather() {
 job::RunResult StagedTask::run(job::TaskRunner& runner, const job::TaskControl& control) {
   for (const Blob* const blob : needed_blobs()) {
     if (!caches_.blobs.verify(*blob)) {  // That evicts the blob, so the next attempt uploads it.
+      caches_.samples.erase(sample_key_);
       throw Error(ErrorCode::kFailed,
                   "a cached blob is corrupt; check the disk of the node's --cache-dir");
     }
@@ -71,13 +74,34 @@ job::RunResult StagedTask::run(job::TaskRunner& runner, const job::TaskControl& 
 
 PreparedShardPtr StagedTask::decoded_shard() {
   if (samples_ == nullptr) {
+    // Cached samples must not pin the small memory tier, which the weights of every round need.
+    if (SharedBytes content = BlobCache::content_of(shard_.bytes); !is_file_backed(content)) {
+      shard_.bytes = std::move(content);
+    }
     samples_ = job::prepare_shard(shard_, *input_.rule);
-    if (samples_->bytes <= caches_.samples.capacity()) {
-      caches_.samples.put(sample_key_, samples_, samples_->bytes);
+    if (cache_cost() <= caches_.samples.capacity()) {
+      caches_.samples.put(sample_key_, samples_, cache_cost());
     }
     shard_.bytes.reset();
   }
   return samples_;
+}
+
+std::uint64_t StagedTask::cache_cost() const {
+  const SharedBytes& rows = samples_->borrowed;
+  if (rows == nullptr) {
+    return samples_->bytes;
+  }
+  if (!is_file_backed(BlobCache::content_of(rows))) {
+    return samples_->bytes + rows->size();
+  }
+  // Charging a pinned file its share of the disk cache keeps both caches within their capacity.
+  const double share =
+      static_cast<double>(rows->size()) /
+      static_cast<double>(std::max<std::uint64_t>(rows->size(), caches_.blobs.disk_capacity()));
+  return std::max(
+      samples_->bytes,
+      static_cast<std::uint64_t>(share * static_cast<double>(caches_.samples.capacity())));
 }
 
 void StagedTask::update_fit_caches(job::RunResult& outcome) {
@@ -87,9 +111,9 @@ void StagedTask::update_fit_caches(job::RunResult& outcome) {
   const bool has_yielded = outcome.state == TaskState::kYielded;
   // A shard that exceeds the cache takes all of it until the fit ends. Otherwise the fit would
   // decode the shard again after every checkpoint.
-  if (samples_ != nullptr && samples_->bytes > caches_.samples.capacity()) {
+  if (samples_ != nullptr && cache_cost() > caches_.samples.capacity()) {
     if (has_yielded) {
-      caches_.samples.put(sample_key_, samples_, samples_->bytes);
+      caches_.samples.put(sample_key_, samples_, cache_cost());
     } else {
       caches_.samples.erase(sample_key_);
     }

@@ -42,6 +42,8 @@ class StagedTask {
   /// Returns the blobs that the task reads, except those that it has in decoded form.
   [[nodiscard]] std::vector<Blob*> needed_blobs();
   [[nodiscard]] PreparedShardPtr decoded_shard();
+  /// Returns what the decoded shard counts for in the sample cache.
+  [[nodiscard]] std::uint64_t cache_cost() const;
   /// Drops a fit's previous checkpoint and, if it has yielded, caches what it needs to resume.
   void update_fit_caches(job::RunResult& outcome);
 

@@ -80,7 +80,8 @@ std::string resolve_backbone(Coordinator& coordinator,
     return backbone;
   }
   for (const wire::ModelSummary& summary : coordinator.models().champions()) {
-    if (summary.backbone.source == backbone && summary.job_id.empty()) {
+    if (engine::matches_hub_source(backbone, summary.backbone.source, summary.backbone.revision) &&
+        summary.job_id.empty()) {
       return version_reference(summary.model, static_cast<std::uint32_t>(summary.version));
     }
   }

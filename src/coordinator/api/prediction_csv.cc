@@ -5,6 +5,7 @@
 
 #include "base/number_text.h"
 #include "base/plain_text.h"
+#include "engine/prediction_json.h"
 #include "table/cell_text.h"
 #include "table/text_input.h"
 
@@ -36,11 +37,16 @@ void append_prediction(table::Fields& fields,
                        char decimal) {
   const std::size_t target_count = model.served->layout.target_count;
   if (!predictions) {
-    fields.insert(fields.end(), target_count > 0 ? target_count : 2, "NA");
+    fields.insert(
+        fields.end(), target_count > 0 ? target_count + model.labels.size() / 2 : 2, "NA");
   } else if (target_count == 0) {
-    fields.push_back(table::escape_for_spreadsheet(model.served->labels.at(predictions->index)));
+    fields.push_back(table::escape_for_spreadsheet(model.labels.at(predictions->index)));
     fields.push_back(with_sign(number_text(predictions->probability), decimal));
   } else {
+    for (std::size_t k = 0; k < model.labels.size() / 2; ++k) {
+      fields.push_back(table::escape_for_spreadsheet(
+          model.labels[engine::target_label_index(k, predictions->values.at(k))]));
+    }
     for (const double value : predictions->values) {
       fields.push_back(with_sign(number_text(value), decimal));
     }
@@ -55,12 +61,16 @@ table::Fields names_of(table::Fields names, const TableModel& model) {
     }
   }
   const bool has_classes = model.served->layout.target_count == 0;
-  for (const std::string& target :
-       model.signature->encoder.header().target_names(has_classes ? "label" : "value")) {
+  const auto& header = model.signature->encoder.header();
+  for (const std::string& target : header.target_names(has_classes ? "label" : "value")) {
     names.push_back("predicted " + plain_line(target));
   }
   if (has_classes) {
     names.emplace_back("probability");
+  }
+  for (std::size_t k = 0; k < header.target_classes.size(); ++k) {
+    names.push_back(
+        plain_line("probability of " + header.targets.at(k) + '=' + header.target_classes[k][1]));
   }
   return names;
 }

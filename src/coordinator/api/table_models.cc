@@ -3,28 +3,33 @@
 #include <fmt/core.h>
 
 #include "coordinator/api/json_body.h"
+#include "engine/prediction_json.h"
 #include "net/http/message.h"
 
 namespace gradmill::coordinator::web {
 
-TableModel describe_outputs(std::shared_ptr<const ServedModel> served) {
+TableModel describe_outputs(std::shared_ptr<const ServedModel> served,
+                            std::vector<std::string> labels) {
   constexpr std::uint64_t kNumberBytesMax = 26;
   TableModel model;
   model.name_in_json = json_line(served->model);
   model.json_row_bytes =
       (3 + served->layout.target_count + served->layout.embedding) * kNumberBytesMax;
   std::size_t longest = 0;
-  for (const std::string& label : served->labels) {
+  for (const std::string& label : labels) {
     const std::size_t bytes = model.labels_in_json.emplace_back(json_line(label)).size();
     model.json_row_bytes += served->layout.probabilities > 0 ? bytes + kNumberBytesMax : 0;
     longest = std::max(longest, bytes);
   }
-  model.json_row_bytes += longest;
+  // A multi-label prediction has a label and a separator per target.
+  const std::size_t label_bytes = longest + (longest + 2) * served->layout.target_count;
+  model.json_row_bytes += label_bytes;
   // All probabilities are in memory until the table is written.
   model.csv_row_bytes = std::min<std::uint64_t>(model.json_row_bytes,
-                                                3 * kNumberBytesMax + longest +
+                                                3 * kNumberBytesMax + label_bytes +
                                                     served->layout.target_count * kNumberBytesMax +
                                                     served->layout.value_bytes());
+  model.labels = std::move(labels);
   model.served = std::move(served);
   return model;
 }
@@ -45,8 +50,10 @@ std::shared_ptr<const TableModel> TableModels::find(const std::string& reference
   if (auto cached = cache_.find(served.get())) {
     return cached;
   }
-  auto model = std::make_shared<TableModel>(describe_outputs(served));
-  model->signature = predictor_.signature(*served);
+  const std::shared_ptr<const model::Signature> signature = predictor_.signature(*served);
+  auto model =
+      std::make_shared<TableModel>(describe_outputs(served, engine::output_labels(*signature)));
+  model->signature = signature;
   if (!model->signature->encoder.columns().empty()) {
     model->inputs = exchange::graph_inputs(model->signature->encoder);
   }

@@ -24,13 +24,15 @@ struct TableModel {
   std::vector<exchange::GraphInput> inputs;  ///< The encoder's inputs, as in an ONNX export.
   ItemColumns item_columns;
   std::string name_in_json;
+  std::vector<std::string> labels;  ///< See engine::output_labels().
   std::vector<std::string> labels_in_json;
   std::uint64_t json_row_bytes = 0;  ///< An upper bound for one prediction in JSON.
   std::uint64_t csv_row_bytes = 0;   ///< The same for CSV, which has only the top class.
 };
 
 /// Returns what is needed to write predictions: everything except the description of the inputs.
-[[nodiscard]] TableModel describe_outputs(std::shared_ptr<const ServedModel> served);
+[[nodiscard]] TableModel describe_outputs(std::shared_ptr<const ServedModel> served,
+                                          std::vector<std::string> labels);
 
 /// Throws http::HttpError(413) if `rows` predictions could exceed kResponseBytesMax.
 void check_response_size(std::uint64_t row_bytes, std::size_t rows);

@@ -6,11 +6,13 @@ ServedModel served_model_of(const ModelVersion& version) {
   ServedModel served = {.model = version.model,
                         .version = version.version,
                         .file = version.file,
-                        .features = version.backbone ? 1 : version.topology.features(),
+                        .features = version.backbone ? 1 : version.row_width(),
                         .labels = version.labels,
                         .has_encoder = version.has_encoder,
                         .backbone = version.backbone};
-  if (version.members > 1 || version.has_encoder || version.backbone) {  // As load_served_model().
+  // As load_served_model().
+  if (version.members > 1 || version.has_encoder || version.backbone ||
+      version.spec_row_width > 0) {
     served.layout.probabilities = static_cast<std::uint32_t>(version.labels.size());
   }
   if (version.has_mlp()) {

@@ -59,9 +59,13 @@ struct ModelLineage {
   std::optional<Confusion> confusion;
   Metrics metrics{};
   std::string metric{};           ///< The selection metric; see TrainingPlan.
-  Digest validation_rows{};       ///< As in TableOrigin.
+  Digest validation_rows{};       ///< Identifies the validation rows and how they were split.
   std::string warning{};          ///< A quality warning that prevents automatic promotion, if any.
   std::vector<FileRef> inputs{};  ///< The stored files that the data came from.
+  // As in TableOrigin.
+  std::vector<std::string> warnings{};
+  bool suspects_leak = false;
+  std::string split{};
 
   friend bool operator==(const ModelLineage&, const ModelLineage&) = default;
 };
@@ -83,6 +87,12 @@ struct ModelVersion {
   std::uint32_t members = 1;
   bool has_encoder = false;  ///< Whether the file includes a feature encoder.
   std::optional<BackboneInfo> backbone{};
+  std::uint32_t spec_row_width = 0;  ///< The row width of the file's member specs; 0 without any.
+
+  /// Returns the number of values in an encoded row. The version must have an MLP.
+  [[nodiscard]] std::uint32_t row_width() const {
+    return spec_row_width > 0 ? spec_row_width : topology.features();
+  }
 
   /// Returns false for a pretrained model without a head, which has no topology or members.
   [[nodiscard]] bool has_mlp() const { return !backbone || !topology.units.empty(); }

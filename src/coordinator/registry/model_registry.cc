@@ -61,7 +61,7 @@ bool has_same_interface(const ServedModel& one, const ServedModel& other) {
 }
 
 /// Throws unless `version` is compatible with the alias's holder, is better by its own metric, and
-/// is no worse by the holder's metric.
+/// is no worse by the holder's metric. A version with a suspected target leak loses to any other.
 void check_is_better(const ModelVersion& version,
                      const ModelVersion& before,
                      const std::string& alias,
@@ -73,6 +73,13 @@ void check_is_better(const ModelVersion& version,
       !has_same_interface(served_model_of(version), served_model_of(before))) {
     throw invalid_input(
         fmt::format("{} differs in its features or outputs from {}{}", name, other, ending));
+  }
+  if (before.lineage.suspects_leak && !version.lineage.suspects_leak) {
+    return;
+  }
+  if (version.lineage.suspects_leak && !before.lineage.suspects_leak) {
+    throw invalid_input(
+        fmt::format("{} has a suspected target leak, unlike {}{}", name, other, ending));
   }
   const bool is_by_error = version.lineage.metric.empty();
   const Metric& metric = metric_called(version.lineage.metric, version.objective);

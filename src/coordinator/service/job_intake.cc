@@ -37,9 +37,9 @@ std::uint64_t checked_rows(const std::string& what,
                            const BlobLoader& load) {
   const Blob content = load(ref);
   const formats::ShardView shard = validated_shard(what, content);
-  if (shard.features != rule.topology.features()) {
+  if (shard.features != ml::row_width(rule)) {
     throw invalid_input(fmt::format(
-        "{} has {} features; the job has {}", what, shard.features, rule.topology.features()));
+        "{} has {} features; the job has {}", what, shard.features, ml::row_width(rule)));
   }
   if (const std::uint32_t targets = ml::regression_target_count(rule.objective, rule.topology);
       shard.target_count != targets) {
@@ -141,8 +141,7 @@ std::vector<std::uint64_t> checked_rows(const NetworkPlan& plan,
 void check_head_fits(const JobSpecification& specification, const BlobLoader& load) {
   const TrainingPlan& plan = specification.training();
   if (plan.table.backbone) {
-    formats::ModelFile head =
-        evaluation::model_without_weights(specification, {.job = "", .round = plan.rounds});
+    formats::ModelFile head = evaluation::untrained_model(specification);
     formats::attach_backbone(
         head,
         formats::decode_model(load(*plan.table.backbone).bytes, "the backbone"),
@@ -155,8 +154,11 @@ Blob first_weights(const JobSpecification& specification, const BlobLoader& load
     return specification.network() != nullptr ? load(specification.network()->fit) : Blob{};
   }
   const TrainingPlan& plan = specification.training();
+  if (plan.is_ensemble() && !plan.records_fits) {
+    throw invalid_input("an ensemble requires a portfolio");
+  }
   if (!plan.initial_weights) {
-    return make_blob(ml::initial_parameter_bytes(plan.rule));
+    return plan.is_ensemble() ? Blob{} : make_blob(ml::initial_parameter_bytes(plan.rule));
   }
   Blob weights = load(*plan.initial_weights);
   if (!ml::all_finite(*weights.bytes, plan.rule.precision)) {
@@ -192,12 +194,12 @@ void check_model_matches(const ServedModel& described, const ModelVersion& versi
     return;
   }
   const ml::Topology& topology = version.topology;
-  if (topology.features() != described.features ||
+  if (version.row_width() != described.features ||
       topology.outputs() != described.labels.size() + described.layout.target_count ||
       ml::regression_target_count(version.objective, topology) != described.layout.target_count) {
     throw invalid_input(fmt::format(
         "the model has {} features and {} outputs, which does not match the job specification",
-        topology.features(),
+        version.row_width(),
         topology.outputs()));
   }
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <cstddef>
+#include <future>
 #include <map>
 #include <string_view>
 #include <utility>
@@ -86,6 +87,20 @@ void check_agreement(const Metadata& metadata, const ml::Topology& topology) {
   }
 }
 
+void copy_data_warnings(const formats::ModelFile& file, ModelLineage& lineage) {
+  lineage.warnings = evaluation::stored_warnings(file);
+  lineage.suspects_leak = !evaluation::leak_warning(file).empty();
+  lineage.split = evaluation::stored_split(file);
+}
+
+/// Identifies the validation of a job. Cross-validated scores also depend on the kind of split.
+Digest validation_identity(const TrainingPlan& plan) {
+  const TableOrigin& table = plan.table;
+  return table.split.empty() || !plan.validation.empty()
+             ? table.validation_rows
+             : sha256(table.validation_rows.hex() + table.split);
+}
+
 ModelLineage lineage_of(const formats::ModelFile& file, ml::Objective objective) {
   const Metadata& metadata = file.metadata;
   ModelLineage lineage;
@@ -96,6 +111,8 @@ ModelLineage lineage_of(const formats::ModelFile& file, ml::Objective objective)
   lineage.rule = evaluation::stored_hyperparameters(file);
   lineage.metrics = evaluation::stored_metrics(file);
   lineage.metric = evaluation::stored_selection_metric(file, objective);
+  lineage.warning = evaluation::leak_warning(file);
+  copy_data_warnings(file, lineage);
   return lineage;
 }
 
@@ -127,7 +144,7 @@ ModelLineage lineage_of(const TrainedJob& trained, const evaluation::Measurement
   lineage.confusion = confusion_matrix(measurement, plan.rule.topology);
   lineage.metrics = measurement.scores().metrics();
   lineage.metric = plan.metric;
-  lineage.validation_rows = plan.table.validation_rows;
+  lineage.validation_rows = validation_identity(plan);
   lineage.validation_error = value_of(metric_called("", plan.rule.objective), lineage.metrics);
 
   std::vector<double> errors;
@@ -143,11 +160,20 @@ ModelLineage lineage_of(const TrainedJob& trained, const evaluation::Measurement
 }
 
 Blob model_blob(const formats::ModelFile& model) {
+  // Hashing a backbone and copying it both take long, so they run concurrently.
+  auto digest = std::async(model.backbone ? std::launch::async : std::launch::deferred, [&model] {
+    Sha256 hash;
+    hash.add(formats::encode_model_header(model));
+    for (const std::string_view part : formats::data_section(model)) {
+      hash.add(part);
+    }
+    return hash.finish();
+  });
   const SharedBytes bytes = formats::encode_model_file(model);
-  return {{sha256(*bytes), bytes->size()}, bytes};
+  return {{digest.get(), bytes->size()}, bytes};
 }
 
-/// Copies the description of an imported file's MLP to `version`.
+/// Copies the description of a file's MLP to `version`.
 void describe_mlp(const formats::ModelFile& file, ModelVersion& version) {
   check_agreement(file.metadata, file.topology);
   version.parameters = sha256(file.parameters);
@@ -155,7 +181,8 @@ void describe_mlp(const formats::ModelFile& file, ModelVersion& version) {
   version.objective = formats::objective_of(file.metadata, "the model file");
   version.activation = activation_of(file.metadata, file.topology);
   version.precision = file.precision;
-  version.standardized = ml::changes_features(file.standardization, file.topology.features());
+  version.standardized = ml::changes_features(file.standardization, file.row_width());
+  version.spec_row_width = file.specs.empty() ? 0 : file.row_width();
   version.members = file.members;
   version.has_encoder = file.metadata.contains("encoder");
 }
@@ -177,10 +204,11 @@ std::optional<ModelAdded> trained_version(const TrainedJob& trained,
   ModelVersion& version = added.version;
   version.lineage = lineage_of(trained, measurement);
   const TrainingPlan& plan = trained.specification->training();
-  formats::ModelFile file = evaluation::model_without_weights(
+  formats::ModelFile file = evaluation::trained_model(
       *trained.specification,
-      {trained.job, trained.round, version.lineage.validation_error, version.lineage.metrics});
-  file.parameters = *weights.bytes;
+      {trained.job, trained.round, version.lineage.validation_error, version.lineage.metrics},
+      *weights.bytes);
+  copy_data_warnings(file, version.lineage);
   if (plan.table.backbone) {
     formats::attach_backbone(
         file,
@@ -190,18 +218,10 @@ std::optional<ModelAdded> trained_version(const TrainedJob& trained,
   }
   added.file = model_blob(file);
 
-  const ml::TrainingRule& rule = plan.rule;
   version.model = trained.model;
   version.file = added.file.ref;
-  version.parameters = weights.ref.digest;
-  version.topology = rule.topology;
-  version.objective = rule.objective;
-  version.activation = rule.activation;
-  version.precision = rule.precision;
-  version.standardized = ml::changes_features(rule.standardization, rule.topology.features());
   version.labels = evaluation::labels_of(plan);
-  version.members = ml::network_count(rule);
-  version.has_encoder = !plan.table.encoder.empty();
+  describe_mlp(file, version);
   return added;
 }
 

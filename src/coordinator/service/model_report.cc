@@ -73,6 +73,9 @@ void fill(wire::ModelDetails& report, const ModelLineage& lineage) {
   report.metrics = lineage.metrics;
   report.inputs = wire::to_wire(lineage.inputs);
   report.doubt = lineage.warning;
+  report.warnings = lineage.warnings;
+  report.suspects_leak = lineage.suspects_leak;
+  report.split = lineage.split;
   if (lineage.data_digest != Digest{}) {
     report.__set_data_sha256(wire::to_wire(lineage.data_digest));
   }
@@ -142,6 +145,7 @@ wire::ModelDetails report_model(const ModelRegistry& registry, std::string_view 
   report.standardized = version.standardized;
   report.labels = version.labels;
   report.members = static_cast<std::int32_t>(version.members);
+  report.row_width = version.has_mlp() ? static_cast<std::int32_t>(version.row_width()) : 0;
   report.has_encoder = version.has_encoder;
   if (version.backbone) {
     report.__set_backbone(wire::to_wire(*version.backbone));

@@ -3,12 +3,10 @@
 #include <algorithm>
 #include <array>
 #include <iterator>
-#include <numeric>
 #include <optional>
 #include <span>
 #include <utility>
 
-#include "engine/budget.h"
 #include "protocol/metric.h"
 #include "wire/scheduling_convert.h"
 #include "wire/status_convert.h"
@@ -105,6 +103,10 @@ wire::TaskReport report_task_of_round(const TaskReport& task) {
   report.loss = task.loss;
   report.offers = static_cast<std::int32_t>(task.attempts);
   report.curve = report_curve(task.curve);
+  if (task.candidate) {
+    report.__set_candidate(static_cast<std::int32_t>(*task.candidate) + 1);
+    report.__set_fold(static_cast<std::int32_t>(task.fold) + 1);
+  }
   return report;
 }
 
@@ -127,18 +129,12 @@ wire::RoundReport report_round(const RoundReport& round) {
   return report;
 }
 
-/// Weights an ensemble's fits by their estimated cost, because search trials are much shorter than
-/// members.
-double ensemble_progress(const Job& job, const std::vector<FitActivity>& fits) {
-  const std::vector<double> costs = engine::estimate_fit_costs(
-      job.definition.specification->training().rule, job.definition.shard_rows.front());
-  std::vector<double> fractions(job.durable.summary.round, 1.0);
-  fractions.resize(costs.size());
+double ensemble_progress(const job::Summary& summary, const std::vector<FitActivity>& fits) {
+  double done = summary.round;
   for (const FitActivity& fit : fits) {
-    fractions.at(fit.key.shard) = fit.progress.fraction;
+    done += fit.progress.fraction;
   }
-  return std::inner_product(costs.begin(), costs.end(), fractions.begin(), 0.0) /
-         std::accumulate(costs.begin(), costs.end(), 0.0);
+  return done / std::max(summary.rounds, 1U);
 }
 
 /// Returns the completed fraction of a job's work, from 0 to 1.
@@ -148,7 +144,7 @@ double job_progress(const Job& job, const JobActivity& activity) {
     return 1;  // Also after early stopping.
   }
   if (job.definition.specification->is_ensemble()) {
-    return ensemble_progress(job, activity.fits);
+    return ensemble_progress(summary, activity.fits);
   }
   if (job.definition.specification->network() != nullptr && !activity.fits.empty()) {
     return activity.fits.front().progress.fraction;
@@ -198,7 +194,11 @@ wire::JobStatus report_status(const Job& job,
     report.__set_best_round(static_cast<std::int32_t>(best));
   }
   if (const std::optional<BlobRef> weights = result_weights(job)) {
-    report.__set_parameters_sha256(wire::to_wire(weights->digest));
+    const std::optional<Digest>& selected = job.durable.summary.parameters;
+    report.__set_parameters_sha256(wire::to_wire(selected.value_or(weights->digest)));
+    if (selected) {
+      report.__set_fits_sha256(wire::to_wire(weights->digest));
+    }
     report.parameters_bytes = static_cast<std::int64_t>(weights->bytes);
   }
   const std::vector<std::pair<std::string, NodeTally>> nodes(tallies.begin(), tallies.end());

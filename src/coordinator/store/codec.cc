@@ -93,6 +93,11 @@ struct JsonMapping {
     digest = parsed.value_or(Digest());
   }
 
+  static Json write(const ml::InputLayout& layout) { return layout.text(); }
+  static void read(const Json& source, ml::InputLayout& layout) {
+    layout = ml::InputLayout::from_text(source.get<std::string>());
+  }
+
   static Json write(std::chrono::milliseconds duration) { return duration.count(); }
   static void read(const Json& source, std::chrono::milliseconds& duration) {
     std::int64_t count = 0;

@@ -26,6 +26,7 @@ constexpr auto enum_names(ml::Precision /*tag*/) { return kPrecisionNames; }
 constexpr auto enum_names(ml::Optimizer /*tag*/) { return kOptimizerNames; }
 constexpr auto enum_names(ml::Schedule /*tag*/) { return kScheduleNames; }
 constexpr auto enum_names(ml::ServerOptimizer /*tag*/) { return kServerOptimizerNames; }
+constexpr auto enum_names(ml::Link /*tag*/) { return ml::kLinkNames; }
 constexpr auto enum_names(AliasChange /*tag*/) { return kAliasChangeNames; }
 constexpr std::array<std::string_view, 3> enum_names(NodeSource /*tag*/) {
   return {"listed", "joined", "added"};
@@ -76,7 +77,9 @@ auto as_tuple(MaybeConst<TaskReport> auto& task) {
                   task.epochs,
                   task.loss,
                   task.attempts,
-                  task.curve);
+                  task.curve,
+                  task.candidate,
+                  task.fold);
 }
 
 // All other values are stored as JSON objects. The keys must never change.
@@ -91,6 +94,10 @@ void visit_fields(MaybeConst<ml::TrainingRule> auto& rule, const auto& field) {
   field("seed", rule.seed);
   field("mean", rule.standardization.mean);
   field("deviation", rule.standardization.deviation);
+  field("inputs", rule.inputs);
+  field("link", rule.output.link);
+  field("lowest", rule.output.lowest);
+  field("highest", rule.output.highest);
   for (const ml::Hyperparameter& parameter : ml::hyperparameters()) {
     std::visit([&](auto member) { field(parameter.name, rule.*member); }, parameter.field);
   }
@@ -113,6 +120,14 @@ void visit_fields(MaybeConst<TrainingPlan> auto& plan, const auto& field) {
   field("lacks_far_rows", plan.table.lacks_far_rows);
   field("backbone", plan.table.backbone);
   field("text_columns", plan.table.text_columns);
+  field("warnings", plan.table.warnings);
+  field("suspects_leak", plan.table.suspects_leak);
+  field("split", plan.table.split);
+  field("records_fits", plan.records_fits);
+  field("alternatives", plan.portfolio.alternatives);
+  field("pilot_folds", plan.portfolio.pilot_folds);
+  field("may_grow", plan.portfolio.may_grow);
+  field("is_temporal", plan.portfolio.is_temporal);
   field("server_optimizer", plan.server.optimizer);
   for (const ml::ServerHyperparameter& parameter : ml::kServerHyperparameters) {
     field(parameter.name, plan.server.*parameter.field);
@@ -167,6 +182,7 @@ void visit_fields(MaybeConst<job::Summary> auto& summary, const auto& field) {
   field("wrong", summary.wrong);
   field("unlabelled", summary.unlabelled);
   field("batch_rows", summary.batch_rows);
+  field("parameters", summary.parameters);
 }
 
 void visit_fields(MaybeConst<job::Entry> auto& entry, const auto& field) {
@@ -245,6 +261,9 @@ void visit_fields(MaybeConst<ModelLineage> auto& lineage, const auto& field) {
   field("validation_rows", lineage.validation_rows);
   field("warning", lineage.warning);
   field("inputs", lineage.inputs);
+  field("warnings", lineage.warnings);
+  field("suspects_leak", lineage.suspects_leak);
+  field("split", lineage.split);
 }
 
 void visit_fields(MaybeConst<ModelVersion> auto& version, const auto& field) {
@@ -263,6 +282,7 @@ void visit_fields(MaybeConst<ModelVersion> auto& version, const auto& field) {
   field("members", version.members);
   field("has_encoder", version.has_encoder);
   field("backbone", version.backbone);
+  field("spec_row_width", version.spec_row_width);
 }
 
 void visit_fields(MaybeConst<ModelAliases> auto& aliases, const auto& field) {

@@ -11,18 +11,38 @@
 #include "job/kinds/training_task.h"
 #include "job/planted.h"
 #include "job/task_output.h"
-#include "ml/ensemble.h"
+#include "model/evaluation/trained_model.h"
 
 namespace gradmill::job {
 namespace {
 
 constexpr TaskKey fit_task_key(std::uint32_t fit) { return {1, fit}; }
 
+/// Appends the record of the next fit. The last fit of a stage determines the next stage.
+ModelState with_fit_record(const TrainingPlan& plan,
+                           ModelState state,
+                           std::string_view record,
+                           WeightDigests digests) {
+  std::string records;
+  records.reserve(state.weights.bytes->size() + record.size());
+  records.append(*state.weights.bytes).append(record);
+  state.stage.fits.erase(state.stage.fits.begin());
+  if (state.stage.fits.empty()) {
+    state.stage = ml::next_stage(plan.rule, plan.portfolio, ml::decode_fit_records(records));
+  }
+  if (state.stage.fits.empty() && digests == WeightDigests::kComputed) {
+    state.parameters = evaluation::parameters_digest(plan, records);
+  }
+  state.weights = unhashed_blob(std::move(records));
+  return state;
+}
+
 class EnsembleKind final : public Kind {
  public:
   EnsembleKind(const TrainingSetup& setup, const DurableState& state)
       : pipeline_(setup, state, [this](TimePoint now, Effects& effects) { advance(now, effects); }),
-        rung_end_(pipeline_.rounds()) {
+        digests_(setup.digests),
+        stage_end_(pipeline_.rounds()) {
     for (std::uint32_t fit = pipeline_.rounds(); fit < pipeline_.plan().rounds; ++fit) {
       const auto entry = state.entries.find(fit_entry_key(fit));
       if (entry != state.entries.end() && !planted("checkpoint-of-fit-ignored")) {
@@ -37,6 +57,11 @@ class EnsembleKind final : public Kind {
   }
 
   void handle(Event event, TimePoint now, Effects& effects) override {
+    if (!pipeline_.plan().records_fits) {
+      effects.outcome =
+          Outcome{false, "internal", "an earlier release started this job; submit it again"};
+      return;
+    }
     std::visit(Overload{[&](Started&) { pipeline_.end_if_decided(effects); },
                         [&](TaskFinished& task) { finished(std::move(task), effects); },
                         [&](TaskCheckpointed& task) { checkpointed(task, now, effects); },
@@ -50,12 +75,12 @@ class EnsembleKind final : public Kind {
   }
 
   [[nodiscard]] Progress progress() const override {
-    return {std::min(pipeline_.rounds() + 1, pipeline_.plan().rounds),
-            rung_size_ - static_cast<std::uint32_t>(running_.size())};
+    return {std::min(pipeline_.rounds() + 1, pipeline_.rounds_max()),
+            stage_size_ - static_cast<std::uint32_t>(running_.size())};
   }
 
   [[nodiscard]] std::string task_name(TaskKey key) const override {
-    return fmt::format("{} {}", pipeline_.plan().rule.search > 0 ? "fit" : "member", key.shard + 1);
+    return fmt::format("fit {}", key.shard + 1);
   }
 
  private:
@@ -65,6 +90,11 @@ class EnsembleKind final : public Kind {
     TimePoint not_before = TimePoint::min();
   };
 
+  /// Returns a fit of the current stage that has not joined the weights.
+  [[nodiscard]] ml::FitSpec spec_of(std::uint32_t fit) const {
+    return pipeline_.model().stage.fits.at(fit - pipeline_.rounds());
+  }
+
   void advance(TimePoint now, Effects& effects) {
     const std::uint32_t next = pipeline_.rounds();
     if (next == first_diverged_) {
@@ -73,8 +103,8 @@ class EnsembleKind final : public Kind {
           effects);
       return;
     }
-    if (next == rung_end_) {
-      start_rung(now, effects);
+    if (next == stage_end_) {
+      start_stage(now, effects);
     }
     const auto result =
         planted("member-joins-out-of-turn") ? finished_.begin() : finished_.find(next);
@@ -85,17 +115,16 @@ class EnsembleKind final : public Kind {
     }
   }
 
-  void start_rung(TimePoint now, Effects& effects) {
-    const std::uint32_t first = rung_end_;
-    rung_end_ = ml::end_of_rung(pipeline_.plan().rule, first);
-    rung_size_ = rung_end_ - first;
+  void start_stage(TimePoint now, Effects& effects) {
+    const std::uint32_t first = stage_end_;
+    stage_size_ = static_cast<std::uint32_t>(pipeline_.model().stage.fits.size());
+    stage_end_ = first + stage_size_;
     pipeline_.start_timing(now);
-    for (std::uint32_t fit = first; fit < rung_end_; ++fit) {
+    for (std::uint32_t fit = first; fit < stage_end_; ++fit) {
       if (finished_.contains(fit)) {
         continue;
       }
-      Task task =
-          training_task(pipeline_.definition(), fit_task_key(fit), pipeline_.model().weights);
+      Task task = fit_task(pipeline_.definition(), fit_task_key(fit), spec_of(fit));
       if (auto checkpoint = restored_checkpoints_.extract(fit)) {
         task.input.checkpoint = std::move(checkpoint.mapped());
       }
@@ -120,8 +149,15 @@ class EnsembleKind final : public Kind {
     pipeline_.commit_entry(fit_entry_key(fit), finished_[fit].to_entry(), effects);
   }
 
-  /// The earlier fits still finish, so that the weights that are kept do not depend on timing.
   void diverged(std::uint32_t fit, Effects& effects) {
+    if (const ml::FitSpec spec = spec_of(fit); spec.candidate > 0) {
+      finished({fit_task_key(fit),
+                {.output = unhashed_blob(ml::encode_fit_record({spec}))},
+                {.shard = fit, .node = ""}},
+               effects);
+      return;
+    }
+    // The earlier fits still finish, so that the weights that are kept do not depend on timing.
     first_diverged_ = fit;
     for (auto later = running_.upper_bound(fit); later != running_.end(); ++later) {
       effects.cancelled.push_back(fit_task_key(later->first));
@@ -130,22 +166,23 @@ class EnsembleKind final : public Kind {
   }
 
   void join(std::uint32_t fit, SavedFit saved, TimePoint now, Effects& effects) {
-    const ml::ResultRange range = ml::fit_result_range(pipeline_.plan().rule, fit);
     RoundUpdate update;
-    update.aggregate = [range, result = saved.data](const ModelState& before,
-                                                    const std::stop_token& /*stop*/) {
-      std::string weights(*before.weights.bytes);
-      weights.replace(range.offset, range.bytes, verified_bytes(result));
-      return ModelState{unhashed_blob(std::move(weights)), before.server};
-    };
+    update.aggregate =
+        [job = pipeline_.definition().specification, result = saved.data, digests = digests_](
+            const ModelState& before, const std::stop_token& /*stop*/) {
+          return with_fit_record(job->training(), before, verified_bytes(result), digests);
+        };
+    saved.report->candidate = spec_of(fit).candidate;
+    saved.report->fold = spec_of(fit).fold;
     update.report.tasks.push_back(*std::move(saved.report));
     update.obsolete_entry = fit_entry_key(fit);
     pipeline_.submit(std::move(update), now, effects);
   }
 
   RoundPipeline pipeline_;
-  std::uint32_t rung_end_;
-  std::uint32_t rung_size_ = 0;
+  WeightDigests digests_;
+  std::uint32_t stage_end_;
+  std::uint32_t stage_size_ = 0;
   // The maps are keyed by fit.
   std::map<std::uint32_t, Blob> restored_checkpoints_;
   std::map<std::uint32_t, CommitThrottle> running_;

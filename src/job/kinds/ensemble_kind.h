@@ -7,10 +7,11 @@
 
 namespace gradmill::job {
 
-/// Creates a kind whose tasks are the fits of ml/ensemble.h, one rung at a time.
+/// Creates a kind whose tasks are the fits of ml/portfolio.h, one stage at a time.
 ///
 /// Checkpoints and results are committed as they arrive. Results join the weights in index order,
-/// one per round, so that the model after each round does not depend on timing.
+/// one per round, so that the model after each round does not depend on timing. Only the
+/// divergence of candidate 0 fails the job.
 [[nodiscard]] std::unique_ptr<Kind> make_ensemble_kind(const TrainingSetup& setup,
                                                        const DurableState& state);
 

@@ -27,7 +27,11 @@ Commit initial_commit(const Definition& definition, const Blob& weights) {
                                             : "training";
   state.summary.rounds = plan.rounds;
   state.model.weights = weights;
-  state.result = weights;
+  if (plan.is_ensemble()) {
+    state.model.weights = make_blob(std::string(ml::kFitRecordsHeader));
+    state.model.stage = ml::next_stage(plan.rule, plan.portfolio, {});
+  }
+  state.result = state.model.weights;
   return state.to_commit();
 }
 

@@ -71,7 +71,8 @@ void RoundPipeline::submit(RoundUpdate update, TimePoint now, Effects& effects) 
   };
   effects.computations.push_back(
       {std::move(run),
-       is_short_aggregation(model().weights.ref.bytes, update.report.tasks.size())});
+       !plan().is_ensemble() &&
+           is_short_aggregation(model().weights.ref.bytes, update.report.tasks.size())});
   aggregating_ = std::move(update);
   submitted_at_ = now;
 }

@@ -49,10 +49,11 @@ class RoundPipeline {
   [[nodiscard]] const ModelState& model() const {
     return unvalidated_.empty() ? validated_.model : unvalidated_.back().model;
   }
-  /// Returns whether the job needs no further rounds.
-  [[nodiscard]] bool is_closed() const {
-    return ended_ || divergence_ || rounds() == plan().rounds;
+  [[nodiscard]] std::uint32_t rounds_max() const {
+    return plan().is_ensemble() ? model().stage.fit_count : plan().rounds;
   }
+  /// Returns whether the job needs no further rounds.
+  [[nodiscard]] bool is_closed() const { return ended_ || divergence_ || rounds() == rounds_max(); }
   [[nodiscard]] bool can_submit() const;
   /// Returns whether the job should wait for the store, to bound its memory use and unsaved work.
   [[nodiscard]] bool is_store_behind(TimePoint now) const;

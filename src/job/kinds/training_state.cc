@@ -63,12 +63,22 @@ TrainingState TrainingState::restore(const DurableState& durable) {
   document.at("rows_left_out").get_to(state.rows_left_out);
   document.at("best_cost").get_to(state.best_cost);
   document.at("lowest_error").get_to(state.lowest_error);
+  state.model.stage.fit_count = state.summary.rounds;
+  for (const nlohmann::json& fit : document.value("fits", nlohmann::json::array())) {
+    state.model.stage.fits.push_back({fit.at(0).get<std::uint32_t>(),
+                                      fit.at(1).get<std::uint32_t>(),
+                                      fit.at(2).get<std::uint32_t>(),
+                                      fit.at(3).get<bool>()});
+  }
   return state;
 }
 
 Commit TrainingState::to_commit() const {
-  const nlohmann::json document = {
+  nlohmann::json document = {
       {"rows_left_out", rows_left_out}, {"best_cost", best_cost}, {"lowest_error", lowest_error}};
+  for (const ml::FitSpec& fit : model.stage.fits) {
+    document["fits"].push_back({fit.candidate, fit.fold, fit.refit_epoch, fit.keeps_network});
+  }
   Entry entry = {.document = document.dump(), .blobs = {model.weights, result}};
   for (const std::vector<double>* moment : {&model.server->first, &model.server->second}) {
     if (!moment->empty()) {
@@ -88,6 +98,10 @@ void TrainingState::add_round(const TrainingPlan& plan,
   summary.round = report.round;
   summary.exact = summary.exact && (report.missing.empty() || planted("exact-flag-stays"));
   model = std::move(next);
+  if (plan.is_ensemble()) {
+    summary.rounds = model.stage.fit_count;
+    summary.parameters = model.parameters;
+  }
   if (validation.error) {
     summary.validation_error = validation.error;
     lowest_error = std::min(lowest_error, *validation.error);
@@ -108,7 +122,7 @@ void TrainingState::add_round(const TrainingPlan& plan,
 std::optional<Outcome> TrainingState::outcome(const TrainingPlan& plan) const {
   const std::uint32_t best = summary.best_round;
   std::string message;
-  if (summary.round == plan.rounds) {
+  if (summary.round == summary.rounds) {
     message = plan.is_ensemble() ? "all members trained" : "all rounds completed";
     if (best > 0) {
       message +=

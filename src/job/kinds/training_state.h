@@ -18,6 +18,8 @@ namespace gradmill::job {
 struct ModelState {
   Blob weights;
   std::shared_ptr<const ml::ServerState> server = std::make_shared<const ml::ServerState>();
+  ml::Stage stage{};  ///< For an ensemble: the fits of the current stage that `weights` lacks.
+  std::optional<Digest> parameters{};  ///< See Summary::parameters.
 };
 
 /// A training job after its last validated round. Stored in entry 0.

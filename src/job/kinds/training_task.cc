@@ -1,11 +1,11 @@
 #include "job/kinds/training_task.h"
 
+#include <algorithm>
 #include <cmath>
 #include <string>
 
 #include <fmt/core.h>
 
-#include "ml/ensemble.h"
 #include "ml/resumable_fit.h"
 #include "ml/server_optimizer.h"
 
@@ -30,25 +30,59 @@ std::string training_result_defect(const ml::TrainingRule& rule,
   return "";
 }
 
+std::string fit_result_defect(const ml::TrainingRule& rule,
+                              const ml::FitSpec& spec,
+                              const TaskResult& result) {
+  if (!std::isfinite(result.loss) || result.epochs > rule.epochs) {
+    return "sent an invalid loss or number of epochs";
+  }
+  const std::string defect = ml::fit_record_defect(*result.output.bytes, rule, spec);
+  return defect.empty() ? "" : "sent an invalid result: " + defect;
+}
+
 }  // namespace
 
 Task training_task(const Definition& definition, TaskKey key, const Blob& weights) {
   const TrainingPlan& plan = definition.specification->training();
   const std::shared_ptr<const ml::TrainingRule> rule(definition.specification, &plan.rule);
-  const bool is_fit = plan.is_ensemble();
-  const std::uint64_t bytes =
-      is_fit ? ml::fit_result_range(*rule, key.shard).bytes : weights.ref.bytes;
+  const std::uint64_t bytes = weights.ref.bytes;
   return {.key = key,
-          .input = {.operation = is_fit ? Operation::kFit : Operation::kTrainShard,
+          .input = {.operation = Operation::kTrainShard,
                     .rule = rule,
                     .rounds = plan.rounds,
                     .weights = weights,
                     .shard = definition.specification->shards[key.shard]},
           .rows = definition.shard_rows[key.shard],
-          .output_bytes_max = is_fit ? ml::checkpoint_bytes_max(*rule) : bytes,
+          .output_bytes_max = bytes,
           .verify = [rule, bytes](const TaskResult& result) {
             return training_result_defect(*rule, bytes, result);
           }};
+}
+
+Task fit_task(const Definition& definition, TaskKey key, const ml::FitSpec& spec) {
+  const TrainingPlan& plan = definition.specification->training();
+  const auto rule = std::make_shared<const ml::TrainingRule>(
+      ml::candidate_rule(plan.rule, plan.portfolio, spec.candidate));
+  Task task = {.key = key,
+               .input = {.operation = Operation::kFit,
+                         .rule = rule,
+                         .weights = make_blob(ml::encode_fit_request({spec})),
+                         .shard = definition.specification->shards[key.shard]},
+               .rows = definition.shard_rows[key.shard],
+               .output_bytes_max =
+                   std::max(ml::checkpoint_bytes_max(*rule), ml::fit_record_bytes_max(*rule))};
+  task.verify = [rule, spec](const TaskResult& result) {
+    return fit_result_defect(*rule, spec, result);
+  };
+  if (plan.initial_weights) {
+    task.prepare = [spec, ref = *plan.initial_weights](TaskInput& input, const BlobLoader& load) {
+      const std::uint64_t bytes = ml::network_bytes(*input.rule);
+      const Blob members = load(ref);
+      input.weights = make_blob(ml::encode_fit_request(
+          {spec, std::string(members.bytes->substr(spec.fold * bytes, bytes))}));
+    };
+  }
+  return task;
 }
 
 }  // namespace gradmill::job

@@ -5,7 +5,10 @@
 
 namespace gradmill::job {
 
-/// Returns the task that trains one shard of a round, or one fit of an ensemble, from `weights`.
+/// Returns the task that trains one shard of a round from `weights`.
 [[nodiscard]] Task training_task(const Definition& definition, TaskKey key, const Blob& weights);
+
+/// Returns the task that runs one fit of an ensemble.
+[[nodiscard]] Task fit_task(const Definition& definition, TaskKey key, const ml::FitSpec& spec);
 
 }  // namespace gradmill::job

@@ -79,6 +79,18 @@ TEST_F(ModelRegistryTest, ErrorsListTheAlternatives) {
   EXPECT_EQ(resolve("digits@best"), "the model 'digits' has no alias 'best'; available: champion");
 }
 
+TEST_F(ModelRegistryTest, ASuspectedLeakNeitherWinsNorBlocksAPromotion) {
+  ModelVersion leaky = version_of("letters", 0.0);
+  leaky.lineage.suspects_leak = true;
+  registry_.add(leaky);
+  EXPECT_EQ(refusal(ErrorCode::kInvalidInput,
+                    [&] { return registry_.promote("letters@4", "champion", false, 9); }),
+            "letters@4 has a suspected target leak, unlike letters@1, which is champion; use "
+            "--force to promote it anyway");
+  registry_.promote("letters@4", "champion", true, 9);
+  EXPECT_EQ(registry_.promote("letters@3", "champion", false, 9).to, 3U);
+}
+
 // All clients of the name send rows of its features, and know its classes.
 TEST_F(ModelRegistryTest, PromotesAModelOfOtherDataOnlyByForce) {
   ModelVersion other = version_of("letters", 0.0);

@@ -33,6 +33,7 @@ class EnsembleJobs : public ServiceTest {
     JobSpecification job = specification_;
     job.shards.assign(2, blobs_.front().ref);
     job.training().rounds = 2;
+    job.training().records_fits = true;
     ml::TrainingRule& rule = job.training().rule;
     rule.topology.units = {3, 32, 32, 3};
     rule.members = 2;

@@ -9,7 +9,6 @@
 #include <thrift/protocol/TBinaryProtocol.h>
 #include <thrift/transport/TTransportUtils.h>
 
-#include "ml/ensemble.h"
 #include "protocol/specification_check.h"
 
 namespace gradmill::coordinator {
@@ -112,13 +111,6 @@ TEST_F(StatusReport, IncludesUnfinishedFits) {
   EXPECT_THAT(brief.fits.at(0).curve,
               testing::ElementsAre(testing::Field(&wire::EpochMetrics::epoch, 2)));
   EXPECT_EQ(status(true).fits.at(0).curve.size(), 2U);
-}
-
-TEST_F(StatusReport, ASearchTrialCountsForLessThanAMember) {
-  rule_.members = 4;
-  rule_.search = 8;
-  EXPECT_GT(status().progress, 0);
-  EXPECT_LT(status().progress, 1.0 / ml::fit_count(rule_));
 }
 
 }  // namespace

@@ -5,8 +5,8 @@
 #include <gtest/gtest.h>
 
 #include "coordinator/store/records.h"
-#include "ml/ensemble.h"
 #include "ml/other_value.h"
+#include "protocol/portfolio_job.h"
 
 namespace gradmill::coordinator::storage {
 namespace {
@@ -54,7 +54,7 @@ TEST(StoreCodec, StoresEveryHyperparameter) {
                  .steps_per_round = 1,
                  .batch_size = 1};
     ml::set_other_value(parameter, plan.rule);
-    plan.rounds = plan.is_ensemble() ? ml::fit_count(plan.rule) : 1;
+    plan.rounds = plan.is_ensemble() ? ml::fit_count_max(plan.rule, {}) : 1;
     job.shards.assign(plan.rounds, {sha256("shard"), 1});
     if (!plan.is_ensemble()) {
       plan.validation = job.shards;
@@ -67,6 +67,16 @@ TEST(StoreCodec, StoresEveryHyperparameter) {
           << parameter.name;
     }
   }
+}
+
+TEST(StoreCodec, StoresAPortfolio) {
+  const JobSpecification job = portfolio_job();
+  JobAdded record;
+  record.definition.specification = std::make_shared<const JobSpecification>(job);
+  const auto stored = deserialize<JobAdded>(serialize(record)).definition.specification;
+  EXPECT_EQ(job_digest(*stored), job_digest(job));
+  EXPECT_EQ(stored->training().table.warnings, job.training().table.warnings);
+  EXPECT_TRUE(stored->training().table.suspects_leak);
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include "coordinator/api/stored_items.h"
 #include "coordinator/service/file_report.h"
 #include "engine/decimal_separator.h"
+#include "engine/folds.h"
 #include "engine/prediction_job.h"
 #include "engine/training_job.h"
 #include "wire/prediction_convert.h"
@@ -49,15 +50,13 @@ wire::DataPage list_data(Call& call, const wire::PageRequest& request) {
   return page;
 }
 
-/// Infers the schema, assuming a backbone only if the table is unusable without one.
+/// Infers the schema as the default recipe does.
 table::Schema trainable_schema(const table::Table& table, table::SchemaOptions options) {
-  try {
-    return table::infer_schema(table, options);
-  } catch (const Error&) {
-    options.has_backbone = true;
-  }
+  options.uses_text = true;
   table::Schema schema = table::infer_schema(table, options);
-  schema.notes.emplace_back("all features are free text, so training requires a backbone");
+  for (std::string& suggestion : engine::split_suggestions(table, schema)) {
+    schema.warnings.push_back(std::move(suggestion));
+  }
   return schema;
 }
 

@@ -56,8 +56,7 @@ wire::Residuals residuals(Call& call, const wire::GetJobRequest& request) {
   }
   const Uploads::Reservation reservation(
       call.backend.uploads, call.caller(), shards.size() * shards.front().bytes);
-  const BlobRef weights = {wire::digest_from(status.parameters_sha256, "the weights"),
-                           static_cast<std::uint64_t>(status.parameters_bytes)};
+  const BlobRef weights = wire::weights_ref(status);
   evaluation::Measurement measurement(
       specification,
       [&](const BlobRef& shard) { return coordinator.blobs().get(shard); },

@@ -57,10 +57,12 @@ wire::ModelColumns model_columns(Call& call, const wire::ServedModelRequest& req
       if (number->date_format.empty() && !number->edges.empty()) {
         column.range = {number->edges.front(), number->edges.back()};
       }
-    } else {
+    } else if (const auto* const category = std::get_if<table::CategoricalInput>(&encoded.input)) {
       column.type = "category";
-      column.values = std::get<table::CategoricalInput>(encoded.input).values;
+      column.values = category->values;
       column.typical = column.values.empty() ? "" : column.values.front();
+    } else {
+      column.type = "text";
     }
   }
   for (const std::string& name : model->item_columns.names) {

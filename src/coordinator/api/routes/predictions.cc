@@ -214,13 +214,28 @@ JobPredictions known_predictions(const Call& call,
   return all;
 }
 
+/// Returns the labels for a job's output. Those of a multi-label model are only in its file.
+std::vector<std::string> job_output_labels(const Call& call, const ServedModel& version) {
+  try {
+    if (version.layout.target_count > 1) {
+      return engine::output_labels(*call.backend.predictor.signature(version));
+    }
+  } catch (const Error& error) {
+    if (error.code() != ErrorCode::kNotFound) {  // The output outlives a deleted model.
+      throw;
+    }
+  }
+  return version.labels;
+}
+
 http::Response job_output(Call& call, const wire::JobOutputRequest& request) {
   const wire::GetJobResponse job = call.backend.coordinator.jobs().details(request.job_id);
   if (!job.specification.__isset.prediction) {
     throw invalid_input("job '" + request.job_id + "' is not a prediction job");
   }
-  const TableModel model = describe_outputs(
-      std::make_shared<ServedModel>(wire::plan_from(job.specification.prediction).model));
+  const auto version =
+      std::make_shared<ServedModel>(wire::plan_from(job.specification.prediction).model);
+  const TableModel model = describe_outputs(version, job_output_labels(call, *version));
   const auto rows = static_cast<std::uint32_t>(std::clamp<std::uint64_t>(
       kResponseBytesMax / model.json_row_bytes, 1, wire::rows_max_from(request.rows_max)));
   call.exchange.reserve_memory(rows * model.json_row_bytes);
