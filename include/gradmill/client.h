@@ -1,6 +1,7 @@
 // Training and prediction on a cluster. Link the CMake target gradmill::client.
 #pragma once
 
+#include <array>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -33,6 +34,7 @@ struct ServedPredictions {
   std::vector<std::string> labels;  ///< By class index; empty for regression.
   /// Has no probabilities if the model is a single network without a table encoder.
   PredictionResult result;
+  std::vector<std::array<std::string, 2>> target_labels{};  ///< See Model::target_labels().
 };
 
 /// A handle to a cluster. Each call opens its own connection, so a client is immutable, thread-safe

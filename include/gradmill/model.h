@@ -1,6 +1,7 @@
 // Trained models: prediction, evaluation and serialisation.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -27,9 +28,9 @@ struct PredictionResult {
   std::size_t rows = 0;
   std::size_t outputs = 0;  ///< The number of classes, regression targets or embedding dimensions.
   /// Class probabilities, predicted values or embeddings, row-major [rows, outputs]. NaN in rows
-  /// with an error.
+  /// with an error. A multi-label classifier has the probability of each positive class.
   std::vector<double> values;
-  /// Each row's index into Model::labels(), or -1 if it has an error. Only for classification.
+  /// Each row's index into Model::labels(), or -1 if it has an error. Empty without labels.
   std::vector<std::int32_t> classes;
   std::map<std::size_t, std::string> errors;  ///< Why a row has no prediction, by row index.
   std::vector<std::string> warnings;          ///< Such as categories that were unseen in training.
@@ -62,8 +63,10 @@ class Model {
   [[nodiscard]] std::string backbone() const;
   /// Returns false for a pretrained network as it was imported, which has no columns or metrics.
   [[nodiscard]] bool has_trained_weights() const;
-  /// Returns the class labels by class index; empty unless the model is a classifier.
+  /// Returns the class labels by class index; empty unless the model classifies a single target.
   [[nodiscard]] const std::vector<std::string>& labels() const;
+  /// Returns the negative and positive class of each target; empty unless the model is multi-label.
+  [[nodiscard]] const std::vector<std::array<std::string, 2>>& target_labels() const;
   /// Returns the names of the training table's columns in order, without the targets.
   [[nodiscard]] std::vector<std::string> input_names() const;
   /// Returns whether the training table had column names. If not, names are one-based positions.
@@ -72,6 +75,8 @@ class Model {
   [[nodiscard]] const std::vector<std::string>& target_names() const;
   /// Returns the validation metrics from training by name, such as "accuracy" or "rmse".
   [[nodiscard]] std::map<std::string, double> metrics() const;
+  /// Returns the warnings about the training data, such as suspected target leakage.
+  [[nodiscard]] std::vector<std::string> warnings() const;
   /// Returns the SHA-256 of the trained weights, in hexadecimal.
   [[nodiscard]] std::string parameters_sha256() const;
 

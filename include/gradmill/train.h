@@ -14,11 +14,11 @@
 
 namespace gradmill {
 
-/// The progress of training. A fit is one ensemble member or search trial; fits run in parallel.
+/// The progress of training. A fit trains one network; fits run in parallel.
 struct TrainProgress {
   double fraction = 0;          ///< The completed share of all work, from 0 to 1.
   std::uint32_t fit = 0;        ///< The zero-based index of the fit that has advanced.
-  std::uint32_t fits = 0;       ///< The total number of fits.
+  std::uint32_t fits = 0;       ///< An upper bound on the number of fits.
   std::uint32_t epoch = 0;      ///< The fit's latest validated epoch, or 0 before the first.
   double training_loss = 0;     ///< In that epoch.
   double validation_error = 0;  ///< After that epoch: the misclassification rate or the RMSE.
@@ -27,14 +27,15 @@ struct TrainProgress {
 /// The options of `gradmill train`. Anything left empty is chosen from the data. Columns are
 /// identified by name or by one-based position.
 struct TrainOptions {
-  /// The target column, or several regression targets separated by commas. The default is a column
-  /// named label, class, target or y, or otherwise the last column.
+  /// The target column, or several separated by commas: numbers for regression, or two-valued
+  /// columns for multi-label classification. The default is a column named label, class, target or
+  /// y, or otherwise the last column.
   std::string label{};
   std::string task{};                             ///< "classification" or "regression".
   std::vector<std::string> ignore{};              ///< Columns to exclude.
   std::vector<std::string> categorical{};         ///< Columns to treat as categories.
   std::vector<std::string> numeric{};             ///< Columns to treat as numbers.
-  std::vector<std::string> text{};                ///< Further columns for `backbone` to embed.
+  std::vector<std::string> text{};                ///< Further columns to treat as free text.
   std::string weight{};                           ///< The column of sample weights.
   std::vector<double> sample_weights{};           ///< One per row, instead of a `weight` column.
   bool balanced = false;                          ///< Gives every class the same total weight.
@@ -48,6 +49,10 @@ struct TrainOptions {
   std::optional<Dataset> validation{};         ///< By default, the training data is split.
   std::vector<InputItem> validation_images{};  ///< Likewise, for train_images().
   std::string metric{};                        ///< The metric for model selection, such as "auc".
+  /// The column that identifies subjects, whose rows stay in one fold. It is not a feature.
+  std::string group{};
+  /// The column of dates or numbers whose latest rows are used for validation. Excludes `group`.
+  std::string time{};
 
   std::string preset = "auto";          ///< "auto", "fast" or "accurate".
   std::vector<std::uint32_t> hidden{};  ///< The width of each hidden layer.

@@ -3,66 +3,75 @@
 #include <algorithm>
 #include <string>
 
-#include "ml/ensemble.h"
-#include "ml/search.h"
-#include "ml/train_shard.h"
+#include "ml/hyperparameters.h"
+#include "ml/resumable_fit.h"
 
 namespace gradmill::engine {
 namespace {
 
-/// Measures the training time per row and epoch. Real data is used because the kernel skips zeros.
-std::chrono::duration<double> measure_time_per_row(ml::TrainingRule rule, ml::Shard shard) {
-  rule.objective = ml::Objective::kCrossEntropy;  // Unscaled regression targets could overflow.
+using BudgetClock = std::chrono::steady_clock;
+using BudgetTime = std::chrono::duration<double>;
+
+/// Allows for scheduling a fit, and for transferring, validating and storing its result.
+constexpr BudgetTime kOverheadPerFit{0.05};
+/// The records of all trials stay in memory, so a long budget must not choose a huge search.
+constexpr std::uint32_t kBudgetCandidatesMax = 256;
+
+/// Times a fit with arbitrary labels. The features are real because the kernel skips zeros.
+BudgetTime time_fit(ml::TrainingRule rule, ml::Shard shard) {
+  shard.target_count = ml::regression_target_count(rule.objective, rule.topology);
+  shard.classes = rule.topology.outputs() - shard.target_count;
   for (std::uint32_t row = 0; row < shard.rows; ++row) {
-    shard.labels.push_back(static_cast<std::uint16_t>(row % 2));
+    shard.targets.insert(shard.targets.end(), shard.target_count, row % 3 / 2.0);
+    if (shard.classes > 0) {
+      shard.labels.push_back(static_cast<std::uint16_t>(row % shard.classes));
+    }
   }
-  rule.topology.units.back() = std::max(2U, rule.topology.outputs());
-  rule.members = 0;
-  rule.epochs = 8;
+  rule.output = {};
+  rule.standardization = {};
   const ml::Samples samples = ml::prepare_samples(shard, rule);
-  const std::string start = ml::initial_parameter_bytes(rule);
+  const std::string request = ml::encode_fit_request({{.refit_epoch = rule.epochs}});
   // Take the fastest run: each lasts only milliseconds, so one preemption can double its time.
-  std::chrono::duration<double> least = std::chrono::hours(1);
-  for (int run = 0; run < 7; ++run) {
-    const auto before = std::chrono::steady_clock::now();
-    static_cast<void>(ml::train_shard(rule, samples, start, {}, 1, {}));
-    least =
-        std::min<std::chrono::duration<double>>(least, std::chrono::steady_clock::now() - before);
+  BudgetTime least = BudgetTime::max();
+  for (int run = 0; run < 3; ++run) {
+    const auto before = BudgetClock::now();
+    static_cast<void>(ml::run_fit(rule, samples, request, {}, {}));
+    least = std::min<BudgetTime>(least, BudgetClock::now() - before);
   }
-  return least / (shard.rows * rule.epochs);
+  return least;
 }
 
-/// Returns the number of rows that a search trial processes, summed over its epochs.
-double rows_per_trial(const ml::TrainingRule& rule, std::size_t rows, std::uint32_t rung) {
-  const ml::TrialBudget share = ml::trial_budget(rule, rows, rung);
-  return static_cast<double>(std::min<std::size_t>(rows, share.rows_max) * share.epochs);
-}
-
-double rows_per_member(const ml::TrainingRule& rule, std::size_t rows) {
-  return static_cast<double>(rows * rule.epochs * (rule.members - 1)) / rule.members;
+/// Measures the time per unit of ml::fit_work() on short fits of the listed candidates.
+BudgetTime measure_time_per_work(const TrainingPlan& plan, const ml::Shard& sample) {
+  BudgetTime time{0};
+  double work = 0;
+  for (std::uint32_t candidate = 0; candidate < plan.portfolio.listed(); ++candidate) {
+    ml::TrainingRule rule = ml::candidate_rule(plan.rule, plan.portfolio, candidate);
+    rule.epochs = 16;
+    time += time_fit(rule, sample);
+    work += ml::fit_work(rule, sample.rows);
+  }
+  return time / work;
 }
 
 }  // namespace
 
 std::uint32_t candidates_within_budget(std::chrono::duration<double> budget,
-                                       const ml::TrainingRule& rule,
+                                       const TrainingPlan& plan,
                                        std::size_t rows,
                                        const ml::Shard& sample) {
-  const double ensemble_rows = rows_per_member(rule, rows) * rule.members * ml::kFinalists;
-  const double candidates = (budget / measure_time_per_row(rule, sample) - ensemble_rows) /
-                            (rows_per_trial(rule, rows, 0) + rows_per_trial(rule, rows, 1) / 4);
-  const auto most = static_cast<double>(
-      std::min<std::uint64_t>(ml::kCandidatesMax, ml::parameter_count(rule.topology) / 2));
-  return candidates < ml::kFinalists ? 0 : static_cast<std::uint32_t>(std::min(candidates, most));
-}
-
-std::vector<double> estimate_fit_costs(const ml::TrainingRule& rule, std::size_t rows) {
-  constexpr double kRelativeCandidateCost =
-      0.5;  // Most candidates are narrower than the base network.
-  std::vector<double> costs(rule.search, kRelativeCandidateCost * rows_per_trial(rule, rows, 0));
-  costs.resize(ml::trial_count(rule), kRelativeCandidateCost * rows_per_trial(rule, rows, 1));
-  costs.resize(ml::fit_count(rule), rows_per_member(rule, rows));
-  return costs;
+  const auto start = BudgetClock::now();
+  const BudgetTime time_per_work = measure_time_per_work(plan, sample);
+  budget -= BudgetClock::now() - start;
+  ml::TrainingRule rule = plan.rule;
+  std::uint32_t affordable = 0;
+  for (std::uint32_t too_many = kBudgetCandidatesMax + 1; too_many - affordable > 1;) {
+    rule.search = (affordable + too_many) / 2;
+    const BudgetTime time = time_per_work * ml::job_work_max(rule, plan.portfolio, rows) +
+                            kOverheadPerFit * ml::fit_count_max(rule, plan.portfolio);
+    (time <= budget ? affordable : too_many) = rule.search;
+  }
+  return ml::find_hyperparameter("search")->range.contains(affordable) ? affordable : 0;
 }
 
 }  // namespace gradmill::engine

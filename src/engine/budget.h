@@ -4,26 +4,20 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
-#include <vector>
 
 #include "ml/shard.h"
-#include "ml/training_rule.h"
+#include "protocol/job_specification.h"
 
 namespace gradmill::engine {
 
-/// Estimates how many hyperparameter search candidates one core of this machine can evaluate within
-/// `budget`, leaving time to train the final ensemble on `rows` rows. Returns 0 if no search fits.
+/// Estimates the largest search with which one core of this machine finishes the ensemble `plan` on
+/// `rows` rows within `budget`. Returns 0 if no search fits.
 ///
-/// The estimate times training on `sample`, a few hundred encoded rows, and assumes that no
-/// training run stops early.
+/// The estimate times training on `sample`, the features of a few hundred rows. It assumes that the
+/// most expensive candidates are selected and that no fit stops early.
 [[nodiscard]] std::uint32_t candidates_within_budget(std::chrono::duration<double> budget,
-                                                     const ml::TrainingRule& rule,
+                                                     const TrainingPlan& plan,
                                                      std::size_t rows,
                                                      const ml::Shard& sample);
-
-/// Estimates the relative cost of training each of a job's networks (hyperparameter search trials,
-/// then ensemble members) on `rows` rows.
-[[nodiscard]] std::vector<double> estimate_fit_costs(const ml::TrainingRule& rule,
-                                                     std::size_t rows);
 
 }  // namespace gradmill::engine

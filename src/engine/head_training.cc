@@ -148,6 +148,14 @@ std::string backbone_model_name(const std::string& source) {
   return repository.substr(repository.find_last_of(":/") + 1);
 }
 
+bool matches_hub_source(const std::string& wanted,
+                        const std::string& source,
+                        const std::string& commit) {
+  constexpr std::size_t kShortCommit = 7;
+  return wanted == source || (wanted.size() > source.size() + kShortCommit &&
+                              (source + '@' + commit).starts_with(wanted));
+}
+
 RuntimeGroup largest_runtime_group(const std::vector<RuntimeGroup>& nodes) {
   std::map<std::string, NodeFilter> groups;
   for (const RuntimeGroup& entry : nodes) {

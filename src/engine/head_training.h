@@ -17,6 +17,12 @@ namespace gradmill::engine {
 /// Returns the model name under which a source such as hf:OWNER/NAME is registered by default.
 [[nodiscard]] std::string backbone_model_name(const std::string& source);
 
+/// Returns whether a backbone that was imported from `source` at `commit` satisfies `wanted`, which
+/// is hf:OWNER/NAME[@REVISION]. Only the hub can resolve a branch or a tag, so these never match.
+[[nodiscard]] bool matches_hub_source(const std::string& wanted,
+                                      const std::string& source,
+                                      const std::string& commit);
+
 /// Computes embeddings, in this process or on a cluster.
 struct FeatureExtractor {
   BlobRef file{};  ///< The model file of the backbone.

@@ -14,7 +14,6 @@
 #include "engine/local_executor.h"
 #include "job/kinds.h"
 #include "job/task_output.h"
-#include "ml/ensemble.h"
 #include "ml/train_shard.h"
 #include "model/evaluation/validation_rows.h"
 #include "model/formats/shard_blob.h"
@@ -86,9 +85,13 @@ class LocalTraining {
     }
     validation_ = std::make_shared<evaluation::ValidationRows>(
         specification_, validation_loader(*specification_, load), cache_budget_);
-    const Blob weights = plan_.initial_weights
-                             ? load(*plan_.initial_weights)
-                             : job::unhashed_blob(ml::initial_parameter_bytes(plan_.rule));
+    Blob weights;
+    if (plan_.initial_weights) {
+      weights = load(*plan_.initial_weights);
+      load_warm_start_ = loader_of(std::vector{weights});
+    } else if (!plan_.is_ensemble()) {
+      weights = job::unhashed_blob(ml::initial_parameter_bytes(plan_.rule));
+    }
     job::DurableState state;
     state.apply(job::initial_commit(definition, weights));
     kind_ = job::make_kind(
@@ -105,6 +108,7 @@ class LocalTraining {
         execute_locally(*kind_,
                         {.workers = workers,
                          .stop = options_.stop,
+                         .load = load_warm_start_,
                          .run_task = std::bind_front(&LocalTraining::run_task, this),
                          .on_commit = std::bind_front(&LocalTraining::committed, this)});
     result_.diverged = outcome && !outcome->succeeded;
@@ -132,7 +136,7 @@ class LocalTraining {
         runners_[static_cast<std::size_t>(worker)].run(key, input, resources, control);
     // A partly trained member would hurt an ensemble, but is better than no model at all.
     if (task.state == TaskState::kCancelled && task.result.output.bytes != nullptr &&
-        ml::networks_after(plan_.rule, key.shard + 1) == 1) {
+        key.shard == ml::trial_count(plan_.rule, plan_.portfolio)) {
       task.state = TaskState::kDone;
     }
     return task;
@@ -146,7 +150,7 @@ class LocalTraining {
     if (report.validation_error) {
       errors_.push_back(*report.validation_error);
     }
-    const bool is_trial = ml::networks_after(plan_.rule, report.round) == 0;
+    const bool is_trial = report.round <= ml::trial_count(plan_.rule, plan_.portfolio);
     const std::uint32_t best = commit.summary.best_round;
     if (!is_trial && (best == 0 || best == report.round)) {
       result_.outcome.round = report.round;
@@ -160,7 +164,10 @@ class LocalTraining {
                        .seconds = to_seconds(now - std::exchange(last_report_, now)),
                        .loss = is_trial ? report.tasks.front().loss : 0,
                        .curve = plan_.is_ensemble() ? report.tasks.front().curve
-                                                    : std::vector<ml::EpochMetrics>()});
+                                                    : std::vector<ml::EpochMetrics>(),
+                       .rounds = commit.summary.rounds,
+                       .candidate = report.tasks.front().candidate.value_or(0),
+                       .fold = report.tasks.front().fold});
   }
 
   void evaluate_result() {
@@ -171,13 +178,14 @@ class LocalTraining {
     result_.outcome.metrics = measurement.scores().metrics();
     result_.warning =
         evaluation::quality_warning(plan_, measurement.scores(), result_.outcome.metrics, errors_);
-    result_.weights.ref.digest = sha256(*result_.weights.bytes);
+    result_.parameters = evaluation::parameters_digest(plan_, *result_.weights.bytes);
   }
 
   const std::shared_ptr<const JobSpecification> specification_;
   const TrainingPlan& plan_;
   const LocalOptions& options_;
   LocalShards shards_;
+  BlobLoader load_warm_start_;
   evaluation::ValidationCacheBudget cache_budget_{kSampleCacheBytes};
   std::shared_ptr<evaluation::ValidationRows> validation_;
   std::unique_ptr<job::Kind> kind_;

@@ -23,6 +23,9 @@ struct LocalRound {
   /// after which the model as a whole is not validated.
   double loss = 0;
   std::vector<ml::EpochMetrics> curve{};  ///< The network's learning curve, in an ensemble job.
+  std::uint32_t rounds = 0;     ///< The job's total. An ensemble lowers it as it drops candidates.
+  std::uint32_t candidate = 0;  ///< In an ensemble job; see ml::FitSpec.
+  std::uint32_t fold = 0;
 };
 
 struct LocalOptions {
@@ -40,7 +43,8 @@ struct LocalResult {
   /// The training round chosen as the final model, and its metrics. Round 0 means that no model was
   /// trained.
   evaluation::Outcome outcome;
-  Blob weights;           ///< The weights of the final model.
+  Blob weights;           ///< The input of evaluation::trained_model(). Its digest is not set.
+  Digest parameters;      ///< The digest of the final model's parameters.
   std::string warning;    ///< A warning if the model performs poorly; otherwise empty.
   bool diverged = false;  ///< Whether training stopped on non-finite weights or errors.
 };

@@ -8,6 +8,14 @@ std::string prediction_error_message(const PredictionsView& predictions, std::si
   return std::string(row_error_text(predictions.error_at(row).value_or(RowError::kOverflow)));
 }
 
+std::vector<std::string> output_labels(const model::Signature& signature) {
+  std::vector<std::string> labels = signature.labels;
+  for (const auto& classes : signature.encoder.header().target_classes) {
+    labels.insert(labels.end(), classes.begin(), classes.end());
+  }
+  return labels;
+}
+
 void append_json(std::string& to,
                  const PredictionsView& predictions,
                  std::size_t row,
@@ -26,6 +34,10 @@ void append_json(std::string& to,
   } else if (!predicted->values.empty()) {
     for (std::size_t k = 0; k < predicted->values.size(); ++k) {
       to.append(k == 0 ? "{\"values\": [" : ", ").append(number_text(predicted->values[k]));
+    }
+    for (std::size_t k = 0; k < labels.size() / 2; ++k) {
+      to.append(k == 0 ? "], \"labels\": [" : ", ");
+      to += labels[target_label_index(k, predicted->values.at(k))];
     }
     to += "]}";
   } else {

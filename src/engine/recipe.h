@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <vector>
 
 #include "engine/training_options.h"
 #include "protocol/job_specification.h"
@@ -11,22 +12,37 @@
 
 namespace gradmill::engine {
 
+/// The properties of numeric targets that decide which link functions are tried.
+struct TargetProfile {
+  bool is_multi_label = false;
+  bool is_non_negative = false;
+  bool is_skewed = false;  ///< Every target is non-negative and has a long right tail.
+  double largest = 0;
+};
+
 /// The dimensions of the encoded training data, and the training objective.
 struct DataShape {
   std::size_t rows = 0;
-  std::uint32_t features = 0;
+  std::uint32_t features = 0;  ///< The number of values in an encoded row.
   std::uint32_t outputs = 0;
   ml::Objective objective = ml::Objective::kCrossEntropy;
+  TargetProfile targets{};
+  std::uint32_t folds_max = ml::kMembersMax;  ///< Each fold needs at least one group.
+  std::size_t columns = 0;                    ///< The number of feature columns.
+  ml::InputLayout inputs{};                   ///< Empty unless the rows are compact.
+  std::vector<std::size_t> day_fields{};  ///< The fields of `inputs` that identify a date's day.
+
+  /// Sets `columns`, `inputs` and `day_fields`.
+  void set_columns(const table::Encoder& encoder);
 };
 
-/// Chooses how to encode the columns of `table`.
-///
-/// Wide or large tables get fewer piecewise-linear bins. Columns that look like noise get no bins
-/// and are down-weighted. `rows` are the training rows, ordered by table::canonical_row_order().
-[[nodiscard]] table::EncoderOptions encoder_options(const table::Table& table,
-                                                    const table::Schema& schema,
-                                                    std::span<const std::uint32_t> rows,
-                                                    const TrainingOptions& options);
+/// Chooses how to encode a table. The default recipe uses compact rows, except for a head.
+[[nodiscard]] table::EncoderOptions encoder_options(const table::Schema& schema,
+                                                    const TrainingOptions& options,
+                                                    bool is_head);
+
+/// Copies the hyperparameters that the user set to `rule`.
+void apply_overrides(const TrainingOptions& options, ml::TrainingRule& rule);
 
 /// Chooses a job's network architecture, hyperparameters and training method, leaving the data
 /// references and standardization unset.

@@ -9,6 +9,7 @@ model::Rows hold_out(model::Rows& rows) {
   constexpr std::size_t kEnough = 50'000;
   const std::size_t every = std::min(rows.size(), std::max<std::size_t>(5, rows.size() / kEnough));
   model::Rows kept;
+  kept.reserve(rows.size());
   model::Rows held;
   for (std::size_t n = 0; n < rows.size(); ++n) {
     (n % every == every / 2 ? held : kept).push_back(rows[n]);
@@ -25,8 +26,27 @@ std::size_t shard_count(std::size_t rows, std::size_t features) {
                   1 + rows * features * sizeof(float) / kBytes);
 }
 
+std::size_t recipe_shard_count(std::size_t rows, std::size_t row_width) {
+  // An epoch makes about as much progress as the steps on one shard, so shards must stay long.
+  constexpr std::size_t kRows = 50'000;
+  constexpr std::size_t kShards = 64;
+  return std::max(shard_count(rows, row_width), std::min(rows / kRows, kShards));
+}
+
+model::Rows encoder_sample(const model::Rows& rows) {
+  constexpr std::size_t kRows = 1'000'000;
+  model::Rows sample(std::min(rows.size(), kRows));
+  for (std::size_t n = 0; n < sample.size(); ++n) {
+    sample[n] = rows[n * rows.size() / sample.size()];
+  }
+  return sample;
+}
+
 std::vector<model::Rows> split_round_robin(const model::Rows& rows, std::size_t shards) {
   std::vector<model::Rows> all(shards);
+  for (model::Rows& shard : all) {
+    shard.reserve(rows.size() / shards + 1);
+  }
   for (std::size_t n = 0; n < rows.size(); ++n) {
     all[n % shards].push_back(rows[n]);
   }

@@ -16,6 +16,13 @@ namespace gradmill::engine {
 /// Returns how many shards to split a training set into, based on its size but not the cluster's.
 [[nodiscard]] std::size_t shard_count(std::size_t rows, std::size_t features);
 
+/// Like shard_count(), for the default recipe, which gives a large table up to 64 shards, or more
+/// if its size requires them. A job can use one slot per shard. `row_width` counts stored values.
+[[nodiscard]] std::size_t recipe_shard_count(std::size_t rows, std::size_t row_width);
+
+/// Returns the rows to fit an encoder to: all, or a stratified sample of a million.
+[[nodiscard]] model::Rows encoder_sample(const model::Rows& rows);
+
 /// Distributes rows round-robin into `shards` stratified shards of nearly equal size.
 [[nodiscard]] std::vector<model::Rows> split_round_robin(const model::Rows& rows,
                                                          std::size_t shards);

@@ -51,7 +51,7 @@ struct ClassWeights {
 };
 
 /// Returns the default training settings that do not depend on the data: Adam with a cosine
-/// learning rate schedule.
+/// learning rate schedule. Ensembles on tables replace the schedule with one cycle.
 [[nodiscard]] inline ml::TrainingRule default_recipe_rule() {
   return {.optimizer = ml::Optimizer::kAdam, .batch_size = 1, .schedule = ml::Schedule::kCosine};
 }
@@ -80,7 +80,8 @@ struct TrainingOptions {
   /// The training hyperparameters. Numeric values that the user did not set explicitly may be
   /// replaced with defaults chosen from the data.
   ml::TrainingRule rule;
-  /// Keys of the hyperparameters that the user set explicitly, including "hidden" and "activation".
+  /// Keys of the hyperparameters that the user set explicitly, including "hidden", "activation" and
+  /// "schedule".
   std::set<std::string, std::less<>> given;
 
   /// The number of federated-averaging rounds. If 0, the training method (usually an ensemble) and

@@ -121,6 +121,10 @@ table::Table adapt_validation_rows(table::Table rows,
   // The table starts with the feature columns of the source encoder, in the same order.
   std::map<std::string_view, std::size_t> indices;
   for (std::size_t n = 0; n < source.columns().size(); ++n) {
+    if (std::holds_alternative<table::NgramInput>(source.columns()[n].input)) {
+      throw invalid_input("its validation rows do not preserve the text of column " +
+                          formats::in_quotes(source.columns()[n].name));
+    }
     indices.emplace(rows.columns[n].name, n);
   }
   for (const table::EncodedColumn& known : destination.columns()) {

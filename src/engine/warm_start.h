@@ -10,7 +10,8 @@
 namespace gradmill::engine {
 
 /// The model given by --init-from. The new job inherits its weights, topology, class labels,
-/// encoder and standardization.
+/// encoder and standardization. Of an ensemble of different networks, it inherits the kind with the
+/// largest total weight.
 class WarmStart {
  public:
   /// Reads the warm-start model file and updates `options` to match its task and architecture.
@@ -22,6 +23,10 @@ class WarmStart {
   [[nodiscard]] const ml::Standardization& standardization() const {
     return model_.standardization;
   }
+
+  /// Gives `rule`, which is otherwise complete, the model's input layout and link. Throws
+  /// Error(kInvalidInput) if the rule's kind of training does not support them.
+  void adopt(ml::TrainingRule& rule) const;
 
   /// Returns the warm-start weights for a job with the training configuration `rule`. New classes
   /// start with zero weights and the lowest existing bias. Ensemble members cycle through the

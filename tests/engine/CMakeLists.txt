@@ -1,3 +1,11 @@
 gradmill_test(engine_test unit
-  SOURCES decimal_separator_test.cc decimal_sweep_test.cc local_training_test.cc training_job_test.cc
+  SOURCES decimal_separator_test.cc decimal_sweep_test.cc large_table_test.cc
+          folds_test.cc hub_source_test.cc
+          local_training_test.cc training_job_test.cc
   LINK gradmill_engine)
+
+if(NOT GRADMILL_SANITIZE)  # The full default recipe would take minutes.
+  add_test(NAME ${configuration}.recipe_accuracy
+           COMMAND ${python} -B ${CMAKE_CURRENT_SOURCE_DIR}/accuracy_test.py ${PROJECT_BINARY_DIR}/bin/gradmill)
+  set_tests_properties(${configuration}.recipe_accuracy PROPERTIES LABELS system TIMEOUT 300)
+endif()

@@ -11,10 +11,13 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/blob_loader.h"
 #include "base/error.h"
 #include "base/number_text.h"
+#include "engine/budget.h"
 #include "engine/test_tables.h"
 #include "model/formats/npz_file.h"
+#include "model/formats/shard_blob.h"
 #include "sweep.h"
 
 namespace gradmill::engine {
@@ -50,6 +53,16 @@ TEST(LocalTraining, GeneralizesAndIsBitIdenticalForAnyThreadCount) {
   }
 }
 
+TEST(LocalTraining, TheBudgetBoundsTheSearch) {
+  const TrainingJob job = job_of({text_of(tree_rows(60))});
+  const TrainingPlan& plan = job.specification.training();
+  const Blob shard = loader_of(job.blobs)(job.specification.shards.front());
+  ml::Shard sample = formats::decode_rows(formats::view_shard(*shard.bytes), 0, 60);
+  sample.labels.clear();
+  EXPECT_EQ(candidates_within_budget(std::chrono::hours(100), plan, 60, sample), 256U);
+  EXPECT_EQ(candidates_within_budget(std::chrono::minutes(1), plan, 1'000'000'000, sample), 0U);
+}
+
 TEST(LocalTraining, PredictsCalibratedProbabilitiesForARareClass) {
   // One row in 50 is positive, independently of x. The true probability gives a log loss of 0.098;
   // label smoothing of 0.1 would give 0.123.
@@ -65,7 +78,7 @@ TEST(LocalTraining, AnEnsembleRoundTripsThroughEachFormat) {
   EXPECT_EQ(bytes_of(formats::decode_npz(formats::encode_npz(model), "m")), bytes);
   bytes.replace(bytes.find("members.3.layers.1.bias"), 9, "members.4");
   EXPECT_THAT([&] { return formats::decode_model(bytes, "m"); },
-              ThrowsMessage<Error>(HasSubstr("an ensemble needs at least two members")));
+              ThrowsMessage<Error>(HasSubstr("layers.1.bias is missing")));
 }
 
 TEST(LocalTraining, MatchesColumnsByNameAndReportsMissingColumns) {
@@ -152,7 +165,9 @@ TEST(LocalTraining, StoppingKeepsTheCompletedMembers) {
                        }
                      }});
   EXPECT_EQ(model.members, 2U);
-  EXPECT_TRUE(model_of(job).parameters.starts_with(model.parameters));
+  // Only the last layer differs, because its temperature is fitted on the completed folds.
+  const std::size_t hidden = ml::layer_views(model.topology).back().weight * sizeof(float);
+  EXPECT_TRUE(model_of(job).parameters.starts_with(model.parameters.substr(0, hidden)));
 }
 
 TEST(LocalTraining, StoppingWithinTheFirstMemberKeepsItsBestEpoch) {
@@ -239,11 +254,9 @@ TEST(LocalTraining, FindsOneInformativeColumnAmongNoise) {
   std::mt19937 random(1);
   const auto label = [](unsigned first) { return first > 500; };
   const TrainingJob job = job_of({table_of_noise(random, 200, 60, label)});
-  EXPECT_THAT(job.schema.notes,
-              testing::Contains(HasSubstr("no individual relation to the label")));
   EXPECT_LT(metrics_on(model_of(job), table_of_noise(random, 1000, 60, label)).at("error"), 0.1);
-  EXPECT_THAT(job_of({table_of_noise(random, 200, 10, label)}).schema.notes,
-              testing::Not(testing::Contains(HasSubstr("no individual relation"))));
+  const TrainingJob narrow = job_of({table_of_noise(random, 200, 10, label)});
+  EXPECT_EQ(narrow.specification.training().rule.relevance_power, 0);
 }
 
 TEST(LocalTraining, WarnsAboutRandomLabels) {
@@ -279,7 +292,9 @@ TEST(LocalTraining, BeatsTheBaselineOrWarnsOnAnyTable) {
       const TrainingJob job = job_of({text}, options);
       const LocalResult result = train_locally(job, {});
       ASSERT_FALSE(result.diverged);
-      if (result.warning.empty()) {
+      // A label that is derived from a column can look like a leak, which promises a good score
+      // too.
+      if (result.warning.empty() || job.schema.suspects_leak) {
         ++good;
         const Metrics& metrics = result.outcome.metrics;
         EXPECT_GT(metrics.contains("r2") ? metrics.at("r2") : metrics.at("balanced_accuracy") - 0.5,

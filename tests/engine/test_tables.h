@@ -74,10 +74,7 @@ inline TrainingJob job_of(const std::vector<std::string>& texts,
 
 inline formats::ModelFile model_of(const TrainingJob& job, const LocalOptions& options = {}) {
   const LocalResult result = train_locally(job, options);
-  formats::ModelFile model = evaluation::model_without_weights(job.specification, result.outcome);
-  model.parameters = evaluation::trained_weights(
-      job.specification.training(), result.outcome.round, *result.weights.bytes);
-  return model;
+  return evaluation::trained_model(job.specification, result.outcome, *result.weights.bytes);
 }
 
 inline Metrics metrics_on(const formats::ModelFile& file, const std::string& text) {

@@ -170,6 +170,31 @@ TEST(Recipe, UsesRoundsForLargeTablesUnlessMembersAreRequested) {
   EXPECT_TRUE(plan_for({50'000, 150, 7}, options).is_ensemble());
 }
 
+TEST(Recipe, ComparesCandidatesUnlessTheTableIsTinyOrTheNetworkIsGiven) {
+  const auto candidates = [](int rows, const TrainingOptions& options) {
+    const TrainingJob job = job_of({text_of(tree_rows(rows))}, options);
+    return 1 + job.specification.training().portfolio.alternatives.size();
+  };
+  TrainingOptions automatic;
+  automatic.rule = default_recipe_rule();
+  EXPECT_EQ(candidates(600, automatic), 3U);
+  EXPECT_EQ(candidates(100, automatic), 1U);
+  EXPECT_EQ(candidates(600, small_recipe()), 1U);
+}
+
+TEST(Recipe, UsesTheLogLinkOnlyForNonNegativeTargetsWithALongTail) {
+  const auto output = [](double offset) {
+    std::string text = "x,y\n";
+    for (int n = 0; n < 100; ++n) {
+      text += std::to_string(n % 7) + ',' + std::to_string(offset + std::exp(n / 12.0)) + '\n';
+    }
+    return job_of({text}).specification.training().rule.output;
+  };
+  EXPECT_EQ(output(0).link, ml::Link::kLog);
+  EXPECT_EQ(output(1e6), ml::OutputTransform{.lowest = 0});
+  EXPECT_EQ(output(-5), ml::OutputTransform{});
+}
+
 TEST(Recipe, SelectsTheBestRoundOfALargeTableByLogLoss) {
   TrainingOptions options = small_recipe();
   options.given.clear();
@@ -333,7 +358,7 @@ TEST(Recipe, ExplicitEpochsSetThePassesOverTablesOfAnySize) {
     const TrainingPlan plan = plan_for({kRows, 150, 7}, options);
     EXPECT_EQ(plan.rule.epochs, 0U) << "the round length is given in steps";
     const std::size_t rows_per_round =
-        shard_count(kRows, 150) * plan.rule.steps_per_round * plan.rule.batch_size;
+        recipe_shard_count(kRows, 150) * plan.rule.steps_per_round * plan.rule.batch_size;
     EXPECT_EQ(plan.rounds * rows_per_round / kRows, 50U);
   }
 }

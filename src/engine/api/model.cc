@@ -150,6 +150,10 @@ bool Model::has_trained_weights() const { return impl_->file.has_mlp(); }
 
 const std::vector<std::string>& Model::labels() const { return impl_->loaded->signature().labels; }
 
+const std::vector<std::array<std::string, 2>>& Model::target_labels() const {
+  return impl_->loaded->signature().encoder.header().target_classes;
+}
+
 std::vector<std::string> Model::input_names() const { return impl_->input_names; }
 
 bool Model::has_column_names() const {
@@ -162,6 +166,10 @@ const std::vector<std::string>& Model::target_names() const {
 
 std::map<std::string, double> Model::metrics() const {
   return evaluation::stored_metrics(impl_->file);
+}
+
+std::vector<std::string> Model::warnings() const {
+  return evaluation::stored_warnings(impl_->file);
 }
 
 std::string Model::parameters_sha256() const { return sha256(impl_->file.parameters).hex(); }

@@ -6,7 +6,6 @@
 
 #include "engine/api/api_access.h"
 #include "engine/backbone_source.h"
-#include "engine/budget.h"
 #include "engine/local_training.h"
 
 namespace gradmill {
@@ -19,10 +18,9 @@ class ProgressTracker {
   ProgressTracker(const engine::TrainingJob& job, const TrainOptions& options)
       : plan_(job.specification.training()),
         callback_(options.on_progress),
-        costs_(plan_.is_ensemble() ? engine::estimate_fit_costs(plan_.rule, job.schema.rows)
-                                   : std::vector{1.0}),
-        fractions_(costs_.size()),
-        latest_(costs_.size()) {}
+        fits_(plan_.is_ensemble() ? plan_.rounds : 1),
+        fractions_(fits_),
+        latest_(fits_) {}
 
   void fit_advanced(std::uint32_t fit, const ml::FitProgress& progress) {
     if (!progress.curve.empty()) {
@@ -33,6 +31,7 @@ class ProgressTracker {
 
   void round_finished(const engine::LocalRound& round) {
     if (plan_.is_ensemble()) {
+      fits_ = round.rounds;
       report(round.round - 1, 1);
       return;
     }
@@ -45,10 +44,9 @@ class ProgressTracker {
  private:
   void report(std::uint32_t fit, double fraction) {
     fractions_.at(fit) = std::max(fractions_.at(fit), fraction);
-    const double done = std::inner_product(costs_.begin(), costs_.end(), fractions_.begin(), 0.0);
-    callback_({.fraction = done / std::accumulate(costs_.begin(), costs_.end(), 0.0),
+    callback_({.fraction = std::accumulate(fractions_.begin(), fractions_.end(), 0.0) / fits_,
                .fit = fit,
-               .fits = static_cast<std::uint32_t>(costs_.size()),
+               .fits = fits_,
                .epoch = latest_[fit].epoch,
                .training_loss = latest_[fit].training_loss,
                .validation_error = latest_[fit].validation_error});
@@ -56,8 +54,8 @@ class ProgressTracker {
 
   const TrainingPlan& plan_;
   const std::function<void(const TrainProgress&)>& callback_;
-  std::vector<double> costs_;  // By fit, like the members below.
-  std::vector<double> fractions_;
+  std::uint32_t fits_;             // Shrinks to the exact count once the last stage starts.
+  std::vector<double> fractions_;  // By fit, like `latest_`.
   std::vector<ml::EpochMetrics> latest_;
 };
 
@@ -100,9 +98,8 @@ TrainResult engine::make_train_result(TrainingJob job,
   if (!result.warning.empty()) {
     job.schema.warnings.push_back(result.warning);
   }
-  formats::ModelFile file = evaluation::model_without_weights(job.specification, result.outcome);
-  file.parameters = evaluation::trained_weights(
-      job.specification.training(), result.outcome.round, *result.weights.bytes);
+  formats::ModelFile file =
+      evaluation::trained_model(job.specification, result.outcome, *result.weights.bytes);
   if (backbone != nullptr) {
     formats::attach_backbone(file,
                              formats::decode_model(backbone, "the backbone"),

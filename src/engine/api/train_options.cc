@@ -33,6 +33,8 @@ table::SchemaOptions translate_columns(const TrainOptions& options) {
   columns.label = options.label;
   columns.ignored = options.ignore;
   columns.weight = options.weight;
+  columns.group = options.group;
+  columns.time = options.time;
   for (const std::string& name : options.categorical) {
     columns.types[name] = table::ColumnType::kCategory;
   }
@@ -169,7 +171,7 @@ TrainingJob plan_from_input(std::span<const InputItem> images,
   TrainingOptions translated = translate_options(options);
   if (!options.label.empty() || !options.ignore.empty() || !translated.columns.types.empty() ||
       !options.weight.empty() || !options.sample_weights.empty() || options.validation ||
-      options.task == "regression") {
+      !options.group.empty() || !options.time.empty() || options.task == "regression") {
     throw invalid_input(
         "column options, sample weights, a validation table and regression do not apply to images");
   }

@@ -1,0 +1,21 @@
+// Serialised shards, which together may be larger than memory.
+#pragma once
+
+#include <span>
+
+#include "base/blob.h"
+#include "ml/shard.h"
+#include "ml/standardization.h"
+
+namespace gradmill::engine {
+
+/// Serialises a shard into a blob that may be on disk; see share_or_spill().
+[[nodiscard]] Blob store_shard(const ml::Shard& shard);
+
+/// Computes the standardization of features and regression targets, decoding one shard at a time.
+[[nodiscard]] ml::Standardization full_standardization(std::span<const Blob> shards);
+
+/// Like full_standardization(), but leaves the features unchanged. Requires regression targets.
+[[nodiscard]] ml::Standardization target_standardization(std::span<const Blob> shards);
+
+}  // namespace gradmill::engine

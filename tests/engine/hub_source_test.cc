@@ -1,0 +1,19 @@
+#include <gtest/gtest.h>
+
+#include "engine/head_training.h"
+
+namespace gradmill::engine {
+namespace {
+
+TEST(HubSource, MatchesTheRepositoryAndAnOptionalCommit) {
+  for (const char* const wanted : {"hf:a/b", "hf:a/b@0123456", "hf:a/b@0123456789abcdef"}) {
+    EXPECT_TRUE(matches_hub_source(wanted, "hf:a/b", "0123456789abcdef")) << wanted;
+  }
+  for (const char* const wanted :
+       {"hf:a/", "hf:a/bc", "hf:a/b@01", "hf:a/b@main", "hf:a/b@1234567"}) {
+    EXPECT_FALSE(matches_hub_source(wanted, "hf:a/b", "0123456789abcdef")) << wanted;
+  }
+}
+
+}  // namespace
+}  // namespace gradmill::engine
