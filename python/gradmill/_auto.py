@@ -9,35 +9,45 @@ from typing import Any, ClassVar
 import numpy as np
 from numpy.typing import NDArray
 from sklearn.base import ClassifierMixin, MultiOutputMixin, RegressorMixin
-from sklearn.utils import check_array
+from sklearn.utils import Tags, check_array
 from sklearn.utils._param_validation import StrOptions
 
 from gradmill import _core
 from gradmill._auto_base import AutoEstimator
 from gradmill._cluster import BaseClient
 from gradmill._columns import add_column
-from gradmill._labels import are_exact_doubles, check_labels, configure_classes, match_classes
+from gradmill._labels import (
+    are_exact_doubles,
+    check_label_columns,
+    check_labels,
+    configure_classes,
+    match_classes,
+    match_targets,
+    predicted_targets,
+    target_probabilities,
+)
 
 
 class AutoClassifier(ClassifierMixin, AutoEstimator):
     """An ensemble of neural networks that classifies tables without preprocessing or tuning.
 
-    It runs the default recipe of `gradmill train`: it encodes numbers, categories, dates and
-    missing values, and trains one network per cross-validation fold. A very large table gets a
-    single network. Hyperparameters that are left at None are chosen from the data.
+    It runs the default recipe of `gradmill train`: it encodes numbers, categories, dates, free text
+    and missing values, compares several configurations by cross-validation, and combines the useful
+    ones. A very large table gets a single network. Hyperparameters that are left at None are chosen
+    from the data. Setting `n_estimators`, `hidden_layer_sizes` or `epochs` skips the comparison.
 
     Parameters
     ----------
     preset : {"auto", "fast", "accurate"}, default="auto"
-        The trade-off between time and accuracy: 8, 4 or 16 networks.
+        The trade-off between time and accuracy.
     backbone : str or path-like, default=None
         A frozen pretrained network that embeds the text columns: a model file, a source for
         `import_model` or, with `cluster`, a registered model. It becomes part of the model.
     search : int, default=None
-        The number of hyperparameter configurations to try first, from 3 to 1024.
+        The number of additional random configurations to try, from 3 to 1024.
         By default, there is no search.
     n_estimators : int, default=None
-        The number of networks, from 2 to 64.
+        The number of networks, one per cross-validation fold, from 2 to 64.
     hidden_layer_sizes : sequence of int, default=None
         The width of each hidden layer.
     activation : {"relu", "tanh", "sigmoid"}, default=None
@@ -57,7 +67,13 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
     numeric_features : sequence of str or int, default=None
         The names or indices of columns to treat as numbers, even if they look like identifiers.
     text_features : sequence of str or int, default=None
-        The names or indices of further columns for `backbone` to embed, such as short titles.
+        The names or indices of further columns to treat as free text, such as short titles.
+    group_column : str or int, default=None
+        The name or index of a column that identifies subjects, such as patients. Each subject's
+        rows stay in one fold, so that `metrics_` holds for new subjects. It is not a feature.
+    time_column : str or int, default=None
+        The name or index of a column of dates or numbers. The latest rows are used for
+        validation, so that `metrics_` holds for the future. It excludes `group_column`.
     class_weight : dict or "balanced", default=None
         A positive weight by label. "balanced" gives every class the same total weight.
     metric : str, default=None
@@ -73,12 +89,14 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
 
     Attributes
     ----------
-    classes_ : ndarray of shape (n_classes,)
-        The sorted class labels.
+    classes_ : ndarray of shape (n_classes,) or (n_targets, 2)
+        The sorted class labels, of each target if there are several.
     metrics_ : dict of str to float
         The validation metrics, such as "accuracy" and "log_loss".
     notes_ : list of str
         The choices that `fit` made, such as which columns it ignored.
+    warnings_ : list of str
+        The warnings about the training data, which are saved with the model.
     parameters_sha256_ : str
         The SHA-256 of the weights.
     n_features_in_ : int
@@ -109,6 +127,8 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
         categorical_features: Sequence[str | int] | None = None,
         numeric_features: Sequence[str | int] | None = None,
         text_features: Sequence[str | int] | None = None,
+        group_column: str | int | None = None,
+        time_column: str | int | None = None,
         class_weight: Mapping[Any, float] | str | None = None,
         metric: str | None = None,
         random_state: int | np.random.RandomState | None = 1,
@@ -131,6 +151,8 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
             categorical_features=categorical_features,
             numeric_features=numeric_features,
             text_features=text_features,
+            group_column=group_column,
+            time_column=time_column,
             metric=metric,
             random_state=random_state,
             n_jobs=n_jobs,
@@ -150,11 +172,13 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
 
         Returns
         -------
-        ndarray of shape (n_samples,)
+        ndarray of shape (n_samples,) or (n_samples, n_targets)
             Elements of `classes_`.
         """
-        outputs = self._predict(X).classes
-        return np.asarray(self.classes_[self._class_of_output[outputs]])
+        result = self._predict(X)
+        if self._model.target_labels:
+            return predicted_targets(result.values, self.classes_, self._class_of_output)
+        return np.asarray(self.classes_[self._class_of_output[result.classes]])
 
     def predict_proba(self, X: Any) -> NDArray[np.float32]:
         """Predict the class probabilities of each row.
@@ -166,15 +190,26 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
 
         Returns
         -------
-        ndarray of shape (n_samples, n_classes)
-            Single-precision probabilities, in the order of `classes_`.
+        ndarray of shape (n_samples, n_classes) or (n_samples, n_targets)
+            Single-precision probabilities, in the order of `classes_`. With several targets,
+            those of the classes `classes_[:, 1]`.
         """
         outputs = self._predict(X).values
+        if self._model.target_labels:
+            return target_probabilities(outputs, self._class_of_output)
         probabilities = np.zeros((len(outputs), len(self.classes_)), dtype=np.float32)
         probabilities[:, self._class_of_output] = outputs
         return probabilities
 
+    def __sklearn_tags__(self) -> Tags:
+        tags = super().__sklearn_tags__()
+        tags.classifier_tags.multi_label = True
+        return tags
+
     def _check_targets(self, y: Any) -> NDArray[Any]:
+        matrix = np.asarray(y)
+        if matrix.ndim == 2 and matrix.shape[1] > 1:
+            return check_label_columns(matrix)
         return check_labels(y)[:, np.newaxis]
 
     def _add_target(self, data: _core.Dataset, name: str, values: NDArray[Any]) -> None:
@@ -188,14 +223,18 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
 
     def _set_model(self, model: _core.Model, targets: NDArray[Any] | None) -> None:
         super()._set_model(model, targets)
-        self.classes_, self._class_of_output = match_classes(model.labels, targets)
+        if model.target_labels:
+            self.classes_, self._class_of_output = match_targets(model.target_labels, targets)
+        else:
+            self.classes_, self._class_of_output = match_classes(model.labels, targets)
 
 
 class AutoRegressor(MultiOutputMixin, RegressorMixin, AutoEstimator):
     """An ensemble of neural networks for regression on tables without preprocessing or tuning.
 
-    It has the parameters of `AutoClassifier`, except for `class_weight`. It minimises the squared
-    error of one or several targets, which need no scaling.
+    It has the parameters of `AutoClassifier`, except for `class_weight`. It estimates the mean of
+    one or several targets, which need no scaling or transformation. If no target is negative,
+    neither is a prediction.
 
     Attributes
     ----------
@@ -203,6 +242,8 @@ class AutoRegressor(MultiOutputMixin, RegressorMixin, AutoEstimator):
         The validation metrics "rmse", "mae" and "r2".
     notes_ : list of str
         The choices that `fit` made, such as which columns it ignored.
+    warnings_ : list of str
+        The warnings about the training data, which are saved with the model.
     parameters_sha256_ : str
         The SHA-256 of the weights.
     n_features_in_ : int

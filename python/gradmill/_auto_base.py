@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
+from numbers import Integral
 from typing import Any, ClassVar, Self
 
 import numpy as np
@@ -31,6 +32,8 @@ class AutoEstimator(BaseEstimator, ABC):
         "categorical_features": ["array-like", None],
         "numeric_features": ["array-like", None],
         "text_features": ["array-like", None],
+        "group_column": [str, Integral, None],
+        "time_column": [str, Integral, None],
     }
 
     def __init__(
@@ -50,6 +53,8 @@ class AutoEstimator(BaseEstimator, ABC):
         categorical_features: Sequence[str | int] | None = None,
         numeric_features: Sequence[str | int] | None = None,
         text_features: Sequence[str | int] | None = None,
+        group_column: str | int | None = None,
+        time_column: str | int | None = None,
         metric: str | None = None,
         random_state: int | np.random.RandomState | None = 1,
         n_jobs: int | None = None,
@@ -70,6 +75,8 @@ class AutoEstimator(BaseEstimator, ABC):
         self.categorical_features = categorical_features
         self.numeric_features = numeric_features
         self.text_features = text_features
+        self.group_column = group_column
+        self.time_column = time_column
         self.metric = metric
         self.random_state = random_state
         self.n_jobs = n_jobs
@@ -93,8 +100,9 @@ class AutoEstimator(BaseEstimator, ABC):
             A NumPy array, a pandas or Polars frame, or any table with `__arrow_c_stream__`.
             It may contain numbers, strings, dates and missing values.
             With a `backbone`, it may also be a list of texts.
-        y : array-like of shape (n_samples,)
-            The targets, without missing values. A regressor also takes several columns.
+        y : array-like of shape (n_samples,) or (n_samples, n_targets)
+            The targets, without missing values. If a classifier has several targets, each must
+            have two classes.
         sample_weight : array-like of shape (n_samples,), default=None
             Non-negative weights. Rows are sampled in proportion to them.
         X_val : array-like or table, default=None
@@ -190,6 +198,10 @@ class AutoEstimator(BaseEstimator, ABC):
         options.numeric = _select_columns(self.numeric_features, table)
         is_one_text = self.backbone is not None and table.shape[1] == 1
         options.text = _select_columns([0] if is_one_text else self.text_features, table)
+        if self.group_column is not None:
+            [options.group] = _select_columns([self.group_column], table)
+        if self.time_column is not None:
+            [options.time] = _select_columns([self.time_column], table)
         return options
 
     def _set_model(self, model: _core.Model, targets: NDArray[Any] | None) -> None:
@@ -202,6 +214,7 @@ class AutoEstimator(BaseEstimator, ABC):
             del self.feature_names_in_
         self.metrics_ = model.metrics
         self.parameters_sha256_ = model.parameters_sha256
+        self.warnings_ = [in_python_terms(warning) for warning in model.warnings]
         self.notes_ = []
 
     def _fitted_model(self) -> _core.Model:

@@ -136,15 +136,25 @@ class Client(BaseClient):
         ndarray of shape (n_samples,) or (n_samples, n_targets)
             The same values as from ``load_model(reference).predict(X)``.
         """
-        labels, result = self._predict(reference, X)
+        from gradmill._labels import match_targets, parse_labels, predicted_targets
+
+        served = self._predict(reference, X)
+        result = served.result
         raise_row_error(result.errors)
-        if len(labels) > 0:
-            return labels[result.classes]
+        if served.target_labels:
+            return predicted_targets(result.values, *match_targets(served.target_labels, None))
+        if served.labels:
+            return parse_labels(served.labels)[result.classes]
         return result.values[:, 0] if result.values.shape[1] == 1 else result.values
 
     def predict_proba(self, reference: str, X: Any) -> NDArray[np.float32]:
         """Like `predict`, but return the class probabilities, in the order of the sorted labels."""
-        labels, result = self._predict(reference, X)
+        from gradmill._labels import match_targets, parse_labels, target_probabilities
+
+        served = self._predict(reference, X)
+        labels, result = parse_labels(served.labels), served.result
+        if served.target_labels:
+            return target_probabilities(result.values, match_targets(served.target_labels, None)[1])
         if len(labels) == 0:
             raise ValueError(f"{reference} is a regression model; use predict")
         if result.values.shape[1] == 0:
@@ -180,9 +190,7 @@ class Client(BaseClient):
         """Delete all versions of a stored file."""
         self._handle().delete_file(name)
 
-    def _predict(self, reference: str, X: Any) -> tuple[NDArray[Any], _core.PredictionResult]:
-        from gradmill._labels import parse_labels
-
+    def _predict(self, reference: str, X: Any) -> _core.ServedPredictions:
         handle = self._handle()
         if is_item_list(X):
             served = handle.predict_items(reference, read_items(X, handle.model_input(reference)))
@@ -190,7 +198,7 @@ class Client(BaseClient):
             served = handle.predict(reference, self._read_table(reference, X))
             raise_row_error(served.result.errors)
         warn_all(served.result.warnings, stacklevel=3)
-        return parse_labels(served.labels), served.result
+        return served
 
     def _read_table(self, reference: str, X: Any) -> _core.Dataset:
         from gradmill._auto_base import AutoEstimator

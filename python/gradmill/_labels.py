@@ -25,6 +25,14 @@ def check_labels(y: Any) -> NDArray[Any]:
     return labels
 
 
+def check_label_columns(matrix: NDArray[Any]) -> NDArray[Any]:
+    """Validate multi-label targets, whose columns may differ in type."""
+    for column in matrix.T:
+        is_boxed = column.dtype == object and not any(isinstance(label, str) for label in column)
+        check_labels(column.tolist() if is_boxed else column)
+    return matrix
+
+
 def configure_classes(
     options: _core.TrainOptions, targets: NDArray[Any], weights: Mapping[Any, float] | str | None
 ) -> None:
@@ -49,6 +57,30 @@ def match_classes(
     key = float if are_exact_doubles(classes) else str
     positions = {key(label): n for n, label in enumerate(classes.tolist())}
     return classes, np.array([positions[key(label)] for label in labels], dtype=np.intp)
+
+
+def match_targets(
+    labels: Sequence[Sequence[str]], targets: NDArray[Any] | None
+) -> tuple[NDArray[Any], NDArray[np.intp]]:
+    """Apply `match_classes` to each target of a multi-label model, giving (n_targets, 2) arrays."""
+    columns = [None] * len(labels) if targets is None else list(targets.T)
+    classes, positions = zip(*map(match_classes, labels, columns), strict=True)
+    return np.stack(classes), np.stack(positions)
+
+
+def predicted_targets(
+    outputs: NDArray[np.float64], classes: NDArray[Any], positions: NDArray[np.intp]
+) -> NDArray[Any]:
+    """Convert a multi-label model's outputs to classes, given the result of `match_targets`."""
+    negative, positive = np.take_along_axis(classes, positions, axis=1).T
+    return np.asarray(np.where(outputs > 0.5, positive, negative))
+
+
+def target_probabilities(
+    outputs: NDArray[np.float64], positions: NDArray[np.intp]
+) -> NDArray[np.float32]:
+    """Convert a multi-label model's outputs to the probability of each target's greater class."""
+    return np.where(positions[:, 1] == 1, outputs, 1 - outputs).astype(np.float32)
 
 
 def parse_labels(labels: Sequence[str]) -> NDArray[Any]:

@@ -65,7 +65,7 @@ def from_model(model: _core.Model) -> LoadedModel:
     if model.input == _core.ModelInput.image:
         estimator = ImageClassifier()
     else:
-        estimator = AutoClassifier() if model.labels else AutoRegressor()
+        estimator = AutoClassifier() if model.labels or model.target_labels else AutoRegressor()
     estimator.backbone = model.backbone or None
     estimator._set_model(model, None)
     return estimator

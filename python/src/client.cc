@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include <nanobind/stl/array.h>
 #include <nanobind/stl/chrono.h>
 #include <nanobind/stl/function.h>
 #include <nanobind/stl/string.h>
@@ -82,6 +83,7 @@ void bind_client(nb::module_& module) {
 
   nb::class_<ServedPredictions>(module, "ServedPredictions")
       .def_ro("labels", &ServedPredictions::labels)
+      .def_ro("target_labels", &ServedPredictions::target_labels)
       .def_ro("result", &ServedPredictions::result);
 
   nb::class_<Client>(module, "Client")

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include <nanobind/ndarray.h>
+#include <nanobind/stl/array.h>
 #include <nanobind/stl/function.h>
 #include <nanobind/stl/map.h>
 #include <nanobind/stl/optional.h>
@@ -117,10 +118,12 @@ void bind_model(nb::module_& module) {
       .def_prop_ro("backbone", &Model::backbone)
       .def_prop_ro("has_trained_weights", &Model::has_trained_weights)
       .def_prop_ro("labels", &Model::labels)
+      .def_prop_ro("target_labels", &Model::target_labels)
       .def_prop_ro("input_names", &Model::input_names)
       .def_prop_ro("target_names", &Model::target_names)
       .def_prop_ro("has_column_names", &Model::has_column_names)
       .def_prop_ro("metrics", &Model::metrics)
+      .def_prop_ro("warnings", &Model::warnings)
       .def_prop_ro("parameters_sha256", &Model::parameters_sha256)
       .def("predict_items", &run_on_items<&Model::predict_items>)
       .def("embed", &run_on_items<&Model::embed>)
@@ -164,6 +167,8 @@ void bind_table_training(nb::module_& module) {
       .def_rw("validation_images", &TrainOptions::validation_images)
       .def_rw("backbone", &TrainOptions::backbone)
       .def_rw("metric", &TrainOptions::metric)
+      .def_rw("group", &TrainOptions::group)
+      .def_rw("time", &TrainOptions::time)
       .def_rw("preset", &TrainOptions::preset)
       .def_rw("hidden", &TrainOptions::hidden)
       .def_rw("activation", &TrainOptions::activation)

@@ -101,6 +101,63 @@ def test_several_regression_targets():
     assert AutoRegressor(**SMALL).fit(features, targets).score(features, targets) > 0.6
 
 
+@pytest.mark.parametrize("classes", [[0, 1], [False, True], ["no", "yes"], ["9", "10 or more"]])
+def test_multi_label_classification(classes, tmp_path):
+    targets = np.array(classes)[np.column_stack([y == 0, X[:, 1] > 3]).astype(int)]
+    model = classifier().fit(X, targets)
+    model.save(tmp_path / "model.safetensors")
+    for estimator in model, gradmill.load(tmp_path / "model.safetensors"):
+        assert_array_equal(estimator.classes_, [sorted(classes)] * 2)
+        assert np.mean(estimator.predict(X) == targets) > 0.9
+        assert_array_equal(estimator.predict_proba(X) > 0.5, estimator.predict(X) == max(classes))
+    with pytest.raises(ValueError, match="exactly two values"):
+        classifier().fit(X, np.column_stack([y, y]))
+
+
+@pytest.mark.parametrize("dtype", [int, float, bool])
+def test_label_columns_may_differ_in_type(dtype):
+    targets = pd.DataFrame({"a": np.where(y == 0, "yes", "no"), "b": (X[:, 1] > 3).astype(dtype)})
+    assert np.mean(classifier().fit(X, targets).predict(X) == targets.to_numpy()) > 0.9
+
+
+def test_free_text_needs_no_backbone(tmp_path):
+    words = np.array(["invoice", "parcel", "password"])[y]
+    frame = pd.DataFrame({"message": [f"help with my {w} number {n}" for n, w in enumerate(words)]})
+    model = classifier().fit(frame, y)
+    assert list(model.predict(pd.DataFrame({"message": ["Passwords?", "lost parcel"]}))) == [2, 1]
+    with pytest.raises(ValueError, match="text"):
+        model.save(tmp_path / "model.onnx")
+
+
+def test_a_group_column_exposes_a_model_that_only_recognises_subjects():
+    random = np.random.default_rng(0)
+    subject = np.repeat(np.arange(40), 8)
+    markers = random.normal(size=(40, 6))[subject] + random.normal(0, 0.02, (len(subject), 6))
+    frame = pd.DataFrame(markers).add_prefix("x").assign(patient=[f"p{n}" for n in subject])
+    with pytest.warns(DiagnosticWarning, match="group_column='patient'"):
+        assert classifier().fit(frame, subject < 20).metrics_["accuracy"] > 0.9
+    model = classifier(group_column="patient").fit(frame, subject < 20)
+    assert model.metrics_["accuracy"] < 0.75
+    assert_array_equal(model.predict(frame.drop(columns="patient")), model.predict(frame))
+
+
+def test_a_time_column_exposes_a_change_in_the_latest_rows():
+    frame = pd.DataFrame({"day": pd.date_range("2024-01-01", periods=300)})
+    sold = np.random.default_rng(0).normal(50, 1, 300) + np.arange(-240, 60).clip(0)
+    with pytest.warns(DiagnosticWarning, match="time_column='day'"):
+        optimistic = AutoRegressor(**SMALL).fit(frame, sold)
+    honest = AutoRegressor(time_column=0, **SMALL).fit(frame, sold)
+    assert honest.metrics_["rmse"] > 3 * optimistic.metrics_["rmse"]
+    with pytest.raises(ValueError, match="group_column cannot be used with time_column"):
+        honest.set_params(group_column="day").fit(frame, sold)
+
+
+def test_a_leak_warning_is_saved_with_the_model(tmp_path):
+    frame = pd.DataFrame({"width": X[:, 1], "leak": np.array(["a", "b", "c"])[y]})
+    classifier().fit(frame, y).save(tmp_path / "model.safetensors")
+    assert "'leak'" in gradmill.load(tmp_path / "model.safetensors").warnings_[0]
+
+
 def test_diagnostics_are_warnings_in_python_terms():
     frame = pd.DataFrame({"row": range(len(y)), "leak": np.array(["a", "b", "c"])[y]})
     with pytest.warns(DiagnosticWarning, match="'leak'.*drop it from X") as at_fit:
@@ -138,6 +195,7 @@ def test_progress_bar(verbose, is_terminal, is_shown, capsys, monkeypatch):
         ("learning_rate", np.nan, "learning_rate"),
         ("dropout", 1, "dropout"),
         ("categorical_features", [4], "no column 4"),
+        ("group_column", "id", "no column 'id'"),
         ("class_weight", {7: 2}, "not in y"),
         ("class_weight", {0: -1}, "positive"),
         ("metric", "rmse", "metric"),

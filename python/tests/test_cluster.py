@@ -100,7 +100,12 @@ def assert_same_network(actual, expected):
 
 @pytest.mark.parametrize(
     ("estimator", "y"),
-    [(AutoClassifier(**SMALL), LABELS), (AutoRegressor(search=3, **SMALL), VALUES)],
+    [
+        (AutoClassifier(**SMALL), LABELS),
+        (AutoRegressor(search=3, **SMALL), VALUES),
+        (AutoRegressor(time_column="a", **SMALL), VALUES),
+        (AutoClassifier(group_column="c", **SMALL), LABELS),
+    ],
 )
 def test_auto_gives_the_same_model_file(client, tmp_path, estimator, y):
     clone(estimator).fit(FRAME, y).save(tmp_path / "local")
@@ -108,6 +113,15 @@ def test_auto_gives_the_same_model_file(client, tmp_path, estimator, y):
     remote.save(tmp_path / "remote")
     assert (tmp_path / "remote").read_bytes() == (tmp_path / "local").read_bytes()
     assert client.jobs()[0]["kind"] == ("search" if estimator.search else "ensemble")
+
+
+def test_multi_label_predictions_match_those_in_process(client):
+    targets = np.where(X[:, :2] > 0, ["yes", "high"], ["no", "low"])
+    model = AutoClassifier(cluster=client, **SMALL).fit(FRAME, targets)
+    reference = client.register_model("tags", model)
+    assert_array_equal(client.predict(reference, FRAME), model.predict(FRAME))
+    assert_array_equal(client.predict_proba(reference, FRAME), model.predict_proba(FRAME))
+    client.delete_model("tags")
 
 
 def test_a_poor_model_warns(client):

@@ -137,6 +137,10 @@ def test_job_reads_a_stored_prefix(cluster):
     assert rows[4]["probability 2"] == rows[4][f"probability of {rows[4]['label 2']}"]
 
 
+def test_job_without_output_explains_how_to_fetch_it(cluster):
+    assert "job output unsaved" in cluster.text(f"{JOB} --data photos --id unsaved").stderr
+
+
 def test_reads_texts(cluster):
     assert column(cluster.rows("predict sentiment --text 'we love you'"), "label") == ["POSITIVE"]
     rows = cluster.rows("job submit predict --model sentiment --data lines.txt")
@@ -182,6 +186,7 @@ def test_pretrained_models_are_ordinary_versions(cluster):
         ("predict colours --text hello", "takes images"),
         ("predict colours reviews.csv.gz", "takes images"),
         ("predict sentiment photos/red/0.png", "takes texts"),
+        ("predict sentiment 'we love you'", "--text 'we love you'"),
         ("predict colours absent.png", "absent.png: cannot be read"),
         ("predict colours photos --output photos/red/0.png", "is an input file"),
         ("predict sentiment lines.txt --output lines.txt", "is an input file"),
@@ -202,7 +207,8 @@ def test_nodes_without_the_extra_get_no_tasks(workspace):
     workspace.serve()
     workspace.start_node(python="/bin/false")
     for command in (f"{JOB} --data photos", "predict colours photos"):
-        assert "pip install '.[pretrained]'" in workspace.text(command, code=1).stderr
+        hint = "pip install '.[pretrained]' in the gradmill repository"
+        assert hint in workspace.text(command, code=1).stderr
     workspace.start_node()
     assert column(workspace.rows(f"{JOB} --data photos --batch-size 1"), "label") == COLOURS
     plain = workspace.json("node list")[0]

@@ -29,10 +29,11 @@ def fit():
 # Each snippet uses the library's own OpenMP runtime or Thrift.
 USE_LIBRARY = {
     "pyarrow": """
-        import io, pyarrow, pyarrow.parquet
-        file = io.BytesIO()
+        import pyarrow, pyarrow.parquet
+        # pyarrow can abort at exit after its threads have read a Python file object.
+        file = pyarrow.BufferOutputStream()
         pyarrow.parquet.write_table(pyarrow.table({"y": y}), file)
-        assert pyarrow.parquet.read_table(file)["y"].to_pylist() == y.tolist()
+        assert pyarrow.parquet.read_table(file.getvalue())["y"].to_pylist() == y.tolist()
     """,
     "torch": """
         import torch

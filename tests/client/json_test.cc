@@ -20,12 +20,14 @@ using nlohmann::json;
 /// Returns the names of the only fields that may be null.
 const std::set<std::string>& may_be_null() {
   static const std::set<std::string> kNames = {"accuracy",
+                                               "backbone",
                                                "best_round",
                                                "confusion",
                                                "data_sha256",
                                                "encoder",
                                                "validation_rows",
                                                "ended",
+                                               "fits_sha256",
                                                "heard_seconds_ago",
                                                "initial_weights_sha256",
                                                "job_digest",

@@ -211,8 +211,10 @@ TEST_F(LocalCommandsTest, ModelFileSupportsShowExportAndThreshold) {
       << "replaces own model";
   EXPECT_EQ(run({"predict", path("m"), "--row", "10.3"}), 0);
   EXPECT_THAT(out_.str(), StartsWith("class label probability\n0 ash 0."));
-  EXPECT_EQ(run({"predict", path("m"), "--row", "10.3", "--threshold", "0.00001"}), 0);
-  EXPECT_THAT(out_.str(), StartsWith("class label probability\n1 elm 0.0"));
+  EXPECT_EQ(run({"predict", path("m"), "--row", "10.3", "--threshold", "0.0000001"}), 0);
+  const std::string prefix = "class label probability\n1 elm ";
+  ASSERT_THAT(out_.str(), StartsWith(prefix));
+  EXPECT_LT(std::stod(out_.str().substr(prefix.size())), 0.1);
   EXPECT_THAT(refusal({"predict", path("m"), "--row", "1", "--threshold", "oak=0.1"}),
               HasSubstr("unknown label 'oak'"));
 }
@@ -228,8 +230,9 @@ TEST_F(LocalCommandsTest, PredictHandlesExtremeValuesAndProtectsInputFiles) {
   ASSERT_EQ(run({"train", path("trees.csv"), "--output", path("m")}), 0);
   std::ofstream(path("new.csv")) << "size,kind\n-1.7e308,elm\n1.7e308,\n";
   EXPECT_EQ(run({"predict", path("m"), path("new.csv"), "--labelled"}), 0);
-  EXPECT_THAT(out_.str(),
-              testing::MatchesRegex("class label probability\n1 elm 0.[0-9]+\n0 ash 0.[0-9]+\n"));
+  EXPECT_THAT(
+      out_.str(),
+      testing::MatchesRegex("class label probability\n1 elm (1|0.[0-9]+)\n0 ash (1|0.[0-9]+)\n"));
   EXPECT_THAT(err_.str(), HasSubstr("1 of 1 rows correct"));
   EXPECT_THAT(refusal({"predict", path("m"), directory_, "--output", path("new.csv")}),
               HasSubstr("is an input file"));

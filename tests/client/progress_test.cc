@@ -77,15 +77,15 @@ std::string ensemble_output(unsigned columns) {
 
 TEST(Progress, BarShowsTimeLeftBeforeTheFirstMemberFinishes) {
   const std::string text = ensemble_output(80);
-  EXPECT_NE(text.find("member 1/2 [###.............], 38 s left, epoch 12, loss 0.5, error 0.125"),
+  EXPECT_NE(text.find("fit 1/2 [###.............], 38 s left, epoch 12, loss 0.5, error 0.125"),
             std::string::npos)
       << text;
 }
 
 TEST(Progress, LogsALongFitAfterOneSecondAndThenEveryTenSeconds) {
   EXPECT_EQ(ensemble_output(0),
-            "progress 2 %, 49 s left (member 1, epoch 1, loss 0.5, error 0.125)\n"
-            "progress 22 %, 39 s left (member 1, epoch 11, loss 0.5, error 0.125)\n");
+            "progress 2 %, 49 s left (fit 1, epoch 1, loss 0.5, error 0.125)\n"
+            "progress 22 %, 39 s left (fit 1, epoch 11, loss 0.5, error 0.125)\n");
 }
 
 TEST(Progress, LogsEveryTenPercentOfPredictionJob) {

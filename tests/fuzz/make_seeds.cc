@@ -23,6 +23,7 @@
 #include "model/formats/model_file.h"
 #include "model/formats/npz_file.h"
 #include "model/formats/shard_blob.h"
+#include "model/formats/small_model.h"
 #include "wire/job_convert.h"
 #include "wire/wire_convert.h"
 
@@ -254,7 +255,7 @@ void write_fault_calls_to_the_node() {
                   call<Client>([](Client& c) { c.send_getFaults({}); })}));
 }
 
-/// Seeds that start a fit and ask it to yield. `run` has the weights of two float networks.
+/// Seeds that start a fit and ask it to yield.
 void write_fit_calls(const wire::PutBlobRequest& put,
                      wire::RunTaskRequest run,
                      wire::PollTaskRequest poll) {
@@ -266,6 +267,8 @@ void write_fit_calls(const wire::PutBlobRequest& put,
   rule.batch_size = 1;
   run.operation = wire::Operation::FIT;
   run.rule = wire::to_wire(ensemble).training.rule;
+  run.__set_weights_data(ml::encode_fit_request({}));
+  run.weights = ref_of(make_blob(run.weights_data));
   poll.should_yield = true;
   const auto seed = [&](const std::string& name) {
     write("node_processor",
@@ -404,6 +407,7 @@ void write_formats() {
   write("model_file", "standardized", formats::encode_model_header(model) + model.parameters);
   write("npz_file", "standardized", '\0' + formats::encode_npz(model));
   write("npz_file", "arrays", npz_arrays(model));
+  write("model_file", "members", std::string(*formats::encode_model_file(formats::mixed_model())));
 }
 
 }  // namespace

@@ -12,6 +12,7 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     GRADMILL_CHECK(again.topology.units == model.topology.units);
     GRADMILL_CHECK(again.precision == model.precision);
     GRADMILL_CHECK(again.standardization == model.standardization);
+    GRADMILL_CHECK(again.specs == model.specs);
     GRADMILL_CHECK(again.metadata == model.metadata);
     GRADMILL_CHECK(again.parameters == model.parameters);
   } catch (const Error& error) {

@@ -6,8 +6,12 @@ import re
 
 
 def anonymous_mb(server):
-    status = pathlib.Path(f"/proc/{server.process.pid}/status").read_text()
-    return int(re.search(r"RssAnon:\s+(\d+) kB", status)[1]) * 1024 / 1e6
+    """Returns 0 once the process has ended."""
+    try:
+        found = re.search(r"RssAnon:\s+(\d+) kB", pathlib.Path(f"/proc/{server.process.pid}/status").read_text())
+    except (FileNotFoundError, ProcessLookupError):
+        return 0
+    return int(found[1]) * 1024 / 1e6 if found else 0
 
 
 def peak_anonymous_mb(servers, work):

@@ -47,8 +47,7 @@ class Scheduling(unittest.TestCase):
         profile = self.client("job", "show", "short", "--profile")
         self.assertEqual([fit["fit"] for fit in profile["fits"]], [1, 2, 3, 4])
         for fit in profile["fits"]:
-            last = min(5, fit["best_epoch"] + 1)  # A fit of five epochs has a patience of one.
-            self.assertEqual([point["epoch"] for point in fit["curve"]], list(range(1, last + 1)))
+            self.assertEqual([point["epoch"] for point in fit["curve"]], [1, 2, 3, 4, 5])
         self.assertTrue(0 < profile["compute"] + profile["transfer"] <= profile["seconds"] <= job["seconds"] + 0.002,
                         profile)
 

@@ -10,7 +10,7 @@ fail() { echo "$*" >&2; failed=1; }
 expect_all() {
   local page=$1 option
   shift
-  for option in $("$@" --help | grep -oE '^  (--[a-z-]+|<[a-z_]+>)'); do
+  for option in $("$@" --help | grep -oE '^  (--[a-z0-9-]+|<[a-z_]+>)'); do
     grep -qE "^ +$option( |$)" <<<"$page" || fail "the page of $1 lacks $option of ${*:2}"
   done
 }

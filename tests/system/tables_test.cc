@@ -104,6 +104,7 @@ TEST_F(Tables, GiveIdenticalResultsLocallyAndOnACluster) {
   for (const Strings& options :
        {small,
         with(small, {"--search", "5"}),
+        with(small, {"--search", "3", "--time", "a"}),
         with(small,
              {"--label", "a,b", "--precision", "double", "--validation", people("v.csv", 50)}),
         with(rounds(), {"--class-weight", "yes=3", "--metric", "log_loss"}),
@@ -163,7 +164,7 @@ TEST_F(Tables, SearchKeepsItsHashAndFinishedFitsAcrossCrashes) {
   Cluster::Options slow;
   slow.policy = "round-robin";
   slow.load = {"1", "1", "1"};
-  slow.node_options = {"--load-delay", "300ms"};
+  slow.node_options = {"--load-delay", "200ms"};
   Cluster cluster(slow);
   Process client(command(
       "gradmill",
@@ -175,9 +176,9 @@ TEST_F(Tables, SearchKeepsItsHashAndFinishedFitsAcrossCrashes) {
   }));
   cluster.node(0).signal(SIGKILL);
   cluster.restart_coordinator();
-  ASSERT_TRUE(client.wait_for_output("fit 13/23", std::chrono::seconds(60))) << client.err();
+  ASSERT_TRUE(client.wait_for_output("fit 34/", std::chrono::seconds(60))) << client.err();
   cluster.restart_coordinator();
-  EXPECT_GE(cluster.ask({"job", "list"}).at(0).at("round"), 13);
+  EXPECT_GE(cluster.ask({"job", "list"}).at(0).at("round"), 34);
   const std::string hash = finish(client);
   EXPECT_EQ(hash, here(words).at("parameters_sha256"));
 }
@@ -326,6 +327,7 @@ TEST_F(Tables, ChampionIsNotScoredOnRowsThatLostCategories) {
     return file(name, 200, in_towns, "a,town,kind\n");
   };
   static_cast<void>(error_of(towns("all.csv", 5), rounds()));
+  ASSERT_EQ(cluster_.client({"model", "promote", "m@1"}).code, 0) << "despite the leak warning";
   static_cast<void>(
       error_of(towns("few.csv", 2), with(rounds(), {"--validation", towns("v.csv", 5)})));
   EXPECT_THAT(cluster_.client({"model", "promote", "m@2"}).err,
@@ -405,8 +407,9 @@ TEST_F(Tables, ModelAcceptsTheMissingValuesOfItsValidationSet) {
 }
 
 TEST_F(Tables, ChampionIsNotScoredOnRowsThatLostPrecision) {
+  // A float can separate values that crowd near 0, but not near 1.
   const Spelling as_chance = [](double x, double y, int kind) {
-    return as_numbers(std::pow(10, 7 * x - 7), y, kind);
+    return as_numbers(1 - std::pow(10, 7 * x - 7), y, kind);
   };
   const Strings small = {"--hidden", "8", "--members", "2", "--preset", "fast", "--validation"};
   for (const char* const name : {"old.csv", "new.csv"}) {
@@ -541,10 +544,10 @@ TEST_F(Tables, VersionThatMissesTheRareClassIsNotPromoted) {
 
 TEST_F(Tables, VersionsAreComparedOnTheSameRows) {
   // The first version is perfect on its own rows, whose labels follow another rule.
-  const Spelling by_side = [](double x, double y, int) {
-    return as_people_do(x, y, x > 0 ? 1 : 0);
+  const Spelling inverted = [](double x, double y, int) {
+    return as_people_do(x, y, x + y > 0 ? 0 : 1);
   };
-  ASSERT_EQ(error_of(file("old.csv", 200, by_side, "a;b;side;kind\n"), rounds()), 0);
+  ASSERT_EQ(error_of(file("old.csv", 200, inverted, "a;b;side;kind\n"), rounds()), 0);
   const std::string table = people("t.csv", 300);
   const std::string validation = people("v.csv", 100);
   static_cast<void>(error_of(table, {"--hidden", "16", "--validation", validation}));

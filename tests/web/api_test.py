@@ -206,12 +206,14 @@ class AsTheCommandLine(Case):
             ({"search": 4, "metric": "auc", "validation_id": data}, "--search 4 --metric auc --validation fruit.csv"),
             ({"columns": {"label": "weight", "task": "regression", "ignore": ["picked"], "weight": "price"}},
              "--label weight --task regression --ignore picked --weight price"),
+            ({"columns": {"group": "colour"}}, "--group colour"),
+            ({"columns": {"time": "picked", "types": {"colour": "text"}}}, "--time picked --as colour=text"),
         ]):
             # An id is refused unless it is of the very same job.
             self.client("job", "submit", "train", "--data", "fruit.csv", "--id", f"j{n}", "--no-wait", *options.split())
             self.ok("POST jobs", {"job_id": f"j{n}", "data_id": data, **fields})
         self.refused(400, "exists with a different specification", "POST jobs", {"job_id": "j0", "data_id": data, "seed": 2})
-        self.assertEqual(len(self.ok("GET jobs")["jobs"]), 4)
+        self.assertEqual(len(self.ok("GET jobs")["jobs"]), 6)
 
     def test_the_same_predictions_files_and_errors(self):
         self.train()
@@ -235,6 +237,32 @@ class AsTheCommandLine(Case):
         for encoding in ("cp1252", "utf-16"):
             answer = self.ok("POST predictions?model=fruit", f"{names}\n\n{row}".encode(encoding), {"Content-Type": "text/csv", "Accept": "text/csv"})
             self.assertRegex(answer.decode(), f"^\ufeff{names};predicted price\r\n{row};\\d,\\d{{7,}}\r\n$")
+
+    def test_multi_label_predictions_from_free_text(self):
+        truth = [[("no", "yes")[n % 2], ("billing", "shipping")[n % 3 == 0]] for n in range(90)]
+        texts = [f"{('whenever', 'hurry')[n % 2]} about my {('invoice', 'parcel')[n % 3 == 0]} number {n}" for n in range(90)]
+        table = "\n".join(["message,urgent,desk", *(",".join([text, *pair]) for text, pair in zip(texts, truth))]).encode()
+        (self.folder / "mail.csv").write_bytes(table)
+        data = self.upload(table, "mail.csv")
+        self.train(data_id=data, columns={"label": "urgent,desk"})
+        self.assertEqual([column["type"] for column in self.ok("GET models/mail/columns")["columns"]], ["text"])
+        rows = self.ok("POST predictions", {"model": "mail", "rows": [[text] for text in texts]})["predictions"]
+        self.assertEqual([row["labels"] for row in rows], truth)
+        self.assertEqual(self.client("predict", "mail", "mail.csv")["predictions"], rows)
+
+        tensor = {"name": "message", "shape": [1, 1], "datatype": "BYTES", "data": texts[:1]}
+        self.assertEqual(self.ok("POST /v2/models/mail/infer", {"inputs": [tensor]})["outputs"][0]["data"], rows[0]["values"])
+        csv = self.ok("POST predictions?model=mail", table, {"Content-Type": "text/csv", "Accept": "text/csv"})
+        header, first = [line.split(",")[3:] for line in csv.decode().splitlines()[:2]]
+        self.assertEqual(header, ["predicted urgent", "predicted desk", "probability of urgent=yes", "probability of desk=shipping"])
+        self.assertEqual([*first[:2], *map(float, first[2:])], truth[0] + rows[0]["values"])
+        self.refused(400, "text", "GET models/mail/file?format=onnx")
+
+        self.finish(self.ok("POST jobs:predict", {"job_id": "batch", "model": "mail", "data_id": data})["job_id"])
+        self.assertEqual(self.ok("GET jobs/batch/predictions")["predictions"], rows)
+        self.ok("DELETE models/mail")
+        self.crash_and_start()
+        self.assertEqual(self.ok("GET jobs/batch/predictions")["predictions"][0]["values"], rows[0]["values"])
 
     def test_residuals_are_those_of_the_metric(self):
         job = self.train(columns={"label": "price"})

@@ -230,7 +230,7 @@ class Submissions(Case):
             answer = self.ask("POST predictions?model=fruit", table.encode(), {"Content-Type": "text/csv", "Accept": "text/csv"})
             rows = csv.DictReader(answer.body.decode("utf-8-sig").splitlines())
             self.assertEqual([row["weight"] + row["predicted y"] for row in rows if row["weight"]], ["1a", "2b", "1a", "2b", "1a"])
-        self.assertIn("comment lines, first at line 4", answer.headers["Gradmill-Note"])
+        self.assertIn("comment lines, first at line 4", answer.headers.get_all("Gradmill-Note")[-1])
 
     def test_only_acknowledged_predictions_expire_early(self):
         self.start()

@@ -4,6 +4,7 @@
 #include "base/mapped_file.h"
 #include "base/program/scoped_variable.h"
 #include "model/exchange/model_format.h"
+#include "model/model.h"
 #include "model/pretrained/backbone_runner.h"
 #include "model/pretrained/runtime.h"
 #include "table/read_table.h"
@@ -117,8 +118,10 @@ TEST(PretrainedModel, SharesWorkersOnlyBetweenEqualNetworks) {
   EXPECT_EQ(BackboneRunner::shared(linear_head()), runner);
   formats::ModelFile forged = tiny("text");
   forged.backbone->tensors["backbone.graph"] = "not a graph";
-  EXPECT_THAT([&] { classify(*served(forged), {"good"}); },
-              ThrowsMessage<Error>(HasSubstr("cannot load the pretrained network")));
+  EXPECT_THAT(
+      [&] { classify(*served(forged), {"good"}); },
+      ThrowsMessage<Error>(testing::AllOf(HasSubstr("cannot load the pretrained network"),
+                                          testing::Not(HasSubstr("network: cannot load")))));
 }
 
 TEST(PretrainedFile, RoundTripsOnlyAsSafetensors) {

@@ -44,6 +44,7 @@ export function metricText(metric: Record<string, number>) {
 export function sentence(line: string): string {
   const text = line
     .replace(/^--[a-z]+: |: --ignore .*$/g, "")
+    .replace(/--(group|time) /g, "the $1 column ")
     .split("; ")
     .filter((clause, n) => n === 0 || !/--(label|ignore|as|task|class-weight|force|validation|metric)\b/.test(clause))
     .join("; ");

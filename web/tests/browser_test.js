@@ -112,11 +112,11 @@ describe("the web UI", () => {
     await inspect("train");
     cluster.client("fault", "set", "all", "--delay-ms", "700");
     await press("Train");
-    await page.getByRole("img", { name: /^error rate by member: [1-7] points/ }).waitFor();
+    await page.getByRole("img", { name: /^error rate by fit: [1-7] points/ }).waitFor();
     cluster.client("fault", "clear", "all");
     await see(/Accuracy: [789]\d/);
-    await find("[aria-label^='error rate by member: 8 points']");
-    await card("Learning curves").getByLabel("Network shown").selectOption("member 2");
+    await page.getByRole("img", { name: /^error rate by fit: \d\d points/ }).waitFor();
+    await card("Learning curves").getByLabel("Network shown").selectOption("fit 2");
     await page.getByRole("img", { name: /^training loss by epoch: [1-9]\d* points/ }).waitFor();
     await card("Try it").getByLabel("rooms").selectOption("3");
     assert.equal(await card("Try it").getByLabel("listed").count(), 0);
@@ -138,7 +138,7 @@ describe("the web UI", () => {
     const predictions = await download(() =>
       page.getByLabel("Predict a whole file").setInputFiles(`${cluster.directory}/homes.csv`),
     );
-    assert.equal(String(predictions).match(/;(yes|no);0,\d+\r$/gm).length, 600);
+    assert.equal(String(predictions).match(/;(yes|no);(0,\d+|1)\r$/gm).length, 600);
     assert.equal(String(predictions).replace(/;[^;]+;[^;]+\r/g, "\r"), homes());
   });
 
@@ -259,6 +259,43 @@ describe("the web UI", () => {
     await see("1 file, 2 B");
     await filter("Name or pattern", "*.png");
     await see("No files match");
+  });
+
+  it("trains on free text with a group column, and shows a leak on the model's page", async () => {
+    const rows = Array.from({ length: 120 }, (_, n) =>
+      [
+        `P${n % 20}`,
+        `the pain was ${n % 3 ? "mild" : "severe"} at visit ${n}`,
+        n % 3 ? "none,home" : "bed,ward",
+      ].join(),
+    );
+    await follow("Train");
+    await drop("visits.csv", ["patient,note,billed,sent", ...rows].join("\n"));
+    await page.getByLabel("Group column").selectOption("patient");
+    await expand("More options");
+    await page.getByLabel("Preset").selectOption("fast");
+    await press("Train");
+    await follow("visits-sent@1");
+    await see("visits-sent, version 1");
+    await see("held-out values of patient", card("Evaluation"));
+    await see("'billed'", card("Evaluation"));
+    await card("Try it").getByLabel("note").fill("the pain was severe");
+    await card("Try it").getByLabel("billed").selectOption("bed");
+    await see("sent: ward");
+    assert.deepEqual(await card("Usage").getByRole("link").allTextContents(), ["safetensors", "npz"]);
+  });
+
+  it("trains a multi-label classifier", async () => {
+    const rows = Array.from({ length: 60 }, (_, n) => [n + 0.5, n > 10 ? "yes" : "no", n > 50 ? "yes" : "no"].join());
+    await follow("Train");
+    await drop("parcels.csv", ['weight,"big, heavy",late', ...rows].join("\n"));
+    await expand("Predict several labels");
+    await page.getByLabel("Also predict big, heavy").click();
+    await see("2 targets in 60 rows");
+    assert.equal(await page.getByLabel("Column to predict").inputValue(), "late");
+    await press("Train");
+    await see("Accuracy per label");
+    await see("late, big, heavy: no, yes");
   });
 
   it("shows the output of a prediction job", async () => {

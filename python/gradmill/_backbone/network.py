@@ -34,7 +34,7 @@ class Network:
 
     def __init__(self, backbone: Backbone) -> None:
         self.description = backbone.description
-        with blame_input("cannot load the pretrained network"):
+        with blame_input("invalid ONNX graph or preprocessing settings"):
             self._settings = self.description["preprocessing"]
             self._session = _create_session(backbone.graph)
             inputs = [value.name for value in self._session.get_inputs()]

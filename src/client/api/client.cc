@@ -51,7 +51,8 @@ ServedPredictions Client::predict(const std::string& reference, Dataset data) co
         link, client::find_served_model(link, reference), options_.nodes);
     return ServedPredictions{
         served.signature().labels,
-        engine::predict_table(served, std::move(data), {.threads = 1, .stop = stop_})};
+        engine::predict_table(served, std::move(data), {.threads = 1, .stop = stop_}),
+        served.signature().encoder.header().target_classes};
   });
 }
 

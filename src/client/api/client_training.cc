@@ -13,8 +13,9 @@ namespace gradmill {
 namespace {
 
 TrainProgress to_train_progress(const TrainingPlan& plan, const wire::JobStatus& status) {
-  TrainProgress progress = {.fraction = status.progress,
-                            .fits = plan.is_ensemble() ? plan.rounds : 1};
+  TrainProgress progress = {
+      .fraction = status.progress,
+      .fits = plan.is_ensemble() ? static_cast<std::uint32_t>(status.rounds) : 1};
   for (const wire::FitStatus& fit : status.fits) {
     if (!fit.curve.empty()) {
       progress.fit = static_cast<std::uint32_t>(fit.fit - 1);
@@ -33,12 +34,13 @@ engine::LocalResult evaluate_remote_result(const engine::TrainingJob& job,
   const TrainingPlan& plan = job.specification.training();
   const wire::JobStatus& status = remote.status;
   const std::int32_t round = status.best_round > 0 ? status.best_round : status.round;
-  if (remote.weights.ref.bytes != ml::weight_bytes(plan.rule) || round < 1 ||
-      std::cmp_greater(round, plan.rounds)) {
+  if ((!plan.records_fits && remote.weights.ref.bytes != ml::weight_bytes(plan.rule)) ||
+      round < 1 || std::cmp_greater(round, plan.rounds)) {
     throw client::mismatched_response();
   }
   engine::LocalResult result;
   result.weights = remote.weights;
+  result.parameters = evaluation::parameters_digest(plan, *remote.weights.bytes);
   result.outcome.round = static_cast<std::uint32_t>(round);
   std::vector<double> errors;
   for (const wire::RoundReport& report : status.finished) {

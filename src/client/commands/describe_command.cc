@@ -3,6 +3,7 @@
 #include "base/program/exit_code.h"
 #include "client/report/schema_table.h"
 #include "engine/data_set.h"
+#include "engine/folds.h"
 #include "table/read_table.h"
 
 namespace gradmill::client {
@@ -10,7 +11,11 @@ namespace gradmill::client {
 int run(const DescribeRequest& request, CoordinatorClient& /*link*/, const Console& console) {
   const table::Table table =
       table::read_table(engine::find_data_files(request.tables, "").training);
-  table::Schema schema = table::infer_schema(table, request.columns);
+  table::SchemaOptions options = request.columns;
+  options.uses_text = true;  // As the default recipe does.
+  table::Schema schema = table::infer_schema(table, options);
+  const std::vector<std::string> suggestions = engine::split_suggestions(table, schema);
+  schema.warnings.insert(schema.warnings.end(), suggestions.begin(), suggestions.end());
   label_paths(schema, console);
   write_schema(console.out, schema, request.format);
   return program::kSucceeded;

@@ -7,8 +7,11 @@
 #include <set>
 #include <utility>
 
+#include "base/durable_file.h"
+#include "base/mapped_file.h"
 #include "client/files/cluster_extractor.h"
 #include "engine/backbone_source.h"
+#include "engine/feature_cache.h"
 #include "model/exchange/model_format.h"
 
 namespace gradmill::client {
@@ -70,6 +73,21 @@ Predictions embed_with_progress(const engine::FeatureExtractor& extractor,
   return all;
 }
 
+/// Returns where a downloaded backbone is cached, or an empty path if the user has no cache.
+std::filesystem::path backbone_cache_path(const BlobRef& file) {
+  const std::filesystem::path features = engine::default_feature_cache();
+  return features.empty() ? features : features.parent_path() / "backbones" / file.digest.hex();
+}
+
+void cache_backbone(const Blob& file) try {
+  if (const std::filesystem::path path = backbone_cache_path(file.ref); !path.empty()) {
+    std::error_code failure;
+    std::filesystem::create_directories(path.parent_path(), failure);
+    write_file_durably(path, {file.bytes.get(), 1});
+  }
+} catch (const Error&) {  // An unwritable cache only costs another download.
+}
+
 }  // namespace
 
 std::optional<TrainingImages> find_training_images(const TrainRequest& request) {
@@ -121,9 +139,25 @@ OpenedBackbone open_backbone(const TrainRequest& request,
   return opened;
 }
 
+SharedBytes find_cached_backbone(const JobSpecification& specification) try {
+  const std::optional<BlobRef>& backbone = specification.training().table.backbone;
+  if (!backbone) {
+    return nullptr;
+  }
+  const SharedBytes bytes = map_file(backbone_cache_path(*backbone));
+  return sha256(*bytes) == backbone->digest ? bytes : nullptr;
+} catch (const Error&) {
+  return nullptr;
+}
+
 SharedBytes fetch_backbone(CoordinatorClient& link, const JobSpecification& specification) {
   const std::optional<BlobRef>& backbone = specification.training().table.backbone;
-  return backbone ? link.get_blob(*backbone).bytes : nullptr;
+  if (SharedBytes cached = find_cached_backbone(specification); cached || !backbone) {
+    return cached;
+  }
+  const Blob file = link.get_blob(*backbone);
+  cache_backbone(file);
+  return file.bytes;
 }
 
 }  // namespace gradmill::client

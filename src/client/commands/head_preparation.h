@@ -36,4 +36,7 @@ struct OpenedBackbone {
 [[nodiscard]] SharedBytes fetch_backbone(CoordinatorClient& link,
                                          const JobSpecification& specification);
 
+/// Returns the job's backbone if fetch_backbone() has cached it and its digest matches, else null.
+[[nodiscard]] SharedBytes find_cached_backbone(const JobSpecification& specification);
+
 }  // namespace gradmill::client

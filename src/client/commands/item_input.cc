@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <iterator>
 
+#include "base/plain_text.h"
 #include "client/link/cluster_model.h"
 #include "client/report/output_file.h"
 #include "table/read_table.h"
@@ -43,6 +44,12 @@ engine::ItemSet read_text_items(const model::Signature& signature,
   for (const std::string& path : paths) {
     if (engine::is_image_name(std::filesystem::path(path).filename().native())) {
       throw invalid_input("the model takes texts, not images; give a text file or a table");
+    }
+    if (std::error_code failure; path != "-" && !std::filesystem::exists(path, failure) &&
+                                 failure != std::errc::permission_denied) {
+      throw invalid_input(path +
+                          ": no such file; to predict a text itself, use: predict MODEL --text " +
+                          as_argument(path));
     }
     check_not_input_file("--output", output, path);
     for (const std::string& file : table::list_table_files(path)) {

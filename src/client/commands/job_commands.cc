@@ -21,6 +21,7 @@
 #include "client/report/model_output.h"
 #include "client/report/output_file.h"
 #include "client/request/program_name.h"
+#include "model/evaluation/trained_model.h"
 #include "wire/description.h"
 #include "wire/job_convert.h"
 #include "wire/json.h"
@@ -93,15 +94,19 @@ int run(const JobOutputRequest& request, CoordinatorClient& link, const Console&
   const bool is_complete = job->status.state == wire::JobState::SUCCEEDED;
   const std::string target =
       is_complete ? request.output : partial_model_path(request.output).string();
+  const JobSpecification specification = wire::specification_from(details.specification);
   const std::string path = save_output(target, link, console, [&](const std::string& local) {
-    const JobSpecification specification = wire::specification_from(details.specification);
     write_model(local, specification, *job, {weights, fetch_backbone(link, specification)});
   });
   acknowledge_weights(link, weights.ref);
   if (!is_complete) {
     console.notify("job ", id, ' ', wire::enum_name(job->status.state), ": ", job->status.message);
   }
-  show_output(request.format, path, *job, weights.ref.digest, console);
+  show_output(request.format,
+              path,
+              *job,
+              evaluation::parameters_digest(specification.training(), *weights.bytes),
+              console);
   return program::kSucceeded;
 }
 

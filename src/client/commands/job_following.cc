@@ -20,6 +20,7 @@
 #include "client/request/program_name.h"
 #include "protocol/model_name.h"
 #include "wire/description.h"
+#include "wire/job_convert.h"
 #include "wire/json.h"
 #include "wire/status_convert.h"
 #include "wire/wire_convert.h"
@@ -241,8 +242,12 @@ int run(const FollowJobRequest& request, CoordinatorClient& link, const Console&
     return detach(id, request.coordinators, progress, console);
   }
   progress.finish();
-  job->is_cross_validated =
-      job->is_ensemble() && find_job(link, id).specification.training.validation.empty();
+  if (job->is_ensemble()) {
+    const JobSpecification specification =
+        wire::specification_from(find_job(link, id).specification);
+    job->validation =
+        specification.is_training() ? validation_method(specification.training()) : "";
+  }
   return show_result(*job, request.format, console);
 }
 

@@ -1,12 +1,10 @@
 #include "client/commands/local_job.h"
 
 #include <algorithm>
-#include <numeric>
 #include <utility>
 #include <vector>
 
 #include "client/report/progress.h"
-#include "engine/budget.h"
 #include "wire/task_convert.h"
 #include "wire/wire_convert.h"
 
@@ -32,6 +30,10 @@ void record_round(FollowedJob& job, const engine::LocalRound& round) {
   job.status.round = report.round = static_cast<std::int32_t>(round.round);
   report.seconds = round.seconds;
   report.tasks.emplace_back().loss = round.loss;
+  if (job.is_ensemble()) {
+    job.status.rounds = static_cast<std::int32_t>(round.rounds);
+    report.tasks.back().__set_candidate(static_cast<std::int32_t>(round.candidate) + 1);
+  }
   for (const ml::EpochMetrics& point : round.curve) {
     report.tasks.back().curve.push_back(wire::to_wire(point));
   }
@@ -59,13 +61,13 @@ void record_fit(std::vector<wire::FitStatus>& fits,
   }
 }
 
-/// Returns the completed fraction of an ensemble whose fits have the relative `costs`.
-double weighted_progress(const wire::JobStatus& status, const std::vector<double>& costs) {
-  double done = std::accumulate(costs.begin(), costs.begin() + status.round, 0.0);
+/// Returns the completed fraction of an ensemble's fits.
+double ensemble_progress(const wire::JobStatus& status) {
+  double done = status.round;
   for (const wire::FitStatus& fit : status.fits) {
-    done += fit.fraction * costs.at(static_cast<std::size_t>(fit.fit) - 1);
+    done += fit.fraction;
   }
-  return done / std::accumulate(costs.begin(), costs.end(), 0.0);
+  return done / status.rounds;
 }
 
 void record_result(wire::JobStatus& status,
@@ -77,7 +79,7 @@ void record_result(wire::JobStatus& status,
   if (plan.takes_best_round()) {
     status.__set_best_round(static_cast<std::int32_t>(result.outcome.round));
   }
-  status.__set_parameters_sha256(wire::to_wire(result.weights.ref.digest));
+  status.__set_parameters_sha256(wire::to_wire(result.parameters));
   status.parameters_bytes = static_cast<std::int64_t>(result.weights.ref.bytes);
   status.metrics = result.outcome.metrics;
   status.doubt = result.warning;
@@ -90,15 +92,12 @@ engine::LocalResult run_local_job(engine::TrainingJob& job,
                                   FollowedJob& followed,
                                   const Console& console) {
   const TrainingPlan& plan = job.specification.training();
-  const std::vector<double> costs = plan.is_ensemble()
-                                        ? engine::estimate_fit_costs(plan.rule, job.schema.rows)
-                                        : std::vector<double>();
   followed.status = initial_status(job.specification);
   Progress progress(console.err, console.columns);
   TimePoint next_redraw;
   const auto show = [&] {
     if (plan.is_ensemble()) {
-      followed.status.progress = weighted_progress(followed.status, costs);
+      followed.status.progress = ensemble_progress(followed.status);
     }
     progress.show(followed);
     next_redraw = TimePoint::clock::now() + kRedrawInterval;

@@ -271,7 +271,7 @@ void show_model_file(const std::string& path, Format format, const Console& cons
   model.objective = name_of(objective);
   model.precision = gradmill::name_of(file.precision);
   model.standardized =
-      file.has_mlp() && ml::changes_features(file.standardization, file.topology.features());
+      file.has_mlp() && ml::changes_features(file.standardization, file.row_width());
   model.has_encoder = file.metadata.contains("encoder");
   model.labels = signature.labels;
   model.file_sha256 = wire::to_wire(whole.digest);
@@ -280,6 +280,11 @@ void show_model_file(const std::string& path, Format format, const Console& cons
   model.job_id = file.metadata_value("job");
   model.round = parse_integer<std::int32_t>(file.metadata_value("round")).value_or(0);
   model.seed = parse_integer<std::int64_t>(file.metadata_value("seed")).value_or(0);
+  model.row_width = file.has_mlp() ? static_cast<std::int32_t>(file.row_width()) : 0;
+  model.warnings = evaluation::stored_warnings(file);
+  model.split = evaluation::stored_split(file);
+  model.doubt = evaluation::leak_warning(file);
+  model.suspects_leak = !model.doubt.empty();
   model.metrics = evaluation::stored_metrics(file);
   model.metric =
       metric_called(evaluation::stored_selection_metric(file, objective), objective).name;

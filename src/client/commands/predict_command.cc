@@ -153,7 +153,7 @@ class LabelScorer {
   LabelScorer(const ModelRunner& runner, const table::Table& table, const Console& console)
       : rows_(runner.signature().labelled_rows(table)),
         truth_(runner.signature().ground_truth(table, rows_)),
-        scores_(runner.model().labels, rows_.size()) {
+        scores_(model::make_scores(runner.signature(), rows_.size())) {
     for (const std::string& line :
          engine::label_warnings(reference_of(runner.model()), runner.signature(), table, rows_)) {
       console.notify(line);
@@ -172,6 +172,9 @@ class LabelScorer {
   [[nodiscard]] std::string summary(const Metrics& metrics) const {
     if (metrics.contains("accuracy")) {
       return accuracy_line(metrics.at("accuracy"), rows_.size());
+    }
+    if (metrics.contains("subset_accuracy")) {
+      return accuracy_line(metrics.at("subset_accuracy"), rows_.size());
     }
     return metrics.contains("rmse")
                ? fmt::format("root mean squared error {:g}\n", metrics.at("rmse"))
@@ -213,7 +216,8 @@ table::Table rows_to_predict(const PredictRequest& request,
 
 std::size_t class_of(const Threshold& threshold, const std::vector<std::string>& labels) {
   if (labels.empty()) {
-    throw invalid_input("--threshold requires a classifier, but this is a regression model");
+    throw invalid_input(
+        "--threshold requires a classifier, but this is a regression model or has several labels");
   }
   if (threshold.label.empty() && labels.size() != 2) {
     throw invalid_input(fmt::format(
@@ -314,10 +318,10 @@ int predict_table_input(const PredictRequest& request,
                         ModelRunner& runner,
                         CoordinatorClient& link,
                         const Console& console) {
-  reject_item_options(request.items, request.output, runner.model());
   for (const std::string& path : request.tables) {
     check_not_input_file("--output", request.output, path);
   }
+  reject_item_options(request.items, request.output, runner.model());
   const ServedModel& model = runner.model();
   const std::size_t positive_class =
       request.threshold ? class_of(*request.threshold, model.labels) : 0;
@@ -329,9 +333,10 @@ int predict_table_input(const PredictRequest& request,
   }
 
   std::ostringstream csv = make_file_buffer();
+  const table::Header& header = runner.signature().encoder.header();
   PredictionOutput output = request.output.empty()
-                                ? PredictionOutput(console.out, model, request.format)
-                                : PredictionOutput(csv, model, runner.signature().encoder.header());
+                                ? PredictionOutput(console.out, model, request.format, header)
+                                : PredictionOutput(csv, model, header);
   for (std::size_t first = 0; first < table.rows(); first += runner.rows_per_chunk()) {
     if (console.interrupted) {
       return program::kDetached;

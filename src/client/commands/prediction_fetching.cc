@@ -132,8 +132,12 @@ std::optional<Fetched> fetch(const wire::JobStatus& job,
         ItemOutput(to, model, item_format(request.output, request.format), request.top, rows));
   }
   reject_item_options({.top = request.top}, request.output, model);
-  return into(request.output.ends_with(".csv") ? PredictionOutput(to, model, header_of(model, link))
-                                               : PredictionOutput(to, model, request.format));
+  if (request.output.ends_with(".csv")) {
+    return into(PredictionOutput(to, model, header_of(model, link)));
+  }
+  const bool may_be_multi_label = model.layout.target_count > 1;
+  return into(PredictionOutput(
+      to, model, request.format, may_be_multi_label ? header_of(model, link) : table::Header()));
 }
 
 void show_saved(Format format,

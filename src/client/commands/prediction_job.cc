@@ -139,7 +139,12 @@ int run(const PredictFileRequest& request, CoordinatorClient& link, const Consol
     show_submitted(request.job, request.format, console);
     return program::kSucceeded;
   }
-  return follow_and_save(request, submission, link, console);
+  const int code = follow_and_save(request, submission, link, console);
+  if (code == program::kSucceeded && request.output.empty() && takes_items(model)) {
+    console.print_line("job " + request.job + " succeeded; fetch the predictions with: " +
+                       program_name() + " job output " + request.job);
+  }
+  return code;
 }
 
 int run_embedding_job(const EmbedRequest& request,

@@ -137,14 +137,19 @@ struct LoadedVersion {
       : details(version), name(version_reference(version.model, version.version)) {
     formats::ModelFile file = fetch_model(link, file_of(version));
     const std::vector<double>& deviations = file.standardization.deviation;
-    for (std::size_t n = file.has_mlp() ? file.topology.features() : 0; n < deviations.size();
-         ++n) {
+    for (std::size_t n = file.has_mlp() ? file.row_width() : 0; n < deviations.size(); ++n) {
       deviation = std::max(deviation, deviations[n]);
     }
     loaded = model::load_model(std::move(file), name, model::Probabilities::kAll);
   }
 
   [[nodiscard]] const table::Encoder& encoder() const { return loaded->signature().encoder; }
+  [[nodiscard]] bool reads_text() const {
+    return details.__isset.backbone ||
+           std::ranges::any_of(encoder().columns(), [](const table::EncodedColumn& column) {
+             return std::holds_alternative<table::NgramInput>(column.input);
+           });
+  }
 
   const wire::ModelDetails& details;
   std::string name;
@@ -155,7 +160,7 @@ struct LoadedVersion {
 SharedRows rows_of_job(const LoadedVersion& newer,
                        const LoadedVersion& older,
                        CoordinatorClient& link) {
-  if (newer.details.__isset.backbone || older.details.__isset.backbone) {
+  if (newer.reads_text() || older.reads_text()) {
     throw invalid_input("a training job does not keep the texts of its validation rows");
   }
   SharedRows rows;
@@ -247,7 +252,7 @@ VersionComparison evaluate_both(const LoadedVersion& newer,
                                 SharedRows rows,
                                 const std::string& file) {
   VersionComparison found;
-  if (newer.details.labels.empty()) {
+  if (newer.details.labels.empty() && newer.encoder().header().target_classes.empty()) {
     found.notes = exclude_dominant_outliers(newer, older, file, rows);
   }
   const std::string& metric = newer.details.metric;
@@ -346,9 +351,13 @@ std::optional<wire::Remeasurement> reevaluate(const wire::ModelDetails& candidat
   if (candidate.version == incumbent.version || candidate.labels != incumbent.labels) {
     return std::nullopt;
   }
+  if (candidate.suspects_leak != incumbent.suspects_leak) {
+    return std::nullopt;  // A leak would inflate the score on any table.
+  }
   const std::string& file = request.validation;
-  const bool have_same_rows =
-      candidate.__isset.validation_rows && candidate.validation_rows == incumbent.validation_rows;
+  const bool have_same_rows = candidate.__isset.validation_rows &&
+                              candidate.validation_rows == incumbent.validation_rows &&
+                              candidate.split == incumbent.split;
   const std::optional<VersionComparison> found =
       have_same_rows && file.empty()
           ? recheck_recorded_metrics(candidate, incumbent, link, console)

@@ -22,6 +22,7 @@
 #include "client/report/report.h"
 #include "client/report/schema_table.h"
 #include "client/request/program_name.h"
+#include "model/evaluation/trained_model.h"
 #include "model/exchange/model_format.h"
 #include "protocol/model_name.h"
 #include "protocol/specification_check.h"
@@ -101,36 +102,12 @@ int threads_of(const TrainRequest& request) {
   return request.threads > 0 ? request.threads : usable_processors();
 }
 
-/// Estimates how many tasks the cluster runs in parallel. Nodes on the coordinator's machine can
-/// have more slots than it has cores, so they are capped, assuming that it resembles this machine.
-int cluster_parallelism(CoordinatorClient& link, const NodeFilter& filter) {
-  int local_slots = 0;
-  int remote_slots = 0;
-  for (const wire::NodeStatus& node : find_nodes(link)) {
-    const std::optional<Address> address = parse_address(node.node);
-    if (node.state == wire::NodeState::ALIVE && address &&
-        allows_node(filter, node.name, *address)) {
-      (is_loopback(address->host) ? local_slots : remote_slots) += node.slots;
-    }
-  }
-  return remote_slots + std::min(local_slots, usable_processors());
-}
-
-/// Builds the training options. A search's compute budget is --time multiplied by the parallelism.
-engine::TrainingOptions make_training_options(const TrainRequest& request,
-                                              CoordinatorClient& link) {
+engine::TrainingOptions make_training_options(const TrainRequest& request) {
   engine::TrainingOptions options = static_cast<const engine::TrainingOptions&>(request);
   if (std::error_code failure; !request.init_from.empty() &&
                                !std::filesystem::is_regular_file(request.init_from, failure) &&
                                exchange::is_gradmill_model(request.init_from + ".safetensors")) {
     options.init_from += ".safetensors";
-  }
-  if (request.time.count() > 0) {
-    const int slots =
-        request.is_local ? threads_of(request) : cluster_parallelism(link, request.nodes);
-    options.budget = request.time * std::max(1, slots);
-    options.given.erase("search");
-    options.rule.search = 0;
   }
   return options;
 }
@@ -149,14 +126,14 @@ PreparedTraining prepare_training(const TrainRequest& request,
     const OpenedBackbone backbone = open_backbone(request, threads_of(request), link, console);
     return {engine::make_image_training_job(images->training,
                                             images->validation,
-                                            make_training_options(request, link),
+                                            make_training_options(request),
                                             backbone.extractor),
             backbone.file};
   }
   const engine::DataFiles files = engine::find_data_files(request.tables, request.validation);
   check_outputs(request, files);
   engine::DataSet data = engine::read_data_set(files);
-  const engine::TrainingOptions options = make_training_options(request, link);
+  const engine::TrainingOptions options = make_training_options(request);
   if (request.backbone.empty()) {
     return {engine::make_training_job(std::move(data), options)};
   }
@@ -167,9 +144,8 @@ PreparedTraining prepare_training(const TrainRequest& request,
 
 void add_submission_details(FollowedJob& followed, const engine::TrainingJob& job) {
   followed.table = job.schema;
-  candidates_to_json(job.specification.training().rule, followed.rounds)
-      .get_to(followed.candidates);
-  followed.is_cross_validated = job.specification.training().validation.empty();
+  candidates_to_json(job.specification.training(), followed.rounds).get_to(followed.candidates);
+  followed.validation = validation_method(job.specification.training());
   followed.reports_epochs = job.specification.training().table.backbone.has_value();
 }
 
@@ -255,20 +231,27 @@ int train_in_process(const TrainRequest& request,
   return program::kDetached;
 }
 
+/// The parts of a model that are known before its job ends.
+struct ExpectedModel {
+  const JobSpecification& specification;
+  SharedBytes backbone;  ///< Null unless it is cached.
+};
+
 /// Downloads and saves the model of a successful job. Returns the path that was written.
 std::string fetch_model(const TrainRequest& request,
                         std::filesystem::file_time_type before,
-                        const JobSpecification& specification,
+                        const ExpectedModel& model,
                         const FollowedJob& job,
                         CoordinatorClient& link,
                         const Console& console) {
   const Blob weights = fetch_weights(link, job.status);
-  const SharedBytes backbone = fetch_backbone(link, specification);
+  const SharedBytes backbone =
+      model.backbone ? model.backbone : fetch_backbone(link, model.specification);
   Descriptor lock = lock_parent_directory(request.output);
   check_output(request);
   std::string path = save_output(
       final_output(request, before, console), link, console, [&](const std::string& local) {
-        write_model(local, specification, job, {weights, backbone});
+        write_model(local, model.specification, job, {weights, backbone});
       });
   lock.close();
   acknowledge_weights(link, weights.ref);
@@ -289,6 +272,9 @@ int train_on_cluster(const TrainRequest& request,
     return program::kSucceeded;
   }
 
+  // Verify the cached backbone now, while the nodes train.
+  const ExpectedModel model = {prepared.specification,
+                               find_cached_backbone(prepared.specification)};
   const TrainingPlan& plan = prepared.specification.training();
   Progress progress(console.err, console.columns);
   std::optional<FollowedJob> job = follow_submitted(
@@ -314,9 +300,7 @@ int train_on_cluster(const TrainRequest& request,
   }
   if (job->status.state == wire::JobState::SUCCEEDED && !request.output.empty()) {
     const bool has_model = try_write_output(
-        [&] {
-          job->output = fetch_model(request, before, submission.specification, *job, link, console);
-        },
+        [&] { job->output = fetch_model(request, before, model, *job, link, console); },
         "fetch the model with: " + program_name() + " job output " + request.job + " --output FILE",
         console);
     is_written = is_written && has_model;
@@ -350,6 +334,7 @@ int run(const TrainRequest& request, CoordinatorClient& link, const Console& con
   check_writable("--timing", request.timing);
   check_job_id(request.job);
   auto [job, backbone] = prepare_training(request, link, console);
+  exchange::check_exportable(evaluation::untrained_model(job.specification), request.output);
   if (std::error_code failure;
       request.output_is_guarded && std::filesystem::exists(request.output, failure)) {
     job.schema.notes.push_back(

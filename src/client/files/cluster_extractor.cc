@@ -29,7 +29,8 @@ std::optional<ServedModel> find_registered_backbone(CoordinatorClient& link,
     return find_served_model(link, backbone);
   }
   for (const wire::ModelSummary& version : find_models(link, "")) {
-    if (version.backbone.source == backbone && version.job_id.empty()) {
+    if (engine::matches_hub_source(backbone, version.backbone.source, version.backbone.revision) &&
+        version.job_id.empty()) {
       return find_served_model(link, version_reference(version.model, version.version));
     }
   }

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "wire/job_convert.h"
 #include "wire/prediction_convert.h"
 #include "wire/wire_convert.h"
 
@@ -22,9 +23,7 @@ wire::GetJobResponse find_job(CoordinatorClient& link, const std::string& id) {
 }
 
 Blob fetch_weights(CoordinatorClient& link, const wire::JobStatus& job) {
-  return link.get_blob(
-      {wire::digest_from(job.parameters_sha256, "the weights"),
-       wire::unsigned_from<std::uint64_t>(job.parameters_bytes, "the size of the weights")});
+  return link.get_blob(wire::weights_ref(job));
 }
 
 void acknowledge_weights(CoordinatorClient& link, const BlobRef& weights) try {

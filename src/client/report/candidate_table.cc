@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <utility>
 
@@ -10,41 +11,45 @@
 
 #include "client/report/formatting.h"
 #include "client/report/table.h"
-#include "ml/search.h"
+#include "ml/portfolio.h"
 
 namespace gradmill::client {
 
-nlohmann::ordered_json candidates_to_json(const ml::TrainingRule& rule,
+nlohmann::ordered_json candidates_to_json(const TrainingPlan& plan,
                                           const std::vector<wire::RoundReport>& rounds) {
-  std::vector<double> scores;
-  for (std::size_t n = 0;
-       n < std::min<std::size_t>(rounds.size(), ml::trial_count(rule)) && !rounds[n].tasks.empty();
-       ++n) {
-    scores.push_back(rounds[n].tasks.front().loss);
+  struct Fits {
+    std::vector<double> scores;
+    std::uint32_t networks = 0;
+  };
+  const std::size_t pilots =
+      plan.portfolio.is_temporal ? 1 : std::min(plan.portfolio.pilot_folds, plan.rule.members);
+  std::map<std::int32_t, Fits> by_candidate;
+  for (const wire::RoundReport& round : rounds) {
+    if (plan.rule.search == 0 || round.tasks.empty() || round.tasks.front().candidate < 1) {
+      continue;
+    }
+    Fits& fits = by_candidate[round.tasks.front().candidate];
+    // Losses are not comparable between link functions, but validation errors are.
+    const std::vector<wire::EpochMetrics>& curve = round.tasks.front().curve;
+    const auto best = std::ranges::min_element(curve, {}, &wire::EpochMetrics::validation_error);
+    if (fits.scores.size() < pilots && best != curve.end()) {
+      fits.scores.push_back(best->validation_error);
+    }
+    fits.networks += round.__isset.validation_error ? 1U : 0U;
   }
   auto all = nlohmann::ordered_json::array();
-  for (std::uint32_t n = 0; n < rule.search; ++n) {
-    const ml::Candidate candidate = ml::candidate_of(rule, n);
-    const ml::TrainingRule& own = candidate.rule;
-    nlohmann::ordered_json& one = all[n];
-    one["candidate"] = n + 1;
-    one["hidden"] = std::vector(own.topology.units.begin() + 1, own.topology.units.end() - 1);
-    one["bins"] = candidate.uses_bins;
-    one["eta"] = own.learning_rate;
-    one["dropout"] = own.dropout;
-    one["weight_decay"] = own.weight_decay;
-    one["label_smoothing"] = own.label_smoothing;
-    one["smooth_start"] = own.smooth_start;
-    one["scores"] = n < scores.size() ? std::vector{scores[n]} : std::vector<double>();
-    one["chosen"] = false;
-  }
-  for (std::size_t n = rule.search; n < scores.size(); ++n) {
-    all[ml::second_rung(rule, scores)[n - rule.search]]["scores"].push_back(scores[n]);
-  }
-  if (rule.search > 0 && scores.size() == ml::trial_count(rule)) {
-    for (const std::uint32_t n : ml::finalists(rule, scores)) {
-      all[n]["chosen"] = true;
-    }
+  for (const auto& [number, fits] : by_candidate) {
+    const ml::TrainingRule rule =
+        ml::candidate_rule(plan.rule, plan.portfolio, static_cast<std::uint32_t>(number - 1));
+    const std::vector<std::uint32_t>& units = rule.topology.units;
+    all.push_back({{"candidate", number},
+                   {"hidden", std::vector(units.begin() + 1, units.end() - 1)},
+                   {"epochs", rule.epochs},
+                   {"eta", rule.learning_rate},
+                   {"dropout", rule.dropout},
+                   {"weight_decay", rule.weight_decay},
+                   {"scores", fits.scores},
+                   {"chosen", fits.networks >= plan.rule.members}});
   }
   return all;
 }
@@ -52,13 +57,11 @@ nlohmann::ordered_json candidates_to_json(const ml::TrainingRule& rule,
 void write_candidates(std::ostream& to, const nlohmann::ordered_json& candidates) {
   Table table = {{"CANDIDATE", Table::Align::kRight},
                  {"HIDDEN"},
-                 {"BINS"},
+                 {"EPOCHS"},
                  {"LEARNING RATE"},
                  {"DROPOUT"},
                  {"DECAY"},
-                 {"SMOOTHING"},
-                 {"SMOOTH START"},
-                 {"SCORES"},
+                 {"FOLD ERRORS"},
                  {"CHOSEN"}};
   for (const nlohmann::ordered_json& candidate : candidates) {
     std::vector<std::string> cells;

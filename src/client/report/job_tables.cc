@@ -55,7 +55,7 @@ std::string time_taken_text(const wire::JobSummary& job) {
 }
 
 bool is_standardized(const ml::TrainingRule& rule) {
-  return ml::changes_features(rule.standardization, rule.topology.features());
+  return ml::changes_features(rule.standardization, ml::row_width(rule));
 }
 
 /// Lists the settings of a prediction job.
@@ -89,6 +89,9 @@ Properties properties_of(const JobSpecification& job) {
                      job.training().initial_weights ? job.training().initial_weights->digest.hex()
                                                     : "random (from the seed)"},
                     {"validate-every", std::to_string(job.training().validate_every)}};
+  if (!job.training().table.split.empty()) {
+    all.emplace_back("validation split", job.training().table.split);
+  }
   for (const auto& [key, value] : hyperparameters(job.training())) {
     all.emplace_back(ml::option_name(key).substr(2), value);
   }
@@ -259,7 +262,7 @@ void write_details(std::ostream& to,
   const JobSpecification specification = wire::specification_from(job.specification);
   const ordered_json candidates = !specification.is_training()
                                       ? ordered_json()
-                                      : candidates_to_json(specification.training().rule, trials);
+                                      : candidates_to_json(specification.training(), trials);
   if (format == Format::kJson) {
     ordered_json json = job_to_json(wire::to_json(job.status));
     if (!specification.prediction()) {

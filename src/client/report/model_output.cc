@@ -103,17 +103,14 @@ void write_model(const std::string& path,
                  const JobSpecification& specification,
                  const FollowedJob& job,
                  const ModelWeights& weights) {
-  if (weights.parameters.ref.bytes != ml::weight_bytes(specification.training().rule)) {
-    throw Error(ErrorCode::kFailed, "the size of the weights does not match the job's topology");
-  }
   const wire::RoundReport& report = *result_round(job);
   const auto round = static_cast<std::uint32_t>(report.round);
   const std::optional<double> error =
       wire::error_from(report.__isset.validation_error, report.validation_error);
-  formats::ModelFile model = evaluation::model_without_weights(
-      specification, {job.status.job_id, round, error, job.status.metrics});
-  model.parameters =
-      evaluation::trained_weights(specification.training(), round, *weights.parameters.bytes);
+  formats::ModelFile model =
+      evaluation::trained_model(specification,
+                                {job.status.job_id, round, error, job.status.metrics},
+                                *weights.parameters.bytes);
   if (const TableOrigin& origin = specification.training().table; origin.backbone) {
     formats::attach_backbone(
         model, formats::decode_model(weights.backbone, "the backbone"), origin.text_columns);

@@ -101,6 +101,9 @@ Properties mlp_properties(const wire::ModelDetails& model) {
       {"job", model.job_id.empty() ? "imported" : model.job_id},
       {"round", std::to_string(model.round)},
       {"seed", std::to_string(static_cast<std::uint64_t>(model.seed))}};
+  if (!model.split.empty()) {
+    all.emplace_back("validation split", model.split);
+  }
   for (const wire::NamedValue& setting : model.rule) {
     all.emplace_back(ml::option_name(setting.name).substr(2), setting.value);
   }
@@ -130,6 +133,9 @@ Properties properties_of(const wire::ModelDetails& model) {
   if (!model.doubt.empty()) {
     all.emplace_back("warning", model.doubt);
   }
+  for (const std::string& warning : model.warnings) {
+    all.emplace_back("warning", warning);
+  }
   if (model.version == 0) {
     std::erase_if(all, [](const auto& one) {
       return one.first == "aliases" || one.first == "created" || one.first == "job" ||
@@ -154,11 +160,18 @@ std::string input_text(const table::NumericInput& input) {
                      : input.mean != 0 ? fmt::format("minus {:.15g}", input.mean)
                                        : "unscaled";
   text += input.edges.empty() ? "" : fmt::format(", {} bins", input.edges.size() - 1);
+  text += input.codes.empty() ? "" : fmt::format(", {} exact values", input.codes.size());
   text += input.periods.empty() ? "" : fmt::format(", {} cycles", input.periods.size());
   return text + (input.has_missing_indicator
                      ? fmt::format("; missing values: imputed with {:.6g}, plus an indicator",
                                    input.median.value_or(0))
                      : "");
+}
+
+/// Counts the distinct inputs that a column offers: numbers, bins, categories or n-grams.
+std::size_t input_count(const table::EncodedColumn& column) {
+  const auto* const text = std::get_if<table::NgramInput>(&column.input);
+  return text == nullptr ? column.features() : text->terms.size();
 }
 
 void write_encoder(std::ostream& to,
@@ -167,12 +180,14 @@ void write_encoder(std::ostream& to,
                    const wire::ModelDetails& model) {
   Table table = {{"COLUMN"}, {"TYPE"}, {"FEATURES", Table::Align::kRight}, {"ENCODER"}};
   for (const table::EncodedColumn& column : encoder.columns()) {
-    const std::string features = std::to_string(column.features());
+    const std::string features = std::to_string(input_count(column));
     if (const auto* const number = std::get_if<table::NumericInput>(&column.input)) {
       table.add({column.name,
                  number->date_format.empty() ? "number" : "date",
                  features,
                  input_text(*number)});
+    } else if (std::holds_alternative<table::NgramInput>(column.input)) {
+      table.add({column.name, "text", features, "TF-IDF of word and character n-grams"});
     } else {
       const auto& categories = std::get<table::CategoricalInput>(column.input);
       table.add({column.name,
@@ -185,9 +200,13 @@ void write_encoder(std::ostream& to,
   for (const std::string& name : text_columns) {
     table.add({name, "text", std::to_string(model.backbone.embedding), model.backbone.source});
   }
-  for (const std::string& target : encoder.header().targets) {
-    table.add(
-        {target, model.labels.empty() ? "target" : "label", "", truncated_list(model.labels)});
+  const table::Header& header = encoder.header();
+  for (std::size_t k = 0; k < header.targets.size(); ++k) {
+    std::vector<std::string> labels = model.labels;
+    if (k < header.target_classes.size()) {
+      labels.assign(header.target_classes[k].begin(), header.target_classes[k].end());
+    }
+    table.add({header.targets[k], labels.empty() ? "target" : "label", "", truncated_list(labels)});
   }
   to << '\n';
   table.write(to);

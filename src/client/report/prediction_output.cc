@@ -1,8 +1,10 @@
 #include "client/report/prediction_output.h"
 
+#include <algorithm>
 #include <ostream>
 #include <string>
 
+#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include "base/number_text.h"
@@ -22,13 +24,15 @@ std::string as_json(const std::string& text) { return json_text(ordered_json(tex
 
 /// Returns the header line of the text format. It uses fixed names rather than those of the
 /// training table, so that `predict` and `job output` print the same text.
-std::string text_header(std::size_t regression_targets) {
-  if (regression_targets <= 1) {
-    return regression_targets == 0 ? "class label probability" : "value";
+std::string text_header(std::size_t targets, bool is_multi_label) {
+  if (targets <= 1) {
+    return targets == 0 ? "class label probability" : "value";
   }
-  std::string header = "value_1";
-  for (std::size_t k = 2; k <= regression_targets; ++k) {
-    header += " value_" + std::to_string(k);
+  std::string header;
+  for (std::size_t k = 1; k <= targets; ++k) {
+    header += k == 1 ? "" : " ";
+    header +=
+        is_multi_label ? fmt::format("label_{0} probability_{0}", k) : fmt::format("value_{}", k);
   }
   return header;
 }
@@ -37,11 +41,23 @@ std::string as_csv(const std::string& text) {
   return csv_field(table::escape_for_spreadsheet(text));
 }
 
+/// Lists the class labels in the order of engine::output_labels().
+std::vector<std::string> class_names(const ServedModel& model, const table::Header& header) {
+  std::vector<std::string> names = model.labels;
+  for (const auto& classes : header.target_classes) {
+    names.insert(names.end(), classes.begin(), classes.end());
+  }
+  return names;
+}
+
 }  // namespace
 
-PredictionOutput::PredictionOutput(std::ostream& to, const ServedModel& model, Format format)
+PredictionOutput::PredictionOutput(std::ostream& to,
+                                   const ServedModel& model,
+                                   Format format,
+                                   const table::Header& header)
     : to_(to), model_(model), format_(format) {
-  for (const std::string& label : model.labels) {
+  for (const std::string& label : class_names(model, header)) {
     labels_.push_back(format == Format::kJson ? as_json(label) : plain_value(label));
   }
   if (format_ == Format::kJson) {
@@ -58,9 +74,14 @@ PredictionOutput::PredictionOutput(std::ostream& to,
       header.target_names(model.labels.empty() ? "value" : "label");
   for (std::size_t k = 0; k < names.size(); ++k) {
     to_ << (k == 0 ? "" : ",") << as_csv(names[k]);
+    if (k < header.target_classes.size()) {
+      to_ << ',' << as_csv("probability of " + names[k] + '=' + header.target_classes[k][1]);
+    }
+  }
+  for (const std::string& label : class_names(model, header)) {
+    labels_.push_back(as_csv(label));
   }
   for (const std::string& label : model.labels) {
-    labels_.push_back(as_csv(label));
     to_ << ',' << as_csv("probability of " + label);
   }
   to_ << '\n';
@@ -68,17 +89,23 @@ PredictionOutput::PredictionOutput(std::ostream& to,
 
 void PredictionOutput::write_csv_row(const std::optional<RowPrediction>& prediction) {
   if (!prediction) {
-    to_ << "NA"
-        << std::string(labels_.empty() ? model_.layout.target_count - 1 : labels_.size(), ',')
-        << '\n';
+    const std::size_t columns =
+        model_.labels.empty() ? std::max<std::size_t>(model_.layout.target_count, labels_.size())
+                              : 1 + labels_.size();
+    to_ << "NA" << std::string(columns - 1, ',') << '\n';
     return;
   }
-  to_ << (labels_.empty() ? "" : labels_.at(prediction->index));
+  to_ << (model_.labels.empty() ? "" : labels_.at(prediction->index));
   for (const float probability : prediction->probabilities) {
     to_ << ',' << number_text(probability);
   }
   for (std::size_t k = 0; k < prediction->values.size(); ++k) {
-    to_ << (k == 0 ? "" : ",") << number_text(prediction->values[k]);
+    const double value = prediction->values[k];
+    to_ << (k == 0 ? "" : ",");
+    if (is_multi_label()) {
+      to_ << labels_.at(engine::target_label_index(k, value)) << ',';
+    }
+    to_ << number_text(value);
   }
   to_ << '\n';
 }
@@ -86,7 +113,7 @@ void PredictionOutput::write_csv_row(const std::optional<RowPrediction>& predict
 void PredictionOutput::write(const PredictionsView& predictions, std::uint32_t rows) {
   // The header waits for the first row, so that a command that fails earlier leaves stdout empty.
   if (format_ == Format::kText && rows_ == 0 && rows > 0) {
-    to_ << text_header(model_.layout.target_count) << '\n';
+    to_ << text_header(model_.layout.target_count, is_multi_label()) << '\n';
   }
   for (std::size_t row = 0; row < rows; ++row) {
     const std::optional<RowPrediction> prediction = predictions.at(row);
@@ -112,7 +139,14 @@ void PredictionOutput::write(const PredictionsView& predictions, std::uint32_t r
 
 void PredictionOutput::write_row(const RowPrediction& prediction) {
   for (std::size_t k = 0; k < prediction.values.size(); ++k) {
-    to_ << (k == 0 ? "" : " ") << number_text(prediction.values[k]);
+    const double value = prediction.values[k];
+    to_ << (k == 0 ? "" : " ");
+    if (is_multi_label()) {
+      to_ << labels_.at(engine::target_label_index(k, value)) << ' '
+          << number_text(static_cast<float>(std::max(value, 1 - value)));
+    } else {
+      to_ << number_text(value);
+    }
   }
   if (prediction.values.empty()) {
     to_ << prediction.index << ' ' << labels_.at(prediction.index) << ' '

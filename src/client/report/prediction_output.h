@@ -17,15 +17,20 @@ namespace gradmill::client {
 /// Streams predictions as text, JSON or CSV. Not thread-safe.
 ///
 /// Text has a header line followed by one line per row. The header is `class label probability` for
-/// a classifier and `value` (or `value_1 value_2 ...`) for regression. In text and JSON, a row that
-/// could not be predicted is replaced by an error message.
+/// a classifier, `label_1 probability_1 ...` for a multi-label classifier, and `value` (or
+/// `value_1 value_2 ...`) for regression. In text and JSON, a row that could not be predicted is
+/// replaced by an error message.
 class PredictionOutput {
  public:
   /// Starts writing predictions as text or JSON. `to` and `model` must outlive this object.
-  PredictionOutput(std::ostream& to, const ServedModel& model, Format format);
+  /// `header` supplies the classes of a multi-label model.
+  PredictionOutput(std::ostream& to,
+                   const ServedModel& model,
+                   Format format,
+                   const table::Header& header = {});
   /// Starts writing predictions as CSV, beginning with the header. The columns are the predicted
-  /// label and each class probability, or the regression targets. A row that could not be predicted
-  /// has missing values.
+  /// label and each class probability, each label of a multi-label model and the probability of its
+  /// positive class, or the regression targets. A row without a prediction has missing values.
   PredictionOutput(std::ostream& to, const ServedModel& model, const table::Header& header);
   /// Writes the predictions for the next `rows` rows and flushes the stream.
   void write(const PredictionsView& predictions, std::uint32_t rows);
@@ -39,6 +44,7 @@ class PredictionOutput {
   [[nodiscard]] std::string errors_notice() const;
 
  private:
+  [[nodiscard]] bool is_multi_label() const { return model_.labels.empty() && !labels_.empty(); }
   void write_row(const RowPrediction& prediction);
   void write_csv_row(const std::optional<RowPrediction>& prediction);
 

@@ -33,6 +33,7 @@ ordered_json job_to_json(ordered_json job) {
                                              "exact",
                                              "parameters_sha256",
                                              "parameters_bytes",
+                                             "fits_sha256",
                                              "registered",
                                              "champion",
                                              "metrics",

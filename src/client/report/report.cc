@@ -19,6 +19,13 @@ namespace gradmill::client {
 
 using nlohmann::ordered_json;
 
+std::string validation_method(const TrainingPlan& plan) {
+  if (!plan.validation.empty()) {
+    return "";
+  }
+  return plan.portfolio.is_temporal ? "out-of-time" : "cross-validated";
+}
+
 const wire::RoundReport* result_round(const FollowedJob& job) {
   const std::int32_t best = job.status.best_round;
   const auto found = std::find_if(
@@ -123,11 +130,11 @@ ordered_json epochs_to_json(const FollowedJob& job) {
 }
 
 /// Returns the suffix that says how the final validation error was measured.
-const char* error_qualifier(const FollowedJob& job) {
+std::string error_qualifier(const FollowedJob& job) {
   if (job.status.metrics.contains("rmse")) {
-    return job.is_cross_validated ? " (cross-validated RMSE)" : " (RMSE)";
+    return job.validation.empty() ? " (RMSE)" : " (" + job.validation + " RMSE)";
   }
-  return job.is_cross_validated ? " (cross-validated)" : "";
+  return job.validation.empty() ? "" : " (" + job.validation + ')';
 }
 
 void write_text_result(std::ostream& to, const FollowedJob& job) {

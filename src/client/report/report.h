@@ -11,6 +11,7 @@
 #include <wire/coordinator_types.h>
 
 #include "client/request/request.h"
+#include "protocol/job_specification.h"
 #include "table/schema.h"
 
 namespace gradmill::client {
@@ -19,7 +20,7 @@ namespace gradmill::client {
 struct FollowedJob {
   wire::JobStatus status;
   std::vector<wire::RoundReport> rounds;
-  bool is_cross_validated = false;  ///< Whether the validation error is out-of-fold.
+  std::string validation{};  ///< See validation_method().
   // The remaining fields are set only by the process that submitted the job.
   std::optional<table::Schema> table{};
   std::string output{};                              ///< The path of the saved model, or empty.
@@ -30,12 +31,12 @@ struct FollowedJob {
   [[nodiscard]] bool is_ensemble() const {
     return status.kind == "ensemble" || status.kind == "search" || status.kind == "network";
   }
-  /// Returns the noun that progress messages use for a job's unit of work: "fit" in a
-  /// search or network job, "member" for an ensemble, and "round" otherwise.
-  [[nodiscard]] const char* step() const {
-    return status.kind == "ensemble" ? "member" : is_ensemble() ? "fit" : "round";
-  }
+  /// Returns the noun that progress messages use for a job's unit of work.
+  [[nodiscard]] const char* step() const { return is_ensemble() ? "fit" : "round"; }
 };
+
+/// Returns "cross-validated", "out-of-time", or an empty string for an ordinary validation set.
+[[nodiscard]] std::string validation_method(const TrainingPlan& plan);
 
 /// Returns the round that produced the job's final model: the best round if the job tracks it,
 /// otherwise the last round. Returns null if no round has completed.

@@ -47,6 +47,9 @@ std::string label_text(const table::Schema& schema) {
     names += (n == 0 ? "" : ", ") + plain_value(schema.columns[schema.targets[n]].name);
   }
   names += targets > kShown ? ", and " + std::to_string(targets - kShown) + " more" : "";
+  if (!schema.target_classes.empty()) {
+    return names + ": multi-label classification, " + std::to_string(targets) + " labels";
+  }
   if (schema.task == table::Task::kRegression) {
     const table::ColumnSummary& first = schema.columns[schema.targets.front()];
     return names + ": regression, " +

@@ -62,7 +62,6 @@ struct TrainRequest : CommonRequest, engine::TrainingOptions {
   NodeFilter nodes;      ///< The nodes that may run the job.
   bool wait = true;      ///< Whether to wait until the job finishes.
   int threads = 0;       ///< The number of threads for local training; 0 uses all cores.
-  std::chrono::milliseconds time{0};   ///< The hyperparameter search's time budget; 0 if unset.
   std::vector<FileRef> stored_inputs;  ///< The versions that the `store:` inputs resolved to.
 };
 

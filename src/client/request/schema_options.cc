@@ -33,7 +33,7 @@ void add_schema_options(program::CommandLine& line) {
   line.option("--label",
               "COLUMN",
               std::nullopt,
-              "column to predict: a name, a number, 'first' or 'last' (alias: --target)")
+              "column to predict: a name, a number, 'first', 'last' or a list (alias: --target)")
       .alias("--target")
       .option("--ignore", "LIST", std::nullopt, "comma-separated columns to exclude")
       .option("--as",
@@ -41,13 +41,25 @@ void add_schema_options(program::CommandLine& line) {
               std::nullopt,
               "override column types: NAME=category,NAME=number,NAME=text")
       .option("--task", "NAME", std::nullopt, "classification or regression (default: inferred)")
-      .values(table::kTaskNames);
+      .values(table::kTaskNames)
+      .option("--group",
+              "COLUMN",
+              std::nullopt,
+              "keep rows with the same value, such as a patient ID, in one validation fold")
+      .option(
+          "--time", "COLUMN", std::nullopt, "validate on the latest rows by this date or number");
 }
 
 table::SchemaOptions read_schema_options(const program::Arguments& arguments) {
   table::SchemaOptions options;
   if (arguments.given("--label")) {
     options.label = arguments.text("--label");
+  }
+  if (arguments.given("--group")) {
+    options.group = arguments.text("--group");
+  }
+  if (arguments.given("--time")) {
+    options.time = arguments.text("--time");
   }
   if (arguments.given("--ignore")) {
     options.ignored = arguments.names("--ignore");

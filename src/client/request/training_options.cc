@@ -144,7 +144,7 @@ void add_shard_options(program::CommandLine& line) {
               "NAME",
               std::nullopt,
               "learning rate schedule: " + join_with_or(kScheduleNames) +
-                  "; not for gd (default: cosine; manual default: constant)")
+                  "; not for gd (default: one-cycle; manual default: constant)")
       .values(kScheduleNames);
   for (const ml::Hyperparameter& one : ml::hyperparameters()) {
     if (one.default_value) {

@@ -227,8 +227,10 @@ class TrainReader {
     if (given_as("<h>", "--hidden")) {
       request.given.emplace("hidden");
     }
-    if (arguments_.given("--activation")) {
-      request.given.emplace("activation");
+    for (const char* const name : {"activation", "schedule"}) {
+      if (arguments_.given(ml::option_name(name))) {
+        request.given.emplace(name);
+      }
     }
     request.uses_preset_learning_rate = !given_as("<eta>", "--learning-rate");
     for (const char* const option : {"--members", "--search", "--budget"}) {
@@ -245,7 +247,7 @@ class TrainReader {
       if (arguments_.given("--search")) {
         throw_conflict("--budget", "--search; both set the size of the search");
       }
-      request.time = arguments_.duration("--budget");
+      request.budget = arguments_.duration("--budget");
     }
   }
 

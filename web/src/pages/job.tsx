@@ -134,7 +134,7 @@ function Curves({ job }: Props) {
           title="Validation error"
           hint={
             isPooled
-              ? "Out-of-fold error. The estimate stabilises as more ensemble members finish."
+              ? "Out-of-fold error. The estimate stabilises as more fits finish."
               : "Measured on the validation set; lower is better."
           }
         >

@@ -123,6 +123,8 @@ function Usage({ version }: { version: string }) {
     ]) ?? [],
   );
   const body = JSON.stringify({ model: version, rows: [row] });
+  const hasText = data?.columns.some(({ type }) => type === "text");
+  const formats = ["safetensors", ...(data?.backbone ? [] : hasText ? ["npz"] : ["onnx", "npz"])];
   const takesImage = data?.backbone?.input === "image";
   const url = `${location.origin}/api/v1/predictions${takesImage ? `?model=${encodeURIComponent(version)}` : ""}`;
   const curlBody = takesImage
@@ -139,7 +141,7 @@ function Usage({ version }: { version: string }) {
     <Card title="Usage">
       <div class="row">
         Download as{" "}
-        {(data?.backbone ? ["safetensors"] : ["safetensors", "onnx", "npz"]).map((format) => (
+        {formats.map((format) => (
           <a class="button" download href={`/api/v1/models/${encodeURIComponent(version)}/file?format=${format}`}>
             {format}
           </a>
@@ -174,7 +176,7 @@ function Lineage({ model }: { model: Api["ModelDetails"] }) {
           Weights: digest(model.parameters_sha256),
           Seed: model.seed,
           ...(model.backbone && { Backbone: model.backbone.source }),
-          ...(model.members > 0 && { Networks: `${model.members} × ${model.topology.join("-")}` }),
+          ...(model.members > 0 && { Networks: model.members, "First network": model.topology.join("-") }),
           File: bytes(model.file_bytes),
         }}
       />

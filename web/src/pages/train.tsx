@@ -11,10 +11,17 @@ import { baseName, link, number, sentence } from "../text";
 type ColumnOptions = NonNullable<Training["columns"]>;
 type Column = Api["ColumnReport"];
 
-/** The column types that need no backbone. */
-const PLAIN_TYPES = ["number", "category", "date"];
+const FEATURE_TYPES = ["number", "category", "date", "text"];
+const TYPE_OVERRIDES = ["number", "category", "text"] as const;
+type TypeOverride = "" | (typeof TYPE_OVERRIDES)[number];
 
 function Label({ schema }: { schema: Api["TableSchema"] }) {
+  if (schema.labels.length > 1)
+    return (
+      <p>
+        {schema.labels.length} targets in {number(schema.rows)} rows.
+      </p>
+    );
   const column = schema.columns.find((one) => one.name === schema.labels[0])!;
   if (schema.task === "regression")
     return (
@@ -40,15 +47,55 @@ function Label({ schema }: { schema: Api["TableSchema"] }) {
   );
 }
 
-function Columns({
+/** Selects further two-valued targets for multi-label classification. */
+function MoreLabels({
   schema,
   overrides,
-  usesText,
   onChange,
 }: {
   schema: Api["TableSchema"];
   overrides: ColumnOptions;
-  usesText: boolean;
+  onChange: (overrides: ColumnOptions) => void;
+}) {
+  const { columns, labels } = schema;
+  const binary = columns.filter(({ values }) => values === 2).map(({ name }) => name);
+  const shown = useSlice(
+    binary.filter((name) => name !== labels[0]),
+    50,
+  );
+  if (binary.length < 2 || !binary.includes(labels[0])) return null;
+  // In a list of labels, commas, "first" and "last" are special, so such columns are given by position.
+  const listEntry = (name: string) =>
+    /,|^(first|last)$/.test(name) ? columns.findIndex((one) => one.name === name) + 1 : name;
+  const toggle = (name: string) =>
+    onChange({
+      ...overrides,
+      task: "classification",
+      ignore: overrides.ignore?.filter((one) => one !== name),
+      label: (labels.includes(name) ? labels.filter((one) => one !== name) : [...labels, name]).map(listEntry).join(),
+    });
+  return (
+    <Collapsible plain title="Predict several labels">
+      <div class="row">
+        {shown.some.map((name) => (
+          <label key={name} class="tick">
+            <input type="checkbox" checked={labels.includes(name)} onChange={() => toggle(name)} />
+            Also predict {name}
+          </label>
+        ))}
+      </div>
+      <Pager {...shown} of="labels" />
+    </Collapsible>
+  );
+}
+
+function Columns({
+  schema,
+  overrides,
+  onChange,
+}: {
+  schema: Api["TableSchema"];
+  overrides: ColumnOptions;
   onChange: (overrides: ColumnOptions) => void;
 }) {
   const shown = useSlice(
@@ -56,21 +103,21 @@ function Columns({
     50,
   );
   const { ignore = [], types = {} } = overrides;
-  const isUsable = (column: Column) => PLAIN_TYPES.includes(column.type) || (usesText && column.type === "text");
+  const isUsable = (column: Column) => FEATURE_TYPES.includes(column.type) && column.name !== overrides.group;
   const toggle = ({ name }: Column) =>
     onChange({
       ...overrides,
       ignore: ignore.includes(name) ? ignore.filter((one) => one !== name) : [...ignore, name],
     });
-  const retype = ({ name }: Column, type: "" | "number" | "category") => {
+  const retype = ({ name }: Column, type: TypeOverride) => {
     const { [name]: _, ...others } = types;
     onChange({ ...overrides, types: type ? { ...others, [name]: type } : others });
   };
   const typeOf = (one: Column) => {
     const override = Object.hasOwn(types, one.name) ? types[one.name] : "";
-    const others = (["number", "category"] as const).filter((type) => override || type !== one.type);
+    const others = TYPE_OVERRIDES.filter((type) => override || type !== one.type);
     return (
-      <Select<"" | "number" | "category">
+      <Select<TypeOverride>
         bare
         name={`Type of ${one.name}`}
         value={override}
@@ -82,7 +129,7 @@ function Columns({
   return (
     <Card
       title="Features"
-      hint="Untick columns that will not be available at prediction time. Identifiers are excluded, and free text requires a backbone."
+      hint="Untick columns that will not be available at prediction time. Identifiers are excluded."
     >
       <Table
         name="Columns"
@@ -117,10 +164,40 @@ function Columns({
       />
       <Pager {...shown} />
       {schema.notes
-        .filter((note) => !note.startsWith("the label is") && !(usesText && note.includes("free text")))
+        .filter((note) => !note.startsWith("the label is"))
         .map((note) => (
           <p class="hint">{sentence(note)}</p>
         ))}
+    </Card>
+  );
+}
+
+/** Selects the group or time column. They exclude each other. */
+function Validation({
+  schema,
+  overrides,
+  onChange,
+}: {
+  schema: Api["TableSchema"];
+  overrides: ColumnOptions;
+  onChange: (overrides: ColumnOptions) => void;
+}) {
+  const columns = schema.columns.filter(({ name }) => !schema.labels.includes(name));
+  return (
+    <Card
+      title="Validation"
+      hint="Rows are split at random by default. A group column keeps the rows of each subject, such as a patient, together. A time column validates on the latest rows."
+    >
+      <div class="row fields">
+        {(["group", "time"] as const).map((role) => (
+          <Select
+            name={role === "group" ? "Group column" : "Time column"}
+            value={overrides[role] ?? ""}
+            options={[["", "(none)"], ...columns.map(({ name }) => name)]}
+            onChange={(name) => onChange({ ...overrides, group: "", time: "", [role]: name })}
+          />
+        ))}
+      </div>
     </Card>
   );
 }
@@ -214,15 +291,14 @@ export function TrainPage({ id }: { id: string }) {
 
   const { file, names, obstacle } = data;
   const { schema } = lastGood.current;
-  const model = modelName(baseName(file.name), schema?.labels[0] ?? "");
+  const model = modelName(baseName(file.name), schema?.labels.join() ?? "");
   const hasClasses = schema?.task === "classification";
   const features =
     schema?.columns.filter(({ name }) => !schema.labels.includes(name) && !overrides.ignore?.includes(name)) ?? [];
   const hasText = features.some(({ type }) => type === "text");
-  const hasOnlyText = hasText && !features.some(({ type }) => PLAIN_TYPES.includes(type));
-  const textBackbone = hasText ? backbone || (hasOnlyText ? TEXT_BACKBONE : "") : "";
+  const textBackbone = hasText ? backbone : "";
   const backbones: [string, string][] = [
-    ["", "none (ignore free text)"],
+    ["", "none (use n-grams)"],
     [TEXT_BACKBONE, "MiniLM (English)"],
   ];
   const train = async () => {
@@ -264,10 +340,15 @@ export function TrainPage({ id }: { id: string }) {
         <div class="row fields">
           <Select
             name="Column to predict"
-            value={overrides.label ?? schema?.labels[0] ?? ""}
+            value={names.find((name) => name === overrides.label) ?? schema?.labels[0] ?? ""}
             options={names}
             onChange={(label) =>
-              setOverrides({ types: overrides.types, ignore: overrides.ignore?.filter((one) => one !== label), label })
+              setOverrides({
+                ...overrides,
+                task: undefined,
+                ignore: overrides.ignore?.filter((one) => one !== label),
+                label,
+              })
             }
           />
           <Select<"classification" | "regression">
@@ -279,14 +360,7 @@ export function TrainPage({ id }: { id: string }) {
             ]}
             onChange={(task) => setOverrides({ ...overrides, task })}
           />
-          {hasText && (
-            <BackboneSelect
-              input="text"
-              standard={backbones.slice(hasOnlyText ? 1 : 0)}
-              value={textBackbone}
-              onChange={setBackbone}
-            />
-          )}
+          {hasText && <BackboneSelect input="text" standard={backbones} value={textBackbone} onChange={setBackbone} />}
           <button class="main" disabled={!data.schema || stale || action.busy} onClick={() => action.act(train)}>
             {action.busy ? "Starting…" : "Train"}
           </button>
@@ -306,16 +380,11 @@ export function TrainPage({ id }: { id: string }) {
           <Warning text={text} />
         ))}
         {schema && <Label schema={schema} />}
+        {schema && <MoreLabels schema={schema} overrides={overrides} onChange={setOverrides} />}
         <Options options={options} hasClasses={hasClasses} onChange={setOptions} />
       </Card>
-      {schema && (
-        <Columns
-          schema={schema}
-          overrides={overrides}
-          usesText={!!(backbone || textBackbone)}
-          onChange={setOverrides}
-        />
-      )}
+      {schema && <Validation schema={schema} overrides={overrides} onChange={setOverrides} />}
+      {schema && <Columns schema={schema} overrides={overrides} onChange={setOverrides} />}
     </>
   );
 }

@@ -1,4 +1,4 @@
-// Training loss and validation error by epoch, for one ensemble member or search trial at a time.
+// Training loss and validation error by epoch, for one fit at a time.
 import { useState } from "preact/hooks";
 import type { Api } from "../api/client";
 import { number, percent } from "../text";
@@ -27,7 +27,7 @@ export function LearningCurves({ job, hasClasses }: { job: Api["JobStatus"]; has
   return (
     <Card
       title="Learning curves"
-      hint={hasFolds ? "Each network is validated on its held-out fold after every epoch." : undefined}
+      hint={hasFolds ? "Each network is validated on its held-out fold during training." : undefined}
     >
       <div class="row">
         <Select

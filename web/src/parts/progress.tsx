@@ -8,7 +8,7 @@ type Job = Pick<Api["JobSummary"], "job_id" | "kind" | "state" | "prediction" | 
 };
 
 export const stepOf = (job: Job) =>
-  ({ prediction: "row", ensemble: "member", search: "fit", network: "fit" })[job.kind] ?? "round";
+  ({ prediction: "row", ensemble: "fit", search: "fit", network: "fit" })[job.kind] ?? "round";
 const countsOf = (job: Job) =>
   job.prediction ? [job.prediction.rows_done, job.prediction.rows] : [job.round, job.rounds];
 /** Counts the finished steps, including the finished parts of running fits if `job` reports them. */

@@ -100,9 +100,13 @@ function Baseline({ model: { labels, confusion } }: Props) {
   );
 }
 
+/** Describes a model's `split`, which is "group NAME", "time NAME" or empty. */
+const splitText = (split: string) =>
+  `Estimated on ${split.replace(/^group/, "held-out values of").replace(/^time/, "the latest rows by") || "held-out rows"}.`;
+
 export function Quality({ model }: Props) {
   const mayOperate = useMayOperate();
-  const { accuracy, balanced_accuracy, auc, log_loss, mae, rmse, r2 } = model.metrics;
+  const { accuracy, balanced_accuracy, auc, log_loss, mae, rmse, r2, hamming_loss, subset_accuracy } = model.metrics;
   if (model.backbone && model.members === 0) {
     const { source, revision, input, embedding } = model.backbone;
     return (
@@ -122,9 +126,11 @@ export function Quality({ model }: Props) {
   return (
     <Card
       title="Evaluation"
-      hint={accuracy == null && mae == null ? "This model has no evaluation metrics." : "Estimated on held-out rows."}
+      hint={accuracy == null && mae == null ? "This model has no evaluation metrics." : splitText(model.split)}
     >
-      <Warning text={model.doubt} />
+      {[model.doubt, ...model.warnings].map((text) => (
+        <Warning text={text} />
+      ))}
       {accuracy != null && (
         <>
           <p class="verdict">
@@ -140,7 +146,17 @@ export function Quality({ model }: Props) {
           />
         </>
       )}
-      {mae != null && (
+      {hamming_loss != null && (
+        <>
+          <p class="verdict">
+            Accuracy per label: <b>{percent(1 - hamming_loss)}</b>
+          </p>
+          <KeyValues
+            of={{ "All labels correct": percent(subset_accuracy), "Log loss (0 is best)": number(log_loss, 3) }}
+          />
+        </>
+      )}
+      {mae != null && hamming_loss == null && (
         <>
           <p class="verdict">
             Mean absolute error: <b>{number(mae, 3)}</b>

@@ -7,21 +7,30 @@ import { Bars, Card, FileButton, Pager, Select, ErrorMessage, useSlice, Warning 
 
 type Props = { model: Api["ModelColumns"] };
 
+/** A column with more categories gets a text field. */
+const MENU_VALUES_MAX = 1000;
+
 export const useColumns = (version: string) =>
   useQuery(() => unwrap(api.GET("/api/v1/models/{model}/columns", modelParams(version))), [version]);
 export const predictionText = (prediction: Api["Prediction"]) =>
   prediction.error ??
   prediction.label ??
+  prediction.labels?.join(", ") ??
   (prediction.embedding && `embedding of ${prediction.embedding.length} values`) ??
   (prediction.values ?? [prediction.value]).map((value) => number(value, 5)).join(", ");
 const nameOf = (column: string) => (/^\d+$/.test(column) ? `column ${column}` : column);
 
-function Prediction({ model, prediction }: Props & { prediction: Api["Prediction"] }) {
-  const likeliest = Object.entries(
-    prediction.probabilities ?? (prediction.label ? { [prediction.label]: prediction.probability! } : {}),
-  )
+/** Returns the five most probable classes or, for a multi-label model, the predicted class of each target. */
+function likeliestClasses(targets: string[], prediction: Api["Prediction"]): [string, number][] {
+  const { label, labels, values, probability, probabilities } = prediction;
+  if (labels) return values!.map((value, k) => [`${nameOf(targets[k])}: ${labels[k]}`, Math.max(value, 1 - value)]);
+  return Object.entries(probabilities ?? (label ? { [label]: probability! } : {}))
     .sort((a, b) => b[1] - a[1])
     .slice(0, 5);
+}
+
+function Prediction({ model, prediction }: Props & { prediction: Api["Prediction"] }) {
+  const likeliest = likeliestClasses(model.targets, prediction);
   if (prediction.error) return <ErrorMessage error={{ message: prediction.error }} />;
   return (
     <>
@@ -102,7 +111,7 @@ function Fields({ model }: Props) {
   const isBlank = model.columns.every(({ name, type }) => type === "text" && !row[name]);
   const shown = useSlice(model.columns, 24);
   const field = ({ name, type, values, typical }: Api["ModelColumn"]) =>
-    type === "category" ? (
+    type === "category" && values.length <= MENU_VALUES_MAX ? (
       <Select
         key={name}
         name={nameOf(name)}

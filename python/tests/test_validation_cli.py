@@ -1,0 +1,203 @@
+"""Grouped and temporal validation, leak warnings and kinds of label, on the command line."""
+
+import shlex
+
+import numpy as np
+import pandas as pd
+import pytest
+from harness import Deployment
+
+SMALL = "--hidden 32 --members 4 --epochs 30 --output m.safetensors"
+
+
+class Tables(Deployment):
+    def write(self, name, frame):
+        frame.to_csv(self.directory / name, index=False)
+
+    def json(self, command, local=True):
+        return self.client(*shlex.split(command), at="" if local else None)
+
+    def text(self, command, code=0):
+        done = self.run("gradmill", *shlex.split(command))
+        assert done.returncode == code, done.stderr
+        return done.stdout + done.stderr
+
+    def warnings(self, frame, options=""):
+        self.write("described.csv", frame)
+        return "\n".join(self.json(f"describe described.csv {options}")["warnings"])
+
+
+@pytest.fixture(scope="module")
+def tables():
+    with Tables() as started:
+        started.add_coordinator("--state-dir", "state")
+        started.add_node(task_delay=None)
+        started.wait_for_nodes()
+        yield started
+
+
+def recordings():
+    """Ten similar recordings per bird. Its sex is unrelated to them, but can be memorised."""
+    random = np.random.default_rng(1)
+    bird = np.arange(500) // 10
+    pitches = random.normal(size=(50, 6))[bird] + random.normal(0, 0.1, (500, 6))
+    frame = pd.DataFrame(pitches).add_prefix("pitch")
+    return frame.assign(ring=[f"R{n}" for n in bird], sex=np.where(bird % 2, "f", "m"))
+
+
+def visitors():
+    random = np.random.default_rng(2)
+    rain = random.integers(0, 2, 500)
+    count = 100 + 0.3 * np.arange(500) - 15 * rain + random.normal(0, 3, 500)
+    return pd.DataFrame(
+        {"opened": pd.date_range("2019-03-01", periods=500), "rain": rain, "y": count}
+    )
+
+
+def points():
+    return pd.DataFrame(np.random.default_rng(3).normal(size=(400, 2)), columns=["a", "b"])
+
+
+def test_suggests_the_group_column(tables):
+    frame = recordings()
+    assert "--group ring" in tables.warnings(frame)
+    assert "--group ring" in tables.warnings(frame, "--ignore ring")
+    assert "--group ring" in tables.warnings(frame.assign(ring=frame.index // 10))
+    assert not tables.warnings(frame, "--group ring")
+
+
+def test_suggests_the_time_column(tables):
+    frame = visitors()
+    assert "--time opened" in tables.warnings(frame.sample(frac=1, random_state=0))
+    assert "--time opened" in tables.warnings(frame.assign(y=np.sin(frame.index)))
+    assert not tables.warnings(frame, "--time opened")
+
+
+def test_suggests_nothing_for_independent_rows(tables):
+    random = np.random.default_rng(4)
+    town, age, shop = random.integers(0, 30, (3, 400))
+    frame = points().assign(
+        town=[f"t{n}" for n in town],
+        shop_id=[f"s{n}" for n in shop],
+        age=age,
+        born=random.permutation(pd.date_range("1990-01-01", periods=400)),
+        y=town + age + random.normal(size=400),
+    )
+    assert not tables.warnings(frame)
+
+
+@pytest.mark.parametrize("options", [SMALL, "--hidden 64 --rounds 50"])
+def test_groups_prevent_memorisation_from_counting(tables, options):
+    tables.write("birds.csv", recordings())
+    assert tables.json(f"train birds.csv --ignore ring {options}")["validation_error"] < 0.1
+    assert tables.json(f"train birds.csv --group ring {options}")["validation_error"] > 0.2
+
+
+def test_few_groups_limit_the_folds(tables):
+    tables.write("birds.csv", recordings()[:30])
+    assert len(tables.json(f"train birds.csv --group ring {SMALL}")["members"]) == 3
+
+
+def test_a_forecast_is_compared_with_the_training_mean(tables):
+    frame = visitors()
+    tables.write("growth.csv", frame.assign(y=frame.index + 0.5))
+    assert "guessing" not in tables.text(f"train growth.csv --time opened {SMALL}")
+    tables.write("noise.csv", frame.assign(y=np.random.default_rng(5).normal(100, 1, 500)))
+    assert "guessing" in tables.text(f"train noise.csv --time opened {SMALL}")
+
+
+def test_time_estimates_the_error_on_later_rows(tables):
+    tables.write("past.csv", visitors()[:400])
+    tables.write("future.csv", visitors()[400:480])
+    shuffled = tables.json(f"train past.csv {SMALL}")["validation_error"]
+    assert "--time opened" in tables.text("model show m")
+    assert "(out-of-time RMSE)" in tables.text(f"train past.csv --time opened {SMALL}")
+    estimate = tables.json("model show m")["validation_error"]
+    actual = tables.json("predict m future.csv --labelled")["rmse"]
+    assert shuffled < actual / 2 < estimate < actual * 2
+
+
+@pytest.mark.parametrize(("make", "split"), [(recordings, "group ring"), (visitors, "time opened")])
+def test_splits_do_not_depend_on_row_order_or_cluster(tables, make, split):
+    tables.write("sorted.csv", make())
+    tables.write("reversed.csv", make()[::-1])
+    local = tables.json(f"train sorted.csv --{split} {SMALL}")
+    remote = tables.json(f"train reversed.csv --{split} {SMALL}", local=False)
+    assert local["parameters_sha256"] == remote["parameters_sha256"]
+    assert local["metrics"] == remote["metrics"]
+    assert tables.json(f"model show {remote['registered']}", local=False)["split"] == split
+
+
+@pytest.mark.parametrize(
+    ("options", "message"),
+    [
+        ("--group nest", "no column 'nest'"),
+        ("--group sex", "is the label"),
+        ("--group site", "at least two groups"),
+        ("--time site", "earlier and later rows"),
+        ("--time ring", "dates or numbers"),
+        ("--time pitch0", "invalid in row 8"),
+        ("--group ring --time pitch1", "cannot be used with --time"),
+        ("--label sex,ring", "two values in each label column"),
+    ],
+)
+def test_rejects_unusable_columns(tables, options, message):
+    frame = recordings()
+    frame.insert(0, "site", 1)
+    frame.loc[7, "pitch0"] = np.nan
+    tables.write("birds.csv", frame)
+    assert message in tables.text(f"train birds.csv {options}", code=2)
+
+
+def test_leaky_version_keeps_its_warning_and_yields_to_an_honest_one(tables):
+    frame = points()
+    tables.write("loans.csv", frame.assign(sued=frame.a > frame.b, y=frame.a > frame.b))
+    assert not tables.json(f"train loans.csv {SMALL}", local=False)["champion"]
+    assert "--ignore sued" in tables.text("model show m")
+    assert "--ignore sued" in tables.json("model show loans@1", local=False)["warnings"][0]
+    tables.json("model promote loans@1", local=False)
+    tables.json(f"train loans.csv --ignore sued {SMALL}", local=False)
+    assert tables.json("model promote loans@2", local=False)["to"] == 2
+
+
+@pytest.mark.parametrize(("no", "yes"), [("no", "yes"), ("0", "1")])
+def test_multi_label_predicts_a_class_and_a_probability_per_label(tables, no, yes):
+    frame = points()
+    frame["wet"] = np.where(frame.a > frame.b, yes, no)
+    frame["cold"] = np.where(frame.a + frame.b > 0.5, yes, no)
+    tables.write("days.csv", frame)
+    version = tables.json(f"train days.csv --label wet,cold {SMALL}", local=False)["registered"]
+    tables.text("predict m days.csv --output out.csv")
+    output = pd.read_csv(tables.directory / "out.csv", dtype=str)
+    for name in ("wet", "cold"):
+        probability = output[f"probability of {name}={yes}"].astype(float)
+        assert probability.between(0, 1).all()
+        assert ((probability > 0.5) == (output[name] == yes)).all()
+        assert (output[name] == frame[name]).mean() > 0.9
+    labels = output[["wet", "cold"]]
+    local = tables.json("predict m days.csv --labelled")
+    assert [row["labels"] for row in local["predictions"]] == labels.to_numpy().tolist()
+    wrong = (labels != frame[["wet", "cold"]]).to_numpy()
+    assert local["metrics"]["hamming_loss"] == pytest.approx(wrong.mean())
+    assert tables.text("predict m --row 1,-2").splitlines()[1].split()[::2] == [yes, no]
+    tables.json(f"job submit predict --model {version} --data days.csv", local=False)
+    assert tables.json("job output latest", local=False)["predictions"] == local["predictions"]
+
+
+def test_counts_are_proposed_for_regression_and_never_predicted_negative(tables):
+    frame = points()
+    assert not tables.warnings(frame.assign(y=frame.index % 10))
+    frame["y"] = np.random.default_rng(5).poisson(np.exp(0.7 * frame.a))
+    assert "--task regression" in tables.warnings(frame)
+    assert "--task regression" not in tables.warnings(frame, "--task classification")
+    tables.write("faults.csv", frame)
+    assert tables.json(f"train faults.csv --task regression {SMALL}")["metrics"]["r2"] > 0.2
+    assert 0 <= tables.json("predict m --row=-50,0")["predictions"][0]["value"] < 0.5
+
+
+def test_onnx_output_with_text_is_refused_before_training(tables):
+    frame = points().assign(note=[f"entry number {n}" for n in range(400)], y=np.arange(400) % 2)
+    tables.write("notes.csv", frame)
+    message = tables.text("train notes.csv --output m.onnx", code=2)
+    assert "'note'" in message
+    assert "fit 1" not in message
