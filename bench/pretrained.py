@@ -229,6 +229,9 @@ def measure_head(options, name, backbone):
         if train.is_dir():
             seconds = timed(cluster.client, *training, "--seed", 2)
             report("retraining with cached features", seconds, "s", at_most=2)
+            local = ["train", train, "--backbone", model_path(backbone), "--seed", 3]
+            seconds = timed(functools.partial(cluster.client, at=""), *local)
+            report("  without a cluster", seconds, "s", at_most=2)
         theirs = tuned_logistic_regression(embed(train), train_labels).predict(embed(test))
     baseline = (theirs == test_labels).mean()
     report("accuracy of the head", ours)

@@ -1,7 +1,6 @@
 """Measures the anonymous memory of a coordinator and a node during a job with gigabytes of shards.
 
-The client encodes the table in memory, so it needs more memory than --size. The store and the two caches need three
-times --size on disk.
+The client, the store and the two caches need four times --size on disk.
 """
 
 import argparse

@@ -1,155 +1,110 @@
-"""Error and time of `gradmill train` beside scikit-learn's defaults, on the same cores.
+"""Compares the test loss and CPU time of `gradmill train` with gradient boosting.
 
-Without a folder the tables are those of a package of R, on which no constant of the recipe was
-chosen, as R writes them: with words, gaps and identifiers. A folder has SET/SPLIT/{train,test}.csv
-without a header, the label last.
+Each result is saved at once and replaces an earlier one for the same table, system and seed. The
+report covers all saved results; without a data directory, only the report is regenerated.
+docs/how-to/benchmark.md describes the directories.
 """
 from __future__ import annotations
 
 import argparse
-import json
+import fcntl
 import os
-import subprocess
-import tempfile
-import time
-import warnings
-from dataclasses import dataclass
+import sys
+from concurrent.futures import ProcessPoolExecutor, as_completed
 from pathlib import Path
+from typing import Any
 
-import numpy as np
 import pandas as pd
-from sklearn import ensemble, neural_network, pipeline, preprocessing
 
-GRADMILL = Path(__file__).resolve().parent.parent / "build/release/bin/gradmill"
-OURS = {"default": [], "fast": ["--preset", "fast"], "accurate": ["--preset", "accurate"],
-        "search": ["--search"]}
-PEERS = ["forest", "boosting", "perceptron"]
-# By package and table.
-LABELS = {
-    "mlbench": {"BreastCancer": "Class", "DNA": "Class", "HouseVotes84": "Class", "Ozone": "V4",
-                "Satellite": "classes", "Servo": "Class", "Sonar": "Class", "Soybean": "Class",
-                "Vehicle": "Class", "Vowel": "Class", "Zoo": "type"},
-    "modeldata": {"ad_data": "Class", "ames": "Sale_Price", "attrition": "Attrition", "car_prices": "Price",
-                  "cells": "class", "credit_data": "Status", "hpc_data": "class", "mlc_churn": "churn",
-                  "Sacramento": "price", "scat": "Species", "stackoverflow": "Remote", "wa_churn": "churn"},
-}
-AMOUNTS = "Ozone,Servo,ames,car_prices,Sacramento"
+import table_report
+from processes import ROOT
+from table_systems import BOOSTERS, GRADMILL_OPTIONS, TFIDF_MODELS, Table, measure
+
+SYSTEMS = {"mixed": [*GRADMILL_OPTIONS, *BOOSTERS], "text": ["default", *TFIDF_MODELS], "small": ["default"]}
+KEY = ["suite", "table", "system", "seed"]
 
 
-@dataclass
-class Split:
-    """A folder with train.csv and test.csv; without a label's name they have no header."""
-    folder: Path
-    label: str | None
-    has_amounts: bool
+def parse_arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser("scripts/bench --tables", description=__doc__)
+    parser.add_argument("directory", nargs="?", type=Path, metavar="DIR", help="mixed tables, listed in index.tsv")
+    parser.add_argument("--text", type=Path, metavar="DIR", help="a text data set, such as BANKING77")
+    parser.add_argument("--small", type=Path, metavar="DIR", help="small tables, listed in limits.txt")
+    parser.add_argument("--only", nargs="+", metavar="TABLE", help="the tables to measure (default: all)")
+    parser.add_argument("--systems", nargs="+", choices=[*SYSTEMS["mixed"], *TFIDF_MODELS], metavar="SYSTEM",
+                        help="any of %(choices)s (default: all)")
+    parser.add_argument("--seeds", nargs="+", type=int, default=[1], metavar="SEED", help="default: 1")
+    parser.add_argument("--resume", action="store_true", help="skip the measurements that are already saved")
+    parser.add_argument("--jobs", type=int, default=1, help="concurrent measurements, each on one thread")
+    parser.add_argument("--bin", type=Path, default=ROOT / "build/release/bin", help="the directory of the programs")
+    parser.add_argument("--output", type=Path, default=ROOT / "bench", metavar="DIR",
+                        help="where to keep tables.csv, TABLES.md and tables.svg (default: bench)")
+    parser.add_argument("--readme", action="store_true", help="also update the summary in README.md")
+    return parser.parse_args()
 
 
-def splits_of(package: str, name: str, count: int, has_amounts: bool, folder: Path) -> list[Split]:
-    """Three quarters of the rows to learn from, and the rest to be tested on."""
-    script = f"data({name}, package='{package}'); write.csv({name}, row.names=FALSE)"
-    header, *rows = subprocess.check_output(["Rscript", "-e", script], text=True).splitlines()
-    splits = [Split(folder / name / str(n), LABELS[package][name], has_amounts) for n in range(count)]
-    for seed, split in enumerate(splits):
-        np.random.RandomState(seed).shuffle(rows)
-        split.folder.mkdir(parents=True)
-        for file, part in ("test.csv", rows[:len(rows) // 4]), ("train.csv", rows[len(rows) // 4:]):
-            (split.folder / file).write_text("\n".join([header, *part, ""]))
-    return splits
+def find_tables(options: argparse.Namespace) -> list[Table]:
+    tables = []
+    if options.directory:
+        for row in pd.read_csv(options.directory / "index.tsv", sep="\t").to_dict("records"):
+            tables.append(Table("mixed", row["name"], [options.directory / row["name"]], row["label"],
+                                "rmse" if row["task"] == "regression" else "log_loss", row.get("xgboost")))
+    if options.text:
+        tables.append(Table("text", options.text.name, [options.text], "label", "error"))
+    if options.small:
+        limits = pd.read_csv(options.small / "limits.txt", sep=" ", comment="#", header=None)
+        for name, metric, limit in limits.itertuples(index=False):
+            tables.append(Table("small", name, sorted((options.small / name).iterdir()), "last", metric, limit))
+    if unknown := set(options.only or []) - {table.name for table in tables}:
+        sys.exit(f"--only: no table named {', '.join(sorted(unknown))} in the given directories")
+    return [table for table in tables if not options.only or table.name in options.only]
 
 
-def add_noise(split: Split, columns: int) -> None:
-    """Puts columns of random numbers before the others."""
-    random = np.random.RandomState(0)
-    for file in split.folder / "train.csv", split.folder / "test.csv":
-        header, *rows = file.read_text().splitlines()
-        lines = ["".join(f"noise{n}," for n in range(columns)) + header]
-        lines += ["".join(f"{x:.3f}," for x in random.randn(columns)) + row for row in rows]
-        file.write_text("\n".join([*lines, ""]))
+def save(row: dict[str, Any], path: Path) -> None:
+    """Adds or replaces a result. The lock lets concurrent runs share the file."""
+    with path.open("a") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        saved = pd.read_csv(path).to_dict("records") if path.stat().st_size else []
+        results = pd.DataFrame([*saved, row]).drop_duplicates(KEY, keep="last").sort_values(KEY)
+        results.to_csv(path, index=False, float_format="%.6g")
 
 
-def ours(options: list[str], split: Split, model: Path) -> tuple[float, float]:
-    """Error and seconds; these are of the whole process, which reads and writes files, too."""
-    def gradmill(*words: str | Path) -> str:
-        return subprocess.run([GRADMILL, *words], capture_output=True, text=True, check=True).stdout
-
-    task = ["--task", "regression"] if split.has_amounts else []
-    start = time.perf_counter()
-    gradmill("train", split.folder / "train.csv", "--label", split.label or "last",
-             "--output", model, *task, *options)
-    seconds = time.perf_counter() - start
-    said = gradmill("predict", model, split.folder / "test.csv", "--labelled", "--format", "json")
-    return json.loads(said)["metrics"]["rmse" if split.has_amounts else "error"], seconds
-
-
-def peer(name: str, split: Split) -> tuple[float, float]:
-    """Error and seconds of fit() alone, with words one-hot and the median in gaps."""
-    table = pd.concat({part: pd.read_csv(split.folder / f"{part}.csv", header=0 if split.label else None)
-                       for part in ("train", "test")})
-    label = split.label or table.columns[-1]
-    table = table.dropna(subset=[label])
-    truth = table.pop(label)
-    features = pd.get_dummies(table).astype(float)
-    features = features.fillna(features.loc["train"].median())
-    kind = "Regressor" if split.has_amounts else "Classifier"
-    model = {
-        "forest": getattr(ensemble, "RandomForest" + kind)(n_jobs=-1, random_state=1),
-        "boosting": getattr(ensemble, "HistGradientBoosting" + kind)(random_state=1),
-        "perceptron": pipeline.make_pipeline(preprocessing.StandardScaler(),
-                                             getattr(neural_network, "MLP" + kind)(random_state=1)),
-    }[name]
-    start = time.perf_counter()
-    model.fit(features.loc["train"].values, truth["train"])
-    seconds = time.perf_counter() - start
-    said = model.predict(features.loc["test"].values)
-    if split.has_amounts:
-        return float(np.sqrt(np.mean((said - truth["test"]) ** 2))), seconds
-    return float(np.mean(said != truth["test"])), seconds
-
-
-def summarize(errors: pd.DataFrame, seconds: pd.DataFrame) -> None:
-    def geometric_mean(ratios: pd.Series) -> float:
-        return float(np.exp(np.log(ratios[(ratios > 0) & np.isfinite(ratios)]).mean()))
-
-    first = errors.columns[0]
-    for name in errors.columns.drop(PEERS):
-        ranks = errors[[name, *PEERS]].round(9).rank(axis="columns").mean()
-        print(f"\n{name}: mean rank " + ", ".join(f"{who} {rank:.2f}" for who, rank in ranks.items())
-              + f"; {geometric_mean(seconds[name] / seconds['boosting']):.1f} times the time of boosting"
-              + f"; {geometric_mean(errors[name] / errors[first]):.2f} times the error of {first}")
+def measure_all(options: argparse.Namespace, path: Path) -> bool:
+    """Runs the selected measurements, and returns whether all of them succeeded."""
+    done = set(pd.read_csv(path, index_col=KEY).index) if options.resume and path.exists() else set()
+    with ProcessPoolExecutor(options.jobs) as pool:
+        names = {pool.submit(measure, table, system, options.bin / "client", seed): f"{table.name}, {system}"
+                 for table in find_tables(options) for system in SYSTEMS[table.suite] for seed in options.seeds
+                 if (not options.systems or system in options.systems)
+                 and (table.suite, table.name, system, seed) not in done}
+        try:
+            for future in as_completed(names):
+                if error := future.exception():
+                    print(f"{names[future]} failed: {error!r}", file=sys.stderr)
+                    continue
+                row = future.result()
+                save(row, path)
+                print(f"{names[future]}: {row['metric']} {row['loss']:.5g}, {row['cpu_seconds']:.1f} s", file=sys.stderr)
+        finally:
+            pool.shutdown(cancel_futures=True)
+    return not any(future.exception() for future in names)
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser("scripts/bench --tables", description=__doc__)
-    parser.add_argument("folder", nargs="?", type=Path)
-    parser.add_argument("--package", choices=LABELS, default="mlbench")
-    parser.add_argument("--noise", type=int, default=0, help="random columns to add to a package's tables")
-    parser.add_argument("--ours", default="default,fast,search", help="some of " + ",".join(OURS))
-    parser.add_argument("--splits", type=int, default=3)
-    parser.add_argument("--amounts", default=AMOUNTS, help="the sets that are regressions")
-    given = parser.parse_args()
+    options = parse_arguments()
     os.environ.pop("GRADMILL_COORDINATOR", None)
-    warnings.simplefilter("ignore")  # The peer's perceptron seldom converges in its 200 epochs.
-    names = given.ours.split(",") + PEERS
-    errors, seconds = (pd.DataFrame(columns=names, dtype=float) for _ in range(2))
-    print("| table | " + " | ".join(names) + " |\n|---|" + "---|" * len(names))
-    sets = (sorted(one.name for one in given.folder.iterdir() if one.is_dir()) if given.folder
-            else LABELS[given.package])
-    with tempfile.TemporaryDirectory() as scratch:
-        for table in sets:
-            has_amounts = table in given.amounts.split(",")
-            if given.folder:
-                splits = [Split(one, None, has_amounts) for one in sorted((given.folder / table).iterdir())]
-            else:
-                splits = splits_of(given.package, table, given.splits, has_amounts, Path(scratch))
-                for split in splits:
-                    add_noise(split, given.noise)
-            means = np.mean([[ours(OURS[name], split, Path(scratch, "model")) if name in OURS
-                              else peer(name, split) for name in names]
-                             for split in splits[:given.splits]], axis=0)
-            errors.loc[table], seconds.loc[table] = means.T
-            cells = (f"{error:.3g} ({took:.2g} s)" for error, took in means)
-            print(f"| {table} | " + " | ".join(cells) + " |", flush=True)
-    summarize(errors, seconds)
+    options.output.mkdir(parents=True, exist_ok=True)
+    path = options.output / "tables.csv"
+    succeeded = measure_all(options, path)
+    if not path.exists():
+        sys.exit(f"there are no results in {path}; see --help")
+    results = pd.read_csv(path)
+    report = table_report.report(results)
+    print(report)
+    (options.output / "TABLES.md").write_text(report)
+    table_report.plot(results, options.output / "tables.svg")
+    if options.readme:
+        table_report.update_readme(results, ROOT / "README.md")
+    sys.exit(not succeeded)
 
 
 if __name__ == "__main__":

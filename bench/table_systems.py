@@ -1,0 +1,155 @@
+"""Trains one system on one table, on one thread, and measures its test error and CPU time."""
+from __future__ import annotations
+
+import json
+import os
+import tempfile
+import time
+from dataclasses import dataclass
+from importlib import import_module
+from pathlib import Path
+from statistics import fmean
+from typing import Any
+
+import catboost
+import lightgbm
+import numpy as np
+import pandas as pd
+import xgboost
+from sklearn import metrics
+from sklearn.feature_extraction.text import TfidfVectorizer
+from sklearn.linear_model import LogisticRegression
+from sklearn.model_selection import train_test_split
+from sklearn.pipeline import make_pipeline, make_union
+from threadpoolctl import threadpool_limits
+
+from processes import run
+
+GRADMILL_OPTIONS = {"default": [], "fast": ["--preset", "fast"], "search": ["--search"]}
+BOOSTERS = ["catboost-defaults", "catboost", "xgboost", "lightgbm"]
+TFIDF_MODELS = ["tfidf-words", "tfidf-ngrams"]
+TREES_MAX = 5000
+PATIENCE = 50
+
+
+@dataclass(frozen=True)
+class Table:
+    """A data set. Each of its `splits` is a directory with train.csv and test.csv, optionally gzipped."""
+    suite: str  # "mixed", "text" or "small"
+    name: str
+    splits: list[Path]
+    label: str
+    metric: str  # "log_loss", "rmse" or "error"
+    reference: float | None = None  # A recorded value of the metric to compare with.
+
+
+def _file(split: Path, part: str) -> Path:
+    plain = split / f"{part}.csv"
+    return plain if plain.exists() else split / f"{part}.csv.gz"
+
+
+def _score(metric: str, truth: Any, predicted: Any, classes: Any) -> float:
+    """Scores predicted values, or probabilities with one column for each of `classes`."""
+    if metric == "rmse":
+        return float(metrics.root_mean_squared_error(truth, predicted))
+    is_true = np.asarray(truth)[:, np.newaxis] == np.asarray(classes)
+    if metric == "error":
+        return float(1 - is_true[np.arange(len(truth)), predicted.argmax(axis=1)].mean())
+    return float(-np.log((predicted * is_true).sum(axis=1).clip(1e-15)).mean())
+
+
+def _gradmill(program: Path, system: str, table: Table, split: Path, seed: int) -> tuple[float, float]:
+    def command(*words: Any) -> str:
+        return run([str(program), *map(str, words)], timeout=4 * 3600).stdout
+
+    test = _file(split, "test")
+    task = "regression" if table.metric == "rmse" else "classification"
+    with tempfile.TemporaryDirectory() as scratch:
+        model = Path(scratch, "model.safetensors")
+        before = sum(os.times()[2:4])
+        command("train", _file(split, "train"), "--label", table.label, "--task", task, "--seed", seed,
+                "--threads", 1, "--output", model, *GRADMILL_OPTIONS[system])
+        seconds = sum(os.times()[2:4]) - before
+        output = json.loads(command("predict", model, test, "--labelled", "--format", "json"))
+    if table.suite == "small":
+        return output["metrics"][table.metric], seconds
+    # Comparisons with a peer use the same scoring code for both.
+    truth = pd.read_csv(test, dtype=str)[table.label]
+    if table.metric == "rmse":
+        return _score("rmse", truth.astype(float), [row["value"] for row in output["predictions"]], None), seconds
+    probabilities = pd.DataFrame(row["probabilities"] for row in output["predictions"])
+    return _score(table.metric, truth, probabilities.to_numpy(), probabilities.columns), seconds
+
+
+def _tree_features(frame: pd.DataFrame, training_rows: int) -> pd.DataFrame:
+    """Splits dates into parts, drops identifiers, and declares the other strings as categories."""
+    columns = []
+    for _, column in frame.items():
+        if pd.api.types.is_numeric_dtype(column):
+            columns.append(column)
+        elif column.dropna().astype(str).str.match(r"\d+[-/]\d+[-/]\d+").all():
+            times = pd.to_datetime(column)
+            columns.append((times - pd.Timestamp(0)).dt.total_seconds())
+            columns += [getattr(times.dt, part) for part in ("year", "month", "day", "dayofweek", "hour")]
+        elif not column.iloc[:training_rows].is_unique:
+            columns.append(pd.Series(pd.factorize(column, use_na_sentinel=False)[0], dtype="category"))
+    return pd.DataFrame({f"x{n}": column for n, column in enumerate(columns)})
+
+
+def _fit_booster(system: str, X: pd.DataFrame, y: Any, is_regression: bool, seed: int) -> Any:
+    kind = "Regressor" if is_regression else "Classifier"
+    X_fit, X_val, y_fit, y_val = train_test_split(X, y, test_size=1 / 8, random_state=seed)
+    if system.startswith("catboost"):
+        model = getattr(catboost, "CatBoost" + kind)(
+            cat_features=list(X.select_dtypes("category")), thread_count=1, random_seed=seed, verbose=False,
+            allow_writing_files=False)
+        if system == "catboost-defaults":
+            return model.fit(X, y)
+        model.set_params(iterations=TREES_MAX, learning_rate=0.1)
+        return model.fit(X_fit, y_fit, eval_set=(X_val, y_val), early_stopping_rounds=PATIENCE)
+    shared = {"n_estimators": TREES_MAX, "early_stopping_rounds": PATIENCE, "learning_rate": 0.05, "subsample": 0.8,
+              "colsample_bytree": 0.8, "n_jobs": 1, "random_state": seed}
+    if system == "xgboost":
+        # The default, partition-based splits predict extreme values for rare and unseen categories.
+        model = getattr(xgboost, "XGB" + kind)(enable_categorical=True, max_cat_to_onehot=2**20, **shared)
+        return model.fit(X_fit, y_fit, eval_set=[(X_val, y_val)], verbose=False)
+    model = getattr(lightgbm, "LGBM" + kind)(subsample_freq=1, verbose=-1, **shared)
+    return model.fit(X_fit, y_fit, eval_X=X_val, eval_y=y_val)
+
+
+def _fit_tfidf(system: str, texts: pd.Series, y: Any) -> Any:
+    features = [TfidfVectorizer(ngram_range=(1, 2), min_df=2, sublinear_tf=True)]
+    if system == "tfidf-ngrams":
+        features.append(TfidfVectorizer(analyzer="char_wb", ngram_range=(3, 4), min_df=2, sublinear_tf=True))
+    return make_pipeline(make_union(*features), LogisticRegression(C=30, max_iter=200)).fit(texts, y)
+
+
+def _peer(system: str, table: Table, split: Path, seed: int) -> tuple[float, float]:
+    parts = [pd.read_csv(_file(split, part), na_values=" ", low_memory=False) for part in ("train", "test")]
+    rows = len(parts[0])
+    frame = pd.concat(parts, ignore_index=True)
+    is_regression = table.metric == "rmse"
+    y = frame.pop(table.label).to_numpy() if is_regression else pd.factorize(frame.pop(table.label))[0]
+    X = frame["text"] if system in TFIDF_MODELS else _tree_features(frame, rows)
+    with threadpool_limits(1):
+        before = time.process_time()
+        model = (_fit_tfidf(system, X[:rows], y[:rows]) if system in TFIDF_MODELS
+                 else _fit_booster(system, X[:rows], y[:rows], is_regression, seed))
+        seconds = time.process_time() - before
+    if is_regression:
+        return _score("rmse", y[rows:], model.predict(X[rows:]), None), seconds
+    return _score(table.metric, y[rows:], model.predict_proba(X[rows:]), model.classes_), seconds
+
+
+def measure(table: Table, system: str, program: Path, seed: int) -> dict[str, Any]:
+    """Returns a row of the results file, with means over the table's splits. Needs a process to itself."""
+    if system in GRADMILL_OPTIONS:
+        results = [_gradmill(program, system, table, split, seed) for split in table.splits]
+        version = ""
+    else:
+        results = [_peer(system, table, split, seed) for split in table.splits]
+        library = "sklearn" if system in TFIDF_MODELS else system.removesuffix("-defaults")
+        version = f"{library} {import_module(library).__version__}"
+    loss, seconds = map(fmean, zip(*results))
+    return {"suite": table.suite, "table": table.name, "system": system, "seed": seed, "metric": table.metric,
+            "loss": loss, "cpu_seconds": seconds, "reference": table.reference, "version": version}
