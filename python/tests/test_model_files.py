@@ -119,6 +119,15 @@ def test_a_warm_start_with_target_statistics_learns_a_new_class(workspace):
             assert model["members.0.statistics"].shape[1] == columns
 
 
+@pytest.mark.parametrize("options", ["", "--rounds 2"])
+def test_a_warm_start_with_a_log_link_refuses_negative_targets(workspace, options):
+    workspace.write("prices.csv", sales(), "price")
+    workspace.write("net.csv", [row | {"price": row["price"] - 1} for row in sales()], "price")
+    workspace.command("train prices.csv --members 2 --epochs 1 --hidden 8 --output m.npz")
+    line = f"train net.csv --init-from m.npz {options}"
+    assert "cannot predict negative targets" in workspace.command(line, code=2).stderr
+
+
 def test_onnx_export_refuses_text(workspace):
     note = "the {colour} one from {shop} has size {size}"
     rows = [row | {"note": note.format(**row)} for row in sales(200)]
