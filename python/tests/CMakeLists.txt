@@ -6,6 +6,10 @@ endif()
 set(environment "PYTHONPATH=${PROJECT_BINARY_DIR}/python" "GRADMILL_BIN=${PROJECT_BINARY_DIR}/bin"
                 PYTHONDONTWRITEBYTECODE=1 OPENBLAS_NUM_THREADS=1)
 file(GLOB files CONFIGURE_DEPENDS test_*.py)
+if(NOT GRADMILL_TESTS STREQUAL "all")
+  # All of its tests are slow, and pytest fails when it selects none.
+  list(FILTER files EXCLUDE REGEX "test_real_models\\.py$")
+endif()
 foreach(file IN LISTS files)
   cmake_path(GET file STEM name)
   add_test(NAME python.${name} WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}"
