@@ -171,7 +171,8 @@ std::string add_member(OnnxGraph& graph,
     const std::string units = layer + ".units";
     last = graph.node("Gemm", sums, {last, weight, bias}, {{"transB", 1}});
     if (n == 0 && !inputs.embedded.empty()) {
-      last = graph.node("Add", layer + ".embedded", {last, inputs.embedded});
+      const std::string sum_name = layer + ".embedded";
+      last = graph.node("Add", sum_name, {last, inputs.embedded});
     }
     const char* const type = operator_of(activation);
     if (n + 1 < views.size() && type != nullptr) {
