@@ -34,7 +34,8 @@ if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64|amd64)$")
                                $<$<CXX_COMPILER_ID:Clang>:__SANITIZE_ADDRESS__>)
   endif()
 else()
-  gradmill_kernel_set(native -O3)
+  # g++ 12 for arm64 can assign two live arrays of the inlined tree_sums() to the same stack slot.
+  gradmill_kernel_set(native -O3 $<$<CXX_COMPILER_ID:GNU>:-fstack-reuse=none>)
 endif()
 
 # The sources that use Eigen form one batch, because its headers are slow to compile. Three settings keep
@@ -42,6 +43,7 @@ endif()
 # square roots, and no threads inside a product (eigen_kernel.cc parallelises over blocks of rows).
 add_library(gradmill_eigen OBJECT eigen_gradient.cc eigen_id.cc server_optimizer.cc standardization.cc)
 gradmill_compile_together(gradmill_eigen)
+set_target_properties(gradmill_eigen PROPERTIES GRADMILL_NOT_FUZZED ON)
 target_link_libraries(gradmill_eigen PRIVATE gradmill_options gradmill_warnings Eigen3::Eigen)
 target_compile_definitions(gradmill_eigen
                            PRIVATE EIGEN_DONT_PARALLELIZE EIGEN_FAST_MATH=0 EIGEN_NO_CPUID)

@@ -3,13 +3,15 @@ set(sanitizer_environment "LSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}
 
 # Multi-threaded tests, which also run under ThreadSanitizer.
 gradmill_test(ml_threads_test unit
-  SOURCES batch_kernel_test.cc block_kernel_test.cc parallel_test.cc sparse_tiles_test.cc LINK gradmill_ml gradmill_openmp)
+  SOURCES batch_kernel_test.cc block_kernel_test.cc flush_subnormals_test.cc parallel_test.cc sparse_tiles_test.cc
+  LINK gradmill_ml gradmill_openmp)
 if(GRADMILL_TESTS STREQUAL "threads")
   return()
 endif()
 
 gradmill_test(ml_fit_test unit
-  SOURCES compact_test.cc ensemble_test.cc portfolio_test.cc resumable_fit_test.cc LINK gradmill_ml)
+  SOURCES compact_test.cc ensemble_test.cc known_checksums_test.cc portfolio_test.cc resumable_fit_test.cc
+  LINK gradmill_ml)
 
 gradmill_test(ml_test unit
   SOURCES course_test.cc divergence_test.cc dropout_test.cc eigen_kernel_test.cc exact_math_test.cc
@@ -32,8 +34,8 @@ foreach(set baseline avx2 avx512)
   if(TARGET gradmill_kernels_${set})
     set(test "${configuration}.KernelChoice.${set}")
     add_test(NAME "${test}" COMMAND ml_test "--gtest_filter=Kernels.*:GoldenLosses.*")
-    add_test(NAME "${test}.compact" COMMAND ml_fit_test "--gtest_filter=*.TrainToAKnownChecksum*")
-    set_tests_properties("${test}" "${test}.compact" PROPERTIES LABELS unit TIMEOUT 60
+    add_test(NAME "${test}.checksums" COMMAND ml_fit_test "--gtest_filter=*.TrainToAKnownChecksum*")
+    set_tests_properties("${test}" "${test}.checksums" PROPERTIES LABELS unit TIMEOUT 60
       ENVIRONMENT "GRADMILL_KERNEL=${set}")
   endif()
 endforeach()

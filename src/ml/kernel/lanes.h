@@ -18,6 +18,8 @@
 
 #if defined(__AVX512F__) || (defined(__AVX2__) && defined(__FMA__))
 #include <immintrin.h>
+#elif defined(__aarch64__)
+#include <arm_neon.h>
 #endif
 
 namespace gradmill::ml {
@@ -77,6 +79,12 @@ template <class R>
     return _mm256_fmadd_ps(x, y, z);
   } else {
     return _mm256_fmadd_pd(x, y, z);
+  }
+#elif defined(__aarch64__)
+  if constexpr (sizeof(T) == 4) {
+    return vfmaq_f32(z, x, y);
+  } else {
+    return vfmaq_f64(z, x, y);
   }
 #else
   return scalar_multiply_add<T>(x, y, z);

@@ -1,0 +1,43 @@
+# Cross-compiles src/ml and its kernel tests for arm64; tests/deploy/arm64_test.py runs them under QEMU.
+# This is a separate project so that it needs no arm64 libraries: it compiles GoogleTest from source, and
+# uses the build machine's copies of the other dependencies as header-only libraries.
+cmake_minimum_required(VERSION 3.25)
+set(CMAKE_SYSTEM_NAME Linux)
+set(CMAKE_SYSTEM_PROCESSOR aarch64)
+set(CMAKE_C_COMPILER aarch64-linux-gnu-gcc)
+set(CMAKE_CXX_COMPILER aarch64-linux-gnu-g++)
+project(gradmill_arm64 LANGUAGES CXX)
+
+set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_EXTENSIONS OFF)
+set(BUILD_GMOCK OFF CACHE BOOL "")
+add_subdirectory(/usr/src/googletest googletest EXCLUDE_FROM_ALL SYSTEM)
+find_package(Eigen3 3.4 REQUIRED NO_MODULE)
+
+# Use the main project's flags and source lists.
+get_filename_component(PROJECT_SOURCE_DIR ../../.. ABSOLUTE)
+set(GRADMILL_BATCH 200)
+set(GRADMILL_MOLD OFF)
+include("${PROJECT_SOURCE_DIR}/cmake/OpenMPRuntime.cmake")
+include("${PROJECT_SOURCE_DIR}/cmake/Options.cmake")
+
+set(base check.cc checksum.cc number_range.cc processors.cc)
+list(TRANSFORM base PREPEND "${PROJECT_SOURCE_DIR}/src/base/")
+add_library(gradmill_base STATIC ${base})
+target_compile_definitions(gradmill_base PUBLIC FMT_HEADER_ONLY XXH_INLINE_ALL)
+target_link_libraries(gradmill_base PUBLIC gradmill_options)
+
+add_library(gradmill_ml STATIC)
+target_link_libraries(gradmill_ml PUBLIC gradmill_base PRIVATE gradmill_openmp gradmill_warnings)
+add_subdirectory("${PROJECT_SOURCE_DIR}/src/ml" ml)
+
+# Emulated arithmetic is slow, so this omits the tests that sweep over large networks.
+add_executable(kernel_test ../compact_test.cc ../exact_math_test.cc ../flush_subnormals_test.cc
+               ../known_checksums_test.cc ../lanes_test.cc ../sparse_tiles_test.cc)
+target_include_directories(kernel_test PRIVATE "${PROJECT_SOURCE_DIR}/tests")
+target_compile_options(kernel_test PRIVATE -O1 -fstack-reuse=none)  # See src/ml/CMakeLists.txt.
+target_link_libraries(kernel_test PRIVATE gradmill_ml gradmill_openmp gradmill_warnings GTest::gtest_main)
+
+foreach(target IN ITEMS gradmill_base gradmill_ml kernel_test)
+  gradmill_compile_together(${target})
+endforeach()
