@@ -1,5 +1,5 @@
 gradmill_sources(gradmill_common
-  SOURCES arguments.cc cache_options.cc child_process.cc password_prompt.cc
+  SOURCES arguments.cc cache_options.cc child_process.cc configuration.cc password_prompt.cc
           completion.cc log_options.cc plain_output.cc process.cc suggestion.cc thread_options.cc
           tls_options.cc
   LINK Boost::program_options)

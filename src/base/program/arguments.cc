@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <cmath>
 #include <iostream>
 #include <sstream>
@@ -82,6 +83,10 @@ std::string in_quotes(const std::string& value) {
   return quoted_value(value, kBytesShown);
 }
 
+std::string invoked_name(const std::string& name, const std::string& installed_name) {
+  return installed_name == program_invocation_short_name ? installed_name : name;
+}
+
 const std::string& Arguments::text(const std::string& name) const {
   const std::string& value = values_.at(name);
   if (value.empty() && given(name)) {
@@ -149,8 +154,8 @@ double Arguments::number(const std::string& name, const NumberRange& range) cons
 }
 
 std::chrono::milliseconds Arguments::duration(const std::string& name) const {
-  static constexpr std::array<std::pair<std::string_view, double>, 3> kUnits = {
-      {{"ms", 1.0}, {"s", 1000.0}, {"min", 60'000.0}}};
+  static constexpr std::array<std::pair<std::string_view, double>, 5> kUnits = {
+      {{"ms", 1.0}, {"s", 1000.0}, {"min", 60'000.0}, {"h", 3'600'000.0}, {"d", 86'400'000.0}}};
   constexpr double kMaxMilliseconds = 1e12;  // About 30 years, in milliseconds.
   const std::string& value = values_.at(name);
   for (const auto& [unit, factor] : kUnits) {
@@ -378,14 +383,21 @@ std::optional<Arguments> CommandLine::parse(const std::vector<std::string>& word
     throw invalid_input("unexpected argument " + in_quotes(values[positionals_.size()]) + "; see " +
                         program_ + " --help");
   }
+  for (std::size_t n = 0; n < values.size(); ++n) {
+    parsed[positionals_[n].name] = {values[n]};
+  }
+  if (!variable_prefix_.empty()) {
+    add_configured(parsed);
+  }
   for (std::size_t n = 0; n < positionals_.size(); ++n) {
-    if (n >= values.size()) {
+    const auto given = parsed.find(positionals_[n].name);
+    if (given == parsed.end()) {
       if (n < required_) {
         throw invalid_input(positionals_[n].name + " is required; see " + program_ + " --help");
       }
       break;
     }
-    arguments.values_[positionals_[n].name] = values[n];
+    arguments.values_[positionals_[n].name] = given->second.at(0);
     arguments.given_[positionals_[n].name] = true;
   }
   for (const Option& option : options_) {

@@ -22,6 +22,9 @@ namespace gradmill::program {
 /// Formats addresses as the comma-separated list that Arguments::addresses() parses.
 [[nodiscard]] std::string address_list(const std::vector<Address>& addresses);
 
+/// Returns `installed_name` if the process was started under that name, and otherwise `name`.
+[[nodiscard]] std::string invoked_name(const std::string& name, const std::string& installed_name);
+
 /// A parsed command line.
 ///
 /// Each getter takes the name of a positional argument (`<port>`) or an option (`--seed`). If the
@@ -49,7 +52,7 @@ class Arguments {
                                                     std::uint64_t max,
                                                     std::size_t max_count) const;
   [[nodiscard]] double number(const std::string& name, const NumberRange& range) const;
-  /// Parses a non-negative number followed by the unit ms, s or min.
+  /// Parses a non-negative number followed by the unit ms, s, min, h or d.
   [[nodiscard]] std::chrono::milliseconds duration(const std::string& name) const;
   /// Returns a command-line argument's value, which must be one of `choices`.
   [[nodiscard]] const std::string& choice(const std::string& name,
@@ -102,6 +105,9 @@ class CommandLine {
   CommandLine& values(std::span<const std::string_view> names);
   /// Adds an option that takes no value.
   CommandLine& flag(const std::string& name, const std::string& help);
+  /// Adds --config FILE, and makes parse() complete the command line from environment variables
+  /// and then from that file. The variable for --state-dir is `variable_prefix` + "STATE_DIR".
+  CommandLine& configurable(const std::string& variable_prefix);
   /// Sets the text that the help prints between the description and the arguments.
   CommandLine& prologue(const std::string& text);
   /// Sets the text that the help prints after the options.
@@ -131,6 +137,9 @@ class CommandLine {
   /// Maps the primary name of each specified option to its values, and "" to the positional values.
   [[nodiscard]] std::map<std::string, std::vector<std::string>> tokenize(
       const std::vector<std::string>& words) const;
+  /// Adds the values of the environment and the configuration file to `given`, which maps argument
+  /// names to values. Existing entries take precedence.
+  void add_configured(std::map<std::string, std::vector<std::string>>& given) const;
   /// Detects a shell completion request (--complete=PREFIX) among the arguments `words`, and throws
   /// a Completion that describes the candidates.
   void throw_if_completing(const std::vector<std::string>& words) const;
@@ -150,6 +159,7 @@ class CommandLine {
   std::string group_;
   std::string prologue_;
   std::string epilogue_;
+  std::string variable_prefix_;  // Empty unless configurable() was called.
 };
 
 }  // namespace gradmill::program

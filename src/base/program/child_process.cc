@@ -3,6 +3,7 @@
 #include <spawn.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
 #include <cstdlib>
 #include <filesystem>
@@ -25,9 +26,25 @@ std::vector<char*> pointers_to(std::vector<std::string>& words) {
   return pointers;
 }
 
+void append_environment(std::vector<std::string>& variables) {
+  for (char** variable = environ; *variable != nullptr; ++variable) {
+    const std::string_view entry = *variable;
+    const std::string_view prefix = entry.substr(0, entry.find('=') + 1);
+    if (std::none_of(variables.begin(), variables.end(), [&](const std::string& one) {
+          return one.starts_with(prefix);
+        })) {
+      variables.emplace_back(entry);
+    }
+  }
+}
+
 }  // namespace
 
-ChildProcess::ChildProcess(std::vector<std::string> words, const Descriptor& log) {
+ChildProcess::ChildProcess(std::vector<std::string> words,
+                           const Descriptor& log,
+                           std::vector<std::string> variables) {
+  append_environment(variables);
+  const std::vector<char*> entries = pointers_to(variables);
   const std::vector<char*> arguments = pointers_to(words);
   const pid_t parent = ::getpid();
   id_ = ::access(arguments.front(), X_OK) == 0 ? ::fork() : -1;
@@ -39,7 +56,7 @@ ChildProcess::ChildProcess(std::vector<std::string> words, const Descriptor& log
     ::prctl(PR_SET_PDEATHSIG, SIGTERM);
     if (::getppid() == parent && ::setpgid(0, 0) == 0 && ::chdir("/") == 0 &&
         ::dup2(log.get(), STDERR_FILENO) >= 0) {
-      ::execv(arguments.front(), arguments.data());
+      ::execve(arguments.front(), arguments.data(), entries.data());
     }
     std::_Exit(1);
   }
@@ -74,9 +91,7 @@ std::string sibling_executable(const std::string& name) {
 }
 
 void replace_process(std::vector<std::string> words, std::vector<std::string> variables) {
-  for (char** variable = environ; *variable != nullptr; ++variable) {
-    variables.emplace_back(*variable);
-  }
+  append_environment(variables);
   // Some libraries open their sockets without close-on-exec.
   ::close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);
   ::execve(words.front().c_str(), pointers_to(words).data(), pointers_to(variables).data());

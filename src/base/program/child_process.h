@@ -18,8 +18,11 @@ namespace gradmill::program {
 class ChildProcess {
  public:
   /// Starts the executable words[0] with the remaining words as arguments, and redirects its stderr
-  /// to `log`. Throws Error(kFailed) if the process cannot be started.
-  ChildProcess(std::vector<std::string> words, const Descriptor& log);
+  /// to `log`. Adds the NAME=VALUE entries of `variables` to its environment. Throws Error(kFailed)
+  /// if the process cannot be started.
+  ChildProcess(std::vector<std::string> words,
+               const Descriptor& log,
+               std::vector<std::string> variables = {});
   ChildProcess(const ChildProcess&) = delete;
   ChildProcess& operator=(const ChildProcess&) = delete;
   /// Terminates the child and waits for it to exit, unless wait() has already been called.

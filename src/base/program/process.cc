@@ -113,7 +113,7 @@ void keep_freed_memory() {
 
 void ignore_hangup() {
   log_event({.event = "hangup_ignored",
-             .message = "SIGHUP: TLS is disabled, so there are no certificates to reload",
+             .message = "SIGHUP: there are no certificate files to reload",
              .plain = true});
 }
 

@@ -34,7 +34,7 @@ void raise_descriptor_limit();
 /// process. Call it before other threads start.
 void block_sighup();
 
-/// Logs that SIGHUP was ignored. This is the SIGHUP handler of a server that runs without TLS.
+/// Logs that SIGHUP was ignored. This is the SIGHUP handler of a server without --tls-cert.
 void ignore_hangup();
 
 /// Blocks until SIGINT or SIGTERM arrives. After that, a second signal exits the process

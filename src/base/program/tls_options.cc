@@ -66,9 +66,11 @@ std::optional<TlsFiles> read_server_tls_options(const Arguments& arguments,
     }
   }
   if (!files && !insecure && !is_loopback(host)) {
-    throw invalid_input("--host: other machines can reach " + in_quotes(host) +
-                        ", and without TLS they would have full control; use --tls-cert, "
-                        "--tls-key and --tls-ca, or --insecure on a network that you trust");
+    throw invalid_input(
+        "--host: other machines can reach " + in_quotes(host) +
+        ", and without TLS they would have full control; use --tls-cert, "
+        "--tls-key and --tls-ca, or --insecure on a network that you trust; for automatic "
+        "certificates, give the coordinator --auto-tls and its nodes --token");
   }
   return files;
 }
