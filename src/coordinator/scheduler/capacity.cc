@@ -47,7 +47,7 @@ bool has_timed_out(ClusterState& state, Run& run) {
   run.stalled_since = since;
   const TimePoint deadline = deadline_after(since, state.options.capacity_timeout);
   // An attempt that started in time may still be uploading its inputs.
-  return state.is_due(deadline) &&
+  return !state.provisioning.expects_nodes && state.is_due(deadline) &&
          !any_attempt_on_eligible(
              state, run, [&](const Attempt& attempt) { return attempt.started_at <= deadline; });
 }
@@ -101,18 +101,33 @@ void enforce_capacity_timeout(ClusterState& state) {
   });
 }
 
+void discount_provisioning_time(ClusterState& state, Duration elapsed) {
+  if (state.provisioning.expects_nodes) {
+    state.for_each_run([&](Run& run) {
+      if (run.stalled_since) {
+        *run.stalled_since += elapsed;
+      }
+    });
+  }
+}
+
 std::string describe_missing_runtime() {
   return fmt::format("cannot run pretrained models (run {} and restart it)", kInstallPretrained);
 }
 
 std::string describe_capacity(const ClusterState& state, const Run& run) {
-  std::vector<std::string> nodes;
+  const std::string& notice = state.provisioning.notice;
+  std::vector<std::string> causes;
+  if (!notice.empty()) {
+    causes.push_back(notice);
+  }
   for (const Member* const node : state.nodes.members()) {
-    if (!node->foreign) {
-      nodes.push_back(fmt::format("{} {}", node->address.text(), describe_obstacle(run, *node)));
+    // The nodes that the autoscaler has released would bury its notice.
+    if (!node->foreign && (notice.empty() || node->state != NodeState::kLeft)) {
+      causes.push_back(fmt::format("{} {}", node->address.text(), describe_obstacle(run, *node)));
     }
   }
-  return nodes.empty() ? "there are no nodes" : fmt::to_string(fmt::join(nodes, "; "));
+  return causes.empty() ? "there are no nodes" : fmt::to_string(fmt::join(causes, "; "));
 }
 
 }  // namespace gradmill::coordinator::sched

@@ -11,6 +11,9 @@ namespace gradmill::coordinator::sched {
 /// other work is not a stall. Follows place_tasks().
 void enforce_capacity_timeout(ClusterState& state);
 
+/// Excludes the time since the previous event from all stalls if nodes were on their way.
+void discount_provisioning_time(ClusterState& state, Duration elapsed);
+
 /// Explains for each node why it takes none of the run's tasks.
 [[nodiscard]] std::string describe_capacity(const ClusterState& state, const Run& run);
 

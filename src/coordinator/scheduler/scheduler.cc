@@ -36,6 +36,7 @@ struct Scheduler::State : sched::ClusterState {
   template <class Event>
   Actions handle(TimePoint time, const Event& event) {
     charge_slot_time(*this, time - now);
+    discount_provisioning_time(*this, time - now);
     now = time;
     wakeup = sched::kNever;
     event();
@@ -262,6 +263,10 @@ Actions Scheduler::set_scheduling(SchedulingMode mode, TimePoint now) {
   });
 }
 
+Actions Scheduler::set_provisioning(const Provisioning& provisioning, TimePoint now) {
+  return state_->handle(now, [&] { state_->provisioning = provisioning; });
+}
+
 Actions Scheduler::tick(TimePoint now) {
   return state_->handle(now, [&] { remove_old_jobs(*state_); });
 }
@@ -343,6 +348,17 @@ std::vector<const Node*> Scheduler::nodes() const {
   return {state_->nodes.members().begin(), state_->nodes.members().end()};
 }
 
+ClusterLoad Scheduler::load() const {
+  ClusterLoad total;
+  for (const auto& [number, run] : state_->runs) {
+    total.demanded_slots += std::max<std::size_t>(1, run.tasks.size());
+  }
+  total.live_nodes = static_cast<std::uint32_t>(
+      std::ranges::count(state_->nodes.members(), NodeState::kAlive, &Node::state));
+  return total;
+}
+
+const Provisioning& Scheduler::provisioning() const { return state_->provisioning; }
 std::string_view Scheduler::policy() const { return state_->policy->name(); }
 SchedulingMode Scheduler::scheduling() const { return state_->options.scheduling; }
 std::uint64_t Scheduler::epoch() const { return state_->options.epoch; }

@@ -92,6 +92,7 @@ class Scheduler {
   /// All records up to `ticket` are durable. A ticket may be reported more than once.
   [[nodiscard]] Actions saved(std::uint64_t ticket, TimePoint now);
   [[nodiscard]] Actions set_scheduling(SchedulingMode mode, TimePoint now);
+  [[nodiscard]] Actions set_provisioning(const Provisioning& provisioning, TimePoint now);
   [[nodiscard]] Actions tick(TimePoint now);
   void set_policy(std::unique_ptr<Policy> policy);
   /// Extends the timeouts after the coordinator itself was suspended for `gap`.
@@ -125,6 +126,8 @@ class Scheduler {
   [[nodiscard]] const Node* find_node(const Address& address) const;
   /// Returns the current members, in order of id.
   [[nodiscard]] std::vector<const Node*> nodes() const;
+  [[nodiscard]] ClusterLoad load() const;
+  [[nodiscard]] const Provisioning& provisioning() const;
 
   [[nodiscard]] std::string_view policy() const;
   [[nodiscard]] SchedulingMode scheduling() const;

@@ -101,6 +101,7 @@ struct ClusterState {
 
   NodeTable nodes;
   std::uint64_t live_slots = 0;
+  Provisioning provisioning;
   Partition partition;
   TimePoint filters_expire_at = kNever;  ///< When Run::eligible must be recomputed.
 

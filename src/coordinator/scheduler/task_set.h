@@ -72,6 +72,7 @@ class TaskSet {
   [[nodiscard]] const std::map<NodeId, Queue>& queues() const { return queues_; }
   [[nodiscard]] const Index& in_flight() const { return in_flight_; }
   [[nodiscard]] bool empty() const { return tasks_.empty(); }
+  [[nodiscard]] std::size_t size() const { return tasks_.size(); }
   /// Returns whether any task is waiting or queued.
   [[nodiscard]] bool wants_slots() const { return in_flight_.size() < tasks_.size(); }
   [[nodiscard]] std::size_t attempts() const { return attempts_; }

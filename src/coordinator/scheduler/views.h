@@ -59,6 +59,22 @@ struct NodeExplanation {
   std::optional<double> recent_share;
 };
 
+/// The input of autoscaling.
+struct ClusterLoad {
+  /// The unfinished tasks of the running jobs. A job that is between rounds counts as one task.
+  std::uint64_t demanded_slots = 0;
+  std::uint32_t live_nodes = 0;
+};
+
+/// The state of the autoscaler, if there is one.
+struct Provisioning {
+  std::optional<std::uint32_t> desired_nodes{};
+  bool expects_nodes = false;  ///< Nodes are on their way, which pauses the capacity timeout.
+  std::string notice{};        ///< For jobs that have no node.
+
+  bool operator==(const Provisioning&) const = default;
+};
+
 /// An attempt that occupies a slot.
 struct Attempt {
   TimePoint started_at{};
