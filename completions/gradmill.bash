@@ -1,4 +1,4 @@
-# Bash completion for gradmill, client, coordinator and compute_node. Source this file to enable it.
+# Bash completion for gradmill's programs. Source this file to enable it.
 # The programs generate the candidates; job, model and node names come from the coordinator.
 _gradmill() {
   # Bash also splits words at '=' and ':'. Rejoin them, so that only blanks separate arguments.
@@ -24,4 +24,6 @@ _gradmill() {
   COMPREPLY=("${COMPREPLY[@]:1}")
   COMPREPLY=("${COMPREPLY[@]#"${cursor%"${cursor##*[$COMP_WORDBREAKS]}"}"}")
 }
-complete -F _gradmill gradmill client coordinator compute_node
+complete -F _gradmill gradmill gradmill-coordinator gradmill-node
+# Only the repository's copy of this file also claims the generic names of the build tree.
+[[ ${BASH_SOURCE[0]} != *.bash ]] || complete -F _gradmill client coordinator compute_node

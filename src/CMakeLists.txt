@@ -18,6 +18,10 @@ target_link_libraries(gradmill_model PUBLIC gradmill_ml)
 target_link_libraries(gradmill_ml PUBLIC gradmill_base PRIVATE gradmill_openmp)
 target_link_libraries(gradmill_base PUBLIC nlohmann_json::nlohmann_json Threads::Threads)
 
+if(GRADMILL_SANITIZE)  # The client mostly waits, and optimising it with sanitizers takes minutes.
+  target_compile_options(gradmill_client PRIVATE -O0)
+endif()
+
 if(GRADMILL_PRECOMPILE)
   set(headers <algorithm> <chrono> <condition_variable> <deque> <filesystem> <functional> <map> <memory>
       <mutex> <optional> <random> <set> <span> <sstream> <thread> <variant> <fmt/format.h> <nlohmann/json.hpp>)
@@ -44,6 +48,7 @@ add_subdirectory(engine)
 add_subdirectory(net/faults)
 add_subdirectory(net/rpc)
 add_subdirectory(net/http)
+add_subdirectory(net/pki)
 add_subdirectory(wire)
 add_subdirectory(base/program)
 add_subdirectory(coordinator)

@@ -776,6 +776,64 @@ struct JoinResponse {
   4: i64 heartbeat_interval_ms = 1000
 }
 
+enum CredentialRole { UNKNOWN = 0, VIEWER = 1, OPERATOR = 2, ADMIN = 3, NODE = 4 }
+
+/** A join token without its secret, or a certificate that was issued for a token. */
+struct Credential {
+  1: string name,  // token-ID, or the certificate's common name: ROLE-ID.
+  2: CredentialRole role,
+  3: string description,
+  4: i64 created (format = "time"),
+  5: i64 expires (format = "time"),
+  6: bool revoked,
+  7: string token,  // Certificates only. The name of the token that was presented.
+  8: string node    // Node certificates only. The host:port at which the node last joined.
+}
+
+/** Exchanges a join token for a certificate. The caller needs no certificate. */
+struct EnrollRequest {
+  1: string secret,
+  2: string signing_request,  // PKCS #10, in PEM format.
+  3: bool is_node,
+  4: string description
+}
+
+struct RenewCertificateRequest {
+  1: string signing_request  // For the key of the caller's certificate.
+}
+
+struct IssuedCertificate {
+  1: Credential credential,
+  2: string certificate,  // In PEM format.
+  3: string ca            // The CA's certificate, in PEM format.
+}
+
+struct CreateJoinTokenRequest {
+  1: CredentialRole role,  // Defaults to node.
+  2: i64 seconds = 86400,  // How long the token can be used.
+  3: string description    // Up to 128 printable characters.
+}
+
+struct NewJoinToken {
+  1: Credential credential,
+  2: string token,   // Contains the secret, which cannot be retrieved later.
+  3: string command  // The gradmill join or gradmill login command that uses the token.
+}
+
+struct ListCredentialsRequest {}
+
+/** The credentials that are neither expired nor revoked: the newest 1000 of each kind. */
+struct CredentialList {
+  1: list<Credential> tokens,
+  2: list<Credential> logins,  // The certificates of clients.
+  3: list<Credential> nodes    // The certificates of nodes.
+}
+
+/** Revokes a token or a certificate. The certificates that were issued for a token stay valid. */
+struct RevokeCredentialRequest {
+  1: string name
+}
+
 struct AddNodeRequest {
   1: string host,
   2: i32 port,
@@ -1041,6 +1099,26 @@ service CoordinatorService {
   JoinResponse join(1: JoinRequest request)
       throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
               3: common.Unavailable unavailable, 4: common.NotFound missing,
+              5: common.NotAllowed refused),
+  IssuedCertificate enroll(1: EnrollRequest request)
+      throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
+              3: common.NotFound missing, 4: common.Unavailable unavailable,
+              5: common.NotAllowed refused),
+  IssuedCertificate renewCertificate(1: RenewCertificateRequest request)
+      throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
+              3: common.NotFound missing, 4: common.Unavailable unavailable,
+              5: common.NotAllowed refused),
+  NewJoinToken createJoinToken(1: CreateJoinTokenRequest request)
+      throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
+              3: common.NotFound missing, 4: common.Unavailable unavailable,
+              5: common.NotAllowed refused),
+  CredentialList listCredentials(1: ListCredentialsRequest request)
+      throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
+              3: common.NotFound missing, 4: common.Unavailable unavailable,
+              5: common.NotAllowed refused),
+  Credential revokeCredential(1: RevokeCredentialRequest request)
+      throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
+              3: common.NotFound missing, 4: common.Unavailable unavailable,
               5: common.NotAllowed refused),
   AddNodeResponse addNode(1: AddNodeRequest request)
       throws (1: common.InvalidRequest invalid, 2: common.Internal internal,

@@ -15,10 +15,15 @@
 
 namespace gradmill {
 
+/// Returns the HOST:PORT addresses that `gradmill login` remembered; empty if there is no login.
+[[nodiscard]] std::vector<std::string> login_coordinators();
+
 /// How to reach a cluster, and how to schedule the work that is sent to it.
 struct ClientOptions {
-  std::vector<std::string> coordinators{};  ///< HOST:PORT of the coordinator and of any standbys.
+  /// HOST:PORT of the coordinator and of any standbys. If empty, login_coordinators() is used.
+  std::vector<std::string> coordinators{};
   /// Paths of PEM files: the client's certificate, its key and the CA. TLS needs all three.
+  /// If they are empty and you are logged in to this cluster, the login's certificate is used.
   std::string tls_cert{};
   std::string tls_key{};
   std::string tls_ca{};
@@ -47,7 +52,7 @@ struct ServedPredictions {
 class Client {
  public:
   /// Does not connect yet. Throws Error(kInvalidInput) for invalid options.
-  explicit Client(ClientOptions options);
+  explicit Client(ClientOptions options = {});
 
   /// Returns a client whose calls throw Error(kCancelled) once `stop` is requested.
   [[nodiscard]] Client with_stop(std::stop_token stop) const;

@@ -11,11 +11,15 @@ Progress = Callable[[float], None] | None
 StrPath = str | os.PathLike[str]
 
 
+def _default_address() -> str:
+    return os.getenv("GRADMILL_COORDINATOR", ",".join(_core.login_coordinators()))
+
+
 @dataclass(frozen=True)
 class BaseClient:
     """The part of `Client` that estimators depend on. `Client` documents the fields."""
 
-    address: str = field(default_factory=lambda: os.getenv("GRADMILL_COORDINATOR", ""))
+    address: str = field(default_factory=_default_address)
     _: KW_ONLY
     tls_cert: StrPath = field(default_factory=lambda: os.getenv("GRADMILL_TLS_CERT", ""))
     tls_key: StrPath = field(default_factory=lambda: os.getenv("GRADMILL_TLS_KEY", ""))
@@ -27,7 +31,10 @@ class BaseClient:
 
     def __post_init__(self) -> None:
         if not isinstance(self.address, str) or not self.address:
-            raise ValueError(f"the cluster's address must be 'HOST:PORT', not {self.address!r}")
+            raise ValueError(
+                f"the cluster's address must be 'HOST:PORT', not {self.address!r}; "
+                "specify it, or run gradmill login"
+            )
         self._handle()  # Validates the options.
 
     def _handle(self) -> _core.Client:

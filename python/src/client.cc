@@ -70,6 +70,8 @@ nb::bytes fit_network_remotely(const Client& client,
 }  // namespace
 
 void bind_client(nb::module_& module) {
+  module.def("login_coordinators", login_coordinators);
+
   nb::class_<ClientOptions>(module, "ClientOptions")
       .def(nb::init<>())
       .def_rw("coordinators", &ClientOptions::coordinators)

@@ -152,6 +152,7 @@ def test_mistakes_fail_before_the_extraction(place, arguments, code, message):
     assert not (place.directory / "cache/features").exists()
 
 
+@pytest.mark.slow
 def test_cluster_trains_the_same_heads(place):
     images = train_images(place, "--output", "local.safetensors")
     texts = train_tickets(place, "team", "mood,score")
@@ -184,6 +185,7 @@ def test_cluster_trains_the_same_heads(place):
     assert "error 0.000000 for tickets@2, 0.000000 for tickets@1" in done.stderr
 
 
+@pytest.mark.slow
 def test_interruption_cancels_the_extraction_job(place):
     place.add_coordinator("--state-dir", "state")
     arguments = ["train", "colours", "--backbone", "vision", "--coordinator", place.addresses]

@@ -245,6 +245,7 @@ def test_job_resumes_after_a_restart_with_a_new_batch_size(workspace, monkeypatc
     assert workspace.json("node list")[0]["tasks"] < 10
 
 
+@pytest.mark.slow
 def test_job_output_spans_shards_of_the_largest_images(cluster):
     (cluster.directory / "large").mkdir()
     colours = ["blue", "green", "red"]

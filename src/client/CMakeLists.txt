@@ -20,11 +20,9 @@ gradmill_sources(gradmill_client
           commands/backup_commands.cc commands/local_job.cc link/failover_channel.cc adapter/thrift_channel.cc composition.cc
           commands/head_preparation.cc files/cluster_extractor.cc
           commands/item_input.cc report/item_output.cc request/item_options.cc
+          commands/cluster_bootstrap.cc commands/enrollment_commands.cc commands/token_commands.cc login/login.cc
           link/cluster_model.cc api/client.cc api/client_training.cc api/remote_job.cc api/session.cc)
 gradmill_program(client LINK gradmill_client)
 # `gradmill` is the user-facing name of the client.
 add_custom_command(TARGET client POST_BUILD VERBATIM
   COMMAND "${CMAKE_COMMAND}" -E create_symlink client "${PROJECT_BINARY_DIR}/bin/gradmill")
-install(FILES "${PROJECT_BINARY_DIR}/bin/gradmill" DESTINATION ${CMAKE_INSTALL_BINDIR})
-install(FILES "${PROJECT_SOURCE_DIR}/completions/gradmill.bash" RENAME gradmill
-        DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)

@@ -27,8 +27,8 @@
 #include "client/adapter/thrift_channel.h"
 #include "client/commands/commands.h"
 #include "client/commands/completion.h"
-#include "client/link/failover_channel.h"
 #include "client/link/retry_timer.h"
+#include "client/login/login.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
 #include "client/request/request.h"
@@ -51,14 +51,6 @@ void print_notice(const std::string& line) {
     std::cerr << program::RedrawnLine{};
   }
   std::cerr << program_name() << ": " << line << '\n' << std::flush;
-}
-
-std::unique_ptr<CallChannel> make_cluster_channel(const std::vector<Address>& coordinators,
-                                                  const std::optional<TlsFiles>& tls,
-                                                  const std::vector<std::string>& names) {
-  return make_failover_channel(coordinators, [tls, names](const Address& address) {
-    return make_thrift_channel(address, tls, names);
-  });
 }
 
 /// Prints shell completions. The user is waiting at the prompt, so the coordinator gets only a
@@ -112,11 +104,17 @@ int run_request(const Request& request) {
   try {
     return run(request, link, console);
   } catch (const Error& error) {
-    if (!interrupted) {
-      throw;
+    if (interrupted) {
+      print_notice(plain_line(error.what()));
+      return program::kDetached;
     }
-    print_notice(plain_line(error.what()));
-    return program::kDetached;
+    if (error.code() == ErrorCode::kUnreachable && !channel->reached() &&
+        is_logged_in_to(common.coordinators)) {
+      throw Error(
+          error.code(),
+          std::string(error.what()) + "; to work without this cluster, run: gradmill logout");
+    }
+    throw;
   }
 }
 

@@ -14,6 +14,7 @@
 #include "base/event_log.h"
 #include "base/program/exit_code.h"
 #include "base/program/process.h"
+#include "compute_node/adapter/node_certificate.h"
 #include "compute_node/adapter/node_handler.h"
 #include "compute_node/adapter/thrift_join_link.h"
 #include "compute_node/command_line/command_line.h"
@@ -23,6 +24,7 @@
 #include "model/pretrained/runtime.h"
 #include "net/faults/fault_injector.h"
 #include "net/rpc/server.h"
+#include "net/rpc/source_address.h"
 #include "net/rpc/tls.h"
 
 namespace gradmill::node {
@@ -32,6 +34,9 @@ namespace {
 constexpr std::chrono::milliseconds kLeaveGrace{1000};
 constexpr std::chrono::milliseconds kJoinerStopTimeout{200};
 constexpr std::chrono::milliseconds kCallDrainTimeout{1500};
+
+constexpr std::chrono::milliseconds kEnrollmentPause{500};
+constexpr std::chrono::milliseconds kCertificateCheckInterval{250};
 
 /// Logs the kernel in use. Throws Error(kInvalidInput) if GRADMILL_KERNEL names another.
 void log_kernel() {
@@ -58,20 +63,136 @@ struct TlsSetup {
 };
 
 TlsSetup set_up_tls(const ServeRequest& request) {
-  if (!request.tls) {
+  if (!request.tls && !request.join.enrolls()) {
     return {};
   }
   TlsSetup tls;
-  tls.context = std::make_shared<rpc::TlsContext>(*request.tls, rpc::TlsRole::kServer);
+  if (request.tls) {
+    tls.context = std::make_shared<rpc::TlsContext>(*request.tls, rpc::TlsRole::kServer);
+    tls.on_hangup = [context = tls.context] { context->reload(); };
+  } else {
+    tls.context = std::make_shared<rpc::TlsContext>(rpc::TlsRole::kServer);
+  }
   tls.to_coordinators = {
       .context = tls.context,
       .names = std::make_shared<rpc::AllowedNames>(rpc::AllowedNames{
           {request.coordinators.begin(), request.coordinators.end()}, kCoordinatorsOption})};
-  tls.on_hangup = [context = tls.context] { context->reload(); };
   return tls;
 }
 
-int serve(const std::vector<std::string>& words) {
+/// Obtains the certificate, and detects the advertised host if `request` lacks it. Waits for a
+/// coordinator that is still starting. Returns false if a signal stops the node first.
+bool wait_for_enrollment(ServeRequest& request, NodeCertificate& certificate) {
+  JoinRequest& join = request.join;
+  for (std::size_t attempt = 0;; ++attempt) {
+    const Address& coordinator = join.coordinators[attempt % join.coordinators.size()];
+    try {
+      certificate.obtain(coordinator, join.token);
+      if (join.host.empty()) {
+        join.host = rpc::source_address(coordinator, request.listen.host == "::");
+      }
+      return true;
+    } catch (const Error& error) {
+      if (error.code() != ErrorCode::kUnreachable && error.code() != ErrorCode::kUnavailable) {
+        throw;
+      }
+      if (attempt < join.coordinators.size()) {
+        log_event({.level = LogLevel::kWarning,
+                   .event = "enroll_failed",
+                   .message = std::string(error.what()) + "; retrying"});
+      }
+    }
+    if (program::poll_stop_signal(kEnrollmentPause, program::ignore_hangup)) {
+      return false;
+    }
+  }
+}
+
+/// Renews the certificate until a stop signal arrives or the node is locked out. Returns the exit
+/// code.
+int stay_enrolled(const JoinRequest& join, NodeCertificate& certificate, Joiner& joiner) try {
+  while (!program::poll_stop_signal(kCertificateCheckInterval, program::ignore_hangup)) {
+    joiner.throw_if_rejected();
+    certificate.renew_if_due(join.coordinators);
+  }
+  return program::kSucceeded;
+} catch (const Error& error) {
+  log_event({.level = LogLevel::kError, .event = "locked_out", .message = error.what()});
+  return program::exit_code_of(error.code());
+}
+
+int serve(ServeRequest& request) {
+  // Random draws depend on the address, which is known only once the server listens. The server
+  // creates no handler before it is started.
+  std::optional<faults::FaultInjector> injector;
+  std::optional<Worker> worker;
+  rpc::ServerOptions server_options;
+  server_options.name = "compute_node";
+  server_options.address = request.listen;
+  server_options.clients_max = request.clients_max;
+  server_options.drain_timeout = kCallDrainTimeout;
+  const TlsSetup tls = set_up_tls(request);
+  server_options.tls = tls.context;
+  if (request.fault_injection) {
+    server_options.faults = {
+        .admit = [&](auto method) { return !is_task_call(method) || injector->admit_call(); },
+        .respond =
+            [&](auto method) { return !is_task_call(method) || injector->admit_response(); }};
+    request.options.faults = {
+        .begin = [&] { injector->begin_task(); },
+        .slowdown_delay = [&](auto compute) { return injector->slowdown_delay(compute); }};
+  }
+  const auto parts = [&] { return NodeParts{*worker, injector ? &*injector : nullptr}; };
+  rpc::Server server(
+      server_options,
+      make_node_handlers(parts, tls.to_coordinators.names, request.same_account_only));
+  const Address address{server_options.address.host, server.port()};
+  if (request.fault_injection) {
+    injector.emplace(request.seed, address.text());
+  }
+  worker.emplace(request.options,
+                 LoadSimulation(request.load_probability, request.seed, address.text()));
+  const JoinRequest& join = request.join;
+  std::optional<NodeCertificate> certificate;
+  if (join.enrolls() &&
+      !wait_for_enrollment(request,
+                           certificate.emplace(*tls.context, join.credentials_directory))) {
+    return program::kSucceeded;
+  }
+  server.start();
+  log_kernel();
+  program::announce_listening(address);
+
+  std::optional<Joiner> joiner;
+  if (!join.coordinators.empty()) {
+    const Announcement announcement{
+        .address = {join.host, join.port == 0 ? address.port : join.port},
+        .incarnation = worker->hello().incarnation};
+    joiner.emplace(
+        join.coordinators,
+        announcement,
+        make_thrift_join_links(tls.to_coordinators),
+        [&](const std::string& coordinator) { return worker->last_heard(coordinator); },
+        join.enrolls());
+  }
+  int exit_code = program::kSucceeded;
+  if (certificate) {
+    exit_code = stay_enrolled(join, *certificate, *joiner);
+  } else {
+    program::wait_for_stop_signal(tls.on_hangup);
+  }
+  if (injector) {
+    injector->stop();
+  }
+  const bool joiner_ended = !joiner || joiner->stop(kJoinerStopTimeout);
+  worker->leave(kLeaveGrace);
+  if (!server.stop() || !worker->drain(std::chrono::seconds(1)) || !joiner_ended) {
+    program::exit_immediately(exit_code);
+  }
+  return exit_code;
+}
+
+int parse_and_serve(const std::vector<std::string>& words) {
   std::optional<ServeRequest> request = parse_command_line(words);
   if (!request) {
     return program::kSucceeded;
@@ -82,68 +203,15 @@ int serve(const std::vector<std::string>& words) {
   program::raise_descriptor_limit();
   program::block_sighup();
   request->options.runtime = model::pretrained_runtime();
-
-  // Random draws depend on the address, which is known only once the server listens. The server
-  // creates no handler before it is started.
-  std::optional<faults::FaultInjector> injector;
-  std::optional<Worker> worker;
-  rpc::ServerOptions server_options;
-  server_options.name = "compute_node";
-  server_options.address = request->listen;
-  server_options.clients_max = request->clients_max;
-  server_options.drain_timeout = kCallDrainTimeout;
-  const TlsSetup tls = set_up_tls(*request);
-  server_options.tls = tls.context;
-  if (request->fault_injection) {
-    server_options.faults = {
-        .admit = [&](auto method) { return !is_task_call(method) || injector->admit_call(); },
-        .respond =
-            [&](auto method) { return !is_task_call(method) || injector->admit_response(); }};
-    request->options.faults = {
-        .begin = [&] { injector->begin_task(); },
-        .slowdown_delay = [&](auto compute) { return injector->slowdown_delay(compute); }};
-  }
-  const auto parts = [&] { return NodeParts{*worker, injector ? &*injector : nullptr}; };
-  rpc::Server server(
-      server_options,
-      make_node_handlers(parts, tls.to_coordinators.names, request->same_account_only));
-  const Address address{server_options.address.host, server.port()};
-  if (request->fault_injection) {
-    injector.emplace(request->seed, address.text());
-  }
-  worker.emplace(request->options,
-                 LoadSimulation(request->load_probability, request->seed, address.text()));
-  server.start();
-  log_kernel();
-  program::announce_listening(address);
-
-  std::optional<Joiner> joiner;
-  const JoinRequest& join = request->join;
-  if (!join.coordinators.empty()) {
-    const Announcement announcement{
-        .address = {join.host, join.port == 0 ? address.port : join.port},
-        .incarnation = worker->hello().incarnation};
-    joiner.emplace(join.coordinators,
-                   announcement,
-                   make_thrift_join_links(tls.to_coordinators),
-                   [&](const std::string& coordinator) { return worker->last_heard(coordinator); });
-  }
-  program::wait_for_stop_signal(tls.on_hangup);
-  if (injector) {
-    injector->stop();
-  }
-  const bool joiner_ended = !joiner || joiner->stop(kJoinerStopTimeout);
-  worker->leave(kLeaveGrace);
-  if (!server.stop() || !worker->drain(std::chrono::seconds(1)) || !joiner_ended) {
-    program::exit_immediately(program::kSucceeded);
-  }
-  return program::kSucceeded;
+  return serve(*request);
 }
 
 }  // namespace
 
 int run_compute_node(int argc, char** argv) {
-  return program::run_program("compute_node", [&] { return serve({argv + 1, argv + argc}); });
+  return program::run_program("compute_node", [&] {
+    return parse_and_serve({argv + 1, argv + argc});
+  });
 }
 
 }  // namespace gradmill::node

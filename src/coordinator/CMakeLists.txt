@@ -23,11 +23,15 @@ add_subdirectory(store)
 gradmill_sources(gradmill_coordinator
   SOURCES access/access_list.cc access/accounts.cc access/audit_log.cc access/login_limit.cc access/password.cc
           access/signing_key.cc adapter/checking_processor.cc adapter/coordinator_handler.cc
-          adapter/file_handler.cc adapter/thrift_node_link.cc
+          access/enrollments.cc adapter/enrollment_handler.cc adapter/file_handler.cc adapter/thrift_node_link.cc
   LINK PkgConfig::Jwt PkgConfig::Sodium)
 add_subdirectory(api)
 gradmill_sources(gradmill_coordinator
+  SOURCES autoscale/autoscaler.cc autoscale/kubernetes.cc autoscale/scaling_policy.cc autoscale/slurm.cc
+          autoscaling.cc command_line/autoscale_options.cc
+  LINK CURL::libcurl)
+gradmill_sources(gradmill_coordinator
   SOURCES election/leader_election.cc election/restart.cc election/standby_handler.cc
           command_line/backup_command.cc command_line/command_line.cc command_line/store_location.cc
-          composition.cc protection.cc)
+          command_line/auto_tls_options.cc auto_tls.cc composition.cc protection.cc)
 gradmill_program(coordinator LINK gradmill_coordinator)

@@ -17,6 +17,8 @@
 #include "coordinator/adapter/coordinator_handler.h"
 #include "coordinator/adapter/thrift_node_link.h"
 #include "coordinator/api/site.h"
+#include "coordinator/auto_tls.h"
+#include "coordinator/autoscaling.h"
 #include "coordinator/command_line/backup_command.h"
 #include "coordinator/command_line/command_line.h"
 #include "coordinator/command_line/store_location.h"
@@ -112,16 +114,19 @@ struct Services {
            const std::vector<Address>& nodes,
            Store& store,
            const Protection& protection,
+           const AutoTls& auto_tls,
            faults::FaultInjector* injector)
       : job_store(store.jobs(request.keep_jobs)),
         state(load_state(*job_store, request)),
         account_store(store.accounts()),
         audit_store(store.audit()),
         file_store(store.files()),
+        credential_store(store.credentials()),
+        enrollments(auto_tls.make_enrollments(*credential_store)),
         accounts(*account_store, request.http && !request.http->is_open_without_users),
         links(make_thrift_node_links({.coordinator = state.coordinator, .epoch = state.epoch},
                                      heartbeat_deadline(request.options.scheduler.detection),
-                                     protection.to_nodes)),
+                                     tls_to_nodes(protection, enrollments.get()))),
         coordinator(options_for(request, state),
                     std::move(request.policy),
                     nodes,
@@ -142,13 +147,17 @@ struct Services {
   // NOLINTNEXTLINE(bugprone-exception-escape): see ~Coordinator()
   ~Services() { coordinator.stop(); }  // Before its listeners are destroyed.
 
-  CoordinatorParts parts() { return {coordinator, relay, predictor, accounts, audit, *file_store}; }
+  CoordinatorParts parts() {
+    return {coordinator, relay, predictor, accounts, audit, *file_store, enrollments.get()};
+  }
 
   const std::unique_ptr<JobStore> job_store;
   StoredState state;
   const std::unique_ptr<AccountStore> account_store;
   const std::unique_ptr<AuditStore> audit_store;
   const std::unique_ptr<FileStore> file_store;
+  const std::unique_ptr<CredentialStore> credential_store;
+  const std::unique_ptr<Enrollments> enrollments;  ///< Null without --auto-tls.
   Accounts accounts;
   AuditLog audit{*audit_store};
   const NodeLinkFactories links;
@@ -179,7 +188,8 @@ std::unique_ptr<rpc::Server> make_page_server(web::SiteOptions& http,
 }
 
 void announce_page(const ServeRequest& request, bool lacks_users) {
-  const std::string url = (request.tls ? "https://" : "http://") + request.http->address.text();
+  const std::string url =
+      (request.has_tls() ? "https://" : "http://") + request.http->address.text();
   log_event(
       {.event = "page", .fields = {{"url", url}}, .message = "web UI at " + url, .plain = true});
   if (lacks_users) {
@@ -226,6 +236,7 @@ class Application {
     if (!has_election()) {
       store_ = open_store(request_.store);
       static_cast<void>(store_->try_acquire_lease(request_.listen.text()));  // Wins or throws.
+      auto_tls_.load_authority(*store_);
       lead();
       listen();
       program::wait_for_stop_signal(protection_.on_hangup);
@@ -285,13 +296,20 @@ class Application {
   }
 
   void lead() {
-    services_.emplace(request_, nodes_, *store_, protection_, injector_ ? &*injector_ : nullptr);
+    services_.emplace(
+        request_, nodes_, *store_, protection_, auto_tls_, injector_ ? &*injector_ : nullptr);
     services_->coordinator.start();
+    autoscaler_ = start_autoscaler(request_,
+                                   services_->coordinator.membership(),
+                                   services_->predictor,
+                                   services_->enrollments.get(),
+                                   [this] { return !referral(); });
     has_services_ = true;
   }
 
   void join_election() {
     store_ = open_store(request_.store);
+    auto_tls_.load_authority(*store_);
     election_.start(store_, request_.advertisement());
   }
 
@@ -356,6 +374,7 @@ class Application {
       services_->predictor.stop();
     }
     election_.resign();
+    autoscaler_.reset();
     if (!server_.stop() || (page_ != nullptr && !page_->stop())) {
       program::exit_immediately(program::kSucceeded);
     }
@@ -365,11 +384,13 @@ class Application {
   ServeRequest request_;
   const std::vector<Address> nodes_;
   const Protection protection_;
+  AutoTls auto_tls_{request_, protection_};
   std::optional<faults::FaultInjector> injector_;
   std::shared_ptr<Store> store_;
   LeaderElection election_;
   std::optional<Services> services_;
   std::atomic<bool> has_services_ = false;  // Publishes `services_` to the servers' threads.
+  std::unique_ptr<Autoscaler> autoscaler_;  // Null on a standby or without --autoscale.
   const std::unique_ptr<http::Handler> http_handler_;
   rpc::Server server_;
   const std::unique_ptr<rpc::Server> page_;  // Null without --http.

@@ -6,12 +6,14 @@
 
 #include "base/program/process.h"
 #include "coordinator/access/access_list.h"
+#include "coordinator/access/enrollments.h"
 #include "coordinator/command_line/command_line.h"
 #include "net/rpc/tls.h"
 
 namespace gradmill::coordinator {
 
-/// TLS contexts and the certificate allowlist. All pointers are null without TLS.
+/// TLS contexts and the certificate allowlist. All pointers are null without TLS. With --auto-tls,
+/// AutoTls fills the contexts, and Enrollments replaces the allowlist.
 struct Protection {
   std::shared_ptr<rpc::TlsContext> context;
   std::shared_ptr<rpc::TlsContext> of_page;
@@ -22,5 +24,9 @@ struct Protection {
 
 /// Loads the certificates that `request` names. Throws Error(kInvalidInput) if they are unusable.
 [[nodiscard]] Protection protection_of(const ServeRequest& request);
+
+/// Returns the settings for calls to nodes. `enrollments` may be null, and must outlive the calls.
+[[nodiscard]] rpc::ClientTls tls_to_nodes(const Protection& protection,
+                                          const Enrollments* enrollments);
 
 }  // namespace gradmill::coordinator

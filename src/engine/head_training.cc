@@ -164,7 +164,8 @@ RuntimeGroup largest_runtime_group(const std::vector<RuntimeGroup>& nodes) {
   groups.erase("");
   if (groups.empty()) {
     throw Error(ErrorCode::kFailed,
-                fmt::format("no node can run pretrained models; run {} on a node, then start it",
+                fmt::format("no node can run pretrained models; run {} on a node, then start it "
+                            "(with autoscaling, set --min-nodes 1)",
                             kInstallPretrained));
   }
   const auto largest =

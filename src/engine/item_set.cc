@@ -78,7 +78,7 @@ const table::Column* first_column_of(const table::Table& table,
 
 const table::Column& chosen_column(const table::Table& table,
                                    const std::string& name,
-                                   const std::string& option) {
+                                   const char* option) {
   const table::Column* const column = first_column_of(table, {name});
   if (column == nullptr) {
     throw invalid_input("the table has no column " + formats::in_quotes(name) +

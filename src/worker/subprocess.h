@@ -17,6 +17,7 @@ struct SubprocessOptions {
   int channel = STDOUT_FILENO;         ///< The child's descriptor of the socket: 1 or 3.
   /// If false, the child gets only the variables that locate Python, and so no secrets.
   bool inherits_environment = false;
+  std::vector<std::string> variables{};  ///< Additional NAME=VALUE entries.
   std::function<void(const std::string& line)> on_stderr{};
 };
 

@@ -107,13 +107,14 @@ TEST(Command, ErrorsNameTheInvalidArgument) {
        "--help"},
       {{"serve"},
        "unknown command 'serve'; choose from train, predict, up, describe, embed, gc, backup, "
-       "restore, "
+       "restore, join, login, logout, "
        "help, job, model, "
-       "node, fault, coordinator, file, user; see gradmill --help"},
+       "node, fault, coordinator, file, user, token; see gradmill --help"},
       {{"jobs", "list"}, "unknown command 'jobs'; did you mean 'job'?"},
       {{"models"}, "unknown command 'models'; did you mean 'model'?"},
       {{"jobs", "show", "j"}, "unknown command 'jobs'; did you mean 'job'?"},
-      {{"job", "list"}, "--coordinator HOST:PORT is required (or set GRADMILL_COORDINATOR)"},
+      {{"job", "list"},
+       "--coordinator HOST:PORT is required (or set GRADMILL_COORDINATOR, or run gradmill login)"},
       {{"job", "list", "--coordinator", "host"}, "--coordinator: 'host' is not HOST:PORT"},
       {at({"job", "list", "--limit", "-1"}), "--limit: '-1' is not an integer"},
       {at({"job", "list", "j"}), "unexpected argument 'j'; see gradmill job list --help"},

@@ -12,7 +12,6 @@ class BadInput(Case):
     def test_options(self):
         self.assert_refused("--database requires --blobs", "--database", self.postgresql.url)
         self.assert_refused("postgresql://", "--database", "mysql://ada:hunter2@db/x", "--blobs", "blobs")
-        self.assert_refused("--advertise requires --database", "--advertise", "host")
 
     def test_unusable_database(self):
         url = self.postgresql.url

@@ -1,5 +1,5 @@
 # The HTTP API of real processes, by clients that others wrote. Each class of a file is a ctest.
-set(files api clients files hostile pretrained users)
+set(files api clients enrollment files hostile pretrained users)
 if(GRADMILL_SANITIZE STREQUAL "thread")
   set(files crowd)
 elseif(NOT GRADMILL_SANITIZE)
@@ -27,8 +27,9 @@ endif()
 if(configuration STREQUAL "release" AND GRADMILL_TESTS STREQUAL "all")
   add_test(NAME page.built COMMAND "${PROJECT_SOURCE_DIR}/scripts/build-page" --check)
   add_test(NAME page.browser COMMAND node "${PROJECT_SOURCE_DIR}/web/tests/browser_test.js")
+  add_test(NAME page.join COMMAND node "${PROJECT_SOURCE_DIR}/web/tests/join_test.js")
   add_test(NAME page.pretrained COMMAND node "${PROJECT_SOURCE_DIR}/web/tests/pretrained_test.js")
-  set_tests_properties(page.built page.pretrained PROPERTIES LABELS web COST 10 TIMEOUT 300)
+  set_tests_properties(page.built page.join page.pretrained PROPERTIES LABELS web COST 10 TIMEOUT 300)
   # It looks at the time of the first paint, and keeps two processors busy by itself.
   set_tests_properties(page.browser PROPERTIES LABELS web RUN_SERIAL ON TIMEOUT 600)
 endif()

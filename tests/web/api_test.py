@@ -23,7 +23,7 @@ ROLES = {
     "operator": """addNode collectGarbage controlJob deleteData deleteJob deleteModel describeData importModel jobResiduals
         listData promoteModel removeNode rollbackModel setBatchRows setFaults setPolicy setScheduling submitJob uploadData
         commitFiles deleteFiles getFiles locateFile getPreparation jobItems""",
-    "admin": "addUser changeUser deleteUser listAudit listUsers",
+    "admin": "addUser changeUser deleteUser listAudit listUsers createJoinToken listCredentials revokeCredential",
 }
 
 
@@ -66,7 +66,7 @@ class Description(Case):
         self.headers = self.add_user("admin")
         self.known = dict(job_id="amounts", model="fruit", reference="fruit@1", version="1", node=self.node.address, name="eve")
         for step in (self.make, self.use_images, self.read, self.break_each, self.try_each_role, self.fill_the_disk,
-                     self.lose_the_node, self.remove, self.guess):
+                     self.lose_the_node, self.remove, self.guess, self.use_join_tokens):
             step()
         promised = {(name, status) for name, (_, _, about) in self.operations.items() for status in about["responses"]}
         self.assertEqual({one for one in promised if one[1] != "default"}, self.met)
@@ -114,7 +114,7 @@ class Description(Case):
         self.predict(200)
         self.assertEqual(len(self.call("jobPredictions", job_id="rows", first_row=50)["predictions"]), 10)
         for name, (method, _, _) in self.operations.items():
-            if method == "GET" and (name, "200") not in self.met:
+            if method == "GET" and name != "listCredentials" and (name, "200") not in self.met:
                 self.call(name)
 
     def break_each(self):
@@ -128,7 +128,7 @@ class Description(Case):
             if kind:
                 self.call(name, 413, headers={**kind, "Content-Length": str(1 << 40)})
                 self.call(name, 415, b"--", {"Content-Type": "multipart/form-data"})
-            if "{" in path and method != "PUT":
+            if "{" in path and method != "PUT" and name != "revokeCredential":
                 self.call(name, 404, bodies.get(name), **{key: value for key, value in unknown.items() if f"{{{key}}}" in path})
         self.call("predict", 404, {"model": "no", "rows": [ROW]})
         self.call("submitJob", 400, {"data_id": "../identity"})
@@ -188,6 +188,15 @@ class Description(Case):
             self.call("signIn", status, {"name": "admin", "password": "a guess"})
         self.call("changePassword", 429, {"old_password": "a guess"})
         self.call("addToken", 429, {}, {"Authorization": "Basic " + base64.b64encode(b"admin:a guess").decode()})
+
+    def use_join_tokens(self):
+        self.assertIn("--auto-tls", self.call("listCredentials", 400)["detail"])
+        self.kill(self.coordinator)
+        self.start_with_auto_tls()
+        name = self.call("createJoinToken", body={"role": "node"})["credential"]["name"]
+        self.call("listCredentials")
+        self.call("revokeCredential", name=name)
+        self.call("revokeCredential", 404, name="no")
 
 
 class AsTheCommandLine(Case):

@@ -10,6 +10,7 @@ import random
 import re
 import socket
 import sqlite3
+import ssl
 import subprocess
 import sys
 import tempfile
@@ -122,6 +123,17 @@ class Case(unittest.TestCase):
             self.node = self.launch([BIN / "compute_node", "0", "0", "--slots", "1", "--enable-fault-injection"])
             self.client("node", "join", self.node.address)
             eventually(lambda: self.ask("GET /v2/health/ready").status == 200)
+
+    def start_with_auto_tls(self, *options):
+        """Starts a coordinator with its own CA, and makes the client and HTTP requests those of an admin."""
+        self.enterContext(unittest.mock.patch.dict(os.environ, XDG_CONFIG_HOME=str(self.folder / "config")))
+        self.start("--auto-tls", "--admin-token-file", "admin-token", *options, nodes=0)
+        self.tls = ssl._create_unverified_context()
+        self.ca = self.ok("GET /ca.crt").decode()
+        self.tls = ssl.create_default_context(cadata=self.ca)
+        self.tls.verify_flags |= ssl.VERIFY_X509_STRICT
+        self.client("login", self.address, "--token", (self.folder / "admin-token").read_text().strip())
+        self.headers = self.add_user("admin")
 
     def crash_and_start(self):
         self.kill(self.coordinator)

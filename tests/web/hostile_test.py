@@ -108,6 +108,14 @@ class HostileBytes(Case):
         self.assertEqual(select.select(slow[-1:], [], [], 0)[0], [], "the answer came while they were still there")
         self.assertEqual([statuses(peer) for peer in slow], [[408]] * 200)
 
+    def test_idle_connections_are_evicted(self):
+        self.start("--max-http-clients", "4", nodes=0)
+        for _ in range(4):
+            self.connect(GET + b"\r\n").recv(1)
+        self.ok("GET /livez")
+
+
+class ConnectionChurn(Case):
     def test_ten_thousand_connections_come_and_go(self):
         self.start(nodes=0)
         self.ok("GET /livez")
@@ -119,12 +127,6 @@ class HostileBytes(Case):
         for _ in range(300 if HAS_SANITIZER else 10_000):
             self.assertEqual(statuses(self.connect(GET + b"Connection: close\r\n\r\n")), [200])
         eventually(lambda: held() <= before + 2, 30)
-
-    def test_idle_connections_are_evicted(self):
-        self.start("--max-http-clients", "4", nodes=0)
-        for _ in range(4):
-            self.connect(GET + b"\r\n").recv(1)
-        self.ok("GET /livez")
 
 
 class BadInput(Case):

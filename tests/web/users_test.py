@@ -32,14 +32,6 @@ class Users(Case):
     def token(self, session, **fields):
         return self.ok("POST tokens", {"name": "a script", **fields}, session)
 
-    def test_unknown_names_cannot_hide_password_guesses_from_the_audit_log(self):
-        for n in range(201):
-            self.ask("POST session", {"name": f"nobody{n}", "password": "a wrong one"}, source=f"127.0.1.{1 + n // 15}")
-        self.ask("POST session", {"name": "admin", "password": "a wrong one"})
-        self.ask("POST tokens", {"name": "a script"}, {"Authorization": "Basic " + base64.b64encode(b"admin:a wrong one").decode()})
-        last = self.ok("GET audit", None, self.admin)["entries"][:3]
-        self.assertEqual([entry["subject"] for entry in last], ["admin", "admin", "nobody199"])
-
     def test_sign_ins_of_some_users_hold_up_no_other_one_at_their_address(self):
         eager = [{"name": name, "password": PASSWORD} for name in ("ann", "ben")]
         for user in eager:
@@ -171,6 +163,21 @@ def refusal_of(test, *options):
                           capture_output=True, text=True, timeout=60)
     test.assertEqual((done.returncode, done.stderr.count("\n")), (2, 1), done.stderr)
     return done.stderr
+
+
+class SignInFlood(Case):
+    def setUp(self):
+        super().setUp()
+        self.start(nodes=0)
+        self.admin = self.add_user("admin")
+
+    def test_unknown_names_cannot_hide_password_guesses_from_the_audit_log(self):
+        for n in range(201):
+            self.ask("POST session", {"name": f"nobody{n}", "password": "a wrong one"}, source=f"127.0.1.{1 + n // 15}")
+        self.ask("POST session", {"name": "admin", "password": "a wrong one"})
+        self.ask("POST tokens", {"name": "a script"}, {"Authorization": "Basic " + base64.b64encode(b"admin:a wrong one").decode()})
+        last = self.ok("GET audit", None, self.admin)["entries"][:3]
+        self.assertEqual([entry["subject"] for entry in last], ["admin", "admin", "nobody199"])
 
 
 @unittest.skipUnless(os.geteuid() == 0, "switching to another account requires root")

@@ -10,7 +10,7 @@ export let page;
 let browser;
 
 export async function open(route = "") {
-  const one = await browser.newPage({ viewport: WIDE });
+  const one = await browser.newPage({ viewport: WIDE, ignoreHTTPSErrors: true });
   one.on("pageerror", (error) => problems.push(error.stack));
   one.on("console", (line) => /Content.Security/.test(line.text()) && problems.push(line.text()));
   one.on("request", (request) => request.url().includes(cluster.url) || problems.push(request.url()));

@@ -41,7 +41,7 @@ export class Cluster {
   }
 
   /** Starts the coordinator, reusing its previous ports on a restart. */
-  async startCoordinator() {
+  async startCoordinator(...options) {
     const port = (address) => address.split(":").at(-1);
     this.coordinator = await this.#start(
       "coordinator",
@@ -53,6 +53,7 @@ export class Cluster {
       "state",
       "--keep-jobs",
       "10000",
+      ...options,
     );
     this.address = this.coordinator.address;
     this.url = this.coordinator.log.match(/web UI at (\S+)/)[1];
@@ -65,8 +66,18 @@ export class Cluster {
     this.client("node", "join", this.nodes.at(-1).address);
   }
 
+  enrollNode(address, token) {
+    return this.#start("compute_node", "0", "0", "--join", address, "--token", token);
+  }
+
   client(...words) {
-    return execFileSync(join(BIN, "gradmill"), [...words, "--coordinator", this.address], {
+    return this.run([...words, "--coordinator", this.address]);
+  }
+
+  run(words, input) {
+    return execFileSync(join(BIN, "gradmill"), words, {
+      input,
+      env: { ...process.env, XDG_CONFIG_HOME: this.directory },
       cwd: this.directory,
       encoding: "utf8",
       stdio: "pipe",

@@ -5,6 +5,8 @@
 #include <wire/CoordinatorService.h>
 
 #include "base/error.h"
+#include "client/link/failover_channel.h"
+#include "client/login/login.h"
 #include "net/rpc/closed_by_server.h"
 #include "net/rpc/connection.h"
 #include "net/rpc/tls.h"
@@ -18,8 +20,9 @@ constexpr std::chrono::milliseconds kConnectTimeout{3000};
 
 class ThriftChannel final : public CallChannel {
  public:
-  ThriftChannel(const Address& address, const rpc::ClientTls& tls)
-      : connection_(address,
+  ThriftChannel(const Address& address, const rpc::ClientTls& tls, bool uses_login)
+      : uses_login_(uses_login),
+        connection_(address,
                     rpc::ConnectionOptions{.connect_timeout = kConnectTimeout, .tls = tls},
                     [this](wire::CoordinatorServiceClient& client) { handshake(client); }) {}
 
@@ -53,24 +56,43 @@ class ThriftChannel final : public CallChannel {
     }
     wire::check_version(response.protocol_version, "the coordinator");
     reached_ = true;
+    if (uses_login_) {
+      renew_login_if_due(connection_.address());
+    }
   }
 
+  const bool uses_login_;
   bool reached_ = false;
   rpc::Connection<wire::CoordinatorServiceClient> connection_;
 };
 
-}  // namespace
-
-std::unique_ptr<CallChannel> make_thrift_channel(const Address& address,
-                                                 const std::optional<TlsFiles>& tls,
-                                                 const std::vector<std::string>& names) {
+rpc::ClientTls load_client_tls(const std::optional<TlsFiles>& tls,
+                               const std::vector<std::string>& names) {
   rpc::ClientTls protection;
   if (tls) {
     protection.context = std::make_shared<rpc::TlsContext>(*tls, rpc::TlsRole::kClient);
     protection.names = std::make_shared<rpc::AllowedNames>(
         rpc::AllowedNames{{names.begin(), names.end()}, kCoordinatorsOption});
   }
-  return std::make_unique<ThriftChannel>(address, protection);
+  return protection;
+}
+
+}  // namespace
+
+std::unique_ptr<CallChannel> make_thrift_channel(const Address& address,
+                                                 const std::optional<TlsFiles>& tls,
+                                                 const std::vector<std::string>& names) {
+  return std::make_unique<ThriftChannel>(address, load_client_tls(tls, names), false);
+}
+
+std::unique_ptr<CallChannel> make_cluster_channel(const std::vector<Address>& coordinators,
+                                                  const std::optional<TlsFiles>& tls,
+                                                  const std::vector<std::string>& names) {
+  const std::optional<TlsFiles> login = tls ? std::nullopt : login_tls(coordinators);
+  return make_failover_channel(coordinators, [=](const Address& address) {
+    return std::make_unique<ThriftChannel>(
+        address, load_client_tls(login ? login : tls, names), login.has_value());
+  });
 }
 
 }  // namespace gradmill::client

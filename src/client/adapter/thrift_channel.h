@@ -21,4 +21,11 @@ namespace gradmill::client {
     const std::optional<TlsFiles>& tls,
     const std::vector<std::string>& names);
 
+/// Creates a channel to the leader among `coordinators`. Without `tls`, it uses and renews the
+/// certificate from `gradmill login` if that login is for this cluster; see login_tls().
+[[nodiscard]] std::unique_ptr<CallChannel> make_cluster_channel(
+    const std::vector<Address>& coordinators,
+    const std::optional<TlsFiles>& tls,
+    const std::vector<std::string>& names);
+
 }  // namespace gradmill::client

@@ -1,5 +1,6 @@
 #include "gradmill/client.h"
 
+#include <sstream>
 #include <utility>
 
 #include <nlohmann/json.hpp>
@@ -11,6 +12,7 @@
 #include "client/files/upload.h"
 #include "client/link/cluster_model.h"
 #include "client/link/lookups.h"
+#include "client/login/login.h"
 #include "engine/api/api_access.h"
 #include "protocol/model_name.h"
 #include "wire/json.h"
@@ -35,7 +37,19 @@ std::string json_text_of(const std::vector<Struct>& values) {
 
 }  // namespace
 
+std::vector<std::string> login_coordinators() {
+  std::vector<std::string> addresses;
+  std::istringstream list(client::login_address());
+  for (std::string address; std::getline(list, address, ',');) {
+    addresses.push_back(address);
+  }
+  return addresses;
+}
+
 Client::Client(ClientOptions options) : options_(std::move(options)) {
+  if (options_.coordinators.empty()) {
+    options_.coordinators = login_coordinators();
+  }
   client::check_client_options(options_);
 }
 

@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include "client/adapter/thrift_channel.h"
-#include "client/link/failover_channel.h"
 #include "protocol/job_priority.h"
 #include "protocol/model_name.h"
 
@@ -25,13 +24,11 @@ std::vector<Address> coordinator_addresses(const ClientOptions& options) {
 }
 
 std::unique_ptr<CallChannel> open_session_channel(const ClientOptions& options) {
-  return make_failover_channel(coordinator_addresses(options), [&options](const Address& address) {
-    std::optional<TlsFiles> tls;
-    if (!options.tls_cert.empty()) {
-      tls = TlsFiles{options.tls_cert, options.tls_key, options.tls_ca};
-    }
-    return make_thrift_channel(address, tls, options.tls_coordinators);
-  });
+  std::optional<TlsFiles> tls;
+  if (!options.tls_cert.empty()) {
+    tls = TlsFiles{options.tls_cert, options.tls_key, options.tls_ca};
+  }
+  return make_cluster_channel(coordinator_addresses(options), tls, options.tls_coordinators);
 }
 
 Error unreachable_cluster(const std::string& cause) {
@@ -43,7 +40,8 @@ Error unreachable_cluster(const std::string& cause) {
 
 void check_client_options(const ClientOptions& options) {
   if (coordinator_addresses(options).empty()) {
-    throw invalid_input("the HOST:PORT of a coordinator is required");
+    throw invalid_input(
+        "the HOST:PORT of a coordinator is required; specify it, or run gradmill login");
   }
   if (options.tls_cert.empty() != options.tls_key.empty() ||
       options.tls_cert.empty() != options.tls_ca.empty()) {

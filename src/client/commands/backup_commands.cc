@@ -28,7 +28,7 @@ std::optional<Request> parse_store_command(const std::string& command,
   // The default directory may belong to a different cluster than the named coordinator.
   if (!request.is_local && !arguments->given("--state-dir") && !arguments->given("--database")) {
     throw invalid_input(command +
-                        " accesses the store directly, not through --coordinator or "
+                        " accesses the store directly, not through a login, --coordinator or "
                         "GRADMILL_COORDINATOR; specify the coordinator's --state-dir (by default "
                         "~/.local/state/gradmill), or its --database and --blobs");
   }

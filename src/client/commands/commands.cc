@@ -19,6 +19,7 @@
 #include "base/program/exit_code.h"
 #include "client/commands/backup_commands.h"
 #include "client/commands/describe_command.h"
+#include "client/commands/enrollment_commands.h"
 #include "client/commands/fault_commands.h"
 #include "client/commands/file_commands.h"
 #include "client/commands/garbage_command.h"
@@ -33,6 +34,7 @@
 #include "client/commands/prediction_job.h"
 #include "client/commands/query_commands.h"
 #include "client/commands/staging.h"
+#include "client/commands/token_commands.h"
 #include "client/commands/training_command.h"
 #include "client/commands/up_command.h"
 #include "client/commands/user_commands.h"
@@ -80,7 +82,8 @@ std::vector<CommandGroup> command_groups() {
                                         std::pair("file", file_subcommands()),
                                         std::pair("node", node_subcommands()),
                                         std::pair("fault", fault_subcommands()),
-                                        std::pair("user", user_verbs())}) {
+                                        std::pair("user", user_verbs()),
+                                        std::pair("token", token_subcommands())}) {
     for (const Command& command : commands) {
       add(group, command);
     }
@@ -96,10 +99,10 @@ std::optional<Request> parse_help(const Words& words);
 
 /// Returns the commands that have no subcommands.
 std::span<const Command> top_level_commands() {
-  static const std::array<Command, 9> commands = {{
+  static const std::array<Command, 12> commands = {{
       {"train", "", "train FILE", "Train a model on a table", parse_train},
       {"predict", "", "predict MODEL FILE", "Predict for rows, images or texts", parse_predict},
-      {"up", "", "up", "Start a local cluster and the web UI", parse_up},
+      {"up", "", "up", "Start a cluster and the web UI", parse_up},
       {"describe", "", "describe FILE", "Summarise a table and report problems", parse_describe},
       {"embed",
        "",
@@ -109,6 +112,17 @@ std::span<const Command> top_level_commands() {
       {"gc", "", "gc", "Delete old jobs (same as job gc)", parse_collect_garbage},
       {"backup", "", "backup FILE", "Back up a cluster's store", parse_backup},
       {"restore", "", "restore FILE", "Load a backup into an empty store", parse_restore},
+      {"join",
+       "",
+       "join HOST:PORT --token TOKEN",
+       "Add this machine to a cluster",
+       parse_cluster_join},
+      {"login",
+       "",
+       "login HOST:PORT --token TOKEN",
+       "Use a cluster from this machine",
+       parse_login},
+      {"logout", "", "logout", "Forget the login", parse_logout},
       {"help", "", "help [COMMAND...]", "Show the options of a command", parse_help},
   }};
   return commands;
@@ -139,7 +153,7 @@ std::string command_overview() {
                      format_command_list("", top_level_commands().first(kMainCommandCount)) +
                      kExamplesHelp + "\nOther commands:\n" +
                      format_command_list("", top_level_commands().subspan(kMainCommandCount)) +
-                     "\nCluster commands (set --coordinator HOST:PORT or GRADMILL_COORDINATOR):\n";
+                     "\nCluster commands (log in, or set --coordinator or GRADMILL_COORDINATOR):\n";
   for (const CommandGroup& group : command_groups()) {
     text += format_command_list(std::string(group.name), group.commands) + '\n';
   }

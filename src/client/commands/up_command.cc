@@ -9,11 +9,13 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
+#include "base/environment.h"
 #include "base/error.h"
 #include "base/processors.h"
 #include "base/program/arguments.h"
 #include "base/program/child_process.h"
 #include "base/program/thread_options.h"
+#include "client/commands/cluster_bootstrap.h"
 #include "client/report/json_output.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
@@ -29,14 +31,38 @@ std::string port_or(const std::optional<std::uint16_t>& requested, std::uint16_t
   return "0";
 }
 
-std::vector<std::string> coordinator_arguments(const UpRequest& request) {
-  // Nodes get new ports on each run, so the nodes of the previous run never come back.
+std::string host_in_url(const std::string& host) {
+  return host.find(':') == std::string::npos ? host : '[' + host + ']';
+}
+
+/// Returns the address to listen on. A public name may resolve to a NAT gateway or, on the machine
+/// itself, to a loopback address, so the coordinator listens on all interfaces.
+std::string listening_host(const std::string& host) {
+  if (is_loopback(host)) {
+    return host;
+  }
+  return host.find(':') == std::string::npos ? "0.0.0.0" : "::";
+}
+
+std::vector<std::string> coordinator_arguments(const UpRequest& request,
+                                               const std::optional<ClusterBootstrap>& bootstrap) {
+  // Local nodes get new ports on each run, so those of the previous run never come back.
   std::vector<std::string> words = {program::sibling_executable("coordinator"),
                                     port_or(request.port, 9000),
                                     "load-balancing",
-                                    "--http",
-                                    port_or(request.http_port, 9080),
                                     "--forget-joined"};
+  const std::string http_port = port_or(request.http_port, 9080);
+  if (bootstrap) {
+    const std::string host = listening_host(request.host);
+    words.insert(words.end(),
+                 {"--auto-tls",
+                  "--host=" + host,
+                  "--http=" + host_in_url(host) + ':' + http_port,
+                  "--advertise=" + host_in_url(request.host),
+                  "--admin-token-file=" + bootstrap->token_file()});
+  } else {
+    words.push_back("--http=" + http_port);
+  }
   if (!request.state_directory.empty()) {
     words.insert(words.end(), {"--state-dir", std::filesystem::absolute(request.state_directory)});
   }
@@ -45,7 +71,9 @@ std::vector<std::string> coordinator_arguments(const UpRequest& request) {
 
 /// Starts the compute nodes and divides the cores among them. Their logs are discarded, because the
 /// coordinator logs their state changes.
-std::list<program::ChildProcess> start_nodes(int requested, const std::string& coordinator) {
+std::list<program::ChildProcess> start_nodes(int requested,
+                                             const std::string& coordinator,
+                                             const std::string& token) {
   // The nodes inherit OMP_NUM_THREADS, so each slot occupies that many cores.
   const int total_slots = std::max(1, usable_processors() / program::omp_num_threads().value_or(1));
   const int count = requested > 0 ? requested : std::min(total_slots, 4);
@@ -64,7 +92,8 @@ std::list<program::ChildProcess> start_nodes(int requested, const std::string& c
                                                 coordinator,
                                                 "--same-account-only",
                                                 "--enable-fault-injection"},
-                       discarded);
+                       discarded,
+                       std::vector{"GRADMILL_NODE_TOKEN=" + token});
   }
   return nodes;
 }
@@ -80,13 +109,89 @@ std::optional<std::string> next_line(const Descriptor& pipe) {
   return std::nullopt;
 }
 
+void print_local_access(const Console& console,
+                        Format format,
+                        const std::string& page,
+                        const std::string& coordinator) {
+  if (format == Format::kJson) {
+    write_json(console.out, {{"page", page}, {"coordinator", coordinator}});
+  } else {
+    console.out << page << '\n' << std::flush;
+  }
+  console.notify(
+      "open this URL in a browser; press Ctrl-C to stop; in other terminals, set "
+      "GRADMILL_COORDINATOR=",
+      coordinator);
+}
+
+void print_secure_access(const Console& console,
+                         Format format,
+                         const std::string& page,
+                         const std::string& coordinator,
+                         const ClusterAccess& access) {
+  if (format == Format::kJson) {
+    write_json(console.out,
+               {{"page", page},
+                {"coordinator", coordinator},
+                {"join", access.join_command},
+                {"login", access.login_command},
+                {"password", access.password}});
+  } else {
+    console.out << "\nWeb UI: " << page << '\n';
+    if (!access.password.empty()) {
+      console.out << "  user admin, password " << access.password << " (shown only once)\n";
+    }
+    console.out << fmt::format(
+                       "To add a machine, run there:\n  {}\nTo use the cluster from another "
+                       "machine, as an admin:\n  {}\n\n",
+                       access.join_command,
+                       access.login_command)
+                << std::flush;
+  }
+  console.notify("the tokens are valid for 24 hours; ",
+                 access.is_logged_in ? "this account is now logged in"
+                                     : "this account stays logged in to another cluster",
+                 "; press Ctrl-C to stop");
+}
+
+/// Finishes the start-up once the coordinator is listening, and returns the local nodes.
+std::list<program::ChildProcess> finish_cluster_start(
+    const UpRequest& request,
+    const std::optional<ClusterBootstrap>& bootstrap,
+    const std::string& listening,
+    std::string page,
+    const Console& console) {
+  std::list<program::ChildProcess> nodes;
+  if (bootstrap) {
+    const Address bound = parse_address(listening).value();
+    const char* const loopback = bound.host == "::" ? "::1" : "127.0.0.1";
+    const Address local = is_loopback(bound.host) ? bound : Address{loopback, bound.port};
+    const Address advertised{request.host, bound.port};
+    const ClusterAccess access = bootstrap->create_access(local, advertised);
+    nodes = start_nodes(request.nodes, local.text(), access.node_token);
+    page = "https://" + host_in_url(request.host) + page.substr(page.rfind(':'));
+    print_secure_access(console, request.format, page, advertised.text(), access);
+  } else {
+    nodes = start_nodes(request.nodes, listening, "");
+    print_local_access(console, request.format, page, listening);
+  }
+  if (request.opens_browser) {
+    program::open_in_browser(page);
+  }
+  return nodes;
+}
+
 }  // namespace
 
 std::optional<Request> parse_up(const std::vector<std::string>& words) {
   program::CommandLine line(
       program_name() + " up",
-      "Run a local cluster (a coordinator, compute nodes and the web UI) until Ctrl-C.");
-  line.option("--http", "PORT", std::nullopt, "web UI port (default: 9080, or a free port)")
+      "Run a cluster (a coordinator, compute nodes and the web UI) until Ctrl-C.");
+  line.option("--host",
+              "HOST",
+              std::nullopt,
+              "let other machines join over TLS; HOST is this machine's name or IP address")
+      .option("--http", "PORT", std::nullopt, "web UI port (default: 9080, or a free port)")
       .option("--port",
               "PORT",
               std::nullopt,
@@ -108,14 +213,25 @@ std::optional<Request> parse_up(const std::vector<std::string>& words) {
                ? std::optional(static_cast<std::uint16_t>(given->integer(name, 0, 65'535)))
                : std::nullopt;
   };
-  if (request.tls || (!request.is_local && !is_loopback(request.coordinators.front().host))) {
+  // The login names a cluster to use, which is unrelated to the cluster to start.
+  const bool names_coordinator = given->given("--coordinator") ||
+                                 !environment_variable(kCoordinatorVariable).value_or("").empty();
+  const std::vector<Address> named = std::exchange(request.coordinators, {});
+  request.host = given->given("--host") ? given->host("--host") : "";
+  if (request.host == "0.0.0.0" || request.host == "::") {
+    throw invalid_input("--host must be the name or IP address that other machines connect to");
+  }
+  if (request.tls || (names_coordinator && !is_loopback(named.front().host) &&
+                      named.front().host != request.host)) {
     throw invalid_input(
-        "up listens only on localhost, without TLS; remove --tls-* and --coordinator (or their "
-        "environment variables), or run: coordinator --http");
+        "up starts its own cluster; remove --tls-* and --coordinator (or their environment "
+        "variables), and use --host NAME to let other machines join");
   }
   request.http_port = port("--http");
-  request.port = request.is_local || given->given("--port") ? port("--port")
-                                                            : request.coordinators.front().port;
+  request.port = names_coordinator && !given->given("--port") ? named.front().port : port("--port");
+  if (!request.host.empty() && !request.port) {
+    request.port = 9000;  // Other machines remember the port, so a free port is no substitute.
+  }
   request.nodes = given->given("--nodes") ? static_cast<int>(given->integer("--nodes", 1, 64)) : 0;
   request.state_directory = given->text("--state-dir");
   request.opens_browser = !given->flag("--no-open");
@@ -128,30 +244,26 @@ int run(const UpRequest& request, CoordinatorClient& /*link*/, const Console& co
     throw OutOfResources("cannot create a pipe: too many open files");
   }
   const Descriptor log(ends[0]);
-  program::ChildProcess coordinator(coordinator_arguments(request), Descriptor(ends[1]));
+  std::optional<ClusterBootstrap> bootstrap;
+  if (!request.host.empty()) {
+    bootstrap.emplace();
+  }
+  program::ChildProcess coordinator(coordinator_arguments(request, bootstrap), Descriptor(ends[1]));
   std::list<program::ChildProcess> nodes;
   {
     const std::stop_callback on_stop(console.stop, [&] { coordinator.terminate(); });
     std::string web_ui_url;
     while (const std::optional<std::string> line = next_line(log)) {
+      if (bootstrap && line->starts_with("coordinator: the web UI rejects all requests")) {
+        continue;  // The bootstrap is about to create the first user.
+      }
       console.print_line(*line);
       const std::string last_word = line->substr(line->rfind(' ') + 1);
       if (line->starts_with("coordinator: web UI at ")) {
         web_ui_url = last_word;
       } else if (line->starts_with("coordinator: listening on ")) {
-        nodes = start_nodes(request.nodes, last_word);
-        if (request.format == Format::kJson) {
-          write_json(console.out, {{"page", web_ui_url}, {"coordinator", last_word}});
-        } else {
-          console.out << web_ui_url << '\n' << std::flush;
-        }
-        console.notify(
-            "open this URL in a browser; press Ctrl-C to stop; in other terminals, set "
-            "GRADMILL_COORDINATOR=",
-            last_word);
-        if (request.opens_browser) {
-          program::open_in_browser(web_ui_url);
-        }
+        nodes = finish_cluster_start(request, bootstrap, last_word, web_ui_url, console);
+        bootstrap.reset();  // Deletes the admin token.
       }
     }
   }

@@ -1,4 +1,4 @@
-// The `up` command, which runs a single-machine cluster with the web UI.
+// The `up` command, which runs a coordinator, compute nodes and the web UI on this machine.
 #pragma once
 
 #include "client/report/console.h"

@@ -79,7 +79,9 @@ class FailoverChannel final : public CallChannel {
 
   void call_leader(std::chrono::milliseconds deadline, const Call& call) {
     if (peers_.empty()) {
-      throw invalid_input("--coordinator HOST:PORT is required (or set GRADMILL_COORDINATOR)");
+      throw invalid_input(
+          "--coordinator HOST:PORT is required (or set GRADMILL_COORDINATOR, or run gradmill "
+          "login)");
     }
     last_called_ = peers_.front().address;
     try {

@@ -2,33 +2,29 @@
 
 #include <array>
 #include <cstdint>
-#include <cstdlib>
 #include <string_view>
 
+#include "base/environment.h"
 #include "base/error.h"
 #include "base/program/tls_options.h"
 #include "base/random_id.h"
+#include "client/login/login.h"
 #include "protocol/model_name.h"
 
 namespace gradmill::client {
 namespace {
 
-constexpr const char* kVariable = "GRADMILL_COORDINATOR";
 constexpr std::array<std::string_view, 2> kFormats = {"text", "json"};
 
 /// Returns the value of an environment variable, or "" if it is unset.
-std::string environment(const char* name) {
-  // Read once, before any thread is started.
-  const char* const value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe)
-  return value == nullptr ? "" : value;
-}
+std::string environment(const char* name) { return environment_variable(name).value_or(""); }
 
 }  // namespace
 
 void add_coordinator_option(program::CommandLine& line) {
   line.option("--coordinator",
               "HOST:PORT",
-              environment(kVariable),
+              environment_variable(kCoordinatorVariable).value_or(login_address()),
               "coordinator address, or a comma-separated list (environment: GRADMILL_COORDINATOR)");
 }
 
@@ -59,7 +55,8 @@ bool is_local(const program::Arguments& arguments) {
 
 std::vector<Address> read_coordinators(const program::Arguments& arguments) {
   if (is_local(arguments)) {
-    throw invalid_input("--coordinator HOST:PORT is required (or set GRADMILL_COORDINATOR)");
+    throw invalid_input(
+        "--coordinator HOST:PORT is required (or set GRADMILL_COORDINATOR, or run gradmill login)");
   }
   try {
     return arguments.addresses("--coordinator");
@@ -68,10 +65,10 @@ std::vector<Address> read_coordinators(const program::Arguments& arguments) {
       throw;
     }
     const std::string& value = arguments.text("--coordinator");
-    throw invalid_input(std::string(kVariable) + ": " + program::in_quotes(value) + " is not " +
-                        (value.find(',') == std::string::npos
-                             ? "HOST:PORT"
-                             : "a list of distinct HOST:PORT addresses"));
+    throw invalid_input(
+        std::string(kCoordinatorVariable) + ": " + program::in_quotes(value) + " is not " +
+        (value.find(',') == std::string::npos ? "HOST:PORT"
+                                              : "a list of distinct HOST:PORT addresses"));
   }
 }
 

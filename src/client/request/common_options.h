@@ -18,7 +18,9 @@ inline constexpr const char* kModel = "<model>";
 inline constexpr const char* kModelOrFileHelp =
     "model file (extension optional), or registered NAME, NAME@VERSION or NAME@ALIAS";
 
-/// Adds --coordinator, which defaults to the environment variable GRADMILL_COORDINATOR.
+inline constexpr const char* kCoordinatorVariable = "GRADMILL_COORDINATOR";
+
+/// Adds --coordinator, which defaults to GRADMILL_COORDINATOR or, if that is unset, to the login.
 void add_coordinator_option(program::CommandLine& line);
 /// Adds the --format option, which selects text or JSON output.
 void add_format_option(program::CommandLine& line);
@@ -26,7 +28,7 @@ void add_format_option(program::CommandLine& line);
 /// Adds --format, --reconnect-timeout and the TLS options.
 void add_common_options(program::CommandLine& line);
 
-/// Returns the addresses from --coordinator or GRADMILL_COORDINATOR. Throws if neither is set.
+/// Returns the addresses from --coordinator or its default. Throws if there are none.
 [[nodiscard]] std::vector<Address> read_coordinators(const program::Arguments& arguments);
 /// Stores the values of --format, --reconnect-timeout and the TLS options in `request`.
 void read_common_options(const program::Arguments& arguments, CommonRequest& request);
@@ -38,7 +40,7 @@ void read_common_options(const program::Arguments& arguments, CommonRequest& req
                                                              const std::vector<std::string>& words,
                                                              CommonRequest& request);
 
-/// Returns true if neither --coordinator nor GRADMILL_COORDINATOR is set.
+/// Returns true if --coordinator is absent and has no default.
 [[nodiscard]] bool is_local(const program::Arguments& arguments);
 
 /// Parses a command that can run locally or on a cluster, and stores the connection and output

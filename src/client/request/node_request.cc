@@ -5,6 +5,7 @@
 #include "base/program/arguments.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
+#include "protocol/node_filter.h"
 
 namespace gradmill::client {
 namespace {
@@ -12,9 +13,9 @@ namespace {
 using program::CommandLine;
 using Words = std::vector<std::string>;
 
-template <class R>
-std::optional<Request> parse_one(CommandLine line, const Words& words) {
-  R request;
+std::optional<Request> parse_join(const Words& words) {
+  JoinNodeRequest request;
+  CommandLine line(program_name() + " node join", "Add a running compute node to the cluster.");
   line.positional(kNode, "HOST:PORT of the node");
   const auto arguments = parse_common(line, words, request);
   if (!arguments) {
@@ -24,14 +25,21 @@ std::optional<Request> parse_one(CommandLine line, const Words& words) {
   return request;
 }
 
-std::optional<Request> parse_join(const Words& words) {
-  return parse_one<JoinNodeRequest>(
-      {program_name() + " node join", "Add a running compute node to the cluster."}, words);
-}
-
 std::optional<Request> parse_leave(const Words& words) {
-  return parse_one<LeaveNodeRequest>(
-      {program_name() + " node leave", "Drain a node and remove it from the cluster."}, words);
+  CommandLine line(program_name() + " node leave", "Drain a node and remove it from the cluster.");
+  line.positional(kNode, "name or HOST:PORT of the node")
+      .epilogue("A node that joined with a token is locked out, and its tasks run elsewhere.\n");
+  LeaveNodeRequest request;
+  const auto arguments = parse_common(line, words, request);
+  if (!arguments) {
+    return std::nullopt;
+  }
+  if (is_valid_node_name(arguments->text(kNode))) {
+    request.name = arguments->text(kNode);
+  } else {
+    request.node = arguments->address(kNode);
+  }
+  return request;
 }
 
 }  // namespace
@@ -39,7 +47,7 @@ std::optional<Request> parse_leave(const Words& words) {
 std::span<const Command> node_subcommands() {
   static const std::array<Command, 2> commands = {{
       {"join", "", "join HOST:PORT", "Add a node", parse_join},
-      {"leave", "", "leave HOST:PORT", "Drain and remove a node", parse_leave},
+      {"leave", "", "leave NAME|HOST:PORT", "Drain and remove a node", parse_leave},
   }};
   return commands;
 }

@@ -176,6 +176,7 @@ struct JoinNodeRequest : CommonRequest {
 
 struct LeaveNodeRequest : CommonRequest {
   Address node;
+  std::string name;  ///< If not empty, selects the node instead of `node`.
 };
 
 struct SetFaultsRequest : CommonRequest {
@@ -227,6 +228,7 @@ struct DescribeRequest : CommonRequest {
 
 /// The arguments of `gradmill up`, which runs a coordinator and compute nodes on this machine.
 struct UpRequest : CommonRequest {
+  std::string host;  ///< The name under which other machines reach the cluster; empty for none.
   std::optional<std::uint16_t> port;  ///< The RPC port; if unset, 9000 or any free port.
   std::optional<std::uint16_t> http_port;
   int nodes = 0;                ///< The number of nodes; 0 derives it from the core count.

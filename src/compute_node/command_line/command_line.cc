@@ -17,7 +17,8 @@ namespace gradmill::node {
 namespace {
 
 program::CommandLine command_line() {
-  program::CommandLine line("compute_node", "Run training and prediction tasks for a cluster.");
+  program::CommandLine line(program::invoked_name("compute_node", "gradmill-node"),
+                            "Run training and prediction tasks for a cluster.");
   line.positional("<port>", "port to listen on; 0 picks a free port")
       .positional("<load_probability>",
                   "probability that simulated load delays or rejects a task, 0 to 1")
@@ -43,6 +44,14 @@ program::CommandLine command_line() {
               "LIST",
               std::nullopt,
               "coordinators to register with, as comma-separated HOST:PORT")
+      .option("--token",
+              "TOKEN",
+              std::nullopt,
+              "join token; enables TLS (environment: GRADMILL_NODE_TOKEN)")
+      .option("--credentials-dir",
+              "DIR",
+              std::nullopt,
+              "keep the certificate from --token here, so that a restart needs no token")
       .option("--advertise",
               "HOST[:PORT]",
               std::nullopt,
@@ -53,6 +62,7 @@ program::CommandLine command_line() {
   program::add_server_tls_options(line);
   program::add_coordinators_option(line);
   program::add_log_options(line);
+  line.configurable("GRADMILL_NODE_");
   return line;
 }
 
@@ -74,18 +84,28 @@ bool is_any_address(const std::string& host) { return host == "0.0.0.0" || host 
 JoinRequest join_request(const program::Arguments& arguments) {
   JoinRequest join;
   if (!arguments.given("--join")) {
-    if (arguments.given("--advertise")) {
-      throw invalid_input("--advertise requires --join");
+    for (const char* const option : {"--advertise", "--token", "--credentials-dir"}) {
+      if (arguments.given(option)) {
+        throw invalid_input(std::string(option) + " requires --join");
+      }
     }
     return join;
   }
   join.coordinators = arguments.addresses("--join");
+  if (arguments.given("--token")) {
+    join.token = pki::parse_join_token(arguments.text("--token"));
+  }
+  if (arguments.given("--credentials-dir")) {
+    join.credentials_directory = arguments.text("--credentials-dir");
+  }
   join.host = arguments.host("--host");
   const bool advertises = arguments.given("--advertise");
   if (advertises) {
     const Address address = arguments.address("--advertise", 0);
     join.host = address.host;
     join.port = address.port;
+  } else if (join.enrolls() && is_any_address(join.host)) {
+    join.host.clear();
   }
   if (is_any_address(join.host)) {
     throw invalid_input(
@@ -150,8 +170,13 @@ std::optional<ServeRequest> parse_command_line(const std::vector<std::string>& w
   request.fault_injection = arguments->flag("--enable-fault-injection");
   request.clients_max = read_clients_max(*arguments, request.options.slots);
   request.listen = {arguments->host("--host"), port};
-  request.tls =
-      program::read_server_tls_options(*arguments, request.listen.host, {kCoordinatorsOption});
+  if (!request.join.enrolls()) {
+    request.tls =
+        program::read_server_tls_options(*arguments, request.listen.host, {kCoordinatorsOption});
+  } else if (program::read_tls_options(*arguments) || arguments->flag("--insecure")) {
+    throw invalid_input(
+        "--token and --credentials-dir cannot be used with --tls-cert or --insecure");
+  }
   request.coordinators = arguments->names(kCoordinatorsOption);
   return request;
 }

@@ -10,14 +10,20 @@
 #include "base/tls_files.h"
 #include "compute_node/worker/worker.h"
 #include "ml/kernel/kernels.h"
+#include "net/pki/join_token.h"
 
 namespace gradmill::node {
 
 /// The coordinators to register with (--join) and the address to give them (--advertise).
 struct JoinRequest {
   std::vector<Address> coordinators;  ///< Empty if the node does not register itself.
-  std::string host;
-  std::uint16_t port = 0;  ///< The advertised port; 0 uses the listening port.
+  std::string host;                   ///< The advertised host; empty if it must be detected.
+  std::uint16_t port = 0;             ///< The advertised port; 0 uses the listening port.
+  std::optional<pki::JoinToken> token;
+  std::string credentials_directory;  ///< Empty to keep the credentials in memory.
+
+  /// Returns whether the node's certificate comes from the cluster's CA.
+  [[nodiscard]] bool enrolls() const { return token || !credentials_directory.empty(); }
 };
 
 /// The validated command line of a compute node.
@@ -31,7 +37,7 @@ struct ServeRequest {
   bool fault_injection = false;    ///< Whether clients may inject faults.
   bool same_account_only = false;  ///< Whether to reject other operating system accounts.
   JoinRequest join;
-  std::optional<TlsFiles> tls;            ///< The TLS credentials; unset disables TLS.
+  std::optional<TlsFiles> tls;            ///< The files from --tls-*, if any.
   std::vector<std::string> coordinators;  ///< Certificate names accepted as coordinators.
 };
 

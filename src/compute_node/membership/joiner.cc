@@ -16,9 +16,11 @@ using Clock = std::chrono::steady_clock;
 Joiner::Joiner(const std::vector<Address>& coordinators,
                Announcement announcement,
                const JoinLinkFactory& make_link,
-               LastHeard last_heard)
+               LastHeard last_heard,
+               bool stops_if_rejected)
     : announcement_(std::move(announcement)),
       last_heard_(std::move(last_heard)),
+      stops_if_rejected_(stops_if_rejected),
       plan_(coordinators, announcement_.address) {
   for (const Address& coordinator : coordinators) {
     links_.push_back(make_link(coordinator));
@@ -41,9 +43,16 @@ bool Joiner::stop(std::chrono::milliseconds wait) {
   return changed_.wait_for(lock, wait, [this] { return ended_; });
 }
 
+void Joiner::throw_if_rejected() {
+  const std::lock_guard lock(mutex_);
+  if (rejection_) {
+    throw Error(*rejection_);
+  }
+}
+
 void Joiner::run() {
   std::unique_lock lock(mutex_);
-  while (!stopping_) {
+  while (!stopping_ && !rejection_) {
     const JoinPlan::Step step = plan_.next(Clock::now(), last_heard_(plan_.acknowledged_by()));
     if (step.news) {
       log_event(*step.news);
@@ -71,6 +80,10 @@ void Joiner::announce(std::unique_lock<std::mutex>& lock, std::size_t coordinato
   }
   lock.lock();
   if (stopping_) {
+    return;
+  }
+  if (stops_if_rejected_ && error && error->code() == ErrorCode::kNotAllowed) {
+    rejection_ = error;
     return;
   }
   const Clock::time_point now = Clock::now();

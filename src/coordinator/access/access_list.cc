@@ -35,6 +35,11 @@ constexpr auto kCalls = std::to_array<CallRule>({
     {"rollbackModel", Right::kOperate},
     {"deleteModel", Right::kOperate},
     {"join", Right::kJoin, false},
+    {"enroll", Right::kEnroll, false},
+    {"renewCertificate", Right::kEnroll, false},
+    {"createJoinToken", Right::kAdminister},
+    {"listCredentials", Right::kAdminister},
+    {"revokeCredential", Right::kAdminister},
     {"addNode", Right::kOperate},
     {"removeNode", Right::kOperate},
     {"listNodes", Right::kView},
@@ -107,6 +112,7 @@ Role role_with(Right right) {
     case Right::kNone:
       return Role::UNKNOWN;
     case Right::kConnect:
+    case Right::kEnroll:
     case Right::kView:
       return Role::VIEWER;
     case Right::kOperate:
@@ -152,7 +158,7 @@ void AccessList::check(const std::string& name, Right right) const {
     refuse("unknown certificate name '" + name +
            "'; add it to the coordinator's --tls-users or --tls-nodes");
   }
-  if (right == Right::kConnect) {
+  if (right == Right::kConnect || right == Right::kEnroll) {
     return;
   }
   if (right == Right::kJoin) {

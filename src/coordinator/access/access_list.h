@@ -14,10 +14,11 @@ namespace gradmill::coordinator {
 /// The permission that a call requires.
 enum class Right {
   kNone,        ///< Public, such as signing in.
-  kConnect,     ///< Any authenticated caller.
+  kConnect,     ///< Any authenticated caller, or anyone with --auto-tls.
+  kEnroll,      ///< As kConnect. The call itself checks a token or certificate.
   kView,        ///< Read jobs, models, nodes and results, and predict.
   kOperate,     ///< Change anything, and read data.
-  kAdminister,  ///< Manage users, and read the audit log.
+  kAdminister,  ///< Manage users and join tokens, and read the audit log.
   kJoin,        ///< Join the cluster as a node.
 };
 
@@ -41,16 +42,24 @@ using Role = wire::UserRole::type;
 /// Throws Error(kNotAllowed), naming the user and the required role, if `role` lacks `right`.
 void check_role(const std::string& user, Role role, Right right);
 
+/// Decides what the holder of a verified certificate may do. Thread-safe.
+class Authorizer {
+ public:
+  virtual ~Authorizer() = default;
+  /// Throws Error(kNotAllowed) if the certificate `name` lacks `right`.
+  virtual void check(const std::string& name, Right right) const = 0;
+  [[nodiscard]] virtual bool is_operator(const std::string& name) const = 0;
+};
+
 /// The authorised nodes and users, by certificate name. Immutable.
-class AccessList {
+class AccessList final : public Authorizer {
  public:
   /// Each of `users` is NAME=ROLE. An admin has every right except kJoin. Throws
   /// Error(kInvalidInput) for an invalid entry.
   AccessList(const std::vector<std::string>& nodes, const std::vector<std::string>& users);
 
-  /// Throws Error(kNotAllowed) if the caller lacks `right`.
-  void check(const std::string& name, Right right) const;
-  [[nodiscard]] bool is_operator(const std::string& name) const;
+  void check(const std::string& name, Right right) const override;
+  [[nodiscard]] bool is_operator(const std::string& name) const override;
 
  private:
   std::set<std::string> nodes_;

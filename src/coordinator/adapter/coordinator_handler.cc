@@ -8,6 +8,7 @@
 
 #include "base/byte_budget.h"
 #include "coordinator/adapter/checking_processor.h"
+#include "coordinator/adapter/enrollment_handler.h"
 #include "coordinator/adapter/file_handler.h"
 #include "net/rpc/blob_transfer.h"
 #include "net/rpc/server.h"
@@ -59,7 +60,7 @@ std::size_t skip_of(const Request& request) {
 /// A peer's identity and rights. Without `access`, it has all rights.
 struct Caller {
   std::string name;
-  std::shared_ptr<const AccessList> access;
+  const Authorizer* access = nullptr;
   std::optional<std::string> address;  ///< Unset if its actions are audited elsewhere.
   std::function<bool()> has_left{};    ///< Detects a disconnect; empty without a connection.
   /// Has no certificate, and is not the account that runs the coordinator.
@@ -73,10 +74,13 @@ struct Caller {
 };
 
 /// Serves one connection: decodes requests, calls the coordinator and encodes responses.
-class CoordinatorHandler final : public CheckedHandler, public FileHandler {
+class CoordinatorHandler final : public CheckedHandler,
+                                 public FileHandler,
+                                 public EnrollmentHandler {
  public:
   CoordinatorHandler(const CoordinatorParts& parts, WaitPlaces& waits, Caller caller)
       : FileHandler(parts.files),
+        EnrollmentHandler(parts.enrollments, caller.name),
         coordinator_(parts.coordinator),
         faults_(parts.faults),
         predictor_(parts.predictor),
@@ -337,9 +341,13 @@ class CoordinatorHandler final : public CheckedHandler, public FileHandler {
 
   void join(wire::JoinResponse& response, const wire::JoinRequest& request) override {
     response = wire::translate([&] {
-      return wire::to_wire(
-          coordinator_.membership().join(wire::address_from(request.host, request.port),
-                                         wire::incarnation_from(request.incarnation)));
+      const Address address = wire::address_from(request.host, request.port);
+      const std::string incarnation = wire::incarnation_from(request.incarnation);
+      if (enrollments() != nullptr) {
+        coordinator_.membership().check_reachable(address, incarnation);
+        enrollments()->bind_node(caller_.name, address);
+      }
+      return wire::to_wire(coordinator_.membership().join(address, incarnation));
     });
   }
 
@@ -354,9 +362,13 @@ class CoordinatorHandler final : public CheckedHandler, public FileHandler {
   void removeNode(wire::RemoveNodeResponse& response,
                   const wire::RemoveNodeRequest& request) override {
     response.node = wire::translate([&] {
-      return coordinator_.membership().remove_node(wire::address_from(request.host, request.port),
-                                                   Wait(waits_, request.wait_ms).time(),
-                                                   wire::call_from(request.call_id));
+      const Address address = wire::address_from(request.host, request.port);
+      wire::NodeStatus removed = coordinator_.membership().remove_node(
+          address, Wait(waits_, request.wait_ms).time(), wire::call_from(request.call_id));
+      if (enrollments() != nullptr) {
+        enrollments()->revoke_node(address);
+      }
+      return removed;
     });
     audit("removeNode", request);
   }
@@ -478,14 +490,14 @@ class CoordinatorHandler final : public CheckedHandler, public FileHandler {
   }
 
  private:
-  /// Audits a change, unless the caller is anonymous and no user was ever created.
+  /// Audits a change, unless TLS is off and no user was ever created.
   template <class Request>
   void audit(const char* action, const Request& request) const {
     record_change(action, subject_of(request));
   }
 
   void record_change(const char* action, const std::string& subject) const override {
-    if (caller_.address && (!caller_.name.empty() || accounts_.key() != nullptr)) {
+    if (caller_.address && (caller_.access != nullptr || accounts_.key() != nullptr)) {
       wire::AuditEntry entry;
       entry.user = caller_.name;
       entry.address = *caller_.address;
@@ -502,7 +514,7 @@ class CoordinatorHandler final : public CheckedHandler, public FileHandler {
         throw Error(ErrorCode::kNotAllowed,
                     "the coordinator requires authentication; without TLS, this port accepts only "
                     "the local account that runs the coordinator; use that account or the HTTP "
-                    "API, or set up TLS (--tls-cert)");
+                    "API, or set up TLS (--auto-tls or --tls-cert)");
       });
     }
     if (caller_.access != nullptr) {
@@ -548,13 +560,18 @@ class ProcessorFactory final : public apache::thrift::TProcessorFactory {
         access_(std::move(access)) {}
   std::shared_ptr<apache::thrift::TProcessor> getProcessor(
       const apache::thrift::TConnectionInfo& connection) override {
+    const CoordinatorParts parts = parts_();
+    const Authorizer* access = access_.get();
+    if (parts.enrollments != nullptr) {
+      access = parts.enrollments;
+    }
     Caller caller{rpc::peer_of(connection).value_or(rpc::PeerIdentity{}).name,
-                  access_,
+                  access,
                   parse_address(connection.transport->getOrigin()).value_or(Address()).host,
                   rpc::disconnect_probe(connection),
-                  access_ == nullptr && !rpc::is_same_account(connection)};
+                  access == nullptr && !rpc::is_same_account(connection)};
     return make_checking_processor(
-        std::make_shared<CoordinatorHandler>(parts_(), waits_, std::move(caller)), calls_);
+        std::make_shared<CoordinatorHandler>(parts, waits_, std::move(caller)), calls_);
   }
 
  private:

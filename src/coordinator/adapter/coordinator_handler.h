@@ -11,6 +11,7 @@
 #include "coordinator/access/access_list.h"
 #include "coordinator/access/accounts.h"
 #include "coordinator/access/audit_log.h"
+#include "coordinator/access/enrollments.h"
 #include "coordinator/ports/file_store.h"
 #include "coordinator/service/coordinator.h"
 #include "coordinator/service/fault_relay.h"
@@ -30,6 +31,7 @@ struct CoordinatorParts {
   Accounts& accounts;
   AuditLog& audit;
   FileStore& files;
+  Enrollments* enrollments = nullptr;  ///< Null without --auto-tls.
 };
 
 /// Limits the number of concurrent long polls.
@@ -42,8 +44,9 @@ using WaitPlaces = std::counting_semaphore<>;
 
 /// Creates a handler per connection from the result of `parts`, which must outlive the handlers. No
 /// caller can occupy all `clients_max` connections, and long polls beyond a limit return at once.
-/// With TLS, `access` defines the peers' rights. Without TLS, the coordinator's own account may do
-/// everything, and so may other peers unless Accounts::requires_authentication().
+/// With TLS, the enrollments or else `access` define the peers' rights. Without TLS, the
+/// coordinator's own account may do everything, and so may other peers unless
+/// Accounts::requires_authentication().
 [[nodiscard]] std::shared_ptr<apache::thrift::TProcessorFactory> make_coordinator_handlers(
     std::function<CoordinatorParts()> parts,
     int clients_max,

@@ -11,7 +11,7 @@ gradmill_sources(gradmill_coordinator
   SOURCES gate.cc inference_request.cc json_body.cc json_rows.cc
           live/event_feed.cc live/metrics.cc live/timeline.cc route.cc routes/open_inference.cc
           routes/predictions.cc site.cc table_models.cc tensor_rows.cc
-          prediction_csv.cc openapi.cc routes/data.cc routes/jobs.cc routes/models.cc routes/monitoring.cc routes/nodes.cc
+          prediction_csv.cc openapi.cc routes/credentials.cc routes/data.cc routes/jobs.cc routes/models.cc routes/monitoring.cc routes/nodes.cc
           routes/files.cc routes/page.cc routes/users.cc uploads.cc
           backbones.cc item_rows.cc job_submission.cc preparations.cc routes/job_items.cc
           routes/pretrained.cc stored_items.cc

@@ -259,6 +259,7 @@ const Routes& all_routes() {
     add("Pretrained models", pretrained_routes());
     add("Nodes and faults", node_routes());
     add("Users", user_routes());
+    add("Join tokens", credential_routes());
     add("Monitoring", monitoring_routes());
     add("Open Inference Protocol", open_inference_routes());
     add("", page_routes());

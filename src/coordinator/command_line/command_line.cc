@@ -42,7 +42,7 @@ void add_http_options(program::CommandLine& line) {
 }
 
 program::CommandLine command_line() {
-  program::CommandLine line("coordinator",
+  program::CommandLine line(program::invoked_name("coordinator", "gradmill-coordinator"),
                             "Accept jobs from clients and schedule their tasks on compute nodes.");
   line.positional("<port>", "port to listen on; 0 picks a free port")
       .positional("<policy>",
@@ -64,7 +64,7 @@ program::CommandLine command_line() {
   line.option("--advertise",
               "HOST[:PORT]",
               std::nullopt,
-              "address to which standbys refer clients (default: --host, or this machine's name)")
+              "address in join commands and referrals (default: --host, or this machine's name)")
       .option(
           "--kernel", "NAME", "gradmill", "gradient kernel that nodes must use: gradmill or eigen")
       .values(ml::kKernelNames)
@@ -100,6 +100,7 @@ program::CommandLine command_line() {
       .option("--seed", "N", "1", "random seed for the scheduling policy and injected faults")
       .flag("--enable-fault-injection", "allow clients to inject faults; see gradmill help fault");
   add_http_options(line);
+  add_auto_tls_options(line);
   program::add_server_tls_options(line);
   line.option(kNodesOption, "LIST", "node", "certificate names accepted as compute nodes")
       .option(kUsersOption,
@@ -107,6 +108,8 @@ program::CommandLine command_line() {
               "admin=admin,operator=operator,viewer=viewer",
               "client certificate names and roles: NAME=viewer, NAME=operator or NAME=admin");
   program::add_log_options(line);
+  line.configurable("GRADMILL_COORDINATOR_");
+  add_autoscale_options(line);
   return line;
 }
 
@@ -174,13 +177,13 @@ std::optional<web::SiteOptions> read_http_options(const program::Arguments& argu
   if (arguments.given("--http-hosts")) {
     http.hosts = arguments.names("--http-hosts");
   }
-  const bool has_tls = arguments.given("--tls-cert");
+  const bool has_tls = arguments.given("--tls-cert") || arguments.flag("--auto-tls");
   const bool is_trusted = arguments.flag("--insecure") || is_loopback(http.address.host);
   if (!is_trusted && !has_tls) {
-    throw invalid_input(
-        "--http: other machines can reach " + program::in_quotes(http.address.host) +
-        ", which requires TLS and a user; use --tls-cert, --tls-key and --tls-ca, or "
-        "--insecure on a network that you trust");
+    throw invalid_input("--http: other machines can reach " +
+                        program::in_quotes(http.address.host) +
+                        ", which requires TLS and a user; use --auto-tls, or --tls-cert, --tls-key "
+                        "and --tls-ca, or --insecure on a network that you trust");
   }
   // Behind a proxy, a loopback address proves nothing. With TLS the RPC port requires a
   // certificate, so the HTTP port must require authentication too.
@@ -194,9 +197,6 @@ bool is_wildcard_host(const std::string& host) { return host == "0.0.0.0" || hos
 
 Address read_advertised_address(const program::Arguments& arguments) {
   if (arguments.given("--advertise")) {
-    if (!arguments.given("--database")) {
-      throw invalid_input("--advertise requires --database");
-    }
     return arguments.address("--advertise", 0);
   }
   const std::string host = arguments.host("--host");
@@ -211,12 +211,11 @@ Address read_advertised_address(const program::Arguments& arguments) {
 }  // namespace
 
 std::string ServeRequest::advertisement() const {
-  std::string text =
-      Address{advertised.host, advertised.port == 0 ? listen.port : advertised.port}.text();
+  std::string text = advertised_address().text();
   if (http) {
     const Address web{is_wildcard_host(http->address.host) ? advertised.host : http->address.host,
                       http->address.port};
-    text += std::string(" (HTTP: ") + (tls ? "https://" : "http://") + web.text() + ")";
+    text += std::string(" (HTTP: ") + (has_tls() ? "https://" : "http://") + web.text() + ")";
   }
   return text;
 }
@@ -240,14 +239,18 @@ std::optional<ServeRequest> parse_command_line(const std::vector<std::string>& w
   request.fault_injection = arguments->flag("--enable-fault-injection");
   request.clients_max = static_cast<int>(arguments->integer("--max-clients", 1, 100'000));
   request.listen = {arguments->host("--host"), port};
-  request.tls = program::read_server_tls_options(
-      *arguments, request.listen.host, {kNodesOption, kUsersOption});
+  request.auto_tls = read_auto_tls_options(*arguments);
+  if (!request.auto_tls) {
+    request.tls = program::read_server_tls_options(
+        *arguments, request.listen.host, {kNodesOption, kUsersOption});
+  }
   request.http = read_http_options(*arguments);
   request.tls_nodes = arguments->names(kNodesOption);
   request.tls_users = arguments->names(kUsersOption);
   if (arguments->given("--keep-jobs")) {
     request.keep_jobs = static_cast<std::uint32_t>(arguments->integer("--keep-jobs", 1, 1'000'000));
   }
+  request.autoscale = read_autoscale_options(*arguments);
   request.store = read_store_location(*arguments);
   read_seaweedfs_urls(*arguments, request.store);
   request.advertised = read_advertised_address(*arguments);

@@ -10,6 +10,8 @@
 #include "base/address.h"
 #include "base/tls_files.h"
 #include "coordinator/api/site_options.h"
+#include "coordinator/command_line/auto_tls_options.h"
+#include "coordinator/command_line/autoscale_options.h"
 #include "coordinator/scheduler/policy/policy.h"
 #include "coordinator/service/coordinator.h"
 #include "coordinator/serving/remote_predictor.h"
@@ -28,18 +30,25 @@ struct ServeRequest {
   std::optional<web::SiteOptions> http;  ///< If unset, the web UI and HTTP API are disabled.
   CoordinatorOptions options;
   PredictorOptions predictions;
+  std::optional<AutoscaleRequest> autoscale;
   std::unique_ptr<Policy> policy;
   ml::KernelChoice kernel = ml::KernelChoice::kGradmill;
-  std::string node_list;               ///< The path of the node list file.
-  bool node_list_given = false;        ///< If false, the node list file is optional.
-  bool forget_joined = false;          ///< Whether to drop the stored nodes that had joined.
-  bool fault_injection = false;        ///< Whether clients may inject faults.
-  std::optional<TlsFiles> tls;         ///< The TLS credentials; unset disables TLS.
-  std::vector<std::string> tls_nodes;  ///< Certificate names accepted as compute nodes.
-  std::vector<std::string> tls_users;  ///< Accepted client certificates, as NAME=ROLE.
-  StoreLocation store;                 ///< Options that were not specified are empty.
-  std::uint32_t keep_jobs = 0;         ///< The value of --keep-jobs; 0 if not specified.
+  std::string node_list;                   ///< The path of the node list file.
+  bool node_list_given = false;            ///< If false, the node list file is optional.
+  bool forget_joined = false;              ///< Whether to drop the stored nodes that had joined.
+  bool fault_injection = false;            ///< Whether clients may inject faults.
+  std::optional<TlsFiles> tls;             ///< The operator's own certificate.
+  std::optional<AutoTlsOptions> auto_tls;  ///< Excludes `tls`.
+  std::vector<std::string> tls_nodes;      ///< Certificate names accepted as compute nodes.
+  std::vector<std::string> tls_users;      ///< Accepted client certificates, as NAME=ROLE.
+  StoreLocation store;                     ///< Options that were not specified are empty.
+  std::uint32_t keep_jobs = 0;             ///< The value of --keep-jobs; 0 if not specified.
 
+  [[nodiscard]] bool has_tls() const { return tls || auto_tls; }
+  /// Returns the address at which other machines reach the RPC port, once it is bound.
+  [[nodiscard]] Address advertised_address() const {
+    return {advertised.host, advertised.port == 0 ? listen.port : advertised.port};
+  }
   /// Returns the addresses that standbys report while this coordinator leads.
   [[nodiscard]] std::string advertisement() const;
 };

@@ -1,23 +1,19 @@
 #include "coordinator/command_line/store_location.h"
 
-#include <cstdlib>
 #include <filesystem>
 
+#include "base/environment.h"
 #include "base/error.h"
 
 namespace gradmill::coordinator {
 namespace {
 
 std::string state_home() {
-  const char* const state = std::getenv("XDG_STATE_HOME");  // NOLINT(concurrency-mt-unsafe)
-  if (state != nullptr && *state != '\0') {
-    return state;
-  }
-  const char* const home = std::getenv("HOME");  // NOLINT(concurrency-mt-unsafe)
-  if (home == nullptr || *home == '\0') {
+  const std::optional<std::string> home = xdg_directory("XDG_STATE_HOME", ".local/state");
+  if (!home) {
     throw invalid_input("HOME is not set; specify the state directory with --state-dir DIR");
   }
-  return std::string(home) + "/.local/state";
+  return *home;
 }
 
 /// Returns HOST:PORT/NAME of a URL. The parts before and after it may contain a password.

@@ -35,6 +35,22 @@ void add_loaded_models(const ModelRegistry& registry,
 
 }  // namespace
 
+void Membership::check_reachable(const Address& address, const std::string& incarnation) {
+  std::string reason = "another node responds there";
+  try {
+    if (heartbeat_at(address).hello.incarnation == incarnation) {
+      return;
+    }
+  } catch (const Error& error) {
+    reason = error.what();
+  }
+  throw Error(ErrorCode::kUnavailable,
+              fmt::format("the coordinator cannot reach this node at {}: {}; open that port, or "
+                          "set the node's address with --advertise",
+                          address.text(),
+                          reason));
+}
+
 JoinResult Membership::join(const Address& address, const std::string& incarnation) {
   std::unique_lock lock = scheduler_.lock_running();
   if (is_removed(address)) {
@@ -173,6 +189,20 @@ std::vector<wire::NodeStatus> Membership::nodes() {
   lock.unlock();
   add_loaded_models(*models_.registry(), holders, all);
   return all;
+}
+
+ClusterLoad Membership::load() const {
+  const std::unique_lock lock = scheduler_.lock();
+  return scheduler_->load();
+}
+
+Provisioning Membership::provisioning() const {
+  const std::unique_lock lock = scheduler_.lock();
+  return scheduler_->provisioning();
+}
+
+void Membership::set_provisioning(const Provisioning& provisioning) {
+  scheduler_.handle([&](TimePoint now) { return scheduler_->set_provisioning(provisioning, now); });
 }
 
 void Membership::check_member_limit(const Address& address) const {

@@ -32,6 +32,8 @@ class Membership {
         coordinator_(std::move(coordinator)),
         models_(models) {}
 
+  /// Throws Error(kUnavailable), addressed to a joining node, unless it responds at `address`.
+  void check_reachable(const Address& address, const std::string& incarnation);
   /// Handles a node's request to join.
   [[nodiscard]] JoinResult join(const Address& address, const std::string& incarnation);
   /// Adds a node. Throws Error(kInvalidInput) if no node responds at the address.
@@ -43,6 +45,12 @@ class Membership {
   // Both lists are in order of arrival.
   [[nodiscard]] std::vector<wire::NodeStatus> nodes();
   [[nodiscard]] std::vector<NodeMember> members();
+  [[nodiscard]] const std::string& cluster_id() const { return coordinator_; }
+
+  // Autoscaling, whose state is not durable.
+  [[nodiscard]] ClusterLoad load() const;
+  [[nodiscard]] Provisioning provisioning() const;
+  void set_provisioning(const Provisioning& provisioning);
 
  private:
   /// Throws Error(kUnavailable) if adding the node would exceed kMembersMax.

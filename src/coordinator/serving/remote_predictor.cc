@@ -143,6 +143,7 @@ void RemotePredictor::run(const std::shared_ptr<QueuedRequest>& request) {
                                       version_reference(version.model, version.version),
                                       version.features));
     }
+    is_active_.store(true, std::memory_order_relaxed);
     batcher_.run(request);
   } catch (const Error& error) {
     if (listener_ != nullptr) {

@@ -1,6 +1,7 @@
 // Online model serving: the entry point for Thrift, REST and the Open Inference Protocol.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <mutex>
@@ -54,6 +55,8 @@ class RemotePredictor final : public NodeListener {
   void set_listener(PredictionListener& listener);
   /// Updates each node's `last_query_seconds_ago` with its online predictions.
   void add_last_predictions(std::vector<wire::NodeStatus>& nodes);
+  /// Returns whether any request has asked for a node since the previous call.
+  [[nodiscard]] bool take_activity() { return is_active_.exchange(false); }
 
   void node_changed(const Node& node) override { batcher_.node_changed(node); }
   /// Makes all current and future requests throw Error(kUnavailable).
@@ -69,6 +72,7 @@ class RemotePredictor final : public NodeListener {
   Batcher batcher_;
   ModelRecorders* recorders_ = nullptr;
   PredictionListener* listener_ = nullptr;
+  std::atomic<bool> is_active_ = false;
   LruCache<Digest, model::Signature> signatures_{std::uint64_t{64} << 20U};
   std::mutex loading_;  // Lets concurrent requests for a new version read its file only once.
 };

@@ -12,7 +12,12 @@ namespace gradmill::coordinator::storage {
                                                        std::uint32_t keep_jobs);
 [[nodiscard]] std::unique_ptr<AccountStore> make_account_store(const Backend& backend);
 [[nodiscard]] std::unique_ptr<AuditStore> make_audit_store(const Backend& backend);
+[[nodiscard]] std::unique_ptr<CredentialStore> make_credential_store(const Backend& backend);
 [[nodiscard]] std::unique_ptr<FileStore> make_file_store(const Backend& backend,
                                                          const StoreLocation& location);
+
+/// Implements Store::authority().
+[[nodiscard]] std::string find_or_store_authority(const Backend& backend,
+                                                  const std::string& candidate);
 
 }  // namespace gradmill::coordinator::storage

@@ -23,6 +23,10 @@ class SqlStore final : public Store {
   [[nodiscard]] bool renew_lease() override { return backend_.lease->renew(); }
   void release_lease() override { backend_.lease->release(); }
 
+  [[nodiscard]] std::string authority(const std::string& candidate) override {
+    return storage::find_or_store_authority(backend_, candidate);
+  }
+
   [[nodiscard]] std::unique_ptr<JobStore> jobs(std::uint32_t keep_jobs) override {
     return storage::make_job_store(backend_, keep_jobs);
   }
@@ -31,6 +35,9 @@ class SqlStore final : public Store {
   }
   [[nodiscard]] std::unique_ptr<AuditStore> audit() override {
     return storage::make_audit_store(backend_);
+  }
+  [[nodiscard]] std::unique_ptr<CredentialStore> credentials() override {
+    return storage::make_credential_store(backend_);
   }
   [[nodiscard]] std::unique_ptr<FileStore> files() override {
     return storage::make_file_store(backend_, location_);

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "coordinator/ports/account_store.h"
+#include "coordinator/ports/credential_store.h"
 #include "coordinator/ports/file_store.h"
 #include "coordinator/ports/job_store.h"
 
@@ -48,12 +49,17 @@ class Store {
   /// Lets a standby take over without waiting for the lease to expire.
   virtual void release_lease() = 0;
 
+  /// Returns the cluster's CA, after storing `candidate` if there is none. All coordinators get the
+  /// same result, with or without the lease.
+  [[nodiscard]] virtual std::string authority(const std::string& candidate) = 0;
+
   // The stores below require the lease, and must not outlive this object.
 
   /// `keep_jobs` is the value of --keep-jobs, or 0 if it was not given.
   [[nodiscard]] virtual std::unique_ptr<JobStore> jobs(std::uint32_t keep_jobs) = 0;
   [[nodiscard]] virtual std::unique_ptr<AccountStore> accounts() = 0;
   [[nodiscard]] virtual std::unique_ptr<AuditStore> audit() = 0;
+  [[nodiscard]] virtual std::unique_ptr<CredentialStore> credentials() = 0;
   [[nodiscard]] virtual std::unique_ptr<FileStore> files() = 0;
 };
 

@@ -1,7 +1,12 @@
 // Boost.Beast is slow to compile, so only this file includes it.
 #include "net/http/connection.h"
 
+#include <boost/version.hpp>
+
+// Since Boost 1.81, Beast's string_view converts to and from the standard one.
+#if BOOST_VERSION < 108100
 #define BOOST_BEAST_USE_STD_STRING_VIEW
+#endif
 // No Asio handler runs here, and ThreadSanitizer does not support the fences that surround them.
 #define BOOST_ASIO_DISABLE_FENCED_BLOCK
 
@@ -89,8 +94,8 @@ class RequestParser final : public beast::http::basic_parser<true> {
 
  private:
   void on_request_impl(beast::http::verb /*verb*/,
-                       std::string_view method,
-                       std::string_view target,
+                       beast::string_view method,
+                       beast::string_view target,
                        int version,
                        error_code& /*error*/) override {
     request_.method = method;
@@ -99,8 +104,8 @@ class RequestParser final : public beast::http::basic_parser<true> {
     version_ = version;
   }
   void on_field_impl(beast::http::field known,
-                     std::string_view name,
-                     std::string_view value,
+                     beast::string_view name,
+                     beast::string_view value,
                      error_code& /*error*/) override {
     using beast::http::field;
     if (is_header_done()) {
@@ -120,19 +125,19 @@ class RequestParser final : public beast::http::basic_parser<true> {
     }
     request_.headers.emplace_back(lower_case(name), value);
   }
-  std::size_t on_body_impl(std::string_view chunk, error_code& /*error*/) override {
+  std::size_t on_body_impl(beast::string_view chunk, error_code& /*error*/) override {
     sink_(chunk);
     return chunk.size();
   }
   std::size_t on_chunk_body_impl(std::uint64_t /*left*/,
-                                 std::string_view chunk,
+                                 beast::string_view chunk,
                                  error_code& error) override {
     return on_body_impl(chunk, error);
   }
-  void on_response_impl(int, std::string_view, int, error_code&) override {}
+  void on_response_impl(int, beast::string_view, int, error_code&) override {}
   void on_header_impl(error_code&) override {}
   void on_body_init_impl(const boost::optional<std::uint64_t>&, error_code&) override {}
-  void on_chunk_header_impl(std::uint64_t, std::string_view extensions, error_code&) override {
+  void on_chunk_header_impl(std::uint64_t, beast::string_view extensions, error_code&) override {
     // A proxy might treat a line break in an extension as the end of the chunk header.
     if (extensions.find_first_of("\r\n") != std::string_view::npos) {
       throw HttpError(400, "a chunk extension contains a line break");

@@ -89,6 +89,9 @@ bool ClientChannel::reuse() {
     drop();
     return false;
   }
+  if (tls_.authorize) {
+    tls_.authorize(peer_name_);
+  }
   reused_ = true;
   bytes_read_before_ = socket_->bytes_read();
   socket_->set_adaptive_deadline(deadline_time_, interrupt_.get());
@@ -135,6 +138,10 @@ void ClientChannel::handshake(Socket::Clock::time_point deadline) {
           ErrorCode::kNotAllowed);
     }
     throw TlsFailure(ErrorCode::kNotAllowed, why);
+  }
+  if (tls_.authorize) {
+    peer_name_ = peer.value_or(PeerIdentity()).name;
+    tls_.authorize(peer_name_);
   }
 }
 

@@ -96,6 +96,7 @@ class ClientChannel {
   const std::shared_ptr<Resolver> resolver_;
   const std::shared_ptr<Traffic> traffic_ = std::make_shared<Traffic>();
   std::shared_ptr<Socket> socket_;
+  std::string peer_name_;                    // From the server's certificate.
   std::chrono::milliseconds deadline_{};     // The time allowed for the current call.
   Socket::Clock::time_point deadline_time_;  // When the current call times out.
   bool peer_is_known_ = false;               // Whether a hello exchange has ever succeeded.

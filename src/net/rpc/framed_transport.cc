@@ -26,14 +26,16 @@ constexpr std::uint32_t kHeaderBytes = 4;
 void detect_other_protocol(std::string_view first_bytes) {
   // HTTP servers may respond to a request without a version with bare HTML, as in HTTP/0.9.
   if (first_bytes == "HTTP" || first_bytes.front() == '<') {
-    throw UnexpectedProtocol("is an HTTP server");
+    throw UnexpectedProtocol("is an HTTP server; use the RPC port, not the web UI's port");
   }
   if (first_bytes == "SSH-") {
     throw UnexpectedProtocol("is an SSH server");
   }
   // This is the start of a TLS alert record.
   if (first_bytes.starts_with("\x15\x03")) {
-    throw UnexpectedProtocol("requires TLS; pass --tls-cert, --tls-key and --tls-ca");
+    throw UnexpectedProtocol(
+        "requires TLS; pass --tls-cert, --tls-key and --tls-ca, or use a token with gradmill login "
+        "or gradmill join");
   }
 }
 
@@ -179,7 +181,7 @@ void FramedTransport::read_body(std::uint32_t length) {
       }
       throw;
     }
-    boost::scoped_array<std::uint8_t> larger(new std::uint8_t[length]);
+    decltype(rBuf_) larger(new std::uint8_t[length]);
     std::memcpy(larger.get(), rBuf_.get(), first);
     rBuf_.swap(larger);
     rBufSize_ = length;
@@ -256,7 +258,7 @@ void FramedTransport::writeSlow(const std::uint8_t* buffer, std::uint32_t bytes)
     }
     reserve_memory(capacity - (wBufSize_ > kRetainedBufferBytesMax ? wBufSize_ : 0));
   }
-  boost::scoped_array<std::uint8_t> larger(new std::uint8_t[capacity]);
+  decltype(wBuf_) larger(new std::uint8_t[capacity]);
   std::memcpy(larger.get(), wBuf_.get(), have);
   std::memcpy(larger.get() + have, buffer, bytes);
   wBuf_.swap(larger);

@@ -83,7 +83,7 @@ ApplicationProtocol make_thrift_protocol(
 }
 
 // One client connection. The accepting thread creates it and a dedicated thread runs it. The
-// handler is created only after the TLS handshake has authenticated the peer.
+// handler is created only after the TLS handshake has succeeded.
 class Session {
  public:
   Session(std::shared_ptr<Socket> socket,

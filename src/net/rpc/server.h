@@ -64,7 +64,7 @@ struct ServerOptions {
 /// calls cannot be evicted, so without this limit they could lock out all other clients.
 [[nodiscard]] std::ptrdiff_t long_polls_max(int clients_max);
 
-/// Returns the authenticated identity of a connection's client, or nullopt without TLS.
+/// Returns the authenticated identity of a connection's client, or nullopt without a certificate.
 [[nodiscard]] std::optional<PeerIdentity> peer_of(
     const apache::thrift::TConnectionInfo& connection);
 

@@ -17,6 +17,23 @@ namespace gradmill::rpc {
 TlsContext::TlsContext(TlsFiles files, TlsRole role)
     : files_(std::move(files)), role_(role), context_(load_credentials(files_, role_)) {}
 
+TlsContext::TlsContext(TlsRole role)
+    : files_{.cert = "", .key = "", .ca = "", .verifies_hosts = false},
+      role_(role),
+      context_(make_context(role)) {}
+
+TlsContext::TlsContext(std::string ca_fingerprint)
+    : files_{.cert = "", .key = "", .ca = "", .verifies_hosts = false},
+      role_(TlsRole::kClient),
+      ca_fingerprint_(std::move(ca_fingerprint)),
+      context_(make_pinned_context(ca_fingerprint_)) {}
+
+void TlsContext::install(const TlsCredentials& credentials) {
+  openssl::Context context = load_credentials(credentials, role_);
+  const std::lock_guard lock(mutex_);
+  context_.swap(context);
+}
+
 void TlsContext::reload() {
   try {
     openssl::Context context = load_credentials(files_, role_);
@@ -57,7 +74,7 @@ std::unique_ptr<Stream> TlsContext::connect(Descriptor fd, const std::string& ho
   X509_VERIFY_PARAM* const verify_params = SSL_get0_param(ssl.get());
   X509_VERIFY_PARAM_set_hostflags(
       verify_params, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS | X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
-  if (X509_VERIFY_PARAM_set1_ip_asc(verify_params, host.c_str()) != 1) {
+  if (files_.verifies_hosts && X509_VERIFY_PARAM_set1_ip_asc(verify_params, host.c_str()) != 1) {
     // The host is not an IP literal, so verify it as a DNS name.
     if (X509_VERIFY_PARAM_set1_host(verify_params, host.data(), host.size()) != 1) {
       throw std::bad_alloc();

@@ -1,6 +1,7 @@
 // Mutual TLS for incoming and outgoing connections.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <set>
@@ -19,6 +20,8 @@ enum class TlsRole {
   /// An RPC server. Its certificate must permit both serverAuth and clientAuth, because servers
   /// also call each other.
   kServer,
+  /// An RPC server that also accepts clients without a certificate, so that they can enroll.
+  kEnrollingServer,
   /// The web UI's HTTPS server. It does not request client certificates, because web users sign in
   /// instead.
   kWebServer,
@@ -30,8 +33,18 @@ class TlsContext {
  public:
   /// Loads the certificate, key and CA files. Throws Error(kInvalidInput) if any is unusable.
   TlsContext(TlsFiles files, TlsRole role);
+  /// Creates a context for a cluster's own CA. Handshakes fail until install() is called. Host
+  /// names are not verified, so outgoing connections must set ClientTls::names.
+  explicit TlsContext(TlsRole role);
+  /// Creates a client without a certificate, which trusts only the CA with this hexadecimal
+  /// SHA-256. It must also be used with ClientTls::names.
+  explicit TlsContext(std::string ca_fingerprint);
 
-  /// Reloads the TLS credentials for new connections and logs `tls_reloaded`. Open connections are
+  /// Replaces the credentials for new connections. Throws Error(kInvalidInput) if they are
+  /// unusable.
+  void install(const TlsCredentials& credentials);
+
+  /// Reloads the TLS files for new connections and logs `tls_reloaded`. Open connections are
   /// unaffected. On failure, logs `tls_reload_failed` and keeps the previous credentials.
   void reload();
 
@@ -49,6 +62,7 @@ class TlsContext {
 
   const TlsFiles files_;
   const TlsRole role_;
+  const std::string ca_fingerprint_;
   mutable std::mutex mutex_;
   openssl::Context context_;  // The pointer is guarded by mutex_; the SSL_CTX is immutable.
 };
@@ -66,6 +80,9 @@ struct ClientTls {
   std::shared_ptr<const TlsContext> context{};
   /// The accepted server names. If null, any valid certificate for the host is accepted.
   std::shared_ptr<const AllowedNames> names{};
+  /// If set, receives the server's certificate name before every call, and may reject it by
+  /// throwing Error(kNotAllowed). It can replace `names`. Must be thread-safe.
+  std::function<void(const std::string&)> authorize{};
 };
 
 }  // namespace gradmill::rpc

@@ -26,19 +26,8 @@ using Certificates = std::vector<openssl::Certificate>;
 
 constexpr std::size_t kFileBytesMax = std::size_t{1} << 20U;
 
-openssl::Bio reader_of(const std::string& text) {
-  return openssl::Bio(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
-}
-
-/// Returns the description of OpenSSL's most recent error.
-std::string last_reason() {
-  const char* const reason = ERR_reason_error_string(ERR_peek_last_error());
-  return reason == nullptr ? "unknown OpenSSL error" : reason;
-}
-
-Certificates read_certificates(const std::string& path) {
-  const std::string text = read_file(path, kFileBytesMax);
-  const openssl::Bio reader = reader_of(text);
+Certificates parse_certificates(const std::string& text, const std::string& path) {
+  const openssl::Bio reader = openssl::reader_of(text);
   Certificates certificates;
   while (X509* const next = PEM_read_bio_X509(reader.get(), nullptr, nullptr, nullptr)) {
     certificates.emplace_back(next);
@@ -77,12 +66,10 @@ int no_passphrase(char* /*buffer*/, int /*bytes*/, int /*writing*/, void* asked)
   return -1;
 }
 
-openssl::Key read_key(const std::string& path) {
-  const std::string text = read_file(
-      path, kFileBytesMax, [&](const struct stat& status) { check_access(path, status); });
+openssl::Key parse_private_key(const std::string& text, const std::string& path) {
   bool is_encrypted = false;
-  openssl::Key key(
-      PEM_read_bio_PrivateKey(reader_of(text).get(), nullptr, no_passphrase, &is_encrypted));
+  openssl::Key key(PEM_read_bio_PrivateKey(
+      openssl::reader_of(text).get(), nullptr, no_passphrase, &is_encrypted));
   if (is_encrypted) {
     throw invalid_input(path + ": the key is protected by a passphrase; use an unencrypted key");
   }
@@ -95,9 +82,7 @@ openssl::Key read_key(const std::string& path) {
 std::string time_text(const ASN1_TIME* time) {
   const openssl::Bio writer(BIO_new(BIO_s_mem()));
   ASN1_TIME_print(writer.get(), time);
-  const char* text = nullptr;
-  const auto bytes = BIO_get_mem_data(writer.get(), &text);
-  return {text, static_cast<std::size_t>(bytes)};
+  return openssl::contents_of(writer);
 }
 
 /// Describes why this process's own certificate failed verification.
@@ -148,14 +133,61 @@ void check_purpose(X509* certificate, TlsRole role, const std::string& path) {
     throw invalid_input(
         path + ": the certificate is not for clients (clientAuth); use a user certificate");
   }
-  if (role == TlsRole::kServer && !(may_dial && may_serve)) {
+  if ((role == TlsRole::kServer || role == TlsRole::kEnrollingServer) && !(may_dial && may_serve)) {
     throw invalid_input(path +
                         ": the certificate is not for servers, which also call each other "
                         "(serverAuth and clientAuth); use a server certificate");
   }
 }
 
-openssl::Context make_context() {
+/// Runs OpenSSL's usual verification with the pinned CA as the only trust anchor.
+int verify_pinned(X509_STORE_CTX* verifier, void* fingerprint) noexcept try {
+  const STACK_OF(X509)* const chain = X509_STORE_CTX_get0_untrusted(verifier);
+  for (int n = 0; n < sk_X509_num(chain); ++n) {
+    X509* const candidate = sk_X509_value(chain, n);
+    if (openssl::fingerprint_of(candidate).hex() == *static_cast<const std::string*>(fingerprint)) {
+      X509_STORE_add_cert(X509_STORE_CTX_get0_store(verifier), candidate);
+      return X509_verify_cert(verifier) == 1 ? 1 : 0;
+    }
+  }
+  X509_STORE_CTX_set_error(verifier, X509_V_ERR_APPLICATION_VERIFICATION);
+  return 0;
+} catch (const std::bad_alloc&) {
+  X509_STORE_CTX_set_error(verifier, X509_V_ERR_OUT_OF_MEM);
+  return 0;
+}
+
+/// `files` names the parts of `pem` in error messages.
+openssl::Context context_from_pem(const TlsCredentials& pem, const TlsFiles& files, TlsRole role) {
+  ERR_clear_error();
+  openssl::Context context = make_context(role);
+  SSL_CTX* const raw = context.get();
+  const Certificates own = parse_certificates(pem.cert, files.cert);
+  const openssl::Key key = parse_private_key(pem.key, files.key);
+  for (const openssl::Certificate& authority : parse_certificates(pem.ca, files.ca)) {
+    X509_STORE_add_cert(SSL_CTX_get_cert_store(raw), authority.get());
+  }
+  if (SSL_CTX_use_certificate(raw, own.front().get()) != 1) {
+    throw invalid_input(files.cert + ": the certificate cannot be used: " + openssl::last_reason());
+  }
+  for (std::size_t n = 1; n < own.size(); ++n) {
+    SSL_CTX_add1_chain_cert(raw, own[n].get());
+  }
+  if (X509_check_private_key(own.front().get(), key.get()) != 1) {
+    throw invalid_input(files.key + ": the key does not match the certificate " + files.cert);
+  }
+  if (SSL_CTX_use_PrivateKey(raw, key.get()) != 1) {
+    throw invalid_input(files.key + ": the key cannot be used: " + openssl::last_reason());
+  }
+  check_acceptable(raw, own.front().get(), files);
+  check_purpose(own.front().get(), role, files.cert);
+  ERR_clear_error();
+  return context;
+}
+
+}  // namespace
+
+openssl::Context make_context(TlsRole role) {
   openssl::Context context(SSL_CTX_new(TLS_method()), &SSL_CTX_free);
   if (context == nullptr) {
     throw std::bad_alloc();
@@ -173,40 +205,34 @@ openssl::Context make_context() {
                           SSL_OP_IGNORE_UNEXPECTED_EOF);
   SSL_CTX_set_mode(raw, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_NO_AUTO_CHAIN);
   SSL_CTX_set_read_ahead(raw, 1);
-  return context;
-}
-
-}  // namespace
-
-openssl::Context load_credentials(const TlsFiles& files, TlsRole role) {
-  ERR_clear_error();
-  openssl::Context context = make_context();
-  SSL_CTX* const raw = context.get();
-  if (role == TlsRole::kWebServer) {
+  if (role == TlsRole::kEnrollingServer) {
+    SSL_CTX_set_verify(raw, SSL_VERIFY_PEER, nullptr);
+  } else if (role == TlsRole::kWebServer) {
     SSL_CTX_set_verify(raw, SSL_VERIFY_NONE, nullptr);
     SSL_CTX_set_mode(raw, SSL_MODE_RELEASE_BUFFERS);  // Thousands of connections may be idle.
   }
-  const Certificates own = read_certificates(files.cert);
-  const openssl::Key key = read_key(files.key);
-  for (const openssl::Certificate& authority : read_certificates(files.ca)) {
-    X509_STORE_add_cert(SSL_CTX_get_cert_store(raw), authority.get());
-  }
-  if (SSL_CTX_use_certificate(raw, own.front().get()) != 1) {
-    throw invalid_input(files.cert + ": the certificate cannot be used: " + last_reason());
-  }
-  for (std::size_t n = 1; n < own.size(); ++n) {
-    SSL_CTX_add1_chain_cert(raw, own[n].get());
-  }
-  if (X509_check_private_key(own.front().get(), key.get()) != 1) {
-    throw invalid_input(files.key + ": the key does not match the certificate " + files.cert);
-  }
-  if (SSL_CTX_use_PrivateKey(raw, key.get()) != 1) {
-    throw invalid_input(files.key + ": the key cannot be used: " + last_reason());
-  }
-  check_acceptable(raw, own.front().get(), files);
-  check_purpose(own.front().get(), role, files.cert);
-  ERR_clear_error();
   return context;
+}
+
+openssl::Context make_pinned_context(const std::string& ca_fingerprint) {
+  openssl::Context context = make_context(TlsRole::kClient);
+  SSL_CTX_set_cert_verify_callback(
+      context.get(), verify_pinned, const_cast<std::string*>(&ca_fingerprint));
+  return context;
+}
+
+openssl::Context load_credentials(const TlsFiles& files, TlsRole role) {
+  const auto check_key = [&](const struct stat& status) { check_access(files.key, status); };
+  const TlsCredentials pem{.cert = read_file(files.cert, kFileBytesMax),
+                           .key = read_file(files.key, kFileBytesMax, check_key),
+                           .ca = read_file(files.ca, kFileBytesMax)};
+  return context_from_pem(pem, files, role);
+}
+
+openssl::Context load_credentials(const TlsCredentials& credentials, TlsRole role) {
+  return context_from_pem({credentials.cert + credentials.ca, credentials.key, credentials.ca},
+                          {"issued credentials", "issued credentials", "the cluster's CA"},
+                          role);
 }
 
 }  // namespace gradmill::rpc

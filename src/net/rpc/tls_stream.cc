@@ -14,7 +14,8 @@ namespace {
 using State = StreamStep::State;
 
 constexpr const char* kServerWithoutTls =
-    "does not use TLS; omit the --tls-* options, or enable TLS on the server";
+    "does not use TLS; omit the --tls-* options and --token (or run gradmill logout), or enable "
+    "TLS on the server";
 
 // Describes why the peer's certificate failed verification.
 std::string verify_error_text(long verify_result, const std::string& target) {
@@ -28,13 +29,17 @@ std::string verify_error_text(long verify_result, const std::string& target) {
       return "its certificate is not for " + target +
              "; issue a certificate that includes this host";
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
-    case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
       return "its certificate is self-signed; it must be signed by the CA in --tls-ca";
+    case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
+      return "its certificate is from an unknown CA, so it is another cluster or an impostor";
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
     case X509_V_ERR_CERT_SIGNATURE_FAILURE:
       return "its certificate was not signed by the CA in --tls-ca";
+    case X509_V_ERR_APPLICATION_VERIFICATION:
+      return "its CA does not match the token, so it is another cluster or an impostor; the token "
+             "was not sent; check the address and the token";
     case X509_V_ERR_INVALID_PURPOSE:
       return target.empty() ? "its certificate is not for clients"
                             : "its certificate is not for servers";

@@ -47,8 +47,15 @@ const std::vector<std::string> kCallers = {"node", "viewer", "operator", "admin"
 /// The callers that each call allows. A new call needs an entry here and in the access rules.
 const std::map<std::string, std::set<std::string>> kServed = {
     {"node", {"join"}},
-    {"admin", {"addUser", "changeUser", "deleteUser", "listUsers"}},
-    {"node viewer operator admin", {"hello"}},
+    {"admin",
+     {"addUser",
+      "changeUser",
+      "deleteUser",
+      "listUsers",
+      "createJoinToken",
+      "listCredentials",
+      "revokeCredential"}},
+    {"node viewer operator admin", {"hello", "enroll", "renewCertificate"}},
     {"viewer operator admin",
      {"explainJob",
       "followJob",

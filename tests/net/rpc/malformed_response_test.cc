@@ -67,11 +67,14 @@ TEST(MalformedResponse, IsRejectedImmediately) {
 }
 
 TEST(MalformedResponse, IdentifiesOtherProtocols) {
+  const char* const http = ": is an HTTP server; use the RPC port, not the web UI's port";
   for (const auto& [response, what] :
-       {std::pair("HTTP/1.1 400 Bad Request\r\n\r\n", ": is an HTTP server"),
-        {"<!DOCTYPE HTML>", ": is an HTTP server"},
+       {std::pair("HTTP/1.1 400 Bad Request\r\n\r\n", http),
+        {"<!DOCTYPE HTML>", http},
         {"SSH-2.0-x\r\n", ": is an SSH server"},
-        {"\x15\x03\x03\x01", ": requires TLS; pass --tls-cert, --tls-key and --tls-ca"}}) {
+        {"\x15\x03\x03\x01",
+         ": requires TLS; pass --tls-cert, --tls-key and --tls-ca, or use a token with gradmill "
+         "login or gradmill join"}}) {
     // Capture a copy, because clang does not let a lambda capture a structured binding.
     EXPECT_THAT([message = response] { call_with_response(message); },
                 ThrowsMessage<UnexpectedServer>(EndsWith(what)));

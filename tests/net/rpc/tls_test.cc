@@ -199,9 +199,10 @@ TEST_F(Tls, ServerRejectsPlaintextClient) {
   NodeConnection plain(address_of(*server_), {}, exchange_hello);
   const TlsFailure failure = failure_of(plain);
   EXPECT_EQ(failure.code, ErrorCode::kUnreachable);
-  EXPECT_EQ(
-      failure.message,
-      address_of(*server_).text() + ": requires TLS; pass --tls-cert, --tls-key and --tls-ca");
+  EXPECT_EQ(failure.message,
+            address_of(*server_).text() +
+                ": requires TLS; pass --tls-cert, --tls-key and --tls-ca, or use a token with "
+                "gradmill login or gradmill join");
   EXPECT_EQ(service_.connections, 0);
 }
 

@@ -1,10 +1,10 @@
 // The node list page, with controls for the scheduling policy and fault injection.
-import { useState } from "preact/hooks";
+import { useContext, useState } from "preact/hooks";
 import { api, unwrap, type Api } from "../api/client";
-import { useAction, useQuery, useMayOperate, usePages } from "../api/hooks";
-import { Badge, Card, Form, Pager, Select, Table, Title, ErrorMessage, Warning } from "../parts/basics";
+import { Session, useAction, useQuery, useMayOperate, usePages } from "../api/hooks";
+import { Badge, Card, Code, Form, Pager, Select, Table, Title, ErrorMessage, Warning } from "../parts/basics";
 import { Timeline } from "../parts/timeline";
-import { bytes, duration, link, number, percent } from "../text";
+import { bytes, date, duration, link, number, percent } from "../text";
 
 type Node = Api["NodeStatus"];
 const DROPS = { none: 0, low: 0.03, mid: 0.3, high: 0.9 };
@@ -63,6 +63,28 @@ function Experiments({ nodes, policy }: { nodes: string[]; policy?: string }) {
   );
 }
 
+function JoinCommand() {
+  const { act, error } = useAction();
+  const [created, setCreated] = useState<Api["NewJoinToken"]>();
+  const create = async () =>
+    setCreated(await unwrap(api.POST("/api/v1/join-tokens", { body: { role: "node", description: "web UI" } })));
+  return (
+    <Card title="Add a machine" hint="Install gradmill on the machine, and run the join command there.">
+      {created ? (
+        <>
+          <Code text={created.command} />
+          <p class="hint">Anyone who has this command can add nodes until {date(created.credential.expires)}.</p>
+        </>
+      ) : (
+        <div class="row">
+          <button onClick={() => act(create)}>Show join command</button>
+        </div>
+      )}
+      <ErrorMessage error={error} />
+    </Card>
+  );
+}
+
 function currentTasks(node: Node) {
   if (!node.doing.length) return <span class="hint">{node.trouble || "idle"}</span>;
   return node.doing.slice(0, 4).map((task) => (
@@ -90,14 +112,18 @@ export function NodesPage() {
     pause: 1000,
   });
   const { data: status } = useQuery(() => unwrap(api.GET("/api/v1/coordinator")), [], { always: true, pause: 5000 });
+  const { role } = useContext(Session);
   const mayOperate = useMayOperate();
   const { act, error } = useAction();
   const nodes = pages.data?.nodes;
   const join = (node: string) => act(() => unwrap(api.POST("/api/v1/nodes", { body: { node } })));
   const isLast = (node: string) => nodes?.every((one) => (one.node === node) === (one.state === "alive"));
   const leave = (node: string) =>
-    (!isLast(node) || confirm("Remove the last live node? Training and prediction will stop until a node joins.")) &&
-    act(() => unwrap(api.DELETE("/api/v1/nodes/{node}", { params: { path: { node } } })));
+    confirm(
+      (isLast(node)
+        ? "Remove the last live node? Training and prediction will stop until a node joins."
+        : `Remove ${node}?`) + " A node that joined with a token needs a new token to return.",
+    ) && act(() => unwrap(api.DELETE("/api/v1/nodes/{node}", { params: { path: { node } } })));
   return (
     <>
       <Title text="Nodes">
@@ -162,6 +188,7 @@ export function NodesPage() {
           </Form>
         )}
       </div>
+      {role === "admin" && <JoinCommand />}
       {mayOperate && nodes && (
         <Experiments
           nodes={nodes.filter((one) => one.state === "alive").map((one) => one.node)}

@@ -259,6 +259,13 @@ std::string ClusterMetrics::make_text(Coordinator& coordinator) {
   for (const auto& [state, count] : status.jobs) {
     all.add("jobs", "Number of jobs, by state.", {{"state", state}}, count);
   }
+  all.add("demanded_slots",
+          "Number of slots that the running jobs could use: their queued and running tasks.",
+          {},
+          static_cast<double>(coordinator.membership().load().demanded_slots));
+  if (const auto desired = coordinator.membership().provisioning().desired_nodes) {
+    all.add("autoscaler_desired_nodes", "Number of nodes that the autoscaler wants.", {}, *desired);
+  }
   const std::vector<wire::NodeStatus> members = coordinator.membership().nodes();
   // Keep the counters of all addresses of a process, because the reported address may change.
   std::set<std::string> nodes;

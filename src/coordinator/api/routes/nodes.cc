@@ -24,8 +24,13 @@ wire::NodeStatus add_node(Call& call, const wire::NodeRequest& request) {
 }
 
 wire::NodeStatus remove_node(Call& call, const wire::NodeRequest& request) {
-  return call.backend.coordinator.membership().remove_node(
-      address_in(request.node), std::chrono::seconds(1), wire::call_from(request.call_id));
+  const Address address = address_in(request.node);
+  wire::RemoveNodeRequest removal;
+  removal.host = address.host;
+  removal.port = address.port;
+  removal.wait_ms = 1000;
+  removal.call_id = request.call_id;
+  return call.invoke(&Service::removeNode, removal).node;
 }
 
 wire::CoordinatorStatus set_policy(Call& call, const wire::PolicyChoice& request) {

@@ -1,4 +1,4 @@
-// Serves the web UI's files and the OpenAPI document.
+// Serves the web UI's files, the CA certificate and the OpenAPI document.
 #include <zlib.h>
 
 #include "coordinator/api/embedded.h"
@@ -63,6 +63,11 @@ http::Response openapi(Call& call) {
   return file(call);
 }
 
+http::Response ca_certificate(Call& call) {
+  return {.type = "application/x-pem-file",
+          .body = require_enrollments(call.backend.enrollments).ca_certificate()};
+}
+
 }  // namespace
 
 Routes page_routes() {
@@ -79,6 +84,7 @@ Routes page_routes() {
        "",
        StaticFile("text/css; charset=utf-8", embedded_file("app.css"))},
       {"GET /icon.svg", "getPage", "", StaticFile("image/svg+xml", embedded_file("icon.svg"))},
+      {"GET /ca.crt", "getPage", "", ca_certificate},
       {"GET /openapi.json", "getOpenApi", "", openapi},
   };
 }

@@ -17,6 +17,7 @@ namespace gradmill::coordinator::web {
 [[nodiscard]] Routes prediction_routes();
 [[nodiscard]] Routes pretrained_routes();
 [[nodiscard]] Routes user_routes();
+[[nodiscard]] Routes credential_routes();
 
 /// Returns all routes with their groups set. Thread-safe.
 [[nodiscard]] const Routes& all_routes();

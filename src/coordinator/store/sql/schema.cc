@@ -54,8 +54,11 @@ void migration_2(SqlConnection& sql) {
   sql.query("DELETE FROM blob_refs WHERE substr(name, 1, 7) = $1", {std::string("upload/")});
 }
 
+/// Adds join tokens and issued certificates.
+void migration_3(SqlConnection& sql) { DocumentTable("credentials").create(sql); }
+
 // Never change a released migration; append a new one.
-constexpr std::array kMigrations = {&migration_1, &migration_2};
+constexpr std::array kMigrations = {&migration_1, &migration_2, &migration_3};
 static_assert(std::ssize(kMigrations) == kSchemaVersion);
 
 }  // namespace

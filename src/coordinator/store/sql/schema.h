@@ -24,38 +24,24 @@ inline constexpr DocumentTable kNodes("nodes");             ///< Hash of the add
 inline constexpr DocumentTable kCalls("calls");             ///< Its hash, time: an idempotency key.
 inline constexpr DocumentTable kSettings("settings");       ///< Setting: its value.
 inline constexpr DocumentTable kAccounts("accounts");       ///< Empty: all accounts.
-inline constexpr DocumentTable kAudit("audit");             ///< Empty, line number: the line.
-inline constexpr DocumentTable kFiles("files");             ///< File, version: FileVersion.
+inline constexpr DocumentTable kCredentials("credentials");   ///< Its name: wire::Credential.
+inline constexpr DocumentTable kAudit("audit");               ///< Empty, line number: the line.
+inline constexpr DocumentTable kFiles("files");               ///< File, version: FileVersion.
 inline constexpr DocumentTable kFileExtents("file_extents");  ///< File, version: its FileExtents.
 inline constexpr DocumentTable kFileNames("file_names");      ///< File: its last version number.
 inline constexpr DocumentTable kFileCalls("file_calls");      ///< Key's hash, time: FileVersions.
 inline constexpr DocumentTable kBlobRefs("blob_refs");        ///< Owner, index: a blob's digest.
 
 /// The tables that a backup copies.
-inline constexpr std::array kDocumentTables = {kJobs,
-                                               kProgress,
-                                               kRounds,
-                                               kRoundTasks,
-                                               kEvents,
-                                               kEntries,
-                                               kOutputs,
-                                               kModels,
-                                               kAliases,
-                                               kNodes,
-                                               kCalls,
-                                               kSettings,
-                                               kAccounts,
-                                               kAudit,
-                                               kFiles,
-                                               kFileExtents,
-                                               kFileNames,
-                                               kFileCalls,
-                                               kBlobRefs};
+inline constexpr std::array kDocumentTables = {
+    kJobs,   kProgress, kRounds,      kRoundTasks, kEvents,    kEntries,  kOutputs,
+    kModels, kAliases,  kNodes,       kCalls,      kSettings,  kAccounts, kCredentials,
+    kAudit,  kFiles,    kFileExtents, kFileNames,  kFileCalls, kBlobRefs};
 
 }  // namespace schema
 
 /// The number of migrations.
-inline constexpr std::int64_t kSchemaVersion = 2;
+inline constexpr std::int64_t kSchemaVersion = 3;
 
 /// Throws Error(kInvalidInput) if `version` is newer than kSchemaVersion.
 void check_schema_version(const DatabaseName& name, std::int64_t version);

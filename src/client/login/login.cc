@@ -1,0 +1,80 @@
+#include "client/login/login.h"
+
+#include <algorithm>
+
+#include "base/environment.h"
+#include "base/error.h"
+#include "base/utc_time.h"
+#include "net/pki/certificates.h"
+#include "net/pki/enrollment.h"
+#include "net/pki/saved_credentials.h"
+
+namespace gradmill::client {
+namespace {
+
+std::optional<std::string> config_home() { return xdg_directory("XDG_CONFIG_HOME", ".config"); }
+
+std::string login_directory() {
+  const std::optional<std::string> home = config_home();
+  if (!home) {
+    throw invalid_input("set HOME or XDG_CONFIG_HOME to a directory that can hold the login");
+  }
+  return *home + "/gradmill/login";
+}
+
+std::optional<pki::SavedCredentials> load_login() {
+  return config_home() ? pki::load_credentials(login_directory()) : std::nullopt;
+}
+
+}  // namespace
+
+std::string login_address() {
+  const auto login = load_login();
+  return login ? login->origin : "";
+}
+
+bool is_logged_in_to(const std::vector<Address>& coordinators) {
+  return std::any_of(coordinators.begin(), coordinators.end(), [](const Address& address) {
+    return (',' + login_address() + ',').find(',' + address.text() + ',') != std::string::npos;
+  });
+}
+
+std::string login_ca() {
+  const auto login = load_login();
+  return login ? login->credentials.ca : "";
+}
+
+std::optional<TlsFiles> login_tls(const std::vector<Address>& coordinators) {
+  const auto login = is_logged_in_to(coordinators) ? load_login() : std::nullopt;
+  if (!login) {
+    return std::nullopt;
+  }
+  if (wall_now_ms() >= pki::inspect(login->credentials.cert).expires_ms) {
+    throw Error(ErrorCode::kNotAllowed,
+                "the login to " + login->origin +
+                    " has expired; run gradmill login with a new token, or gradmill logout");
+  }
+  return pki::credential_files(login_directory());
+}
+
+void renew_login_if_due(const Address& coordinator) try {
+  const auto login = load_login();
+  if (login && wall_now_ms() >= pki::inspect(login->credentials.cert).renews_ms) {
+    pki::save_certificate(login_directory(), pki::renew(coordinator, login->credentials));
+  }
+} catch (const Error&) {
+  return;
+}
+
+std::string login_description() {
+  const std::string user = environment_variable("USER").value_or("");
+  return user.empty() ? machine_name() : user + '@' + machine_name();
+}
+
+void save_login(const std::string& address, const TlsCredentials& credentials) {
+  pki::save_credentials(login_directory(), {credentials, address});
+}
+
+bool remove_login() { return pki::remove_credentials(login_directory()); }
+
+}  // namespace gradmill::client
