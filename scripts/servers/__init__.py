@@ -8,5 +8,6 @@ from .cluster import Cluster
 from .postgresql import PostgreSQL
 from .process import LaunchError, Server, exit_on_signals, wait_until
 from .seaweedfs import SeaweedFS
+from .slurm import Slurm
 
-__all__ = ["Cluster", "LaunchError", "PostgreSQL", "SeaweedFS", "Server", "exit_on_signals", "wait_until"]
+__all__ = ["Cluster", "LaunchError", "PostgreSQL", "SeaweedFS", "Server", "Slurm", "exit_on_signals", "wait_until"]
