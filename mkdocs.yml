@@ -40,8 +40,15 @@ nav:
       - how-to/pretrained.md
       - how-to/web-ui.md
       - how-to/cluster.md
+      - how-to/join.md
+      - how-to/systemd.md
+      - how-to/containers.md
       - how-to/high-availability.md
+      - how-to/kubernetes.md
+      - how-to/slurm.md
+      - how-to/autoscale.md
       - how-to/backup.md
+      - how-to/upgrade.md
       - how-to/jobs.md
       - how-to/models.md
       - how-to/files.md
@@ -57,6 +64,7 @@ nav:
       - how-to/troubleshoot.md
   - Reference:
       - reference/options.md
+      - reference/configuration.md
       - reference/training.md
       - reference/input-data.md
       - reference/model-files.md
@@ -66,6 +74,7 @@ nav:
       - reference/http-api.md
       - reference/access-control.md
       - reference/runtime.md
+      - reference/platforms.md
   - Design:
       - design/training.md
       - design/scheduling.md

@@ -33,8 +33,8 @@ cat <<'END'
 
 `docs/options.sh` generates this page from the programs' `--help`.
 
-A duration is a number followed by `ms`, `s` or `min`. An IPv6 address needs brackets wherever a port may follow, as in
-`[::1]:9000`. The job ID `latest` refers to the most recent job. JSON output uses UTC and text output uses local time.
+A duration is a number followed by `ms`, `s`, `min`, `h` or `d`. An IPv6 address needs brackets wherever a port may
+follow, as in `[::1]:9000`. The job ID `latest` refers to the most recent job. JSON output uses UTC and text output uses local time.
 Shards are numbered from 1.
 END
 for name in gradmill client coordinator compute_node; do
@@ -46,7 +46,7 @@ for name in gradmill client coordinator compute_node; do
   if [ $name = gradmill ]; then
     commands=$(helps)
     common=$(common_options <<<"$commands")
-    printf '\n### Common options\n\nEvery command below also accepts these options:\n\n```text\n%s\n```\n' "$common"
+    printf '\n### Common options\n\nEvery command below, except join, login and logout, also accepts these options:\n\n```text\n%s\n```\n' "$common"
     section "$common" <<<"$commands"
   fi
 done
