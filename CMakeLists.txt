@@ -64,4 +64,4 @@ elseif(GRADMILL_BENCHMARKS)
   add_subdirectory(bench/micro)
 endif()
 
-install(FILES README.md LICENSE CHANGELOG.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
+include(InstallPrograms)

@@ -10,3 +10,7 @@ if(NOT TARGET protobuf::libprotobuf)  # CMake's FindProtobuf module would requir
   set_target_properties(protobuf::libprotobuf PROPERTIES IMPORTED_LOCATION "${PROTOBUF_LIBRARY}")
 endif()
 find_package(ONNX REQUIRED)
+if(NOT TARGET onnx_proto)  # Newer releases export their targets in a namespace.
+  add_library(onnx ALIAS ONNX::onnx)
+  add_library(onnx_proto ALIAS ONNX::onnx_proto)
+endif()

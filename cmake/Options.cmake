@@ -34,6 +34,9 @@ if(GRADMILL_SANITIZE)
   if(GRADMILL_SANITIZE MATCHES fuzzer)  # Edge coverage is enough, and is cheap.
     target_compile_options(gradmill_options INTERFACE
                            -fno-sanitize-coverage=trace-cmp,indirect-calls)
+    # Targets with this property keep the sanitizers, but need no coverage counters.
+    target_compile_options(gradmill_options INTERFACE
+      "$<$<BOOL:$<TARGET_PROPERTY:GRADMILL_NOT_FUZZED>>:-fno-sanitize=fuzzer-no-link;-Qunused-arguments>")
   endif()
   if(GRADMILL_SANITIZE MATCHES address)  # g++ defines this macro; clang 14 does not.
     target_compile_definitions(gradmill_options INTERFACE
@@ -120,9 +123,6 @@ function(gradmill_program name)
   add_executable(${name} main.cc)
   target_link_libraries(${name} PRIVATE ${ARG_LINK} gradmill_warnings)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/bin")
-  install(TARGETS ${name} DESTINATION ${CMAKE_INSTALL_BINDIR})
-  install(FILES "${PROJECT_SOURCE_DIR}/completions/gradmill.bash" RENAME ${name}
-          DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
   if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
     set(page "${PROJECT_BINARY_DIR}/man/${name}.1")
     set(maker "${PROJECT_SOURCE_DIR}/docs/man/page.sh")
@@ -131,6 +131,5 @@ function(gradmill_program name)
     add_custom_command(TARGET ${name} POST_BUILD BYPRODUCTS "${page}" VERBATIM
       COMMAND "${maker}" $<TARGET_FILE:${name}> ${PROJECT_VERSION} ${GRADMILL_DATE} "${template}" > "${page}")
     set_target_properties(${name} PROPERTIES LINK_DEPENDS "${maker};${template}")
-    install(FILES "${page}" DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
   endif()
 endfunction()

@@ -22,6 +22,7 @@ set(with_servers "${python}" -B "${PROJECT_SOURCE_DIR}/scripts/with-servers")
 file(CONFIGURE OUTPUT headers.cc CONTENT "")
 add_library(gradmill_test_headers OBJECT "${CMAKE_CURRENT_BINARY_DIR}/headers.cc")
 target_link_libraries(gradmill_test_headers PRIVATE GTest::gmock gradmill_options gradmill_warnings)
+set_target_properties(gradmill_test_headers PROPERTIES GRADMILL_NOT_FUZZED ON)
 target_precompile_headers(gradmill_test_headers PRIVATE
     <algorithm> <array> <chrono> <condition_variable> <filesystem> <functional> <map> <memory> <mutex>
     <optional> <set> <span> <string> <string_view> <thread> <variant> <vector> <nlohmann/json.hpp> <gmock/gmock.h>)
@@ -40,6 +41,7 @@ cmake_path(GET PROJECT_BINARY_DIR FILENAME configuration)
 function(gradmill_test name label)
   cmake_parse_arguments(ARG "" "" "SOURCES;LINK" ${ARGN})
   add_executable(${name} ${ARG_SOURCES})
+  set_target_properties(${name} PROPERTIES GRADMILL_NOT_FUZZED ON)
   gradmill_compile_together(${name})
   if(CMAKE_CXX_FLAGS_RELEASE STREQUAL "-O0")  # Precompiled headers require the same -O level.
     target_precompile_headers(${name} REUSE_FROM gradmill_test_headers)
@@ -124,6 +126,7 @@ if(configuration STREQUAL "release")
   add_test(NAME format COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/format.sh ${PROJECT_SOURCE_DIR})
   add_test(NAME documentation WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
            COMMAND ${python} -m mkdocs build --strict --site-dir ${PROJECT_BINARY_DIR}/site)
+  set_tests_properties(format documentation PROPERTIES COST 10)
   if(TARGET gradmill_kernels_baseline AND NOT GRADMILL_MARCH)
     add_test(NAME older_cpus COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/system/older_cpus.sh
              ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})

@@ -29,6 +29,7 @@ declare -A allowed=(
   [wire]="ml protocol table"
   [net/rpc]=""
   [net/http]="net/rpc"
+  [net/pki]="net/rpc protocol wire"
   [net/faults]="protocol wire"
   # The registry is part of the scheduler's layer: the two share the record types.
   [$c/scheduler]="job ml protocol $c/registry"
@@ -37,28 +38,30 @@ declare -A allowed=(
   [$c/store]="blob job ml protocol $c/ports $c/scheduler"
   [$c/service]="$models engine job net/faults wire $c/ports $c/registry $c/scheduler"
   [$c/serving]="model protocol $c/ports $c/scheduler $c/service"
-  [$c/access]="net/rpc wire $c/ports"
+  [$c/access]="net/pki net/rpc wire $c/ports"
   [$c/adapter]="net/rpc protocol wire $c/access $c/ports $c/service $c/serving"
   [$c/api]="$models engine model/exchange net/http net/rpc wire $c/access $c/adapter $c/ports $c/service $c/serving"
-  [$c/command_line]="base/program ml $c/api $c/scheduler $c/service $c/serving $c/store"
+  [$c/autoscale]="worker $c/scheduler"
+  [$c/command_line]="$c/access base/program ml $c/api $c/autoscale $c/scheduler $c/service $c/serving $c/store"
   [$c/election]="base/program net/http $c/api $c/store"
-  [$c]="base/formats base/program ml net/faults net/rpc protocol $c/access $c/adapter $c/api $c/command_line
-        $c/election $c/service $c/serving $c/store"
+  [$c]="base/formats base/program ml net/faults net/pki net/rpc protocol $c/access $c/adapter $c/api $c/command_line
+        $c/autoscale $c/election $c/service $c/serving $c/store"
   [compute_node/worker]="job ml model protocol worker"
   [compute_node/membership]="protocol"
-  [compute_node/adapter]="net/faults net/rpc protocol wire compute_node/membership compute_node/worker"
-  [compute_node/command_line]="base/program ml protocol compute_node/worker"
+  [compute_node/adapter]="net/faults net/pki net/rpc protocol wire compute_node/membership compute_node/worker"
+  [compute_node/command_line]="base/program ml net/pki protocol compute_node/worker"
   [compute_node]="base/program ml model/pretrained net/faults net/rpc compute_node/adapter compute_node/command_line
                   compute_node/membership compute_node/worker"
-  [client/request]="$models base/program engine"
+  [client/login]="net/pki"
+  [client/request]="$models base/program engine client/login"
   [client/link]="model net/rpc protocol wire"
   [client/files]="$models engine wire client/link"
   [client/report]="$models base/program engine model/exchange wire client/request"
-  [client/commands]="$models base/program engine model/exchange net/rpc wire client/files client/link
-                     client/report client/request"
-  [client/adapter]="net/rpc protocol wire client/link"
-  [client/api]="$models engine engine/api gradmill wire client/adapter client/files client/link"
-  [client]="base/program protocol client/adapter client/commands client/link client/report client/request"
+  [client/commands]="$models base/program engine model/exchange net/pki net/rpc wire client/adapter client/files
+                     client/link client/login client/report client/request"
+  [client/adapter]="net/rpc protocol wire client/link client/login"
+  [client/api]="$models engine engine/api gradmill wire client/adapter client/files client/link client/login"
+  [client]="base/program protocol client/adapter client/commands client/link client/login client/report client/request"
 )
 
 # Sets `layer` to the layer of path $1. Avoids a subshell, because there are thousands of includes.
@@ -83,12 +86,13 @@ may_include() {
 may_use_library() {
   case $2 in
     thrift/* | wire/*)
-      [[ $1 == @(client|net/faults|net/rpc|wire|*/adapter|$c/access|$c/api|$c/election|$c/service)/* ||
+      [[ $1 == @(client|net/faults|net/pki|net/rpc|wire|*/adapter|$c/access|$c/api|$c/election|$c/service)/* ||
          $1 == @(*/composition.cc|$c/ports/node_link.h|$c/serving/remote_predictor.cc) ]] ;;
     openssl/ssl.h) [[ $1 == net/rpc/* ]] ;;
     sqlite3* | libpq*) [[ $1 == $c/store/sql/* ]] ;;
     onnx/* | google/protobuf/*) [[ $1 == model/exchange/* ]] ;;
-    curl/* | pugixml*) [[ $1 == blob/* ]] ;;
+    curl/*) [[ $1 == @(blob/*|$c/autoscale/kubernetes.cc) ]] ;;
+    pugixml*) [[ $1 == blob/* ]] ;;
     zip.h) [[ $1 == base/formats/* ]] ;;
     # Boost is slow to compile, so it stays in a few source files.
     boost/program_options*) [[ $1 == base/program/*.cc ]] ;;

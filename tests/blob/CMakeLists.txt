@@ -7,6 +7,7 @@ gradmill_test(blob_test unit
 add_executable(blob_s3_test EXCLUDE_FROM_ALL contract_test.cc s3_store_test.cc)
 gradmill_compile_together(blob_s3_test)
 target_precompile_headers(blob_s3_test REUSE_FROM gradmill_test_headers)
+set_target_properties(blob_s3_test PROPERTIES GRADMILL_NOT_FUZZED ON)
 target_include_directories(blob_s3_test PRIVATE "${PROJECT_SOURCE_DIR}/tests")
 target_link_libraries(blob_s3_test PRIVATE gradmill_blob GTest::gmock GTest::gtest_main gradmill_warnings)
 

@@ -7,5 +7,5 @@ gradmill_test(engine_test unit
 if(NOT GRADMILL_SANITIZE)  # The full default recipe would take minutes.
   add_test(NAME ${configuration}.recipe_accuracy
            COMMAND ${python} -B ${CMAKE_CURRENT_SOURCE_DIR}/accuracy_test.py ${PROJECT_BINARY_DIR}/bin/gradmill)
-  set_tests_properties(${configuration}.recipe_accuracy PROPERTIES LABELS system TIMEOUT 300)
+  set_tests_properties(${configuration}.recipe_accuracy PROPERTIES LABELS system COST 10 TIMEOUT 300)
 endif()

@@ -276,8 +276,8 @@ TEST_F(TlsCluster, AHangupChangesNothingWithoutTls) {
   Cluster plain;
   for (Process* const server : {&plain.coordinator(), &plain.node(0)}) {
     server->signal(SIGHUP);
-    EXPECT_TRUE(server->wait_for_output("SIGHUP: TLS is disabled, so there are no certificates",
-                                        seconds(20)))
+    EXPECT_TRUE(
+        server->wait_for_output("SIGHUP: there are no certificate files to reload", seconds(20)))
         << server->err();
   }
   EXPECT_EQ(hash_of(plain.train(short_job())).size(), 64U);

@@ -2,6 +2,7 @@
 add_executable(worker_test pretrained_model_test.cc worker_test.cc)
 gradmill_compile_together(worker_test)
 target_precompile_headers(worker_test REUSE_FROM gradmill_test_headers)
+set_target_properties(worker_test PROPERTIES GRADMILL_NOT_FUZZED ON)
 target_include_directories(worker_test PRIVATE "${PROJECT_SOURCE_DIR}/tests")
 target_link_libraries(worker_test PRIVATE gradmill_engine GTest::gmock GTest::gtest_main gradmill_options
                       gradmill_warnings)

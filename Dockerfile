@@ -1,0 +1,48 @@
+# Installs the package that `scripts/package deb` left in dist/. See docs/how-to/containers.md.
+#   docker build -t gradmill .
+#   docker build -t gradmill:pretrained --target pretrained .
+
+# BASE must have the Debian release on which the package was built.
+ARG BASE=docker.io/library/debian:12-slim
+
+FROM ${BASE} AS programs
+COPY dist/gradmill_*.deb /tmp/
+# The standalone sysusers keeps apt from installing all of systemd.
+RUN groupadd --gid 65532 gradmill \
+ && useradd --uid 65532 --gid 65532 --no-log-init --home-dir /var/lib/gradmill --shell /usr/sbin/nologin gradmill \
+ && install -d -o gradmill -g gradmill /var/lib/gradmill \
+ && apt-get update \
+ && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
+      ca-certificates systemd-standalone-sysusers /tmp/gradmill_*.deb \
+ && apt-get clean \
+ && rm -r /tmp/gradmill_*.deb /var/lib/apt/lists/*
+# The ID is numeric so that Kubernetes can verify runAsNonRoot.
+USER 65532:65532
+ENV HOME=/var/lib/gradmill
+WORKDIR /var/lib/gradmill
+EXPOSE 9000 9001 9080
+CMD ["gradmill", "--help"]
+
+# Workers and the importer are pure Python. They need the extra `pretrained`, but not the compiled extension.
+FROM programs AS pretrained
+USER root
+# For example, --index-url of a mirror.
+ARG PIP_OPTIONS
+COPY pyproject.toml /opt/gradmill/
+RUN apt-get update \
+ && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends libseccomp2 python3-venv \
+ && apt-get clean \
+ && rm -r /var/lib/apt/lists/* \
+ && cd /opt/gradmill \
+ && python3 -m venv venv \
+ && python3 -c 'import sys, tomllib; \
+      print(*tomllib.load(sys.stdin.buffer)["project"]["optional-dependencies"]["pretrained"], sep="\n")' \
+      <pyproject.toml >requirements.txt \
+ && venv/bin/pip install --no-cache-dir $PIP_OPTIONS -r requirements.txt \
+ && echo /opt/gradmill/python >"$(echo venv/lib/python3*/site-packages)/gradmill.pth"
+COPY python/gradmill /opt/gradmill/python/gradmill
+ENV GRADMILL_PYTHON=/opt/gradmill/venv/bin/python
+USER 65532:65532
+
+# The last stage is the default.
+FROM programs

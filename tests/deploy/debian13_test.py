@@ -1,0 +1,79 @@
+"""Runs the quickstart in a minimal Debian 13 system.
+
+To keep the system, set GRADMILL_DEBIAN13_TREE to a new path. A later run with the same path rebuilds incrementally.
+Enter it with `unshare --pid --fork --mount-proc --root=PATH --wd=/gradmill bash`.
+"""
+
+import filecmp
+import os
+import re
+import shutil
+import subprocess
+import tempfile
+from pathlib import Path
+
+import pytest
+
+from artifacts import CACHE, ROOT, base_tree
+from servers.process import run
+
+PACKAGES = set((ROOT / "scripts/build-packages.txt").read_text().split())
+
+
+def prepare(tree):
+    """Creates the system unless it exists, and copies new and changed sources to its /gradmill."""
+    if not tree.exists():
+        run(["cp", "--archive", base_tree("trixie"), tree], timeout=600)
+    listing = run(["git", "-C", ROOT, "ls-files", "-z", "--cached", "--others", "--exclude-standard"])
+    for name in listing.split("\0"):
+        source, copy = ROOT / name, tree / "gradmill" / name
+        if source.is_file() and not (copy.exists() and filecmp.cmp(source, copy, shallow=False)):
+            copy.parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(source, copy)
+    return tree
+
+
+def quickstart(tree, user=0):
+    """Uses a PID namespace, so that no process or mount outlives the script."""
+    command = ["unshare", "--pid", "--kill-child", "--mount-proc", f"--root={tree}", "--wd=/gradmill",
+               f"--setuid={user}", "scripts/quickstart"]
+    environment = {"HOME": "/root", "PATH": "/usr/sbin:/usr/bin"}
+    return subprocess.run(command, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+
+
+@pytest.fixture
+def system():
+    # Not in /tmp, which may be small or forbid device files.
+    CACHE.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(dir=CACHE) as directory:
+        yield prepare(Path(directory, "system"))
+
+
+def test_quickstart_without_root_lists_the_missing_packages(system):
+    result = quickstart(system, user=65534)
+    assert result.returncode == 1
+    reason, command = result.stderr.splitlines()
+    assert "needs root or sudo" in reason
+    assert PACKAGES <= set(command.split())
+
+
+def test_quickstart_without_apt_lists_only_what_is_missing(system):
+    for program in ("apt-get", "dpkg-query"):
+        (system / "usr/bin" / program).unlink()
+    shutil.copy("/usr/include/zlib.h", system / "usr/local/include/")
+    result = quickstart(system)
+    assert result.returncode == 1
+    assert set(re.findall(r"\(on Debian: (.+)\)", result.stderr)) == PACKAGES - {"zlib1g-dev"}, result.stderr
+
+
+def test_dependency_check_accepts_the_build_machine():
+    run([ROOT / "scripts/check-dependencies"])
+
+
+@pytest.mark.timeout(3600)
+def test_quickstart_prints_the_results_in_the_readme(request):
+    kept = os.environ.get("GRADMILL_DEBIAN13_TREE")
+    result = quickstart(prepare(Path(kept).resolve()) if kept else request.getfixturevalue("system"))
+    assert result.returncode == 0, result.stderr
+    expected = re.findall(r"^final validation error: .*", (ROOT / "README.md").read_text(), re.MULTILINE)
+    assert result.stdout.splitlines() == expected[:2]
