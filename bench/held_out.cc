@@ -21,9 +21,9 @@
 #include "ml/evaluator.h"
 #include "ml/hyperparameters.h"
 #include "ml/letters.h"
-#include "ml/server_optimizer.h"
 #include "ml/train_shard.h"
-#include "ml/trainer.h"
+#include "ml/training/server_optimizer.h"
+#include "ml/training/trainer.h"
 
 namespace gradmill::bench {
 namespace {

@@ -1,10 +1,10 @@
 # gradmill_openmp: OpenMP's compiler flags and runtime library.
 #
 # Executables link GCC's runtime statically. It reads OMP_WAIT_POLICY when it is loaded, and only in a
-# static link can src/ml/openmp_defaults.cc set a default before that. The Python extension and the
+# static link can src/ml/threads/openmp_defaults.cc set a default before that. The Python extension and the
 # installed libraries run in other programs, so they use the shared runtime and set no defaults.
 find_package(OpenMP 4.5 REQUIRED COMPONENTS CXX)
-add_library(gradmill_openmp_defaults OBJECT "${PROJECT_SOURCE_DIR}/src/ml/openmp_defaults.cc")
+add_library(gradmill_openmp_defaults OBJECT "${PROJECT_SOURCE_DIR}/src/ml/threads/openmp_defaults.cc")
 add_library(gradmill_openmp INTERFACE)
 add_dependencies(gradmill_openmp gradmill_openmp_defaults)
 

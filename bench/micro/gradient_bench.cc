@@ -7,12 +7,12 @@
 #include <benchmark/benchmark.h>
 
 #include "base/check.h"
-#include "ml/batch_kernel.h"
-#include "ml/eigen_kernel.h"
-#include "ml/gradient_reference.h"
-#include "ml/initial_parameters.h"
-#include "ml/parallel.h"
+#include "ml/gradient/batch_kernel.h"
+#include "ml/gradient/eigen_kernel.h"
+#include "ml/gradient/gradient_reference.h"
 #include "ml/samples.h"
+#include "ml/threads/parallel.h"
+#include "ml/training/initial_parameters.h"
 #include "workloads.h"
 
 namespace gradmill::bench {

@@ -9,9 +9,9 @@
 
 #include "base/check.h"
 #include "ml/kernel/kernels.h"
-#include "ml/parallel.h"
-#include "ml/server_optimizer.h"
+#include "ml/threads/parallel.h"
 #include "ml/train_shard.h"
+#include "ml/training/server_optimizer.h"
 #include "workloads.h"
 
 namespace gradmill::bench {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <string>
 
+#include "ml/ensemble/resumable_fit.h"
 #include "ml/hyperparameters.h"
-#include "ml/resumable_fit.h"
 
 namespace gradmill::engine {
 namespace {

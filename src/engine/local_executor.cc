@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "ml/parallel.h"
+#include "ml/threads/parallel.h"
 
 namespace gradmill::engine {
 namespace {

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "engine/training_job.h"
-#include "ml/fit_progress.h"
+#include "ml/ensemble/fit_progress.h"
 #include "model/evaluation/trained_model.h"
 
 namespace gradmill::engine {

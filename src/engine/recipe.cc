@@ -9,8 +9,8 @@
 #include "engine/candidates.h"
 #include "engine/large_table.h"
 #include "engine/row_split.h"
+#include "ml/ensemble/portfolio.h"
 #include "ml/hyperparameters.h"
-#include "ml/portfolio.h"
 
 namespace gradmill::engine {
 namespace {

@@ -30,7 +30,7 @@
 #include "engine/training_labels.h"
 #include "engine/validation_set.h"
 #include "engine/warm_start.h"
-#include "ml/portfolio.h"
+#include "ml/ensemble/portfolio.h"
 #include "model/evaluation/trained_model.h"
 #include "model/formats/shard_blob.h"
 #include "protocol/metric.h"

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "ml/server_optimizer.h"
+#include "ml/training/server_optimizer.h"
 #include "ml/training_rule.h"
 #include "table/schema.h"
 

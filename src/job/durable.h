@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/blob.h"
-#include "ml/fit_progress.h"
+#include "ml/ensemble/fit_progress.h"
 
 namespace gradmill::job {
 

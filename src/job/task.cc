@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "ml/resumable_fit.h"
+#include "ml/ensemble/resumable_fit.h"
 
 namespace gradmill::job {
 namespace {

@@ -4,8 +4,8 @@
 
 #include "base/error.h"
 #include "job/task_output.h"
+#include "ml/ensemble/resumable_fit.h"
 #include "ml/network/task.h"
-#include "ml/resumable_fit.h"
 #include "model/formats/shard_blob.h"
 #include "model/model.h"
 

@@ -7,9 +7,9 @@
 #include <stop_token>
 #include <string_view>
 
-#include "ml/fit_progress.h"
+#include "ml/ensemble/fit_progress.h"
 #include "ml/samples.h"
-#include "ml/trainer.h"
+#include "ml/training/trainer.h"
 #include "protocol/task.h"
 
 namespace gradmill::model {

@@ -41,7 +41,8 @@ endif()
 # The sources that use Eigen form one batch, because its headers are slow to compile. Three settings keep
 # results independent of the machine: fixed cache sizes (which decide how products are blocked), exact
 # square roots, and no threads inside a product (eigen_kernel.cc parallelises over blocks of rows).
-add_library(gradmill_eigen OBJECT eigen_gradient.cc eigen_id.cc server_optimizer.cc standardization.cc)
+add_library(gradmill_eigen OBJECT gradient/eigen_gradient.cc gradient/eigen_id.cc
+            training/server_optimizer.cc standardization.cc)
 gradmill_compile_together(gradmill_eigen)
 set_target_properties(gradmill_eigen PROPERTIES GRADMILL_NOT_FUZZED ON)
 target_link_libraries(gradmill_eigen PRIVATE gradmill_options gradmill_warnings Eigen3::Eigen)
@@ -52,13 +53,18 @@ target_compile_options(gradmill_eigen PRIVATE
                        "$<$<CXX_COMPILER_ID:GNU>:-Wno-uninitialized;-Wno-maybe-uninitialized>")
 
 gradmill_sources(gradmill_ml
-  SOURCES batch_kernel.cc batch_trainer.cc block_kernel.cc evaluator.cc exact_math.cc dropout.cc eigen_kernel.cc gradient_kernel.cc
-          gradient_reference.cc hyperparameters.cc initial_parameters.cc kernel/kernels.cc member.cc nonzeros.cc optimizer.cc parallel.cc predictor.cc
-          fit_checkpoint.cc fold_metrics.cc resumable_fit.cc row_order.cc sample_blocks.cc sample_rows.cc samples.cc schedule.cc search.cc
-          compact_inputs.cc compact_kernel.cc compact_training.cc embedding_optimizer.cc fit_start.cc input_expander.cc
-          input_layout.cc input_relevance.cc input_scales.cc label_variance.cc link.cc target_statistics.cc
-          team.cc topology.cc train_shard.cc trainer.cc
-          ensemble_selection.cc completed_fits.cc fit_record.cc portfolio.cc portfolio_model.cc
-          network/array_source.cc network/checks.cc network/codec.cc network/fit.cc network/packed_network.cc
-          network/solver.cc network/task.cc network/validation_score.cc
+  SOURCES evaluator.cc hyperparameters.cc input_layout.cc link.cc predictor.cc samples.cc topology.cc
+          train_shard.cc ensemble/completed_fits.cc ensemble/ensemble_selection.cc
+          ensemble/fit_checkpoint.cc ensemble/fit_record.cc ensemble/fit_start.cc ensemble/fold_metrics.cc
+          ensemble/member.cc ensemble/portfolio.cc ensemble/portfolio_model.cc ensemble/resumable_fit.cc
+          ensemble/search.cc gradient/batch_kernel.cc gradient/block_kernel.cc gradient/compact_kernel.cc
+          gradient/dropout.cc gradient/eigen_kernel.cc gradient/gradient_kernel.cc
+          gradient/gradient_reference.cc gradient/nonzeros.cc inputs/compact_inputs.cc
+          inputs/embedding_optimizer.cc inputs/input_expander.cc inputs/input_relevance.cc
+          inputs/label_variance.cc inputs/sample_blocks.cc inputs/sample_rows.cc inputs/target_statistics.cc
+          kernel/kernels.cc network/array_source.cc network/checks.cc network/codec.cc network/fit.cc
+          network/packed_network.cc network/solver.cc network/task.cc network/validation_score.cc
+          numerics/exact_math.cc threads/parallel.cc threads/team.cc training/batch_trainer.cc
+          training/compact_training.cc training/initial_parameters.cc training/input_scales.cc
+          training/optimizer.cc training/row_order.cc training/schedule.cc training/trainer.cc
           $<TARGET_OBJECTS:gradmill_eigen>)

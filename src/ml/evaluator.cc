@@ -7,10 +7,10 @@
 #include <span>
 #include <variant>
 
-#include "ml/aligned.h"
-#include "ml/block_kernel.h"
-#include "ml/compact_kernel.h"
-#include "ml/gradient_kernel.h"
+#include "ml/gradient/block_kernel.h"
+#include "ml/gradient/compact_kernel.h"
+#include "ml/gradient/gradient_kernel.h"
+#include "ml/numerics/aligned.h"
 #include "ml/parameter_bytes.h"
 
 namespace gradmill::ml {

@@ -12,7 +12,7 @@
 #include <variant>
 
 #include "base/number_range.h"
-#include "ml/server_optimizer.h"
+#include "ml/training/server_optimizer.h"
 #include "ml/training_rule.h"
 
 namespace gradmill::ml {

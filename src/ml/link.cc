@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "ml/exact_math.h"
+#include "ml/numerics/exact_math.h"
 
 namespace gradmill::ml {
 namespace {

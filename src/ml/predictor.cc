@@ -8,11 +8,11 @@
 #include <vector>
 
 #include "base/check.h"
-#include "ml/aligned.h"
-#include "ml/block_kernel.h"
-#include "ml/compact_kernel.h"
-#include "ml/exact_math.h"
-#include "ml/gradient_kernel.h"
+#include "ml/gradient/block_kernel.h"
+#include "ml/gradient/compact_kernel.h"
+#include "ml/gradient/gradient_kernel.h"
+#include "ml/numerics/aligned.h"
+#include "ml/numerics/exact_math.h"
 #include "ml/parameter_bytes.h"
 #include "ml/samples.h"
 

@@ -3,7 +3,7 @@
 #include <cstring>
 #include <vector>
 
-#include "ml/block_kernel.h"
+#include "ml/gradient/block_kernel.h"
 #include "ml/kernel/kernels.h"
 
 namespace gradmill::ml {

@@ -5,8 +5,8 @@
 #include <string>
 #include <variant>
 
-#include "ml/sample_blocks.h"
-#include "ml/sample_rows.h"
+#include "ml/inputs/sample_blocks.h"
+#include "ml/inputs/sample_rows.h"
 #include "ml/shard.h"
 #include "ml/training_rule.h"
 

@@ -1,9 +1,9 @@
 #include "ml/train_shard.h"
 
-#include "ml/initial_parameters.h"
-#include "ml/member.h"
+#include "ml/ensemble/member.h"
 #include "ml/parameter_bytes.h"
-#include "ml/trainer.h"
+#include "ml/training/initial_parameters.h"
+#include "ml/training/trainer.h"
 
 namespace gradmill::ml {
 

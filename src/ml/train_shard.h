@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "ml/samples.h"
-#include "ml/training_result.h"
+#include "ml/training/training_result.h"
 #include "ml/training_rule.h"
 
 namespace gradmill::ml {

@@ -5,7 +5,7 @@
 
 #include "base/error.h"
 #include "base/overload.h"
-#include "ml/parallel.h"
+#include "ml/threads/parallel.h"
 #include "model/text_rows.h"
 
 namespace gradmill::model {

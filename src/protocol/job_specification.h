@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "base/blob.h"
-#include "ml/portfolio.h"
-#include "ml/server_optimizer.h"
+#include "ml/ensemble/portfolio.h"
+#include "ml/training/server_optimizer.h"
 #include "ml/training_rule.h"
 #include "protocol/prediction.h"
 
@@ -39,8 +39,8 @@ struct TableOrigin {
 };
 
 /// The settings of a training job. Each round of an ensemble adds the result of one fit
-/// (ml/portfolio.h). It has ml::fit_count_max() rounds, of which it may need fewer, and as many
-/// shards, which are all the same blob.
+/// (ml/ensemble/portfolio.h). It has ml::fit_count_max() rounds, of which it may need fewer, and as
+/// many shards, which are all the same blob.
 struct TrainingPlan {
   ml::TrainingRule rule;
   ml::ServerRule server;
@@ -57,8 +57,9 @@ struct TrainingPlan {
   std::string metric{};    ///< Selects the best round (protocol/metric.h); by default the error.
   TableOrigin table{};
   ml::Portfolio portfolio{};
-  /// Whether the job's weights are fit records (ml/fit_record.h). Every new ensemble must set it.
-  /// Stored ensembles of earlier releases have plain parameters, and can be read but not resumed.
+  /// Whether the job's weights are fit records (ml/ensemble/fit_record.h). Every new ensemble must
+  /// set it. Stored ensembles of earlier releases have plain parameters, and can be read but not
+  /// resumed.
   bool records_fits = false;
 
   [[nodiscard]] bool is_ensemble() const { return rule.members > 0; }

@@ -9,7 +9,7 @@
 
 #include "base/check.h"
 #include "ml/activation_name.h"
-#include "ml/server_optimizer.h"
+#include "ml/training/server_optimizer.h"
 #include "ml/training_rule.h"
 
 namespace gradmill {

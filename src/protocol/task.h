@@ -12,7 +12,7 @@
 
 #include "base/blob.h"
 #include "base/time.h"
-#include "ml/fit_progress.h"
+#include "ml/ensemble/fit_progress.h"
 #include "ml/training_rule.h"
 #include "protocol/prediction.h"
 

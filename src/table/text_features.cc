@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "base/secret_hash.h"
-#include "ml/exact_math.h"
+#include "ml/numerics/exact_math.h"
 
 namespace gradmill::table {
 namespace {

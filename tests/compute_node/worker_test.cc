@@ -9,7 +9,7 @@
 #include "base/cache_corruption.h"
 #include "base/error.h"
 #include "compute_node/worker_fixture.h"
-#include "ml/fit_record.h"
+#include "ml/ensemble/fit_record.h"
 #include "ml/parameter_bytes.h"
 #include "ml/train_shard.h"
 #include "model/formats/shard_blob.h"

@@ -8,7 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "job/task_runner.h"
-#include "ml/fit_record.h"
+#include "ml/ensemble/fit_record.h"
 #include "ml/random_shard.h"
 #include "model/formats/shard_blob.h"
 

@@ -1,4 +1,4 @@
-#include "ml/batch_kernel.h"
+#include "ml/gradient/batch_kernel.h"
 
 #include <algorithm>
 #include <cmath>

@@ -1,4 +1,4 @@
-#include "ml/block_kernel.h"
+#include "ml/gradient/block_kernel.h"
 
 #include <algorithm>
 #include <cmath>

@@ -6,13 +6,13 @@
 
 #include "base/checksum.h"
 #include "base/error.h"
-#include "ml/compact_kernel.h"
 #include "ml/compact_reference.h"
-#include "ml/fit_record.h"
-#include "ml/input_relevance.h"
+#include "ml/ensemble/fit_record.h"
+#include "ml/ensemble/resumable_fit.h"
+#include "ml/gradient/compact_kernel.h"
+#include "ml/inputs/input_relevance.h"
+#include "ml/inputs/target_statistics.h"
 #include "ml/parameter_bytes.h"
-#include "ml/resumable_fit.h"
-#include "ml/target_statistics.h"
 #include "ml/train_shard.h"
 
 namespace gradmill::ml {

@@ -1,4 +1,4 @@
-#include "ml/contention_backoff.h"
+#include "ml/threads/contention_backoff.h"
 
 #include <chrono>
 #include <random>

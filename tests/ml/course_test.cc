@@ -12,8 +12,8 @@
 #include "ml/evaluator.h"
 #include "ml/kernel/kernels.h"
 #include "ml/letters.h"
-#include "ml/server_optimizer.h"
 #include "ml/train_shard.h"
+#include "ml/training/server_optimizer.h"
 
 namespace gradmill::ml {
 namespace {

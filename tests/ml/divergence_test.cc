@@ -10,8 +10,8 @@
 #include "ml/both_precisions.h"
 #include "ml/gradients.h"
 #include "ml/parameter_bytes.h"
-#include "ml/server_optimizer.h"
 #include "ml/train_shard.h"
+#include "ml/training/server_optimizer.h"
 
 namespace gradmill::ml {
 namespace {

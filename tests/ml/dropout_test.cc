@@ -1,4 +1,4 @@
-#include "ml/dropout.h"
+#include "ml/gradient/dropout.h"
 
 #include <cmath>
 #include <cstddef>

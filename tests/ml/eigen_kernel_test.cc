@@ -1,5 +1,5 @@
 // Training and prediction with the Eigen kernel. gradient_reference_test.cc checks its gradients.
-#include "ml/eigen_kernel.h"
+#include "ml/gradient/eigen_kernel.h"
 
 #include <algorithm>
 #include <cmath>

@@ -9,14 +9,14 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "ml/ensemble/member.h"
 #include "ml/gradients.h"
-#include "ml/member.h"
 #include "ml/parameter_bytes.h"
 #include "ml/plain_forward.h"
 #include "ml/predictor.h"
 #include "ml/random_shard.h"
-#include "ml/row_order.h"
 #include "ml/train_shard.h"
+#include "ml/training/row_order.h"
 
 namespace gradmill::ml {
 namespace {

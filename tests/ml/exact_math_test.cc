@@ -1,4 +1,4 @@
-#include "ml/exact_math.h"
+#include "ml/numerics/exact_math.h"
 
 #include <cmath>
 

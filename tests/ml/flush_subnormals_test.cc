@@ -1,4 +1,4 @@
-#include "ml/flush_subnormals.h"
+#include "ml/numerics/flush_subnormals.h"
 
 #include <cstddef>
 #include <limits>
@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-#include "ml/parallel.h"
+#include "ml/threads/parallel.h"
 
 namespace gradmill::ml {
 namespace {

@@ -12,9 +12,9 @@
 
 #include <gtest/gtest.h>
 
-#include "ml/initial_parameters.h"
 #include "ml/parameter_bytes.h"
 #include "ml/train_shard.h"
+#include "ml/training/initial_parameters.h"
 
 namespace gradmill::ml {
 namespace {

@@ -7,7 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "ml/both_precisions.h"
-#include "ml/eigen_kernel.h"
+#include "ml/gradient/eigen_kernel.h"
 #include "ml/gradients.h"
 
 namespace gradmill::ml {

@@ -14,9 +14,9 @@
 
 #include <gtest/gtest.h>
 
-#include "ml/batch_kernel.h"
-#include "ml/block_kernel.h"
-#include "ml/gradient_reference.h"
+#include "ml/gradient/batch_kernel.h"
+#include "ml/gradient/block_kernel.h"
+#include "ml/gradient/gradient_reference.h"
 #include "ml/plain_forward.h"
 #include "ml/random_shard.h"
 

@@ -1,4 +1,4 @@
-#include "ml/initial_parameters.h"
+#include "ml/training/initial_parameters.h"
 
 #include <algorithm>
 #include <cmath>

@@ -11,10 +11,10 @@
 #include <gtest/gtest.h>
 
 #include "ml/both_precisions.h"
-#include "ml/flush_subnormals.h"
 #include "ml/gradients.h"
-#include "ml/optimizer.h"
+#include "ml/numerics/flush_subnormals.h"
 #include "ml/parameter_bytes.h"
+#include "ml/training/optimizer.h"
 
 namespace gradmill::ml {
 namespace {

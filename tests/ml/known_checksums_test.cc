@@ -16,8 +16,8 @@
 #include "ml/parameter_bytes.h"
 #include "ml/predictor.h"
 #include "ml/random_shard.h"
-#include "ml/server_optimizer.h"
 #include "ml/train_shard.h"
+#include "ml/training/server_optimizer.h"
 
 namespace gradmill::ml {
 namespace {

@@ -11,9 +11,9 @@
 #include "ml/both_precisions.h"
 #include "ml/gradients.h"
 #include "ml/parameter_bytes.h"
-#include "ml/row_order.h"
-#include "ml/schedule.h"
 #include "ml/train_shard.h"
+#include "ml/training/row_order.h"
+#include "ml/training/schedule.h"
 
 namespace gradmill::ml {
 namespace {

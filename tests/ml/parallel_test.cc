@@ -1,4 +1,4 @@
-#include "ml/parallel.h"
+#include "ml/threads/parallel.h"
 
 #include <omp.h>
 #include <poll.h>
@@ -26,7 +26,7 @@
 #include <sys/syscall.h>
 
 #include "base/processors.h"
-#include "ml/parallelism_estimate.h"
+#include "ml/threads/parallelism_estimate.h"
 
 namespace gradmill::ml {
 namespace {

@@ -8,7 +8,7 @@
 #include <span>
 #include <vector>
 
-#include "ml/dropout.h"
+#include "ml/gradient/dropout.h"
 #include "ml/shard.h"
 #include "ml/topology.h"
 #include "ml/training_rule.h"

@@ -1,4 +1,4 @@
-#include "ml/portfolio.h"
+#include "ml/ensemble/portfolio.h"
 
 #include <cmath>
 #include <functional>
@@ -9,7 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "base/error.h"
-#include "ml/ensemble_selection.h"
+#include "ml/ensemble/ensemble_selection.h"
 #include "ml/parameter_bytes.h"
 
 namespace gradmill::ml {

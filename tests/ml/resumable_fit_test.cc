@@ -1,4 +1,4 @@
-#include "ml/resumable_fit.h"
+#include "ml/ensemble/resumable_fit.h"
 
 #include <cstdint>
 #include <stop_token>
@@ -10,7 +10,7 @@
 
 #include "base/error.h"
 #include "ml/compact_reference.h"
-#include "ml/fit_record.h"
+#include "ml/ensemble/fit_record.h"
 #include "ml/random_shard.h"
 
 namespace gradmill::ml {

@@ -1,4 +1,4 @@
-#include "ml/row_order.h"
+#include "ml/training/row_order.h"
 
 #include <algorithm>
 #include <cmath>

@@ -1,4 +1,4 @@
-#include "ml/sample_blocks.h"
+#include "ml/inputs/sample_blocks.h"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,4 +1,4 @@
-#include "ml/sample_rows.h"
+#include "ml/inputs/sample_rows.h"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,4 +1,4 @@
-#include "ml/schedule.h"
+#include "ml/training/schedule.h"
 
 #include <cmath>
 #include <cstdint>

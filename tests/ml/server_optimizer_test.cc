@@ -1,4 +1,4 @@
-#include "ml/server_optimizer.h"
+#include "ml/training/server_optimizer.h"
 
 #include <algorithm>
 #include <bit>

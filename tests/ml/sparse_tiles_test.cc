@@ -7,8 +7,8 @@
 #include <gtest/gtest.h>
 
 #include "ml/both_precisions.h"
+#include "ml/gradient/nonzeros.h"
 #include "ml/gradients.h"
-#include "ml/nonzeros.h"
 
 namespace gradmill::ml {
 namespace {

@@ -10,8 +10,8 @@
 #include <gtest/gtest.h>
 
 #include "ml/both_precisions.h"
-#include "ml/eigen_kernel.h"
 #include "ml/evaluator.h"
+#include "ml/gradient/eigen_kernel.h"
 #include "ml/gradients.h"
 #include "ml/parameter_bytes.h"
 #include "ml/predictor.h"

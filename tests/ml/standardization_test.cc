@@ -10,9 +10,9 @@
 #include <gtest/gtest.h>
 
 #include "ml/both_precisions.h"
+#include "ml/inputs/sample_blocks.h"
+#include "ml/inputs/sample_rows.h"
 #include "ml/random_shard.h"
-#include "ml/sample_blocks.h"
-#include "ml/sample_rows.h"
 
 namespace gradmill::ml {
 namespace {

@@ -15,9 +15,9 @@
 #include "ml/both_precisions.h"
 #include "ml/evaluator.h"
 #include "ml/gradients.h"
-#include "ml/initial_parameters.h"
 #include "ml/parameter_bytes.h"
 #include "ml/random_shard.h"
+#include "ml/training/initial_parameters.h"
 
 namespace gradmill::ml {
 namespace {

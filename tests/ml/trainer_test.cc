@@ -1,5 +1,5 @@
 // Tests the reuse of a Trainer across tasks and jobs.
-#include "ml/trainer.h"
+#include "ml/training/trainer.h"
 
 #include <cstdint>
 #include <string>
@@ -7,9 +7,9 @@
 
 #include <gtest/gtest.h>
 
-#include "ml/aligned.h"
-#include "ml/gradient_kernel.h"
+#include "ml/gradient/gradient_kernel.h"
 #include "ml/gradients.h"
+#include "ml/numerics/aligned.h"
 #include "ml/train_shard.h"
 
 namespace gradmill::ml {

@@ -9,7 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "ml/both_precisions.h"
-#include "ml/sample_rows.h"
+#include "ml/inputs/sample_rows.h"
 #include "ml/whole_numbers.h"
 
 namespace gradmill::ml {

@@ -3,7 +3,7 @@
 
 #include <cstddef>
 
-#include "ml/aligned.h"
+#include "ml/numerics/aligned.h"
 #include "ml/random_shard.h"
 
 namespace gradmill::ml {

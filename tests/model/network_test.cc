@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "gradmill/error.h"
-#include "ml/gradient_reference.h"
+#include "ml/gradient/gradient_reference.h"
 #include "ml/network/task.h"
 
 namespace gradmill {

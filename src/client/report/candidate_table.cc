@@ -11,7 +11,7 @@
 
 #include "client/report/formatting.h"
 #include "client/report/table.h"
-#include "ml/portfolio.h"
+#include "ml/ensemble/portfolio.h"
 
 namespace gradmill::client {
 

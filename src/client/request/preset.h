@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "ml/server_optimizer.h"
+#include "ml/training/server_optimizer.h"
 #include "ml/training_rule.h"
 
 namespace gradmill::client {

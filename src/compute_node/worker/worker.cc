@@ -12,7 +12,7 @@
 #include "base/random_id.h"
 #include "compute_node/worker/thread_group.h"
 #include "ml/kernel/kernels.h"
-#include "ml/parallel.h"
+#include "ml/threads/parallel.h"
 
 namespace gradmill::node {
 namespace {

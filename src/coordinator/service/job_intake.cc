@@ -7,8 +7,8 @@
 
 #include "base/error.h"
 #include "ml/network/task.h"
-#include "ml/server_optimizer.h"
 #include "ml/train_shard.h"
+#include "ml/training/server_optimizer.h"
 #include "model/evaluation/trained_model.h"
 #include "model/formats/item_shard.h"
 #include "model/formats/shard_blob.h"

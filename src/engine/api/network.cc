@@ -4,12 +4,12 @@
 #include <utility>
 
 #include "engine/api/api_access.h"
-#include "ml/batch_kernel.h"
+#include "ml/gradient/batch_kernel.h"
 #include "ml/network/checks.h"
 #include "ml/network/codec.h"
 #include "ml/network/fit.h"
 #include "ml/network/packed_network.h"
-#include "ml/split_mix.h"
+#include "ml/numerics/split_mix.h"
 
 namespace gradmill {
 namespace {

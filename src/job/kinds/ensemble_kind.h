@@ -7,7 +7,7 @@
 
 namespace gradmill::job {
 
-/// Creates a kind whose tasks are the fits of ml/portfolio.h, one stage at a time.
+/// Creates a kind whose tasks are the fits of ml/ensemble/portfolio.h, one stage at a time.
 ///
 /// Checkpoints and results are committed as they arrive. Results join the weights in index order,
 /// one per round, so that the model after each round does not depend on timing. Only the

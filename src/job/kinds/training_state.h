@@ -8,7 +8,7 @@
 #include <optional>
 
 #include "job/kind.h"
-#include "ml/server_optimizer.h"
+#include "ml/training/server_optimizer.h"
 #include "protocol/job_specification.h"
 #include "protocol/validation_result.h"
 

@@ -6,8 +6,8 @@
 
 #include <fmt/core.h>
 
-#include "ml/resumable_fit.h"
-#include "ml/server_optimizer.h"
+#include "ml/ensemble/resumable_fit.h"
+#include "ml/training/server_optimizer.h"
 
 namespace gradmill::job {
 namespace {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/check.h"
-#include "ml/eigen_gradient.h"
+#include "ml/gradient/eigen_gradient.h"
 
 namespace gradmill::ml {
 

@@ -5,7 +5,7 @@
 #include <span>
 
 #include "gradmill/network_types.h"
-#include "ml/batch_kernel.h"
+#include "ml/gradient/batch_kernel.h"
 
 namespace gradmill::ml {
 

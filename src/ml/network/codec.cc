@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "base/checksum.h"
-#include "ml/byte_archive.h"
+#include "ml/ensemble/byte_archive.h"
+#include "ml/ensemble/resumable_fit.h"
 #include "ml/network/checks.h"
-#include "ml/resumable_fit.h"
 
 namespace gradmill::ml {
 namespace {

@@ -3,14 +3,14 @@
 #include <algorithm>
 #include <cmath>
 
-#include "ml/batch_kernel.h"
+#include "ml/gradient/batch_kernel.h"
 #include "ml/network/array_source.h"
 #include "ml/network/checks.h"
 #include "ml/network/packed_network.h"
 #include "ml/network/solver.h"
 #include "ml/network/validation_score.h"
-#include "ml/parallel.h"
-#include "ml/row_order.h"
+#include "ml/threads/parallel.h"
+#include "ml/training/row_order.h"
 
 namespace gradmill::ml {
 namespace {

@@ -5,9 +5,9 @@
 #include <numeric>
 #include <utility>
 
-#include "ml/batch_kernel.h"
+#include "ml/gradient/batch_kernel.h"
 #include "ml/network/array_source.h"
-#include "ml/parallel.h"
+#include "ml/threads/parallel.h"
 
 namespace gradmill::ml {
 namespace {

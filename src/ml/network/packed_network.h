@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "gradmill/network_types.h"
-#include "ml/aligned.h"
 #include "ml/kernel/kernel_table.h"
+#include "ml/numerics/aligned.h"
 
 namespace gradmill::ml {
 

@@ -3,7 +3,7 @@
 #include <cmath>
 #include <numeric>
 
-#include "ml/exact_math.h"
+#include "ml/numerics/exact_math.h"
 
 namespace gradmill::ml {
 

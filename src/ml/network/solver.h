@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "gradmill/network_types.h"
-#include "ml/batch_kernel.h"
+#include "ml/gradient/batch_kernel.h"
 #include "ml/network/packed_network.h"
 
 namespace gradmill::ml {

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "ml/resumable_fit.h"
+#include "ml/ensemble/resumable_fit.h"
 
 namespace gradmill::ml {
 

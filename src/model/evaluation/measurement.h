@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/blob_loader.h"
-#include "ml/fit_record.h"
+#include "ml/ensemble/fit_record.h"
 #include "ml/predictor.h"
 #include "model/evaluation/scores.h"
 #include "protocol/job_specification.h"

@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <limits>
 
-#include "ml/exact_math.h"
+#include "ml/numerics/exact_math.h"
 
 namespace gradmill::evaluation {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "ml/portfolio.h"
+#include "ml/ensemble/portfolio.h"
 #include "ml/predictor.h"
 #include "protocol/job_specification.h"
 

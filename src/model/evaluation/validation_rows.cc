@@ -6,7 +6,7 @@
 #include <limits>
 #include <utility>
 
-#include "ml/sample_blocks.h"
+#include "ml/inputs/sample_blocks.h"
 #include "ml/topology.h"
 #include "model/formats/shard_blob.h"
 

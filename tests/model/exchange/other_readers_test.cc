@@ -18,9 +18,9 @@
 #include "ml/evaluator.h"
 #include "ml/letters.h"
 #include "ml/predictor.h"
-#include "ml/server_optimizer.h"
 #include "ml/standardization.h"
 #include "ml/train_shard.h"
+#include "ml/training/server_optimizer.h"
 #include "model/exchange/model_format.h"
 #include "model/exchange/onnx_file.h"
 

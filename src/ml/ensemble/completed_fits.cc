@@ -1,0 +1,100 @@
+#include "ml/ensemble/completed_fits.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "base/error.h"
+#include "ml/ensemble/ensemble_selection.h"
+
+namespace gradmill::ml {
+namespace {
+
+void require_consistent_fits(bool condition) {
+  if (!condition) {
+    throw Error(ErrorCode::kFailed, "the results of the job's fits are inconsistent; train again");
+  }
+}
+
+HeldOut pooled_folds(const CandidateFits& fits, std::uint32_t folds) {
+  require_consistent_fits(folds <= fits.folds.size());
+  const auto append = [](auto& to, const auto& from) {
+    to.insert(to.end(), from.begin(), from.end());
+  };
+  HeldOut all;
+  for (const FitRecord* fit : std::span(fits.folds).first(folds)) {
+    append(all.rows, fit->held_out.rows);
+    append(all.truth, fit->held_out.truth);
+    append(all.weights, fit->held_out.weights);
+    append(all.outputs, fit->held_out.outputs);
+  }
+  require_consistent_fits(all.weights.empty() || all.weights.size() == all.rows.size());
+  return all;
+}
+
+}  // namespace
+
+std::uint32_t pilot_fold_count(const TrainingRule& base, const Portfolio& portfolio) {
+  if (portfolio.is_temporal) {
+    return 1;
+  }
+  const bool has_choice = portfolio.listed() > 1 || portfolio.may_grow || base.search > 0;
+  return has_choice ? std::min(portfolio.pilot_folds, base.members) : base.members;
+}
+
+CompletedFits::CompletedFits(const TrainingRule& base,
+                             const Portfolio& portfolio,
+                             std::span<const FitRecord> done)
+    : objective_(base.objective) {
+  std::set<std::uint32_t> diverged;
+  for (const FitRecord& record : done) {
+    const FitSpec& spec = record.spec;
+    if (record.best_epoch == 0 || diverged.contains(spec.candidate)) {
+      diverged.insert(spec.candidate);
+      candidates_.erase(spec.candidate);
+      continue;
+    }
+    require_consistent_fits(
+        has_valid_shape(record, candidate_rule(base, portfolio, spec.candidate)));
+    CandidateFits& fits = candidates_[spec.candidate];
+    if (spec.refit_epoch > 0) {
+      require_consistent_fits(spec.keeps_network);
+      fits.refits.push_back(&record);
+      continue;
+    }
+    if (spec.fold == fits.folds.size()) {  // Otherwise it repeats a search trial.
+      fits.folds.push_back(&record);
+    }
+    if (spec.keeps_network) {
+      fits.networks.push_back(&record);
+    }
+  }
+}
+
+Selection CompletedFits::compare(const std::vector<std::uint32_t>& chosen,
+                                 std::uint32_t folds) const {
+  Selection selection;
+  std::vector<HeldOut> models;
+  for (const std::uint32_t candidate : chosen) {
+    HeldOut& model = models.emplace_back(pooled_folds(candidates_.at(candidate), folds));
+    require_consistent_fits(model.rows == models.front().rows);
+    const double inverse_temperature = has_classes(objective_) ? calibrate(model) : 1;
+    selection.candidates.push_back({.candidate = candidate,
+                                    .folds = folds,
+                                    .loss = held_out_loss(model, objective_),
+                                    .inverse_temperature = inverse_temperature});
+  }
+  const std::vector<double> weights = greedy_weights(models, objective_);
+  std::vector<double> mean(models.front().outputs.size());
+  for (std::size_t n = 0; n < models.size(); ++n) {
+    selection.candidates[n].weight = weights[n];
+    for (std::size_t k = 0; k < mean.size(); ++k) {
+      mean[k] += weights[n] * models[n].outputs[k];
+    }
+  }
+  selection.out_of_fold = std::move(models.front());
+  selection.out_of_fold.outputs = std::move(mean);
+  return selection;
+}
+
+}  // namespace gradmill::ml

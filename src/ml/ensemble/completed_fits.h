@@ -1,0 +1,44 @@
+// The finished fits of an ensemble job, grouped by candidate.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <span>
+#include <vector>
+
+#include "ml/ensemble/portfolio.h"
+
+namespace gradmill::ml {
+
+/// Returns the number of folds on which a job compares its candidates.
+[[nodiscard]] std::uint32_t pilot_fold_count(const TrainingRule& base, const Portfolio& portfolio);
+
+struct CandidateFits {
+  std::vector<const FitRecord*> folds{};     ///< The fits with held-out rows, indexed by fold.
+  std::vector<const FitRecord*> networks{};  ///< Those of them that kept their network.
+  std::vector<const FitRecord*> refits{};    ///< The fits on all rows.
+};
+
+/// Points into the records, which must outlive it. Omits every candidate that has diverged.
+class CompletedFits {
+ public:
+  /// Throws Error(kFailed) if the records do not belong to the job.
+  CompletedFits(const TrainingRule& base,
+                const Portfolio& portfolio,
+                std::span<const FitRecord> done);
+
+  [[nodiscard]] const std::map<std::uint32_t, CandidateFits>& candidates() const {
+    return candidates_;
+  }
+
+  /// Calibrates, scores and weights the `chosen` candidates on the first `folds` folds, which all
+  /// of them must have finished. `chosen` must not be empty. Losses are those of held_out_loss().
+  [[nodiscard]] Selection compare(const std::vector<std::uint32_t>& chosen,
+                                  std::uint32_t folds) const;
+
+ private:
+  Objective objective_;
+  std::map<std::uint32_t, CandidateFits> candidates_;
+};
+
+}  // namespace gradmill::ml

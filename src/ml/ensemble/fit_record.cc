@@ -1,0 +1,111 @@
+#include "ml/ensemble/fit_record.h"
+
+#include <algorithm>
+#include <cmath>
+#include <span>
+
+#include "ml/ensemble/byte_archive.h"
+#include "ml/training/server_optimizer.h"
+
+namespace gradmill::ml {
+namespace {
+
+void archive_fit_spec(auto& archive, auto& spec) {
+  archive.field(spec.candidate);
+  archive.field(spec.fold);
+  archive.field(spec.refit_epoch);
+  archive.field(spec.keeps_network);
+}
+
+/// Lists all fields except the parameters, which are not copied when they are read.
+void archive_fit_record(auto& archive, auto& record) {
+  archive_fit_spec(archive, record.spec);
+  archive.field(record.best_epoch);
+  archive.field(record.held_out.rows);
+  archive.field(record.held_out.truth);
+  archive.field(record.held_out.weights);
+  archive.field(record.held_out.outputs);
+}
+
+bool has_valid_numbers(const HeldOut& held_out) {
+  const auto is_finite = [](double value) { return std::isfinite(value); };
+  return std::ranges::all_of(held_out.truth, is_finite) &&
+         std::ranges::all_of(held_out.outputs, is_finite) &&
+         std::ranges::all_of(held_out.weights,
+                             [](float weight) { return weight > 0 && std::isfinite(weight); });
+}
+
+}  // namespace
+
+std::string encode_fit_request(const FitRequest& request) {
+  ArchiveWriter writer;
+  archive_fit_spec(writer, request.spec);
+  return writer.bytes + request.start;
+}
+
+FitRequest decode_fit_request(std::string_view bytes) {
+  ArchiveReader reader = {bytes, "the fit request is malformed"};
+  FitRequest request;
+  archive_fit_spec(reader, request.spec);
+  request.start = reader.rest;
+  return request;
+}
+
+std::string encode_fit_record(const FitRecord& record) {
+  ArchiveWriter writer;
+  archive_fit_record(writer, record);
+  writer.field(std::span<const char>(record.parameters));
+  return std::move(writer.bytes);
+}
+
+std::vector<FitRecord> decode_fit_records(std::string_view bytes) {
+  if (bytes.starts_with(kFitRecordsHeader)) {
+    bytes.remove_prefix(kFitRecordsHeader.size());
+  }
+  ArchiveReader reader = {bytes, "the result of a fit is malformed"};
+  std::vector<FitRecord> records;
+  while (!reader.rest.empty()) {
+    FitRecord& record = records.emplace_back();
+    archive_fit_record(reader, record);
+    record.parameters = reader.take(reader.read<std::uint64_t>(), 1);
+  }
+  return records;
+}
+
+bool has_valid_shape(const FitRecord& record, const TrainingRule& rule) {
+  const auto& [rows, truth, weights, outputs] = record.held_out;
+  const std::uint32_t width = rule.topology.outputs();
+  const auto is_class = [&](double label) { return label >= 0 && label < width; };
+  return record.parameters.size() == (record.spec.keeps_network ? network_bytes(rule) : 0) &&
+         outputs.size() == rows.size() * width &&
+         (weights.empty() || weights.size() == rows.size()) &&
+         (has_classes(rule.objective)
+              ? truth.size() == rows.size() && std::ranges::all_of(truth, is_class)
+              : truth.size() == outputs.size());
+}
+
+std::string fit_record_defect(std::string_view bytes,
+                              const TrainingRule& rule,
+                              const FitSpec& spec) try {
+  const std::vector<FitRecord> records = decode_fit_records(bytes);
+  if (bytes.starts_with(kFitRecordsHeader) || records.size() != 1 || records.front().spec != spec) {
+    return "it belongs to another fit";
+  }
+  const FitRecord& record = records.front();
+  if (record.best_epoch == 0 || record.best_epoch > rule.epochs || !has_valid_shape(record, rule)) {
+    return "it does not match the hyperparameters";
+  }
+  return has_valid_numbers(record.held_out) && all_finite(record.parameters, rule.precision)
+             ? ""
+             : "it is not finite";
+} catch (const Error&) {
+  return "it is malformed";
+}
+
+std::uint64_t fit_record_bytes_max(const TrainingRule& rule) {
+  constexpr std::uint64_t kBytesPerValue =
+      sizeof(std::uint32_t) + sizeof(float) + 2 * sizeof(double);
+  return encode_fit_record({}).size() + kHeldOutValuesMax * kBytesPerValue + network_bytes(rule);
+}
+
+}  // namespace gradmill::ml

@@ -1,0 +1,153 @@
+#include "ml/ensemble/fold_metrics.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <limits>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "ml/numerics/exact_math.h"
+
+namespace gradmill::ml {
+namespace {
+
+/// Returns the unweighted metrics of one row, and overwrites `logits` with probabilities.
+FoldMetrics class_row_metrics(std::int32_t label, double smoothing, std::span<double> logits) {
+  constexpr double kLeast = 1e-6;
+  constexpr double kOverflow = std::numeric_limits<double>::infinity();
+  const auto predicted =
+      static_cast<std::int32_t>(std::max_element(logits.begin(), logits.end()) - logits.begin());
+  if (!exact_softmax(logits)) {
+    return {kOverflow, kOverflow, kOverflow, kOverflow};
+  }
+  FoldMetrics metrics = {.error = row_error(label, predicted)};
+  const double off_target = smoothing / static_cast<double>(logits.size());
+  for (std::size_t k = 0; k < logits.size(); ++k) {
+    const double truth = std::cmp_equal(k, label) ? 1 : 0;
+    if (const double target = off_target + truth * (1 - smoothing); target > 0) {
+      metrics.loss -= target * exact_log(logits[k] + kLeast);
+    }
+    metrics.squares += (logits[k] - truth) * (logits[k] - truth);
+  }
+  return metrics;
+}
+
+template <class T>
+FoldMetrics regression_row_metrics(const OutputTransform& output,
+                                   const SampleRows<T>& samples,
+                                   std::size_t row,
+                                   std::span<const double> outputs) {
+  FoldMetrics metrics;
+  for (std::size_t k = 0; k < outputs.size(); ++k) {
+    const double residual = samples.prediction(output, outputs[k], k) - samples.raw_targets(row)[k];
+    const double scaled =
+        residual / (output.link == Link::kLogit ? 1 : samples.target_deviation(k));
+    const double target = samples.link_target(output.link, row, k);
+    metrics.loss += 2 * link_loss(output.link, target, outputs[k]).loss;
+    metrics.squares += scaled * scaled;
+    metrics.error += residual * residual / static_cast<double>(outputs.size());
+  }
+  return metrics;
+}
+
+/// Calls f(row, outputs) with the `width` raw outputs of each of `rows`.
+template <class T, class F>
+void for_each_output_row(const SampleRows<T>& samples,
+                         std::span<const std::uint32_t> rows,
+                         GradientKernel<T>& kernel,
+                         const T* parameters,
+                         std::size_t width,
+                         const F& f) {
+  constexpr std::size_t kRowsPerPass = 128;  // More would spread the kernel's training buffers.
+  std::vector<T> predicted(kRowsPerPass * width);
+  std::vector<double> outputs(width);
+  for (std::size_t first = 0; first < rows.size(); first += kRowsPerPass) {
+    const auto pass = rows.subspan(first, std::min(kRowsPerPass, rows.size() - first));
+    kernel.sample_outputs(samples, pass, parameters, predicted.data());
+    for (std::size_t n = 0; n < pass.size(); ++n) {
+      std::copy_n(&predicted[n * width], width, outputs.begin());
+      f(pass[n], std::span(outputs));
+    }
+  }
+}
+
+}  // namespace
+
+template <class T>
+FoldMetrics evaluate_fold(const TrainingRule& rule,
+                          const SampleRows<T>& samples,
+                          std::span<const std::uint32_t> rows,
+                          GradientKernel<T>& kernel,
+                          const T* parameters) {
+  FoldMetrics sums;
+  double weights = 0;
+  const auto add = [&](std::uint32_t row, std::span<double> outputs) {
+    const FoldMetrics metrics =
+        has_classes(rule.objective)
+            ? class_row_metrics(samples.labels()[row], rule.label_smoothing, outputs)
+            : regression_row_metrics(rule.output, samples, row, outputs);
+    const double weight = samples.weights().empty() ? 1 : samples.weights()[row];
+    sums.loss += weight * metrics.loss;
+    sums.squares += weight * metrics.squares;
+    sums.error += metrics.error;
+    weights += weight;
+  };
+  for_each_output_row(samples, rows, kernel, parameters, rule.topology.outputs(), add);
+  return {.loss = sums.loss,
+          .squares = sums.squares / weights,
+          .score = (rule.output.link == Link::kLog ? sums.loss : sums.squares) / weights,
+          .error = metric_of(rule.objective, sums.error, rows.size())};
+}
+
+template <class T>
+HeldOut predict_fold(const TrainingRule& rule,
+                     const SampleRows<T>& samples,
+                     std::span<const std::uint32_t> rows,
+                     GradientKernel<T>& kernel,
+                     const T* parameters) {
+  const std::size_t width = rule.topology.outputs();
+  HeldOut held_out;
+  held_out.rows.resize(std::min<std::size_t>(rows.size(), kHeldOutValuesMax / width));
+  for (std::size_t n = 0; n < held_out.rows.size(); ++n) {
+    held_out.rows[n] = rows[n * rows.size() / held_out.rows.size()];
+  }
+  const auto append = [&](std::uint32_t row, std::span<double> outputs) {
+    if (has_classes(rule.objective)) {
+      held_out.truth.push_back(samples.labels()[row]);
+    }
+    for (std::size_t k = 0; k < samples.target_count(); ++k) {
+      held_out.truth.push_back(samples.raw_targets(row)[k]);
+      outputs[k] = samples.prediction(rule.output, outputs[k], k);
+    }
+    held_out.outputs.insert(held_out.outputs.end(), outputs.begin(), outputs.end());
+    if (!samples.weights().empty()) {
+      held_out.weights.push_back(samples.weights()[row]);
+    }
+  };
+  for_each_output_row(samples, held_out.rows, kernel, parameters, width, append);
+  return held_out;
+}
+
+template FoldMetrics evaluate_fold(const TrainingRule&,
+                                   const SampleRows<float>&,
+                                   std::span<const std::uint32_t>,
+                                   GradientKernel<float>&,
+                                   const float*);
+template FoldMetrics evaluate_fold(const TrainingRule&,
+                                   const SampleRows<double>&,
+                                   std::span<const std::uint32_t>,
+                                   GradientKernel<double>&,
+                                   const double*);
+template HeldOut predict_fold(const TrainingRule&,
+                              const SampleRows<float>&,
+                              std::span<const std::uint32_t>,
+                              GradientKernel<float>&,
+                              const float*);
+template HeldOut predict_fold(const TrainingRule&,
+                              const SampleRows<double>&,
+                              std::span<const std::uint32_t>,
+                              GradientKernel<double>&,
+                              const double*);
+
+}  // namespace gradmill::ml

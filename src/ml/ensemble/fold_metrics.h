@@ -1,0 +1,38 @@
+// Evaluates a network on its held-out cross-validation fold.
+#pragma once
+
+#include <cstdint>
+#include <span>
+
+#include "ml/ensemble/fit_record.h"
+#include "ml/gradient/gradient_kernel.h"
+
+namespace gradmill::ml {
+
+/// Lower is better for all of these. They are not finite if the network's outputs overflow.
+struct FoldMetrics {
+  /// The weighted sum of the label-smoothed cross-entropy, or of the link's deviance.
+  double loss = 0;
+  /// The weighted Brier score, or the weighted mean squared error of the standardised targets.
+  double squares = 0;
+  double score = 0;  ///< Ranks epochs: the mean deviance for the log link, otherwise `squares`.
+  double error = 0;  ///< See EpochMetrics::validation_error.
+};
+
+/// Evaluates `parameters`, which are in the layout of `kernel`, on the held-out `rows`.
+template <class T>
+[[nodiscard]] FoldMetrics evaluate_fold(const TrainingRule& rule,
+                                        const SampleRows<T>& samples,
+                                        std::span<const std::uint32_t> rows,
+                                        GradientKernel<T>& kernel,
+                                        const T* parameters);
+
+/// Predicts the held-out `rows`, or as many of them as kHeldOutValuesMax allows.
+template <class T>
+[[nodiscard]] HeldOut predict_fold(const TrainingRule& rule,
+                                   const SampleRows<T>& samples,
+                                   std::span<const std::uint32_t> rows,
+                                   GradientKernel<T>& kernel,
+                                   const T* parameters);
+
+}  // namespace gradmill::ml

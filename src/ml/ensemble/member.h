@@ -1,0 +1,38 @@
+// Training of one ensemble member. Each member holds out one cross-validation fold.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "ml/ensemble/fit_record.h"
+#include "ml/ensemble/resumable_fit.h"
+#include "ml/training_rule.h"
+
+namespace gradmill::ml {
+
+/// One call of run_fit().
+struct FitAttempt {
+  FitRequest request;
+  std::string_view checkpoint;  ///< Empty to start from the beginning.
+  FitControl control;
+};
+
+/// Returns a copy of the training configuration `rule` with a distinct random seed for the given
+/// ensemble member.
+[[nodiscard]] TrainingRule member_rule(TrainingRule rule, std::uint32_t member);
+
+/// Trains one network and selects an epoch on its held-out fold; see run_fit().
+///
+/// The best epoch has the lowest FoldMetrics::score. (The error rate is too coarse for this, and
+/// the cross-entropy stops too early because a few confident mistakes dominate it.)
+///
+/// Without an input layout, every epoch is validated, the best one is kept, and training stops
+/// after `rule.epochs / 3` epochs without improvement. With a layout, about 16 epochs are validated
+/// and the schedule runs to its end. The annealed last epoch is then kept unless its
+/// FoldMetrics::squares is over 5 % worse, because a small lead on one fold is mostly noise.
+template <class T>
+[[nodiscard]] FitResult train_member(const TrainingRule& rule,
+                                     const SampleRows<T>& samples,
+                                     const FitAttempt& attempt);
+
+}  // namespace gradmill::ml

@@ -1,0 +1,67 @@
+// An MLP's forward and backward pass as Eigen matrix expressions.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "ml/gradient/dropout.h"
+#include "ml/inputs/sample_rows.h"
+#include "ml/topology.h"
+#include "ml/training_rule.h"
+
+namespace gradmill::ml {
+
+/// Describes an MLP and the offsets of its tensors in a parameter buffer.
+struct NetworkLayout {
+  std::vector<LayerView> layers;
+  Activation activation = Activation::kRelu;
+  double label_smoothing = 0;
+  Objective objective = Objective::kCrossEntropy;
+};
+
+/// The training rows of one optimiser step.
+template <class T>
+struct RowBatch {
+  const SampleRows<T>& samples;
+  std::span<const std::uint32_t> rows;  ///< The indices of the samples in the mini-batch.
+  Dropout dropout{};
+};
+
+/// The number of rows that one thread processes per call of eigen_gradient() or eigen_outputs().
+inline constexpr std::size_t kEigenRows = 128;
+
+/// Returns the loss summed over `batch` and writes its negative gradient to `negative_gradient`, in
+/// the same layout as `parameters`. Applies the batch's dropout to hidden units. Results are
+/// bit-identical for the same Eigen version and instruction set. Thread-safe.
+template <class T>
+[[nodiscard]] double eigen_gradient(const NetworkLayout& net,
+                                    const RowBatch<T>& batch,
+                                    const T* parameters,
+                                    T* negative_gradient);
+
+/// A view of a row-major feature matrix whose rows start `stride` elements apart.
+template <class T>
+struct FeatureRows {
+  const T* features = nullptr;
+  std::size_t stride = 0;
+  std::size_t rows = 0;
+};
+
+/// Selects the output layer's raw values (logits or regression outputs) or their softmax.
+enum class OutputKind { kRaw, kProbabilities };
+
+/// Runs the forward pass and writes `outputs`, [rows, output units]. Numeric overflow gives
+/// non-finite values. A row's result does not depend on the other rows. Thread-safe.
+template <class T>
+void eigen_outputs(const NetworkLayout& net,
+                   const FeatureRows<T>& samples,
+                   const T* parameters,
+                   OutputKind kind,
+                   T* outputs);
+
+/// Returns Eigen's version and instruction set, which together determine how results are rounded.
+[[nodiscard]] const char* eigen_id();
+
+}  // namespace gradmill::ml

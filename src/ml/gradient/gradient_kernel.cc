@@ -1,0 +1,33 @@
+#include "ml/gradient/gradient_kernel.h"
+
+#include "ml/gradient/batch_kernel.h"
+#include "ml/gradient/eigen_kernel.h"
+#include "ml/kernel/kernels.h"
+
+namespace gradmill::ml {
+
+template <class T>
+std::unique_ptr<GradientKernel<T>> make_gradient_kernel(const TrainingRule& rule,
+                                                        int threads,
+                                                        CompactInputs<T>* compact) {
+  if (chosen_kernel() == KernelChoice::kEigen && compact == nullptr &&
+      rule.output.link == Link::kIdentity) {
+    return std::make_unique<EigenKernel<T>>(
+        rule.topology, rule.activation, rule.label_smoothing, threads, rule.objective);
+  }
+  return std::make_unique<BatchKernel<T>>(rule, threads, compact);
+}
+
+template std::unique_ptr<GradientKernel<float>> make_gradient_kernel(const TrainingRule&,
+                                                                     int,
+                                                                     CompactInputs<float>*);
+template std::unique_ptr<GradientKernel<double>> make_gradient_kernel(const TrainingRule&,
+                                                                      int,
+                                                                      CompactInputs<double>*);
+
+int training_team_size(int threads) {
+  // The Eigen kernel opens its own parallel regions, which would be serial inside a team.
+  return chosen_kernel() == KernelChoice::kEigen ? 1 : threads;
+}
+
+}  // namespace gradmill::ml

@@ -1,0 +1,109 @@
+#include "ml/inputs/input_expander.h"
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+#include <limits>
+
+#include "ml/inputs/sample_rows.h"
+
+namespace gradmill::ml {
+
+template <class T>
+InputExpander<T>::InputExpander(const InputLayout& layout, const Kernels& set)
+    : table_(set.table<T>()),
+      row_width_(layout.row_width()),
+      inputs_(layout.dense_inputs()),
+      field_statistics_(layout.statistics),
+      inverse_clip_(T(1) / layout.clip),
+      stride_(row_stride<T>(inputs_ + kLanes<T>)),
+      strip_(kLanes<T> * stride_) {
+  const std::vector<FieldOffsets> offsets = layout.offsets();
+  std::size_t all_bins = 0;
+  for (std::size_t n = 0; n < layout.fields.size(); ++n) {
+    const InputField& field = layout.fields[n];
+    if (layout.inputs_of(field) == 0) {
+      continue;
+    }
+    Field& added = fields_.emplace_back(Field{field, offsets[n], row_statistics_});
+    row_statistics_ += field.has_statistics() ? field_statistics_ : 0;
+    if (field.encoding != InputEncoding::kNumber || field.edges.empty()) {
+      continue;
+    }
+    const std::size_t bins = field.edges.size() - 1;
+    added.edges = AlignedArray<T>(rounded_up(bins, kLanes<T>));
+    added.slopes = AlignedArray<T>(added.edges.size());
+    for (std::size_t k = 0; k < bins; ++k) {
+      added.edges.data()[k] = field.edges[k];
+      // Rounding up fills a bin exactly at its upper edge, which keeps the differences sparse.
+      const T width = T{field.edges[k + 1]} - T{field.edges[k]};
+      added.slopes.data()[k] = std::nextafter(1 / width, std::numeric_limits<T>::max());
+    }
+    all_bins += bins;
+  }
+  writes_differences_ = 2 * all_bins > inputs_;
+}
+
+template <class T>
+void InputExpander<T>::expand(const CompactRows<T>& from,
+                              std::span<const std::uint32_t> rows,
+                              UnitPanels<T> to) {
+  while (!rows.empty()) {
+    const std::size_t count = std::min(kLanes<T>, rows.size());
+    std::fill_n(strip_.data(), count * stride_, T(0));
+    // The order matters: the padding of a number's bins overwrites later inputs with zeros.
+    for (const Field& field : fields_) {
+      expand_field(field, from, rows.first(count));
+    }
+    table_.store_inputs(to, strip_.data(), stride_, inputs_, count, writes_differences_);
+    to.at += count * to.row;
+    rows = rows.subspan(count);
+  }
+}
+
+template <class T>
+void InputExpander<T>::expand_field(const Field& one,
+                                    const CompactRows<T>& from,
+                                    std::span<const std::uint32_t> rows) {
+  const InputField& field = one.field;
+  const auto values = [&](std::size_t k) {
+    return from.values + rows[k] * row_width_ + one.at.value;
+  };
+  T* const to = strip_.data() + one.at.input;
+  if (field.encoding == InputEncoding::kNumber) {
+    alignas(kLaneBytes) std::array<T, kLanes<T>> numbers{};
+    for (std::size_t k = 0; k < rows.size(); ++k) {
+      numbers[k] = *values(k);
+    }
+    table_.expand_numbers(to,
+                          stride_,
+                          numbers.data(),
+                          rows.size(),
+                          {inverse_clip_, one.edges.data(), one.slopes.data(), one.edges.size()});
+  } else if (field.encoding == InputEncoding::kOneHot) {
+    for (std::size_t k = 0; k < rows.size(); ++k) {
+      if (const std::uint32_t id = field.id_of(*values(k)); id != 0) {
+        to[k * stride_ + id - 1] = 1;
+      }
+    }
+  } else if (field.has_statistics()) {
+    for (std::size_t k = 0; k < rows.size(); ++k) {
+      if (from.row_statistics != nullptr) {
+        const std::size_t at = rows[k] * row_statistics_ + one.statistic;
+        std::copy_n(from.row_statistics + at, field_statistics_, to + k * stride_);
+      } else {
+        const std::size_t at = one.at.table + field.id_of(*values(k)) * field_statistics_;
+        std::copy_n(from.tables + at, field_statistics_, to + k * stride_);
+      }
+    }
+  } else {
+    for (std::size_t k = 0; k < rows.size(); ++k) {
+      std::copy_n(values(k), field.width, to + k * stride_);
+    }
+  }
+}
+
+template class InputExpander<float>;
+template class InputExpander<double>;
+
+}  // namespace gradmill::ml

@@ -1,0 +1,65 @@
+// One-way analysis of variance of the labels of a fit's training rows.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "ml/input_layout.h"
+#include "ml/inputs/sample_rows.h"
+
+namespace gradmill::ml {
+
+/// A group's number for each training row.
+using RowGroups = std::vector<std::uint32_t>;
+
+/// The row counts and label sums of groups.
+struct GroupSums {
+  std::vector<double> counts;  ///< [groups].
+  std::vector<double> sums;    ///< [groups, columns].
+};
+
+struct ExplainedVariance {
+  double squares = 0;  ///< The between-group sum of squares.
+  double groups = 0;   ///< The number of groups that have rows.
+};
+
+/// The labels of some compact rows as centred columns: class indicators (only the second one for
+/// two classes), or for regression rank / rows, which heavy tails cannot dominate. Sample weights
+/// are ignored. The constructor's arguments must outlive the object.
+class LabelVariance {
+ public:
+  template <class T>
+  LabelVariance(const SampleRows<T>& samples,
+                std::span<const std::uint32_t> rows,
+                std::size_t outputs);
+
+  /// Returns the training rows' indices in the samples. Everything else is indexed like this list.
+  [[nodiscard]] std::span<const std::uint32_t> rows() const { return rows_; }
+  [[nodiscard]] std::size_t columns() const { return columns_; }
+  [[nodiscard]] double total_squares() const { return total_squares_; }
+
+  /// Groups the rows by the id at position `value` of a row.
+  [[nodiscard]] RowGroups by_id(const InputField& field, std::size_t value) const;
+  /// Groups the rows by `bins` quantiles of the number at position `value`. The least number has a
+  /// group of its own, so that rare non-zero values are still told from zero.
+  [[nodiscard]] RowGroups by_quantile(std::size_t value, std::size_t bins) const;
+
+  /// Returns the sums of `count` groups. Rows with a larger number are left out.
+  [[nodiscard]] GroupSums sums(const RowGroups& groups, std::size_t count) const;
+  [[nodiscard]] ExplainedVariance explained_by(const RowGroups& groups) const;
+
+ private:
+  void set_ranks(std::size_t column);
+  void centre(std::size_t column);
+
+  const float* values_;
+  std::size_t row_width_;
+  std::span<const std::uint32_t> rows_;
+  std::size_t columns_;
+  std::vector<double> labels_;  // [rows, columns_]
+  double total_squares_ = 0;
+};
+
+}  // namespace gradmill::ml

@@ -1,0 +1,56 @@
+// The part of a training step that is specific to networks with an InputLayout.
+#pragma once
+
+#include <cstddef>
+#include <span>
+#include <vector>
+
+#include "ml/gradient/dropout.h"
+#include "ml/inputs/compact_inputs.h"
+#include "ml/inputs/embedding_optimizer.h"
+#include "ml/training/input_scales.h"
+
+namespace gradmill::ml {
+
+/// What training needs from the labels besides the parameters. Either vector may be empty.
+struct FittedInputs {
+  std::vector<float> row_statistics{};  ///< See TargetStatistics::rows.
+  std::vector<float> relevance{};       ///< See input_relevance().
+};
+
+/// Trains the embeddings and input scales during one task. Not thread-safe.
+template <class T>
+class CompactTraining {
+ public:
+  /// `inputs` must outlive this object.
+  CompactTraining(const TrainingRule& rule, CompactInputs<T>& inputs, FittedInputs fitted);
+
+  /// Puts the input stage into training mode for the step of `dropout`.
+  void begin_step(const Dropout& dropout);
+  /// Updates the scales and the input stage's parameters, `block`, and returns to inference mode.
+  /// `factor` is the schedule's learning rate multiplier.
+  void end_step(T* block, double factor, const BatchOptimizer<T>& optimizer);
+  [[nodiscard]] InputScales<T>& scales() { return scales_; }
+
+  /// Returns the optimisers' state between two steps.
+  [[nodiscard]] std::vector<T> state();
+  /// Returns false if `state` has the wrong size.
+  [[nodiscard]] bool restore(std::span<const T> state);
+
+ private:
+  CompactInputs<T>& inputs_;
+  std::vector<float> row_statistics_;
+  double embedding_rate_;
+  double category_dropout_;
+  double text_dropout_;
+  EmbeddingOptimizer<T> embeddings_;
+  InputScales<T> scales_;
+};
+
+/// Returns an upper bound on the size of CompactTraining::state().
+[[nodiscard]] std::size_t compact_state_size_max(const TrainingRule& rule);
+
+extern template class CompactTraining<float>;
+extern template class CompactTraining<double>;
+
+}  // namespace gradmill::ml
