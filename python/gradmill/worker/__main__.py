@@ -10,7 +10,7 @@ from contextlib import suppress
 
 from gradmill._errors import InvalidInputError, error_response
 from gradmill._extras import has_extra
-from gradmill.worker import pretrained
+from gradmill.worker import pretrained, tables
 from gradmill.worker.frames import Frame, receive, send
 from gradmill.worker.sandbox import confine
 
@@ -62,12 +62,18 @@ def main() -> None:
     threading.Thread(target=_exit_on_hangup, args=(channel,), daemon=True).start()
 
     model = pretrained.ModelOperations()
+    table = tables.TableOperations()
     operations: dict[str, Callable[[Frame], Frame]] = {
         "hello": lambda _: _hello(isolation),
         "load": model.load,
         "classify": model.classify,
         "embed": model.embed,
         "thumbnail": pretrained.thumbnail,
+        "require": tables.require,
+        "read_arrow": table.read_arrow,
+        "read_workbook": table.read_workbook,
+        "write_parquet": table.write_parquet,
+        "next_chunk": table.next_chunk,
     }
     with suppress(EOFError, ConnectionError):
         while True:

@@ -1,0 +1,132 @@
+"""Reads Parquet and Arrow IPC files for src/table/formats/arrow_table.cc.
+
+The first chunk holds the column names as a string list. Each later chunk holds a row count and then
+every column: either 0 and one float64 per row (NaN if missing), or 1, a string list and one index
+per row. A string list is its length n, n + 1 offsets and the UTF-8 bytes. Integers have 32 bits.
+"""
+
+import math
+import struct
+from collections.abc import Iterator
+from contextlib import suppress
+from typing import Any, BinaryIO
+
+import pyarrow as pa
+import pyarrow.compute as pc
+import pyarrow.parquet as pq
+
+from gradmill._errors import InvalidInputError, blame_input
+
+_BATCH_ROWS = 1 << 15
+_BATCH_CELLS = 1 << 22
+_CHUNK_BYTES = 64 << 20
+_TICKS_PER_SECOND = {"s": 1.0, "ms": 1e3, "us": 1e6, "ns": 1e9}
+_integer = struct.Struct("=I").pack
+
+
+def chunks(file: BinaryIO) -> Iterator[bytes]:
+    """Yield the table in the layout above, and close `file`."""
+    with file, blame_input("is truncated or corrupt; copy or export it again"):
+        schema, batches = _open(file)
+        positions = _column_order(schema)
+        yield b"".join(_string_list(pa.array([schema[n].name for n in positions], pa.string())))
+        rows = _batch_rows(schema)
+        for batch in batches:
+            for start in range(0, len(batch), rows):
+                yield from _encode_batch(batch.select(positions).slice(start, rows))
+
+
+def _batch_rows(schema: pa.Schema) -> int:
+    return min(_BATCH_ROWS, _BATCH_CELLS // (len(schema) + 1) + 1)
+
+
+def _open(file: BinaryIO) -> tuple[pa.Schema, Iterator[pa.RecordBatch]]:
+    file.seek(0)
+    magic = file.read(4)
+    file.seek(0)
+    if magic == b"PAR1":
+        parquet = pq.ParquetFile(
+            file, buffer_size=1 << 16, pre_buffer=False, page_checksum_verification=True
+        )
+        schema = parquet.schema_arrow
+        return schema, parquet.iter_batches(_batch_rows(schema), use_threads=False)
+    if magic == b"ARRO":
+        reader = pa.ipc.open_file(file)
+        batches = map(reader.get_batch, range(reader.num_record_batches))
+    else:
+        batches = reader = pa.ipc.open_stream(file)
+    return reader.schema, map(_validated, batches)
+
+
+def _validated(batch: pa.RecordBatch) -> pa.RecordBatch:
+    batch.validate(full=True)  # The IPC reader trusts the offsets in the file.
+    return batch
+
+
+def _column_order(schema: pa.Schema) -> list[int]:
+    """Drop an unnamed pandas index and put a named one first, so that the label stays last."""
+    for field in schema:
+        if pa.types.is_nested(getattr(field.type, "storage_type", field.type)):
+            raise InvalidInputError(
+                f"column {field.name[:40]!r} is nested ({str(field.type)[:80]}); "
+                "flatten it into separate columns, or remove it"
+            )
+    index = (schema.pandas_metadata or {}).get("index_columns", [])
+    names = schema.names
+    kept = [n for n, name in enumerate(names) if not name.startswith("__index_level_")]
+    return sorted(kept, key=lambda n: names[n] not in index)
+
+
+def _encode_batch(batch: pa.RecordBatch) -> Iterator[bytes]:
+    parts = [_integer(len(batch))]
+    for name, column in zip(batch.schema.names, batch.columns, strict=True):
+        with blame_input(f"column {name[:40]!r} has neither numbers nor text; remove it"):
+            parts += _encode_column(_numbers_or_text(column))
+    if sum(map(len, parts)) <= _CHUNK_BYTES or len(batch) == 1:
+        yield b"".join(parts)
+    else:
+        parts.clear()
+        yield from _encode_batch(batch[: len(batch) // 2])
+        yield from _encode_batch(batch[len(batch) // 2 :])
+
+
+def _numbers_or_text(column: pa.Array) -> pa.Array:
+    """Convert a column to float64, or to the strings that a CSV file would hold."""
+    kind = column.type
+    if pa.types.is_dictionary(kind):
+        return _numbers_or_text(column.dictionary).take(column.indices)
+    if pa.types.is_floating(kind) or pa.types.is_integer(kind):
+        with suppress(pa.ArrowInvalid):  # Identifiers above 2**53 keep their digits as text.
+            return column.cast(pa.float64())
+    elif pa.types.is_boolean(kind):
+        return pc.if_else(column, "True", "False")
+    elif pa.types.is_duration(kind):
+        ticks = column.view(pa.int64()).cast(pa.float64(), safe=False)
+        return pc.divide(ticks, _TICKS_PER_SECOND[kind.unit])
+    elif pa.types.is_timestamp(kind):
+        utc = column.view(pa.timestamp(kind.unit))
+        with suppress(pa.ArrowInvalid):
+            utc = utc.cast(pa.timestamp("s"))
+        return utc.cast(pa.string())
+    elif kind == pa.uuid():
+        return pa.array([str(value or "") for value in column.to_pylist()], pa.string())
+    return column.cast(pa.string())
+
+
+def _encode_column(column: pa.Array) -> list[Any]:
+    if column.type == pa.float64():
+        return [_integer(0), _values(column.fill_null(math.nan) if column.null_count else column)]
+    encoded = (column.fill_null("") if column.null_count else column).dictionary_encode()
+    return [_integer(1), *_string_list(encoded.dictionary), _values(encoded.indices)]
+
+
+def _values(array: pa.Array) -> pa.Buffer:
+    width = array.type.byte_width
+    return array.buffers()[1].slice(array.offset * width, len(array) * width)
+
+
+def _string_list(strings: pa.Array) -> list[Any]:
+    """Encode an array that is not a slice and has no nulls."""
+    _, offsets, text = strings.buffers()
+    (text_bytes,) = struct.unpack_from("=I", offsets, 4 * len(strings))
+    return [_integer(len(strings)), offsets[: 4 * (len(strings) + 1)], text[:text_bytes]]

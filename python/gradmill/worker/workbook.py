@@ -1,0 +1,64 @@
+"""Converts a worksheet to CSV, so that its title and header are detected as in a text file."""
+
+import csv
+import io
+from collections.abc import Iterator
+from datetime import date, datetime, timedelta
+from typing import BinaryIO
+
+from python_calamine import CalamineSheet, CalamineWorkbook, SheetTypeEnum, SheetVisibleEnum
+
+from gradmill._errors import InvalidInputError, blame_input
+
+_CHUNK_CHARACTERS = 1 << 18
+
+
+def chunks(file: BinaryIO, sheet: str) -> Iterator[bytes]:
+    """Yield the named sheet, or the only visible sheet with data, and close `file`."""
+    with file, blame_input("is not a valid workbook; save it again"):
+        file.seek(0)
+        rows = _choose_sheet(CalamineWorkbook.from_filelike(file), sheet).to_python()
+    # Midnight arrives as a plain date, but a column needs one format.
+    timed = {n for row in rows for n, value in enumerate(row) if isinstance(value, datetime)}
+    text = io.StringIO()
+    writer = csv.writer(text)
+    for row in rows:
+        writer.writerow(_field(value, n in timed) for n, value in enumerate(row))
+        if text.tell() >= _CHUNK_CHARACTERS:
+            yield text.getvalue().encode()
+            text.seek(0)
+            text.truncate()
+    yield text.getvalue().encode()
+
+
+def _choose_sheet(workbook: CalamineWorkbook, name: str) -> CalamineSheet:
+    if name in workbook.sheet_names:
+        return workbook.get_sheet_by_name(name)
+    if name:
+        raise InvalidInputError(f"has no sheet {name!r}; it has {_listed(workbook.sheet_names)}")
+    visible = (
+        workbook.get_sheet_by_name(sheet.name)
+        for sheet in workbook.sheets_metadata
+        if sheet.typ == SheetTypeEnum.WorkSheet and sheet.visible == SheetVisibleEnum.Visible
+    )
+    filled = [sheet for sheet in visible if sheet.height > 0]
+    if not filled:
+        raise InvalidInputError("is empty")
+    if len(filled) > 1:
+        raise InvalidInputError(
+            f"has {len(filled)} sheets ({_listed([sheet.name for sheet in filled])}); "
+            "choose one with --sheet NAME, or save it as a separate file"
+        )
+    return filled[0]
+
+
+def _listed(names: list[str]) -> str:
+    return ", ".join(map(repr, names[:20])) + (", ..." if len(names) > 20 else "")
+
+
+def _field(value: object, has_time: bool) -> str:
+    if isinstance(value, timedelta):
+        value = value.total_seconds()
+    if isinstance(value, float):
+        return repr(value).removesuffix(".0")  # Excel stores integers as floats.
+    return f"{value} 00:00:00" if has_time and type(value) is date else str(value)

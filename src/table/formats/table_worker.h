@@ -1,0 +1,34 @@
+// Converts table files in a confined Python worker (python/gradmill/worker/tables.py).
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "base/descriptor.h"
+#include "worker/worker_process.h"
+
+namespace gradmill::table {
+
+/// A worker process that turns a file into a stream of chunks. Not thread-safe.
+class TableWorker {
+ public:
+  enum class Library { kArrow, kCalamine };
+
+  /// Starts the process. `name` is the prefix of all messages. Throws Error(kInvalidInput), with
+  /// the install command, if Python or `library` is missing.
+  TableWorker(Library library, std::string name);
+
+  /// Begins the conversion that `request` describes. The worker keeps `file` open.
+  void start(const nlohmann::json& request, const Descriptor& file);
+  /// Returns the next chunk, which is untrusted, or nullopt at the end. Throws Error(kInvalidInput)
+  /// if the file is invalid or exhausts the worker's memory or time.
+  [[nodiscard]] std::optional<std::string> next();
+
+ private:
+  worker::Response call(const nlohmann::json& request, int descriptor = -1);
+
+  std::string name_;
+  worker::WorkerProcess process_;
+};
+
+}  // namespace gradmill::table
