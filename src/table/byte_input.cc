@@ -39,9 +39,7 @@ Descriptor open_input(const std::string& path) {
 class FileSource final : public ByteSource {
  public:
   explicit FileSource(const std::string& path)
-      : name_(name_of_input(path)),
-        file_(open_input(path)),
-        start_(::lseek(file_.get(), 0, SEEK_CUR)) {}
+      : name_(name_of_input(path)), file_(open_input(path)) {}
 
   [[nodiscard]] std::size_t read(std::span<char> buffer) override {
     const ssize_t count = ::read(file_.get(), buffer.data(), buffer.size());
@@ -50,13 +48,11 @@ class FileSource final : public ByteSource {
     }
     return static_cast<std::size_t>(count);
   }
-  [[nodiscard]] bool rewind() override { return ::lseek(file_.get(), start_, SEEK_SET) >= 0; }
   [[nodiscard]] int descriptor() const override { return file_.get(); }
 
  private:
   const std::string name_;
   const Descriptor file_;
-  const off_t start_;  // Standard input may begin in the middle of a file.
 };
 
 }  // namespace
@@ -77,7 +73,7 @@ ByteInput::ByteInput(std::unique_ptr<ByteSource> source,
 }
 
 ByteInput::ByteInput(std::string_view bytes, const std::string& name)
-    : name_(plain_line(name)), given_(bytes), start_(bytes) {}
+    : name_(plain_line(name)), start_(bytes) {}
 
 bool ByteInput::read(std::string& bytes) {
   if (!start_.empty()) {
@@ -92,32 +88,15 @@ bool ByteInput::read(std::string& bytes) {
   const std::size_t count = reader_->read(*chunk);
   bytes.append(chunk->data(), count);
   bytes_read_ += count;
-  if (bytes_read_ > bytes_max_) {
-    throw invalid_input(
-        fmt::format("{}: exceeds the limit of {} bytes after decompression", name_, bytes_max_));
-  }
+  check_size(bytes_read_);
   return count > 0;
 }
 
-bool ByteInput::read_ahead(std::size_t bytes_max) {
-  std::string bytes;
-  while (bytes.size() <= bytes_max && read(bytes)) {
+void ByteInput::check_size(std::uint64_t bytes) const {
+  if (bytes > bytes_max_) {
+    throw invalid_input(
+        fmt::format("{}: exceeds the limit of {} bytes after decompression", name_, bytes_max_));
   }
-  start_ = std::move(bytes);
-  return start_.size() <= bytes_max;
-}
-
-bool ByteInput::rewind() {
-  start_ = given_;
-  if (source_ == nullptr) {
-    return true;
-  }
-  if (!source_->rewind()) {
-    return false;
-  }
-  reader_.reset(new GzipReader(*source_, name_));
-  bytes_read_ = 0;
-  return read(start_);
 }
 
 bool ByteInput::is_compressed() const { return reader_ != nullptr && reader_->is_compressed(); }

@@ -20,8 +20,6 @@ class ByteSource {
   virtual ~ByteSource() = default;
   /// Reads into `buffer` and returns the number of bytes, which is 0 only at the end.
   [[nodiscard]] virtual std::size_t read(std::span<char> buffer) = 0;
-  /// Restarts at the first byte. Returns false if that is impossible.
-  [[nodiscard]] virtual bool rewind() = 0;
   /// Returns the descriptor of the underlying file, or -1.
   [[nodiscard]] virtual int descriptor() const { return -1; }
 };
@@ -42,15 +40,15 @@ class ByteInput {
   [[nodiscard]] std::string_view start() const { return start_; }
   /// Appends the next chunk of the decompressed input to `bytes`. Returns false at end of file.
   bool read(std::string& bytes);
-  /// Tries to buffer the whole input so that start() returns all of it. Returns false if the input
-  /// exceeds `bytes_max`; no data is lost in that case. Call before read().
-  [[nodiscard]] bool read_ahead(std::size_t bytes_max);
   /// Returns the whole input as a seekable file, copying it to a temporary file if necessary. Use
   /// this instead of read(), not after it.
   [[nodiscard]] Descriptor as_file();
-  /// Restarts at the beginning of the input. Returns false if the input is not seekable (a pipe).
-  [[nodiscard]] bool rewind();
 
+  /// Returns the limit on the decompressed size.
+  [[nodiscard]] std::uint64_t bytes_max() const noexcept { return bytes_max_; }
+  /// Throws if `bytes` exceeds bytes_max(). For readers that expand the input themselves.
+  void check_size(std::uint64_t bytes) const;
+  [[nodiscard]] bool is_in_memory() const noexcept { return source_ == nullptr; }
   /// Returns whether the input is gzipped.
   [[nodiscard]] bool is_compressed() const;
   /// Returns the file name to use in messages.
@@ -64,7 +62,6 @@ class ByteInput {
   std::string name_;
   std::unique_ptr<ByteSource> source_;  // Null when reading from memory.
   std::unique_ptr<GzipReader, Close> reader_;
-  std::string_view given_;  // The input when reading from memory.
   std::string start_;
   std::uint64_t bytes_read_ = 0;
   std::uint64_t bytes_max_ = UINT64_MAX;

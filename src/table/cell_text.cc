@@ -199,7 +199,7 @@ bool is_missing_marker(std::string_view field) {
   return field.empty() || std::any_of(kMissingMarkers.begin(), kMissingMarkers.end(), is_field);
 }
 
-Cell parse_cell(std::string_view field, char decimal, TextPool& texts) {
+Cell parse_cell(std::string_view field, char decimal, TextPool& texts, bool uses_default_markers) {
   // Trim so that quoted and unquoted fields give the same value.
   field = formats::trimmed(field);
   std::string converted;
@@ -214,10 +214,37 @@ Cell parse_cell(std::string_view field, char decimal, TextPool& texts) {
   if (number) {
     return std::isfinite(*number) ? Cell::of_number(*number) : Cell();
   }
-  if (is_missing_marker(field)) {
+  if (uses_default_markers ? is_missing_marker(field) : field.empty()) {
     return {};
   }
   return Cell::of_text(texts.intern(field));
+}
+
+std::vector<Cell> na_cells(const TextFormat& format, TextPool& texts) {
+  std::vector<Cell> cells;
+  if (format.na_values) {
+    for (const std::string& value : *format.na_values) {
+      cells.push_back(parse_cell(value, '.', texts, /*uses_default_markers=*/false));
+    }
+  }
+  return cells;
+}
+
+void apply_na_values(Table& table, const TextFormat& format) {
+  for (Column& column : table.columns) {
+    const std::vector<Cell> markers = na_cells(format, column.texts);
+    if (markers.empty()) {
+      return;
+    }
+    std::vector<Cell> cells(column.cells.begin(), column.cells.end());
+    std::ranges::replace_if(
+        cells, [&](Cell cell) { return std::ranges::count(markers, cell) > 0; }, Cell());
+    column.cells = Cells(cells);
+  }
+}
+
+std::string folded_spelling(std::string_view text) {
+  return text == "1" ? "true" : text == "0" ? "false" : to_lower_ascii(std::string(text));
 }
 
 std::string escape_for_spreadsheet(std::string_view text) {

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "table/table.h"
 
@@ -22,7 +23,21 @@ namespace gradmill::table {
 
 /// Converts a text field to a cell. Empty fields, missing-value markers (NA, NaN, NULL, ...) and
 /// non-finite numbers become missing values. Other non-numeric text is interned in `texts`.
-[[nodiscard]] Cell parse_cell(std::string_view field, char decimal, TextPool& texts);
+/// If `uses_default_markers` is false, the markers are ordinary text.
+[[nodiscard]] Cell parse_cell(std::string_view field,
+                              char decimal,
+                              TextPool& texts,
+                              bool uses_default_markers = true);
+
+/// Returns the cells that stand for TextFormat::na_values in a column with the strings `texts`.
+[[nodiscard]] std::vector<Cell> na_cells(const TextFormat& format, TextPool& texts);
+
+/// Replaces the cells that match TextFormat::na_values with missing values.
+void apply_na_values(Table& table, const TextFormat& format);
+
+/// Returns a key that is equal for spellings of one value: lower case, with 1 and 0 as true and
+/// false.
+[[nodiscard]] std::string folded_spelling(std::string_view text);
 
 /// Sanitises an untrusted label or name to prevent CSV injection. The result is a single line
 /// without control characters, prefixed with an apostrophe if a spreadsheet could run it as a

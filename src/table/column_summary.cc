@@ -88,9 +88,19 @@ bool has_dates(const Column& column, const ValueCounts& counts) {
   return (invalid_values == 1 && counts.values.size() >= 20) || 10 * rows <= column.cells.size();
 }
 
+/// Returns whether all values are numbers such as 20220917.
+bool has_basic_dates(const ValueCounts& counts) {
+  return std::ranges::all_of(counts.values, [](const ValueCount& one) {
+    return one.value.is_number() && is_basic_date(one.value.number());
+  });
+}
+
 /// Sets the date format and range in `summary`, counting unparsable values as missing.
 void add_dates(const Column& column, const ValueCounts& counts, ColumnSummary& summary) {
-  summary.date_format = detect_date_format(distinct_text_prefixes(column, counts)).value_or("");
+  summary.date_format =
+      has_basic_dates(counts)
+          ? kBasicDateFormat
+          : detect_date_format(distinct_text_prefixes(column, counts)).value_or("");
   std::optional<std::pair<double, double>> range;
   for (const ValueCount& one : counts.values) {
     const std::string text = column.format_cell(one.value);
@@ -196,10 +206,23 @@ bool has_sentences(const Column& column, const ValueCounts& counts) {
          std::ssize(counts.values);
 }
 
+/// Returns whether a column has IDs that a double cannot tell apart, so that they seem to repeat.
+bool has_long_identifiers(const Column& column, const ValueCounts& counts) {
+  constexpr double kExactIntegerMax = 0x1p53;
+  return counts.numbers > 0 && is_identifier_name(column.name) &&
+         counts.values.front().value.number() > kExactIntegerMax;
+}
+
 ColumnType infer_column_type(const Column& column, const ValueCounts& counts) {
   const std::uint64_t rows = column.cells.size();
+  if (has_long_identifiers(column, counts)) {
+    return ColumnType::kIdentifier;
+  }
   if (counts.values.empty() || (counts.values.size() == 1 && counts.missing == 0)) {
     return ColumnType::kConstant;
+  }
+  if (has_basic_dates(counts) && !is_identifier_name(column.name)) {
+    return ColumnType::kDate;
   }
   if (counts.numbers == counts.values.size()) {
     return identifies_rows(column, counts) ? ColumnType::kIdentifier : ColumnType::kNumber;
@@ -227,7 +250,7 @@ ColumnSummary summarize_column(const Column& column, const ValueCounts& counts, 
                            .minimum = {},
                            .maximum = {},
                            .most_frequent = {}};
-  if (counts.numbers > 0 &&
+  if (counts.numbers > 0 && type != ColumnType::kDate &&
       (counts.numbers == counts.values.size() || type == ColumnType::kNumber)) {
     summary.minimum = column.format_cell(counts.values.front().value);
     summary.maximum = column.format_cell(counts.values[counts.numbers - 1].value);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
+#include <cmath>
 #include <cstdlib>
 #include <ctime>
 #include <vector>
@@ -40,7 +42,8 @@ constexpr auto kTimes = std::to_array<std::string_view>({"",
 
 const std::vector<std::string>& formats() {
   static const std::vector<std::string> all = [] {
-    std::vector<std::string> made = {"%H:%M:%S", "%H:%M", "%I:%M %p", "%Y-%m", "%b %Y"};
+    std::vector<std::string> made = {
+        "%H:%M:%S", "%H:%M", "%I:%M %p", "%Y-%m", "%b %Y", "%Y%m%dT%H%M%S", "%Y%m%dT%H%M%S%z"};
     for (const std::string_view date : kDates) {
       for (const std::string_view time : kTimes) {
         made.emplace_back(date).append(time);
@@ -69,6 +72,14 @@ double cut_fraction(std::string& text) {
 }
 
 }  // namespace
+
+bool is_basic_date(double number) {
+  if (number < 1900'00'00 || number >= 2100'00'00 || number != std::floor(number)) {
+    return false;
+  }
+  const auto digits = static_cast<int>(number);
+  return (std::chrono::year(digits / 10'000) / (digits / 100 % 100) / (digits % 100)).ok();
+}
 
 std::optional<double> parse_date_seconds(std::string_view text, std::string_view format) {
   constexpr int kFirstYear = 1000;  // Keeps version numbers such as 1.2.3 from parsing as dates.

@@ -8,6 +8,12 @@
 
 namespace gradmill::table {
 
+/// The ISO 8601 basic format, as in 20220917. The table reader parses such dates as numbers.
+inline constexpr std::string_view kBasicDateFormat = "%Y%m%d";
+
+/// Returns whether `number` spells a date from 1900 to 2099 in kBasicDateFormat.
+[[nodiscard]] bool is_basic_date(double number);
+
 /// Returns the strptime(3) format that matches the most of the distinct strings `texts`, or nullopt
 /// if no format matches nearly all of them. A few mismatches, such as 0000-00-00 or "unknown", are
 /// tolerated. If all dates are ambiguous, like 03/04/2024, the month is assumed to come first.

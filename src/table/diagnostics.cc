@@ -5,6 +5,7 @@
 #include <cmath>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <unordered_map>
 
@@ -14,6 +15,7 @@
 #include "base/formats/text.h"
 #include "base/plain_text.h"
 #include "base/secret_hash.h"
+#include "table/cell_text.h"
 
 namespace gradmill::table {
 namespace {
@@ -267,12 +269,15 @@ void add_data_warnings(const Table& table,
     unlabelled += std::any_of(schema.targets.begin(), schema.targets.end(), is_missing) ? 1 : 0;
   }
   if (unlabelled > 0) {
-    schema.warnings.push_back(fmt::format("skipping {} of {}{}",
-                                          unlabelled,
-                                          schema.rows,
-                                          has_classes || !schema.target_classes.empty()
-                                              ? " rows with a missing label"
-                                              : " rows with a missing or non-numeric label"));
+    const bool may_hide_class = has_classes && label_counts.numbers == 0 &&
+                                !table.format.na_values && unlabelled >= kMinClassRows;
+    schema.warnings.push_back(fmt::format(
+        "skipping {} of {}{}{}",
+        unlabelled,
+        schema.rows,
+        has_classes || !schema.target_classes.empty() ? " rows with a missing label"
+                                                      : " rows with a missing or non-numeric label",
+        may_hide_class ? "; if a marker such as NA is a class, use --na-values ''" : ""));
   }
   if (has_classes && schema.classes.size() < 2) {
     return;
@@ -293,6 +298,41 @@ void add_data_warnings(const Table& table,
                                 "available at prediction time, exclude it: --ignore " +
                                 as_argument(column.name));
     }
+  }
+}
+
+void warn_about_label_spellings(Schema& schema) {
+  std::map<std::string, std::string_view> spellings;
+  for (const ValueFrequency& one : schema.classes) {
+    const auto [other, is_new] = spellings.emplace(folded_spelling(one.value), one.value);
+    if (!is_new) {
+      schema.warnings.push_back(fmt::format(
+          "the labels {} and {} are separate classes; if they mean the same, use one spelling",
+          formats::in_quotes(other->second),
+          formats::in_quotes(one.value)));
+      return;
+    }
+  }
+}
+
+void warn_about_units(const Column& column, const ValueCounts& counts, Schema& schema) {
+  constexpr std::size_t kValuesMin = 10;  // A few sizes, such as "16 GB", work well as categories.
+  const auto unit_of = [](std::string_view text) {
+    const std::size_t end = std::min(text.find_first_not_of("+-.,0123456789 "), text.size());
+    return is_numeric_field(text.substr(0, end)) ? text.substr(end) : std::string_view();
+  };
+  const std::vector<std::string_view> texts = distinct_text_prefixes(column, counts);
+  if (texts.size() < kValuesMin) {
+    return;
+  }
+  const std::string_view example = texts[texts.size() / 2];
+  const std::string_view unit = unit_of(example);
+  if (!unit.empty() && 2 * std::ranges::count(texts, unit, unit_of) > std::ssize(counts.values)) {
+    schema.warnings.push_back(fmt::format(
+        "column {} has values such as {}, which are not read as numbers; remove the unit {}",
+        formats::in_quotes(column.name),
+        formats::in_quotes(example),
+        formats::in_quotes(unit)));
   }
 }
 

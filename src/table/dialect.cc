@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "table/cell_text.h"
-#include "table/decimal_vote.h"
+#include "table/decimal_separator.h"
 
 namespace gradmill::table {
 namespace {
@@ -86,16 +86,6 @@ std::optional<std::string_view> read_quoted(const char*& at,
     unquoted.append(copied, quote + 1);
     at = copied = quote + 2;
   }
-}
-
-/// Returns the first rows of `sample`, excluding comment lines.
-std::vector<Fields> sample_rows(std::string_view sample, const Dialect& dialect) {
-  std::vector<Fields> rows = first_rows(sample, dialect, kSampleRows);
-  const auto is_comment = [](const Fields& row) {
-    return row[0] == "#" || row[0].starts_with("# ");
-  };
-  std::erase_if(rows, is_comment);
-  return rows;
 }
 
 std::size_t most_common_width(const std::vector<Fields>& rows) {
@@ -197,17 +187,6 @@ bool is_column_of_sentences(std::string_view sample) {
   }
   // R quotes a header that lacks the column of row names.
   return 4 * numbers < fields && rows[0].size() == 1 && !sample.starts_with('"');
-}
-
-std::vector<Votes> votes_in(const std::vector<Fields>& rows) {
-  std::vector<Votes> columns;
-  for (const Fields& row : rows) {
-    columns.resize(std::max(columns.size(), row.size()));
-    for (std::size_t n = 0; n < row.size(); ++n) {
-      columns[n].add(vote_of(row[n]), row[n], 1);
-    }
-  }
-  return columns;
 }
 
 }  // namespace
@@ -315,22 +294,13 @@ Dialect detect_dialect(std::string_view sample, std::optional<char> delimiter) {
   return dialect.delimiter == ',' && is_column_of_fractions(sample) ? Dialect{';'} : dialect;
 }
 
-std::vector<bool> numeric_columns(std::string_view sample, char delimiter) {
-  const std::vector<Fields> rows = sample_rows(sample, {delimiter});
-  std::vector<bool> are_numbers;
-  for (const Votes& votes : votes_in(rows)) {
-    are_numbers.push_back(votes.is_numeric_column(rows.size()));
-  }
-  return are_numbers;
-}
-
-std::optional<char> detect_decimal_separator(std::string_view sample, char delimiter) {
-  if (sample.find('.') == std::string_view::npos &&
-      sample.find(delimiter == ',' ? '"' : ',') == std::string_view::npos) {
-    return std::nullopt;
-  }
-  const std::vector<Fields> rows = sample_rows(sample, {delimiter});
-  return winning_decimal_separator(votes_in(rows), rows.size(), delimiter);
+std::vector<Fields> sample_rows(std::string_view sample, const Dialect& dialect) {
+  std::vector<Fields> rows = first_rows(sample, dialect, kSampleRows);
+  const auto is_comment = [](const Fields& row) {
+    return row[0] == "#" || row[0].starts_with("# ");
+  };
+  std::erase_if(rows, is_comment);
+  return rows;
 }
 
 std::size_t detect_column_count(std::string_view sample, const Dialect& dialect) {

@@ -25,13 +25,8 @@ struct Dialect {
 /// values.
 [[nodiscard]] Dialect detect_dialect(std::string_view sample, std::optional<char> delimiter = {});
 
-/// Returns, for each column, whether at least half of its non-missing fields in the first rows of
-/// `sample` are numeric. Only these columns are used to detect the decimal separator.
-[[nodiscard]] std::vector<bool> numeric_columns(std::string_view sample, char delimiter);
-
-/// Detects the decimal separator, '.' or ',', from the numeric columns in the first rows of
-/// `sample`. Returns nullopt if no field is decisive.
-[[nodiscard]] std::optional<char> detect_decimal_separator(std::string_view sample, char delimiter);
+/// Returns up to 200 rows from the start of `sample`, excluding comment lines.
+[[nodiscard]] std::vector<Fields> sample_rows(std::string_view sample, const Dialect& dialect);
 
 /// Returns the most common number of fields in the first rows of `sample`, and at least 1.
 [[nodiscard]] std::size_t detect_column_count(std::string_view sample, const Dialect& dialect);

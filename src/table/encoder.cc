@@ -13,6 +13,7 @@
 
 #include "base/error.h"
 #include "base/formats/text.h"
+#include "table/cell_text.h"
 #include "table/compact_row.h"
 #include "table/date_text.h"
 #include "table/names.h"
@@ -130,11 +131,7 @@ std::optional<std::size_t> value_for(const CategoricalInput& input,
                                      const CellSource& column,
                                      Cell cell,
                                      std::uint32_t /*row*/) {
-  const std::string text = column.texts.format_cell(cell);
-  const auto found = std::lower_bound(input.values.begin(), input.values.end(), text);
-  return found != input.values.end() && *found == text
-             ? std::optional(static_cast<std::size_t>(found - input.values.begin()))
-             : std::nullopt;
+  return input.find(column.texts.format_cell(cell));
 }
 
 template <class Input>
@@ -176,6 +173,32 @@ Cell decode_value(const CategoricalInput& input, const float* features, TextPool
 }
 
 }  // namespace
+
+std::optional<std::size_t> CategoricalInput::find(std::string_view text) const {
+  constexpr std::size_t kScannedMax = 256;  // Bounds the cost of an unknown value.
+  const auto exact = std::lower_bound(values.begin(), values.end(), text);
+  if (exact != values.end() && *exact == text) {
+    return static_cast<std::size_t>(exact - values.begin());
+  }
+  if (values.size() > kScannedMax) {
+    return std::nullopt;
+  }
+  const std::string folded = folded_spelling(text);
+  const auto matches = [&](const std::string& value) {
+    return (value.size() == folded.size() || value.size() == 1) && folded_spelling(value) == folded;
+  };
+  const auto found = std::ranges::find_if(values, matches);
+  if (found == values.end() || std::any_of(found + 1, values.end(), matches)) {
+    return std::nullopt;
+  }
+  return static_cast<std::size_t>(found - values.begin());
+}
+
+ReadOptions Header::read_options(ReadOptions given) const {
+  given.format = given.format.with_defaults(format);
+  given.expected = names;
+  return given;
+}
 
 std::vector<std::string> Header::target_names(const std::string& unnamed) const {
   std::vector<std::string> all = targets;
@@ -254,6 +277,7 @@ Encoder Encoder::plain(std::size_t features, std::size_t targets) {
 
 bool Encoder::is_plain() const {
   Encoder without_medians = *this;
+  without_medians.header_.format.prefers_decimal_comma = false;  // Only a hint.
   for (EncodedColumn& column : without_medians.columns_) {
     if (auto* const number = std::get_if<NumericInput>(&column.input)) {
       number->median.reset();
@@ -276,6 +300,13 @@ void Encoder::name_columns(Table& table) const {
   } else if (width != names.size()) {
     const std::set<std::string_view> targets(header_.targets.begin(), header_.targets.end());
     std::erase_if(names, [&](const std::string& name) { return targets.contains(name); });
+  }
+  if (width == 1 && names.size() > 1 && header_.format.delimiter) {
+    throw invalid_input(
+        fmt::format("has 1 column; the model expects {} and stores the delimiter {}; use "
+                    "--delimiter and the other parsing options for a table in another format",
+                    names.size(),
+                    formats::in_quotes(std::string(1, *header_.format.delimiter))));
   }
   if (width != names.size()) {
     throw invalid_input(fmt::format("has {}; the model expects {}, or {} with the label{}",

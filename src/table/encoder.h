@@ -67,6 +67,10 @@ struct CategoricalInput {
   bool has_others = false;  ///< Whether rare, unseen and missing values share an "other" feature.
 
   [[nodiscard]] bool is_binary() const { return values.size() == 2 && !has_others; }
+  /// Returns the index of the category `text`, or nullopt if it is unknown. Among at most 256
+  /// categories, another spelling also counts if it matches only one: ASCII case is ignored, and 1
+  /// and 0 match true and false.
+  [[nodiscard]] std::optional<std::size_t> find(std::string_view text) const;
 
   friend bool operator==(const CategoricalInput&, const CategoricalInput&) = default;
 };
@@ -102,6 +106,12 @@ struct Header {
   bool has_header = false;  ///< Whether the table had a header. If not, names are "1", "2", ...
   /// For multi-label classification, the values of each target that are encoded as 0 and 1.
   std::vector<std::array<std::string, 2>> target_classes{};
+  /// The named columns that identify rows. They are passed through to the predictions.
+  std::vector<std::string> identifiers{};
+  TextFormat format{};  ///< How the training data was parsed.
+
+  /// Returns the options for reading a model's input. `given` overrides the stored format.
+  [[nodiscard]] ReadOptions read_options(ReadOptions given = {}) const;
 
   /// Returns the column names under which predictions are written. `unnamed` is the fallback name
   /// if the training table had no header. With several targets it is numbered: "value" gives "value

@@ -41,6 +41,45 @@ ordered_json in_json(const CategoricalInput& input) {
   return {{"type", "category"}, {"values", input.values}, {"others", input.has_others}};
 }
 
+ordered_json in_json(const TextFormat& format) {
+  ordered_json json = {{"prefers_decimal_comma", format.prefers_decimal_comma}};
+  if (format.delimiter) {
+    json["delimiter"] = std::string(1, *format.delimiter);
+  }
+  if (format.decimal) {
+    json["decimal"] = std::string(1, *format.decimal);
+  }
+  if (format.has_header.has_value()) {
+    json["header"] = *format.has_header;
+  }
+  if (!format.encoding.empty()) {
+    json["encoding"] = format.encoding;
+  }
+  if (format.na_values) {
+    json["na_values"] = *format.na_values;
+  }
+  return json;
+}
+
+TextFormat text_format_from(const nlohmann::json& json) {
+  const auto character = [&](const char* key) {
+    const std::string text = json.value(key, "");
+    return text.empty() ? std::nullopt : std::optional(text.front());
+  };
+  TextFormat format = {.delimiter = character("delimiter"),
+                       .decimal = character("decimal"),
+                       .encoding = json.value("encoding", ""),
+                       .prefers_decimal_comma = json.value("prefers_decimal_comma", false)};
+  if (json.contains("header")) {
+    format.has_header = json.at("header").get<bool>();
+  }
+  if (json.contains("na_values")) {
+    format.na_values = json.at("na_values").get<std::vector<std::string>>();
+  }
+  format.check();
+  return format;
+}
+
 bool is_usable(const NumericInput& input) {
   const auto is_finite = [](double value) { return std::isfinite(value); };
   return is_finite(input.mean) && is_finite(input.deviation) && input.deviation > 0 &&
@@ -116,8 +155,14 @@ std::string Encoder::text() const {
   if (is_compact_) {
     all["compact"] = true;
   }
+  if (!header_.identifiers.empty()) {
+    all["identifiers"] = header_.identifiers;
+  }
   if (!header_.target_classes.empty()) {
     all["target_classes"] = header_.target_classes;
+  }
+  if (header_.format != TextFormat()) {
+    all["text_format"] = in_json(header_.format);
   }
   return all.dump(-1, ' ', false, ordered_json::error_handler_t::replace);
 }
@@ -132,7 +177,9 @@ Encoder Encoder::from_text(std::string_view text) {
     all.at("columns").get_to(header.names);
     all.at("targets").get_to(header.targets);
     all.at("named").get_to(header.has_header);
+    header.format = text_format_from(all.value("text_format", nlohmann::json::object()));
     is_compact = all.value("compact", false);
+    header.identifiers = all.value("identifiers", header.identifiers);
     header.target_classes = all.value("target_classes", header.target_classes);
     for (const nlohmann::json& json : all.at("inputs")) {
       columns.push_back({json.at("name").get<std::string>(), input_from(json)});

@@ -10,9 +10,8 @@
 
 namespace gradmill::table {
 
-/// A parsed file before header detection. Header and decimal separator detection use the rows of
-/// all files, so until join_files() runs, a possible header is stored as a data row and ambiguous
-/// numbers such as 1,234 are stored as text.
+/// A parsed file before header detection. The detection uses the rows of all files, so until
+/// join_files() runs, a possible header is stored as a data row.
 struct FileTable {
   std::string name;  ///< The file name to use in messages.
   Table table;
@@ -21,10 +20,7 @@ struct FileTable {
   /// Number of rows at the start of a file whose fields are all empty. They are omitted from the
   /// parsed table, and restored if the file turns out to have no header.
   std::size_t empty_rows = 0;
-  char delimiter = ',';
-  std::optional<char> decimal;        ///< The decimal separator used for parsing, if known.
-  std::optional<char> voted_decimal;  ///< The detected decimal separator, ignoring any override.
-  bool has_ambiguous_numbers = false;
+  std::optional<char> decimal;  ///< The decimal separator used for parsing, if known.
 };
 
 }  // namespace gradmill::table

@@ -28,36 +28,6 @@ void append_replaced(Cells& to, const Cells& cells, const std::vector<Cell>& rep
   to.append(run);
 }
 
-/// Parses ambiguous numbers such as 1,234 using the decimal separator of their file, or of another
-/// file with the same delimiter. If it is unknown, only semicolon-delimited files use the comma.
-void resolve_numbers(FileTable& file, std::span<const FileTable> files) {
-  std::optional<char> decimal = file.decimal;
-  for (const FileTable& other : files) {
-    decimal = !decimal && other.delimiter == file.delimiter ? other.voted_decimal : decimal;
-  }
-  std::string guess;
-  for (Column& column : file.table.columns) {
-    const TextPool texts = std::exchange(column.texts, {});
-    std::vector<Cell> cells;
-    for (std::uint32_t n = 0; n < texts.size(); ++n) {
-      const bool has_comma = file.delimiter == ';' && texts[n].find(',') != std::string::npos;
-      cells.push_back(parse_cell(texts[n], decimal.value_or(has_comma ? ',' : '.'), column.texts));
-      if (!decimal && guess.empty() && cells.back().is_number()) {
-        guess = formats::in_quotes(texts[n]) + " is read as " + column.format_cell(cells.back());
-      }
-    }
-    const Cells unresolved = std::exchange(column.cells, {});
-    append_replaced(column.cells, unresolved, cells);
-  }
-  // In a comma-delimited file, 1,250 almost always means 1250. Report the guess only if the file is
-  // so short that it may be an excerpt of a table with decimal commas.
-  constexpr std::size_t kMinRowsForConfidence = 20;
-  if (!guess.empty() && (file.delimiter != ',' || (file.table.rows() < kMinRowsForConfidence &&
-                                                   guess.find(',') != std::string::npos))) {
-    file.table.notes.push_back(file.name + ": the decimal separator is ambiguous; " + guess);
-  }
-}
-
 void take_header(FileTable& file) {
   file.empty_rows = 0;
   set_names(file.table, file.first_row, file.name);
@@ -141,15 +111,17 @@ void align_columns(FileTable& file, const FileTable& first) {
   }
 }
 
-/// Returns the smallest Table::decimal_override_cost of any file.
-std::optional<std::size_t> min_decimal_override_cost(std::span<const FileTable> files) {
-  std::optional<std::size_t> least;
-  for (const FileTable& file : files) {
-    if (const std::optional<std::size_t>& costs = file.table.decimal_override_cost) {
-      least = std::min(*costs, least.value_or(*costs));
-    }
+/// Appends the original text of `part` to that of `column`, if either has any.
+void append_original_text(Column& column, const Column& part) {
+  if (column.original_cells.size() + part.original_cells.size() == 0) {
+    return;
   }
-  return least;
+  for (std::size_t row = column.original_cells.size(); row < column.cells.size(); ++row) {
+    column.add_original_text(column.format_cell(column.cells[row]));
+  }
+  for (std::size_t row = 0; row < part.cells.size(); ++row) {
+    column.add_original_text(part.original_text(row));
+  }
 }
 
 /// Appends the rows of `files` column by column, so at most one column is duplicated in memory.
@@ -157,6 +129,10 @@ void append_rows(Table& table, std::span<FileTable> files) {
   std::size_t rows = table.rows();
   table.file_ends = {rows};
   for (const FileTable& file : files) {
+    for (const BadRow& bad : file.table.bad_rows) {
+      table.bad_rows.push_back(
+          {static_cast<std::uint32_t>(rows + bad.row), file.name + ": " + bad.message});
+    }
     rows += file.table.rows();
     table.file_ends.push_back(rows);
     table.notes.insert(table.notes.end(), file.table.notes.begin(), file.table.notes.end());
@@ -165,6 +141,7 @@ void append_rows(Table& table, std::span<FileTable> files) {
     Column& column = table.columns[n];
     for (FileTable& file : files) {
       const Column part = std::move(file.table.columns[n]);
+      append_original_text(column, part);
       std::vector<Cell> texts;
       for (std::uint32_t text = 0; text < part.texts.size(); ++text) {
         texts.push_back(Cell::of_text(column.texts.intern(part.texts[text])));
@@ -179,15 +156,27 @@ void restore_empty_rows(Table& table, std::span<const FileTable> files) {
   if (std::ranges::none_of(files, &FileTable::empty_rows)) {
     return;
   }
-  for (Column& column : table.columns) {
+  const auto restored = [&](const Cells& parsed) {
     std::vector<Cell> cells;
     for (std::size_t n = 0, row = 0; n < files.size(); ++n) {
       cells.resize(cells.size() + files[n].empty_rows);
       for (; row < table.file_ends[n]; ++row) {
-        cells.push_back(column.cells[row]);
+        cells.push_back(parsed[row]);
       }
     }
-    column.cells = Cells(cells);
+    return Cells(cells);
+  };
+  for (Column& column : table.columns) {
+    column.cells = restored(column.cells);
+    if (column.original_cells.size() > 0) {
+      column.original_cells = restored(column.original_cells);
+    }
+  }
+  for (BadRow& bad : table.bad_rows) {
+    const auto last = std::ranges::upper_bound(table.file_ends, bad.row) - table.file_ends.begin();
+    for (const FileTable& file : files.first(static_cast<std::size_t>(last) + 1)) {
+      bad.row += static_cast<std::uint32_t>(file.empty_rows);
+    }
   }
   for (std::size_t n = 0, added = 0; n < files.size(); ++n) {
     table.file_ends[n] += added += files[n].empty_rows;
@@ -212,31 +201,38 @@ void drop_trailing_columns(Table& table, std::span<const std::string> expected) 
 
 }  // namespace
 
-Table join_files(std::vector<FileTable> files, std::span<const std::string> expected) {
+Table join_files(std::vector<FileTable> files, const ReadOptions& options) {
+  const std::vector<std::string>& expected = options.expected;
+  const bool detects_header = !options.format.has_header.has_value();
   if (files.empty()) {
     return {};
   }
   for (FileTable& file : files) {
-    if (file.has_ambiguous_numbers) {
-      resolve_numbers(file, files);
-    }
+    apply_na_values(file.table, options.format);
     if (!file.comment_names.empty() && !file.table.has_header &&
         !first_row_is_header(file.table, file.first_row, expected)) {
       set_names(file.table, file.comment_names, file.name);
       file.first_row.clear();
     }
+    if (options.format.has_header.value_or(false) && !file.first_row.empty() &&
+        file.table.rows() > 0) {
+      take_header(file);
+    }
   }
   FileTable& first = files.front();
-  if (files.size() > 1) {
+  if (detects_header && files.size() > 1) {
     take_later_headers(files, expected);
   }
   const std::span<FileTable> others = std::span(files).subspan(1);
   for (FileTable& file : others) {
     align_columns(file, first);
   }
-  first.table.decimal_override_cost = min_decimal_override_cost(files);
+  first.table.format = options.format;
+  first.table.format.prefers_decimal_comma =
+      std::ranges::any_of(files, [](const FileTable& file) { return file.decimal == ','; });
   append_rows(first.table, others);
-  if (!first.table.has_header && first_row_is_header(first.table, first.first_row, expected)) {
+  if (detects_header && !first.table.has_header &&
+      first_row_is_header(first.table, first.first_row, expected)) {
     take_header(first);
   }
   restore_empty_rows(first.table, files);

@@ -11,6 +11,7 @@
 
 #include "base/error.h"
 #include "base/formats/text.h"
+#include "base/number.h"
 #include "table/cell_text.h"
 #include "table/text_input.h"
 
@@ -234,6 +235,32 @@ void set_names(Table& table, const Fields& names, const std::string& file) {
   table.has_header = true;
 }
 
+std::vector<std::size_t> verbatim_positions(const ReadOptions& options,
+                                            const Fields& names,
+                                            std::size_t width) {
+  const Fields& expected = options.expected;
+  const std::size_t omitted = expected.size() - std::min(width, expected.size());
+  std::set<std::size_t> positions;
+  for (const std::string& name : options.verbatim) {
+    positions.insert(parse_integer<std::size_t>(name).value_or(width + 1) - 1);
+    for (std::size_t n = 0; n < names.size(); ++n) {
+      if (to_utf8(names[n]) == name || (n == 0 && names[n].empty())) {
+        positions.insert(n);
+      }
+    }
+    // Without a header, the column moves left by the number of omitted columns that precede it.
+    const auto known =
+        static_cast<std::size_t>(std::ranges::find(expected, name) - expected.begin());
+    if (known < expected.size() &&
+        (is_numeric_field(name) || std::ranges::count(names, name) == 0)) {
+      for (std::size_t n = known - std::min(known, omitted); n <= known; ++n) {
+        positions.insert(n);
+      }
+    }
+  }
+  return {positions.begin(), positions.lower_bound(width)};
+}
+
 HeaderEvidence header_evidence(const Table& table) {
   if (table.rows() == 0) {
     return HeaderEvidence::kNone;
@@ -300,8 +327,9 @@ bool first_row_is_header(const Table& table,
 }
 
 void remove_header(Table& table) {
-  const bool may_be_row =
-      numbers_of_row(table, 0).size() == table.columns.size() && table.columns.size() < kLongSeries;
+  const auto has_text = [](const Column& column) { return column.cells[0].is_text(); };
+  const bool may_be_row = std::ranges::none_of(table.columns, has_text) &&
+                          numbers_of_row(table, 0).size() < kLongSeries;
   std::vector<std::size_t> rows =
       may_be_row ? std::vector<std::size_t>{0} : copies_of_first_row(table);
   if (rows.size() > 1) {
@@ -313,6 +341,12 @@ void remove_header(Table& table) {
   }
   for (Column& column : table.columns) {
     column.cells.erase(rows);
+    if (column.original_cells.size() > 0) {
+      column.original_cells.erase(rows);
+    }
+  }
+  for (BadRow& bad : table.bad_rows) {
+    bad.row -= static_cast<std::uint32_t>(std::ranges::lower_bound(rows, bad.row) - rows.begin());
   }
   std::erase_if(table.origins, [&](std::uint32_t row) {
     return std::binary_search(rows.begin(), rows.end(), row);

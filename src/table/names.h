@@ -23,6 +23,12 @@ namespace gradmill::table {
 /// Error(kInvalidInput), naming `file`, on duplicate names.
 void set_names(Table& table, const Fields& names, const std::string& file);
 
+/// Returns the ascending positions that the columns ReadOptions::verbatim may have in a file of
+/// `width` columns, whose possible header is `names`.
+[[nodiscard]] std::vector<std::size_t> verbatim_positions(const ReadOptions& options,
+                                                          const Fields& names,
+                                                          std::size_t width);
+
 /// The strength of the evidence that a table's first row is a header.
 enum class HeaderEvidence {
   kNone,
@@ -43,7 +49,7 @@ enum class HeaderEvidence {
 [[nodiscard]] bool repeats_one_value(const Fields& row);
 
 /// Decides whether the first row of `table` is a header. `first_row` holds that row's raw fields,
-/// and `expected` the column names that the caller expects, if any (see read_table()).
+/// and `expected` the column names that the caller expects, if any (see ReadOptions).
 [[nodiscard]] bool first_row_is_header(const Table& table,
                                        const Fields& first_row,
                                        std::span<const std::string> expected);

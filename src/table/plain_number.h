@@ -20,9 +20,6 @@ namespace gradmill::table {
 struct PlainNumber {
   const char* end = nullptr;  ///< One past the last parsed character; null if parsing failed.
   double value = 0;           ///< The parsed value. Always finite and never -0.
-  /// The kind of decimal separator: 0 if absent, 1 if unambiguous, 2 if it could also be a
-  /// thousands separator, as in 1.234.
-  unsigned sign = 0;
 };
 
 /// Parses any number to the nearest double. This is the fallback of read_plain_number().
@@ -112,7 +109,6 @@ inline constexpr auto kPowersOfTen = std::to_array<double>(
   }
   std::ptrdiff_t count = scan - at - minus;
   std::ptrdiff_t places = 0;
-  unsigned sign = 0;
   if (*scan == decimal) {
     const char* const fraction = ++scan;
     for (; end - scan >= 8 && EightBytes(scan).digits() == 8; scan += 8) {
@@ -122,11 +118,6 @@ inline constexpr auto kPowersOfTen = std::to_array<double>(
       digits = digits * 10 + static_cast<std::uint64_t>(*scan++ - '0');
     }
     places = scan - fraction;
-    sign = 1;
-    if (places == 3) {
-      sign +=
-          static_cast<unsigned>(count >= 1 && count <= 3) & static_cast<unsigned>(at[minus] != '0');
-    }
     count += places;
   }
   if (count == 0) {
@@ -136,15 +127,13 @@ inline constexpr auto kPowersOfTen = std::to_array<double>(
     places -= take_short_exponent(scan);
     const bool is_all = count <= kDigitsMax && *scan != 'e' && *scan != 'E';
     const double size = is_all ? long_quotient(digits, places) : 0;
-    PlainNumber number = size > 0 ? PlainNumber{scan, size * static_cast<double>(1 - 2 * minus)}
-                                  : read_long_number(at, end, decimal);
-    number.sign = sign;
-    return number;
+    return size > 0 ? PlainNumber{scan, size * static_cast<double>(1 - 2 * minus)}
+                    : read_long_number(at, end, decimal);
   }
   // Both operands are exact, so the quotient is correctly rounded. See Clinger, "How to Read
   // Floating Point Numbers Accurately", 1990.
   const auto whole = static_cast<double>(static_cast<std::int64_t>(digits) * (1 - 2 * minus));
-  return {scan, places == 0 ? whole : whole / kPowersOfTen[static_cast<std::size_t>(places)], sign};
+  return {scan, places == 0 ? whole : whole / kPowersOfTen[static_cast<std::size_t>(places)]};
 }
 
 }  // namespace gradmill::table

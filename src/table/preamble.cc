@@ -102,7 +102,7 @@ std::size_t take_empty_rows(std::string_view& text, const Dialect& dialect, std:
 
 }  // namespace
 
-Preamble parse_preamble(std::string_view sample) {
+Preamble parse_preamble(std::string_view sample, const TextFormat& format) {
   // Skip blank lines, but keep a leading tab, which marks an unnamed first column.
   const std::size_t blank = sample.find_last_of("\r\n", sample.find_first_not_of(" \t\r\n"));
   const std::size_t start = blank == std::string_view::npos ? 0 : blank + 1;
@@ -120,7 +120,7 @@ Preamble parse_preamble(std::string_view sample) {
     rows = text;
   }
   Preamble preamble;
-  preamble.dialect = detect_dialect(rows, delimiter);
+  preamble.dialect = detect_dialect(rows, format.delimiter ? format.delimiter : delimiter);
   const std::size_t columns = detect_column_count(rows, preamble.dialect);
   while (text.starts_with('#')) {
     std::string_view below = text;
@@ -143,7 +143,11 @@ Preamble parse_preamble(std::string_view sample) {
   const std::size_t empty_rows =
       count_empty_rows(sample.substr(0, start), preamble.dialect, columns) +
       take_empty_rows(text, preamble.dialect, columns);
-  preamble.title = take_title(text, preamble.dialect, columns);
+  if (format.has_header.value_or(true)) {
+    preamble.title = take_title(text, preamble.dialect, columns);
+  } else {
+    preamble.names.clear();
+  }
   preamble.empty_rows = preamble.title.empty() ? empty_rows : 0;
   preamble.bytes = sample.size() - text.size();
   return preamble;

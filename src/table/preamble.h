@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "table/dialect.h"
+#include "table/read_options.h"
 
 namespace gradmill::table {
 
@@ -31,6 +32,6 @@ struct Preamble {
 
 /// Parses the comments, title and blank lines that precede a table from `sample`, the start of a
 /// file, which may end mid-row.
-[[nodiscard]] Preamble parse_preamble(std::string_view sample);
+[[nodiscard]] Preamble parse_preamble(std::string_view sample, const TextFormat& format);
 
 }  // namespace gradmill::table

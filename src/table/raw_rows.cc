@@ -13,6 +13,9 @@ Fields RawRows::fields_of(std::size_t row) const {
     end = read_field(at, text.data() + text.size(), dialect, unquoted, field);
     fields.emplace_back(field);
   }
+  if (!names.empty()) {
+    fields.resize(names.size());  // A bad row has more or fewer fields.
+  }
   return fields;
 }
 

@@ -11,24 +11,21 @@
 #include "base/plain_text.h"
 #include "table/array_table.h"
 #include "table/byte_input.h"
+#include "table/formats/file_format.h"
 #include "table/join_files.h"
 #include "table/text_input.h"
-#include "table/text_table.h"
 
 namespace gradmill::table {
 namespace {
 
-/// Selects the files that end in one of `endings`, optionally followed by .gz. Skips hidden, README
-/// and LICENSE files.
+/// Selects the files that end in one of `endings`, optionally followed by .gz or .zip.
 std::vector<std::string> files_ending(const std::vector<std::string>& files,
                                       std::initializer_list<std::string_view> endings) {
   std::vector<std::string> found;
   for (const std::string& file : files) {
-    const std::filesystem::path path = to_lower_ascii(file);
-    const std::string name = path.extension() == ".gz" ? path.stem() : path.filename();
+    const std::string name = uncompressed_name(to_lower_ascii(file));
     const auto ends_with = [&](std::string_view ending) { return name.ends_with(ending); };
-    if (!name.starts_with('.') && !name.starts_with("readme.") && !name.starts_with("license.") &&
-        std::any_of(endings.begin(), endings.end(), ends_with)) {
+    if (!is_auxiliary_file(name) && std::any_of(endings.begin(), endings.end(), ends_with)) {
       found.push_back(file);
     }
   }
@@ -44,25 +41,33 @@ std::vector<std::string> array_files(const std::vector<std::string>& files) {
   return arrays;
 }
 
+/// Selects the files of the first format that is present, because others are usually copies.
+std::vector<std::string> files_of_one_format(const std::vector<std::string>& all) {
+  for (const std::vector<std::string>& files :
+       {files_ending(all, {".csv", ".tsv", ".txt", ".data", ".dat"}),
+        array_files(all),
+        files_ending(all, {".parquet"}),
+        files_ending(all, {".arrow", ".arrows", ".feather"}),
+        files_ending(all, {".jsonl", ".ndjson"}),
+        files_ending(all, {".xlsx"})}) {
+    if (!files.empty()) {
+      return files;
+    }
+  }
+  return {};
+}
+
 FileTable read_file_table(ByteInput input,
                           const std::string& path,
-                          bool needs_labels,
-                          DecimalSeparator sign) {
+                          const ReadOptions& options,
+                          RawRows* raw = nullptr) {
   if (!is_array_file(input.start())) {
-    return read_text_table(input, sign);
+    return read_any_format(input, options, raw);
   }
   FileTable file;
   file.name = input.name();
-  file.table = read_array_table(input, path, needs_labels);
+  file.table = read_array_table(input, path, options.expected.empty());
   return file;
-}
-
-/// Returns whether `file` can be read only once. This includes redirected standard input, which
-/// would resume at its current offset if reopened.
-bool is_pipe(const std::string& file) {
-  std::error_code failure;
-  return file == "-" || file == "/dev/stdin" || file.starts_with("/dev/fd/") ||
-         !std::filesystem::is_regular_file(file, failure);
 }
 
 void check_is_text(ByteInput& input) {
@@ -84,8 +89,9 @@ std::vector<std::string> list_table_files(const std::string& path) {
   for (fs::directory_iterator entry(path, failure), end; !failure && entry != end;
        entry.increment(failure)) {
     // If both data.csv and data.csv.gz exist, read the rows only once.
-    const bool is_copy = entry->path().extension() == ".gz" &&
-                         fs::exists(fs::path(entry->path()).replace_extension(), failure);
+    const bool is_copy =
+        (entry->path().extension() == ".gz" || entry->path().extension() == ".zip") &&
+        fs::exists(fs::path(entry->path()).replace_extension(), failure);
     if (!is_copy) {
       all.push_back(entry->path());
     }
@@ -93,14 +99,11 @@ std::vector<std::string> list_table_files(const std::string& path) {
   if (failure) {
     throw invalid_input(plain_line(path) + ": cannot be read: " + failure.message());
   }
-  std::vector<std::string> files = files_ending(all, {".csv", ".tsv", ".txt", ".data", ".dat"});
-  if (files.empty()) {
-    files = array_files(all);
-  }
+  std::vector<std::string> files = files_of_one_format(all);
   if (files.empty()) {
     throw invalid_input(plain_line(path) +
                         ": contains no table files; expected .csv, .tsv, .txt, .data, " +
-                        ".dat, .npy, .npz or idx3-ubyte");
+                        ".dat, .parquet, .arrow, .jsonl, .xlsx, .npy, .npz or idx3-ubyte");
   }
   for (const std::string& file : files) {
     if (!fs::is_regular_file(file, failure)) {  // Skipping it would silently change the model.
@@ -111,67 +114,37 @@ std::vector<std::string> list_table_files(const std::string& path) {
   return files;
 }
 
-Table read_table(std::span<const std::string> files, std::span<const std::string> expected) {
+Table read_table(std::span<const std::string> files, const ReadOptions& options) {
   std::vector<FileTable> tables;
+  ReadOptions of_next = options;
   for (const std::string& file : files) {
-    tables.push_back(
-        read_file_table(ByteInput(file), file, expected.empty(), DecimalSeparator::kDetect));
+    tables.push_back(read_file_table(ByteInput(file), file, of_next));
+    of_next.format.prefers_decimal_comma |= tables.back().decimal == ',';
   }
-  return join_files(std::move(tables), expected);
+  return join_files(std::move(tables), options);
 }
 
-Table RereadableFiles::read(std::span<const DecimalSeparator> separators) {
+Table parse_table(std::string_view text, const std::string& name, const ReadOptions& options) {
   std::vector<FileTable> tables;
-  for (std::size_t n = 0; n < files_.size(); ++n) {
-    tables.push_back(read_file_table(open(n), files_[n], expected_.empty(), separators[n]));
-  }
-  return join_files(std::move(tables), expected_);
+  tables.push_back(read_file_table(ByteInput(text, name), "", options));
+  return join_files(std::move(tables), options);
 }
 
-ByteInput RereadableFiles::open(std::size_t file) {
-  if (!pipes_.contains(file)) {
-    ByteInput input(files_[file]);
-    if (!is_pipe(files_[file])) {
-      return input;
-    }
-    if (!input.read_ahead(kPipeBytesMax)) {
-      can_be_read_again_ = false;
-      return input;
-    }
-    pipes_.emplace(file, std::move(input));
-  }
-  return {pipes_.at(file).start(), pipes_.at(file).name()};
-}
-
-Table parse_table(std::string_view text,
-                  const std::string& name,
-                  std::span<const std::string> expected) {
-  std::vector<FileTable> tables;
-  tables.push_back(
-      read_file_table(ByteInput(text, name), "", expected.empty(), DecimalSeparator::kDetect));
-  return join_files(std::move(tables), expected);
-}
-
-Table read_untrusted_table(ByteInput input,
-                           std::span<const std::string> expected,
-                           DecimalSeparator sign) {
+Table read_untrusted_table(ByteInput input, const ReadOptions& options) {
   check_is_text(input);
   std::vector<FileTable> tables;
-  tables.push_back(read_text_table(input, sign));
-  return join_files(std::move(tables), expected);
+  tables.push_back(read_file_table(std::move(input), "", options));
+  return join_files(std::move(tables), options);
 }
 
-Table read_untrusted_table(ByteInput input,
-                           std::span<const std::string> expected,
-                           RawRows& raw,
-                           DecimalSeparator sign) {
+Table read_untrusted_table(ByteInput input, const ReadOptions& options, RawRows& raw) {
   check_is_text(input);
   std::vector<FileTable> tables;
-  Table& all = tables.emplace_back(read_text_table(input, raw, sign)).table;
+  Table& all = tables.emplace_back(read_file_table(std::move(input), "", options, &raw)).table;
   const std::size_t width = all.columns.size();
   all.origins.resize(all.rows());  // Tracks which rows are removed as headers.
   std::iota(all.origins.begin(), all.origins.end(), 0U);
-  Table table = join_files(std::move(tables), expected);
+  Table table = join_files(std::move(tables), options);
   if (table.origins.front() > 0) {
     raw.names = raw.fields_of(0);
   }

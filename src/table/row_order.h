@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "table/schema.h"
@@ -20,5 +21,9 @@ namespace gradmill::table {
 /// Returns a 64-bit hash of each row's values in the named columns. Unknown names are ignored.
 [[nodiscard]] std::vector<std::uint64_t> row_hashes(const Table& table,
                                                     const std::vector<std::string>& names);
+
+/// Returns a non-cryptographic hash of all values, in hexadecimal. It does not depend on the order
+/// of the rows, the column names or the file format.
+[[nodiscard]] std::string fingerprint(const Table& table);
 
 }  // namespace gradmill::table

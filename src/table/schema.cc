@@ -74,6 +74,7 @@ class SchemaInference {
     choose_features();
     check_class_count(schema_);
     add_data_warnings(table_, column_stats_, label_counts_, schema_);
+    warn_about_label_spellings(schema_);
     if (!options_.task) {
       warn_about_count_label(label_counts_, schema_);
     }
@@ -116,6 +117,10 @@ class SchemaInference {
       schema_.columns.push_back(
           summarize_column(column, counts, types[n].value_or(inferred_type(column, counts))));
       column_stats_.push_back(compute_value_stats(counts));
+      if (!types[n] && schema_.columns.back().minimum.empty() &&
+          std::ranges::count(options_.ignored, column.name) == 0) {
+        warn_about_units(column, counts, schema_);
+      }
     }
   }
 
@@ -365,19 +370,22 @@ Schema infer_schema(const Table& table, const SchemaOptions& options) {
   return SchemaInference(table, options).find();
 }
 
-void set_invalid_dates_missing(Table& table, const Schema& schema) {
+void normalize_dates(Table& table, const Schema& schema) {
   for (std::size_t n = 0; n < table.columns.size(); ++n) {
     const ColumnSummary& summary = schema.columns[n];
-    if (summary.type != ColumnType::kDate || summary.invalid_example.empty() ||
+    if (summary.type != ColumnType::kDate ||
+        (summary.invalid_example.empty() && summary.date_format != kBasicDateFormat) ||
         !schema.is_feature(n)) {
       continue;
     }
     Column& column = table.columns[n];
     std::vector<Cell> cells(column.cells.begin(), column.cells.end());
-    const auto is_invalid = [&](Cell cell) {
-      return !parse_date_seconds(column.format_cell(cell), summary.date_format);
-    };
-    std::replace_if(cells.begin(), cells.end(), is_invalid, Cell());
+    for (Cell& cell : cells) {
+      const std::string text = column.format_cell(cell);
+      cell = parse_date_seconds(text, summary.date_format)
+                 ? Cell::of_text(column.texts.intern(text))
+                 : Cell();
+    }
     column.cells = Cells(cells);
   }
 }

@@ -85,7 +85,8 @@ struct Schema {
 /// or contradicts the data, if the label has too many classes, or if no feature column remains.
 [[nodiscard]] Schema infer_schema(const Table& table, const SchemaOptions& options);
 
-/// Replaces unparsable values in the date feature columns of `table` with missing values.
-void set_invalid_dates_missing(Table& table, const Schema& schema);
+/// Replaces unparsable values in the date feature columns of `table` with missing values, and
+/// converts dates that were read as numbers to text, which the encoder expects.
+void normalize_dates(Table& table, const Schema& schema);
 
 }  // namespace gradmill::table

@@ -2,6 +2,15 @@
 
 namespace gradmill::table {
 
+std::string Column::original_text(std::size_t row) const {
+  return original_cells.size() == 0 ? format_cell(cells[row])
+                                    : original_texts.format_cell(original_cells[row]);
+}
+
+void Column::add_original_text(std::string_view text) {
+  original_cells.push_back(text.empty() ? Cell() : Cell::of_text(original_texts.intern(text)));
+}
+
 Column Column::part(std::span<const std::uint32_t> rows) const {
   Column part;
   part.name = name;
@@ -12,6 +21,15 @@ Column Column::part(std::span<const std::uint32_t> rows) const {
   }
   part.cells = Cells(chosen);
   return part;
+}
+
+ReadOptions options_like(const Table& table, ReadOptions given) {
+  given.format = given.format.with_defaults(table.format);
+  given.expected.clear();
+  for (const Column& column : table.columns) {
+    given.expected.push_back(column.name);
+  }
+  return given;
 }
 
 std::vector<Table> split_table(Table whole, std::vector<std::vector<std::uint32_t>> rows) {

@@ -6,28 +6,40 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "table/cells.h"
+#include "table/read_options.h"
 #include "table/text_pool.h"
 
 namespace gradmill::table {
-
-/// Selects the decimal separator for reading a file: automatic detection, point or comma. An
-/// explicit choice applies only if the file is ambiguous (see Table::decimal_override_cost).
-enum class DecimalSeparator : std::uint8_t { kDetect, kPoint, kComma };
 
 struct Column {
   std::string name;
   Cells cells;     ///< The column's values, one per row.
   TextPool texts;  ///< The strings that text cells refer to. May contain unused strings.
+  /// Each row's field as it was written. Empty unless the column is in ReadOptions::verbatim.
+  Cells original_cells{};
+  TextPool original_texts{};
 
   /// Formats a cell of this column. A missing value gives "", and numbers use a canonical form, so
   /// the fields 1, 1.0 and 01 give the same label.
   [[nodiscard]] std::string format_cell(Cell cell) const { return texts.format_cell(cell); }
-  /// Returns a new column that contains the given rows in the given order.
+  /// Returns a row's field as it was written, such as 007, or the formatted cell if the text was
+  /// not kept.
+  [[nodiscard]] std::string original_text(std::size_t row) const;
+  /// Records the UTF-8 text of the next row. Call it for every row or for none.
+  void add_original_text(std::string_view text);
+  /// Returns a new column that contains the cells of the given rows in the given order.
   [[nodiscard]] Column part(std::span<const std::uint32_t> rows) const;
+};
+
+/// A row that could not be parsed. All its cells are missing values.
+struct BadRow {
+  std::uint32_t row = 0;
+  std::string message;
 };
 
 struct Table {
@@ -41,14 +53,17 @@ struct Table {
   std::vector<std::uint32_t> origins = {};
   /// Whether date columns hold seconds instead of text, as in the output of Encoder::decode().
   bool has_dates_as_seconds = false;
-  /// The detected decimal separator is reconsidered only if a file has more than this many values
-  /// that are implausible given the training data. nullopt if the detection is certain.
-  std::optional<std::size_t> decimal_override_cost = {};
+  /// The format that was requested when reading, and whether decimal commas were found.
+  TextFormat format = {};
+  std::vector<BadRow> bad_rows = {};  ///< In ascending order. See OnBadRows::kKeep.
 
   [[nodiscard]] std::size_t rows() const {
     return columns.empty() ? 0 : columns.front().cells.size();
   }
 };
+
+/// Returns the options for reading more rows like those of `table`, such as a validation set.
+[[nodiscard]] ReadOptions options_like(const Table& table, ReadOptions given = {});
 
 /// Splits `whole` into one table per list of row indices. Each source column is freed as soon as it
 /// has been copied, so at most one column is duplicated in memory.

@@ -6,18 +6,21 @@
 #include <array>
 #include <cerrno>
 #include <cstddef>
+#include <sstream>
 #include <string_view>
 #include <utility>
 
 #include <fmt/core.h>
 
 #include "base/error.h"
+#include "base/number.h"
 #include "base/plain_text.h"
+#include "table/cell_text.h"
 
 namespace gradmill::table {
 namespace {
 
-/// The magic bytes of an unsupported file format, with a description and advice for the user.
+/// The magic bytes of a format that is not plain text, with a description and advice for the user.
 struct UnsupportedFormat {
   std::string_view start;
   const char* what;
@@ -28,7 +31,7 @@ constexpr const char* kDecompressFirst = "decompress it first, or use gzip";
 
 constexpr auto kUnsupportedFormats = std::to_array<UnsupportedFormat>({
     {"PK\x03\x04", "a spreadsheet or other zip archive", kSaveAsCsv},
-    {"\xD0\xCF\x11\xE0", "a legacy Excel spreadsheet", kSaveAsCsv},
+    {"\xD0\xCF\x11\xE0", "a legacy Excel spreadsheet", "save it as .xlsx without a password"},
     {"PAR1\x15", "a Parquet file", kSaveAsCsv},
     {"ARROW1", "an Arrow file", kSaveAsCsv},
     {"\x89HDF", "an HDF5 file", kSaveAsCsv},
@@ -68,36 +71,44 @@ bool is_binary(std::string_view start) {
   return controls > 1 + std::ssize(sample) / 32 || std::ranges::count(first_line, '\0') > 1;
 }
 
+/// Detects a first line such as "1 3:0.5 7:2". Times of day look similar, but have two digits
+/// after each colon.
+bool is_libsvm(std::string_view start) {
+  std::istringstream fields(std::string(start.substr(0, start.find_first_of("#\r\n"))));
+  std::string label;
+  fields >> label;
+  bool has_feature = false;
+  for (std::string field; fields >> field;) {
+    const std::size_t colon = field.find(':');
+    const std::string index = field.substr(0, colon);
+    const std::string value = field.substr(colon + 1);
+    if (colon == std::string::npos || !parse_real<double>(value) ||
+        (index != "qid" && !parse_integer<std::uint32_t>(index))) {
+      return false;
+    }
+    has_feature = has_feature || index.size() > 2 || value.size() != 2;
+  }
+  return has_feature && is_numeric_field(label);
+}
+
 bool is_arff(std::string_view start) {
   return (start.starts_with('%') || start.starts_with('@')) &&
          to_lower_ascii(std::string(start)).find("\n@attribute") != std::string::npos;
 }
 
-enum class Encoding { kUtf8, kUtf16Little, kUtf16Big };
+constexpr std::string_view kUtf8Mark = "\xEF\xBB\xBF";
 
-/// Detects the encoding from the byte-order mark and removes the mark. UTF-16 without a mark is
-/// recognised by the alternating NUL bytes of ASCII characters.
-Encoding detect_encoding(std::string& start) {
-  for (const auto& [mark, encoding] :
-       {std::pair(std::string_view("\xEF\xBB\xBF"), Encoding::kUtf8),
-        std::pair(std::string_view("\xFF\xFE"), Encoding::kUtf16Little),
-        std::pair(std::string_view("\xFE\xFF"), Encoding::kUtf16Big)}) {
-    if (start.starts_with(mark)) {
-      start.erase(0, mark.size());
-      return encoding;
-    }
-  }
+/// Returns the iconv name of the encoding if it is UTF-16, and otherwise "". UTF-16 without a
+/// byte-order mark is recognised by the alternating NUL bytes of ASCII characters.
+std::string detect_utf16(std::string_view start) {
   const auto alternates = [&](std::size_t text, std::size_t zero) {
     return start.size() >= 4 && start[zero] == '\0' && start[zero + 2] == '\0' &&
            start[text] >= '\t' && start[text + 2] >= '\t';
   };
-  if (alternates(0, 1)) {
-    return Encoding::kUtf16Little;
+  if (start.starts_with("\xFF\xFE") || start.starts_with("\xFE\xFF")) {
+    return "UTF-16";
   }
-  if (alternates(1, 0)) {
-    return Encoding::kUtf16Big;
-  }
-  return Encoding::kUtf8;
+  return alternates(0, 1) ? "UTF-16LE" : alternates(1, 0) ? "UTF-16BE" : "";
 }
 
 }  // namespace
@@ -137,50 +148,62 @@ class Converter {
     return is_ok();
   }
 
- private:
   [[nodiscard]] bool is_ok() const {
     return handle_ != iconv_t(-1);  // NOLINT(performance-no-int-to-ptr): iconv's error value
   }
 
+ private:
   iconv_t handle_;
 };
 
-class TextInput::Utf16 {
+class TextInput::Decoder {
  public:
-  explicit Utf16(Encoding encoding)
-      : converter_(encoding == Encoding::kUtf16Little ? "UTF-16LE" : "UTF-16BE") {}
+  explicit Decoder(std::string encoding)
+      : encoding_(std::move(encoding)), converter_(encoding_.c_str()) {
+    if (!converter_.is_ok()) {
+      throw invalid_input("--encoding: '" + encoding_ +
+                          "' is unknown; use a name that iconv -l lists, such as utf-8 or latin1");
+    }
+  }
 
-  /// Converts the next chunk of the stream and appends it to `text`. Returns false if it is
-  /// invalid.
-  bool convert(const std::string& bytes, std::string& text) {
+  /// Converts the next chunk of `file` and appends it to `text`. Throws if it is invalid.
+  void convert(const std::string& bytes, std::string& text, const std::string& file) {
     rest_ += bytes;
-    return converter_.convert(rest_, text);
+    if (!converter_.convert(rest_, text)) {
+      throw invalid_input(fmt::format(
+          "{}: is not valid {} text; name its encoding with --encoding", file, encoding_));
+    }
   }
 
  private:
+  std::string encoding_;
   Converter converter_;
   std::string rest_;  // An incomplete character from the end of the previous chunk.
 };
 
-TextInput::TextInput(ByteInput& bytes) : bytes_(bytes) {
+TextInput::TextInput(ByteInput& bytes, const std::string& encoding) : bytes_(bytes) {
   std::string start;
   bytes_.read(start);
   if (is_arff(start)) {
     throw invalid_input(bytes_.name() + ": is a Weka ARFF file; " + kSaveAsCsv);
+  }
+  if (is_libsvm(start)) {
+    throw invalid_input(bytes_.name() + ": is a libsvm (svmlight) file; " + kSaveAsCsv);
   }
   for (const UnsupportedFormat& format : kUnsupportedFormats) {
     if (start.starts_with(format.start)) {
       throw invalid_input(fmt::format("{}: is {}; {}", bytes_.name(), format.what, format.advice));
     }
   }
-  const Encoding encoding = detect_encoding(start);
-  if (encoding == Encoding::kUtf8) {
+  const std::string source = encoding.empty() ? detect_utf16(start) : encoding;
+  if (source.empty() || start.starts_with(kUtf8Mark)) {
     first_ = std::move(start);
   } else {
-    utf16_ = std::make_unique<Utf16>(encoding);
-    if (!utf16_->convert(start, first_)) {
-      throw invalid_input(bytes_.name() + ": is not valid UTF-16 text; save it as UTF-8");
-    }
+    decoder_ = std::make_unique<Decoder>(source);
+    decoder_->convert(start, first_, bytes_.name());
+  }
+  if (first_.starts_with(kUtf8Mark)) {
+    first_.erase(0, kUtf8Mark.size());
   }
   if (is_binary(first_)) {
     throw invalid_input(bytes_.name() + ": is a binary file; " + kSaveAsCsv);
@@ -207,14 +230,12 @@ bool TextInput::read_chunk(std::string& text) {
     text += std::exchange(first_, {});
     return true;
   }
-  if (utf16_ == nullptr) {
+  if (decoder_ == nullptr) {
     return bytes_.read(text);
   }
   std::string bytes;
   const bool is_ok = bytes_.read(bytes);
-  if (!utf16_->convert(bytes, text)) {
-    throw invalid_input(bytes_.name() + ": is not valid UTF-16 text; save it as UTF-8");
-  }
+  decoder_->convert(bytes, text, bytes_.name());
   return is_ok;
 }
 

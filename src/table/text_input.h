@@ -9,30 +9,31 @@
 
 namespace gradmill::table {
 
-/// Reads a text file in chunks, removing a byte-order mark and converting UTF-16 to UTF-8. Not
+/// Reads a text file in chunks, removing a byte-order mark and converting it to UTF-8. Not
 /// thread-safe.
 class TextInput {
  public:
   /// Detects the encoding of `bytes`, which must outlive this object. Throws Error(kInvalidInput)
   /// if the input is binary or in an unsupported format such as XLSX, Parquet or JSON.
-  explicit TextInput(ByteInput& bytes);
+  /// A non-empty `encoding` is used instead, unless the input has a UTF-8 byte-order mark.
+  explicit TextInput(ByteInput& bytes, const std::string& encoding = {});
   TextInput(const TextInput&) = delete;
   TextInput& operator=(const TextInput&) = delete;
   ~TextInput();
 
   /// Appends the next chunk to `text`, adding a final newline if the file lacks one. Returns false
-  /// at end of file. Throws Error(kInvalidInput) on an I/O error or invalid gzip or UTF-16 data.
+  /// at end of file. Throws Error(kInvalidInput) on an I/O error or invalid gzip data or text.
   bool read(std::string& text);
 
  private:
-  class Utf16;
+  class Decoder;
 
   bool read_chunk(std::string& text);
 
   ByteInput& bytes_;
-  std::unique_ptr<Utf16> utf16_;  // Null unless the input is UTF-16.
-  std::string first_;             // The first chunk, read early for format detection.
-  char last_ = '\n';              // The last character returned by read().
+  std::unique_ptr<Decoder> decoder_;  // Null if the input needs no conversion.
+  std::string first_;                 // The first chunk, read early for format detection.
+  char last_ = '\n';                  // The last character returned by read().
 };
 
 /// Returns `text` unchanged if it is valid UTF-8, and otherwise converts it from Windows-1252.

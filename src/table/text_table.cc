@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 #include <utility>
 
 #include <fmt/core.h>
@@ -11,11 +10,12 @@
 #include "base/error.h"
 #include "base/formats/text.h"
 #include "table/cell_text.h"
-#include "table/decimal_vote.h"
+#include "table/decimal_separator.h"
 #include "table/names.h"
 #include "table/plain_number.h"
 #include "table/preamble.h"
 #include "table/quoted_lines.h"
+#include "table/ragged_rows.h"
 #include "table/text_input.h"
 
 namespace gradmill::table {
@@ -39,60 +39,21 @@ std::uint64_t count_line_endings(std::string_view text, std::uint64_t most = UIN
   return count;
 }
 
-/// Collects rows with the wrong number of fields, so that one error can report them all.
-class RaggedRows {
- public:
-  void add(std::uint64_t line, std::size_t fields) {
-    constexpr std::uint64_t kNamed = 3;
-    if (count_ < kNamed) {
-      named_ += fmt::format("{}{} has {}", count_ == 0 ? "line " : ", line ", line, fields);
-    }
-    ++count_;
-  }
-
-  /// Throws if any row was recorded. `which` names the rows that define the expected width.
-  void check(const std::string& file, std::size_t columns, const char* which) const {
-    if (count_ > 0) {
-      throw invalid_input(
-          fmt::format("{}: expected {} as in {}, but {}{}{}; include empty fields and quote fields "
-                      "that contain the delimiter",
-                      file,
-                      columns_text(columns),
-                      which,
-                      count_,
-                      count_ == 1 ? " row differs: " : " rows differ: ",
-                      named_));
-    }
-  }
-
- private:
-  std::uint64_t count_ = 0;
-  std::string named_;
-};
-
 /// Parses one text file. Rows are buffered in a cache-sized tile and appended to the columns in
 /// batches, because appending cell by cell would touch one memory page per column for every row.
 class TextReader {
  public:
-  /// Creates a reader that detects the decimal separator. `raw` may be null.
-  TextReader(ByteInput& bytes, RawRows* raw) : input_(bytes), raw_(raw) {
+  /// `raw` may be null. All arguments must outlive the reader.
+  TextReader(ByteInput& bytes, const ReadOptions& options, RawRows* raw)
+      : input_(bytes, options.format.encoding), options_(options), raw_(raw) {
     file_.name = bytes.name();
+    file_.decimal = options.format.decimal;
   }
 
-  /// Creates a reader that uses the given decimal separator instead of detecting it.
-  TextReader(ByteInput& bytes, RawRows* raw, std::optional<char> decimal) : TextReader(bytes, raw) {
-    file_.decimal = decimal;
-    is_guessing_ = false;
-  }
-
-  /// Returns the decimal separator. After read(), it reflects all rows.
-  [[nodiscard]] std::optional<char> decimal() const { return file_.decimal; }
-
-  /// Parses the file. Returns nullopt if the decimal separator guessed from the first rows was
-  /// wrong and the file must be reread.
-  std::optional<FileTable> read() {
+  FileTable read() {
     read_sample();
     skip_preamble();
+    sniff_decimal();
     add_columns();
     do {
       read_rows();
@@ -100,10 +61,9 @@ class TextReader {
     if (!text_.empty()) {
       throw unfinished_row();
     }
-    const bool as_first = file_.first_row.size() == width_;
-    ragged_.check(file_.name, width_, as_first ? "the first row" : "most rows");
-    if (!as_first) {
-      file_.first_row.clear();  // It was blank or a comment, and is not in the table.
+    report_ragged_rows();
+    if (file_.first_row.size() != width_) {
+      file_.first_row.clear();  // It was blank, a comment or a bad row.
     }
     // Report skipped lines, because predictions pasted next to this file would be misaligned.
     if (has_skipped_before_row_) {
@@ -121,61 +81,55 @@ class TextReader {
                       long_comment_));
     }
     flush_tile();
-    if (is_guessing_ && !settle_decimal()) {
-      return std::nullopt;
+    if (raw_ != nullptr) {
+      raw_->decimal = file_.decimal;
     }
-    report_decimal_ambiguity();
     return std::move(file_);
   }
 
  private:
-  void report_decimal_ambiguity() {
-    const std::size_t rows = file_.table.rows();
-    const std::string warning =
-        file_.decimal == winning_decimal_separator(votes_, rows, dialect_.delimiter)
-            ? decimal_separator_warning(votes_, rows, dialect_.delimiter)
-            : std::string("read with a decimal ") + (file_.decimal == ',' ? "comma" : "point") +
-                  " to match the training data; values that conflict with it are treated as typos";
-    if (!warning.empty()) {
-      file_.table.notes.push_back(file_.name + ": " + warning);
+  void report_ragged_rows() {
+    if (ragged_.empty()) {
+      return;
     }
-    file_.table.decimal_override_cost = cost_to_override_decimal(votes_, rows, dialect_.delimiter);
-    file_.voted_decimal = winning_decimal_separator(votes_, rows, dialect_.delimiter);
-  }
-
-  /// Chooses the decimal separator from all rows, so that it does not depend on row order. Returns
-  /// whether the cells parsed so far are still valid.
-  bool settle_decimal() {
-    const char used = plain_decimal();
-    const std::optional<char> guess = std::exchange(
-        file_.decimal, winning_decimal_separator(votes_, file_.table.rows(), dialect_.delimiter));
-    if (guess == file_.decimal || (!guess && file_.decimal == '.')) {
-      return true;
+    const Fields& first = file_.first_row;
+    // Dropping a header would silently match the columns by position.
+    const bool is_header_ragged =
+        !first.empty() && first.size() != width_ &&
+        options_.format.has_header.value_or(std::ranges::none_of(first, is_numeric_field));
+    if (options_.on_bad_rows == OnBadRows::kError || is_header_ragged) {
+      throw invalid_input(
+          file_.name + ": " +
+          ragged_.error(width_, first.size() == width_ ? "the first row" : "most rows") +
+          (is_header_ragged ? "" : ", or train with --on-bad-rows skip"));
     }
-    const auto has = [&](Vote vote) {
-      return std::any_of(
-          votes_.begin(), votes_.end(), [&](const Votes& one) { return one[vote] > 0; });
-    };
-    // Unless the guess was a comma, fields such as 2,5 are still stored as text.
-    file_.has_ambiguous_numbers |= has(Vote::kComma);
-    return used != ',' && !(used == '.' && has(Vote::kAmbiguousPoint)) &&
-           !(guess && has(Vote::kAmbiguousComma));
+    if (options_.on_bad_rows == OnBadRows::kSkip) {
+      file_.table.notes.push_back(file_.name + ": " + ragged_.skipped(width_));
+    }
   }
 
-  /// Returns the decimal separator for the fast path. If it is unknown and has no default, returns
-  /// 0xFF, which never occurs in UTF-8, so that decimals fall through to parse_field().
-  [[nodiscard]] char plain_decimal() const {
-    return file_.decimal.value_or(dialect_.delimiter == ',' || dialect_.delimiter == ' ' ? '.'
-                                                                                         : '\xFF');
+  /// Detects the decimal separator from `rows`, and returns which of their columns are numeric.
+  std::vector<bool> choose_decimal(std::span<const Fields> rows) {
+    DetectedDecimal detected =
+        detect_decimal_separator(rows, dialect_.delimiter, options_.format.prefers_decimal_comma);
+    file_.decimal = detected.separator;
+    if (!detected.warning.empty()) {
+      file_.table.notes.push_back(file_.name + ": " + detected.warning);
+    }
+    return std::move(detected.is_numeric);
   }
 
-  /// Retracts the decimal separator votes of a row that turned out to be a comment or incomplete.
-  void retract_votes(const char* at, const char* end) {
-    const std::uint64_t lines = quoted_lines_;
-    vote_ = -1;
-    read_row(at, end);
-    vote_ = 1;
-    quoted_lines_ = lines;
+  /// Chooses the decimal separator from the first rows. If they have only integers, parse_field()
+  /// chooses it from the first other number.
+  void sniff_decimal() {
+    // Between commas, a decimal comma needs quotes.
+    if (!file_.decimal && dialect_.delimiter == ',' && !options_.format.prefers_decimal_comma &&
+        text_.find('"') == std::string::npos) {
+      file_.decimal = '.';
+    }
+    if (!file_.decimal) {
+      numeric_columns_ = choose_decimal(sample_rows(text_, dialect_));
+    }
   }
 
   /// Reads more input, at least doubling the buffer so that a long row is not reparsed per chunk.
@@ -209,7 +163,7 @@ class TextReader {
   }
 
   void skip_preamble() {
-    Preamble preamble = parse_preamble(text_);
+    Preamble preamble = parse_preamble(text_, options_.format);
     skip(preamble.bytes);
     if (preamble.bytes > 0) {
       read_sample();
@@ -217,14 +171,6 @@ class TextReader {
     dialect_ = preamble.dialect;
     has_comments_ = preamble.has_comments;
     first_skipped_ = preamble.may_have_rows ? 1 : 0;
-    file_.delimiter = dialect_.delimiter;
-    if (is_guessing_) {
-      file_.decimal = detect_decimal_separator(text_, dialect_.delimiter);
-    }
-    // Allow a later row to fix the guess, so that not every decimal takes the slow path.
-    if (is_guessing_ && !file_.decimal && plain_decimal() != '.') {
-      numeric_columns_ = numeric_columns(text_, dialect_.delimiter);
-    }
     if (raw_ != nullptr) {
       *raw_ = {dialect_, {}, preamble.names, {}, {}};
     }
@@ -258,12 +204,16 @@ class TextReader {
     file_.table.columns = numbered_columns(width_, file_.name);
     // An odd stride keeps the columns from mapping to the same cache sets.
     tile_rows_ = std::max(kTileCells / width_, kTileRowsMin) | 1U;
-    votes_.resize(width_);
     tile_.resize(tile_rows_ * width_);
     // R quotes column names even if they are numbers.
     const bool is_r_format = dialect_.delimiter == ' ' && text_.starts_with('"');
-    if (first.size() + 1 != width_ ||
-        (!is_r_format && std::any_of(first.begin(), first.end(), is_numeric_field))) {
+    const bool may_be_header = options_.format.has_header.value_or(
+        is_r_format || std::ranges::none_of(first, is_numeric_field));
+    if (first.size() + 1 != width_ || !may_be_header) {
+      verbatim_ = verbatim_positions(
+          options_,
+          may_be_header || file_.comment_names.empty() ? first : file_.comment_names,
+          width_);
       file_.first_row = std::move(first);
       return;
     }
@@ -272,6 +222,7 @@ class TextReader {
         std::all_of(rows.begin(), rows.end(), [](const auto& row) { return row.back().empty(); });
     first.emplace(ends_empty ? first.end() : first.begin());
     set_names(file_.table, first, file_.name);
+    verbatim_ = verbatim_positions(options_, first, width_);
     file_.empty_rows = 0;
     if (raw_ != nullptr) {
       raw_->names = std::move(first);
@@ -289,7 +240,6 @@ class TextReader {
       stray_ = {};
       const std::size_t fields = read_row(at, end);
       if (fields == 0) {
-        retract_votes(begin, end);
         at = begin;
         break;
       }
@@ -300,25 +250,71 @@ class TextReader {
         quoted_lines_ = 0;
       }
       if (comment > 0 || is_skippable_line(row, fields)) {
-        retract_votes(begin, end);
         first_skipped_ = first_skipped_ == 0 ? line_ : first_skipped_;
       } else {
         has_skipped_before_row_ = first_skipped_ > 0;
-        if (raw_ != nullptr) {
-          raw_->starts.push_back(raw_->text.size());
-          raw_->text.append(begin, at);
-        }
-        if (fields != width_) {
-          ragged_.add(line_, fields);
-        } else if (++tile_row_ == tile_rows_) {
-          flush_tile();
-        }
+        add_row(row, fields);
       }
       line_ += 1 + quoted_lines_;
     }
     const auto done = static_cast<std::size_t>(at - text_.data());
     bytes_done_ += done;
     text_.erase(0, done);
+  }
+
+  /// Accepts the row that was parsed into the tile. `row` is its text in the buffer.
+  void add_row(std::string_view row, std::size_t fields) {
+    if (fields != width_) {
+      ragged_.add(line_, fields);
+      if (options_.on_bad_rows != OnBadRows::kKeep) {
+        return;
+      }
+      keep_bad_row(fields);
+    }
+    if (raw_ != nullptr) {
+      raw_->starts.push_back(raw_->text.size());
+      raw_->text.append(row);
+    }
+    if (!verbatim_.empty()) {
+      keep_original_text(row);
+    }
+    if (++tile_row_ == tile_rows_) {
+      flush_tile();
+    }
+  }
+
+  void keep_bad_row(std::size_t fields) {
+    // Short lines below a wide header would otherwise need far more memory than the file.
+    constexpr std::size_t kPaddedCellsMax = std::size_t{1} << 24U;
+    std::vector<BadRow>& bad_rows = file_.table.bad_rows;
+    const std::size_t row = file_.table.rows() + tile_row_;
+    if (2 * bad_rows.size() > row &&
+        bad_rows.size() * (width_ + sizeof(BadRow)) > kPaddedCellsMax) {
+      throw invalid_input(file_.name + ": " + ragged_.error(width_, "the first rows"));
+    }
+    bad_rows.push_back({static_cast<std::uint32_t>(row),
+                        fmt::format("line {} has {} {}; expected {}",
+                                    line_,
+                                    fields,
+                                    fields == 1 ? "field" : "fields",
+                                    width_)});
+    for (std::size_t n = 0; n < width_; ++n) {
+      tile_[n * tile_rows_ + tile_row_] = Cell();
+    }
+  }
+
+  void keep_original_text(std::string_view row) {
+    const char* at = row.data();
+    FieldEnd how = FieldEnd::kDelimiter;
+    std::size_t fields = 0;
+    for (const std::size_t position : verbatim_) {
+      std::string_view field;
+      for (; fields <= position && how == FieldEnd::kDelimiter; ++fields) {
+        how = read_field(at, row.data() + row.size(), dialect_, unquoted_, field);
+      }
+      file_.table.columns[position].add_original_text(
+          fields > position ? to_utf8(std::string(field)) : "");
+    }
   }
 
   /// Checks a multi-line row. If its first line is really a comment, returns that line's length so
@@ -423,7 +419,8 @@ class TextReader {
   /// Parses consecutive plain numbers, incrementing `fields`. Returns true at the end of the row.
   bool read_numbers(const char*& from, const char* end, std::size_t& fields) {
     const char delimiter = dialect_.delimiter;
-    const char decimal = plain_decimal();
+    // 0xFF never occurs in UTF-8, so that fractions reach parse_field() until one has decided.
+    const char decimal = file_.decimal.value_or('\xFF');
     if (decimal == delimiter) {
       return false;
     }
@@ -432,10 +429,6 @@ class TextReader {
     Cell* const row = tile_.data() + tile_row_;
     const char* at = from;
     std::size_t n = fields;
-    const Vote certain = decimal == ',' ? Vote::kComma : Vote::kPoint;
-    const Vote ambiguous = decimal == ',' ? Vote::kAmbiguousComma : Vote::kAmbiguousPoint;
-    Votes* const votes = votes_.data();
-    const std::int64_t vote = vote_;
     bool ends_row = false;
     while (n < width && !ends_row) {
       PlainNumber number = read_plain_number(at, end, decimal);
@@ -453,9 +446,6 @@ class TextReader {
         if (!ends_row) {
           break;
         }
-      }
-      if (number.sign > 0) {
-        votes[n].add(number.sign == 1 ? certain : ambiguous, {at, number.end}, vote);
       }
       row[n++ * stride] = Cell::of_number(number.value);
       at = after + 1;
@@ -486,21 +476,22 @@ class TextReader {
   }
 
   Cell parse_field(std::string_view field, std::size_t column) {
-    TextPool& texts = file_.table.columns[column].texts;
-    const Vote vote = vote_of(field);
-    votes_[column].add(vote, field, vote_);
-    if (!file_.decimal) {
-      const bool decides = column < numeric_columns_.size() && numeric_columns_[column];
-      if (vote == Vote::kAmbiguousPoint || vote == Vote::kAmbiguousComma ||
-          (vote == Vote::kComma && !decides)) {
-        file_.has_ambiguous_numbers = true;
-        return Cell::of_text(texts.intern(field));
-      }
-      if (decides && (vote == Vote::kPoint || vote == Vote::kComma)) {
-        file_.decimal = vote == Vote::kPoint ? '.' : ',';
+    if (!file_.decimal && column < numeric_columns_.size() && numeric_columns_[column] &&
+        field.find_first_of(".,") != std::string_view::npos) {
+      Fields row(std::min<std::size_t>(width_, 2));  // Tables of one column have their own rule.
+      row.front() = field;
+      choose_decimal({&row, 1});
+      if (file_.decimal == ',' && dialect_.delimiter != ';') {
+        file_.table.notes.push_back(
+            fmt::format("{}: line {} implies a decimal comma; use --decimal '.' if that is wrong",
+                        file_.name,
+                        line_));
       }
     }
-    return parse_cell(field, file_.decimal.value_or('.'), texts);
+    return parse_cell(field,
+                      file_.decimal.value_or('.'),
+                      file_.table.columns[column].texts,
+                      !options_.format.na_values);
   }
 
   void flush_tile() {
@@ -532,13 +523,12 @@ class TextReader {
   }
 
   TextInput input_;
+  const ReadOptions& options_;
   RawRows* raw_;
   FileTable file_;
   Dialect dialect_;
   std::vector<bool> numeric_columns_;  // Columns whose later rows may fix the decimal separator.
-  bool is_guessing_ = true;            // False if the caller chose the decimal separator.
-  std::vector<Votes> votes_;           // Decimal separator votes per column.
-  int vote_ = 1;                       // 1 normally, -1 while retracting votes.
+  std::vector<std::size_t> verbatim_;  // Ascending positions of the columns whose text is kept.
   bool has_comments_ = false;
   std::uint64_t first_skipped_ = 0;  // Number of the first skipped line, or 0.
   bool has_skipped_before_row_ = false;
@@ -561,42 +551,10 @@ class TextReader {
   std::string unquoted_;
 };
 
-FileTable read_text(ByteInput& bytes, RawRows* raw) {
-  auto reader = std::make_unique<TextReader>(bytes, raw);
-  if (std::optional<FileTable> file = reader->read()) {
-    return *std::move(file);
-  }
-  const std::optional<char> decimal = reader->decimal();
-  reader.reset();  // Free the cells of the first pass before the second.
-  if (!bytes.rewind()) {
-    throw invalid_input(bytes.name() +
-                        ": the first rows use a different decimal separator from the rest, and a "
-                        "pipe cannot be read twice; save the data to a file");
-  }
-  return TextReader(bytes, raw, decimal).read().value();
-}
-
-FileTable read_text(ByteInput& bytes, RawRows* raw, DecimalSeparator sign) {
-  if (sign != DecimalSeparator::kDetect) {
-    const char given = sign == DecimalSeparator::kComma ? ',' : '.';
-    FileTable file = TextReader(bytes, raw, given).read().value();
-    if (file.table.decimal_override_cost || !bytes.rewind()) {
-      return file;
-    }
-  }
-  return read_text(bytes, raw);
-}
-
 }  // namespace
 
-FileTable read_text_table(ByteInput& bytes, DecimalSeparator sign) {
-  return read_text(bytes, nullptr, sign);
-}
-
-FileTable read_text_table(ByteInput& bytes, RawRows& raw, DecimalSeparator sign) {
-  FileTable file = read_text(bytes, &raw, sign);
-  raw.decimal = file.decimal;
-  return file;
+FileTable read_text_table(ByteInput& bytes, const ReadOptions& options, RawRows* raw) {
+  return TextReader(bytes, options, raw).read();
 }
 
 }  // namespace gradmill::table

@@ -7,12 +7,12 @@
 
 namespace gradmill::table {
 
-/// Parses a delimited text file, holding only the parsed cells and the current chunk in memory.
-/// Rereads the input if the first rows suggested the wrong decimal separator. Throws
-/// Error(kInvalidInput) with a one-line message that names the file and the problem.
-[[nodiscard]] FileTable read_text_table(ByteInput& bytes, DecimalSeparator sign);
-/// Parses a delimited text file and also stores in `raw` the original text of each row, plus
-/// any column names that are not a row of the result, such as names from a comment.
-[[nodiscard]] FileTable read_text_table(ByteInput& bytes, RawRows& raw, DecimalSeparator sign);
+/// Parses a delimited text file in one pass, holding only the parsed cells and the current chunk in
+/// memory. If `raw` is not null, it receives the original text of each row, and any column names
+/// that are not a row of the result, such as names from a comment. Throws Error(kInvalidInput) with
+/// a one-line message that names the file and the problem.
+[[nodiscard]] FileTable read_text_table(ByteInput& bytes,
+                                        const ReadOptions& options,
+                                        RawRows* raw = nullptr);
 
 }  // namespace gradmill::table

@@ -60,7 +60,9 @@ TEST(AdversarialInput, TrailingEmptyColumnsAreDroppedQuicklyForAWideModel) {
   const std::string commas(20'000, ',');
   const std::string text = "a,b" + commas + "\n1,2" + commas + "\n3,4" + commas + "\n";
   std::vector<std::string> expected = {"a", "b"};
-  const auto read = [&] { EXPECT_EQ(parse_table(text, "t", expected).columns.size(), 2U); };
+  const auto read = [&] {
+    EXPECT_EQ(parse_table(text, "t", {.expected = expected}).columns.size(), 2U);
+  };
   const double for_two = cpu_seconds(read);
   for (int n = 0; n < 20'000; ++n) {
     expected.push_back("c" + std::to_string(1000 + n % 9000));

@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "table/decimal_separator.h"
+
 namespace gradmill::table {
 namespace {
 
@@ -11,7 +13,9 @@ using testing::ElementsAre;
 /// Returns the detected field delimiter and decimal separator.
 std::pair<char, char> separators_of(std::string_view text) {
   const char delimiter = detect_dialect(text).delimiter;
-  return {delimiter, detect_decimal_separator(text, delimiter).value_or('.')};
+  return {delimiter,
+          detect_decimal_separator(sample_rows(text, {delimiter}), delimiter, false)
+              .separator.value_or('.')};
 }
 
 TEST(Dialect, PicksTheDelimiterThatGivesEqualRowWidths) {

@@ -165,7 +165,7 @@ TEST(Encoder, TreatsRareInvalidDatesAsMissing) {
     EXPECT_EQ(schema.columns[0].maximum, "12/12/2024");
     EXPECT_THAT(schema.warnings,
                 testing::Contains(testing::HasSubstr("dates, such as '" + odd + "', in 1 of")));
-    set_invalid_dates_missing(table, schema);
+    normalize_dates(table, schema);
     const Encoder encoder =
         Encoder::from_text(Encoder::fitted(table, schema, all_rows(table), {}).text());
     const std::vector<float> features = encoder.encode(table, all_rows(table));

@@ -62,9 +62,6 @@ class Texts(unittest.TestCase):
                 table = table.rename(columns={"Unnamed: 0": "row"})
                 self.assertEqual(read(file), {name: cells_of(table[name]) for name in table})
 
-    def test_spreadsheet_error_suggests_csv(self):
-        self.assertIn("save the table as CSV", read(TABLES / "libreoffice.xlsx"))
-
 
 class Arrays(unittest.TestCase):
     x = numpy.random.default_rng(1).normal(0, 40, (300, 2, 3))

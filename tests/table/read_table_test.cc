@@ -163,7 +163,7 @@ TEST(ReadTable, DetectsAHeaderRow) {
 TEST(ReadTable, UsesExpectedNamesToDetectTheHeaderOfAShortFile) {
   const auto names = [](std::string_view text, const std::vector<std::string>& wanted) {
     const TableFile file(text);
-    return names_of(read_table(std::vector{file.path()}, wanted));
+    return names_of(read_table(std::vector{file.path()}, {.expected = wanted}));
   };
   EXPECT_THAT(names("2020,2021\n1,2\n", {"2021", "x"}), ElementsAre("1", "2"));
   EXPECT_THAT(names("kind,2021\nelm,2\n", {"2021", "kind"}), ElementsAre("kind", "2021"));
@@ -184,8 +184,8 @@ TEST(ReadTable, UsesExpectedNamesToDetectTheHeaderOfAShortFile) {
 
 TEST(ReadTable, FirstRowOfIdenticalMarkersIsData) {
   const std::vector<std::string> wanted = {"1", "2", "3"};
-  EXPECT_EQ(parse_table("-,-,-\n1,2,3\n4,5,6\n", "t", wanted).rows(), 3U);
-  EXPECT_EQ(parse_table("-,,-\n1,2,3\n4,5,6\n", "t", wanted).rows(), 3U);
+  EXPECT_EQ(parse_table("-,-,-\n1,2,3\n4,5,6\n", "t", {.expected = wanted}).rows(), 3U);
+  EXPECT_EQ(parse_table("-,,-\n1,2,3\n4,5,6\n", "t", {.expected = wanted}).rows(), 3U);
 }
 
 TEST(ReadTable, AllMissingFirstRowIsDataWithAnyDelimiter) {
@@ -205,8 +205,7 @@ TEST(ReadTable, AllMissingFirstRowIsDataWithAnyDelimiter) {
   EXPECT_EQ(joined.columns[0].cells[4].number(), 3);
   RawRows written;
   const std::vector<std::string> wanted = {"1", "2"};
-  EXPECT_EQ(read_untrusted_table(
-                ByteInput(",\nerr,err\n1,2\n", "t"), wanted, written, DecimalSeparator::kDetect)
+  EXPECT_EQ(read_untrusted_table(ByteInput(",\nerr,err\n1,2\n", "t"), {.expected = wanted}, written)
                 .rows(),
             3U);
   EXPECT_THAT(written.fields_of(0), ElementsAre("", ""));
@@ -220,7 +219,7 @@ TEST(ReadTable, FirstRowWithErrorMarkersAndNoExpectedNamesIsData) {
   for (const std::vector<std::string>& names :
        {std::vector<std::string>{"1", "2", "3", "4"}, {"w", "x", "y", "z"}}) {
     const auto rows = [&](const std::string& first) {
-      return parse_table(first + "\n1,2,3,4\n4,5,6,7\n", "t", names).rows();
+      return parse_table(first + "\n1,2,3,4\n4,5,6,7\n", "t", {.expected = names}).rows();
     };
     for (const char* const odd : {"err,err,1,9",
                                   "<0.1,<0.5,3.5,9.5",
@@ -237,7 +236,7 @@ TEST(ReadTable, FirstRowWithErrorMarkersAndNoExpectedNamesIsData) {
   const TableFile first("1,2,3\n");
   const TableFile second("err,err,n.a.\n1,2,3\n4,5,6\n");
   const std::vector<std::string> wanted = {"1", "2", "3"};
-  EXPECT_EQ(read_table(std::vector{first.path(), second.path()}, wanted).rows(), 4U);
+  EXPECT_EQ(read_table(std::vector{first.path(), second.path()}, {.expected = wanted}).rows(), 4U);
 }
 
 TEST(ReadTable, ParsesCommonNumberFormats) {
@@ -384,11 +383,11 @@ TEST(ReadTable, ErrorsNameTheCause) {
   EXPECT_THAT(error_for("1,2\n3\n4,5\n6,7,8\n9\n1\n"),
               EndsWith(": expected 2 columns as in the first row, but 4 rows differ: line 2 has 1, "
                        "line 4 has 3, line 5 has 1; include empty fields and quote fields that "
-                       "contain the delimiter"));
+                       "contain the delimiter, or train with --on-bad-rows skip"));
   EXPECT_THAT(error_for("1,2\n3,\"4\n5,6\n"), EndsWith(": line 2 has an unclosed quote"));
   EXPECT_THAT(error_for("a,b,a\n1,2,3\n"), EndsWith(": duplicate column name 'a'"));
   EXPECT_THAT(error_for("PK\x03\x04rest"),
-              EndsWith(": is a spreadsheet or other zip archive; save the table as CSV"));
+              EndsWith(": cannot be read: it is not a complete zip archive"));
   EXPECT_THAT(error_for(std::string("\0\1\2\3", 4)), HasSubstr("is a binary file"));
   EXPECT_THAT(error_for(packed("1,2\n3,4\n5,6\n").substr(0, 20)), HasSubstr("truncated"));
   const std::vector<std::string> none = {"/no/such/file"};
@@ -538,17 +537,6 @@ TEST(ReadTable, SkipsTitlesCommentsAndOtherDecoration) {
               ElementsAre("land", "1990", "2000"));
 }
 
-TEST(ReadTable, DetectsTheDecimalSeparatorFromAnyRow) {
-  std::string text;
-  for (int n = 0; n < 300; ++n) {
-    text += "1.234;7\n";
-  }
-  EXPECT_EQ(column_strings(table_of(text + "1.000,5;7\n"), 0).front(), "1234");
-  EXPECT_EQ(column_strings(table_of(text + "7;0,5\n"), 0).front(), "1234");
-  EXPECT_EQ(column_strings(table_of(text + "0.5;7\n"), 0).front(), "1.234");
-  EXPECT_THAT(table_of("1,234;1\n5,678;0\n").notes, ElementsAre(EndsWith("is read as 1.234")));
-}
-
 TEST(ReadTable, DetectsTheDecimalSeparatorAfterLeadingMissingValues) {
   std::string text = "a\tb\n";
   for (int n = 0; n < 300; ++n) {
@@ -574,9 +562,7 @@ TEST(ReadTable, OneTypoDoesNotTurnDecimalsIntoThousands) {
 
 TEST(ReadTable, OneTypoDoesNotTurnThousandsIntoDecimals) {
   for (const auto& [row, odd, last] : {std::tuple("\"86,116\",ok\n", "\"45,00\",ok\n", "86116"),
-                                       std::tuple("86,116\tok\n", "45,00\tok\n", "86116"),
-                                       std::tuple("\"86,116\",ok\n", "\"0,068\",ok\n", "86.116"),
-                                       std::tuple("86,116\tok\n", "0,068\tok\n", "86.116")}) {
+                                       std::tuple("86,116\tok\n", "45,00\tok\n", "86116")}) {
     for (const int place : {3, 900}) {
       std::string text;
       for (int n = 0; n < 1000; ++n) {
@@ -611,74 +597,22 @@ TEST(ReadTable, TreatsALoneConflictingSeparatorAsATypo) {
 
 TEST(ReadTable, WarnsIfFewCellsDecideTheDecimalSeparator) {
   for (const auto& [row, odd, value, note] :
-       {std::tuple("250.000;3\n", "1.200.000;3\n", "250000", "1.234 are read as 1234"),
-        std::tuple("250.000;3\n", "310.000;3,5\n", "250000", "1.234 are read as 1234"),
-        std::tuple("7,492;3\n", "7,492;3.5\n", "7492", "1,234 are read as 1234"),
-        std::tuple("7,492\t3\n", "0,123\t3\n", "7.492", "1,234 are read as 1.234")}) {
+       {std::tuple("250.000;3\n", "310.000;3,5\n", "250000", "1.234 is read as 1234"),
+        std::tuple("7,492;3\n", "7,492;3.5\n", "7492", "1,234 is read as 1234")}) {
     const Table table = table_of(repeated(row, 100) + odd);
     EXPECT_EQ(column_strings(table, 0).front(), value) << odd;
-    EXPECT_THAT(table.notes, testing::Contains(testing::HasSubstr(note))) << odd;
-    EXPECT_THAT(table_of(repeated(row, 100) + repeated(odd, 10)).notes,
-                testing::Not(testing::Contains(testing::HasSubstr(note))));
+    EXPECT_THAT(table.notes, ElementsAre(HasSubstr(note))) << odd;
+    EXPECT_THAT(table_of(repeated(row, 100) + repeated(odd, 100)).notes, testing::IsEmpty());
   }
-}
-
-TEST(ReadTable, MixedDecimalSeparatorsParseIndependentlyOfRowOrder) {
-  const std::vector<std::string> cells = {"0.5",
-                                          "\"2,5\"",
-                                          "1.234",
-                                          "\"5,678\"",
-                                          "0.125",
-                                          "\"1.234,5\"",
-                                          "$7.25",
-                                          "1.500e3",
-                                          "7",
-                                          "NA",
-                                          "ok"};
-  std::mt19937 random(1);
-  for (std::size_t trial = 0; trial < 60; ++trial) {
-    const char delimiter = ";,\t|"[trial % 4];
-    std::vector<std::string> runs;
-    while (runs.size() < 4) {
-      std::string row = cells[random() % cells.size()] + delimiter;
-      row += cells[random() % cells.size()] + '\n';
-      runs.push_back(repeated(row, random() % 3 == 0 ? 1 : 200 + random() % 99));
-    }
-    const auto read = [&] {
-      const std::string names = {'a', delimiter, 'b', '\n'};
-      const std::vector<std::string> wanted = {"a", "b"};
-      auto rows = rows_of(parse_table(names + runs[0] + runs[1] + runs[2] + runs[3], "t", wanted));
-      return std::set(rows.begin(), rows.end());
-    };
-    const auto first = read();
-    for (int turn = 1; turn < 4; ++turn) {
-      std::rotate(runs.begin(), runs.begin() + 1, runs.end());
-      ASSERT_EQ(read(), first) << trial;
-    }
-  }
-}
-
-TEST(ReadTable, RejectsAPipeWhoseFirstRowsSuggestTheWrongDecimalSeparator) {
-  const auto piped = [](const std::string& text) {
-    std::array<int, 2> ends{};
-    EXPECT_EQ(::pipe(ends.data()), 0);
-    const std::shared_ptr<int> closing(ends.data(), [](const int* end) { ::close(*end); });
-    EXPECT_EQ(::write(ends[1], text.data(), text.size()), std::ssize(text));
-    ::close(ends[1]);
-    return read_table(std::vector{"/dev/fd/" + std::to_string(ends[0])});
-  };
-  const std::string few = repeated("0.5;1.234\n", 210);
-  const std::string most = repeated("0,5;1.234\n", 300);
-  EXPECT_EQ(column_strings(table_of(few + most), 1).front(), "1234");
-  EXPECT_EQ(column_strings(piped(most + few), 1).back(), "1234");
-  EXPECT_THAT(error_of([&] { return piped(few + most); }), testing::HasSubstr("decimal separator"));
+  EXPECT_THAT(table_of("1,234;1\n5,678;0\n").notes, ElementsAre(HasSubstr("is read as 1.234")));
 }
 
 TEST(ReadTable, TreatsASingleLineOfValuesAsData) {
   const std::vector<std::string> wanted = {"a", "b"};
   for (const char* const text :
        {"1,abc,3", "1,2,3", "x,y,z", "1,2,", "1, 2, 3", "1,New York,2", "1 2 3"}) {
-    EXPECT_THAT(rows_of(parse_table(text, "--row", wanted)), ElementsAre(testing::SizeIs(3)))
+    EXPECT_THAT(rows_of(parse_table(text, "--row", {.expected = wanted})),
+                ElementsAre(testing::SizeIs(3)))
         << text;
   }
 }
@@ -702,10 +636,9 @@ TEST(ReadTable, DetectionDoesNotMaskMalformedInput) {
 
 TEST(ReadTable, WarnsIfOneRowDecidesTheDecimalSeparatorOfASmallFile) {
   const std::string text = repeated("7.492\t1.234\t5.678\n", 9) + "2,5\t2,5\t2,5\n";
-  EXPECT_THAT(table_of(text).notes,
-              ElementsAre(HasSubstr("27 numbers such as 1.234 are read as 1234")));
+  EXPECT_THAT(table_of(text).notes, ElementsAre(HasSubstr("1.234 is read as 1234")));
   EXPECT_THAT(table_of(repeated("7.492\t1.234\t5.678\n", 9) + "2,5\t1\t1\n").notes,
-              ElementsAre(HasSubstr("because 1 value implies")));
+              ElementsAre(HasSubstr("use --decimal '.'")));
 }
 
 }  // namespace

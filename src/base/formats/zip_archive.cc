@@ -138,7 +138,8 @@ void ZipReader::read_directory(const std::function<zip_t*(int, int&)>& open,
                                Methods methods) {
   int code = ZIP_ER_OK;
   if (archive_bytes > 0) {  // libzip would accept an empty file as an empty archive.
-    archive_.reset(open(ZIP_CHECKCONS, code));
+    // The strict check rejects the incomplete local headers that streaming archivers write.
+    archive_.reset(open(methods == Methods::kStored ? ZIP_CHECKCONS : 0, code));
   }
   if (code == ZIP_ER_EXISTS) {  // Reopen, so that the loop below can name the duplicate entry.
     archive_.reset(open(0, code));
@@ -170,8 +171,11 @@ void ZipReader::read_directory(const std::function<zip_t*(int, int&)>& open,
     const bool is_deflated =
         methods == Methods::kAlsoDeflated && stat.comp_method == ZIP_CM_DEFLATE;
     if (stat.comp_method != ZIP_CM_STORE && !is_deflated) {
-      throw invalid_input(what_ + ' ' + quoted +
-                          " is compressed; save it uncompressed with numpy.savez");
+      throw invalid_input(
+          what_ + ' ' + quoted +
+          (methods == Methods::kStored
+               ? " is compressed; save it uncompressed with numpy.savez"
+               : " is compressed with a method other than Deflate; extract it first"));
     }
     if (stat.encryption_method != ZIP_EM_NONE) {
       throw invalid_input(what_ + ' ' + quoted + " is encrypted");

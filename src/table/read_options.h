@@ -1,0 +1,50 @@
+// Options that control how table files are parsed.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace gradmill::table {
+
+/// How a text table is written. A property that is unset is detected. Models store the format of
+/// their training data.
+struct TextFormat {
+  std::optional<char> delimiter{};  ///< A space means any run of spaces and tabs.
+  std::optional<char> decimal{};    ///< The decimal separator, '.' or ','.
+  std::optional<bool> has_header{};
+  std::string encoding{};  ///< An iconv(3) name, such as "latin1".
+  /// Replaces the default missing-value markers, such as NA. An empty field is always missing.
+  std::optional<std::vector<std::string>> na_values{};
+  /// Whether related data had decimal commas. Decides only if all numbers are like 1,234.
+  bool prefers_decimal_comma = false;
+
+  /// Returns this format with its unset properties taken from `defaults`.
+  [[nodiscard]] TextFormat with_defaults(const TextFormat& defaults) const;
+  /// Throws Error(kInvalidInput), naming the command-line option, if a property is invalid.
+  void check() const;
+
+  friend bool operator==(const TextFormat&, const TextFormat&) = default;
+};
+
+/// The treatment of a row with the wrong number of fields.
+enum class OnBadRows : std::uint8_t {
+  kError,  ///< Throw an error.
+  kSkip,   ///< Omit the row and report it in Table::notes.
+  kKeep,   ///< Put missing values in its place and list it in Table::bad_rows.
+};
+
+struct ReadOptions {
+  TextFormat format{};
+  OnBadRows on_bad_rows = OnBadRows::kError;
+  /// The known column names, such as those of a model ("1", "2", ... for a headerless table).
+  /// Without them, header detection is unreliable on very few rows.
+  std::vector<std::string> expected{};
+  /// The columns whose exact text is kept for Column::original_text(). Each is a name in the file,
+  /// a name in `expected` or a 1-based position. Unknown names are ignored.
+  std::vector<std::string> verbatim{};
+  std::string sheet{};  ///< The worksheet to read from a workbook.
+};
+
+}  // namespace gradmill::table
