@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "gradmill/dataset.h"
+#include "gradmill/explanation.h"
 #include "gradmill/items.h"
 
 namespace gradmill {
@@ -34,6 +35,12 @@ struct PredictionResult {
   std::vector<std::int32_t> classes;
   std::map<std::size_t, std::string> errors;  ///< Why a row has no prediction, by row index.
   std::vector<std::string> warnings;          ///< Such as categories that were unseen in training.
+};
+
+/// The bounds of prediction intervals, each with the layout of PredictionResult::values.
+struct IntervalResult {
+  std::vector<double> lower;
+  std::vector<double> upper;
 };
 
 /// A classifier or regressor, including its preprocessing. It reads and writes the files of the
@@ -82,7 +89,7 @@ class Model {
 
   /// Reads a table like Dataset::read(), but uses the training columns to recognise its header and
   /// decimal separator. This is reliable even for a single row.
-  [[nodiscard]] Dataset read(const std::string& path) const;
+  [[nodiscard]] Dataset read(const std::string& path, const std::string& sheet = "") const;
 
   /// Predicts every row. A few unusable rows get an error each; if there are many, it throws. Move
   /// `data` in to avoid a copy.
@@ -91,6 +98,12 @@ class Model {
   /// but gives no warnings, and throws for any unusable value.
   [[nodiscard]] PredictionResult predict(const MatrixView& matrix,
                                          const RunOptions& options = {}) const;
+
+  /// Returns conformal prediction intervals around this model's `predictions`. For rows like the
+  /// training rows, an interval contains the true value with a probability of about `coverage`,
+  /// which is in (0, 0.99]. Throws for a classifier, and if too few rows were held out in training.
+  [[nodiscard]] IntervalResult intervals(const PredictionResult& predictions,
+                                         double coverage) const;
 
   /// Predicts images or texts, according to input(). Each unreadable item gets an error.
   [[nodiscard]] PredictionResult predict_items(std::span<const InputItem> items,
@@ -102,6 +115,23 @@ class Model {
   /// Computes metrics on the labelled rows of a table that includes the target columns.
   [[nodiscard]] std::map<std::string, double> evaluate(Dataset data,
                                                        const RunOptions& options = {}) const;
+
+  /// Ranks the columns by how much a metric worsens when each is shuffled. `data` includes the
+  /// target columns, and should not have been used for training.
+  [[nodiscard]] ImportanceResult permutation_importance(Dataset data,
+                                                        const ImportanceOptions& importance = {},
+                                                        const RunOptions& options = {}) const;
+  /// Like the other overload, with the columns of target_names() in a table of their own.
+  [[nodiscard]] ImportanceResult permutation_importance(Dataset features,
+                                                        Dataset targets,
+                                                        const ImportanceOptions& importance,
+                                                        const RunOptions& options) const;
+  /// Divides among the columns the difference between the prediction for the zero-based `row` and
+  /// the mean prediction for a sample of `data`.
+  [[nodiscard]] ShapleyResult shapley_values(Dataset data,
+                                             std::size_t row,
+                                             const ShapleyOptions& shapley = {},
+                                             const RunOptions& options = {}) const;
 
  private:
   friend struct engine::ApiAccess;

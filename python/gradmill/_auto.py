@@ -194,7 +194,9 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
             Single-precision probabilities, in the order of `classes_`. With several targets,
             those of the classes `classes_[:, 1]`.
         """
-        outputs = self._predict(X).values
+        return self._arrange_outputs(self._predict(X).values)
+
+    def _arrange_outputs(self, outputs: NDArray[np.float64]) -> NDArray[np.float32]:
         if self._model.target_labels:
             return target_probabilities(outputs, self._class_of_output)
         probabilities = np.zeros((len(outputs), len(self.classes_)), dtype=np.float32)
@@ -266,8 +268,36 @@ class AutoRegressor(MultiOutputMixin, RegressorMixin, AutoEstimator):
         ndarray of shape (n_samples,) or (n_samples, n_targets)
             The predicted values; one-dimensional for a single target.
         """
-        values = self._predict(X).values
-        return values[:, 0] if values.shape[1] == 1 else values
+        return self._arrange_outputs(self._predict(X).values)
+
+    def predict_interval(
+        self, X: Any, coverage: float = 0.9
+    ) -> tuple[NDArray[np.float64], NDArray[np.float64]]:
+        """Compute conformal prediction intervals from the held-out residuals of `fit`.
+
+        Parameters
+        ----------
+        X : array-like or table of shape (n_samples, n_features)
+            The rows, as for `predict`.
+        coverage : float, default=0.9
+            The fraction of true values that the intervals should contain, at most 0.99.
+            It holds on average over rows that resemble the training data.
+
+        Returns
+        -------
+        lower : ndarray of shape (n_samples,) or (n_samples, n_targets)
+            The lower bounds; one-dimensional for a single target.
+        upper : ndarray of the same shape
+            The upper bounds.
+        """
+        predictions = self._predict(X)
+        bounds = self._model.intervals(predictions, coverage)
+        rows, targets = predictions.values.shape
+        shape = (rows,) if targets == 1 else (rows, targets)
+        return np.reshape(bounds.lower, shape), np.reshape(bounds.upper, shape)
+
+    def _arrange_outputs(self, outputs: NDArray[np.float64]) -> NDArray[np.float64]:
+        return outputs[:, 0] if outputs.shape[1] == 1 else outputs
 
     def _check_targets(self, y: Any) -> NDArray[Any]:
         values: NDArray[Any] = check_array(y, dtype=np.float64, ensure_2d=False, input_name="y")

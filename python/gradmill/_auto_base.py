@@ -11,10 +11,10 @@ from typing import Any, ClassVar, Self
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 from sklearn.base import BaseEstimator
-from sklearn.utils import Tags, check_array
+from sklearn.utils import Bunch, Tags, check_array, check_scalar
 from sklearn.utils.validation import check_is_fitted
 
-from gradmill import _cluster, _core
+from gradmill import _cluster, _core, _explanation
 from gradmill._cluster import BaseClient
 from gradmill._diagnostics import errors_in_python_terms, in_python_terms, raise_row_error, warn_all
 from gradmill._items import is_item_list, read_items
@@ -153,6 +153,93 @@ class AutoEstimator(BaseEstimator, ABC):
         warn_all(result.warnings)
         return self
 
+    def permutation_importance(
+        self,
+        X: Any,
+        y: Any,
+        *,
+        metric: str | None = None,
+        n_repeats: int = 5,
+        max_samples: int = 2000,
+        random_state: int | np.random.RandomState | None = 1,
+    ) -> Bunch:
+        """Measure how much a metric worsens when each column is shuffled.
+
+        Parameters
+        ----------
+        X : array-like or table of shape (n_samples, n_features)
+            Preferably rows that were not used for training.
+        y : array-like of shape (n_samples,) or (n_samples, n_targets)
+            Their targets.
+        metric : str, default=None
+            A metric such as "auc" or "r2". By default, "log_loss" or "rmse".
+        n_repeats : int, default=5
+            How often each column is shuffled.
+        max_samples : int, default=2000
+            The maximum number of rows, which each repeat samples anew.
+        random_state : int, RandomState instance or None, default=1
+            Controls sampling and shuffling.
+
+        Returns
+        -------
+        Bunch
+            `feature_names`, `importances_mean` and `importances_std` have an entry per training
+            column, in order. `baseline` is the value of `metric` without shuffling.
+        """
+        model = self._fitted_model()
+        options = _core.ImportanceOptions()
+        options.metric = metric or ""
+        _explanation.configure_sampling(options, n_repeats, max_samples, random_state)
+        features = self._read_like(X, self.n_features_in_, model.has_column_names).to_dataset()
+        targets = _core.Dataset()
+        for values in self._check_targets(y).T:
+            self._add_target(targets, "", values)
+        threads = thread_count(self.n_jobs)
+        result = _core.permutation_importance(model, features, targets, options, threads)
+        warn_all(result.warnings)
+        return _explanation.importance_arrays(result, model.input_names)
+
+    def shapley_values(
+        self,
+        X: Any,
+        row: int,
+        *,
+        n_repeats: int = 5,
+        max_samples: int = 100,
+        random_state: int | np.random.RandomState | None = 1,
+    ) -> Bunch:
+        """Attribute the difference between one prediction and the mean to the columns.
+
+        Parameters
+        ----------
+        X : array-like or table of shape (n_samples, n_features)
+            The row to explain, and the background rows to compare it with.
+        row : int
+            The zero-based position of the row in `X`.
+        n_repeats : int, default=5
+            The number of estimates to average. Up to 8 columns, the values are exact instead.
+        max_samples : int, default=100
+            The maximum number of background rows.
+        random_state : int, RandomState instance or None, default=1
+            Controls sampling.
+
+        Returns
+        -------
+        Bunch
+            `feature_names`, `contributions` and `standard_errors` have an entry per training
+            column, in order. `base_values + contributions.sum(axis=0)` equals the row's result of
+            `predict_proba`, or of a regressor's `predict`.
+        """
+        model = self._fitted_model()
+        options = _core.ShapleyOptions()
+        _explanation.configure_sampling(options, n_repeats, max_samples, random_state)
+        table = self._read_like(X, self.n_features_in_, model.has_column_names)
+        check_scalar(row, "row", Integral, min_val=0, max_val=table.shape[0] - 1)
+        threads = thread_count(self.n_jobs)
+        result = _core.shapley_values(model, table.to_dataset(), row, options, threads)
+        warn_all(result.warnings)
+        return _explanation.shapley_arrays(result, model.input_names, self._arrange_outputs)
+
     def save(self, path: str | os.PathLike[str]) -> None:
         """Write the model, including its feature encoding, as the `gradmill` command does.
 
@@ -180,6 +267,10 @@ class AutoEstimator(BaseEstimator, ABC):
     @abstractmethod
     def _configure_task(self, options: _core.TrainOptions, targets: NDArray[Any]) -> None:
         """Set the options that are specific to classification or regression."""
+
+    @abstractmethod
+    def _arrange_outputs(self, outputs: NDArray[np.float64]) -> NDArray[Any]:
+        """Convert the engine's outputs to the result of `predict_proba`, or else of `predict`."""
 
     def _labelled_dataset(
         self, table: Table, targets: NDArray[Any], names: list[str]

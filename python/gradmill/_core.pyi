@@ -8,7 +8,7 @@ import numpy
 from numpy.typing import NDArray
 
 
-VERSION: str = '0.1.0'
+VERSION: str = '0.2.0'
 
 class HiddenActivation(enum.Enum):
     identity = 0
@@ -130,6 +130,13 @@ class PredictionResult:
     @property
     def warnings(self) -> list[str]: ...
 
+class IntervalResult:
+    @property
+    def lower(self) -> list[float]: ...
+
+    @property
+    def upper(self) -> list[float]: ...
+
 class Model:
     @staticmethod
     def load(arg: str, /) -> Model: ...
@@ -175,6 +182,8 @@ class Model:
 
     @property
     def parameters_sha256(self) -> str: ...
+
+    def intervals(self, arg0: PredictionResult, arg1: float, /) -> IntervalResult: ...
 
     def predict_items(self, arg0: Sequence[InputItem], arg1: int, /) -> PredictionResult: ...
 
@@ -314,6 +323,103 @@ def train(data: Dataset, options: TrainOptions, threads: int, on_progress: Calla
     """Train a model in this process, leaving `data` empty."""
 
 def train_images(images: Sequence[InputItem], options: TrainOptions, threads: int, on_progress: Callable[[float], None] | None) -> TrainResult: ...
+
+class ImportanceOptions:
+    def __init__(self) -> None: ...
+
+    @property
+    def metric(self) -> str: ...
+
+    @metric.setter
+    def metric(self, arg: str, /) -> None: ...
+
+    @property
+    def repeats(self) -> int: ...
+
+    @repeats.setter
+    def repeats(self, arg: int, /) -> None: ...
+
+    @property
+    def sample_rows(self) -> int: ...
+
+    @sample_rows.setter
+    def sample_rows(self, arg: int, /) -> None: ...
+
+    @property
+    def seed(self) -> int: ...
+
+    @seed.setter
+    def seed(self, arg: int, /) -> None: ...
+
+class ColumnImportance:
+    @property
+    def column(self) -> str: ...
+
+    @property
+    def mean(self) -> float: ...
+
+    @property
+    def standard_deviation(self) -> float: ...
+
+class ImportanceResult:
+    @property
+    def metric(self) -> str: ...
+
+    @property
+    def baseline(self) -> float: ...
+
+    @property
+    def columns(self) -> list[ColumnImportance]: ...
+
+    @property
+    def warnings(self) -> list[str]: ...
+
+def permutation_importance(arg0: Model, arg1: Dataset, arg2: Dataset, arg3: ImportanceOptions, arg4: int, /) -> ImportanceResult:
+    """Rank the columns, leaving both data sets empty."""
+
+class ShapleyOptions:
+    def __init__(self) -> None: ...
+
+    @property
+    def repeats(self) -> int: ...
+
+    @repeats.setter
+    def repeats(self, arg: int, /) -> None: ...
+
+    @property
+    def sample_rows(self) -> int: ...
+
+    @sample_rows.setter
+    def sample_rows(self, arg: int, /) -> None: ...
+
+    @property
+    def seed(self) -> int: ...
+
+    @seed.setter
+    def seed(self, arg: int, /) -> None: ...
+
+class ColumnContribution:
+    @property
+    def column(self) -> str: ...
+
+    @property
+    def contributions(self) -> list[float]: ...
+
+    @property
+    def standard_errors(self) -> list[float]: ...
+
+class ShapleyResult:
+    @property
+    def base_values(self) -> list[float]: ...
+
+    @property
+    def columns(self) -> list[ColumnContribution]: ...
+
+    @property
+    def warnings(self) -> list[str]: ...
+
+def shapley_values(arg0: Model, arg1: Dataset, arg2: int, arg3: ShapleyOptions, arg4: int, /) -> ShapleyResult:
+    """Explain one row, leaving the data set empty."""
 
 def login_coordinators() -> list[str]: ...
 

@@ -58,12 +58,16 @@ def recipe_options(parameters: Mapping[str, Any]) -> _core.TrainOptions:
         for parameter, name in _HYPERPARAMETERS.items()
         if (value := parameters.get(parameter)) is not None
     }
-    random_state = parameters["random_state"]
-    if isinstance(random_state, (int, np.integer)):
-        options.seed = int(random_state)
-    else:
-        options.seed = check_random_state(random_state).randint(_UINT32_LIMIT)
+    options.seed = engine_seed(parameters["random_state"])
     return options
+
+
+def engine_seed(random_state: int | np.random.RandomState | None) -> int:
+    """Convert a `random_state`. An integer has the same effect as the command's --seed."""
+    generator = check_random_state(random_state)
+    if isinstance(random_state, (int, np.integer)):
+        return int(random_state)
+    return int(generator.randint(_UINT32_LIMIT))
 
 
 def _check_layers(sizes: Sequence[int] | int | None) -> list[int]:

@@ -46,5 +46,6 @@ NB_MODULE(_core, module) {  // NOLINT(performance-unnecessary-value-param): nano
   bind_network(module);
   bind_items(module);
   bind_tables(module);
+  bind_explanations(module);
   bind_client(module);
 }

@@ -101,6 +101,10 @@ void bind_model(nb::module_& module) {
       .def_ro("errors", &PredictionResult::errors)
       .def_ro("warnings", &PredictionResult::warnings);
 
+  nb::class_<IntervalResult>(module, "IntervalResult")
+      .def_ro("lower", &IntervalResult::lower)
+      .def_ro("upper", &IntervalResult::upper);
+
   nb::class_<Model>(module, "Model")
       .def_static("load", &Model::load, nb::call_guard<nb::gil_scoped_release>())
       .def_static("import_pretrained", &import_pretrained)
@@ -125,6 +129,7 @@ void bind_model(nb::module_& module) {
       .def_prop_ro("metrics", &Model::metrics)
       .def_prop_ro("warnings", &Model::warnings)
       .def_prop_ro("parameters_sha256", &Model::parameters_sha256)
+      .def("intervals", &Model::intervals)
       .def("predict_items", &run_on_items<&Model::predict_items>)
       .def("embed", &run_on_items<&Model::embed>)
       .def("predict",

@@ -237,6 +237,15 @@ def test_text_columns_join_the_other_features(files, client):
         model.predict(TEXTS)
 
 
+def test_embedded_columns_are_explained(files):
+    X = pd.DataFrame({"review": TEXTS, "noise": np.random.default_rng(0).normal(size=80)})
+    model = AutoClassifier(backbone=files / "words.safetensors", **SMALL).fit(X, MOODS)
+    review, noise = model.permutation_importance(X, MOODS, n_repeats=2).importances_mean
+    assert review > 5 * abs(noise)
+    review, noise = np.abs(model.shapley_values(X[:10], 0).contributions[:, 0])
+    assert review > 5 * noise
+
+
 def test_single_words_can_be_embedded(files):
     X = pd.DataFrame({"word": ["good", "bad", "love", "hate"] * 20, "n": np.arange(80) % 3})
     model = AutoClassifier(backbone=files / "words.safetensors", **SMALL)

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/error.h"
-#include "engine/decimal_separator.h"
+#include "table/formats/file_format.h"
 #include "table/read_table.h"
 
 namespace gradmill::engine {
@@ -57,11 +57,12 @@ DataFiles find_data_files(const std::vector<std::string>& paths, const std::stri
   return files;
 }
 
-DataSet read_data_set(DataFiles files) {
+DataSet read_data_set(DataFiles files, const table::ReadOptions& options) {
   DataSet data;
-  data.training = table::read_table(files.training);
+  data.training = table::read_table(files.training, options);
   if (!files.validation.empty()) {
-    data.validation = read_like_training_data(data.training, files.validation);
+    data.validation =
+        table::read_table(files.validation, table::options_like(data.training, options));
   }
   data.files = std::move(files);
   return data;
@@ -75,8 +76,7 @@ std::string default_model_name(const std::string& path) {
   if (std::filesystem::is_directory(path, failure)) {
     return std::filesystem::canonical(path, failure).filename();
   }
-  const std::filesystem::path file(path);
-  return (file.extension() == ".gz" ? file.stem() : file).stem();
+  return std::filesystem::path(table::uncompressed_name(path)).stem();
 }
 
 }  // namespace gradmill::engine

@@ -32,7 +32,7 @@ struct DataSet {
 };
 
 /// Parses the data files. Throws Error(kInvalidInput), naming the file, if one cannot be parsed.
-[[nodiscard]] DataSet read_data_set(DataFiles files);
+[[nodiscard]] DataSet read_data_set(DataFiles files, const table::ReadOptions& options = {});
 
 /// Derives a model name from a data path by dropping its directory and extensions. Returns "model"
 /// for standard input and other file descriptors.

@@ -11,6 +11,7 @@
 #include "base/number.h"
 #include "base/plain_text.h"
 #include "protocol/row_mark.h"
+#include "table/formats/file_format.h"
 #include "table/read_table.h"
 #include "table/text_input.h"
 
@@ -163,11 +164,7 @@ ItemSet list_images(const std::vector<std::string>& paths) {
   return items;
 }
 
-bool is_text_table_name(const std::string& path) {
-  const std::string name = table::to_lower_ascii(path);
-  return name.ends_with(".csv") || name.ends_with(".csv.gz") || name.ends_with(".tsv") ||
-         name.ends_with(".tsv.gz");
-}
+bool is_text_table_name(const std::string& path) { return table::has_table_extension(path); }
 
 ItemSet line_texts(table::ByteInput input) {
   table::TextInput text(input);
@@ -192,7 +189,11 @@ ItemSet read_texts(const std::string& path,
   }
   std::vector<std::string> expected = {known_text_column(signature, columns), columns.label};
   std::erase(expected, "");
-  return table_texts(table::read_table({&path, 1}, expected), signature, columns);
+  return table_texts(
+      table::read_table({&path, 1},
+                        {.format = signature.encoder.header().format, .expected = expected}),
+      signature,
+      columns);
 }
 
 ItemSet table_texts(const table::Table& table,

@@ -40,7 +40,7 @@ struct TextColumns {
   std::string label{};
 };
 
-/// Returns whether `path` ends in .csv or .tsv, optionally followed by .gz.
+/// Returns whether `path` names a table of texts, rather than a file with one text per line.
 [[nodiscard]] bool is_text_table_name(const std::string& path);
 /// Reads a text per line, including empty lines. Throws Error(kInvalidInput) for binary input.
 [[nodiscard]] ItemSet line_texts(table::ByteInput input);

@@ -176,6 +176,7 @@ class LocalTraining {
     while (measurement.advance()) {
     }
     result_.outcome.metrics = measurement.scores().metrics();
+    result_.outcome.residuals = measurement.validation_residuals();
     result_.warning =
         evaluation::quality_warning(plan_, measurement.scores(), result_.outcome.metrics, errors_);
     result_.parameters = evaluation::parameters_digest(plan_, *result_.weights.bytes);

@@ -80,6 +80,7 @@ class TrainingJobBuilder {
       : data_(std::move(data)), options_(std::move(options)), embeddings_(std::move(embeddings)) {}
 
   TrainingJob make() {
+    std::string fingerprint = table::fingerprint(data_.training);
     if (!options_.init_from.empty()) {
       warm_start_.emplace(options_);
       signature_ = warm_start_->signature();
@@ -100,6 +101,7 @@ class TrainingJobBuilder {
     standardize();
     add_blobs();
     describe();
+    plan().table.fingerprint = std::move(fingerprint);
     check_specification(job_.specification);
     evaluation::check_model_fits_file(job_.specification);
     return std::move(job_);
@@ -136,7 +138,7 @@ class TrainingJobBuilder {
       options.label += columns[columns.size() - left].name + (left > 1 ? "," : "");
     }
     job_.schema = table::infer_schema(data_.training, options);
-    table::set_invalid_dates_missing(data_.training, job_.schema);
+    table::normalize_dates(data_.training, job_.schema);
     rows_ = table::canonical_row_order(data_.training, job_.schema);
     std::vector<std::string> targets;
     for (const std::size_t target : job_.schema.targets) {

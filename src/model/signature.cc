@@ -14,9 +14,9 @@
 #include "base/formats/text.h"
 #include "base/number_text.h"
 #include "base/secret_hash.h"
+#include "model/bad_rows.h"
 #include "model/formats/model_tensors.h"
 #include "table/cell_text.h"
-#include "table/date_text.h"
 
 namespace gradmill::model {
 namespace {
@@ -57,9 +57,7 @@ std::string unseen_values_warning(const table::Column& column, const table::Enco
   const auto is_new = [&](table::Cell cell) {
     return categorical == nullptr || cell.is_missing()
                ? cell.is_missing() && (categorical == nullptr || !categorical->has_others)
-               : !std::binary_search(categorical->values.begin(),
-                                     categorical->values.end(),
-                                     column.format_cell(cell));
+               : !categorical->find(column.format_cell(cell));
   };
   const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_new);
   const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_new));
@@ -161,11 +159,6 @@ std::string column_drift_warning(const table::Column& column,
   return line.empty() ? unseen_values_warning(column, known) : line;
 }
 
-/// Returns whether there are invalid cells, but at most 25%. More suggest a wrong column.
-bool has_few_invalid_cells(std::size_t invalid, const table::Column& column) {
-  return invalid > 0 && 4 * invalid <= column.cells.size();
-}
-
 /// Replaces a few unusable cells with zero and adds their rows to `rows`. A cell is unusable if it
 /// is too large, or is not a number and cannot be imputed. Returns a warning, or "" if unchanged.
 std::string zero_unusable_cells(table::Column& column,
@@ -209,12 +202,8 @@ std::string mark_invalid_cells_missing(table::Column& column, const table::Encod
     return "";
   }
   const auto is_invalid = [&](table::Cell cell) {
-    if (!cell.is_text()) {
-      return cell.is_number() && !number->can_encode(cell.number());
-    }
-    const std::string_view text = column.texts.prefix(cell.text());
-    return !number->treats_as_missing(text) &&
-           (number->date_format.empty() || !table::parse_date_or_iso(text, number->date_format));
+    return cell.is_number() ? !number->can_encode(cell.number())
+                            : is_unparsable_text(cell, column, *number);
   };
   const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_invalid);
   const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_invalid));
@@ -235,7 +224,7 @@ std::string mark_invalid_cells_missing(table::Column& column, const table::Encod
   return line;
 }
 
-/// Converts numbers in a date column to text, so that they are handled as invalid dates. Otherwise
+/// Converts numbers in a date column to text, so that they are parsed as dates. Otherwise
 /// 20240517, or the spreadsheet serial date 45429, would be interpreted as a Unix timestamp.
 void convert_numeric_dates_to_text(table::Column& column, const table::EncodedColumn& known) {
   const auto* const input = std::get_if<table::NumericInput>(&known.input);
@@ -352,6 +341,9 @@ void Signature::prepare_table(table::Table& table, const std::string& name, Rows
         name + ": the first row is treated as a header; this model matches columns by position");
   }
   name_columns(table);
+  if (!table.format.na_values) {  // The table was built in memory, or read without the model.
+    table::apply_na_values(table, encoder.header().format);
+  }
   std::map<std::string_view, table::Column*> by_name;
   for (table::Column& column : table.columns) {
     by_name.emplace(column.name, &column);
@@ -359,6 +351,12 @@ void Signature::prepare_table(table::Table& table, const std::string& name, Rows
   const bool is_by_name = table.has_header && encoder.header().has_header;
   const std::set<double> misplaced = is_by_name ? std::set<double>() : numeric_labels(labels);
   std::set<std::uint32_t> filled;
+  for (const table::BadRow& bad : table.bad_rows) {
+    filled.insert(bad.row);
+  }
+  if (!filled.empty() && filled.size() == table.rows()) {
+    throw invalid_input("no row is usable: " + table.bad_rows.front().message);
+  }
   for (const table::EncodedColumn& known : encoder.columns()) {
     const auto column = by_name.find(known.name);
     if (column == by_name.end()) {
@@ -367,6 +365,7 @@ void Signature::prepare_table(table::Table& table, const std::string& name, Rows
     if (!table.has_dates_as_seconds) {
       convert_numeric_dates_to_text(*column->second, known);
     }
+    fill_bad_rows(*column->second, known, table.bad_rows);
     const std::string unusable =
         incomplete == nullptr ? "" : zero_unusable_cells(*column->second, known, filled);
     std::string line = mark_invalid_cells_missing(*column->second, known);

@@ -50,6 +50,10 @@ struct Signature {
   /// Like Encoder::name_columns(), but counts text columns as feature columns and requires them.
   void name_columns(table::Table& table) const;
 
+  /// Names the columns of a table file, and adds the rows with a value that can be neither used nor
+  /// imputed to `table.bad_rows`. prepare_table() then fails for them only if no other row remains.
+  void find_bad_rows(table::Table& table, const std::string& name) const;
+
   /// Validates `table` as model input and renames its columns to the names used in training.
   ///
   /// Occasional invalid numbers become missing values. Warnings about these, and about data unlike
@@ -57,7 +61,7 @@ struct Signature {
   ///
   /// If `incomplete` is not null, a few rows may have values that can be neither used nor imputed.
   /// These values become zero and the sorted row indices are stored in `incomplete`; the caller
-  /// must discard the predictions for those rows.
+  /// must discard the predictions for those rows. They include `table.bad_rows`.
   void prepare_table(table::Table& table,
                      const std::string& name,
                      Rows* incomplete = nullptr) const;

@@ -84,6 +84,9 @@ Digest prediction_digest(const JobSpecification& specification) {
   std::string text = "gradmill prediction 1\n";
   add(text, "model", plan.model.file.digest.hex());
   add(text, "labelled", plan.labelled ? "yes" : "no");
+  if (plan.row_details) {
+    add(text, "row-details", plan.row_details->digest.hex());
+  }
   if (plan.model.layout.embedding > 0) {
     add(text, "output", "embedding");
   }
@@ -108,6 +111,10 @@ std::vector<BlobRef> JobSpecification::blobs() const {
   }
   if (network() != nullptr) {
     all.push_back(network()->fit);
+  }
+  if (const PredictionPlan* const predicts = prediction();
+      predicts != nullptr && predicts->row_details) {
+    all.push_back(*predicts->row_details);
   }
   std::set<BlobRef> seen;
   std::erase_if(all, [&](const BlobRef& blob) { return !seen.insert(blob).second; });

@@ -22,6 +22,8 @@ struct PredictionPlan {
   ServedModel model;
   std::uint32_t batch_rows = 0;  ///< The initial rows per task, from 1 to kBatchRowsMax.
   bool labelled = false;         ///< Whether the rows have true labels. Otherwise all are 0.
+  /// The passed-through columns and input errors. Only clients read them.
+  std::optional<BlobRef> row_details{};
 };
 
 /// Describes the table behind the shards. It is stored in the model and does not affect weights.
@@ -35,7 +37,8 @@ struct TableOrigin {
   std::vector<std::string> text_columns{};  ///< In feature order; empty for images.
   std::vector<std::string> warnings{};      ///< Likely problems with the data.
   bool suspects_leak = false;               ///< Whether a feature seems to reveal the label.
-  std::string split{};  ///< "group COLUMN" or "time COLUMN"; empty for a random split.
+  std::string split{};        ///< "group COLUMN" or "time COLUMN"; empty for a random split.
+  std::string fingerprint{};  ///< From table::fingerprint(); not part of the job's digest.
 };
 
 /// The settings of a training job. Each round of an ensemble adds the result of one fit

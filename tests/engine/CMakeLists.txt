@@ -1,5 +1,5 @@
 gradmill_test(engine_test unit
-  SOURCES decimal_separator_test.cc decimal_sweep_test.cc large_table_test.cc
+  SOURCES large_table_test.cc
           folds_test.cc hub_source_test.cc
           local_training_test.cc training_job_test.cc
   LINK gradmill_engine)

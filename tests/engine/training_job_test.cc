@@ -79,9 +79,9 @@ TEST(TrainingJob, ChecksValidationRowsWithoutFittingToThem) {
 
 TEST(TrainingJob, WarnsAboutDifferentlySpelledValidationValues) {
   const TrainingJob job =
-      job_of({text_of(tree_rows(60))}, small_recipe(), text_of({"1,Red,0,Elm", "20,Blue,4,Fir"}));
+      job_of({text_of(tree_rows(60))}, small_recipe(), text_of({"1,Rot,0,Elm", "20,Blau,4,Fir"}));
   EXPECT_THAT(job.schema.notes,
-              Contains(HasSubstr("'colour': 2 of 2 values were not seen in training, e.g. 'Red'")));
+              Contains(HasSubstr("'colour': 2 of 2 values were not seen in training, e.g. 'Rot'")));
   EXPECT_THAT(train_locally(job, {}).warning,
               HasSubstr("no validation row has a label that the model knows"));
 }

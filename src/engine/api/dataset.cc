@@ -97,9 +97,9 @@ std::size_t engine::matrix_rows(const MatrixView& matrix) {
   return size / matrix.columns;
 }
 
-Dataset Dataset::read(const std::string& path) {
+Dataset Dataset::read(const std::string& path, const std::string& sheet) {
   const std::vector<std::string> files = table::list_table_files(path);
-  return engine::ApiAccess::make_dataset({table::read_table(files), files});
+  return engine::ApiAccess::make_dataset({table::read_table(files, {.sheet = sheet}), files});
 }
 
 void Dataset::add_column(const std::string& name, std::span<const double> values) {

@@ -9,10 +9,13 @@
 #include "base/error.h"
 #include "base/processors.h"
 #include "engine/api/api_access.h"
-#include "engine/decimal_separator.h"
+#include "engine/prediction_job.h"
 #include "engine/prediction_json.h"
+#include "model/evaluation/prediction_intervals.h"
 #include "model/evaluation/trained_model.h"
 #include "model/exchange/model_format.h"
+#include "model/explanation/importance.h"
+#include "model/explanation/shapley.h"
 #include "model/pretrained/runtime.h"
 #include "model/scoring.h"
 #include "table/read_table.h"
@@ -48,6 +51,27 @@ const model::Signature& table_signature(const model::Model& loaded) {
                     signature.backbone->input == InputKind::kImage ? "images" : "texts"));
   }
   return signature;
+}
+
+/// Matches a table to the model's columns, and returns its incomplete rows.
+model::Rows prepare_source(const model::Model& loaded, engine::SourceTable& source) {
+  model::Rows incomplete;
+  table_signature(loaded).prepare_table(source.table, source.files.front(), &incomplete);
+  return incomplete;
+}
+
+ImportanceResult importance_with_warnings(const model::Model& loaded,
+                                          const table::Table& table,
+                                          const model::Rows& incomplete,
+                                          const ImportanceOptions& importance,
+                                          const RunOptions& options) {
+  ImportanceResult result = model::permutation_importance(
+      loaded, table, incomplete, importance, {engine::thread_count(options), options.stop});
+  const model::Signature& signature = loaded.signature();
+  result.warnings =
+      engine::label_warnings("the model", signature, table, signature.labelled_rows(table));
+  result.warnings.insert(result.warnings.end(), table.notes.begin(), table.notes.end());
+  return result;
 }
 
 }  // namespace
@@ -174,18 +198,19 @@ std::vector<std::string> Model::warnings() const {
 
 std::string Model::parameters_sha256() const { return sha256(impl_->file.parameters).hex(); }
 
-Dataset Model::read(const std::string& path) const {
+Dataset Model::read(const std::string& path, const std::string& sheet) const {
   const std::vector<std::string> files = table::list_table_files(path);
   return engine::ApiAccess::make_dataset(
-      {engine::read_like_training_data(table_signature(*impl_->loaded).encoder, files), files});
+      {table::read_table(
+           files, table_signature(*impl_->loaded).encoder.header().read_options({.sheet = sheet})),
+       files});
 }
 
 PredictionResult engine::predict_table(const model::Model& loaded,
                                        Dataset data,
                                        const RunOptions& options) {
   engine::SourceTable& source = engine::ApiAccess::contents(data);
-  model::Rows incomplete;
-  table_signature(loaded).prepare_table(source.table, source.files.front(), &incomplete);
+  const model::Rows incomplete = prepare_source(loaded, source);
   const model::Rows rows = model::rows_from(0, source.table.rows());
   PredictionResult result =
       predict_to_arrays(loaded, model::TableRows{&source.table, rows, incomplete}, options);
@@ -221,6 +246,20 @@ PredictionResult Model::predict(const MatrixView& matrix, const RunOptions& opti
   return predict_to_arrays(*impl_->loaded, model::RecordRows{&records, rows}, options);
 }
 
+IntervalResult Model::intervals(const PredictionResult& predictions, double coverage) const {
+  const evaluation::PredictionIntervals conformal(impl_->file, coverage);
+  if (predictions.outputs != impl_->file.topology.outputs()) {
+    throw invalid_input("the predictions come from a model with a different number of targets");
+  }
+  IntervalResult result;
+  for (std::size_t n = 0; n < predictions.values.size(); ++n) {
+    const auto [lower, upper] = conformal.around(n % predictions.outputs, predictions.values[n]);
+    result.lower.push_back(lower);
+    result.upper.push_back(upper);
+  }
+  return result;
+}
+
 PredictionResult engine::predict_input_items(const model::Model& loaded,
                                              std::span<const InputItem> items,
                                              const RunOptions& options) {
@@ -252,10 +291,56 @@ PredictionResult Model::embed(std::span<const InputItem> items, const RunOptions
 
 std::map<std::string, double> Model::evaluate(Dataset data, const RunOptions& options) const {
   engine::SourceTable& source = engine::ApiAccess::contents(data);
-  model::Rows incomplete;
-  table_signature(*impl_->loaded).prepare_table(source.table, source.files.front(), &incomplete);
+  const model::Rows incomplete = prepare_source(*impl_->loaded, source);
   return model::measure(
       *impl_->loaded, source.table, {engine::thread_count(options), options.stop}, incomplete);
+}
+
+ImportanceResult Model::permutation_importance(Dataset data,
+                                               const ImportanceOptions& importance,
+                                               const RunOptions& options) const {
+  engine::SourceTable& source = engine::ApiAccess::contents(data);
+  const model::Rows incomplete = prepare_source(*impl_->loaded, source);
+  return importance_with_warnings(*impl_->loaded, source.table, incomplete, importance, options);
+}
+
+ImportanceResult Model::permutation_importance(Dataset features,
+                                               Dataset targets,
+                                               const ImportanceOptions& importance,
+                                               const RunOptions& options) const {
+  engine::SourceTable& source = engine::ApiAccess::contents(features);
+  const model::Rows incomplete = prepare_source(*impl_->loaded, source);
+  table::Table& truth = engine::ApiAccess::contents(targets).table;
+  const std::vector<std::string>& names = target_names();
+  if (truth.rows() != source.table.rows() || truth.columns.size() != names.size()) {
+    throw invalid_input(fmt::format("the targets have the shape ({}, {}); expected ({}, {})",
+                                    truth.rows(),
+                                    truth.columns.size(),
+                                    source.table.rows(),
+                                    names.size()));
+  }
+  for (std::size_t k = 0; k < names.size(); ++k) {
+    std::erase_if(source.table.columns,
+                  [&](const table::Column& column) { return column.name == names[k]; });
+    source.table.columns.emplace_back(std::move(truth.columns[k])).name = names[k];
+  }
+  return importance_with_warnings(*impl_->loaded, source.table, incomplete, importance, options);
+}
+
+ShapleyResult Model::shapley_values(Dataset data,
+                                    std::size_t row,
+                                    const ShapleyOptions& shapley,
+                                    const RunOptions& options) const {
+  engine::SourceTable& source = engine::ApiAccess::contents(data);
+  const model::Rows incomplete = prepare_source(*impl_->loaded, source);
+  ShapleyResult result = model::shapley_values(*impl_->loaded,
+                                               source.table,
+                                               incomplete,
+                                               row,
+                                               shapley,
+                                               {engine::thread_count(options), options.stop});
+  result.warnings = std::move(source.table.notes);
+  return result;
 }
 
 }  // namespace gradmill

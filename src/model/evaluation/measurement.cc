@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "model/evaluation/prediction_intervals.h"
 #include "model/evaluation/trained_model.h"
 #include "model/evaluation/trained_network.h"
 #include "model/formats/shard_blob.h"
@@ -26,6 +27,10 @@ bool targets_fit_precision(const ml::TrainingRule& rule, std::span<const double>
 }
 
 }  // namespace
+
+bool needs_validation_residuals(const TrainingPlan& plan) {
+  return !plan.records_fits && supports_intervals(plan.rule);
+}
 
 Measurement::Measurement(std::shared_ptr<const JobSpecification> specification,
                          BlobLoader load,
@@ -68,6 +73,9 @@ void Measurement::begin() {
   for (Part& part : parts_) {
     part.rows = (part.rows + stride_ - 1) / stride_;
   }
+  if (needs_validation_residuals(plan)) {
+    residual_stride_ = 1 + all / stride_ * plan.rule.topology.outputs() / ml::kHeldOutValuesMax;
+  }
   scores_.emplace(labels_of(plan), all / stride_, plan.rule.output.link == ml::Link::kLogit);
 }
 
@@ -83,6 +91,11 @@ bool Measurement::advance() {
     return scores_->advance_auc();
   }
   return true;
+}
+
+std::string Measurement::validation_residuals() const {
+  return residual_quantiles(
+      specification_->training().rule, residual_rows_.truth, residual_rows_.outputs);
 }
 
 void Measurement::advance_part() {
@@ -145,6 +158,11 @@ void Measurement::score_targets(std::span<const double> targets,
       !targets_fit_precision(specification_->training().rule, targets)) {
     ++rows_left_out_;
   } else {
+    if (residual_stride_ > 0 && scores_->rows() % residual_stride_ == 0) {
+      residual_rows_.truth.insert(residual_rows_.truth.end(), targets.begin(), targets.end());
+      residual_rows_.outputs.insert(
+          residual_rows_.outputs.end(), predicted.begin(), predicted.end());
+    }
     scores_->add(targets, predicted);
   }
 }

@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "base/blob_loader.h"
@@ -15,6 +16,10 @@
 #include "protocol/job_specification.h"
 
 namespace gradmill::evaluation {
+
+/// Returns whether a job's prediction intervals come from its validation rows, because it has no
+/// out-of-fold predictions.
+[[nodiscard]] bool needs_validation_residuals(const TrainingPlan& plan);
 
 /// Incrementally evaluates a job's model on its validation rows. An ensemble without validation
 /// rows is cross-validated: it is scored by the out-of-fold predictions that its fits recorded. Not
@@ -38,6 +43,9 @@ class Measurement {
   [[nodiscard]] const Scores& scores() const { return *scores_; }
   /// Returns the number of regression rows skipped because a target or prediction overflowed.
   [[nodiscard]] std::uint64_t rows_left_out() const { return rows_left_out_; }
+  /// Returns the residual_quantiles() of the evaluated rows, or an empty string unless
+  /// needs_validation_residuals().
+  [[nodiscard]] std::string validation_residuals() const;
 
  private:
   /// Evenly spaced rows of one validation shard that remain to be evaluated.
@@ -69,6 +77,8 @@ class Measurement {
   std::size_t out_of_fold_row_ = 0;
   std::optional<Scores> scores_;
   std::uint64_t rows_left_out_ = 0;
+  ml::HeldOut residual_rows_;          // Evenly subsampled. Only its truth and outputs are set.
+  std::uint64_t residual_stride_ = 0;  // 0 if no residuals are needed.
 };
 
 }  // namespace gradmill::evaluation

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <optional>
+#include <span>
 #include <vector>
 
 namespace gradmill::evaluation {
@@ -26,6 +27,10 @@ class RocAuc {
   /// Returns the standard error of the AUC of random scores (Mann and Whitney, 1947), or nullopt if
   /// either class is empty.
   [[nodiscard]] std::optional<double> null_standard_error() const;
+
+  /// Both methods return the added scores in no particular order.
+  [[nodiscard]] std::span<const float> positive_scores() const { return positives_; }
+  [[nodiscard]] std::span<const float> negative_scores() const { return negatives_; }
 
  private:
   [[nodiscard]] bool has_fewer_positives() const { return positives_.size() <= negatives_.size(); }

@@ -103,6 +103,12 @@ void Scores::add_labels(std::span<const double> targets, std::span<const double>
   exact_matches_ += wrong == 0 ? 1U : 0U;
 }
 
+ClassCurves Scores::curves(std::size_t positive) const {
+  const RocAuc& roc = classes_.at(positive).roc;
+  return class_curves(
+      roc.positive_scores(), roc.negative_scores(), static_cast<double>(sampled_every_));
+}
+
 bool Scores::advance_auc() {
   if (ranked_ < classes_.size() && !classes_[ranked_].roc.advance()) {
     ++ranked_;

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "model/evaluation/class_curves.h"
 #include "model/evaluation/roc_auc.h"
 #include "protocol/metric.h"
 
@@ -48,6 +49,8 @@ class Scores {
   /// the targets. Beyond a million probabilities, `auc` subsamples the negative examples.
   /// Multi-label scores add `hamming_loss`, `subset_accuracy` and the mean `log_loss` per label.
   [[nodiscard]] Metrics metrics() const;
+  /// Returns the curves of the class with the index `positive`. Throws like class_curves().
+  [[nodiscard]] ClassCurves curves(std::size_t positive) const;
   /// Returns an upper bound on the standard error of `auc` for an uninformative model, exact for
   /// two classes without ties. Returns NaN if `auc` is undefined.
   [[nodiscard]] double auc_null_standard_error() const;

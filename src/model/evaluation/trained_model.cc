@@ -10,6 +10,7 @@
 #include "base/formats/strict_json.h"
 #include "base/number_text.h"
 #include "base/plain_text.h"
+#include "model/evaluation/prediction_intervals.h"
 #include "model/evaluation/trained_network.h"
 #include "protocol/model_metadata.h"
 #include "protocol/rule_names.h"
@@ -159,6 +160,9 @@ std::map<std::string, std::string> job_metadata(const JobSpecification& specific
   if (plan.table.suspects_leak) {
     metadata["suspects_leak"] = "true";
   }
+  if (!plan.table.fingerprint.empty()) {
+    metadata["table_fingerprint"] = plain_line(plan.table.fingerprint.substr(0, kLineBytesMax));
+  }
   if (!plan.table.split.empty()) {
     metadata["split"] = plain_line(plan.table.split);
   }
@@ -185,6 +189,13 @@ formats::ModelFile model_from(const JobSpecification& specification,
   model.metadata["topology"] = topology_text(model.topology);
   if (trained.candidates.size() > 1) {
     model.metadata["candidates"] = candidates_text(plan, trained.candidates);
+  }
+  const ml::HeldOut& held_out = trained.out_of_fold;
+  const std::string residuals =
+      plan.records_fits ? residual_quantiles(plan.rule, held_out.truth, held_out.outputs)
+                        : outcome.residuals;
+  if (!residuals.empty()) {
+    model.metadata[kResidualQuantilesKey] = residuals;
   }
   return model;
 }
@@ -220,8 +231,8 @@ void check_model_fits_file(const JobSpecification& specification) {
   if (!specification.is_training()) {
     return;
   }
-  // Reserve header space for the remaining metrics and for the layers that a search may choose.
-  constexpr std::size_t kSpareBytes = 256U << 10U;
+  // Reserve header space for the metrics, the residuals and the layers that a search may choose.
+  constexpr std::size_t kSpareBytes = 512U << 10U;
   const TrainingPlan& plan = specification.training();
   Outcome last = {.job = std::string(kSpareBytes, ' '), .round = plan.rounds};
   if (plan.table.labels.size() <= kClassesNamed) {

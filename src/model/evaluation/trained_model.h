@@ -22,6 +22,7 @@ struct Outcome {
   std::uint32_t round = 0;
   std::optional<double> validation_error{};
   Metrics metrics{};
+  std::string residuals{};  ///< See Measurement::validation_residuals().
 };
 
 /// Returns the class labels by class index, or an empty list for regression.

@@ -58,6 +58,7 @@ TrainedNetwork trained_network(const TrainingPlan& plan,
   TrainedNetwork result =
       network_from(plan.rule, ml::assemble_ensemble(plan.rule, plan.portfolio, fits, selection));
   result.candidates = std::move(selection.candidates);
+  result.out_of_fold = std::move(selection.out_of_fold);
   return result;
 }
 

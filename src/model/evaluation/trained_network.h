@@ -15,6 +15,7 @@ struct TrainedNetwork {
   ml::Network network;        ///< Has no specs if the members are plain, equally weighted MLPs.
   std::uint32_t members = 0;  ///< 0 if the job has not kept a network yet.
   std::vector<ml::CandidateResult> candidates{};  ///< Empty unless the job records its fits.
+  ml::HeldOut out_of_fold{};                      ///< Empty unless the job records its fits.
 };
 
 /// Returns the networks that a job has trained by the end of `round`, given that round's `weights`.

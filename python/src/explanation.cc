@@ -1,0 +1,81 @@
+// Binds permutation importance and Shapley values.
+#include <cstddef>
+#include <utility>
+
+#include <nanobind/stl/string.h>
+#include <nanobind/stl/vector.h>
+
+#include "bindings.h"
+#include "gradmill/model.h"
+#include "interruptible.h"
+
+namespace gradmill::python {
+namespace {
+
+void bind_importance(nb::module_& module) {
+  nb::class_<ImportanceOptions>(module, "ImportanceOptions")
+      .def(nb::init<>())
+      .def_rw("metric", &ImportanceOptions::metric)
+      .def_rw("repeats", &ImportanceOptions::repeats)
+      .def_rw("sample_rows", &ImportanceOptions::sample_rows)
+      .def_rw("seed", &ImportanceOptions::seed);
+  nb::class_<ColumnImportance>(module, "ColumnImportance")
+      .def_ro("column", &ColumnImportance::column)
+      .def_ro("mean", &ColumnImportance::mean)
+      .def_ro("standard_deviation", &ColumnImportance::standard_deviation);
+  nb::class_<ImportanceResult>(module, "ImportanceResult")
+      .def_ro("metric", &ImportanceResult::metric)
+      .def_ro("baseline", &ImportanceResult::baseline)
+      .def_ro("columns", &ImportanceResult::columns)
+      .def_ro("warnings", &ImportanceResult::warnings);
+  module.def(
+      "permutation_importance",
+      [](const Model& model,
+         Dataset& features,
+         Dataset& targets,
+         const ImportanceOptions& options,
+         int threads) {
+        return run_interruptible([&](const std::stop_token& stop) {
+          return model.permutation_importance(
+              std::move(features), std::move(targets), options, {threads, stop});
+        });
+      },
+      "Rank the columns, leaving both data sets empty.");
+}
+
+void bind_shapley(nb::module_& module) {
+  nb::class_<ShapleyOptions>(module, "ShapleyOptions")
+      .def(nb::init<>())
+      .def_rw("repeats", &ShapleyOptions::repeats)
+      .def_rw("sample_rows", &ShapleyOptions::sample_rows)
+      .def_rw("seed", &ShapleyOptions::seed);
+  nb::class_<ColumnContribution>(module, "ColumnContribution")
+      .def_ro("column", &ColumnContribution::column)
+      .def_ro("contributions", &ColumnContribution::contributions)
+      .def_ro("standard_errors", &ColumnContribution::standard_errors);
+  nb::class_<ShapleyResult>(module, "ShapleyResult")
+      .def_ro("base_values", &ShapleyResult::base_values)
+      .def_ro("columns", &ShapleyResult::columns)
+      .def_ro("warnings", &ShapleyResult::warnings);
+  module.def(
+      "shapley_values",
+      [](const Model& model,
+         Dataset& data,
+         std::size_t row,
+         const ShapleyOptions& options,
+         int threads) {
+        return run_interruptible([&](const std::stop_token& stop) {
+          return model.shapley_values(std::move(data), row, options, {threads, stop});
+        });
+      },
+      "Explain one row, leaving the data set empty.");
+}
+
+}  // namespace
+
+void bind_explanations(nb::module_& module) {
+  bind_importance(module);
+  bind_shapley(module);
+}
+
+}  // namespace gradmill::python

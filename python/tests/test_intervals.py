@@ -1,0 +1,102 @@
+"""Conformal prediction intervals, in Python and on the command line."""
+
+import numpy as np
+import pandas as pd
+import pytest
+from harness import Deployment
+
+import gradmill
+
+ENSEMBLE = ["--hidden", "16", "--members", "4", "--epochs", "30"]
+ROUNDS = ["--hidden", "16", "--rounds", "3", "--validation", "held.csv"]
+
+
+def sales(rows, seed=1):
+    """The noise grows with the revenue, which is never negative."""
+    random = np.random.default_rng(seed)
+    area = random.uniform(0, 10, rows).round(3)
+    return pd.DataFrame({"area": area, "revenue": area * random.uniform(5, 15, rows)})
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    with Deployment() as started:
+        started.add_coordinator("--state-dir", "state")
+        started.add_node(task_delay=None)
+        started.wait_for_nodes()
+        sales(2000).to_csv(started.directory / "sales.csv", index=False)
+        sales(50, seed=2).to_csv(started.directory / "held.csv", index=False)
+        yield started
+
+
+def train_locally(cluster, options):
+    cluster.client("train", "sales.csv", *options, "--output", "local.safetensors", at="")
+    return gradmill.load(cluster.directory / "local.safetensors")
+
+
+def test_coverage_holds_for_small_and_large_values(cluster):
+    model, test = train_locally(cluster, ENSEMBLE), sales(10_000, seed=3)
+    for coverage in (0.5, 0.9):
+        lower, upper = model.predict_interval(test[["area"]], coverage)
+        by_size = test.revenue.between(lower, upper).groupby(test.area < 4).mean()
+        np.testing.assert_allclose(by_size, coverage, atol=0.05)
+        assert lower.min() == 0
+
+
+def test_half_width_is_the_residual_of_conformal_rank(cluster):
+    model, held = train_locally(cluster, ROUNDS), sales(50, seed=2)
+    predicted = model.predict(held[["area"]])
+    residuals = np.sort(np.abs(held.revenue - predicted))
+    for coverage, rank in ((0.56, 29), (0.9, 46), (0.901, 47), (0.98, 50)):
+        _, upper = model.predict_interval(held[["area"]], coverage)
+        np.testing.assert_allclose(upper - predicted, residuals[rank - 1], rtol=1e-5)
+    with pytest.raises(ValueError, match=r"too few held-out rows.*at most 0\.98"):
+        model.predict_interval(held[["area"]], 0.99)
+    for coverage in (0, 1, 90, np.nan):
+        with pytest.raises(ValueError, match="must be above 0"):
+            model.predict_interval(held[["area"]], coverage)
+
+
+@pytest.mark.parametrize(("name", "options"), [("ensemble", ENSEMBLE), ("rounds", ROUNDS)])
+def test_every_copy_of_a_model_gives_the_same_intervals(cluster, name, options):
+    expected = train_locally(cluster, options).predict_interval(sales(50, seed=2)[["area"]])
+    cluster.client("train", "sales.csv", *options, "--model", name, "--output", "sent.safetensors")
+    cluster.client("job", "output", "latest", "--output", "fetched.npz")
+    for model in ("local.safetensors", "sent.safetensors", "fetched.npz", f"{name}@1"):
+        rows = cluster.client("predict", model, "held.csv", "--interval", "0.9")["predictions"]
+        np.testing.assert_allclose(pd.DataFrame(rows)[["lower", "upper"]].T, expected, rtol=1e-6)
+
+
+def test_each_target_has_its_own_intervals():
+    train, test = sales(1000), sales(2000, seed=3)
+    model = gradmill.AutoRegressor(preset="fast")
+    model.fit(train[["area"]], np.outer(train.revenue, [1, -1000]))
+    lower, upper = model.predict_interval(test[["area"]])
+    actual = np.outer(test.revenue, [1, -1000])
+    np.testing.assert_allclose(((lower <= actual) & (actual <= upper)).mean(axis=0), 0.9, atol=0.04)
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "message"),
+    [
+        (b"residual_quantiles", b"residual_something", "no held-out residuals"),
+        (b'edges\\":[[]]', b'edges\\":[  ]', "malformed"),
+    ],
+)
+def test_a_model_without_usable_residuals_is_refused(cluster, old, new, message):
+    train_locally(cluster, ROUNDS)
+    file = cluster.directory / "local.safetensors"
+    file.write_bytes(file.read_bytes().replace(old, new))
+    with pytest.raises(ValueError, match=message):
+        gradmill.load(file).predict_interval(sales(5)[["area"]])
+
+
+@pytest.mark.parametrize("label", ["rich", "rich,large"])
+def test_a_classifier_is_refused(cluster, label):
+    table = sales(100)
+    table = table.assign(rich=table.revenue > 50, large=table.area > 5)
+    table.to_csv(cluster.directory / "classes.csv", index=False)
+    cluster.client("train", "classes.csv", "--label", label, *ENSEMBLE, "--output", "c.npz", at="")
+    done = cluster.run("gradmill", "predict", "c.npz", "classes.csv", "--interval", "0.9")
+    assert (done.returncode, done.stdout, done.stderr.count("\n")) == (2, "", 1)
+    assert "regression" in done.stderr

@@ -1,0 +1,25 @@
+// Finding the rows of a table that a model cannot predict.
+#pragma once
+
+#include <cstddef>
+#include <span>
+
+#include "table/encoder.h"
+#include "table/table.h"
+
+namespace gradmill::model {
+
+/// Returns whether there are invalid cells, but at most 25%. More suggest a wrong column.
+[[nodiscard]] bool has_few_invalid_cells(std::size_t invalid, const table::Column& column);
+
+/// Returns whether `cell` is text that `input` neither parses nor treats as a missing value.
+[[nodiscard]] bool is_unparsable_text(table::Cell cell,
+                                      const table::Column& column,
+                                      const table::NumericInput& input);
+
+/// Replaces the cells of `bad_rows` with a value that can be encoded without a warning.
+void fill_bad_rows(table::Column& column,
+                   const table::EncodedColumn& known,
+                   std::span<const table::BadRow> bad_rows);
+
+}  // namespace gradmill::model
