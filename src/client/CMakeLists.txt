@@ -5,6 +5,7 @@ gradmill_sources(gradmill_client
           commands/model_commands.cc commands/model_source.cc commands/node_commands.cc commands/predict_command.cc
           commands/prediction_fetching.cc commands/prediction_job.cc commands/prediction_submission.cc
           commands/query_commands.cc commands/reevaluation.cc commands/submission.cc commands/training_command.cc
+          commands/log_pipe.cc commands/serve_command.cc
           commands/up_command.cc commands/user_commands.cc link/coordinator_client.cc link/lookups.cc
           link/retry_timer.cc report/candidate_table.cc report/explanation_table.cc report/fault_table.cc
           report/job_tables.cc report/json_output.cc report/metric_output.cc report/model_output.cc
@@ -18,8 +19,10 @@ gradmill_sources(gradmill_client
           commands/file_commands.cc commands/staging.cc files/catalog.cc files/chunk_plan.cc files/download.cc
           files/local_file.cc files/upload.cc report/file_tables.cc report/transfer_bar.cc report/ensemble_profile.cc
           commands/backup_commands.cc commands/local_job.cc link/failover_channel.cc adapter/thrift_channel.cc composition.cc
+          commands/explain_command.cc report/attribution_tables.cc request/explain_request.cc
           commands/head_preparation.cc files/cluster_extractor.cc
-          commands/item_input.cc report/item_output.cc request/item_options.cc
+          commands/prediction_input.cc report/prediction_table.cc report/row_details.cc request/row_options.cc
+          commands/item_input.cc report/item_output.cc request/item_options.cc request/read_options.cc
           commands/cluster_bootstrap.cc commands/enrollment_commands.cc commands/token_commands.cc login/login.cc
           link/cluster_model.cc api/client.cc api/client_training.cc api/remote_job.cc api/session.cc)
 gradmill_program(client LINK gradmill_client)

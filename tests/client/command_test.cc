@@ -105,11 +105,10 @@ TEST(Command, ErrorsNameTheInvalidArgument) {
       {{"node", "kill"},
        "node: unknown subcommand 'kill'; choose from list, stats, join, leave; see gradmill node "
        "--help"},
-      {{"serve"},
-       "unknown command 'serve'; choose from train, predict, up, describe, embed, gc, backup, "
-       "restore, join, login, logout, "
-       "help, job, model, "
-       "node, fault, coordinator, file, user, token; see gradmill --help"},
+      {{"xyzzy"},
+       "unknown command 'xyzzy'; choose from train, predict, up, serve, describe, explain, embed, "
+       "gc, backup, restore, join, login, logout, help, job, model, node, fault, coordinator, "
+       "file, user, token; see gradmill --help"},
       {{"jobs", "list"}, "unknown command 'jobs'; did you mean 'job'?"},
       {{"models"}, "unknown command 'models'; did you mean 'model'?"},
       {{"jobs", "show", "j"}, "unknown command 'jobs'; did you mean 'job'?"},

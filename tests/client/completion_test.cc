@@ -72,7 +72,7 @@ std::vector<Words> commands() {
 }
 
 TEST(ClientCompletion, CompletesCommandsSubcommandsAndArguments) {
-  EXPECT_EQ(values({}, "jo"), Words{"job"});
+  EXPECT_EQ(values({}, "jo"), (Words{"join", "job"}));
   EXPECT_EQ(values({}, "--early"), Words{"--early-stop"});
   EXPECT_EQ(values({"help"}, "tr"), Words{"train"});
   EXPECT_EQ(values({"help", "job"}, "pa"), Words{"pause"});
@@ -94,7 +94,11 @@ TEST(ClientCompletion, CompletesCommandsSubcommandsAndArguments) {
 TEST(ClientCompletion, EveryCommandHasFormatsAndTheOtherCommonOptions) {
   const std::vector<Words> all = commands();
   EXPECT_GE(all.size(), 28U);
+  const Words without_connection_options = {"serve", "join", "login", "logout"};
   for (const Words& command : all) {
+    if (std::ranges::count(without_connection_options, command.front()) > 0) {
+      continue;
+    }
     const std::string name = command.front() + ' ' + command.back();
     const Words options = values(command, "--");
 
@@ -134,6 +138,9 @@ TEST(ClientCompletion, EveryPositionalArgumentHasCandidates) {
     Words words = command;
     for (Completion next = complete(words, ""); !next.argument.empty();
          next = complete(words, "")) {
+      if (next.argument == "<address>") {
+        break;  // Before `join` or `login`, there is no cluster to ask.
+      }
       next.arguments = complete({"job", "list", "--coordinator", "h:1"}, "").arguments;
       EXPECT_TRUE(next.is_file || !next.values.empty() || completion_needs_coordinator(next))
           << command.front() << ' ' << command.back() << ": " << next.argument

@@ -154,8 +154,8 @@ TEST_F(PredictCommandTest, PrintsErrorInPlaceOfFailedRow) {
             "3 D 1\n"
             "error: the values of the row are too large for the model\n");
   EXPECT_EQ(err_.str(),
-            "gradmill: rows without a prediction: 2 of 4, first at row 2; their values are "
-            "too large for the model\n"
+            "gradmill: rows without a prediction: 2 of 4, first at row 2: the values of the row "
+            "are too large for the model\n"
             "2 of 4 rows correct: accuracy 0.5\n");
   EXPECT_EQ(run({"--file", path, "--format", "json"}), 0);
   EXPECT_EQ(nlohmann::json::parse(out_.str()), nlohmann::json::parse(R"({
@@ -178,7 +178,7 @@ TEST(PredictionOutput, PredictedValuesRoundTripExactly) {
                           .labels = {},
                           .layout = {.target_count = 3}};
   std::ostringstream text;
-  PredictionOutput(text, model, Format::kText).write({"", values, model.layout}, 1);
+  PredictionOutput(text, model, PredictionFormat::kText).write({"", values, model.layout}, 1);
   std::istringstream words(text.str());
   std::string header;
   std::getline(words, header);
@@ -186,7 +186,7 @@ TEST(PredictionOutput, PredictedValuesRoundTripExactly) {
   std::array<std::string, 3> read;
   words >> read[0] >> read[1] >> read[2];
   std::ostringstream object;
-  PredictionOutput output(object, model, Format::kJson);
+  PredictionOutput output(object, model, PredictionFormat::kJson);
   output.write({"", values, model.layout}, 1);
   output.end({});
   const nlohmann::json reported =
@@ -203,7 +203,7 @@ TEST(PredictionOutput, WritesHeaderOnceWithTheFirstRow) {
   ServedModel model;
   model.layout.target_count = 1;
   std::ostringstream text;
-  PredictionOutput output(text, model, Format::kText);
+  PredictionOutput output(text, model, PredictionFormat::kText);
   output.write({"", "", model.layout}, 0);
   EXPECT_EQ(text.str(), "");
   output.write({"", bytes, model.layout}, 1);
@@ -214,9 +214,9 @@ TEST(PredictionOutput, WritesHeaderOnceWithTheFirstRow) {
 TEST_F(PredictCommandTest, InputErrorsNameTheCause) {
   EXPECT_EQ(failure({"--row", "1"}),
             "--row: has 1 column; the model expects 2, or 3 with the label");
-  const std::string path = file_of("1,2\n1,inf\n");
+  const std::string path = file_of("1,inf\n1,inf\n");
   EXPECT_EQ(failure({"--file", path}),
-            path + ": column '2' has no value in row 2; the model expects numbers");
+            path + ": no row is usable: column '2' has no value; the model expects numbers");
   EXPECT_NE(failure({"--row", "1,2", "--file", path}).find("--file"), std::string::npos);
 }
 

@@ -182,10 +182,7 @@ TEST_F(PredictionJobTest, DefaultBatchSizeIsCappedByTaskSize) {
 
 TEST_F(PredictionJobTest, InputErrorsNameTheCause) {
   const std::vector<std::pair<std::string, std::string>> wrong = {
-      {"1,2\n1\n",
-       ": expected 2 columns as in the first row, but 1 row differs: line 2 has 1; include "
-       "empty fields and quote fields that contain the delimiter"},
-      {"1,nan\n", ": column '2' has no value in row 1; the model expects numbers"},
+      {"1,nan\n", ": no row is usable: column '2' has no value; the model expects numbers"},
       {"", ": is empty"}};
   for (const auto& [text, message] : wrong) {
     write_rows(text);
@@ -242,7 +239,7 @@ TEST_F(PredictionJobTest, PrintsErrorInPlaceOfFailedRow) {
   std::memcpy(update.predictions.values.data() + sizeof none, &none, sizeof none);
   link_.predicted = {update};
   const std::string notice =
-      "gradmill: rows without a prediction: 1 of 3, first at row 2; their values are too "
+      "gradmill: rows without a prediction: 1 of 3, first at row 2: the values of the row are too "
       "large for the model\n";
   EXPECT_EQ(run({"job", "output", "j"}), 0);
   EXPECT_EQ(out_.str(),

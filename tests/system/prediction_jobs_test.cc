@@ -236,9 +236,15 @@ TEST_F(PredictionJobs, ReportMissingNumbersPerRow) {
   const std::string letters = bytes_in(directory_.path("letters.csv"));
   std::string odd;
   std::string errors;
-  for (const char* const end : {",1\n", "NA,2\n", "many,3\n", "1e60,4\n", "?,?\n"}) {
+  const char* const missing = "no value; the model expects numbers\n";
+  for (const auto& [end, error] :
+       {std::pair(",1\n", missing),
+        std::pair("NA,2\n", missing),
+        std::pair("many,3\n", "'many'; the model expects numbers\n"),
+        std::pair("1e60,4\n", "'1e+60'; the model expects numbers up to 3.4e38\n"),
+        std::pair("?,?\n", missing)}) {
     odd += std::string("1,2,3,4,5,6,7,8,1,2,3,4,5,6,7,") + end;
-    errors += "error: the row has a missing or invalid numeric value\n";
+    errors += std::string("error: column '16' has ") + error;
   }
   directory_.write("odd.csv", letters + odd + letters);
   const std::string model = directory_.path("m.safetensors");
@@ -340,7 +346,7 @@ TEST_F(PredictionJobs, ReportInvalidInput) {
       {model("letters@9"), 6, "has no version 9; available: 1"},
       {model("letters@nobody"), 6, "nobody"},
       {words("x", "narrow.csv", {}), 2, "narrow.csv: has 3 columns"},
-      {words("x", "nan.csv", {}), 2, "column '1' has no value in row 1"},
+      {words("x", "nan.csv", {}), 2, "column '1' has no value"},
       {words("x", "empty.csv", {}), 2, "is empty"},
       {words("x", "none.csv", {}), 2, "none.csv"},
       {words("x", "letters.csv", {"--batch-size", "0"}), 2, "--batch-size"},

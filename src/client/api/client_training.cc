@@ -61,6 +61,7 @@ engine::LocalResult evaluate_remote_result(const engine::TrainingJob& job,
     }
   }
   result.outcome.metrics = measurement.scores().metrics();
+  result.outcome.residuals = measurement.validation_residuals();
   result.warning =
       evaluation::quality_warning(plan, measurement.scores(), result.outcome.metrics, errors);
   return result;

@@ -20,6 +20,7 @@
 #include "client/commands/backup_commands.h"
 #include "client/commands/describe_command.h"
 #include "client/commands/enrollment_commands.h"
+#include "client/commands/explain_command.h"
 #include "client/commands/fault_commands.h"
 #include "client/commands/file_commands.h"
 #include "client/commands/garbage_command.h"
@@ -33,6 +34,7 @@
 #include "client/commands/predict_command.h"
 #include "client/commands/prediction_job.h"
 #include "client/commands/query_commands.h"
+#include "client/commands/serve_command.h"
 #include "client/commands/staging.h"
 #include "client/commands/token_commands.h"
 #include "client/commands/training_command.h"
@@ -40,6 +42,7 @@
 #include "client/commands/user_commands.h"
 #include "client/request/command.h"
 #include "client/request/describe_request.h"
+#include "client/request/explain_request.h"
 #include "client/request/fault_request.h"
 #include "client/request/job_request.h"
 #include "client/request/model_request.h"
@@ -99,11 +102,13 @@ std::optional<Request> parse_help(const Words& words);
 
 /// Returns the commands that have no subcommands.
 std::span<const Command> top_level_commands() {
-  static const std::array<Command, 12> commands = {{
+  static const auto commands = std::to_array<Command>({
       {"train", "", "train FILE", "Train a model on a table", parse_train},
       {"predict", "", "predict MODEL FILE", "Predict for rows, images or texts", parse_predict},
       {"up", "", "up", "Start a cluster and the web UI", parse_up},
+      {"serve", "", "serve MODEL_FILE", "Serve one model over HTTP", parse_serve},
       {"describe", "", "describe FILE", "Summarise a table and report problems", parse_describe},
+      {"explain", "", "explain MODEL FILE", "Show which columns matter", parse_explain},
       {"embed",
        "",
        "embed MODEL DATA --output FILE",
@@ -124,7 +129,7 @@ std::span<const Command> top_level_commands() {
        parse_login},
       {"logout", "", "logout", "Forget the login", parse_logout},
       {"help", "", "help [COMMAND...]", "Show the options of a command", parse_help},
-  }};
+  });
   return commands;
 }
 
@@ -282,6 +287,7 @@ std::vector<std::string*> input_paths(Request& request) {
                              },
                              [&](PredictRequest& one) { return all(one.tables, {&one.model}); },
                              [&](EmbedRequest& one) { return all(one.paths, {&one.model}); },
+                             [&](ExplainRequest& one) { return all(one.tables, {&one.model}); },
                              [&](DescribeRequest& one) { return all(one.tables, {}); },
                              [](PredictFileRequest& one) { return Paths{&one.file}; },
                              [](ExportModelRequest& one) { return Paths{&one.model}; },

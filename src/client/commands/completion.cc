@@ -78,6 +78,17 @@ Values users(const program::Completion& /*asked*/, CoordinatorClient& link) {
   return names;
 }
 
+Values credential_names(const program::Completion& /*completion*/, CoordinatorClient& link) {
+  const wire::CredentialList all = link.call(&Service::listCredentials);
+  Values names;
+  for (const auto* const list : {&all.tokens, &all.logins, &all.nodes}) {
+    for (const wire::Credential& credential : *list) {
+      names.push_back(credential.name);
+    }
+  }
+  return names;
+}
+
 Values stored_files(const program::Completion& completion, CoordinatorClient& link) {
   const std::string scheme(is_store_path(completion.typed) ? kStoreScheme : "");
   Values names;
@@ -89,7 +100,8 @@ Values stored_files(const program::Completion& completion, CoordinatorClient& li
 
 using Source = Values (*)(const program::Completion&, CoordinatorClient&);
 
-constexpr std::array<std::pair<std::string_view, Source>, 9> kSources = {{
+constexpr std::array<std::pair<std::string_view, Source>, 10> kSources = {{
+    {"<credential>", credential_names},
     {"<id>", jobs},
     {"<model>", models},
     {"--model", models},

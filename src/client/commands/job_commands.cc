@@ -14,6 +14,7 @@
 #include "client/commands/head_preparation.h"
 #include "client/commands/job_following.h"
 #include "client/commands/job_reference.h"
+#include "client/commands/model_source.h"
 #include "client/commands/prediction_fetching.h"
 #include "client/commands/staging.h"
 #include "client/link/lookups.h"
@@ -57,7 +58,9 @@ void show_output(Format format,
 }  // namespace
 
 int run(const JobOutputRequest& request, CoordinatorClient& link, const Console& console) {
-  check_writable("--output", request.output);
+  if (names_file(request.output)) {
+    check_writable("--output", request.output);
+  }
   const std::string id = resolve_job_id(request.job, link);
   const wire::GetJobResponse details = find_job(link, id);
   if (details.specification.__isset.prediction) {
@@ -96,7 +99,12 @@ int run(const JobOutputRequest& request, CoordinatorClient& link, const Console&
       is_complete ? request.output : partial_model_path(request.output).string();
   const JobSpecification specification = wire::specification_from(details.specification);
   const std::string path = save_output(target, link, console, [&](const std::string& local) {
-    write_model(local, specification, *job, {weights, fetch_backbone(link, specification)});
+    write_model(local,
+                specification,
+                *job,
+                {weights,
+                 fetch_backbone(link, specification),
+                 fetch_residuals(link, specification.training(), job->status)});
   });
   acknowledge_weights(link, weights.ref);
   if (!is_complete) {

@@ -9,10 +9,10 @@
 #include "base/plain_text.h"
 #include "client/link/lookups.h"
 #include "client/request/program_name.h"
-#include "engine/decimal_separator.h"
+#include "model/evaluation/measurement.h"
+#include "model/evaluation/prediction_intervals.h"
 #include "model/exchange/model_format.h"
 #include "protocol/model_name.h"
-#include "table/read_table.h"
 #include "wire/wire_convert.h"
 
 namespace gradmill::client {
@@ -101,18 +101,14 @@ BlobRef file_of(const wire::ModelDetails& model) {
           static_cast<std::uint64_t>(model.file_bytes)};
 }
 
-table::Table read_rows_for(const model::Signature& signature,
-                           const std::vector<std::string>& tables,
-                           model::Rows* incomplete) {
-  std::vector<std::string> files;
-  for (const std::string& path : tables) {
-    for (std::string& file : table::list_table_files(path)) {
-      files.push_back(std::move(file));
-    }
+std::string fetch_residuals(CoordinatorClient& link,
+                            const TrainingPlan& plan,
+                            const wire::JobStatus& job) {
+  if (!evaluation::needs_validation_residuals(plan) || job.registered.empty()) {
+    return "";
   }
-  table::Table table = engine::read_like_training_data(signature.encoder, files);
-  signature.prepare_table(table, tables.front() == "-" ? "stdin" : tables.front(), incomplete);
-  return table;
+  return fetch_model(link, file_of(find_model(link, job.registered)))
+      .metadata_value(evaluation::kResidualQuantilesKey);
 }
 
 std::string label_notice(const model::Signature& signature, const table::Table& table) {

@@ -1,4 +1,4 @@
-// Resolving a model argument to a local file or a registered version, and reading its input rows.
+// Resolving a model argument to a local file or a registered version.
 #pragma once
 
 #include <optional>
@@ -9,6 +9,7 @@
 #include "client/link/coordinator_client.h"
 #include "client/report/console.h"
 #include "model/signature.h"
+#include "protocol/job_specification.h"
 
 namespace gradmill::client {
 
@@ -37,13 +38,12 @@ namespace gradmill::client {
 
 /// Returns the digest and size of a registered version's model file.
 [[nodiscard]] BlobRef file_of(const wire::ModelDetails& model);
-/// Reads the files or directories in `tables` and matches their columns to the model's signature.
-///
-/// `incomplete`, if not null, receives the indices of rows that lack required numeric values.
-/// Throws Error(kInvalidInput) if the table does not fit the model.
-[[nodiscard]] table::Table read_rows_for(const model::Signature& signature,
-                                         const std::vector<std::string>& tables,
-                                         model::Rows* incomplete = nullptr);
+
+/// Returns the validation residuals that the coordinator computed when it registered a job's model.
+/// Returns an empty string if the job needs none or has no registered version.
+[[nodiscard]] std::string fetch_residuals(CoordinatorClient& link,
+                                          const TrainingPlan& plan,
+                                          const wire::JobStatus& job);
 
 /// Returns a notice that a column of the prediction input `table` is assumed to be the label and
 /// ignored, or an empty string if none is. Call it only if --labelled was not given.

@@ -19,6 +19,7 @@
 #include "client/commands/item_input.h"
 #include "client/commands/model_source.h"
 #include "client/commands/prediction_fetching.h"
+#include "client/commands/prediction_input.h"
 #include "client/commands/prediction_job.h"
 #include "client/commands/staging.h"
 #include "client/link/cluster_model.h"
@@ -31,6 +32,7 @@
 #include "engine/prediction_job.h"
 #include "model/exchange/model_format.h"
 #include "model/scoring.h"
+#include "table/formats/parquet_writer.h"
 #include "table/read_table.h"
 #include "wire/json.h"
 
@@ -54,7 +56,9 @@ bool reads_items(const PredictRequest& request, const ServedModel& model) {
 class ModelRunner {
  public:
   ModelRunner(const PredictRequest& request, CoordinatorClient& link, const Console& console)
-      : link_(link), options_{.threads = usable_processors(), .stop = console.stop} {
+      : link_(link),
+        coverage_(request.rows.interval),
+        options_{.threads = usable_processors(), .stop = console.stop} {
     if (const std::optional<std::string> file = request.is_local
                                                     ? local_model_file(request.model)
                                                     : resolve_model_file(link, request.model)) {
@@ -69,6 +73,9 @@ class ModelRunner {
     }
     // Pin one version for all rows, even if the alias moves in the meantime.
     model_ = resolve_served_model(link, request.model, console);
+    if (coverage_) {
+      intervals_.emplace(fetch_model(link, model_.file), *coverage_);
+    }
     const bool needs_all = request.threshold || !request.output.empty();
     if (reads_items(request, model_)) {
       loaded_ = std::make_shared<const ClusterModel>(
@@ -88,6 +95,7 @@ class ModelRunner {
   [[nodiscard]] const ServedModel& model() const { return model_; }
   [[nodiscard]] const model::Signature& signature() const { return loaded_->signature(); }
   [[nodiscard]] std::size_t rows_per_chunk() const { return rows_per_chunk_; }
+  [[nodiscard]] const auto& intervals() const { return intervals_; }
 
   [[nodiscard]] Predictions predict(const model::TableRows& rows) const {
     return loaded_->predict(rows, options_);
@@ -124,6 +132,9 @@ class ModelRunner {
 
  private:
   void load(formats::ModelFile file) {
+    if (coverage_) {
+      intervals_.emplace(file, *coverage_);
+    }
     model_.has_encoder = file.metadata.contains("encoder");
     loaded_ = model::load_model(std::move(file), reference_of(model_), model::Probabilities::kAll);
     model_.labels = signature().labels;
@@ -133,6 +144,8 @@ class ModelRunner {
   }
 
   CoordinatorClient& link_;
+  std::optional<double> coverage_;
+  std::optional<evaluation::PredictionIntervals> intervals_;
   ServedModel model_;
   std::shared_ptr<const model::Model> loaded_;
   std::shared_ptr<const model::Model> embedder_;
@@ -188,17 +201,14 @@ class LabelScorer {
   std::size_t next_ = 0;
 };
 
-table::Table rows_to_predict(const PredictRequest& request,
-                             const model::Signature& signature,
-                             model::Rows& incomplete,
-                             const Console& console) {
+PredictionInput rows_to_predict(const PredictRequest& request,
+                                const model::Signature& signature,
+                                const Console& console) {
   const table::Header& header = signature.encoder.header();
-  table::Table table = request.row ? table::parse_table(*request.row, "--row", header.names)
-                                   : read_rows_for(signature, request.tables, &incomplete);
-  if (request.row) {
-    signature.prepare_table(table, "--row");
-  }
-  if (const std::string notice = label_notice(signature, table);
+  PredictionInput input = request.row
+                              ? parse_prediction_row(signature, *request.row, request.rows)
+                              : read_prediction_input(signature, request.tables, request.rows);
+  if (const std::string notice = label_notice(signature, input.table);
       !request.labelled && !notice.empty()) {
     if (request.row) {
       throw invalid_input(fmt::format(
@@ -208,10 +218,10 @@ table::Table rows_to_predict(const PredictRequest& request,
     }
     console.notify(notice);
   }
-  for (const std::string& note : table.notes) {
+  for (const std::string& note : input.table.notes) {
     console.notify(note);
   }
-  return table;
+  return input;
 }
 
 std::size_t class_of(const Threshold& threshold, const std::vector<std::string>& labels) {
@@ -271,6 +281,7 @@ int predict_item_input(const PredictRequest& request,
   if (request.row) {
     throw invalid_input("--row applies only to tables; give files or --text");
   }
+  reject_row_options(request.rows, request.output);
   const ServedModel& model = runner.model();
   const std::size_t positive_class =
       request.threshold ? class_of(*request.threshold, model.labels) : 0;
@@ -283,8 +294,11 @@ int predict_item_input(const PredictRequest& request,
   const ItemFormat format = request.output.empty() || request.output.ends_with(".npy")
                                 ? item_format(request.output, request.format)
                                 : ItemFormat::kCsv;
-  ItemOutput output(
-      request.output.empty() ? console.out : file, model, format, request.items.top, items.size());
+  ItemOutput output(names_file(request.output) ? file : console.out,
+                    model,
+                    format,
+                    request.items.top,
+                    items.size());
   for (std::size_t first = 0; first < items.size(); first += runner.rows_per_chunk()) {
     const auto chunk =
         std::span(items).subspan(first, std::min(runner.rows_per_chunk(), items.size() - first));
@@ -301,7 +315,7 @@ int predict_item_input(const PredictRequest& request,
   }
   const Metrics metrics = is_scored ? scores.metrics() : Metrics();
   output.end(metrics);
-  if (!request.output.empty()) {
+  if (names_file(request.output)) {
     const std::string path = save_output(request.output, link, console, file.view());
     show_saved_predictions(request, model, path, items.size(), metrics, console);
   }
@@ -325,18 +339,21 @@ int predict_table_input(const PredictRequest& request,
   const ServedModel& model = runner.model();
   const std::size_t positive_class =
       request.threshold ? class_of(*request.threshold, model.labels) : 0;
-  model::Rows incomplete;
-  const table::Table table = rows_to_predict(request, runner.signature(), incomplete, console);
+  auto [table, incomplete, details] = rows_to_predict(request, runner.signature(), console);
   std::optional<LabelScorer> scorer;
   if (request.labelled) {
     scorer.emplace(runner, table, console);
   }
 
-  std::ostringstream csv = make_file_buffer();
-  const table::Header& header = runner.signature().encoder.header();
-  PredictionOutput output = request.output.empty()
-                                ? PredictionOutput(console.out, model, request.format, header)
-                                : PredictionOutput(csv, model, header);
+  std::ostringstream file = make_file_buffer();
+  const PredictionFormat format = request.output.empty() || table::is_parquet_path(request.output)
+                                      ? prediction_format(request.output, request.format)
+                                      : PredictionFormat::kCsv;
+  PredictionOutput output(
+      names_file(request.output) ? file : console.out,
+      model,
+      format,
+      {runner.signature().encoder.header(), std::move(details), runner.intervals()});
   for (std::size_t first = 0; first < table.rows(); first += runner.rows_per_chunk()) {
     if (console.interrupted) {
       return program::kDetached;
@@ -357,8 +374,11 @@ int predict_table_input(const PredictRequest& request,
     metrics = runner.with_probability_metrics(std::move(metrics), table, incomplete);
   }
   output.end(metrics);
-  if (!request.output.empty()) {
-    const std::string path = save_output(request.output, link, console, csv.view());
+  if (output.errors() > 0 && output.errors() == table.rows()) {
+    throw invalid_input(output.errors_notice());
+  }
+  if (names_file(request.output)) {
+    const std::string path = save_output(request.output, link, console, file.view());
     show_saved_predictions(request, model, path, table.rows(), metrics, console);
   }
   if (output.errors() > 0) {

@@ -17,6 +17,7 @@
 #include "client/commands/job_following.h"
 #include "client/commands/job_reference.h"
 #include "client/commands/model_source.h"
+#include "client/commands/prediction_input.h"
 #include "client/commands/staging.h"
 #include "client/link/lookups.h"
 #include "client/report/formatting.h"
@@ -25,6 +26,7 @@
 #include "client/report/output_file.h"
 #include "client/report/prediction_output.h"
 #include "model/exchange/model_format.h"
+#include "table/formats/parquet_writer.h"
 #include "wire/description.h"
 #include "wire/json.h"
 #include "wire/prediction_convert.h"
@@ -75,6 +77,20 @@ table::Header header_of(const ServedModel& model, CoordinatorClient& link) try {
   return model::Signature::plain(model).encoder.header();
 }
 
+/// Downloads a job's passed-through columns. They are input data, which viewers may not read.
+RowDetails fetch_row_details(const BlobRef& blob,
+                             std::uint64_t rows,
+                             CoordinatorClient& link,
+                             const Console& console) try {
+  return {link.get_blob(blob).bytes, rows};
+} catch (const Error& error) {
+  if (error.code() != ErrorCode::kNotAllowed) {
+    throw;
+  }
+  console.notify("the input columns are omitted: reading them requires the operator role");
+  return {};
+}
+
 void write_update(PredictionOutput& output,
                   const JobPredictions& update,
                   const ServedModel& model) {
@@ -118,26 +134,35 @@ std::optional<Fetched> fetch_into(Output output,
 }
 
 std::optional<Fetched> fetch(const wire::JobStatus& job,
-                             const ServedModel& model,
+                             const PredictionPlan& plan,
                              const JobOutputRequest& request,
                              CoordinatorClient& link,
                              std::ostream& to,
-                             const std::atomic<bool>& interrupted) {
+                             const Console& console) {
+  const ServedModel& model = plan.model;
+  const auto rows = static_cast<std::uint64_t>(job.prediction.rows);
   const auto into = [&](auto output) {
-    return fetch_into(std::move(output), job, model, link, to, interrupted);
+    return fetch_into(std::move(output), job, model, link, to, console.interrupted);
   };
   if (takes_items(model)) {
-    const auto rows = static_cast<std::uint64_t>(job.prediction.rows);
+    reject_row_options({.interval = request.interval}, request.output);
     return into(
         ItemOutput(to, model, item_format(request.output, request.format), request.top, rows));
   }
   reject_item_options({.top = request.top}, request.output, model);
-  if (request.output.ends_with(".csv")) {
-    return into(PredictionOutput(to, model, header_of(model, link)));
+  const PredictionFormat format = prediction_format(request.output, request.format);
+  PredictionContext context;
+  if (format == PredictionFormat::kCsv || format == PredictionFormat::kParquet ||
+      model.layout.target_count > 1) {
+    context.header = header_of(model, link);
   }
-  const bool may_be_multi_label = model.layout.target_count > 1;
-  return into(PredictionOutput(
-      to, model, request.format, may_be_multi_label ? header_of(model, link) : table::Header()));
+  if (request.interval) {
+    context.intervals.emplace(fetch_model(link, model.file), *request.interval);
+  }
+  if (plan.row_details) {
+    context.details = fetch_row_details(*plan.row_details, rows, link, console);
+  }
+  return into(PredictionOutput(to, model, format, std::move(context)));
 }
 
 void show_saved(Format format,
@@ -182,7 +207,7 @@ int show_incomplete(const std::string& id,
                  " of ",
                  status.prediction.rows,
                  " rows",
-                 (output.empty() ? "" : "; " + output + " was not written"),
+                 (names_file(output) ? "; " + output + " was not written" : ""),
                  (status.message.empty() ? "" : ": " + plain_line(status.message)));
   // Missing rows are a failure even if the job's state is `succeeded`.
   return status.state == wire::JobState::SUCCEEDED ? program::kJobFailed
@@ -207,7 +232,20 @@ void acknowledge_predictions(CoordinatorClient& link,
 }  // namespace
 
 void check_prediction_output(const std::string& path) {
+  if (!names_file(path)) {
+    return;
+  }
+  for (const char* extension :
+       {".xlsx", ".xls", ".jsonl", ".ndjson", ".arrow", ".feather", ".zip", ".gz"}) {
+    if (path.ends_with(extension)) {
+      throw invalid_input(std::string("--output: predictions cannot be written as ") + extension +
+                          "; use .csv or .parquet");
+    }
+  }
   check_writable("--output", path);
+  if (table::is_parquet_path(path)) {
+    table::check_parquet_support();
+  }
   if (exchange::has_model_extension(path) || exchange::is_gradmill_model(path)) {
     throw invalid_input("--output: '" + path +
                         "' is a model or has a model extension; write predictions to another file");
@@ -219,15 +257,12 @@ int write_predictions(const JobOutputRequest& request,
                       CoordinatorClient& link,
                       const Console& console) {
   const std::string& id = job.status.job_id;
-  const ServedModel model = wire::plan_from(job.specification.prediction).model;
+  const PredictionPlan plan = wire::plan_from(job.specification.prediction);
+  const ServedModel& model = plan.model;
   check_prediction_output(request.output);
   std::ostringstream file = make_file_buffer();
-  const std::optional<Fetched> fetched = fetch(job.status,
-                                               model,
-                                               request,
-                                               link,
-                                               request.output.empty() ? console.out : file,
-                                               console.interrupted);
+  const std::optional<Fetched> fetched = fetch(
+      job.status, plan, request, link, names_file(request.output) ? file : console.out, console);
   if (!fetched) {
     return program::kDetached;
   }
@@ -238,7 +273,7 @@ int write_predictions(const JobOutputRequest& request,
   if (fetched->rows != static_cast<std::uint64_t>(job.status.prediction.rows)) {
     return show_incomplete(id, fetched->rows, request.output, link, console);
   }
-  if (!request.output.empty()) {
+  if (names_file(request.output)) {
     const std::string path = save_output(request.output, link, console, file.view());
     show_saved(request.format, path, id, model, *fetched, console);
   } else if (fetched->accuracy) {

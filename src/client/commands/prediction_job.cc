@@ -21,6 +21,7 @@
 #include "client/report/output_file.h"
 #include "client/request/program_name.h"
 #include "engine/prediction_job.h"
+#include "model/evaluation/prediction_intervals.h"
 #include "protocol/specification_check.h"
 #include "wire/description.h"
 #include "wire/json.h"
@@ -36,10 +37,12 @@ int save(const PredictFileRequest& request, CoordinatorClient& link, const Conso
   output.format = request.format;
   output.output = request.output;
   output.top = request.items.top;
-  // Stdout is reserved for the job summary.
+  output.interval = request.rows.interval;
+  // The job summary replaces the report on the saved file.
   std::ostringstream discarded;
   const Console quiet{discarded, console.err, console.columns, console.interrupted};
-  return write_predictions(output, find_job(link, request.job), link, quiet);
+  return write_predictions(
+      output, find_job(link, request.job), link, request.output == "-" ? console : quiet);
 }
 
 /// If a job with this id was already submitted with the same model reference, returns the version
@@ -85,6 +88,10 @@ int follow_and_save(const PredictFileRequest& request,
     return detach(request.job, request.coordinators, progress, console);
   }
   progress.finish();
+  const Console summary{request.output == "-" ? console.err : console.out,
+                        console.err,
+                        console.columns,
+                        console.interrupted};
   if (job->status.state == wire::JobState::SUCCEEDED && !request.output.empty()) {
     int code = program::kSucceeded;
     const bool is_written = try_write_output([&] { code = save(request, link, console); },
@@ -95,12 +102,12 @@ int follow_and_save(const PredictFileRequest& request,
       return code;
     }
     if (!is_written) {
-      static_cast<void>(show_result(*job, request.format, console));
+      static_cast<void>(show_result(*job, request.format, summary));
       return program::kJobFailed;
     }
   }
-  const int code = show_result(*job, request.format, console);
-  if (code != program::kSucceeded && !request.output.empty()) {
+  const int code = show_result(*job, request.format, summary);
+  if (code != program::kSucceeded && names_file(request.output)) {
     console.notify(request.output,
                    " was not written; fetch the partial results with: ",
                    program_name() + " job output ",
@@ -118,6 +125,10 @@ int run(const PredictFileRequest& request, CoordinatorClient& link, const Consol
   const std::optional<std::string> earlier = earlier_version(request, link);
   const ServedModel model = earlier ? model_of_job(request.job, *earlier, link)
                                     : resolve_served_model(link, request.model, console);
+  if (request.rows.interval) {  // Reject an unsuitable model before the job runs.
+    static_cast<void>(
+        evaluation::PredictionIntervals(fetch_model(link, model.file), *request.rows.interval));
+  }
   const std::vector<std::string> paths = {request.file};
   const Submission submission =
       takes_items(model)

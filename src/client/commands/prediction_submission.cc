@@ -4,6 +4,7 @@
 
 #include "client/commands/item_input.h"
 #include "client/commands/model_source.h"
+#include "client/commands/prediction_input.h"
 #include "client/report/output_file.h"
 #include "engine/prediction_job.h"
 
@@ -29,10 +30,16 @@ Submission prepare(const PredictFileRequest& request,
                    const model::Signature& signature) {
   reject_item_options(request.items, request.output, model);
   check_not_input_file("--output", request.output, request.file);
-  model::Rows incomplete;
-  const table::Table table = read_rows_for(signature, {request.file}, &incomplete);
-  engine::PredictionJob job = engine::make_prediction_job(
-      table, incomplete, signature, {model, request.batch_rows.value_or(0), request.labelled});
+  const auto [table, incomplete, details] =
+      read_prediction_input(signature, {request.file}, request.rows);
+  PredictionPlan plan = {model, request.batch_rows.value_or(0), request.labelled};
+  if (const SharedBytes& bytes = details.bytes()) {
+    plan.row_details = BlobRef{sha256(*bytes), bytes->size()};
+  }
+  engine::PredictionJob job = engine::make_prediction_job(table, incomplete, signature, plan);
+  if (plan.row_details) {
+    job.blobs.push_back({*plan.row_details, details.bytes()});
+  }
   return prediction_submission(
       std::move(job), request, request.labelled ? "" : label_notice(signature, table));
 }
@@ -42,6 +49,7 @@ Submission prepare_items(const PredictFileRequest& request,
                          const ServedModel& model,
                          const model::Signature& signature,
                          const Console& console) {
+  reject_row_options(request.rows, request.output);
   const engine::ItemSet items =
       read_items(signature, paths, request.items, request.output, console);
   const bool labelled =

@@ -16,7 +16,6 @@
 #include "client/commands/model_source.h"
 #include "client/link/lookups.h"
 #include "client/report/formatting.h"
-#include "engine/decimal_separator.h"
 #include "engine/validation_reuse.h"
 #include "model/evaluation/outlier_rows.h"
 #include "model/formats/shard_blob.h"
@@ -114,7 +113,8 @@ SharedRows rows_of_file(const std::string& file,
                         const model::Signature& newer,
                         const model::Signature& older) {
   SharedRows rows;
-  rows.of_newer = engine::read_like_training_data(newer.encoder, table::list_table_files(file));
+  rows.of_newer =
+      table::read_table(table::list_table_files(file), newer.encoder.header().read_options());
   check_column_positions(rows.of_newer, newer.encoder.header(), older.encoder.header());
   rows.of_older = rows.of_newer;
   model::Rows candidate;

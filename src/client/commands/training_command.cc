@@ -11,6 +11,7 @@
 #include "client/commands/head_preparation.h"
 #include "client/commands/job_following.h"
 #include "client/commands/local_job.h"
+#include "client/commands/model_source.h"
 #include "client/commands/staging.h"
 #include "client/commands/submission.h"
 #include "client/link/lookups.h"
@@ -24,6 +25,7 @@
 #include "client/request/program_name.h"
 #include "model/evaluation/trained_model.h"
 #include "model/exchange/model_format.h"
+#include "model/signature.h"
 #include "protocol/model_name.h"
 #include "protocol/specification_check.h"
 #include "wire/wire_convert.h"
@@ -117,6 +119,16 @@ struct PreparedTraining {
   SharedBytes backbone{};  ///< Set if a head is trained locally.
 };
 
+/// A warm start keeps the model's encoder, so its tables are parsed like the model's.
+table::ReadOptions training_read_options(const TrainRequest& request) {
+  table::ReadOptions options = request.reading;
+  if (const std::string file = make_training_options(request).init_from; !file.empty()) {
+    const auto signature = model::Signature::of(exchange::read_model_file(file), file);
+    options.format = options.format.with_defaults(signature.encoder.header().format);
+  }
+  return options;
+}
+
 /// Reads the data and builds the job, which includes the feature extraction for a head.
 PreparedTraining prepare_training(const TrainRequest& request,
                                   CoordinatorClient& link,
@@ -132,7 +144,7 @@ PreparedTraining prepare_training(const TrainRequest& request,
   }
   const engine::DataFiles files = engine::find_data_files(request.tables, request.validation);
   check_outputs(request, files);
-  engine::DataSet data = engine::read_data_set(files);
+  engine::DataSet data = engine::read_data_set(files, training_read_options(request));
   const engine::TrainingOptions options = make_training_options(request);
   if (request.backbone.empty()) {
     return {engine::make_training_job(std::move(data), options)};
@@ -153,6 +165,22 @@ void add_submission_details(FollowedJob& followed, const engine::TrainingJob& jo
 void check_output(const TrainRequest& request) {
   request.output_is_guarded ? check_guarded_output(request.output)
                             : check_model_output(request.output);
+}
+
+/// Moves a default output away from the model of another table, and adds a warning to `job`.
+TrainRequest with_safe_output(TrainRequest request, engine::TrainingJob& job) {
+  if (!request.output_is_default) {
+    return request;
+  }
+  const std::string path =
+      default_model_path(request.output, job.specification.training().table.fingerprint);
+  if (path != request.output) {
+    job.schema.warnings.push_back(
+        request.output + " is not a model of this table, so the new model is saved to " + path +
+        "; to replace it, use --output " + as_argument(request.output));
+    request.output = path;
+  }
+  return request;
 }
 
 /// Chooses the path of the finished model. `before` is the output's mtime when training started.
@@ -205,19 +233,19 @@ int train_in_process(const TrainRequest& request,
         ErrorCode::kFailed,
         "training stopped before producing a model; " + request.output + " was not written");
   }
+  const ModelWeights weights = {result.weights, backbone, result.outcome.residuals};
   const bool is_complete = !console.interrupted;  // A later signal no longer affects the result.
   Descriptor lock = lock_parent_directory(request.output);
   if (is_complete) {
     const std::string path = final_output(request, before, console);
-    write_model_with_fallback(
-        request, path, job.specification, followed, {result.weights, backbone});
+    write_model_with_fallback(request, path, job.specification, followed, weights);
     lock.close();
     followed.output = path;
     add_submission_details(followed, job);
     return show_result(followed, request.format, console);
   }
   const std::filesystem::path path = partial_model_path(request.output);
-  write_model_with_fallback(request, path, job.specification, followed, {result.weights, backbone});
+  write_model_with_fallback(request, path, job.specification, followed, weights);
   console.notify("training interrupted; ",
                  path.string(),
                  " contains the model after ",
@@ -247,11 +275,12 @@ std::string fetch_model(const TrainRequest& request,
   const Blob weights = fetch_weights(link, job.status);
   const SharedBytes backbone =
       model.backbone ? model.backbone : fetch_backbone(link, model.specification);
+  const std::string residuals = fetch_residuals(link, model.specification.training(), job.status);
   Descriptor lock = lock_parent_directory(request.output);
   check_output(request);
   std::string path = save_output(
       final_output(request, before, console), link, console, [&](const std::string& local) {
-        write_model(local, model.specification, job, {weights, backbone});
+        write_model(local, model.specification, job, {weights, backbone, residuals});
       });
   lock.close();
   acknowledge_weights(link, weights.ref);
@@ -328,12 +357,16 @@ int train_on_cluster(const TrainRequest& request,
 
 }  // namespace
 
-int run(const TrainRequest& request, CoordinatorClient& link, const Console& console) {
-  check_output(request);
-  const std::filesystem::file_time_type before = modification_time(request.output);
-  check_writable("--timing", request.timing);
-  check_job_id(request.job);
-  auto [job, backbone] = prepare_training(request, link, console);
+int run(const TrainRequest& given, CoordinatorClient& link, const Console& console) {
+  check_output(given);
+  std::filesystem::file_time_type before = modification_time(given.output);
+  check_writable("--timing", given.timing);
+  check_job_id(given.job);
+  auto [job, backbone] = prepare_training(given, link, console);
+  const TrainRequest request = with_safe_output(given, job);
+  if (request.output != given.output) {
+    before = modification_time(request.output);
+  }
   exchange::check_exportable(evaluation::untrained_model(job.specification), request.output);
   if (std::error_code failure;
       request.output_is_guarded && std::filesystem::exists(request.output, failure)) {

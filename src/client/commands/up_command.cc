@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 
-#include <array>
 #include <filesystem>
 #include <list>
 
@@ -16,6 +15,7 @@
 #include "base/program/child_process.h"
 #include "base/program/thread_options.h"
 #include "client/commands/cluster_bootstrap.h"
+#include "client/commands/log_pipe.h"
 #include "client/report/json_output.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
@@ -96,17 +96,6 @@ std::list<program::ChildProcess> start_nodes(int requested,
                        std::vector{"GRADMILL_NODE_TOKEN=" + token});
   }
   return nodes;
-}
-
-/// Reads a line without its newline. Returns nullopt at end of file.
-std::optional<std::string> next_line(const Descriptor& pipe) {
-  std::string line;
-  for (char byte = 0; ::read(pipe.get(), &byte, 1) == 1; line += byte) {
-    if (byte == '\n') {
-      return line;
-    }
-  }
-  return std::nullopt;
 }
 
 void print_local_access(const Console& console,
@@ -239,21 +228,18 @@ std::optional<Request> parse_up(const std::vector<std::string>& words) {
 }
 
 int run(const UpRequest& request, CoordinatorClient& /*link*/, const Console& console) {
-  std::array<int, 2> ends{};
-  if (::pipe2(ends.data(), O_CLOEXEC) != 0) {
-    throw OutOfResources("cannot create a pipe: too many open files");
-  }
-  const Descriptor log(ends[0]);
+  LogPipe log;
   std::optional<ClusterBootstrap> bootstrap;
   if (!request.host.empty()) {
     bootstrap.emplace();
   }
-  program::ChildProcess coordinator(coordinator_arguments(request, bootstrap), Descriptor(ends[1]));
+  program::ChildProcess coordinator(coordinator_arguments(request, bootstrap),
+                                    log.take_write_end());
   std::list<program::ChildProcess> nodes;
   {
     const std::stop_callback on_stop(console.stop, [&] { coordinator.terminate(); });
     std::string web_ui_url;
-    while (const std::optional<std::string> line = next_line(log)) {
+    while (const std::optional<std::string> line = log.next_line()) {
       if (bootstrap && line->starts_with("coordinator: the web UI rejects all requests")) {
         continue;  // The bootstrap is about to create the first user.
       }

@@ -56,8 +56,8 @@ std::string joined_values(const RowPrediction& prediction,
 }  // namespace
 
 ItemFormat item_format(const std::string& path, Format format) {
-  if (path.ends_with(".csv") || path.ends_with(".npy")) {
-    return path.ends_with(".csv") ? ItemFormat::kCsv : ItemFormat::kNpy;
+  if (path == "-" || path.ends_with(".csv") || path.ends_with(".npy")) {
+    return path.ends_with(".npy") ? ItemFormat::kNpy : ItemFormat::kCsv;
   }
   return format == Format::kJson ? ItemFormat::kJson : ItemFormat::kText;
 }

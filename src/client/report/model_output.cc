@@ -38,6 +38,12 @@ std::filesystem::path unused_sibling_path(const std::filesystem::path& file,
   }
 }
 
+bool is_model_of_table(const std::filesystem::path& path, const std::string& fingerprint) try {
+  return exchange::read_model_as_written(path).metadata_value("table_fingerprint") == fingerprint;
+} catch (const Error&) {
+  return false;
+}
+
 }  // namespace
 
 void check_model_output(const std::string& path) {
@@ -86,6 +92,20 @@ std::filesystem::path partial_model_path(const std::filesystem::path& output) {
       output, [](int n) { return n == 1 ? "partial" : "partial-" + std::to_string(n); });
 }
 
+std::filesystem::path default_model_path(const std::filesystem::path& output,
+                                         const std::string& fingerprint) {
+  std::filesystem::path path = output;
+  for (int n = 2;; ++n) {
+    std::error_code failure;
+    if (std::filesystem::file_size(path, failure) == 0 || failure ||
+        is_model_of_table(path, fingerprint)) {
+      return path;
+    }
+    path = output;
+    path.replace_extension(std::to_string(n) + output.extension().string());
+  }
+}
+
 std::filesystem::file_time_type modification_time(const std::filesystem::path& file) {
   std::error_code failure;
   return std::filesystem::last_write_time(file, failure);
@@ -107,10 +127,10 @@ void write_model(const std::string& path,
   const auto round = static_cast<std::uint32_t>(report.round);
   const std::optional<double> error =
       wire::error_from(report.__isset.validation_error, report.validation_error);
-  formats::ModelFile model =
-      evaluation::trained_model(specification,
-                                {job.status.job_id, round, error, job.status.metrics},
-                                *weights.parameters.bytes);
+  formats::ModelFile model = evaluation::trained_model(
+      specification,
+      {job.status.job_id, round, error, job.status.metrics, weights.residuals},
+      *weights.parameters.bytes);
   if (const TableOrigin& origin = specification.training().table; origin.backbone) {
     formats::attach_backbone(
         model, formats::decode_model(weights.backbone, "the backbone"), origin.text_columns);

@@ -33,6 +33,11 @@ void check_guarded_output(const std::string& path);
 /// gets the sibling, so that a partial model never becomes the newest version of `output`.
 [[nodiscard]] std::filesystem::path partial_model_path(const std::filesystem::path& output);
 
+/// Chooses a default path that replaces no model of another table: the first of `output`,
+/// NAME.2.safetensors, ... that is unused or has a model of the table with this `fingerprint`.
+[[nodiscard]] std::filesystem::path default_model_path(const std::filesystem::path& output,
+                                                       const std::string& fingerprint);
+
 /// Returns a file's modification time, or file_time_type::min() if it does not exist.
 [[nodiscard]] std::filesystem::file_time_type modification_time(const std::filesystem::path& file);
 
@@ -44,8 +49,9 @@ void check_guarded_output(const std::string& path);
 
 /// The bulk data of a trained model.
 struct ModelWeights {
-  Blob parameters;         ///< The job's result.
-  SharedBytes backbone{};  ///< The backbone's model file. Required if the job trained a head.
+  Blob parameters;          ///< The job's result.
+  SharedBytes backbone{};   ///< The backbone's model file. Required if the job trained a head.
+  std::string residuals{};  ///< See evaluation::Outcome.
 };
 
 /// Saves a job's model, with the given `weights`, in the format given by the extension of

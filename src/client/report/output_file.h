@@ -10,6 +10,11 @@ namespace gradmill::client {
 /// or a valid `store:NAME` is accepted. Throws Error(kInvalidInput) naming the path.
 void check_writable(const std::string& option, const std::string& path);
 
+/// Returns whether the --output of predictions names a file, rather than standard output.
+[[nodiscard]] inline bool names_file(const std::string& output) {
+  return !output.empty() && output != "-";
+}
+
 /// Creates a stream that buffers a file's contents. It throws std::bad_alloc when memory runs out,
 /// whereas a default std::ostringstream would silently truncate the output.
 [[nodiscard]] std::ostringstream make_file_buffer();

@@ -3,17 +3,17 @@
 #include <algorithm>
 #include <ostream>
 #include <string>
+#include <utility>
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include "base/number_text.h"
 #include "base/plain_text.h"
-#include "client/report/formatting.h"
 #include "client/report/json_output.h"
 #include "client/report/metric_output.h"
 #include "engine/prediction_json.h"
-#include "table/cell_text.h"
+#include "table/formats/parquet_writer.h"
 
 namespace gradmill::client {
 namespace {
@@ -21,25 +21,6 @@ namespace {
 using nlohmann::ordered_json;
 
 std::string as_json(const std::string& text) { return json_text(ordered_json(text), -1); }
-
-/// Returns the header line of the text format. It uses fixed names rather than those of the
-/// training table, so that `predict` and `job output` print the same text.
-std::string text_header(std::size_t targets, bool is_multi_label) {
-  if (targets <= 1) {
-    return targets == 0 ? "class label probability" : "value";
-  }
-  std::string header;
-  for (std::size_t k = 1; k <= targets; ++k) {
-    header += k == 1 ? "" : " ";
-    header +=
-        is_multi_label ? fmt::format("label_{0} probability_{0}", k) : fmt::format("value_{}", k);
-  }
-  return header;
-}
-
-std::string as_csv(const std::string& text) {
-  return csv_field(table::escape_for_spreadsheet(text));
-}
 
 /// Lists the class labels in the order of engine::output_labels().
 std::vector<std::string> class_names(const ServedModel& model, const table::Header& header) {
@@ -50,94 +31,94 @@ std::vector<std::string> class_names(const ServedModel& model, const table::Head
   return names;
 }
 
+/// Returns the JSON members `lower` and `upper`, which are arrays if there are several targets.
+std::string interval_members(const evaluation::PredictionIntervals& intervals,
+                             const std::vector<double>& values) {
+  ordered_json lower;
+  ordered_json upper;
+  for (std::size_t k = 0; k < values.size(); ++k) {
+    const auto interval = intervals.around(k, values[k]);
+    lower.push_back(interval.lower);
+    upper.push_back(interval.upper);
+  }
+  return fmt::format(R"("lower": {}, "upper": {})",
+                     (values.size() == 1 ? lower.front() : lower).dump(),
+                     (values.size() == 1 ? upper.front() : upper).dump());
+}
+
 }  // namespace
+
+PredictionFormat prediction_format(const std::string& path, Format format) {
+  if (table::is_parquet_path(path)) {
+    return PredictionFormat::kParquet;
+  }
+  if (path == "-" || path.ends_with(".csv")) {
+    return PredictionFormat::kCsv;
+  }
+  return format == Format::kJson ? PredictionFormat::kJson : PredictionFormat::kText;
+}
 
 PredictionOutput::PredictionOutput(std::ostream& to,
                                    const ServedModel& model,
-                                   Format format,
-                                   const table::Header& header)
-    : to_(to), model_(model), format_(format) {
-  for (const std::string& label : class_names(model, header)) {
-    labels_.push_back(format == Format::kJson ? as_json(label) : plain_value(label));
+                                   PredictionFormat format,
+                                   PredictionContext context)
+    : to_(to), model_(model), format_(format), context_(std::move(context)) {
+  for (const std::string& label : class_names(model, context_.header)) {
+    labels_.push_back(format == PredictionFormat::kJson ? as_json(label) : plain_value(label));
   }
-  if (format_ == Format::kJson) {
+  if (format_ == PredictionFormat::kJson) {
     to_ << "{\n  \"model\": " << as_json(model_.model) << ",\n  \"version\": " << model_.version
         << ",\n  \"predictions\": [";
   }
 }
 
-PredictionOutput::PredictionOutput(std::ostream& to,
-                                   const ServedModel& model,
-                                   const table::Header& header)
-    : to_(to), model_(model) {
-  const std::vector<std::string> names =
-      header.target_names(model.labels.empty() ? "value" : "label");
-  for (std::size_t k = 0; k < names.size(); ++k) {
-    to_ << (k == 0 ? "" : ",") << as_csv(names[k]);
-    if (k < header.target_classes.size()) {
-      to_ << ',' << as_csv("probability of " + names[k] + '=' + header.target_classes[k][1]);
-    }
-  }
-  for (const std::string& label : class_names(model, header)) {
-    labels_.push_back(as_csv(label));
-  }
-  for (const std::string& label : model.labels) {
-    to_ << ',' << as_csv("probability of " + label);
-  }
-  to_ << '\n';
-}
-
-void PredictionOutput::write_csv_row(const std::optional<RowPrediction>& prediction) {
-  if (!prediction) {
-    const std::size_t columns =
-        model_.labels.empty() ? std::max<std::size_t>(model_.layout.target_count, labels_.size())
-                              : 1 + labels_.size();
-    to_ << "NA" << std::string(columns - 1, ',') << '\n';
-    return;
-  }
-  to_ << (model_.labels.empty() ? "" : labels_.at(prediction->index));
-  for (const float probability : prediction->probabilities) {
-    to_ << ',' << number_text(probability);
-  }
-  for (std::size_t k = 0; k < prediction->values.size(); ++k) {
-    const double value = prediction->values[k];
-    to_ << (k == 0 ? "" : ",");
-    if (is_multi_label()) {
-      to_ << labels_.at(engine::target_label_index(k, value)) << ',';
-    }
-    to_ << number_text(value);
-  }
-  to_ << '\n';
-}
-
 void PredictionOutput::write(const PredictionsView& predictions, std::uint32_t rows) {
-  // The header waits for the first row, so that a command that fails earlier leaves stdout empty.
-  if (format_ == Format::kText && rows_ == 0 && rows > 0) {
-    to_ << text_header(model_.layout.target_count, is_multi_label()) << '\n';
+  if (format_ == PredictionFormat::kCsv || format_ == PredictionFormat::kParquet) {
+    pending_.classes += predictions.classes;
+    pending_.values += predictions.values;
   }
-  for (std::size_t row = 0; row < rows; ++row) {
-    const std::optional<RowPrediction> prediction = predictions.at(row);
-    if (format_ == Format::kJson) {
-      std::string text = rows_ == 0 ? "\n    " : ",\n    ";
-      engine::append_json(text, predictions, row, labels_);
-      to_ << text;
-    } else if (!format_) {
-      write_csv_row(prediction);
-    } else if (prediction) {
-      write_row(*prediction);
-    } else {
-      to_ << "error: " << engine::prediction_error_message(predictions, row) << '\n';
+  for (std::size_t row = 0; row < rows; ++row, ++rows_) {
+    if (format_ == PredictionFormat::kJson) {
+      write_json_row(predictions, row);
+    } else if (format_ == PredictionFormat::kText) {
+      write_text_row(predictions, row);
     }
-    incomplete_ += !prediction && predictions.is_incomplete(row) ? 1U : 0U;
-    ++rows_;
-    if (!prediction && ++errors_ == 1) {
-      first_error_ = rows_;
+    if (const std::optional<RowError> error = predictions.error_at(row); error && ++errors_ == 1) {
+      first_error_ = fmt::format("row {}: {}", rows_ + 1, context_.details.error(rows_, *error));
     }
   }
   to_ << std::flush;
 }
 
-void PredictionOutput::write_row(const RowPrediction& prediction) {
+// The names are fixed, so that `job output` prints the same text without fetching the model.
+void PredictionOutput::write_text_header() {
+  for (std::size_t k = 0; k < context_.details.columns(); ++k) {
+    to_ << plain_value(context_.details.name(k)) << ' ';
+  }
+  const std::size_t targets = model_.layout.target_count;
+  for (std::size_t k = 1; k <= targets; ++k) {
+    const std::string suffix = targets == 1 ? "" : fmt::format("_{}", k);
+    to_ << (k == 1 ? "" : " ")
+        << (is_multi_label() ? fmt::format("label{0} probability{0}", suffix) : "value" + suffix)
+        << (context_.intervals ? fmt::format(" lower{0} upper{0}", suffix) : "");
+  }
+  to_ << (targets == 0 ? "class label probability\n" : "\n");
+}
+
+void PredictionOutput::write_text_row(const PredictionsView& predictions, std::size_t row) {
+  // The header waits for the first row, so that a command that fails earlier leaves stdout empty.
+  if (rows_ == 0) {
+    write_text_header();
+  }
+  for (std::size_t k = 0; k < context_.details.columns(); ++k) {
+    const std::string field = context_.details.field(rows_, k);
+    to_ << (field.empty() ? "NA" : plain_value(field)) << ' ';
+  }
+  if (const std::optional<RowError> error = predictions.error_at(row)) {
+    to_ << "error: " << plain_line(context_.details.error(rows_, *error)) << '\n';
+    return;
+  }
+  const RowPrediction prediction = predictions.at(row).value();
   for (std::size_t k = 0; k < prediction.values.size(); ++k) {
     const double value = prediction.values[k];
     to_ << (k == 0 ? "" : " ");
@@ -147,6 +128,10 @@ void PredictionOutput::write_row(const RowPrediction& prediction) {
     } else {
       to_ << number_text(value);
     }
+    if (context_.intervals) {
+      const auto interval = context_.intervals->around(k, value);
+      to_ << ' ' << number_text(interval.lower) << ' ' << number_text(interval.upper);
+    }
   }
   if (prediction.values.empty()) {
     to_ << prediction.index << ' ' << labels_.at(prediction.index) << ' '
@@ -155,27 +140,48 @@ void PredictionOutput::write_row(const RowPrediction& prediction) {
   to_ << '\n';
 }
 
+void PredictionOutput::write_json_row(const PredictionsView& predictions, std::size_t row) {
+  const RowDetails& details = context_.details;
+  std::string text = rows_ == 0 ? "\n    " : ",\n    ";
+  if (const std::optional<RowError> error = predictions.error_at(row)) {
+    text += "{\"error\": " + as_json(details.error(rows_, *error));
+  } else {
+    engine::append_json(text, predictions, row, labels_);
+    text.pop_back();  // Reopens the object.
+    if (context_.intervals) {
+      text += ", " + interval_members(*context_.intervals, predictions.at(row).value().values);
+    }
+  }
+  for (std::size_t k = 0; k < details.columns(); ++k) {
+    text.append(k == 0 ? ", \"input\": {" : ", ").append(as_json(details.name(k))).append(": ");
+    text += as_json(details.field(rows_, k));
+  }
+  to_ << text << (details.columns() == 0 ? "}" : "}}");
+}
+
 std::string PredictionOutput::errors_notice() const {
   if (errors_ == 0) {
     return "";
   }
-  return "rows without a prediction: " + std::to_string(errors_) + " of " + std::to_string(rows_) +
-         ", first at row " + std::to_string(first_error_) +
-         (model_.backbone    ? ""
-          : incomplete_ == 0 ? "; their values are too large for the model"
-                             : "; they have missing or invalid numeric values");
+  return fmt::format(
+      "rows without a prediction: {} of {}, first at {}", errors_, rows_, first_error_);
 }
 
 void PredictionOutput::end(const Metrics& metrics) {
-  if (format_ == Format::kJson) {
+  if (format_ == PredictionFormat::kCsv) {
+    write_prediction_csv(to_, model_, context_, pending_.view(model_.layout));
+  } else if (format_ == PredictionFormat::kParquet) {
+    write_prediction_parquet(to_, model_, context_, pending_.view(model_.layout));
+  } else if (format_ == PredictionFormat::kJson) {
     to_ << "\n  ]";
     if (const auto first = metrics.find(model_.layout.target_count > 0 ? "rmse" : "accuracy");
         first != metrics.end()) {
       to_ << ",\n  \"" << first->first << "\": " << ordered_json(first->second).dump()
           << ",\n  \"metrics\": " << json_text(metrics_to_json(metrics), -1);
     }
-    to_ << "\n}\n" << std::flush;
+    to_ << "\n}\n";
   }
+  to_ << std::flush;
 }
 
 }  // namespace gradmill::client

@@ -1,38 +1,37 @@
-// Formatting predictions as text, JSON or CSV.
+// Formatting the predictions for a table.
 #pragma once
 
 #include <cstdint>
 #include <iosfwd>
-#include <optional>
 #include <string>
 #include <vector>
 
+#include "client/report/prediction_table.h"
 #include "client/request/request.h"
 #include "protocol/metric.h"
 #include "protocol/prediction.h"
-#include "table/encoder.h"
 
 namespace gradmill::client {
 
-/// Streams predictions as text, JSON or CSV. Not thread-safe.
+enum class PredictionFormat { kText, kJson, kCsv, kParquet };
+
+/// Returns the format that the --output `path` implies, or else `format`. The path "-" is CSV.
+[[nodiscard]] PredictionFormat prediction_format(const std::string& path, Format format);
+
+/// Writes predictions. Not thread-safe.
 ///
-/// Text has a header line followed by one line per row. The header is `class label probability` for
-/// a classifier, `label_1 probability_1 ...` for a multi-label classifier, and `value` (or
-/// `value_1 value_2 ...`) for regression. In text and JSON, a row that could not be predicted is
-/// replaced by an error message.
+/// Text and JSON are streamed, with an error message in place of a missing prediction. Text has a
+/// header line: the passed-through columns, and then `class label probability` for a classifier,
+/// `label_1 probability_1 ...` for a multi-label classifier, or `value` (`value_1 ...`) with any
+/// `lower upper` for regression. CSV and Parquet wait for end(), because errors add a column.
 class PredictionOutput {
  public:
-  /// Starts writing predictions as text or JSON. `to` and `model` must outlive this object.
-  /// `header` supplies the classes of a multi-label model.
+  /// `to` and `model` must outlive this object.
   PredictionOutput(std::ostream& to,
                    const ServedModel& model,
-                   Format format,
-                   const table::Header& header = {});
-  /// Starts writing predictions as CSV, beginning with the header. The columns are the predicted
-  /// label and each class probability, each label of a multi-label model and the probability of its
-  /// positive class, or the regression targets. A row without a prediction has missing values.
-  PredictionOutput(std::ostream& to, const ServedModel& model, const table::Header& header);
-  /// Writes the predictions for the next `rows` rows and flushes the stream.
+                   PredictionFormat format,
+                   PredictionContext context = {});
+  /// Adds the predictions for the next `rows` rows and flushes the stream.
   void write(const PredictionsView& predictions, std::uint32_t rows);
   /// Finishes the prediction output. JSON output includes `metrics`, if any; the other formats
   /// ignore them.
@@ -45,17 +44,19 @@ class PredictionOutput {
 
  private:
   [[nodiscard]] bool is_multi_label() const { return model_.labels.empty() && !labels_.empty(); }
-  void write_row(const RowPrediction& prediction);
-  void write_csv_row(const std::optional<RowPrediction>& prediction);
+  void write_text_header();
+  void write_text_row(const PredictionsView& predictions, std::size_t row);
+  void write_json_row(const PredictionsView& predictions, std::size_t row);
 
   std::ostream& to_;
   const ServedModel& model_;
-  const std::optional<Format> format_;  // Unset for CSV.
-  std::vector<std::string> labels_;     // Class labels, escaped for the output format.
+  PredictionFormat format_;
+  PredictionContext context_;
+  std::vector<std::string> labels_;  // Class labels, escaped for text or JSON.
+  Predictions pending_;              // All rows of a CSV or Parquet table.
   std::uint64_t rows_ = 0;
   std::uint64_t errors_ = 0;
-  std::uint64_t incomplete_ = 0;   // The errors caused by missing or invalid numbers.
-  std::uint64_t first_error_ = 0;  // The 1-based row number of the first error.
+  std::string first_error_;
 };
 
 }  // namespace gradmill::client

@@ -4,6 +4,7 @@
 #include "client/request/command.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
+#include "client/request/read_options.h"
 #include "client/request/schema_options.h"
 
 namespace gradmill::client {
@@ -14,6 +15,8 @@ std::optional<Request> parse_describe(const std::vector<std::string>& words) {
   line.positional("<file>", kTablesHelp);
   add_schema_options(line);
   line.option("--weight", "COLUMN", "", kRowWeightHelp);
+  add_read_options(line);
+  add_bad_rows_option(line);
 
   line.epilogue("This command runs locally. It needs a coordinator only for store:NAME.\n");
   DescribeRequest request;
@@ -25,6 +28,7 @@ std::optional<Request> parse_describe(const std::vector<std::string>& words) {
   }
 
   request.tables.insert(request.tables.begin(), arguments->text("<file>"));
+  request.reading = parse_read_options(*arguments);
   request.columns = read_schema_options(*arguments);
   request.columns.weight = arguments->text("--weight");
   return request;

@@ -12,6 +12,7 @@
 #include "client/request/common_options.h"
 #include "client/request/item_options.h"
 #include "client/request/program_name.h"
+#include "client/request/row_options.h"
 #include "client/request/submit_request.h"
 #include "protocol/job_specification.h"
 
@@ -118,14 +119,16 @@ std::optional<Request> parse_output(const Words& words) {
         line.option("--output",
                     "FILE",
                     "",
-                    "output file: .safetensors, .npz or .onnx for a model; .csv, .npy or text for "
-                    "predictions (default: stdout)");
+                    "output file: .safetensors, .npz or .onnx for a model; .csv, .parquet, .npy "
+                    "or text for predictions (default: stdout)");
+        add_interval_option(line);
         add_top_option(line);
       });
   if (!arguments) {
     return std::nullopt;
   }
   request.output = arguments->text("--output");
+  request.interval = read_interval(*arguments);
   request.top = read_item_options(*arguments).top;
   return request;
 }

@@ -8,6 +8,7 @@
 #include "client/request/common_options.h"
 #include "client/request/item_options.h"
 #include "client/request/program_name.h"
+#include "client/request/row_options.h"
 
 namespace gradmill::client {
 namespace {
@@ -31,12 +32,16 @@ program::CommandLine predict_command_line() {
       .option("--row", "LIST", std::nullopt, "predict one row of comma-separated values")
       .option("--text", "TEXT", std::nullopt, "predict one text")
       .option("--file", "FILE", std::nullopt, "same as <file> (default: stdin)")
-      .option("--output", "FILE", "", "write the predictions and class probabilities as CSV")
+      .option("--output",
+              "FILE",
+              "",
+              "write the predictions as CSV, or to a .parquet file; - is stdout")
       .option("--threshold",
               "P",
               std::nullopt,
               "decision threshold for the second of two classes, or LABEL=P for a named class")
       .flag("--labelled", "the input includes the label column; also report metrics");
+  add_row_options(line);
   add_top_option(line);
   add_item_options(line);
   add_text_label_option(line);
@@ -45,9 +50,11 @@ program::CommandLine predict_command_line() {
       "Columns are matched by name, or by position if the table has no header. Text output has "
       "one\n"
       "line per row. JSON output is one object with model, version, predictions and metrics.\n"
+      "Identifier columns are copied to the output. An unusable row gets an error in its place.\n"
       "A model file is run locally. A registered model requires a coordinator and, if access\n"
       "control is enabled, at least the viewer role.\n"
-      "Texts are the rows of a .csv or .tsv file, or the lines of any other file. For images and\n"
+      "Texts are the rows of a table, such as .csv, or the lines of any other file. For images "
+      "and\n"
       "texts, --output FILE.npy writes a matrix of all class probabilities.\n"
       "\n"
       "Examples:\n"
@@ -95,6 +102,7 @@ std::optional<Request> parse_predict(const std::vector<std::string>& words) {
     throw invalid_input("--node requires --coordinator");
   }
   request.output = arguments->text("--output");
+  request.rows = read_row_options(*arguments);
   request.labelled = arguments->flag("--labelled");
   return request;
 }

@@ -13,6 +13,7 @@
 #include "base/address.h"
 #include "base/tls_files.h"
 #include "engine/training_options.h"
+#include "gradmill/explanation.h"
 #include "ml/training_rule.h"
 #include "protocol/fault_settings.h"
 #include "protocol/file_name.h"
@@ -20,6 +21,7 @@
 #include "protocol/job_status.h"
 #include "protocol/node_filter.h"
 #include "protocol/retention.h"
+#include "table/read_options.h"
 #include "table/schema.h"
 
 namespace gradmill::client {
@@ -47,6 +49,7 @@ struct CommonRequest {
 ///   - `client <coordinator_ip> <coordinator_port> <dir> ...`
 struct TrainRequest : CommonRequest, engine::TrainingOptions {
   std::vector<std::string> tables;  ///< One or more files or directories; "-" is stdin.
+  table::ReadOptions reading;
   std::string validation;  ///< The path of the validation set; chosen automatically if empty.
   std::string backbone;    ///< The pretrained model to build on; images have a default.
   std::string job;         ///< The job ID, which is random by default.
@@ -76,6 +79,13 @@ struct ItemOptions {
   friend bool operator==(const ItemOptions&, const ItemOptions&) = default;
 };
 
+/// The options for predicting table rows.
+struct RowOptions {
+  table::ReadOptions reading{};      ///< Overrides the format that is stored with the model.
+  std::vector<std::string> keep{};   ///< The columns to pass through, besides identifiers.
+  std::optional<double> interval{};  ///< The coverage of the prediction intervals, if any.
+};
+
 /// The arguments of `gradmill job submit predict`, which runs batch prediction on the cluster.
 struct PredictFileRequest : CommonRequest {
   std::string model;  ///< The registered model: NAME, NAME@VERSION or NAME@ALIAS.
@@ -88,6 +98,7 @@ struct PredictFileRequest : CommonRequest {
   NodeFilter nodes;                         ///< The nodes that may run the job.
   bool wait = true;                         ///< Whether to wait until the job finishes.
   ItemOptions items;
+  RowOptions rows;
 };
 
 /// The keyword for the most recent job. Every command that takes an existing job's ID accepts it.
@@ -119,6 +130,7 @@ struct JobOutputRequest : CommonRequest {
   std::string job;
   std::string output;   ///< The output path. If empty, predictions are written to stdout.
   std::size_t top = 0;  ///< See ItemOptions.
+  std::optional<double> interval;  ///< See RowOptions.
 };
 
 /// The arguments of `gradmill job set`, which changes the batch size of a running prediction job.
@@ -204,9 +216,10 @@ struct PredictRequest : CommonRequest {
   std::vector<std::string> tables = {"-"};
   bool labelled = false;  ///< Whether to score predictions against the labels.
   std::optional<Threshold> threshold;
-  std::string output;  ///< The path of the CSV output; if empty, predictions go to stdout.
+  std::string output;  ///< The CSV or Parquet file. "-" prints CSV, and "" text or JSON.
   NodeFilter nodes;    ///< The nodes that may predict.
   ItemOptions items;
+  RowOptions rows;
 };
 
 /// The arguments of `gradmill embed`, which writes the embeddings of images or texts.
@@ -220,10 +233,23 @@ struct EmbedRequest : CommonRequest {
   NodeFilter nodes;
 };
 
+/// The arguments of `gradmill explain`, which attributes a metric or a prediction to the columns.
+struct ExplainRequest : CommonRequest {
+  std::string model;  ///< A reference to a registered model, or the path of a model file.
+  std::vector<std::string> tables;  ///< One or more files or directories; "-" is stdin.
+  table::ReadOptions reading;
+  std::optional<std::size_t> row;  ///< Zero-based. If set, selects Shapley values.
+  std::string label;               ///< The class to explain; empty selects the predicted class.
+  ImportanceOptions importance;
+  ShapleyOptions shapley;
+  std::optional<int> threads;
+};
+
 /// The arguments of `gradmill describe`, which summarises a table locally.
 struct DescribeRequest : CommonRequest {
   std::vector<std::string> tables;  ///< One or more files or directories; "-" is stdin.
   table::SchemaOptions columns;
+  table::ReadOptions reading;
 };
 
 /// The arguments of `gradmill up`, which runs a coordinator and compute nodes on this machine.
@@ -267,6 +293,7 @@ using Request = std::variant<QueryRequest,
                              ClearFaultsRequest,
                              PredictRequest,
                              EmbedRequest,
+                             ExplainRequest,
                              DescribeRequest,
                              UpRequest>;
 

@@ -10,6 +10,7 @@
 #include "client/request/common_options.h"
 #include "client/request/item_options.h"
 #include "client/request/program_name.h"
+#include "client/request/row_options.h"
 #include "client/request/training_options.h"
 #include "client/request/training_reader.h"
 #include "protocol/job_specification.h"
@@ -71,8 +72,9 @@ std::optional<Request> parse_predict_file(const Words& words) {
       .option("--output",
               "FILE",
               "",
-              "write the predictions to a file, as CSV if its name ends in .csv")
+              "write the predictions to a .csv, .parquet or text file; - prints CSV")
       .flag("--no-wait", "return after submitting; see " + program_name() + " job follow");
+  add_row_options(line);
   add_top_option(line);
   add_item_options(line);
   add_text_label_option(line);
@@ -99,6 +101,11 @@ std::optional<Request> parse_predict_file(const Words& words) {
   request.output = arguments->text("--output");
   request.wait = !arguments->flag("--no-wait");
   check_waiting(*arguments, std::array{"--output"});
+  request.rows = read_row_options(*arguments);
+  if (request.rows.interval && request.output.empty()) {
+    throw invalid_input("--interval requires --output; or give it later to " + program_name() +
+                        " job output");
+  }
   request.job = read_job_id(*arguments);
   request.priority = {read_priority(*arguments), read_job_weight(*arguments)};
   request.nodes = read_node_filter(*arguments);

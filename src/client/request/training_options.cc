@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "client/request/common_options.h"
+#include "client/request/read_options.h"
 #include "client/request/schema_options.h"
 #include "ml/hyperparameters.h"
 #include "protocol/metric.h"
@@ -80,6 +81,8 @@ void add_table_options(program::CommandLine& line) {
       .option(
           "--metric", "NAME", std::nullopt, "metric for model selection: " + join_with_or(metrics))
       .values(metrics);
+  add_read_options(line);
+  add_bad_rows_option(line);
 }
 
 void add_recipe_options(program::CommandLine& line) {

@@ -14,6 +14,7 @@
 #include "client/request/common_options.h"
 #include "client/request/preset.h"
 #include "client/request/program_name.h"
+#include "client/request/read_options.h"
 #include "client/request/schema_options.h"
 #include "ml/hyperparameters.h"
 #include "model/formats/shard_blob.h"
@@ -266,6 +267,7 @@ class TrainReader {
 
   /// Reads the options for the labels, class weights and validation.
   void read_label_options(TrainRequest& request) const {
+    request.reading = parse_read_options(arguments_);
     request.columns = read_schema_options(arguments_);
     request.validation = optional_text(arguments_, "--validation");
     request.class_weights = read_class_weights(arguments_);

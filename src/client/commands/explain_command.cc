@@ -1,0 +1,109 @@
+#include "client/commands/explain_command.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "base/error.h"
+#include "base/processors.h"
+#include "base/program/exit_code.h"
+#include "client/commands/model_source.h"
+#include "client/commands/prediction_input.h"
+#include "client/report/attribution_tables.h"
+#include "engine/prediction_job.h"
+#include "model/exchange/model_format.h"
+#include "model/explanation/importance.h"
+#include "model/explanation/shapley.h"
+
+namespace gradmill::client {
+namespace {
+
+formats::ModelFile model_to_explain(const ExplainRequest& request,
+                                    CoordinatorClient& link,
+                                    const Console& console) {
+  const std::optional<std::string> file =
+      request.is_local ? local_model_file(request.model) : resolve_model_file(link, request.model);
+  return file ? exchange::read_model_file(*file)
+              : fetch_model(link, resolve_served_model(link, request.model, console).file);
+}
+
+std::optional<std::size_t> class_to_explain(const ExplainRequest& request,
+                                            const model::Signature& signature) {
+  if (request.label.empty()) {
+    return std::nullopt;
+  }
+  if (signature.labels.empty()) {
+    throw invalid_input(
+        "--class requires a classifier, but this is a regression model or has several labels");
+  }
+  return model::find_class_index(signature.labels, request.label, "--class");
+}
+
+/// Selects the chosen or else the predicted class of a classifier, and all outputs of other models.
+std::vector<NamedOutput> outputs_to_show(const model::Signature& signature,
+                                         const std::vector<double>& prediction,
+                                         std::optional<std::size_t> chosen) {
+  if (!signature.labels.empty()) {
+    const std::size_t index = chosen.value_or(
+        static_cast<std::size_t>(std::ranges::max_element(prediction) - prediction.begin()));
+    return {{index, "probability of " + signature.labels[index]}};
+  }
+  const table::Header& header = signature.encoder.header();
+  const std::vector<std::string> names = header.target_names("value");
+  std::vector<NamedOutput> outputs;
+  outputs.reserve(names.size());
+  for (std::size_t k = 0; k < names.size(); ++k) {
+    outputs.push_back({k,
+                       header.target_classes.empty()
+                           ? names[k]
+                           : "probability of " + names[k] + "=" + header.target_classes[k][1]});
+  }
+  return outputs;
+}
+
+model::Rows rows_for_importance(const model::Signature& signature, const table::Table& table) try {
+  return signature.labelled_rows(table);
+} catch (const Error& error) {
+  throw invalid_input(std::string(error.what()) +
+                      "; add it, or use --row N to explain one prediction without labels");
+}
+
+}  // namespace
+
+int run(const ExplainRequest& request, CoordinatorClient& link, const Console& console) {
+  const std::shared_ptr<const model::Model> loaded = model::load_model(
+      model_to_explain(request, link, console), request.model, model::Probabilities::kAll);
+  const model::Signature& signature = loaded->signature();
+  if (signature.backbone && signature.text_columns.empty()) {
+    throw invalid_input(request.model +
+                        " takes images or texts; only models trained on tables can be explained");
+  }
+  const std::optional<std::size_t> chosen = class_to_explain(request, signature);
+  const auto [table, incomplete, details] =
+      read_prediction_input(signature, request.tables, {request.reading});
+  for (const std::string& note : table.notes) {
+    console.notify(note);
+  }
+  if (!incomplete.empty()) {
+    console.notify("unusable rows are skipped: ", incomplete.size(), " of ", table.rows());
+  }
+
+  const model::PredictOptions options{request.threads.value_or(usable_processors()), console.stop};
+  if (request.row) {
+    const ShapleyResult result =
+        model::shapley_values(*loaded, table, incomplete, *request.row, request.shapley, options);
+    write_shapley_values(
+        console.out, result, outputs_to_show(signature, result.prediction, chosen), request.format);
+    return program::kSucceeded;
+  }
+  const model::Rows labelled = rows_for_importance(signature, table);
+  for (const std::string& line :
+       engine::label_warnings(request.model, signature, table, labelled)) {
+    console.notify(line);
+  }
+  const ImportanceResult result =
+      model::permutation_importance(*loaded, table, incomplete, request.importance, options);
+  write_importance(console.out, result, request.importance.repeats, request.format);
+  return program::kSucceeded;
+}
+
+}  // namespace gradmill::client
