@@ -30,8 +30,9 @@ struct PredictionPlan {
   9: i32 probabilities,    // Number of class probabilities returned per row, or 0 if only the
                            // probability of the predicted class is returned.
   10: optional common.BackboneInfo backbone,  // Set if the model has a pretrained network.
-  11: i32 embedding  // If positive, the job returns this many 32-bit floats per row, and no
-                     // classes.
+  11: i32 embedding,  // If positive, the job returns this many 32-bit floats per row, and no
+                      // classes.
+  12: optional common.BlobRef row_details  // Passed-through columns and input errors, for clients.
 }
 
 /** The configurations among which an ensemble job chooses, besides its own rule. */
@@ -78,7 +79,8 @@ struct TrainingPlan {
   18: optional Portfolio portfolio,  // Required to submit an ensemble.
   19: list<string> warnings,  // Likely problems with the data. They are stored in the model.
   20: bool suspects_leak,  // True if a feature seems to reveal the label.
-  21: string split  // Either group COLUMN or time COLUMN; empty for a random validation split.
+  21: string split,  // Either group COLUMN or time COLUMN; empty for a random validation split.
+  22: string table_fingerprint  // A hash of the training table's values, stored in the model.
 }
 
 /**
@@ -304,6 +306,8 @@ struct JobSummary {
   17: optional double seconds,
   18: string reason,
   19: string message,                    // Why the job ended or, until then, what is blocking it.
+  21: map<string, double> metrics,       // Validation metrics of the registered version, without
+                                         // the per-class scores.
   20: map<string, double> metric         // At most one named metric: the validation error during
                                          // training, and the selection metric afterwards.
 }
@@ -327,6 +331,7 @@ struct GetJobResponse {
                             // round.
   2: JobSpecification specification,
   3: list<i64> shard_rows,  // Number of rows in each training shard.
+  8: i64 stored_files,      // Number of stored files that the data came from.
   4: string model,          // The model name or reference given at submission.
   5: i32 priority,          // From -100 to 100. Free slots go to jobs with a higher priority first.
   6: i32 weight,            // Fair-share weight, from 1 to 1000. Slot time is divided in proportion
@@ -608,6 +613,7 @@ struct ModelSummary {
   8: string job_id,               // The training job; empty for an imported model.
   9: i64 created (format = "time"),
   10: map<string, double> metric,  // Name and value of the selection metric, if known.
+  12: map<string, double> metrics,  // Validation metrics, without the per-class scores.
   11: optional common.BackboneInfo backbone  // Set if the model has a pretrained network.
 }
 

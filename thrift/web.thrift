@@ -131,7 +131,9 @@ struct DataDescription {
   1: DataFile file,
   2: list<string> names,           // Names of all columns.
   3: optional TableSchema schema,  // Null if the table cannot be trained on with these options.
-  4: string obstacle               // The error message if `schema` is null.
+  4: string obstacle,              // The error message if `schema` is null.
+  5: list<list<string>> preview    // The first 10 rows as parsed, in the order of `names`. Missing
+                                   // values are empty, and long texts are truncated.
 }
 
 /** Selects the trade-off between training time and accuracy. */
@@ -157,7 +159,12 @@ struct TrainDataRequest {
                             // to it.
   13: string call_id,       // Idempotency key. A retry does not rerun the job, even if the job has
                             // since been deleted.
-  14: optional list<string> nodes  // Run only on these nodes, given by name or host:port.
+  14: optional list<string> nodes,  // Run only on these nodes, given by name or host:port.
+  15: i32 epochs,            // 0 selects the default.
+  16: i32 batch_size,        // 0 selects the default.
+  17: double learning_rate,  // 0 selects the default.
+  18: i32 budget_seconds     // Sizes a hyperparameter search to this time on one core (--budget).
+                             // It excludes `search`; 0 sets no budget.
 }
 
 /** Starts a batch prediction job on an uploaded table. */
@@ -187,10 +194,7 @@ struct ImportPretrainedRequest {
 struct TrainHeadRequest {
   1: TrainDataRequest training,  // For images, `data_id` and `validation_id` are store:PREFIX/,
                                  // with a folder per class.
-  2: string backbone,  // A model reference or hf:OWNER/NAME. Images default to DINOv2-small.
-  3: i32 epochs,  // 0 selects the default.
-  4: i32 batch_size,  // 0 selects the default.
-  5: double learning_rate  // 0 selects the default.
+  2: string backbone  // A model reference or hf:OWNER/NAME. Images default to DINOv2-small.
 }
 
 /** Confirms that a job was submitted and stored durably. */
@@ -277,6 +281,52 @@ struct JobOutputRequest {
 struct Residuals {
   1: list<double> actual,
   2: list<double> predicted
+}
+
+struct ClassCurvesRequest {
+  1: string model,          // A model reference: NAME, NAME@VERSION or NAME@ALIAS.
+  2: optional string label  // The positive class. Defaults to the last class.
+}
+
+struct CurvePoint {
+  1: double x,
+  2: double y
+}
+
+/**
+ * One-vs-rest curves of a class, from validation or out-of-fold predictions. Each curve has at most
+ * about 400 points, sorted by x.
+ */
+struct ClassCurves {
+  1: string label,                       // The positive class.
+  2: i64 rows,                           // Number of rows evaluated. Large tables are sampled.
+  3: i64 positives,                      // Number of those rows that have the positive class.
+  4: list<CurvePoint> roc,               // The true positive rate by false positive rate.
+  5: list<CurvePoint> precision_recall,  // Precision by recall.
+  6: list<CurvePoint> calibration,       // The fraction of positives by mean predicted probability,
+                                         // for the non-empty bins of width 0.1.
+  7: double auc,                         // The area under the ROC curve.
+  8: double average_precision
+}
+
+/** How much the metric worsens when a column's values are shuffled. */
+struct ColumnImportance {
+  1: string name,
+  2: double mean,
+  3: double sd  // The standard deviation over the shuffles.
+}
+
+/** Permutation importance, measured on a sample of the training job's data. */
+struct ModelImportance {
+  1: string metric,
+  2: i64 rows,                       // Number of rows in the sample.
+  3: bool held_out,                  // True for validation rows, false for training rows.
+  4: list<ColumnImportance> columns  // The most important column first.
+}
+
+/** A row of the data that a model was trained or validated on. */
+struct ExampleRow {
+  1: map<string, string> values  // The model's inputs by column name; empty for a missing value.
 }
 
 /** The outcome of a task attempt. A fit that has yielded continues from its checkpoint. */

@@ -93,6 +93,9 @@ Description read_description() {
   }
   for (const json& one : text.at("structs")) {
     StructDescription& structure = all.structs[one.at("name")];
+    if (!structure.name.empty()) {
+      continue;  // The compiler repeats a struct each time its file is included.
+    }
     structure.name = one.at("name");
     structure.comment = comment_in(one);
     for (const json& field : one.at("fields")) {

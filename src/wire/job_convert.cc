@@ -98,6 +98,7 @@ TrainingPlan training_to_wire(const gradmill::TrainingPlan& plan) {
   to.warnings = plan.table.warnings;
   to.suspects_leak = plan.table.suspects_leak;
   to.split = plan.table.split;
+  to.table_fingerprint = plan.table.fingerprint;
   if (plan.records_fits) {
     to.__set_portfolio(portfolio_to_wire(plan.portfolio));
   }
@@ -132,6 +133,7 @@ gradmill::TrainingPlan training_from(const TrainingPlan& plan) {
   to.table.warnings = plan.warnings;
   to.table.suspects_leak = plan.suspects_leak;
   to.table.split = plan.split;
+  to.table.fingerprint = plan.table_fingerprint;
   to.records_fits = plan.__isset.portfolio;
   if (to.records_fits) {
     to.portfolio = portfolio_from(plan.portfolio);

@@ -1,4 +1,4 @@
-"""Runs the quickstart in a minimal Debian 13 system.
+"""Runs the quickstart and the tutorial in a minimal Debian 13 system.
 
 To keep the system, set GRADMILL_DEBIAN13_TREE to a new path. A later run with the same path rebuilds incrementally.
 Enter it with `unshare --pid --fork --mount-proc --root=PATH --wd=/gradmill bash`.
@@ -14,10 +14,13 @@ from pathlib import Path
 
 import pytest
 
+import tutorial
 from artifacts import CACHE, ROOT, base_tree
 from servers.process import run
 
 PACKAGES = set((ROOT / "scripts/build-packages.txt").read_text().split())
+# The tutorial uses fixed ports.
+PRIVATE_NETWORK = ("unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh")
 
 
 def prepare(tree):
@@ -33,12 +36,25 @@ def prepare(tree):
     return tree
 
 
-def quickstart(tree, user=0):
-    """Uses a PID namespace, so that no process or mount outlives the script."""
-    command = ["unshare", "--pid", "--kill-child", "--mount-proc", f"--root={tree}", "--wd=/gradmill",
-               f"--setuid={user}", "scripts/quickstart"]
+def run_inside(tree, *command, user=0, prefix=()):
+    """Uses a PID namespace, so that no process or mount outlives the command."""
+    enter = ["unshare", "--pid", "--kill-child", "--mount-proc", f"--root={tree}", "--wd=/gradmill", f"--setuid={user}"]
     environment = {"HOME": "/root", "PATH": "/usr/sbin:/usr/bin"}
-    return subprocess.run(command, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    return subprocess.run([*prefix, *enter, *command], env=environment, stdin=subprocess.DEVNULL,
+                          capture_output=True, text=True)
+
+
+def quickstart(tree, user=0):
+    return run_inside(tree, "scripts/quickstart", user=user)
+
+
+def follow_tutorial(tree):
+    installation = run_inside(tree, "scripts/install-packages", "curl")
+    assert installation.returncode == 0, installation.stderr
+    shutil.rmtree(tree / "root/.local/state/gradmill", ignore_errors=True)  # From an earlier run in a kept tree.
+    result = run_inside(tree, "bash", "-c", tutorial.script(), prefix=PRIVATE_NETWORK)
+    assert result.returncode == 0, result.stdout + result.stderr
+    tutorial.check(result.stdout)
 
 
 @pytest.fixture
@@ -71,9 +87,11 @@ def test_dependency_check_accepts_the_build_machine():
 
 
 @pytest.mark.timeout(3600)
-def test_quickstart_prints_the_results_in_the_readme(request):
+def test_quickstart_and_tutorial_print_the_documented_results(request):
     kept = os.environ.get("GRADMILL_DEBIAN13_TREE")
-    result = quickstart(prepare(Path(kept).resolve()) if kept else request.getfixturevalue("system"))
+    tree = prepare(Path(kept).resolve()) if kept else request.getfixturevalue("system")
+    result = quickstart(tree)
     assert result.returncode == 0, result.stderr
     expected = re.findall(r"^final validation error: .*", (ROOT / "README.md").read_text(), re.MULTILINE)
     assert result.stdout.splitlines() == expected[:2]
+    follow_tutorial(tree)

@@ -6,6 +6,7 @@ import sys
 import tarfile
 import tomllib
 
+import pandas as pd
 import pytest
 from servers.process import ROOT, run
 
@@ -40,11 +41,12 @@ def test_trains_without_root_like_the_host(buildah, image, programs, tmp_path):
 
 
 @pytest.mark.timeout(1800)
-def test_pretrained_variant_imports_and_runs_a_model(buildah, deb, base_tree, tmp_path):
+def test_pretrained_variant_runs_a_model_and_reads_parquet_and_xlsx(buildah, deb, base_tree, tmp_path):
     # The host downloads the wheels, so that its pip configuration and the tests' pins apply.
-    extra = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["optional-dependencies"]["pretrained"]
+    extras = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["optional-dependencies"]
+    needed = [*extras["pretrained"], *extras["parquet"], "python-calamine"]
     (tmp_path / "pins.txt").write_text(run([sys.executable, "-m", "pip", "freeze"]))
-    run([sys.executable, "-m", "pip", "download", "--constraint=pins.txt", "--dest=wheels", *extra], cwd=tmp_path)
+    run([sys.executable, "-m", "pip", "download", "--constraint=pins.txt", "--dest=wheels", *needed], cwd=tmp_path)
     buildah.build(deb, base_tree, "--target=pretrained", f"--volume={tmp_path}/wheels:/wheels",
                   "--build-arg=PIP_OPTIONS=--no-index --find-links=/wheels")
     container = buildah("from", IMAGE)
@@ -55,3 +57,10 @@ def test_pretrained_variant_imports_and_runs_a_model(buildah, deb, base_tree, tm
         gradmill model import ./source --model sentiment >&2
         gradmill predict sentiment --text 'we love you' --format json""")
     assert json.loads(output)["predictions"][0]["label"] == "POSITIVE"
+
+    table = pd.DataFrame({"weight": [1.5, 2.5, 4.0] * 10, "late": ["no", "yes"] * 15})
+    table.to_parquet(tmp_path / "orders.parquet")
+    table.to_excel(tmp_path / "orders.xlsx", index=False)
+    for name in ("orders.parquet", "orders.xlsx"):
+        buildah("copy", container, tmp_path / name, "./")
+        assert json.loads(buildah("run", container, "gradmill", "describe", name, "--format=json"))["rows"] == 30

@@ -33,8 +33,10 @@ class MemoryFile {
 };
 
 table::Table table_of(std::string_view content) {
-  if (!content.starts_with("\x1F\x8B")) {  // Only files are decompressed.
-    return table::parse_table(content, "input");
+  // Only files are decompressed or read as JSON Lines.
+  if (!content.starts_with("\x1F\x8B") && !content.starts_with('{')) {
+    const auto on_bad_rows = static_cast<table::OnBadRows>(content.size() % 3);
+    return table::parse_table(content, "input", {.on_bad_rows = on_bad_rows, .verbatim = {"2"}});
   }
   const MemoryFile file(content);
   const std::array<std::string, 1> path = {file.path()};
@@ -67,15 +69,23 @@ std::string csv_of(const table::Table& table) {
   return text;
 }
 
-void check(const table::Table& table) {
+void check(const table::Table& table, bool is_json) {
   for (const table::Column& column : table.columns) {
     GRADMILL_CHECK(column.cells.size() == table.rows());
+    GRADMILL_CHECK(column.original_cells.size() == 0 ||
+                   column.original_cells.size() == table.rows());
+  }
+  for (const table::BadRow& bad : table.bad_rows) {
+    GRADMILL_CHECK(bad.row < table.rows() && table.columns.front().cells[bad.row].is_missing());
+  }
+  if (is_json) {
+    return;  // Its strings may have control characters, which CSV cannot hold.
   }
   if (table.columns.size() < 2) {
     return;  // A row with only a missing value would be a blank line.
   }
   const table::Table again =
-      table::parse_table(csv_of(table), "again", std::array{std::string("name of column 0")});
+      table::parse_table(csv_of(table), "again", {.expected = {"name of column 0"}});
   GRADMILL_CHECK(again.rows() == table.rows());
   GRADMILL_CHECK(again.columns.size() == table.columns.size());
 }
@@ -87,7 +97,7 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace gradmill;
   try {
     const table::Table table = fuzz::table_of(fuzz::text_of(data, size));
-    fuzz::check(table);
+    fuzz::check(table, data[0] == '{');
     static_cast<void>(table::infer_schema(table, {}));
   } catch (const Error& error) {
     fuzz::check_message(error.what());

@@ -1,11 +1,11 @@
 # The HTTP API of real processes, by clients that others wrote. Each class of a file is a ctest.
-set(files api clients enrollment files hostile pretrained users)
+set(files api clients enrollment evaluation files hostile pretrained users)
 if(GRADMILL_SANITIZE STREQUAL "thread")
   set(files crowd)
 elseif(NOT GRADMILL_SANITIZE)
-  list(APPEND files triton up)
-  if(GRADMILL_TESTS STREQUAL "all")  # Load tests.
-    list(APPEND files crowd neighbours thousands)
+  list(APPEND files serve triton up)
+  if(GRADMILL_TESTS STREQUAL "all")  # Load tests and fuzzing.
+    list(APPEND files crowd neighbours schemathesis thousands)
   endif()
 endif()
 foreach(name IN LISTS files)
@@ -29,7 +29,8 @@ if(configuration STREQUAL "release" AND GRADMILL_TESTS STREQUAL "all")
   add_test(NAME page.browser COMMAND node "${PROJECT_SOURCE_DIR}/web/tests/browser_test.js")
   add_test(NAME page.join COMMAND node "${PROJECT_SOURCE_DIR}/web/tests/join_test.js")
   add_test(NAME page.pretrained COMMAND node "${PROJECT_SOURCE_DIR}/web/tests/pretrained_test.js")
-  set_tests_properties(page.built page.join page.pretrained PROPERTIES LABELS web COST 10 TIMEOUT 300)
+  add_test(NAME page.workflow COMMAND node "${PROJECT_SOURCE_DIR}/web/tests/workflow_test.js")
+  set_tests_properties(page.built page.join page.pretrained page.workflow PROPERTIES LABELS web COST 10 TIMEOUT 300)
   # It looks at the time of the first paint, and keeps two processors busy by itself.
   set_tests_properties(page.browser PROPERTIES LABELS web RUN_SERIAL ON TIMEOUT 600)
 endif()

@@ -19,10 +19,10 @@ ROLES = {
     None: "getHealth getKeys getSession signIn",
     "viewer": """addToken changePassword explainJob followEvents followJob getCoordinator getJob getMetrics getModel
         getModelFile getScheduling getTimeline jobLogs jobPredictions jobStatistics listFaults listJobs listModels
-        listFiles listFileVersions listNodes listTokens modelStatistics predict revokeToken servedModel signOut""",
+        listFiles listFileVersions listNodes listTokens modelCurves modelStatistics predict revokeToken servedModel signOut""",
     "operator": """addNode collectGarbage controlJob deleteData deleteJob deleteModel describeData importModel jobResiduals
         listData promoteModel removeNode rollbackModel setBatchRows setFaults setPolicy setScheduling submitJob uploadData
-        commitFiles deleteFiles getFiles locateFile getPreparation jobItems""",
+        commitFiles deleteFiles getFiles locateFile getPreparation jobItems jobTable modelExample modelImportance""",
     "admin": "addUser changeUser deleteUser listAudit listUsers createJoinToken listCredentials revokeCredential",
 }
 
@@ -45,7 +45,7 @@ class Description(Case):
             self.check(answer.body, schema)
         elif kind == "text/event-stream":
             for event in re.findall(rb"^data: (.*)", answer.body, re.M):
-                self.check(json.loads(event), schema)
+                self.check(json.loads(event), {"$ref": "#/components/schemas/Event"})
         if answer.status == 200 and isinstance(body, dict):
             self.check(body, about["requestBody"]["content"]["application/json"]["schema"])
         self.met.add((operation, str(answer.status)))
@@ -60,6 +60,7 @@ class Description(Case):
         document = self.ok("GET /openapi.json")
         self.assertEqual(document["openapi"], "3.1.0")
         self.components, self.met = document["components"], set()
+        jsonschema.Draft202012Validator.check_schema({"$defs": self.components["schemas"]})
         self.operations = {about["operationId"]: (method.upper(), path, about)
                            for path, methods in document["paths"].items() for method, about in methods.items()}
         self.assertEqual(len(self.operations), sum(map(len, document["paths"].values())), "names are unique")
@@ -73,6 +74,7 @@ class Description(Case):
 
     def make(self):
         data = self.known["data_id"] = self.call("uploadData", body=fruit(), name="fruit.csv")["data_id"]
+        self.call("uploadData.sample")
         self.call("commitFiles", body=b"content", headers=BYTES)
         self.call("describeData", body={"columns": {"label": "price"}})
         for job, more in {"classes": {}, "amounts": {"model": "price", "columns": {"label": "price"}}}.items():
@@ -112,6 +114,7 @@ class Description(Case):
 
     def read(self):
         self.predict(200)
+        self.call("jobTable", job_id="rows")
         self.assertEqual(len(self.call("jobPredictions", job_id="rows", first_row=50)["predictions"]), 10)
         for name, (method, _, _) in self.operations.items():
             if method == "GET" and name != "listCredentials" and (name, "200") not in self.met:
@@ -215,6 +218,7 @@ class AsTheCommandLine(Case):
             ({"search": 4, "metric": "auc", "validation_id": data}, "--search 4 --metric auc --validation fruit.csv"),
             ({"columns": {"label": "weight", "task": "regression", "ignore": ["picked"], "weight": "price"}},
              "--label weight --task regression --ignore picked --weight price"),
+            ({"epochs": 9, "batch_size": 8, "learning_rate": 0.02}, "--epochs 9 --batch-size 8 --learning-rate 0.02"),
             ({"columns": {"group": "colour"}}, "--group colour"),
             ({"columns": {"time": "picked", "types": {"colour": "text"}}}, "--time picked --as colour=text"),
         ]):
@@ -222,7 +226,7 @@ class AsTheCommandLine(Case):
             self.client("job", "submit", "train", "--data", "fruit.csv", "--id", f"j{n}", "--no-wait", *options.split())
             self.ok("POST jobs", {"job_id": f"j{n}", "data_id": data, **fields})
         self.refused(400, "exists with a different specification", "POST jobs", {"job_id": "j0", "data_id": data, "seed": 2})
-        self.assertEqual(len(self.ok("GET jobs")["jobs"]), 6)
+        self.assertEqual(len(self.ok("GET jobs")["jobs"]), 7)
 
     def test_the_same_predictions_files_and_errors(self):
         self.train()

@@ -29,6 +29,8 @@ class Curl(Case):
         (self.folder / "table.csv").write_bytes(fruit())
         (self.folder / "new.csv").write_bytes(fruit(2))
         self.assertRegex(shell(self, lines_of(self, "docs/how-to/http.md", "## Train")), '(?s)"state":"succeeded".*"label": "plum"')
+        shell(self, lines_of(self, "docs/how-to/http.md", "## Predict a large file"))
+        self.assertIn("predicted kind", (self.folder / "predictions.csv").read_text())
         self.client("job", "submit", "train", "--data", ROOT / "data/letters", *"--rounds 1 --epochs 1 --hidden 4 --eta 0.0001".split())
         label = self.client("predict", "letters", "--row", "2,8,3,5,1,8,13,0,6,6,10,8,0,8,0,8")["predictions"][0]["label"]
         self.assertIn(f'"label": "{label}"', shell(self, lines_of(self, "docs/tutorial.md", "Serve the model")))

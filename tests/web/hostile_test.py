@@ -166,12 +166,9 @@ class BadInput(Case):
         self.refused(400, "row 10 has 1 columns", "POST predictions", {"model": "fruit", "rows": [ROW] * 9 + [[1]]})
         line, names, csv = "POST predictions?model=fruit", b"weight,colour,picked,price\n", {"Content-Type": "text/csv"}
         self.refused(400, "dates in the format", line, names + b"1,red,20240517,2\n", csv)
-        # The prices of training have one digit before the point. That decides the first, and not the last.
-        comma, point, neither = (self.ok(line, names + b"1,red,2024-05-17,%s\n" % price, csv)
-                                 for price in (b'"1,250"', b"1.25", b'"900,250"'))
-        self.assertEqual(comma["predictions"], point["predictions"])
-        self.assertIn("read with a decimal comma", comma["notes"][0])
-        self.assertIn("is read as 900250", neither["notes"][0])
+        grouped, plain = (self.ok(line, names + b"1,red,2024-05-17,%s\n" % price, csv) for price in (b'"1,250"', b"1250"))
+        self.assertEqual(grouped["predictions"], plain["predictions"])
+        self.assertIn("1,234 is read as 1234", grouped["notes"][0])
         self.assertIn(b'version="1",code="400"} 2', self.ok("GET /metrics"))
 
     def test_concurrent_wide_tables_use_bounded_memory(self):
@@ -184,7 +181,7 @@ class BadInput(Case):
 
     def test_invalid_tables(self):
         self.start("--max-table-bytes", "1000000", nodes=0)
-        for body, words in [(b"", "table.csv: "), (random.Random(1).randbytes(9999), "table.csv: "), (b"PK\3\4" + bytes(99), "CSV"),
+        for body, words in [(b"", "table.csv: "), (random.Random(1).randbytes(9999), "table.csv: "), (b"PK\3\4" + bytes(99), "zip archive"),
                             (fruit() + b"1,2\n" + fruit(), "62"), (gzip.compress(b"1,2\n" * 5_000_000), "after decompression"),
                             (b"\x93NUMPY\1\0", "save it as CSV")]:
             self.refused(400, words, "POST data", body)

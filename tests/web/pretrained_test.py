@@ -43,7 +43,7 @@ class Pretrained(Case):
         return self.finish(self.ok("POST jobs:predict", fields)["job_id"])
 
     def train_head(self, backbone, **training):
-        request = {"backbone": backbone, "training": {"preset": "fast", **training}, "epochs": 60}
+        request = {"backbone": backbone, "training": {"preset": "fast", "epochs": 60, **training}}
         status = self.prepared(self.ok("POST preparations:train", request))
         self.finish(status["job"]["job_id"])
         return status

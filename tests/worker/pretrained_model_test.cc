@@ -100,7 +100,7 @@ TEST(PretrainedModel, FeedsItsHeadTheFeaturesAndThenEachEmbedding) {
 
   table::Table table = table::parse_table("5,good film,we hate it\n7,we hate it,\n",
                                           "table",
-                                          model->signature().encoder.header().names);
+                                          model->signature().encoder.header().read_options());
   model->signature().prepare_table(table, "table");
   const Predictions predicted = model->predict(TableRows{&table, rows_from(0, 2)}, {});
   const PredictionsView view = predicted.view(model->layout());

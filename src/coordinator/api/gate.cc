@@ -56,6 +56,9 @@ void Gate::check_source(const http::Request& request) const {
 
 Principal Gate::identify(const http::Request& request) const {
   constexpr std::string_view kBearer = "bearer ";
+  if (is_inference_only()) {
+    return {.role = Role::VIEWER};
+  }
   if (!accounts_.requires_authentication()) {
     return {.role = Role::ADMIN};
   }

@@ -22,10 +22,13 @@ class Gate {
   /// `accounts` must outlive the gate; `tls` may be null.
   Gate(SiteOptions options, std::shared_ptr<const rpc::TlsContext> tls, Accounts& accounts);
 
+  [[nodiscard]] bool is_inference_only() const { return options_.is_inference_only; }
+
   /// Rejects DNS rebinding and cross-site request forgery.
   void check_source(const http::Request& request) const;
   /// Authenticates the request's bearer token or cookie. The principal has no role if that fails,
-  /// and is an anonymous admin if authentication is not required.
+  /// and is an anonymous admin if authentication is not required. On an inference-only port, every
+  /// caller is an anonymous viewer.
   [[nodiscard]] Principal identify(const http::Request& request) const;
   /// Throws 401 if the principal has no role, and Error(kNotAllowed) if the role is too low.
   void check_right(const Principal& principal, Right right) const;

@@ -4,10 +4,10 @@
 #include <filesystem>
 #include <utility>
 
-#include "engine/decimal_separator.h"
 #include "ml/hyperparameters.h"
 #include "protocol/model_name.h"
 #include "protocol/not_durable.h"
+#include "table/formats/file_format.h"
 #include "wire/schema_convert.h"
 
 namespace gradmill::coordinator::web {
@@ -66,14 +66,27 @@ engine::TrainingOptions training_options_in(const wire::TrainDataRequest& reques
                                                                : engine::Effort::kAuto;
   settings.rule = engine::default_recipe_rule();
   settings.rule.seed = wire::unsigned_from<std::uint32_t>(request.seed, "'seed'");
-  if (request.search != 0) {
-    if (const NumberRange& range = ml::find_hyperparameter("search")->range;
-        !range.contains(request.search)) {
-      throw invalid_input("'search' must be " + range.description());
+  const auto set = [&](const std::string& field, std::string_view key, double value) {
+    if (value == 0) {
+      return;
     }
-    settings.rule.search = static_cast<std::uint32_t>(request.search);
-    settings.given.emplace("search");
+    const ml::Hyperparameter& hyperparameter = *ml::find_hyperparameter(key);
+    if (!hyperparameter.range.contains(value)) {
+      throw invalid_input("'" + field + "' must be " + hyperparameter.range.description());
+    }
+    hyperparameter.set(settings.rule, value);
+    settings.given.emplace(key);
+  };
+  set("search", "search", request.search);
+  set("epochs", "epochs", request.epochs);
+  set("batch_size", "batch-size", request.batch_size);
+  set("learning_rate", "eta", request.learning_rate);
+  if (request.budget_seconds != 0 && request.search != 0) {
+    throw invalid_input(
+        "'budget_seconds' and 'search' both set the size of the search; give only one");
   }
+  settings.budget = std::chrono::seconds(
+      wire::unsigned_from<std::uint32_t>(request.budget_seconds, "'budget_seconds'"));
   return settings;
 }
 
@@ -83,7 +96,7 @@ std::string model_name_in(const wire::TrainDataRequest& request) {
     const std::string& data = request.data_id;
     const std::filesystem::path path =
         parse_file_ref(data.substr(0, data.find_last_not_of('/') + 1)).name;
-    name = (path.extension() == ".gz" ? path.stem() : path).stem();
+    name = std::filesystem::path(table::uncompressed_name(path)).stem();
     std::replace(name.begin(), name.end(), '@', '_');
     name.erase(0, name.find_first_not_of("-."));
     name = name.empty() ? "model" : name;
@@ -117,10 +130,7 @@ engine::DataSet StoredTables::read() const {
   data.training = uploads_.read(training_);
   if (!validation_.info.name.empty()) {
     data.files.validation = {validation_.info.name};
-    data.validation =
-        engine::read_like_training_data(data.training, [&](table::DecimalSeparator sign) {
-          return uploads_.read(validation_, names_in(data.training), sign);
-        });
+    data.validation = uploads_.read(validation_, table::options_like(data.training));
   }
   return data;
 }

@@ -1,33 +1,24 @@
 #include "coordinator/api/json_rows.h"
 
+#include <algorithm>
+
 #include <fmt/core.h>
 
 #include "base/error.h"
 #include "base/formats/text.h"
-#include "net/http/message.h"
 #include "table/cell_text.h"
+#include "table/date_text.h"
 
 namespace gradmill::coordinator::web {
 namespace {
 
 using nlohmann::json;
 
-/// Returns the column's spelling of a Boolean, which differs between pandas, R and spreadsheets.
-std::string spelling_of(bool truth, const table::EncodedColumn& column) {
-  if (const auto* const category = std::get_if<table::CategoricalInput>(&column.input)) {
-    for (const std::string& value : category->values) {
-      if (http::lower_case(value) == (truth ? "true" : "false")) {
-        return value;
-      }
-    }
-  }
-  return truth ? "1" : "0";
-}
-
 table::Cell cell_of_text(std::string_view text,
                          const table::EncodedColumn& column,
+                         const table::TextFormat& format,
                          table::TextPool& texts) {
-  const table::Cell cell = table::parse_cell(text, '.', texts);
+  const table::Cell cell = table::parse_cell(text, '.', texts, !format.na_values);
   // Unlike in a file, there are no other rows from which to infer the decimal separator.
   if (cell.is_number() && text.find(',') != std::string_view::npos &&
       table::parse_formatted_number(text, ',')) {
@@ -63,8 +54,9 @@ void check_shape(const json& rows, const std::vector<table::EncodedColumn>& colu
 
 void add_cells(const json& row,
                std::size_t place,
-               const std::vector<table::EncodedColumn>& columns,
+               const table::Encoder& encoder,
                table::CellRows& to) {
+  const std::vector<table::EncodedColumn>& columns = encoder.columns();
   for (std::size_t k = 0; k < columns.size(); ++k) {
     if (row.is_object() && !row.contains(columns[k].name)) {
       throw invalid_input(fmt::format(
@@ -72,23 +64,27 @@ void add_cells(const json& row,
           place + 1,
           formats::in_quotes(columns[k].name)));
     }
-    to.cells.push_back(
-        cell_in(row.is_object() ? row[columns[k].name] : row[k], columns[k], to.texts));
+    to.cells.push_back(cell_in(row.is_object() ? row[columns[k].name] : row[k],
+                               columns[k],
+                               encoder.header().format,
+                               to.texts));
     check_date(to.cells.back(), columns[k]);
   }
 }
 
-}  // namespace
-
-table::Cell cell_in(const json& value, const table::EncodedColumn& column, table::TextPool& texts) {
+table::Cell cell_of_json(const json& value,
+                         const table::EncodedColumn& column,
+                         const table::TextFormat& format,
+                         table::TextPool& texts) {
   if (value.is_number()) {
     return table::Cell::of_number(value.get<double>());
   }
   if (value.is_string()) {
-    return cell_of_text(formats::trimmed(value.get_ref<const std::string&>()), column, texts);
+    return cell_of_text(
+        formats::trimmed(value.get_ref<const std::string&>()), column, format, texts);
   }
   if (value.is_boolean()) {
-    return table::parse_cell(spelling_of(value.get<bool>(), column), '.', texts);
+    return table::Cell::of_number(value.get<bool>() ? 1 : 0);  // Also matches True and False.
   }
   if (!value.is_null()) {
     throw invalid_input(
@@ -98,12 +94,28 @@ table::Cell cell_in(const json& value, const table::EncodedColumn& column, table
   return {};
 }
 
+}  // namespace
+
+table::Cell cell_in(const json& value,
+                    const table::EncodedColumn& column,
+                    const table::TextFormat& format,
+                    table::TextPool& texts) {
+  const table::Cell cell = cell_of_json(value, column, format, texts);
+  if (format.na_values && std::ranges::count(table::na_cells(format, texts), cell) > 0) {
+    return {};
+  }
+  const auto* const number = std::get_if<table::NumericInput>(&column.input);
+  const bool is_date = number != nullptr && number->date_format == table::kBasicDateFormat &&
+                       cell.is_number() && table::is_basic_date(cell.number());
+  return is_date ? table::Cell::of_text(texts.intern(texts.format_cell(cell))) : cell;
+}
+
 table::CellRows rows_in(const json& rows, const table::Encoder& encoder) {
   check_shape(rows, encoder.columns());
   table::CellRows all;
   all.cells.reserve(encoder.columns().size());
   for (std::size_t n = 0; n < rows.size(); ++n) {
-    add_cells(rows[n], n, encoder.columns(), all);
+    add_cells(rows[n], n, encoder, all);
   }
   return all;
 }
@@ -119,7 +131,7 @@ std::vector<std::uint32_t> replace_invalid_rows(json& rows, const table::Encoder
   for (std::uint32_t n = 0; n < rows.size(); ++n) {
     try {
       table::CellRows one;
-      add_cells(rows[n], n, encoder.columns(), one);
+      add_cells(rows[n], n, encoder, one);
       static_cast<void>(encoder.encode(one, 0, 1));
     } catch (const Error&) {
       invalid_rows.push_back(n);

@@ -179,7 +179,7 @@ Json operation_of(const Route& route, Json& schemas) {
     responses[std::to_string(status)] = {{"description", meanings().at(status)},
                                          {"content", problem}};
   }
-  if (route.right == Right::kNone && responses.contains("503") && !route.gives.empty()) {
+  if (route.name.starts_with("getHealth") && responses.contains("503") && !route.gives.empty()) {
     responses["503"]["content"] =
         content_of(route.gives);  // A failed health check has the same body.
   }
@@ -199,8 +199,12 @@ Json openapi_of(const Routes& routes) {
   response_schema(wire::describe<wire::Problem>(), schemas);
   for (const Route& route : routes) {
     if (!route.group.empty()) {
-      document["paths"][std::string(route.path)][http::lower_case(route.method)] =
-          operation_of(route, schemas);
+      Json operation = operation_of(route, schemas);
+      if (const std::string name(route.name); document["components"]["examples"].contains(name)) {
+        operation["requestBody"]["content"][std::string(kJson)]["examples"][name]["$ref"] =
+            "#/components/examples/" + name;
+      }
+      document["paths"][std::string(route.path)][http::lower_case(route.method)] = operation;
     }
   }
   document["components"]["schemas"] = schemas;

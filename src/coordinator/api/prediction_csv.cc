@@ -79,14 +79,17 @@ table::Fields names_of(table::Fields names, const TableModel& model) {
 
 std::string prediction_csv(const table::RawRows& rows,
                            const TableModel& model,
-                           const PredictionsView& predictions) {
+                           const PredictionsView& predictions,
+                           std::size_t first_row) {
   const char delimiter = rows.dialect.delimiter == ' ' ? ',' : rows.dialect.delimiter;
   const char decimal = rows.decimal.value_or(delimiter == ';' ? ',' : '.');
-  table::Fields fields = names_of(rows.names, model);
-  std::string csv = "\xEF\xBB\xBF";
-  append_row(csv, fields, delimiter);
-  for (std::size_t row = 0; row < rows.starts.size(); ++row) {
-    fields = rows.fields_of(row);
+  std::string csv;
+  if (first_row == 0) {
+    csv = "\xEF\xBB\xBF";
+    append_row(csv, names_of(rows.names, model), delimiter);
+  }
+  for (std::size_t row = 0; row < predictions.rows(); ++row) {
+    table::Fields fields = rows.fields_of(first_row + row);
     append_prediction(fields, model, predictions.at(row), decimal);
     append_row(csv, fields, delimiter);
   }

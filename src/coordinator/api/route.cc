@@ -157,6 +157,18 @@ http::Response json_response(const nlohmann::ordered_json& json) {
   return {.type = kJson, .body = json_line(json) + '\n'};
 }
 
+http::BodySource stream_of(const SharedBytes& bytes) {
+  return {bytes->size(), [bytes, sent = std::size_t{0}](std::size_t bytes_max) mutable {
+            const std::string_view part = bytes->substr(sent, bytes_max);
+            sent += part.size();
+            return part;
+          }};
+}
+
+http::Fields::value_type attachment_header(std::string_view name) {
+  return {"Content-Disposition", "attachment; filename*=UTF-8''" + http::percent_encode(name)};
+}
+
 http::HttpError wrong_type(const http::Request& request, std::string_view wanted) {
   return {415,
           "unsupported Content-Type " + quoted_value(request.media_type(), 100) + "; expected " +

@@ -43,6 +43,7 @@ struct Backend : CoordinatorParts {
   EventFeed events;
   Timeline timeline{};
   ClusterMetrics metrics{};
+  LruCache<Digest, wire::ModelImportance> importances{256};  ///< By job digest; each has size 1.
   Preparations preparations{};  ///< Last, because its threads use the other members.
 };
 
@@ -150,6 +151,10 @@ using Routes = std::vector<Route>;
 [[nodiscard]] nlohmann::ordered_json with_own_call_id(const Call& call,
                                                       nlohmann::ordered_json fields);
 [[nodiscard]] http::Response json_response(const nlohmann::ordered_json& json);
+/// Returns a response body that sends `bytes` without copying them.
+[[nodiscard]] http::BodySource stream_of(const SharedBytes& bytes);
+/// Returns the header that makes a browser save the response as the file `name`.
+[[nodiscard]] http::Fields::value_type attachment_header(std::string_view name);
 /// Returns the 415 error for a request whose Content-Type should be `wanted`.
 [[nodiscard]] http::HttpError wrong_type(const http::Request& request, std::string_view wanted);
 /// Validates a page size. Throws Error(kInvalidInput) unless it is from 1 to 1000.

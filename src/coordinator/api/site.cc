@@ -1,5 +1,7 @@
 #include "coordinator/api/site.h"
 
+#include <set>
+
 #include <thrift/transport/TTransportException.h>
 
 #include "base/plain_text.h"
@@ -42,7 +44,9 @@ std::span<const Route* const> routes_like(std::span<const std::string_view> segm
   return found == index.end() ? std::span<const Route* const>() : found->second;
 }
 
-const Route& find_route(const http::Request& request, http::Fields& values) {
+const Route& find_route(const http::Request& request,
+                        bool is_inference_only,
+                        http::Fields& values) {
   // KServe's description of the protocol ends this one path with a slash.
   const std::vector<std::string_view> segments =
       http::split(request.path == "/v2/" ? "/v2" : std::string_view(request.path), '/');
@@ -50,6 +54,9 @@ const Route& find_route(const http::Request& request, http::Fields& values) {
       request.method == "HEAD" ? "GET" : std::string_view(request.method);
   std::string others;
   for (const Route* const route : routes_like(segments)) {
+    if (is_inference_only && !is_inference_route(*route)) {
+      continue;
+    }
     values.clear();
     if (std::equal(segments.begin(),
                    segments.end(),
@@ -118,7 +125,7 @@ class Site final : public http::Handler {
           "If-Match is not supported, so nothing was changed; for a rollback, use from_version");
     }
     Call call{exchange, backend_};
-    const Route& route = find_route(request, call.path_values);
+    const Route& route = find_route(request, backend_.gate.is_inference_only(), call.path_values);
     try {
       call.principal = backend_.gate.identify(request);
       std::shared_ptr<void> permit = admit_request(call);
@@ -255,7 +262,9 @@ const Routes& all_routes() {
     add("Data", data_routes());
     add("Jobs", job_routes());
     add("Jobs", job_item_routes());
+    add("Jobs", job_table_routes());
     add("Models", model_routes());
+    add("Evaluation", evaluation_routes());
     add("Pretrained models", pretrained_routes());
     add("Nodes and faults", node_routes());
     add("Users", user_routes());
@@ -266,6 +275,22 @@ const Routes& all_routes() {
     return routes;
   }();
   return all;
+}
+
+bool is_inference_route(const Route& route) {
+  static const std::set<std::string_view> paths = {"/",
+                                                   "/api/v1/predictions",
+                                                   "/docs",
+                                                   "/docs.js",
+                                                   "/healthz",
+                                                   "/icon.svg",
+                                                   "/livez",
+                                                   "/metrics",
+                                                   "/openapi.json",
+                                                   "/readyz",
+                                                   "/swagger-ui.css",
+                                                   "/swagger-ui.js"};
+  return is_open_inference(route.path) || paths.contains(route.path);
 }
 
 std::unique_ptr<http::Handler> make_site(const SiteOptions& options,

@@ -83,11 +83,16 @@ engine::ItemSet stored_texts(const Uploads& uploads,
                              const FileManifest& file,
                              const model::Signature& signature,
                              std::size_t limit) {
-  check_item_count(count_lines(uploads.stream(file)));
-  engine::ItemSet items =
-      engine::is_text_table_name(file.info.name)
-          ? engine::table_texts(uploads.read(file, signature.text_columns), signature, {})
-          : engine::line_texts(uploads.stream(file));
+  engine::ItemSet items;
+  if (engine::is_text_table_name(file.info.name)) {
+    const table::Table texts = uploads.read(
+        file, {.format = signature.encoder.header().format, .expected = signature.text_columns});
+    check_item_count(texts.rows());
+    items = engine::table_texts(texts, signature, {});
+  } else {
+    check_item_count(count_lines(uploads.stream(file)));
+    items = engine::line_texts(uploads.stream(file));
+  }
   if (limit > 0 && items.size() > limit) {
     items.resize(limit);
   }

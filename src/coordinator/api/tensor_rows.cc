@@ -152,8 +152,10 @@ TensorRows::TensorRows(std::vector<InputTensor> inputs,
 
 void TensorRows::add_row(std::size_t row, table::CellRows& to) const {
   for (std::size_t k = 0; k < encoder_.columns().size(); ++k) {
-    to.cells.push_back(
-        cell_in(tensors_[k / width_][row * width_ + k % width_], encoder_.columns()[k], to.texts));
+    to.cells.push_back(cell_in(tensors_[k / width_][row * width_ + k % width_],
+                               encoder_.columns()[k],
+                               encoder_.header().format,
+                               to.texts));
   }
 }
 
@@ -178,7 +180,7 @@ table::CellRows TensorRows::cells_with_placeholders(
       invalid_rows.push_back(row);
       all.cells.resize(row * encoder_.columns().size());
       for (const table::EncodedColumn& column : encoder_.columns()) {
-        all.cells.push_back(cell_in(placeholder_value(column), column, all.texts));
+        all.cells.push_back(cell_in(placeholder_value(column), column, {}, all.texts));
       }
     }
   }

@@ -6,6 +6,7 @@
 #include "base/freed_memory.h"
 #include "base/plain_text.h"
 #include "coordinator/service/file_stream.h"
+#include "table/formats/file_format.h"
 #include "table/read_table.h"
 
 namespace gradmill::coordinator::web {
@@ -24,10 +25,6 @@ class StoredFileSource final : public table::ByteSource {
 
   [[nodiscard]] std::size_t read(std::span<char> buffer) override {
     return reader_.read(buffer.size()).copy(buffer.data(), buffer.size());
-  }
-  [[nodiscard]] bool rewind() override {
-    reader_.rewind();
-    return true;
   }
 
  private:
@@ -85,10 +82,8 @@ table::ByteInput Uploads::stream(const FileManifest& file) const {
   return {std::make_unique<StoredFileSource>(store_, file), file.info.name, bytes_max_};
 }
 
-table::Table Uploads::read(const FileManifest& file,
-                           std::span<const std::string> wanted,
-                           table::DecimalSeparator sign) const {
-  return table::read_untrusted_table(stream(file), wanted, sign);
+table::Table Uploads::read(const FileManifest& file, const table::ReadOptions& options) const {
+  return table::read_untrusted_table(stream(file), options);
 }
 
 std::uint64_t Uploads::bytes_to_reserve(const FileManifest& file) const {
@@ -96,6 +91,9 @@ std::uint64_t Uploads::bytes_to_reserve(const FileManifest& file) const {
     return 0;
   }
   table::ByteInput input = stream(file);
+  if (table::detect_file_format(input.start()) != table::FileFormat::kText) {
+    return kTableChargeMax;  // The size is unknown until the table is parsed.
+  }
   if (!input.is_compressed()) {
     return file.info.bytes;
   }

@@ -42,10 +42,8 @@ class Uploads {
   /// Returns the decompressed content as a stream.
   [[nodiscard]] table::ByteInput stream(const FileManifest& file) const;
   /// Parses a table; see table::read_untrusted_table(). The caller must hold a Reservation.
-  [[nodiscard]] table::Table read(
-      const FileManifest& file,
-      std::span<const std::string> wanted = {},
-      table::DecimalSeparator sign = table::DecimalSeparator::kDetect) const;
+  [[nodiscard]] table::Table read(const FileManifest& file,
+                                  const table::ReadOptions& options = {}) const;
 
  private:
   FileStore& store_;

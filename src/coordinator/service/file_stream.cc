@@ -49,11 +49,6 @@ std::string_view FileReader::read(std::size_t bytes_max) {
   return part;
 }
 
-void FileReader::rewind() {
-  next_extent_ = 0;
-  unread_ = {};
-}
-
 void FileReader::load_next_extent() {
   if (next_extent_ == file_.extents.size()) {
     return;

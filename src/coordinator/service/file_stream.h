@@ -35,8 +35,6 @@ class FileReader {
 
   /// Returns up to `bytes_max` bytes, valid until the next call, or an empty string at the end.
   [[nodiscard]] std::string_view read(std::size_t bytes_max);
-  /// Restarts at the first byte.
-  void rewind();
 
  private:
   void load_next_extent();

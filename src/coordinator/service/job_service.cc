@@ -201,11 +201,17 @@ wire::GetJobResponse JobService::details(const std::string& id) {
     details.model = job.options.model;
     details.priority = job.options.priority.level;
     details.weight = static_cast<std::int32_t>(job.options.priority.weight);
+    details.stored_files = std::ssize(job.options.inputs);
     details.nodes = job.options.nodes;
     specification = job.definition.specification;
   }
   details.specification = wire::to_wire(*specification);
   return details;
+}
+
+std::vector<FileRef> JobService::inputs(const std::string& job) {
+  const std::unique_lock lock = scheduler_.lock();
+  return scheduler_.job_at(job).options.inputs;
 }
 
 wire::ExplainJobResponse JobService::explain(const std::string& job) {

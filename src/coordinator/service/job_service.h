@@ -64,6 +64,8 @@ class JobService {
       std::vector<std::pair<JobNumber, std::string>>& ended);
   /// Returns a job's status, specification and options.
   [[nodiscard]] wire::GetJobResponse details(const std::string& job);
+  /// Returns the stored files that a job's data came from.
+  [[nodiscard]] std::vector<FileRef> inputs(const std::string& job);
   /// Returns a job's entry in the job list.
   [[nodiscard]] wire::JobSummary summary(const std::string& job);
   /// Explains what each node does for a job, or why it does nothing.

@@ -204,10 +204,13 @@ std::optional<ModelAdded> trained_version(const TrainedJob& trained,
   ModelVersion& version = added.version;
   version.lineage = lineage_of(trained, measurement);
   const TrainingPlan& plan = trained.specification->training();
-  formats::ModelFile file = evaluation::trained_model(
-      *trained.specification,
-      {trained.job, trained.round, version.lineage.validation_error, version.lineage.metrics},
-      *weights.bytes);
+  formats::ModelFile file = evaluation::trained_model(*trained.specification,
+                                                      {trained.job,
+                                                       trained.round,
+                                                       version.lineage.validation_error,
+                                                       version.lineage.metrics,
+                                                       measurement.validation_residuals()},
+                                                      *weights.bytes);
   copy_data_warnings(file, version.lineage);
   if (plan.table.backbone) {
     formats::attach_backbone(

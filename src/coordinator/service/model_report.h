@@ -25,12 +25,17 @@ namespace gradmill::coordinator {
                                               std::string_view reference);
 [[nodiscard]] wire::AliasMove report_move(const AliasMove& move);
 
-/// Sets the model selection metric in a JobSummary or a ModelSummary.
+/// Sets the model selection metric and the other metrics in a JobSummary or a ModelSummary.
 template <class Summary>
 void report_metric(const ModelVersion& version, Summary& summary) {
   const Metric& metric = metric_called(version.lineage.metric, version.objective);
   if (const std::optional<double> value = value_of(metric, version.lineage.metrics)) {
     summary.metric = {{std::string(metric.name), *value}};
+  }
+  for (const Metric& known : kMetrics) {
+    if (const std::optional<double> value = value_of(known, version.lineage.metrics)) {
+      summary.metrics.emplace(known.name, *value);
+    }
   }
 }
 

@@ -123,6 +123,7 @@ void visit_fields(MaybeConst<TrainingPlan> auto& plan, const auto& field) {
   field("warnings", plan.table.warnings);
   field("suspects_leak", plan.table.suspects_leak);
   field("split", plan.table.split);
+  field("table_fingerprint", plan.table.fingerprint);
   field("records_fits", plan.records_fits);
   field("alternatives", plan.portfolio.alternatives);
   field("pilot_folds", plan.portfolio.pilot_folds);
@@ -154,6 +155,7 @@ void visit_fields(MaybeConst<PredictionPlan> auto& plan, const auto& field) {
   field("backbone", plan.model.backbone);
   field("batch_rows", plan.batch_rows);
   field("labelled", plan.labelled);
+  field("row_details", plan.row_details);
 }
 
 void visit_fields(MaybeConst<NetworkPlan> auto& plan, const auto& field) { field("fit", plan.fit); }

@@ -45,7 +45,7 @@ constexpr std::chrono::seconds kLinger{2};
 // Sent with every response to prevent clickjacking, MIME sniffing and loading from other origins.
 constexpr std::string_view kSecurityHeaders =
     "Content-Security-Policy: default-src 'self'; frame-ancestors 'none'; base-uri 'none'; "
-    "form-action 'self'; img-src 'self' blob:\r\n"
+    "form-action 'self'; img-src 'self' blob: data:\r\n"
     "X-Frame-Options: DENY\r\nX-Content-Type-Options: nosniff\r\n";
 
 void write_text(rpc::Socket& socket, std::string_view text) {

@@ -64,7 +64,7 @@ inline constexpr std::string_view kTooManyClients = "too many clients at a time"
 /// The error text sent when the message memory budget is exhausted. Clients match it exactly, so it
 /// is part of the wire protocol.
 inline constexpr std::string_view kMessageBudgetExhausted =
-    "no room for a message: too many large ones at a time";
+    "the server is at its memory limit for concurrent messages";
 /// The number of file descriptors that a server leaves for the rest of the process, capped at half
 /// of the process's limit.
 inline constexpr int kReservedDescriptors = 64;

@@ -1,9 +1,11 @@
 // Uploads tables and submits jobs on them.
+#include "base/plain_text.h"
+#include "coordinator/api/embedded.h"
 #include "coordinator/api/job_submission.h"
 #include "coordinator/api/routes/routes.h"
 #include "coordinator/api/stored_items.h"
 #include "coordinator/service/file_report.h"
-#include "engine/decimal_separator.h"
+#include "coordinator/service/file_stream.h"
 #include "engine/folds.h"
 #include "engine/prediction_job.h"
 #include "engine/training_job.h"
@@ -33,6 +35,14 @@ http::Response upload(Call& call) {
   return json_response(wire::to_json(report_table(report_file(added))));
 }
 
+wire::DataFile add_sample(Call& call, const wire::Nothing& /*request*/) {
+  call.subject = "samples/penguins.csv";
+  FileWriter writer(call.backend.files, call.subject);
+  writer.write(embedded_file("penguins.csv"));
+  return report_table(
+      report_file(call.backend.uploads.add(std::move(writer).finish(), call.caller())));
+}
+
 wire::DataPage list_data(Call& call, const wire::PageRequest& request) {
   wire::ListFilesRequest query;
   query.limit = request.limit;
@@ -60,6 +70,19 @@ table::Schema trainable_schema(const table::Table& table, table::SchemaOptions o
   return schema;
 }
 
+std::vector<std::vector<std::string>> preview_of(const table::Table& table) {
+  constexpr std::size_t kPreviewRows = 10;
+  constexpr std::size_t kPreviewWidth = 200;
+  std::vector<std::vector<std::string>> rows(std::min(kPreviewRows, table.rows()));
+  for (std::size_t row = 0; row < rows.size(); ++row) {
+    for (const table::Column& column : table.columns) {
+      const std::string text = plain_line(column.format_cell(column.cells[row]));
+      rows[row].emplace_back(cut_to_columns(text, kPreviewWidth));
+    }
+  }
+  return rows;
+}
+
 wire::DataDescription describe_data(Call& call, const wire::DescribeDataRequest& request) {
   const FileManifest file = call.backend.uploads.open(request.data_id);
   const Uploads::Reservation reservation(
@@ -68,6 +91,7 @@ wire::DataDescription describe_data(Call& call, const wire::DescribeDataRequest&
   description.file = report_table(report_file(file.info));
   const table::Table table = call.backend.uploads.read(file);
   description.names = names_in(table);
+  description.preview = preview_of(table);
   try {
     description.__set_schema(
         wire::to_wire(trainable_schema(table, wire::schema_options_from(request.columns))));
@@ -111,9 +135,8 @@ engine::PredictionJob table_job(const Uploads& uploads,
                                 const model::Signature& signature,
                                 const PredictionPlan& plan) {
   const table::Encoder& encoder = signature.encoder;
-  table::Table table = engine::read_like_training_data(encoder, [&](table::DecimalSeparator sign) {
-    return uploads.read(file, encoder.header().names, sign);
-  });
+  table::Table table =
+      uploads.read(file, encoder.header().read_options({.on_bad_rows = table::OnBadRows::kKeep}));
   signature.check_encoded_size(table.rows(), kEncodedBytesMax);
   model::Rows incomplete;
   signature.prepare_table(table, file.info.name, &incomplete);
@@ -180,18 +203,22 @@ Routes data_routes() {
       body_route<wire::UploadRequest>(
           "POST /api/v1/data",
           "uploadData",
-          "Upload a table as CSV or other delimited text, optionally gzip-compressed.",
+          "Upload a table as CSV (also gzipped or zipped), Parquet, Arrow, xlsx or JSON Lines.",
           upload)
           .taking({kCsv})
           .taking({kBytes})
           .returning({kJson, "DataFile"}),
+      route("POST /api/v1/data:sample",
+            "uploadData.sample",
+            "Store the sample table, the Palmer penguins data set.",
+            add_sample),
       route("GET /api/v1/data",
             "listData",
             "List uploaded tables. Images are skipped, so a page may be short or empty.",
             list_data),
       route("POST /api/v1/data/{data_id}:describe",
             "describeData",
-            "Infer a table's schema and report likely problems.",
+            "Preview a table, infer its schema and report likely problems.",
             describe_data)
           .reading(),
       route("DELETE /api/v1/data/{data_id}",

@@ -22,8 +22,7 @@ http::Response get_stored_file(Call& call, const wire::FileRef& request) {
   const auto reader = std::make_shared<FileReader>(call.backend.files, file);
   const std::string base_name = request.name.substr(request.name.rfind('/') + 1);
   return {.type = kBytes,
-          .headers = {{"Content-Disposition",
-                       "attachment; filename*=UTF-8''" + http::percent_encode(base_name)},
+          .headers = {attachment_header(base_name),
                       {"Gradmill-File-Version", std::to_string(file.info.version)}},
           .source = http::BodySource{file.info.bytes, [reader](std::size_t bytes_max) {
                                        return reader->read(bytes_max);

@@ -1,7 +1,5 @@
 #include "base/number.h"
 #include "coordinator/api/routes/routes.h"
-#include "model/evaluation/measurement.h"
-#include "wire/job_convert.h"
 
 namespace gradmill::coordinator::web {
 namespace {
@@ -37,42 +35,6 @@ wire::Timeline timeline(Call& call, const wire::TimelineRequest& request) {
   return call.backend.timeline.recent(request.job_id, limit_of(request.limit));
 }
 
-/// Evaluates the result again, because per-row predictions are not stored.
-wire::Residuals residuals(Call& call, const wire::GetJobRequest& request) {
-  constexpr std::uint64_t kSampleRows = 1000;
-  Coordinator& coordinator = call.backend.coordinator;
-  const wire::GetJobResponse job = coordinator.jobs().details(request.job_id);
-  const wire::JobStatus& status = job.status;
-  if (status.state != wire::JobState::SUCCEEDED ||
-      job.specification.training.rule.objective != wire::Objective::SQUARED_ERROR) {
-    throw invalid_input("job '" + request.job_id +
-                        "' is not a successfully completed regression job");
-  }
-  const auto specification =
-      std::make_shared<const JobSpecification>(wire::specification_from(job.specification));
-  std::vector<BlobRef> shards = specification->training().validation;
-  if (shards.empty()) {
-    shards = {specification->shards.front()};
-  }
-  const Uploads::Reservation reservation(
-      call.backend.uploads, call.caller(), shards.size() * shards.front().bytes);
-  const BlobRef weights = wire::weights_ref(status);
-  evaluation::Measurement measurement(
-      specification,
-      [&](const BlobRef& shard) { return coordinator.blobs().get(shard); },
-      static_cast<std::uint32_t>(status.round),
-      coordinator.results().get_blob(weights),
-      kSampleRows);
-  while (measurement.advance()) {
-  }
-  wire::Residuals all;
-  for (const auto& [actual, predicted] : measurement.scores().examples()) {
-    all.actual.push_back(actual);
-    all.predicted.push_back(predicted);
-  }
-  return all;
-}
-
 }  // namespace
 
 Routes job_routes() {
@@ -96,10 +58,6 @@ Routes job_routes() {
             "jobStatistics",
             "Get a job's task throughput and latency.",
             &Service::jobStatistics),
-      route("GET /api/v1/jobs/{job_id}/residuals",
-            "jobResiduals",
-            "Get actual and predicted values for a regression job's validation rows.",
-            residuals),
       route("POST /api/v1/jobs/{job_id}:pause",
             "controlJob.pause",
             "Pause a job.",

@@ -1,7 +1,5 @@
-#include <ctime>
-
 #include "base/number.h"
-#include "base/number_text.h"
+#include "coordinator/api/model_data.h"
 #include "coordinator/api/routes/routes.h"
 #include "model/exchange/onnx_file.h"
 #include "model/formats/npz_file.h"
@@ -29,18 +27,6 @@ wire::ModelDetails model_details(Call& call, const wire::ServedModelRequest& req
   return call.backend.coordinator.models().details(request.model);
 }
 
-/// Formats the median as a table cell.
-std::string typical_of(const table::NumericInput& input) {
-  const double middle = input.median.value_or(0);
-  const auto seconds = static_cast<std::time_t>(std::clamp(middle, -1e12, 1e12));
-  std::tm time{};
-  if (input.date_format.empty() || ::gmtime_r(&seconds, &time) == nullptr) {
-    return number_text(middle);
-  }
-  std::array<char, 64> text{};
-  return {text.data(), std::strftime(text.data(), text.size(), input.date_format.c_str(), &time)};
-}
-
 wire::ModelColumns model_columns(Call& call, const wire::ServedModelRequest& request) {
   const std::shared_ptr<const TableModel> model = call.backend.models.find(request.model);
   wire::ModelColumns all;
@@ -53,7 +39,7 @@ wire::ModelColumns model_columns(Call& call, const wire::ServedModelRequest& req
     column.name = encoded.name;
     if (const auto* const number = std::get_if<table::NumericInput>(&encoded.input)) {
       column.type = number->date_format.empty() ? "number" : "date";
-      column.typical = typical_of(*number);
+      column.typical = input_text(*number, number->median.value_or(0));
       if (number->date_format.empty() && !number->edges.empty()) {
         column.range = {number->edges.front(), number->edges.back()};
       }
@@ -76,14 +62,6 @@ wire::ModelColumns model_columns(Call& call, const wire::ServedModelRequest& req
   return all;
 }
 
-http::BodySource stream_of(const SharedBytes& bytes) {
-  return {bytes->size(), [bytes, sent = std::size_t{0}](std::size_t bytes_max) mutable {
-            const std::string_view part = bytes->substr(sent, bytes_max);
-            sent += part.size();
-            return part;
-          }};
-}
-
 http::Response model_file(Call& call, const wire::ModelFileRequest& request) {
   using Format = wire::FileFormat;
   const Format::type format =
@@ -92,10 +70,7 @@ http::Response model_file(Call& call, const wire::ModelFileRequest& request) {
       call.backend.coordinator.models().resolve(request.model);
   const std::string name =
       version->model + '-' + std::to_string(version->version) + '.' + wire::enum_name(format);
-  http::Response response = {
-      .type = kBytes,
-      .headers = {
-          {"Content-Disposition", "attachment; filename*=UTF-8''" + http::percent_encode(name)}}};
+  http::Response response = {.type = kBytes, .headers = {attachment_header(name)}};
   if (!version->backbone) {  // A backbone stays mapped, and cannot be converted.
     call.exchange.reserve_memory(4 * version->file.bytes);
   }

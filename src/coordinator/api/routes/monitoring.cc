@@ -133,7 +133,7 @@ Routes monitoring_routes() {
             "followEvents",
             "Stream changes as server-sent events, or over a WebSocket if requested (status 101).",
             follow_events)
-          .returning({kEventStream, "Event"})
+          .returning({kEventStream, "ServerSentEvent"})
           .failing(404)
           .failing(503),
       route("GET /api/v1/coordinator",

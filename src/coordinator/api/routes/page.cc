@@ -1,6 +1,9 @@
 // Serves the web UI's files, the CA certificate and the OpenAPI document.
 #include <zlib.h>
 
+#include <memory>
+#include <mutex>
+
 #include "coordinator/api/embedded.h"
 #include "coordinator/api/openapi.h"
 #include "coordinator/api/routes/routes.h"
@@ -58,7 +61,34 @@ class StaticFile {
   std::string tag_ = "W/\"" + sha256(plain_).hex().substr(0, 16) + '"';
 };
 
+/// Returns a handler that compresses an embedded file on first use, to keep start-up fast.
+auto serve_embedded(std::string_view name, std::string_view type) {
+  struct Cache {
+    std::once_flag once;
+    std::unique_ptr<const StaticFile> file;
+  };
+  return [name, type, cache = std::make_shared<Cache>()](const Call& call) {
+    std::call_once(cache->once, [&] {
+      cache->file = std::make_unique<const StaticFile>(type, embedded_file(name));
+    });
+    return (*cache->file)(call);
+  };
+}
+
+std::string inference_openapi() {
+  Routes routes = all_routes();
+  std::erase_if(routes, std::not_fn(is_inference_route));
+  for (Route& route : routes) {
+    route.right = Right::kNone;
+  }
+  return openapi_of(routes).dump();
+}
+
 http::Response openapi(Call& call) {
+  if (call.backend.gate.is_inference_only()) {
+    static const StaticFile subset(kJson, inference_openapi());
+    return subset(call);
+  }
   static const StaticFile file(kJson, openapi_of(all_routes()).dump());
   return file(call);
 }
@@ -71,19 +101,22 @@ http::Response ca_certificate(Call& call) {
 }  // namespace
 
 Routes page_routes() {
-  const StaticFile page("text/html; charset=utf-8", embedded_file("index.html"));
+  constexpr std::string_view kHtmlType = "text/html; charset=utf-8";
+  constexpr std::string_view kScriptType = "text/javascript; charset=utf-8";
+  constexpr std::string_view kStyleType = "text/css; charset=utf-8";
+  const auto docs = serve_embedded("docs.html", kHtmlType);
+  const auto home = [docs, web_ui = serve_embedded("index.html", kHtmlType)](const Call& call) {
+    return call.backend.gate.is_inference_only() ? docs(call) : web_ui(call);
+  };
   return {
-      {"GET /", "getPage", "", page},
-      {"GET /docs", "getPage", "", page},
-      {"GET /app.js",
-       "getPage",
-       "",
-       StaticFile("text/javascript; charset=utf-8", embedded_file("app.js"))},
-      {"GET /app.css",
-       "getPage",
-       "",
-       StaticFile("text/css; charset=utf-8", embedded_file("app.css"))},
-      {"GET /icon.svg", "getPage", "", StaticFile("image/svg+xml", embedded_file("icon.svg"))},
+      {"GET /", "getPage", "", home},
+      {"GET /app.js", "getPage", "", serve_embedded("app.js", kScriptType)},
+      {"GET /app.css", "getPage", "", serve_embedded("app.css", kStyleType)},
+      {"GET /icon.svg", "getPage", "", serve_embedded("icon.svg", "image/svg+xml")},
+      {"GET /docs", "getPage", "", docs},
+      {"GET /docs.js", "getPage", "", serve_embedded("docs.js", kScriptType)},
+      {"GET /swagger-ui.js", "getPage", "", serve_embedded("swagger-ui.js", kScriptType)},
+      {"GET /swagger-ui.css", "getPage", "", serve_embedded("swagger-ui.css", kStyleType)},
       {"GET /ca.crt", "getPage", "", ca_certificate},
       {"GET /openapi.json", "getOpenApi", "", openapi},
   };

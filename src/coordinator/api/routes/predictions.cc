@@ -3,7 +3,6 @@
 #include "coordinator/api/json_rows.h"
 #include "coordinator/api/prediction_csv.h"
 #include "coordinator/api/routes/routes.h"
-#include "engine/decimal_separator.h"
 #include "engine/prediction_json.h"
 #include "model/tabular_model.h"
 #include "table/read_table.h"
@@ -46,11 +45,10 @@ table::Table table_for(const Call& call,
   if (body.size() > kSmallBodyBytes) {
     reservation.emplace(call.backend.uploads, call.caller(), body.size());
   }
-  table::Table whole =
-      engine::read_like_training_data(signature.encoder, [&](table::DecimalSeparator sign) {
-        return table::read_untrusted_table(
-            {body, "the file"}, signature.encoder.header().names, written, sign);
-      });
+  table::Table whole = table::read_untrusted_table(
+      {body, "the file"},
+      signature.encoder.header().read_options({.on_bad_rows = table::OnBadRows::kKeep}),
+      written);
   try {
     signature.name_columns(whole);
   } catch (const Error& error) {

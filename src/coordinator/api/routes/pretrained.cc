@@ -3,7 +3,6 @@
 #include "coordinator/api/job_submission.h"
 #include "coordinator/api/routes/routes.h"
 #include "coordinator/api/stored_items.h"
-#include "ml/hyperparameters.h"
 #include "protocol/model_name.h"
 
 namespace gradmill::coordinator::web {
@@ -27,20 +26,6 @@ wire::Preparation start_import(Call& call, const wire::ImportPretrainedRequest& 
       });
 }
 
-engine::TrainingOptions head_options_in(const wire::TrainHeadRequest& request) {
-  engine::TrainingOptions options = training_options_in(request.training);
-  const auto set = [&](std::string_view key, double value) {
-    if (value != 0) {
-      ml::find_hyperparameter(key)->set(options.rule, value);
-      options.given.emplace(key);
-    }
-  };
-  set("epochs", request.epochs);
-  set("batch-size", request.batch_size);
-  set("eta", request.learning_rate);
-  return options;
-}
-
 /// The work of a training preparation. The constructor validates the request.
 class HeadPreparation {
  public:
@@ -49,7 +34,7 @@ class HeadPreparation {
         caller_(call.caller()),
         data_(request.training),
         backbone_(request.backbone.empty() ? engine::default_image_backbone() : request.backbone),
-        options_(head_options_in(request)) {
+        options_(training_options_in(request.training)) {
     data_.call_id = with_own_call_id(call, wire::to_json(data_)).at("call_id").get<std::string>();
     submission_ = submission_of(with_job_id(data_));
     submission_.is_retryable = false;  // No request is waiting, so a slow store can be waited for.

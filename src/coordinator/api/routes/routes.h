@@ -6,9 +6,11 @@
 namespace gradmill::coordinator::web {
 
 [[nodiscard]] Routes data_routes();
+[[nodiscard]] Routes evaluation_routes();
 [[nodiscard]] Routes file_routes();
 [[nodiscard]] Routes job_item_routes();
 [[nodiscard]] Routes job_routes();
+[[nodiscard]] Routes job_table_routes();
 [[nodiscard]] Routes model_routes();
 [[nodiscard]] Routes monitoring_routes();
 [[nodiscard]] Routes node_routes();
@@ -21,6 +23,8 @@ namespace gradmill::coordinator::web {
 
 /// Returns all routes with their groups set. Thread-safe.
 [[nodiscard]] const Routes& all_routes();
+/// Returns whether an inference-only port has `route`: predictions, health, metrics and /docs.
+[[nodiscard]] bool is_inference_route(const Route& route);
 
 /// Stores the request body as chunks, without committing them. Throws Error or http::HttpError.
 [[nodiscard]] FileManifest receive_file(Call& call,

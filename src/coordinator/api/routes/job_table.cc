@@ -1,0 +1,82 @@
+// Joins the output of a prediction job to its input table.
+#include <filesystem>
+#include <utility>
+
+#include "coordinator/api/prediction_csv.h"
+#include "coordinator/api/routes/routes.h"
+#include "protocol/model_name.h"
+#include "table/read_table.h"
+#include "wire/prediction_convert.h"
+
+namespace gradmill::coordinator::web {
+namespace {
+
+/// Writes the table to the blob cache, so that a slow download of a large table holds no memory.
+SharedBytes predicted_table(const Call& call,
+                            const wire::JobStatus& job,
+                            const TableModel& model,
+                            const FileManifest& file) {
+  constexpr std::uint32_t kRowsAtOnce = 16'384;
+  Coordinator& coordinator = call.backend.coordinator;
+  Uploads& uploads = call.backend.uploads;
+  const Uploads::Reservation reservation(uploads, call.caller(), uploads.bytes_to_reserve(file));
+  table::RawRows input;
+  const table::ReadOptions options =
+      model.signature->encoder.header().read_options({.on_bad_rows = table::OnBadRows::kKeep});
+  const std::size_t rows = table::read_untrusted_table(uploads.stream(file), options, input).rows();
+  const auto check_unchanged = [&](bool is_unchanged) {
+    if (!is_unchanged) {
+      throw Error(ErrorCode::kNotFound, "job '" + job.job_id + "' or its table has been replaced");
+    }
+  };
+  check_unchanged(std::cmp_equal(rows, job.prediction.rows));
+  BlobBuffer csv =
+      coordinator.blobs().cache().allocate(input.text.size() + rows * model.csv_row_bytes);
+  for (std::size_t row = 0; row < rows;) {
+    const JobPredictions part = coordinator.jobs().predictions(job.job_id, row, kRowsAtOnce, {});
+    check_unchanged(part.submitted_ms == job.submitted && part.rows > 0);
+    csv.append(prediction_csv(input, model, part.predictions.view(model.served->layout), row));
+    row += part.rows;
+  }
+  return coordinator.blobs().cache().hold(csv.finish());
+}
+
+http::Response download_job_table(Call& call, const wire::GetJobRequest& request) {
+  const wire::GetJobResponse job = call.backend.coordinator.jobs().details(request.job_id);
+  if (!job.specification.__isset.prediction || job.status.state != wire::JobState::SUCCEEDED) {
+    throw invalid_input("job '" + request.job_id +
+                        "' is not a successfully completed prediction job");
+  }
+  const ServedModel served = wire::plan_from(job.specification.prediction).model;
+  const std::vector<FileRef> inputs = call.backend.coordinator.jobs().inputs(request.job_id);
+  if (inputs.size() != 1 || (served.backbone && served.backbone->input != InputKind::kTextTable)) {
+    throw invalid_input(
+        "job '" + request.job_id +
+        "' was not submitted with an uploaded table; request its /predictions instead");
+  }
+  const auto model = call.backend.models.find(version_reference(served.model, served.version));
+  if (model->served->file != served.file) {
+    throw Error(ErrorCode::kNotFound,
+                "the job's model was deleted; request its /predictions instead");
+  }
+  const FileManifest file = call.backend.uploads.open(inputs.front().text());
+  const std::string name =
+      std::filesystem::path(file.info.name).stem().string() + "-predictions.csv";
+  return {.type = "text/csv; charset=utf-8",
+          .headers = {attachment_header(name)},
+          .source = stream_of(predicted_table(call, job.status, *model, file))};
+}
+
+}  // namespace
+
+Routes job_table_routes() {
+  return {
+      route("GET /api/v1/jobs/{job_id}/table",
+            "jobTable",
+            "Download a prediction job's input table with the predictions appended.",
+            download_job_table)
+          .returning({kCsv}),
+  };
+}
+
+}  // namespace gradmill::coordinator::web

@@ -1,0 +1,100 @@
+"""The sample table, model diagnostics and file prediction, which the web UI builds on."""
+
+import csv
+import io
+
+import numpy as np
+from cluster import Case, fruit
+from sklearn import calibration, metrics
+
+CSV = {"Content-Type": "text/csv"}
+
+
+def points(curve):
+    return [(point["x"], point["y"]) for point in curve]
+
+
+class Evaluation(Case):
+    def setUp(self):
+        super().setUp()
+        self.start()
+
+    def test_the_sample_table_and_its_diagnostics(self):
+        data = self.ok("POST data:sample")["data_id"]
+        self.assertEqual(self.ok("POST data:sample")["data_id"], data)
+        names, *rows = csv.reader(io.StringIO(self.ok("GET files/samples%2Fpenguins.csv").decode().replace("NA", "")))
+        self.assertEqual(self.ok(f"POST data/{data.replace('/', '%2F')}:describe")["preview"], rows[:10])
+        job = self.train(data_id=data, epochs=20, columns={"label": "sex"})
+        for kind in ("jobs", "models"):
+            listed = self.ok("GET " + kind)[kind][0]["metrics"]
+            self.assertEqual(listed, {name: value for name, value in job["metrics"].items() if " of " not in name})
+        self.assertAlmostEqual(self.ok("GET models/penguins/curves")["auc"], job["metrics"]["auc"], 3)
+        self.assertFalse(self.ok("GET models/penguins/importance")["held_out"])
+        self.assertIn(self.ok("GET models/penguins/example")["values"],
+                      [{name: value for name, value in zip(names, row) if name != "sex"} for row in rows])
+
+        self.refused(400, "'label'", "GET models/penguins/curves?label=no")
+        self.ok("POST models?model=copy", self.ok("GET models/penguins/file"), {"Content-Type": "application/octet-stream"})
+        for part in ("curves", "importance", "example"):
+            self.refused(404, "imported", f"GET models/copy/{part}")
+        self.ok("DELETE jobs/" + job["job_id"])
+        self.refused(404, "deleted", "GET models/penguins/curves")
+
+    def test_the_examples_in_the_openapi_document(self):
+        examples = self.ok("GET /openapi.json")["components"]["examples"]
+        self.ok("POST data:sample")
+        self.finish(self.ok("POST jobs", examples["submitJob"]["value"])["job_id"])
+        self.assertEqual(self.ok("POST predictions", examples["predict"]["value"])["predictions"][0]["label"], "Gentoo")
+
+    def test_diagnostics_on_a_validation_table(self):
+        table = fruit(900)
+        rows = list(csv.DictReader(io.StringIO(table.decode())))
+        self.train(validation_id=self.upload(table, "held.csv"), columns={"ignore": ["price"]})
+        actual = [row["kind"] == "plum" for row in rows]
+        predicted = [row["probabilities"]["plum"] for row in self.ok("POST predictions?model=fruit", table, CSV)["predictions"]]
+        curves = self.ok("GET models/fruit/curves?label=plum")
+        self.assertEqual((curves["rows"], curves["positives"]), (900, sum(actual)))
+        self.assertAlmostEqual(curves["auc"], metrics.roc_auc_score(actual, predicted))
+        self.assertAlmostEqual(curves["average_precision"], metrics.average_precision_score(actual, predicted))
+        self.assertIn(len(curves["roc"]), range(50, 403))
+        false_rate, true_rate, _ = metrics.roc_curve(actual, predicted, drop_intermediate=False)
+        self.assertLessEqual(set(points(curves["roc"])), set(zip(false_rate, true_rate)))
+        precision, recall, _ = metrics.precision_recall_curve(actual, predicted)
+        self.assertLessEqual(set(points(curves["precision_recall"])), set(zip(recall, precision)))
+        observed, expected = calibration.calibration_curve(actual, predicted, n_bins=10)
+        np.testing.assert_allclose(points(curves["calibration"]), list(zip(expected, observed)), atol=1e-6)
+
+        importance = self.ok("GET models/fruit/importance")
+        first, second, _ = importance["columns"]
+        self.assertEqual((importance["held_out"], first["name"]), (True, "weight"))
+        self.assertGreater(first["mean"], 5 * second["mean"])
+        self.assertIn(self.ok("GET models/fruit/example")["values"],
+                      [{name: row[name] for name in ("weight", "colour", "picked")} for row in rows])
+
+    def test_texts_come_from_the_stored_table(self):
+        lines = [f"{('whenever', 'hurry')[n % 2]} about my parcel number {n},{n % 7},{n % 2}" for n in range(90)]
+        self.train(data_id=self.upload("\n".join(["message,day,urgent", *lines]).encode(), "mail.csv"))
+        self.assertEqual(self.ok("GET models/mail/example")["values"], {"message": "whenever about my parcel number 0", "day": "0"})
+        self.assertEqual(self.ok("GET models/mail/importance")["columns"][0]["name"], "message")
+
+    def test_a_job_predicts_a_file_beyond_the_request_limit(self):
+        self.train(epochs=5)
+        header, *lines = fruit(300).splitlines(keepends=True)
+        header, rows = b"remark," + header, b"".join(b"x" * 3000 + b"," + line for line in lines)
+        names, predicted = self.ok("POST predictions?model=fruit", header + rows, {**CSV, "Accept": "text/csv"}).split(b"\n", 1)
+        self.assertGreater(len(rows * 10), 8 << 20)
+        data = self.upload(header + rows * 10, "large.csv")
+        self.finish(self.ok("POST jobs:predict", {"job_id": "large", "data_id": data, "model": "fruit", "batch_size": 700})["job_id"])
+        answer = self.ask("GET jobs/large/table")
+        self.assertTrue(answer.body == names + b"\n" + predicted * 10)
+        self.assertIn("large-predictions.csv", answer.headers["Content-Disposition"])
+        self.ok(f"DELETE data/{data}")
+        self.refused(404, "large.csv", "GET jobs/large/table")
+
+    def test_a_time_budget_and_invalid_options(self):
+        self.ok(f"DELETE nodes/{self.node.address}")
+        job = {"data_id": self.upload()}
+        self.assertIn("the budget allows", " ".join(self.ok("POST jobs", {**job, "budget_seconds": 36_000})["notes"]))
+        self.refused(400, "give only one", "POST jobs", {**job, "budget_seconds": 60, "search": 4})
+        for field in ("epochs", "batch_size", "learning_rate", "budget_seconds"):
+            self.refused(400, f"'{field}'", "POST jobs", {**job, field: -1})
