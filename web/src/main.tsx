@@ -4,7 +4,7 @@ import { useContext, useEffect, useState } from "preact/hooks";
 import { api, unwrap } from "./api/client";
 import { connect } from "./api/events";
 import { Session, useAction, useQuery } from "./api/hooks";
-import { DocsPage } from "./pages/docs";
+import { ComparePage } from "./pages/compare";
 import { FilePage, FilesPage } from "./pages/files";
 import { JobPage } from "./pages/job";
 import { JobsPage } from "./pages/jobs";
@@ -19,15 +19,16 @@ import "./style.css";
 
 function currentRoute(): string[] {
   try {
-    return location.pathname === "/docs" ? ["docs"] : location.hash.split("/").slice(1).map(decodeURIComponent);
+    return location.hash.split("/").slice(1).map(decodeURIComponent);
   } catch {
     return [];
   }
 }
 
-function Page({ part, id }: { part: string; id?: string }) {
-  if (part === "docs") return <DocsPage />;
+function Page({ part, ids }: { part: string; ids: string[] }) {
+  const id = ids.at(0);
   if (!useContext(Session).role) return <SignInPage />;
+  if (ids.length > 1 && (part === "jobs" || part === "models")) return <ComparePage part={part} ids={ids} />;
   if (part === "jobs") return id ? <JobPage id={id} /> : <JobsPage />;
   if (part === "models") return id ? <ModelPage id={id} /> : <ModelsPage />;
   if (part === "files") return id ? <FilePage name={id} /> : <FilesPage />;
@@ -40,7 +41,7 @@ function Page({ part, id }: { part: string; id?: string }) {
 function Header({ part }: { part: string }) {
   const { user, role } = useContext(Session);
   const { act } = useAction();
-  const parts = role
+  const parts: Record<string, string> = role
     ? {
         ...(role !== "viewer" && { train: "Train" }),
         jobs: "Jobs",
@@ -57,11 +58,12 @@ function Header({ part }: { part: string }) {
         gradmill
       </a>
       <nav>
-        {Object.entries({ ...parts, docs: "API" }).map(([name, text]) => (
-          <a href={name === "docs" ? "/docs" : `/${link(name)}`} aria-current={name === part && "page"}>
+        {Object.entries(parts).map(([name, text]) => (
+          <a href={link(name)} aria-current={name === part && "page"}>
             {text}
           </a>
         ))}
+        <a href="/docs">API</a>
       </nav>
       {user ? (
         <span class="who">
@@ -91,7 +93,7 @@ function App() {
   }, []);
   useEffect(() => (session?.role ? connect(setOnline) : setOnline(true)), [session?.role, session?.user]);
   const part = (route[0] || "train") === "train" ? (session?.role === "viewer" ? "jobs" : "train") : route[0];
-  const id = part === route[0] ? route[1] : undefined;
+  const ids = part === route[0] ? route.slice(1).filter(Boolean) : [];
   return (
     <Session.Provider value={session ?? { user: null, role: null, has_users: true }}>
       <Header part={part} />
@@ -101,7 +103,7 @@ function App() {
             The coordinator is not responding. Reconnecting…
           </p>
         )}
-        {session && <Page key={`${part}/${id}`} part={part} id={id} />}
+        {session && <Page key={link(part, ...ids)} part={part} ids={ids} />}
       </main>
     </Session.Provider>
   );

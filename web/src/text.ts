@@ -32,14 +32,6 @@ export const baseName = (name: string) => name.slice(name.lastIndexOf("/") + 1);
 
 export const words = (code: string) => code.replaceAll("_", " ");
 
-/** Formats the metric of a job or model summary. The map has at most one entry. */
-export function metricText(metric: Record<string, number>) {
-  const [name, value] = Object.entries(metric)[0] ?? [];
-  if (!name) return "–";
-  if (name === "error") return `${percent(1 - value)} accuracy`;
-  return `${name.length <= 4 ? name.toUpperCase() : words(name)} ${number(value)}`;
-}
-
 /** Formats a server message as a sentence, dropping hints about command-line options. */
 export function sentence(line: string): string {
   const text = line

@@ -37,6 +37,8 @@ export const download = async (start) =>
 export const upload = (button, name, content) =>
   page.getByLabel(button).setInputFiles({ name, mimeType: "application/octet-stream", buffer: Buffer.from(content) });
 export const row = (name) => page.getByRole("row", { name });
+export const screenshot = (name, options) =>
+  page.screenshot({ path: `${ROOT}/build/screenshots/${name}.png`, caret: "initial", ...options });
 
 /** Saves screenshots and checks accessibility, in dark mode at phone size and light mode at desktop size. */
 export async function inspect(name) {
@@ -49,11 +51,7 @@ export async function inspect(name) {
     await page.emulateMedia({ colorScheme });
     const { violations } = await page.evaluate(() => window.axe.run({ resultTypes: ["violations"] }));
     await page.evaluate(() => scrollTo(0, 0));
-    await page.screenshot({
-      path: `${ROOT}/build/screenshots/${name}-${colorScheme}.png`,
-      fullPage: true,
-      caret: "initial",
-    });
+    await screenshot(`${name}-${colorScheme}`, { fullPage: true });
     for (const { id, impact, nodes } of violations) {
       if (["serious", "critical"].includes(impact)) problems.push(`${name}, ${colorScheme}: ${id} ${nodes[0].html}`);
     }

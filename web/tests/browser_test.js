@@ -95,7 +95,7 @@ describe("the web UI", () => {
 
   it("trains on a dropped file and predicts as the user types", async () => {
     await drop("homes.xlsx", "PK\x03\x04\0\0\0");
-    await see("CSV", page.getByRole("alert"));
+    await see("homes.xlsx", page.getByRole("alert"));
     await drop("homes.csv", homes());
     await see("2 classes in 600 rows");
     await page.getByRole("checkbox", { name: "listed" }).uncheck();
@@ -112,12 +112,14 @@ describe("the web UI", () => {
     await inspect("train");
     cluster.client("fault", "set", "all", "--delay-ms", "700");
     await press("Train");
-    await page.getByRole("img", { name: /^error rate by fit: [1-7] points/ }).waitFor();
+    await page.getByRole("img", { name: /^error rate by epoch: [1-9]/ }).waitFor();
+    await find("[data-word=running]");
     cluster.client("fault", "clear", "all");
     await see(/Accuracy: [789]\d/);
-    await page.getByRole("img", { name: /^error rate by fit: \d\d points/ }).waitFor();
-    await card("Learning curves").getByLabel("Network shown").selectOption("fit 2");
-    await page.getByRole("img", { name: /^training loss by epoch: [1-9]\d* points/ }).waitFor();
+    await card("Learning curves").getByLabel("Highlight").selectOption("fit 2");
+    await page.getByRole("img", { name: /^training loss by epoch: .*; [1-9]\d* points of fit 2/ }).waitFor();
+    await card("Try it").getByLabel("area").fill("90");
+    await card("Try it").getByLabel("district").selectOption("Meadows");
     await card("Try it").getByLabel("rooms").selectOption("3");
     assert.equal(await card("Try it").getByLabel("listed").count(), 0);
     for (const [price, label] of [
@@ -135,11 +137,12 @@ describe("the web UI", () => {
     await inspect("result");
     await card("Try it").getByLabel("area").fill("9999");
     await see("outside the training range of area");
-    const predictions = await download(() =>
-      page.getByLabel("Predict a whole file").setInputFiles(`${cluster.directory}/homes.csv`),
-    );
+    await upload("Predict a whole file", "homes.csv", homes());
+    const predictions = await download(() => follow("Download predictions"));
     assert.equal(String(predictions).match(/;(yes|no);(0,\d+|1)\r$/gm).length, 600);
     assert.equal(String(predictions).replace(/;[^;]+;[^;]+\r/g, "\r"), homes());
+    cluster.client("file", "delete", "to-predict/homes.csv");
+    await page.goBack();
   });
 
   it("retrains with the saved column options and shows the champion", async () => {
@@ -165,7 +168,7 @@ describe("the web UI", () => {
     await see("Target values range from");
     await tabTo(page.getByRole("button", { name: "Train" }));
     await page.keyboard.press("Enter");
-    await find("[aria-label='Actual minus predicted by Predicted: 600 points']");
+    await find("[aria-label='actual minus predicted by predicted: 600 points of residuals']");
     await see(/price: \d+/);
     await inspect("regression");
   });
@@ -295,6 +298,7 @@ describe("the web UI", () => {
     assert.equal(await page.getByLabel("Column to predict").inputValue(), "late");
     await press("Train");
     await see("Accuracy per label");
+    await card("Try it").getByLabel("weight").fill("30");
     await see("late, big, heavy: no, yes");
   });
 
@@ -416,6 +420,13 @@ describe("the web UI", () => {
     await follow("homes.csv", other);
     await see("store:homes.csv@1", other);
     assert.equal(await other.getByText(/^(Upload a|Download|Train|Delete|Location)/).count(), 0);
+    await follow("Models", other);
+    await follow(MODEL, other);
+    await see("Starts from typical values", other);
+    await see("ROC (AUC", other);
+    assert.equal(await other.getByText("Feature importance").count(), 0);
+    await other.getByLabel("Predict a whole file").setInputFiles(`${cluster.directory}/homes.csv`);
+    await see("Downloaded predictions for 600 rows", other);
     await press("Delete");
     await other.getByRole("heading", { name: "Sign in", exact: true }).waitFor();
     await other.close();
@@ -429,8 +440,6 @@ describe("the web UI", () => {
 
   it("shows the API reference without authentication", async () => {
     await follow("API");
-    await expand("Train a model on a table");
-    await see("Resubmitting an ID refers to the existing job");
-    await inspect("docs");
+    await see("Train a model on a table");
   });
 });

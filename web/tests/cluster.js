@@ -84,6 +84,32 @@ export class Cluster {
     });
   }
 
+  /** Calls the HTTP API, with POST if there is a body. */
+  async call(path, body, type = "application/json") {
+    const response = await fetch(
+      `${this.url}/api/v1/${path}`,
+      body && { method: "POST", body, headers: { "Content-Type": type } },
+    );
+    if (!response.ok) throw new Error(await response.text());
+    return response.json();
+  }
+
+  /** Runs the jobs j0, j1, ... to completion. They register the models m0, m1, ... */
+  async trainTinyModels(count) {
+    const { data_id } = await this.call("data", "x,y\n1,a\n3,a\n7,b\n9,b\n", "text/csv");
+    let next = 0;
+    const work = async () => {
+      for (let n = next++; n < count; n = next++) {
+        await this.call(
+          "jobs",
+          JSON.stringify({ job_id: `j${n}`, model: `m${n}`, data_id, preset: "fast", epochs: 1, seed: n }),
+        );
+        await (await fetch(`${this.url}/api/v1/events?job_id=j${n}`)).text();
+      }
+    };
+    await Promise.all(Array.from({ length: 4 }, work));
+  }
+
   submitEndless(id) {
     const words = "job submit train --rounds 100000 --epochs 20 --hidden 24 --learning-rate 0.0001 --no-wait".split(
       " ",

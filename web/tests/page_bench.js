@@ -10,18 +10,9 @@ const median = (values) => values.sort((a, b) => a - b)[values.length >> 1];
 const cluster = new Cluster();
 const browser = await launchBrowser();
 
-async function callApi(path, body, type = "application/json") {
-  const response = await fetch(
-    `${cluster.url}/api/v1/${path}`,
-    body && { method: "POST", body, headers: { "Content-Type": type } },
-  );
-  if (!response.ok) throw new Error(await response.text());
-  return response.json();
-}
-
 /** Returns the throughput in tasks per millisecond while `meanwhile` runs. */
 async function speed(meanwhile) {
-  const count = async () => [(await callApi("jobs")).jobs[0].tasks, performance.now()];
+  const count = async () => [(await cluster.call("jobs")).jobs[0].tasks, performance.now()];
   const [before, , after] = [await count(), await meanwhile(), await count()];
   return (after[0] - before[0]) / (after[1] - before[1]);
 }
@@ -55,16 +46,12 @@ async function besideTraining(page) {
   }
   console.log("training_speed_beside_requests_of_a_page", median(elsewhere).toFixed(3));
   console.log("training_speed_beside_a_browser_on_its_processors", median(here).toFixed(3));
-  await callApi("jobs/letters:cancel", "{}");
+  await cluster.call("jobs/letters:cancel", "{}");
 }
 
 async function withThousands(page) {
-  const { data_id } = await callApi("data", "x,y\n1,a\n3,a\n7,b\n9,b\n", "text/csv");
-  for (let n = 0; n < 2000; ++n) {
-    await callApi("jobs", JSON.stringify({ job_id: `j${n}`, model: `m${n}`, data_id, preset: "fast" }));
-    if (n % 100 === 99) await (await fetch(`${cluster.url}/api/v1/events?job_id=j${n}`)).text();
-  }
-  const { round } = await callApi("jobs/letters");
+  await cluster.trainTinyModels(2000);
+  const { round } = await cluster.call("jobs/letters");
   for (const [name, route, shown] of [
     ["2000_jobs", "jobs", "td"],
     ["2000_models", "models", "td"],

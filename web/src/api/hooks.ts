@@ -103,6 +103,31 @@ export function usePages<T extends { next_cursor: string | null }>(
   };
 }
 
+/** Fetches every entry of a cursor-paginated list. Long lists are refreshed less often, to limit the load. */
+export function useWholeList<Page extends { next_cursor: string | null }, Entry>(
+  fetcher: (query: { cursor: string; limit: number }) => Promise<Page>,
+  entriesOf: (page: Page) => Entry[],
+  refetch: RefetchOptions,
+) {
+  const length = useRef(0);
+  const fetchAll = async () => {
+    const entries: Entry[] = [];
+    for (let cursor: string | null = ""; cursor !== null;) {
+      const page = await fetcher({ cursor, limit: 1000 });
+      entries.push(...entriesOf(page));
+      cursor = page.next_cursor;
+    }
+    length.current = entries.length;
+    return entries;
+  };
+  return useQuery(fetchAll, [], {
+    ...refetch,
+    get pause() {
+      return 500 + 2 * length.current;
+    },
+  });
+}
+
 /** Tracks the progress and error of a user action. `act` ignores calls while an action is running. */
 export function useAction() {
   const [state, setState] = useState<{ busy?: boolean; error?: Problem }>({});

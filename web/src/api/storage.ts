@@ -1,4 +1,4 @@
-// Preferences in localStorage. They are only a convenience, so storage errors are ignored.
+// Preferences in the browser. They are only a convenience, so storage errors are ignored.
 import { useState } from "preact/hooks";
 
 export function loadStored<T>(key: string): T | undefined {
@@ -23,6 +23,18 @@ export function useStoredState<T>(key: string, first: T): [T, (value: T) => void
     (next) => {
       saveStored(key, next);
       setValue(next);
+    },
+  ];
+}
+
+/** Like useState, but the Back button and a reload restore the value. A page may have one such state. */
+export function useHistoryState<T>(first: T): [T, (value: T) => void] {
+  const [value, setValue] = useState<T>(history.state ?? first);
+  return [
+    value,
+    (next) => {
+      setValue(next);
+      history.replaceState(next, "");
     },
   ];
 }

@@ -2,12 +2,15 @@
 import { useEffect, useState } from "preact/hooks";
 import { api, unwrap, jobParams, modelParams, type Api } from "../api/client";
 import { useAction, useQuery, useMayOperate } from "../api/hooks";
+import { followJob, hasFits } from "../api/runs";
 import { loadStored } from "../api/storage";
+import { errorByRound, errorMetric } from "../curves";
+import { metricName, metricValue } from "../metrics";
 import { Badge, Card, KeyValues, Collapsible, Pager, Table, Title, ErrorMessage, Warning } from "../parts/basics";
 import { Chart } from "../parts/chart";
 import { JobItems, MisclassifiedImages } from "../parts/job_items";
 import { LearningCurves } from "../parts/learning_curves";
-import { Percentiles, Progress, rateText, stepOf, timeText } from "../parts/progress";
+import { Percentiles, Progress, rateText, timeText } from "../parts/progress";
 import { Quality } from "../parts/quality";
 import { Timeline } from "../parts/timeline";
 import { predictionText, TryIt } from "../parts/try_it";
@@ -17,23 +20,6 @@ type Job = Api["JobStatus"];
 type Props = { job: Job };
 
 const slowRefetch = (job: Job) => ({ topic: "jobs", key: job.job_id, pause: 1000 }) as const;
-
-const hasFits = (job?: Job) => ["ensemble", "search", "network"].includes(job?.kind ?? "");
-
-/** Fetches a job and appends its new rounds to `before`. Sets `round` to the last finished round. */
-async function follow(job_id: string, before?: Job, with_tasks = hasFits(before)): Promise<Job> {
-  const rounds_known = before?.finished.at(-1)?.round ?? 0;
-  const now = await unwrap(
-    api.GET("/api/v1/jobs/{job_id}", { params: { path: { job_id }, query: { rounds_known, with_tasks } } }),
-  );
-  if (before && before.submitted !== now.submitted) return follow(job_id);
-  // Learning curves are part of the task reports.
-  if (hasFits(now) && !with_tasks) return follow(job_id, undefined, true);
-  const finished = (before?.finished ?? []).concat(now.finished);
-  const job = { ...now, finished, round: finished.at(-1)?.round ?? 0 };
-  // A response this long may have been truncated.
-  return now.finished.length >= 5000 ? follow(job_id, job) : job;
-}
 
 function Controls({ job }: Props) {
   const { act, error } = useAction();
@@ -94,8 +80,8 @@ function Result({ version, champion }: { version: string; champion: number }) {
   return (
     <>
       <p class="notice good">
-        The model is ready and registered as <a href={link("models", version)}>{version}</a>. Follow the link to
-        download it.
+        The model is ready and registered as <a href={link("models", version)}>{version}</a>. Its page has diagnostic
+        plots and downloads.
       </p>
       {data && champion > 0 && champion !== data.version && <NotPromoted version={version} champion={champion} />}
       <ErrorMessage error={error} />
@@ -118,52 +104,29 @@ const useSpecification = (job: Job) =>
 function Curves({ job }: Props) {
   const data = useSpecification(job);
   if (!data) return null;
-  if (job.kind === "network") return <LearningCurves job={job} hasClasses={false} />;
-  const hasClasses = data.specification.training?.rule.objective !== "squared-error";
-  const errors = job.finished.flatMap(({ round, validation_error }): [number, number][] =>
-    validation_error == null ? [] : [[round, validation_error]],
-  );
-  // Grow the x axis by doubling, so that the first rounds of a long job stay readable.
-  const steps = Math.min(job.rounds, 2 ** Math.ceil(Math.log2(job.round + 32)));
-  const isPooled = !data.specification.training?.validation.length;
+  const metric = errorMetric(data.specification.training);
+  if (hasFits(job)) return <LearningCurves job={job} metric={metric} />;
   return (
-    <>
-      {hasFits(job) && <LearningCurves job={job} hasClasses={hasClasses} />}
-      <div class="pair">
-        <Card
-          title="Validation error"
-          hint={
-            isPooled
-              ? "Out-of-fold error. The estimate stabilises as more fits finish."
-              : "Measured on the validation set; lower is better."
-          }
-        >
-          <Chart
-            x={stepOf(job)}
-            y={hasClasses ? "error rate" : "RMSE"}
-            steps={steps}
-            points={errors}
-            format={hasClasses ? percent : number}
-          />
-        </Card>
-        <Card
-          title="Time"
-          hint={
-            job.kind === "training"
-              ? "Duration of each round."
-              : `Time between completed ${stepOf(job)}s; several run in parallel.`
-          }
-        >
-          <Chart
-            x={stepOf(job)}
-            y="time"
-            steps={steps}
-            points={job.finished.map((one) => [one.round, one.seconds])}
-            format={duration}
-          />
-        </Card>
-      </div>
-    </>
+    <div class="pair">
+      <Card title="Validation error" hint="Measured on the validation set; lower is better.">
+        <Chart
+          kind="steps"
+          x="round"
+          y={metricName(metric)}
+          series={[{ name: "validation", points: errorByRound(job) }]}
+          format={(value) => metricValue(metric, value)}
+        />
+      </Card>
+      <Card title="Time" hint="Duration of each round.">
+        <Chart
+          kind="steps"
+          x="round"
+          y="time"
+          series={[{ name: "duration", points: job.finished.map((one) => [one.round, one.seconds]) }]}
+          format={duration}
+        />
+      </Card>
+    </div>
   );
 }
 
@@ -207,10 +170,16 @@ function Rows({ job }: Props) {
 function Output({ job }: Props) {
   const { rows_done, accuracy, model, version } = job.prediction!;
   const [misclassified, setMisclassified] = useState(false);
-  const plan = useSpecification(job)?.specification.prediction;
+  const details = useSpecification(job);
+  const plan = details?.specification.prediction;
   // Only operators may see a job's input data.
-  const showsItems =
-    useMayOperate() && !!plan?.backbone && plan.backbone.input !== "text-table" && plan.labels.length > 0;
+  const mayOperate = useMayOperate();
+  const hasTable =
+    mayOperate &&
+    job.state === "succeeded" &&
+    details?.stored_files === 1 &&
+    (plan?.backbone?.input ?? "text-table") === "text-table";
+  const showsItems = mayOperate && !!plan?.backbone && plan.backbone.input !== "text-table" && plan.labels.length > 0;
   return (
     <Card title="Output">
       <KeyValues
@@ -224,7 +193,14 @@ function Output({ job }: Props) {
           ...(accuracy != null && { Accuracy: percent(accuracy) }),
         }}
       />
-
+      {hasTable && (
+        <div class="row">
+          <a class="button main" download href={`/api/v1/jobs/${encodeURIComponent(job.job_id)}/table`}>
+            Download predictions
+          </a>
+          <span class="hint">A CSV copy of the input with a prediction added to each row.</span>
+        </div>
+      )}
       {showsItems && plan.labelled && (
         <label class="tick">
           <input type="checkbox" checked={misclassified} onChange={() => setMisclassified(!misclassified)} />
@@ -308,7 +284,7 @@ export function JobPage({ id }: { id: string }) {
   const [pause, setPause] = useState(400);
   // Epochs cause no change events, so running fits are polled.
   const [always, setAlways] = useState(false);
-  const { data: job, error } = useQuery<Job>((before) => follow(id, before), [], {
+  const { data: job, error } = useQuery<Job>((before) => followJob(id, before), [], {
     topic: "jobs",
     key: id,
     pause,

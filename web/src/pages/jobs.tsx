@@ -1,9 +1,10 @@
 // The job list page.
 import { api, unwrap, jobParams, type Api } from "../api/client";
-import { useQuery, usePages } from "../api/hooks";
-import { Badge, Bars, Card, Pager, Table, Title, ErrorMessage } from "../parts/basics";
+import { useQuery, useWholeList } from "../api/hooks";
+import { Bars, Card, Table, Title, ErrorMessage } from "../parts/basics";
 import { Progress, rateText, timeText } from "../parts/progress";
-import { date, duration, link, metricText, number, percent } from "../text";
+import { RunList, type RunSummary } from "../parts/run_list";
+import { duration, link, number } from "../text";
 
 function RunningJobs({ jobs }: { jobs: string[] }) {
   const { data = [] } = useQuery(
@@ -37,47 +38,48 @@ function RunningJobs({ jobs }: { jobs: string[] }) {
   );
 }
 
-const metricOf = ({ prediction, metric }: Api["JobSummary"]) =>
-  prediction?.accuracy != null ? `${percent(prediction.accuracy)} accuracy` : metricText(metric);
+const summarize = (job: Api["JobSummary"]): RunSummary => ({
+  id: job.job_id,
+  name: job.job_id,
+  created: job.submitted,
+  badges: [job.state],
+  keywords: [job.prediction?.model ?? job.registered],
+  facets: { State: job.state ?? "", Type: job.kind },
+  metric: job.prediction?.accuracy != null ? { accuracy: job.prediction.accuracy } : job.metric,
+  metrics: job.metrics,
+});
 
 export function JobsPage() {
-  const pages = usePages((query) => unwrap(api.GET("/api/v1/jobs", { params: { query } })), {
-    topic: "jobs",
-    pause: 500,
-  });
-  const running = pages.data?.jobs.filter((job) => job.state === "running").map((job) => job.job_id) ?? [];
+  const { data, error } = useWholeList(
+    (query) => unwrap(api.GET("/api/v1/jobs", { params: { query } })),
+    (page) => page.jobs,
+    { topic: "jobs" },
+  );
+  const running = data?.filter((job) => job.state === "running").map((job) => job.job_id) ?? [];
   return (
     <>
       <Title text="Jobs" />
-      <ErrorMessage error={pages.error} />
+      <ErrorMessage error={error} />
       <div class="card">
-        <Table
-          name="Jobs"
-          rows={pages.data?.jobs}
-          id={(job) => job.job_id}
+        <RunList
+          noun="Job"
+          part="jobs"
+          rows={data}
+          summarize={summarize}
           empty={
             <>
               No jobs yet. <a href={link("train")}>Train a model.</a>
             </>
           }
           columns={{
-            Job: (job) => (
-              <>
-                <a href={link("jobs", job.job_id)}>{job.job_id}</a>
-                <small>{date(job.submitted)}</small>
-              </>
-            ),
-            State: (job) => <Badge word={job.state} />,
             Progress: (job) => <Progress job={job} />,
-            "#Metric": metricOf,
             "#Rate": rateText,
             "#Time": timeText,
             Model: ({ registered }) => (registered ? <a href={link("models", registered)}>{registered}</a> : "–"),
           }}
         />
-        <Pager {...pages} />
       </div>
-      {running.length > 0 && <RunningJobs jobs={running} />}
+      {running.length > 0 && <RunningJobs jobs={running.slice(0, 20)} />}
     </>
   );
 }

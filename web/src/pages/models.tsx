@@ -1,59 +1,67 @@
 // The model list page and the model details page.
 import { useContext, useState } from "preact/hooks";
 import { api, unwrap, modelParams, type Api } from "../api/client";
-import { Session, useAction, useQuery, useMayOperate, usePages } from "../api/hooks";
-import {
-  Badge,
-  Card,
-  Code,
-  KeyValues,
-  Collapsible,
-  Pager,
-  Table,
-  Title,
-  ErrorMessage,
-  useSlice,
-} from "../parts/basics";
+import { Session, useAction, useQuery, useMayOperate, useWholeList } from "../api/hooks";
+import { Card, Code, KeyValues, Collapsible, Pager, Table, Title, ErrorMessage, useSlice } from "../parts/basics";
+import { Diagnostics } from "../parts/diagnostics";
 import { MisclassifiedImages } from "../parts/job_items";
 import { ImportModel } from "../parts/pretrained";
 import { Percentiles } from "../parts/progress";
 import { Quality } from "../parts/quality";
+import { RunList, type RunSummary } from "../parts/run_list";
 import { TryIt, useColumns } from "../parts/try_it";
-import { bytes, date, link, metricText, words } from "../text";
+import { bytes, date, link, words } from "../text";
 
 type Summary = Api["ModelSummary"];
 const nameOf = ({ model, version }: { model: string; version: number }) => `${model}@${version}`;
 const origin = ({ job_id }: { job_id: string }) => (job_id ? <a href={link("jobs", job_id)}>{job_id}</a> : "imported");
-const COLUMNS = {
-  "#Metric": (one: Summary) => metricText(one.metric),
-  "From job": origin,
-  Created: (one: Summary) => date(one.created),
-};
+
+const taskOf = ({ metrics }: Summary) =>
+  "accuracy" in metrics || "subset_accuracy" in metrics ? "classification" : "rmse" in metrics ? "regression" : "other";
+const summarizeVersion = (one: Summary): RunSummary => ({
+  id: nameOf(one),
+  name: nameOf(one),
+  created: one.created,
+  badges: one.aliases,
+  keywords: [one.job_id],
+  facets: {},
+  metric: one.metric,
+  metrics: one.metrics,
+});
+const summarizeModel = (one: Summary): RunSummary => ({
+  ...summarizeVersion(one),
+  name: one.model,
+  badges: [],
+  facets: { Task: taskOf(one), Origin: one.job_id ? "trained" : "imported" },
+});
 
 export function ModelsPage() {
-  const pages = usePages((query) => unwrap(api.GET("/api/v1/models", { params: { query } })), { topic: "models" });
+  const { data, error } = useWholeList(
+    (query) => unwrap(api.GET("/api/v1/models", { params: { query } })),
+    (page) => page.models,
+    { topic: "models" },
+  );
   return (
     <>
       <Title text="Models" />
-      <ErrorMessage error={pages.error} />
+      <ErrorMessage error={error} />
       <div class="card">
-        <Table<Summary>
-          name="Models"
-          rows={pages.data?.models}
-          id={(one) => one.model}
+        <RunList<Summary>
+          noun="Model"
+          part="models"
+          rows={data}
+          summarize={summarizeModel}
           empty={
             <>
               No models yet. <a href={link("train")}>Train one.</a>
             </>
           }
           columns={{
-            Model: (one) => <a href={link("models", one.model)}>{one.model}</a>,
-            ...COLUMNS,
+            "From job": origin,
             "#Default": (one) => `version ${one.version}`,
             "#Versions": (one) => one.versions,
           }}
         />
-        <Pager {...pages} />
       </div>
       {useMayOperate() && <ImportModel />}
     </>
@@ -61,8 +69,9 @@ export function ModelsPage() {
 }
 
 function Versions({ model }: { model: string }) {
-  const pages = usePages(
+  const versions = useWholeList(
     (query) => unwrap(api.GET("/api/v1/models/{model}/versions", { params: { path: { model }, query } })),
+    (page) => page.models,
     { topic: "models", key: model },
   );
   const { act, error } = useAction();
@@ -87,24 +96,16 @@ function Versions({ model }: { model: string }) {
     );
   return (
     <Card title="Versions" hint="The champion serves requests that do not specify a version.">
-      <Table<Summary>
-        name="Versions"
-        rows={pages.data?.models}
-        id={nameOf}
+      <RunList<Summary>
+        noun="Version"
+        part="models"
+        rows={versions.data}
+        summarize={summarizeVersion}
         columns={{
-          Version: (one) => (
-            <>
-              <a href={link("models", nameOf(one))}>{nameOf(one)}</a>{" "}
-              {one.aliases.map((alias) => (
-                <Badge word={alias} />
-              ))}
-            </>
-          ),
-          ...COLUMNS,
+          "From job": origin,
           "#Action": useMayOperate() && actionOf,
         }}
       />
-      <Pager {...pages} />
       <ErrorMessage error={error} />
       {error?.message.includes("--force") && candidate && (
         <button onClick={() => promote(candidate, true)}>Promote {candidate} anyway</button>
@@ -249,6 +250,7 @@ export function ModelPage({ id }: { id: string }) {
         <Quality model={data} />
         <TryIt version={nameOf(data)} />
       </div>
+      <Diagnostics key={nameOf(data)} model={data} />
       {mayOperate && <MisclassifiedImages key={data.version} model={data} />}
       <Versions model={name} />
       <Usage key={nameOf(data)} version={nameOf(data)} />

@@ -6,6 +6,8 @@ import { usePreparation } from "../api/preparations";
 import { saveStored, useStoredState } from "../api/storage";
 import { Bars, Card, Collapsible, Pager, Select, Table, Title, ErrorMessage, useSlice, Warning } from "../parts/basics";
 import { BackboneSelect, PreparationProgress, TEXT_BACKBONE } from "../parts/pretrained";
+import { Preview } from "../parts/preview";
+import { applicableOptions, TrainingOptions } from "../parts/training_options";
 import { baseName, link, number, sentence } from "../text";
 
 type ColumnOptions = NonNullable<Training["columns"]>;
@@ -202,54 +204,9 @@ function Validation({
   );
 }
 
-function Options({
-  options,
-  hasClasses,
-  onChange,
-}: {
-  options: Training;
-  hasClasses: boolean;
-  onChange: (options: Training) => void;
-}) {
-  return (
-    <Collapsible plain title="More options">
-      <div class="row fields">
-        <Select<"auto" | "fast" | "accurate">
-          name="Preset"
-          value={options.preset ?? "auto"}
-          options={[
-            ["fast", "fast"],
-            ["auto", "auto (default)"],
-            ["accurate", "accurate"],
-          ]}
-          onChange={(preset) => onChange({ ...options, preset })}
-        />
-        <label>
-          Model name
-          <input
-            placeholder="table-column"
-            value={options.model}
-            onInput={(event) => onChange({ ...options, model: event.currentTarget.value })}
-          />
-        </label>
-        {hasClasses && (
-          <label class="tick">
-            <input
-              type="checkbox"
-              checked={options.balanced}
-              onChange={() => onChange({ ...options, balanced: !options.balanced })}
-            />
-            Balance class weights
-          </label>
-        )}
-      </div>
-    </Collapsible>
-  );
-}
-
 /** Builds the default model name. It includes the label so that all versions predict the same column. */
 const modelName = (file: string, label: string) =>
-  [file.replace(/(\.\w+)?(\.gz)?$/, ""), label]
+  [file.replace(/(\.\w+)?(\.gz|\.zip)?$/, ""), label]
     .map(
       (part) =>
         part
@@ -309,10 +266,10 @@ export function TrainPage({ id }: { id: string }) {
         .match(/[a-z0-9][\w-]{0,40}/i)?.[0] ?? "job"
     }-${tag}`;
     const training = {
-      ...options,
+      ...applicableOptions(options, hasClasses),
       model: options.model || model,
-      balanced: hasClasses && options.balanced,
       job_id,
+      call_id: job_id,
       data_id: id,
       columns: overrides,
     };
@@ -381,8 +338,13 @@ export function TrainPage({ id }: { id: string }) {
         ))}
         {schema && <Label schema={schema} />}
         {schema && <MoreLabels schema={schema} overrides={overrides} onChange={setOverrides} />}
-        <Options options={options} hasClasses={hasClasses} onChange={setOptions} />
+        <TrainingOptions
+          options={applicableOptions(options, hasClasses)}
+          hasClasses={hasClasses}
+          onChange={setOptions}
+        />
       </Card>
+      <Preview of={data} />
       {schema && <Validation schema={schema} overrides={overrides} onChange={setOverrides} />}
       {schema && <Columns schema={schema} overrides={overrides} onChange={setOverrides} />}
     </>

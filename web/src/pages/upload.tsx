@@ -1,6 +1,6 @@
 // The first step of training: upload or select a table or a folder of images.
 import { useEffect, useState } from "preact/hooks";
-import { sendFile, type Api } from "../api/client";
+import { api, sendFile, unwrap, type Api } from "../api/client";
 import { listFiles, storeReference } from "../api/files";
 import { useAction, usePages } from "../api/hooks";
 import { filesBelow, imageSetOf, isImageName, uploadImageSet, type ChosenFile } from "../api/image_sets";
@@ -87,6 +87,10 @@ export function UploadPage() {
       });
       location.hash = link("train", stored.data_id);
     });
+  const openSample = () =>
+    act(async () => {
+      location.hash = link("train", (await unwrap(api.POST("/api/v1/data:sample"))).data_id);
+    });
   const uploadImages = (files: ChosenFile[] | Promise<ChosenFile[]>) =>
     act(async () => {
       setShare(0);
@@ -121,12 +125,13 @@ export function UploadPage() {
           <div class="row">
             <FileButton main text="Choose a file" onFile={upload} />
             <FolderButton onFiles={uploadImages} />
+            <button onClick={openSample}>Use a sample data set</button>
           </div>
         )}
         <p class="hint">
-          Use a CSV file with one row per example. Numbers, categories, dates, text and missing values are supported.
+          Tables can be CSV (also compressed), xlsx, JSON Lines, Parquet or Arrow, with one row per example.
           <br />
-          From a spreadsheet: File → Save as → CSV.
+          Numbers, categories, dates, text and missing values are supported.
           <br />
           For images, use one folder per class.
         </p>

@@ -6,52 +6,102 @@ import { number } from "../text";
 
 const colour = (name: string) => () => getComputedStyle(document.documentElement).getPropertyValue(name);
 const WHOLE_STEPS = [1, 10, 100, 1e3, 1e4, 1e5].flatMap((power) => [power, 2 * power, 5 * power]);
+const PALETTE = ["--accent", "--orange", "--busy", "--purple", "--ink"];
+/** The number of series that can be told apart: each colour is used solid, then dashed. */
+export const SERIES_MAX = 2 * PALETTE.length;
 
-interface Props {
-  x: string;
-  y: string;
-  /** The [x, y] pairs, sorted by x. */
-  points: [number, number][];
-  format?: (value: number) => string;
-  /** If set, draws a line chart with x from 1 to `steps`. Otherwise draws a scatter plot. */
-  steps?: number;
+export type Point = [x: number, y: number];
+
+export interface Series {
+  name: string;
+  /** Sorted by x. An x may repeat only if the chart has no other series. */
+  points: Point[];
 }
 
-function optionsOf({ x, y, format = number, steps }: Props): Omit<uPlot.Options, "width" | "height"> {
-  const axis = { stroke: colour("--soft"), grid: { stroke: colour("--line"), width: 1 }, ticks: { show: false } };
-  const accent = colour("--accent");
+interface Props {
+  /** "steps" draws lines over epochs or rounds, and "unit" draws lines with both axes from 0 to 1. */
+  kind: "steps" | "unit" | "scatter";
+  x: string;
+  y: string;
+  series: Series[];
+  /** Thin grey lines behind the series, without legend entries. */
+  background?: Point[][];
+  /** The ends of a dashed reference line. */
+  reference?: [Point, Point];
+  format?: (value: number) => string;
+}
+
+const SCALES: Record<Props["kind"], uPlot.Scales> = {
+  steps: { x: { time: false, range: (_, __, last) => [0.5, Math.max(last, 2) + 0.5] } },
+  unit: { x: { time: false, range: [-0.02, 1.02] }, y: { range: [-0.02, 1.02] } },
+  scatter: { x: { time: false } },
+};
+
+function drawReference(chart: uPlot, ends: Point[]) {
+  const { ctx } = chart;
+  ctx.save();
+  ctx.strokeStyle = colour("--edge")();
+  ctx.lineWidth = devicePixelRatio;
+  ctx.setLineDash([5 * devicePixelRatio]);
+  ctx.beginPath();
+  for (const [x, y] of ends) ctx.lineTo(chart.valToPos(x, "x", true), chart.valToPos(y, "y", true));
+  ctx.stroke();
+  ctx.restore();
+}
+
+function optionsOf(props: Props): Omit<uPlot.Options, "width" | "height"> {
+  const { kind, x, y, series, background = [], reference = [], format = number } = props;
+  const axis: uPlot.Axis = {
+    stroke: colour("--soft"),
+    grid: { stroke: colour("--line"), width: 1 },
+    ticks: { show: false },
+    labelFont: "13px system-ui, sans-serif",
+    labelSize: 18,
+  };
+  const line = ({ name }: Series, n: number): uPlot.Series => {
+    const stroke = colour(PALETTE[n % PALETTE.length]);
+    return {
+      label: name,
+      stroke,
+      width: 2,
+      dash: n < PALETTE.length ? undefined : [8, 5],
+      value: (_, value) => (value == null ? "" : format(value)),
+      points: { fill: stroke, size: 4, ...(kind === "scatter" && { show: true }) },
+      ...(kind === "scatter" && { paths: () => null }),
+    };
+  };
   return {
-    scales: {
-      x: { time: false, ...(steps && { range: [0.5, steps + 0.5] as [number, number] }) },
-      y: steps ? { range: (_, __, most) => [0, 1.1 * most || 1] } : {},
-    },
-    cursor: { drag: { x: false }, y: false },
+    scales: SCALES[kind],
+    cursor: { drag: { x: false }, y: false, points: { show: false } },
+    legend: { markers: { dash: (chart, n) => (chart.series[n].dash ? "dashed" : "solid") } },
+    hooks: { drawAxes: [(chart) => drawReference(chart, reference)] },
     axes: [
-      { ...axis, size: 28, space: 70, ...(steps && { incrs: WHOLE_STEPS }) },
-      { ...axis, size: 68, values: (_, all) => all.map((value) => format(value)) },
+      { ...axis, label: x, size: 24, space: 50, ...(kind === "steps" && { incrs: WHOLE_STEPS }) },
+      { ...axis, label: y, size: kind === "unit" ? 34 : 60, values: (_, all) => all.map((value) => format(value)) },
     ],
     series: [
-      { label: x, value: (_, value) => (value == null ? "→" : number(value)) },
-      {
-        label: y,
-        stroke: accent,
-        width: 2,
-        value: (_, value) => (value == null ? "↑" : format(value)),
-        points: { fill: accent, ...(!steps && { show: true, size: 4 }) },
-        ...(!steps && { paths: () => null }),
-      },
+      { label: " ", value: (_, value) => (value == null ? "" : `at ${number(value)}`) },
+      ...background.map(() => ({ class: "background", stroke: colour("--edge"), alpha: 0.4, points: { show: false } })),
+      ...series.map(line),
     ],
   };
 }
 
+function aligned(lines: Point[][]): uPlot.AlignedData {
+  const tables = lines.map((points): uPlot.AlignedData => [points.map(([x]) => x), points.map(([, y]) => y)]);
+  return tables.length === 1 ? tables[0] : uPlot.join(tables);
+}
+
+/** Draws at least one series. */
 export function Chart(props: Props) {
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot>();
-  const { x, y, points, steps, format = number } = props;
+  const { kind, x, y, series, background = [], reference, format = number } = props;
+  const layout = JSON.stringify([kind, x, y, reference, background.length, series.map(({ name }) => name)]);
   useEffect(() => {
     const element = box.current!;
-    const size = () => ({ width: element.clientWidth, height: 220 });
-    const chart = (plot.current = new uPlot({ ...optionsOf(props), ...size() }, [[], []], element));
+    const size = () => ({ width: element.clientWidth, height: 240 });
+    const chart = (plot.current = new uPlot({ ...optionsOf(props), ...size() }, [], element));
     const sizes = new ResizeObserver(() => chart.setSize(size()));
     sizes.observe(element);
     const scheme = matchMedia("(prefers-color-scheme: dark)");
@@ -61,11 +111,9 @@ export function Chart(props: Props) {
       sizes.disconnect();
       chart.destroy();
     };
-  }, [x, y, steps]);
-  useEffect(
-    () => plot.current!.setData([points.map((one) => one[0]), points.map((one) => one[1])]),
-    [points.length, x, y, steps],
-  );
-  const last = steps && points.length ? `, latest value ${format(points.at(-1)![1])}` : "";
-  return <div class="chart" ref={box} role="img" aria-label={`${y} by ${x}: ${points.length} points${last}`} />;
+  }, [layout]);
+  useEffect(() => plot.current!.setData(aligned([...background, ...series.map(({ points }) => points)])));
+  const describe = ({ name, points }: Series) =>
+    `${points.length} points of ${name}${kind === "steps" && points.length ? `, latest ${format(points.at(-1)![1])}` : ""}`;
+  return <div class="chart" ref={box} role="img" aria-label={`${y} by ${x}: ${series.map(describe).join("; ")}`} />;
 }

@@ -1,46 +1,54 @@
-// Training loss and validation error by epoch, for one fit at a time.
+// Training loss and validation error by epoch, with the fits of a job overlaid.
 import { useState } from "preact/hooks";
 import type { Api } from "../api/client";
-import { number, percent } from "../text";
+import { byEpoch, leadingCurve, type Measure } from "../curves";
+import { metricName, metricValue } from "../metrics";
 import { Card, Select } from "./basics";
 import { Chart } from "./chart";
-import { stepOf } from "./progress";
 
-/** Shows the fit that the user chose, or else the first running fit. `job` must include task reports. */
-export function LearningCurves({ job, hasClasses }: { job: Api["JobStatus"]; hasClasses: boolean }) {
-  const [chosen, setChosen] = useState<string>();
-  const finished = job.finished.map(({ round, tasks }) => ({ fit: round, node: "", curve: tasks[0]?.curve ?? [] }));
-  const fits = [...finished, ...job.fits].filter((one) => one.curve.length > 0);
-  const shown = fits.find((one) => (chosen ? one.fit === +chosen : one.node)) ?? fits.at(-1);
-  if (!shown) return null;
+const BACKGROUND_FITS_MAX = 40;
+
+/** `job` must include task reports. `metric` names its validation error. */
+export function LearningCurves({ job, metric }: { job: Api["JobStatus"]; metric: string }) {
+  const [chosen, setChosen] = useState("");
+  const finished = job.finished.map(({ round, tasks }) => ({ fit: round, fraction: 1, curve: tasks[0]?.curve ?? [] }));
+  const fits = [...finished, ...job.fits].filter(({ curve }) => curve.length > 0);
+  if (fits.length === 0) return null;
   const hasFolds = job.kind !== "network";
-  const chart = (y: string, metric: "training_loss" | "validation_error", format: (value: number) => string) => (
+  const highlighted = fits.find(({ fit, fraction }) => (chosen ? fit === +chosen : fraction < 1));
+  const lines = [{ name: hasFolds ? "leading candidate" : "network", curve: leadingCurve(job) }];
+  if (hasFolds && highlighted) lines.push({ name: `fit ${highlighted.fit}`, curve: highlighted.curve });
+  const chart = (measure: Measure, shown: string) => (
     <Chart
-      key={`${metric} ${shown.fit}`}
+      kind="steps"
       x="epoch"
-      y={y}
-      steps={10 * Math.ceil(shown.curve.at(-1)!.epoch / 10)}
-      points={shown.curve.map((point) => [point.epoch, point[metric]])}
-      format={format}
+      y={metricName(shown)}
+      series={lines.map(({ name, curve }) => ({ name, points: byEpoch(curve, measure) }))}
+      background={fits.slice(-BACKGROUND_FITS_MAX).map(({ curve }) => byEpoch(curve, measure))}
+      format={(value) => metricValue(shown, value)}
     />
   );
+  const loss = chart("training_loss", "training_loss");
+  if (!hasFolds) return <Card title="Learning curves">{loss}</Card>;
   return (
     <Card
       title="Learning curves"
-      hint={hasFolds ? "Each network is validated on its held-out fold during training." : undefined}
+      hint="Each grey line is one fit, validated on its held-out fold. The leading candidate is averaged over its folds."
     >
+      <div class="pair">
+        {loss}
+        {chart("validation_error", metric)}
+      </div>
       <div class="row">
         <Select
-          bare
-          name="Network shown"
-          value={String(shown.fit)}
-          options={fits.map(({ fit }): [string, string] => [String(fit), `${stepOf(job)} ${fit}`])}
+          name="Highlight"
+          value={chosen}
+          options={[
+            ["", job.ended ? "(none)" : "a running fit"],
+            ...fits.map(({ fit }): [string, string] => [String(fit), `fit ${fit}`]),
+          ]}
           onChange={setChosen}
         />
-      </div>
-      <div class="pair">
-        {chart("training loss", "training_loss", number)}
-        {hasFolds && chart(hasClasses ? "error rate" : "RMSE", "validation_error", hasClasses ? percent : number)}
       </div>
     </Card>
   );

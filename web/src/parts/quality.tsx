@@ -82,7 +82,7 @@ function Residuals({ model }: Props) {
   return (
     <>
       <h3>Residuals (one point per row; closer to 0 is better)</h3>
-      <Chart x="Predicted" y="Actual minus predicted" points={points} />
+      <Chart kind="scatter" x="predicted" y="actual minus predicted" series={[{ name: "residuals", points }]} />
     </>
   );
 }

@@ -1,9 +1,10 @@
 // An interactive prediction form with one field per input column.
 import { useEffect, useState } from "preact/hooks";
 import { api, unwrap, modelParams, sendFile, type Api } from "../api/client";
-import { useAction, useQuery } from "../api/hooks";
+import { useAction, useMayOperate, useQuery } from "../api/hooks";
 import { number, percent } from "../text";
 import { Bars, Card, FileButton, Pager, Select, ErrorMessage, useSlice, Warning } from "./basics";
+import { PredictFile } from "./predict_file";
 
 type Props = { model: Api["ModelColumns"] };
 
@@ -42,51 +43,6 @@ function Prediction({ model, prediction }: Props & { prediction: Api["Prediction
   );
 }
 
-function WholeFile({ model }: Props) {
-  const { act, error } = useAction();
-  const [response, setResponse] = useState<Api["Predictions"]>();
-  const predict = async (file: File) => {
-    const version = `${model.model}@${model.version}`;
-    setResponse(undefined);
-    const prediction = await sendFile<Api["Predictions"]>(
-      `/api/v1/predictions?model=${encodeURIComponent(version)}`,
-      file,
-    );
-    const table = await unwrap(
-      api.POST("/api/v1/predictions", {
-        params: { query: { model: version } },
-        headers: { "Content-Type": "text/csv", Accept: "text/csv" },
-        body: "",
-        bodySerializer: () => file,
-        parseAs: "blob",
-      }),
-    );
-    setResponse(prediction);
-    const href = URL.createObjectURL(table);
-    Object.assign(document.createElement("a"), {
-      href,
-      download: `${file.name.replace(/\.\w+$/, "")}-predictions.csv`,
-    }).click();
-    setTimeout(() => URL.revokeObjectURL(href), 60_000);
-  };
-  return (
-    <>
-      <div class="row">
-        <FileButton text="Predict a whole file…" onFile={(file) => act(() => predict(file))} />
-        <span class="hint" aria-live="polite">
-          {response
-            ? `Downloaded predictions for ${number(response.predictions.length)} rows.`
-            : "Downloads a copy of the file with a prediction added to each row."}
-        </span>
-      </div>
-      <ErrorMessage error={error} />
-      {response?.notes?.map((note) => (
-        <Warning text={note} />
-      ))}
-    </>
-  );
-}
-
 /** Converts decimal commas (418,5 or 1.200,50). The ambiguous 1,200 is left for the server to reject. */
 function normalizeDecimal(typed: string) {
   const text = typed.trim();
@@ -100,9 +56,10 @@ function rangeWarning({ name, range: [least, largest] }: Api["ModelColumn"], val
     : "";
 }
 
-function Fields({ model }: Props) {
-  const start = ({ type, typical }: Api["ModelColumn"]) =>
-    type === "number" ? String(+(+typical).toPrecision(14)) : typical;
+/** The fields start from `example`, and from typical values for the columns that it lacks. */
+function Fields({ model, example = {} }: Props & { example?: Record<string, string> }) {
+  const start = ({ name, type, typical }: Api["ModelColumn"]) =>
+    Object.hasOwn(example, name) ? example[name] : type === "number" ? String(+(+typical).toPrecision(14)) : typical;
   const [row, setRow] = useState(() => Object.fromEntries(model.columns.map((column) => [column.name, start(column)])));
   const { data, error } = useQuery(
     () => unwrap(api.POST("/api/v1/predictions", { body: { model: `${model.model}@${model.version}`, rows: [row] } })),
@@ -115,7 +72,7 @@ function Fields({ model }: Props) {
       <Select
         key={name}
         name={nameOf(name)}
-        value={row[name]}
+        value={values.includes(row[name]) ? row[name] : ""}
         options={[...values, ["", "(other or missing)"]]}
         onChange={(value) => setRow({ ...row, [name]: value })}
       />
@@ -184,6 +141,11 @@ function ImageField({ model }: Props) {
 
 export function TryIt({ version }: { version: string }) {
   const { data, error } = useColumns(version);
+  const mayReadData = useMayOperate();
+  const example = useQuery(
+    async () => (mayReadData ? unwrap(api.GET("/api/v1/models/{model}/example", modelParams(version))) : undefined),
+    [version],
+  );
   if (data?.backbone?.input === "image")
     return (
       <Card title="Try it">
@@ -191,12 +153,18 @@ export function TryIt({ version }: { version: string }) {
       </Card>
     );
   return (
-    <Card title="Try it" hint="The prediction updates as you type.">
+    <Card
+      title="Try it"
+      hint={
+        !example.stale &&
+        `Starts from ${example.data ? "a row of the data" : "typical values"}. The prediction updates as you type.`
+      }
+    >
       <ErrorMessage error={error} />
-      {data && (
+      {data && !example.stale && (
         <>
-          <Fields key={data.version} model={data} />
-          {data.targets.length > 0 && <WholeFile model={data} />}
+          <Fields key={data.version} model={data} example={example.data?.values} />
+          {data.targets.length > 0 && <PredictFile version={version} />}
         </>
       )}
     </Card>

@@ -1,0 +1,178 @@
+// Tests the work around a model: options, diagnostics, comparisons and the API reference. The tests run in order.
+import assert from "node:assert/strict";
+import { after, afterEach, before, describe, it } from "node:test";
+import {
+  card,
+  cluster,
+  download,
+  expand,
+  follow,
+  inspect,
+  page,
+  press,
+  problems,
+  row,
+  screenshot,
+  see,
+  startBrowser,
+  stopAll,
+  upload,
+} from "./browser.js";
+
+const MODEL = "penguins-species";
+const chart = (name) => page.getByRole("img", { name }).waitFor();
+const listed = () => page.locator(".run a").allTextContents();
+const cells = (name) => row(name).getByRole("cell").allTextContents();
+const currentJob = () => page.url().split("/").at(-1);
+
+describe("the work around a model", () => {
+  const jobs = [];
+  let sample;
+
+  async function trainWith(fields) {
+    await expand("More options");
+    for (const [name, value] of Object.entries(fields)) await page.getByLabel(name).fill(value);
+    await press("Train");
+    await see("The model is ready");
+    jobs.push(currentJob());
+    return (await cluster.call(`jobs/${currentJob()}/specification`)).specification.training;
+  }
+
+  before(async () => {
+    await cluster.startCoordinator();
+    await cluster.startNode();
+    await startBrowser();
+  });
+  afterEach(() => assert.deepEqual(problems.splice(0), []));
+  after(stopAll);
+
+  it("previews the sample data set and trains with the chosen options", async () => {
+    await press("Use a sample data set");
+    await see("3 classes in 344 rows");
+    const text = await (await fetch(`${cluster.url}/api/v1/files/samples%2Fpenguins.csv`)).text();
+    sample = text.trim().split("\n");
+    assert.equal((await card("Preview").locator("tbody tr:first-child td").allTextContents()).join(), sample[1]);
+    await expand("More options");
+    await page.getByLabel("Metric").selectOption("log loss");
+    await page.getByLabel("Epochs").fill("-1");
+    await press("Train");
+    await see("epochs", page.getByRole("alert"));
+    await inspect("options");
+    await expand("More options");
+    const { metric, rule } = await trainWith({ Epochs: "12", "Batch size": "16", "Learning rate": "0.004" });
+    assert.deepEqual(
+      [metric, rule.numbers.epochs, rule.numbers["batch-size"], rule.numbers.eta],
+      ["log_loss", 12, 16, 0.004],
+    );
+    await chart(/^training loss by epoch: 12 points/);
+    await follow("Edit and retrain");
+    await trainWith({ Epochs: "8", "Learning rate": "0.0002" });
+  });
+
+  it("explains the model, and starts the form from a row of the data", async () => {
+    await page.goto(`${cluster.url}/#/models/${MODEL}@1`);
+    await see("bill_length_mm", card("Feature importance"));
+    await page.getByLabel("Positive class").selectOption("Chinstrap");
+    for (const name of ["true positive rate", "precision", "observed frequency"])
+      await chart(new RegExp(`^${name} by .*: [1-9]\\d* points of Chinstrap`));
+    await see("Starts from a row of the data");
+    const fields = card("Try it").getByLabel(/_(mm|g)$/);
+    const values = await fields.evaluateAll((all) => all.map(({ value }) => value));
+    assert.ok(values.length === 4 && sample.some((line) => line.includes(values.join())), values.join());
+    await inspect("diagnostics");
+  });
+
+  it("compares versions, and keeps the selection when going back", async () => {
+    for (const version of [1, 2]) await page.getByLabel(`Select ${MODEL}@${version}`).check();
+    await press("Compare (2)");
+    await chart(/^training loss by epoch: 12 points of .*@1.*; 8 points of .*@2/);
+    assert.deepEqual((await cells(/^learning rate/)).map(Number), [0.004, 0.0002]);
+    assert.equal(await row(/^batch size/).count(), 0);
+    await page.getByLabel("Only differences").uncheck();
+    assert.deepEqual(await cells(/^batch size/), ["16", "16"]);
+    await page.goBack();
+    await see("Compare (2)");
+  });
+
+  it("predicts a file of more than 8 MB as a job", async () => {
+    const lines = sample.map((line, n) => `${line},${n ? "x".repeat(3000) : "remark"}`);
+    const rows = Array(10).fill(lines.slice(1)).flat();
+    await upload("Predict a whole file", "large.csv", [lines[0], ...rows].join("\n"));
+    const output = String(await download(() => follow("Download predictions")));
+    assert.equal(output.match(/x,(Adelie|Chinstrap|Gentoo),/g).length, rows.length);
+    await inspect("file-prediction");
+  });
+
+  it("searches, filters and sorts jobs across pages", async () => {
+    await cluster.trainTinyModels(20);
+    await follow("Jobs");
+    await see("23 of 23 jobs");
+    const ranked = (await cluster.call("jobs")).jobs
+      .filter((job) => job.registered)
+      .sort((a, b) => a.metrics.log_loss - b.metrics.log_loss);
+    await page.getByLabel("Sort by").selectOption("log loss");
+    assert.deepEqual(
+      await listed(),
+      ranked.slice(0, 20).map((job) => job.job_id),
+    );
+    await page.getByLabel("Order").selectOption("descending");
+    await press("Next");
+    assert.equal((await listed())[1], ranked[0].job_id); // Only the job without metrics follows.
+    await page.getByLabel("At most").fill(String(ranked[0].metrics.log_loss));
+    assert.deepEqual(await listed(), [ranked[0].job_id]);
+    await page.getByLabel("At most").fill("");
+    await page.getByLabel("Search").fill("PENGUINS");
+    await see("3 of 23 jobs");
+    await page.getByLabel("Type").selectOption("ensemble");
+    await see("2 of 23 jobs");
+    for (const job of jobs) await page.getByLabel(`Select ${job}`).check();
+    await inspect("job-search");
+  });
+
+  it("compares jobs, and models whose job was deleted", async () => {
+    await press("Compare (2)");
+    await chart(/^error rate by epoch: 12 points .*; 8 points/);
+    assert.deepEqual(
+      await row(/^log loss/)
+        .locator("b")
+        .allTextContents(),
+      (await cells(/^log loss/)).slice(0, 1),
+    );
+    await inspect("compare");
+    assert.ok((await fetch(`${cluster.url}/api/v1/jobs/j7`, { method: "DELETE" })).ok);
+    await follow("Models");
+    await see("21 of 21 models");
+    for (const name of ["m7", MODEL]) {
+      await page.getByLabel("Search").fill(name);
+      await page.getByLabel(`Select ${name}`).check();
+    }
+    await press("Compare (2)");
+    await see("validated on different rows");
+    assert.deepEqual(await cells(/^target/), ["y", "species"]);
+  });
+
+  it("sizes a search to a time budget", async () => {
+    await page.goto(`${cluster.url}/#/jobs/${jobs[0]}`);
+    await follow("Edit and retrain");
+    await cluster.kill(cluster.nodes[0]); // The job only needs to be planned.
+    await expand("More options");
+    await page.getByLabel("Time budget").fill("3600");
+    await press("Train");
+    await press("Cancel");
+    assert.equal((await cluster.call(`jobs/${currentJob()}`)).kind, "search");
+  });
+
+  it("sends requests from Swagger UI, which only its own page loads", async () => {
+    const loadsSwagger = () =>
+      page.evaluate(() => performance.getEntries().some(({ name }) => name.includes("swagger")));
+    assert.ok(!(await loadsSwagger()));
+    await follow("API");
+    await page.locator(".opblock-post [data-path='/api/v1/data:sample']").click();
+    await see("uploaded", page.locator(".responses-table")); // A field of a referenced schema.
+    await press("Try it out");
+    await press("Execute");
+    await see("store:samples/penguins.csv@1", page.locator(".live-responses-table"));
+    assert.ok(await loadsSwagger());
+    await screenshot("docs");
+  });
+});
