@@ -9,7 +9,7 @@ add_executable(held_out held_out.cc)
 target_link_libraries(held_out PRIVATE gradmill_client gradmill_warnings)
 target_compile_definitions(held_out PRIVATE GRADMILL_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 
-# The coordinator without its state folder, to compare with.
+# The coordinator without its state directory, as a baseline.
 add_executable(forgetful_coordinator
                forgetful_coordinator.cc ../tests/coordinator/service/memory_store.cc)
 target_include_directories(forgetful_coordinator PRIVATE "${PROJECT_SOURCE_DIR}/tests")
@@ -17,7 +17,7 @@ target_link_libraries(forgetful_coordinator PRIVATE gradmill_coordinator gradmil
 set_target_properties(forgetful_coordinator PROPERTIES
                       RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/bin")
 
-# Prints figures of a whole cluster of processes as `key value` lines.
+# Prints metrics of a cluster of processes as `key value` lines.
 add_executable(cluster_bench cluster_bench.cc byte_relay.cc)
 target_link_libraries(cluster_bench PRIVATE gradmill_system gradmill_warnings)
 add_test(NAME "${configuration}.cluster_bench_smoke" COMMAND cluster_bench task_overhead_us)

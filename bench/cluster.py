@@ -16,11 +16,11 @@ BIN = ROOT / "build" / "release" / "bin"
 
 class Training(NamedTuple):
     """The (time, error) of each round and the total time, in seconds from the client's start."""
-    course: list[tuple[float, float]]
+    curve: list[tuple[float, float]]
     seconds: float
 
     def reached(self, error: float) -> float:
-        return next((seconds for seconds, now in self.course if now <= error), float("inf"))
+        return next((seconds for seconds, now in self.curve if now <= error), float("inf"))
 
 
 class Cluster:
@@ -79,14 +79,14 @@ class Cluster:
                                   stdout=subprocess.DEVNULL)
         alarm = threading.Timer(timeout, client.kill)
         alarm.start()
-        course: list[tuple[float, float]] = []
+        curve: list[tuple[float, float]] = []
         other: list[str] = []
         try:
             for line in client.stderr:
                 now = time.perf_counter() - start
-                found = re.match(r"(?:round|member) \d+/\d+: validation error ([0-9.eE+-]+)", line)
+                found = re.match(r"(?:round|fit) \d+/\d+: validation error ([0-9.eE+-]+)", line)
                 if found:
-                    course.append((now, float(found.group(1))))
+                    curve.append((now, float(found.group(1))))
                 else:
                     other.append(line)
             client.wait()
@@ -96,6 +96,6 @@ class Cluster:
             if client.poll() is None:
                 stop(client)
             client.stderr.close()
-        if client.returncode != 0 or not course:
+        if client.returncode != 0 or not curve:
             raise Failed(f"client: exit code {client.returncode}: {''.join(other)[-400:]}")
-        return Training(course, seconds)
+        return Training(curve, seconds)

@@ -14,9 +14,9 @@ SECONDS = 60.0  # of the measurement
 SETTLING = 5.0  # from when both jobs run
 WINDOW = 10.0
 BATCH_ROWS = 100
-ROWS = 2_000_000  # more than the nodes answer in the time
+ROWS = 2_000_000  # more than the nodes can predict during the measurement
 
-Course = list[tuple[float, float]]
+Curve = list[tuple[float, float]]
 
 
 class Sample(NamedTuple):
@@ -25,7 +25,7 @@ class Sample(NamedTuple):
     rows: dict[str, float]
 
 
-def _answered(cluster: Cluster, model: str) -> float:
+def _predicted_rows(cluster: Cluster, model: str) -> float:
     """Counts a running job's predicted rows, including rows that are not durable yet."""
     job = json.loads(cluster.client("job", "show", model, "--format", "json"))
     if job["state"] != "running":
@@ -39,36 +39,36 @@ def samples() -> list[Sample]:
         train(cluster, folder)
         rows = folder / "rows.csv"
         write_rows(rows, ROWS)
-        # The first starts first: alone, the second would be done before the first's rows are here.
+        # The costly job starts first, because the cheap job alone would finish too soon.
         for model in MODELS:
             cluster.client("job", "submit", "predict", "--model", model, "--data", str(rows), "--id",
                            model, "--batch-size", str(BATCH_ROWS), "--no-wait")
         taken: list[Sample] = []
         start = time.monotonic()
         while not taken or taken[-1].seconds < SETTLING + SECONDS:
-            counts = {model: _answered(cluster, model) for model in MODELS}
+            counts = {model: _predicted_rows(cluster, model) for model in MODELS}
             taken.append(Sample(time.monotonic() - start, counts))
             time.sleep(0.25)
         return taken
 
 
-def rates(taken: list[Sample], model: str) -> Course:
+def rates(taken: list[Sample], model: str) -> Curve:
     """Returns the rows per second in a sliding window, after the warm-up."""
-    course: Course = []
+    curve: Curve = []
     for last in taken:
         first = next((s for s in reversed(taken) if last.seconds - s.seconds >= WINDOW), None)
         if first and first.seconds >= SETTLING:
-            course.append((last.seconds, (last.rows[model] - first.rows[model])
+            curve.append((last.seconds, (last.rows[model] - first.rows[model])
                            / (last.seconds - first.seconds)))
-    return course
+    return curve
 
 
-def measure(say: Callable[[str], None]) -> tuple[dict[str, float], dict[str, Course]]:
+def measure(log: Callable[[str], None]) -> tuple[dict[str, float], dict[str, Curve]]:
     """Returns the relative difference of the rates, and their time series."""
-    say(f"fair share, {SETTLING + SECONDS:g} s")
+    log(f"fair share, {SETTLING + SECONDS:g} s")
     taken = samples()
-    courses = {model: rates(taken, model) for model in MODELS}
+    curves = {model: rates(taken, model) for model in MODELS}
     apart = [abs(one - other) / max(one, other)
-             for (_, one), (_, other) in zip(*courses.values())]
+             for (_, one), (_, other) in zip(*curves.values())]
     return {"fair_share_apart_max": max(apart),
-            "fair_share_apart_mean": sum(apart) / len(apart)}, courses
+            "fair_share_apart_mean": sum(apart) / len(apart)}, curves

@@ -13,7 +13,7 @@ from two_models import train, write_rows
 
 JOBS = 25
 BATCH_ROWS = 100  # of the job that holds the slots
-ROWS = 1_000_000  # more than the nodes answer in the time
+ROWS = 1_000_000  # more than the nodes can predict during the measurement
 WARM_UP = 50  # batches
 
 
@@ -28,9 +28,9 @@ def _tasks(cluster: Cluster, job: str) -> dict[str, Any]:
     return tasks
 
 
-def measure(say: Callable[[str], None]) -> dict[str, float]:
+def measure(log: Callable[[str], None]) -> dict[str, float]:
     """Returns the new jobs' queueing times and the other job's task duration, in milliseconds."""
-    say(f"first tasks of {JOBS} jobs")
+    log(f"first tasks of {JOBS} jobs")
     with Cluster() as cluster:
         folder = Path(cluster.folder.name)
         train(cluster, folder)
@@ -46,7 +46,7 @@ def measure(say: Callable[[str], None]) -> dict[str, float]:
             _predict(cluster, f"new-{number}", "cheap", one)
             waits.append(1000 * _tasks(cluster, f"new-{number}")["queue_seconds"]["mean"])
         if json.loads(cluster.client("job", "show", "holder", "--format", "json"))["state"] != "running":
-            raise Failed("the job that holds the slots did not last")
+            raise Failed("the job that holds the slots ended before the measurement")
         held = 1000 * _tasks(cluster, "holder")["compute_seconds"]["p95"]
     return {"holding_task_p95_ms": held, "first_task_p50_ms": statistics.median(waits),
             "first_task_max_ms": max(waits)}

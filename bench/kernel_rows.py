@@ -97,13 +97,13 @@ def best_of(found: list[Candidate], row: str, plain: bool = False) -> Candidate:
     return max(leaders, key=lambda c: max(rates[c], c.rate(0.1)))
 
 
-def measure(runs: int, say: Callable[[str], None]) -> tuple[dict[str, float], dict[str, str]]:
+def measure(runs: int, log: Callable[[str], None]) -> tuple[dict[str, float], dict[str, str]]:
     """Returns the metrics, and notes on the peers' variants and gradmill's instruction set."""
     ours = Ours()
-    figures: dict[str, float] = {}
+    metrics: dict[str, float] = {}
     about: dict[str, str] = {}
     with ExitStack() as stack:
-        say("choosing the peers' fastest variants")
+        log("choosing the peers' fastest variants")
         chosen: dict[tuple[str, str], Candidate] = {}
         for peer in ("torch", "numpy"):
             found = candidates(stack, peer)
@@ -114,7 +114,7 @@ def measure(runs: int, say: Callable[[str], None]) -> tuple[dict[str, float], di
         rates: dict[tuple[str, str], list[float]] = {key: [] for key in chosen}
         ratios: dict[tuple[str, str], list[float]] = {key: [] for key in chosen}
         for number in range(runs):
-            say(f"kernel rows, run {number + 1} of {runs}")
+            log(f"kernel rows, run {number + 1} of {runs}")
             for row in COMPARED:
                 names = (f"{row}_samples_per_s",) + ((f"{row}_gflops",) if row in GFLOPS else ())
                 mine = ours.measure(names)[names[0]]
@@ -127,10 +127,10 @@ def measure(runs: int, say: Callable[[str], None]) -> tuple[dict[str, float], di
             for name in BOTH_CORES:
                 ours.measure((name,), pinned=False)
     for name, measured in ours.runs.items():
-        figures[name] = statistics.median(measured)
+        metrics[name] = statistics.median(measured)
     for (row, peer), candidate in chosen.items():
-        figures[f"{peer}_{row}_samples_per_s"] = statistics.median(rates[row, peer])
-        figures[f"{row}_vs_{peer}"] = statistics.median(ratios[row, peer])
+        metrics[f"{peer}_{row}_samples_per_s"] = statistics.median(rates[row, peer])
+        metrics[f"{row}_vs_{peer}"] = statistics.median(ratios[row, peer])
         about[f"{row} {peer}"] = candidate.variant
     about["kernel_isa"] = ours.isa
-    return figures, about
+    return metrics, about

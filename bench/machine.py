@@ -36,9 +36,7 @@ def _compiler() -> str:
     compiler = entries.get("CMAKE_CXX_COMPILER", "c++")
     version = run([compiler, "--version"]).stdout.splitlines()[0]
     march = entries.get("GRADMILL_MARCH", "")
-    flags = [entries.get("CMAKE_CXX_FLAGS", ""), entries.get("CMAKE_CXX_FLAGS_RELEASE", ""),
-             f"-march={march}" if march else ""]
-    return f"{version}, {' '.join(flag for flag in flags if flag)}"
+    return f"{version}, {f'-march={march}' if march else 'portable release build'}"
 
 
 def description() -> dict[str, str]:

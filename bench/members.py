@@ -6,14 +6,14 @@ from typing import Callable
 from cluster import Cluster, Training
 
 
-def measure(say: Callable[[str], None]) -> dict[str, float]:
+def measure(log: Callable[[str], None]) -> dict[str, float]:
     """One run of each, since each takes many seconds."""
     def train(nodes: int, preset: str) -> Training:
-        say(f"members of preset {preset}, nodes: {nodes}")
+        log(f"ensemble with preset {preset}, nodes: {nodes}")
         with Cluster(nodes) as cluster:
             return cluster.train("--preset", preset, timeout=600)
 
     one, two, accurate = train(1, "auto"), train(2, "auto"), train(2, "accurate")
-    return {"members_error": two.course[-1][1], "members_s": two.seconds,
+    return {"members_error": two.curve[-1][1], "members_s": two.seconds,
             "members_nodes2": one.seconds / two.seconds,
-            "accurate_members_error": accurate.course[-1][1]}
+            "accurate_members_error": accurate.curve[-1][1]}

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Draws the figures: speed against the peers, validation error and rates over time.
+"""Plots the speed-ups, the learning curves and the throughput of concurrent jobs.
 
-usage: plots.py BENCH_JSON COURSES_JSON FOLDER
+usage: plots.py BENCH_JSON CURVES_JSON FOLDER
 """
 from __future__ import annotations
 
@@ -12,11 +12,11 @@ from pathlib import Path
 import matplotlib
 
 matplotlib.use("svg")
-matplotlib.rcParams["svg.hashsalt"] = "gradmill"  # the same figures give the same file
+matplotlib.rcParams["svg.hashsalt"] = "gradmill"  # the same metrics give the same file
 
 from matplotlib import pyplot  # noqa: E402
 
-from targets import FIGURES  # noqa: E402
+from targets import METRICS  # noqa: E402
 
 
 def save(figure: pyplot.Figure, path: Path) -> None:
@@ -25,23 +25,23 @@ def save(figure: pyplot.Figure, path: Path) -> None:
     pyplot.close(figure)
 
 
-def ratios(figures: dict[str, float], path: Path) -> None:
-    keys = [key for key in figures if "_vs_" in key][::-1]
-    goals = {f.key: f.goal(figures) for f in FIGURES if f.goal and "_vs_" in f.key}
+def ratios(metrics: dict[str, float], path: Path) -> None:
+    keys = [key for key in metrics if "_vs_" in key][::-1]
+    goals = {f.key: f.goal(metrics) for f in METRICS if f.goal and "_vs_" in f.key}
     figure, axes = pyplot.subplots(figsize=(8, 0.4 * len(keys) + 1.2))
-    axes.barh(keys, [figures[key] for key in keys], color="tab:blue", height=0.6)
+    axes.barh(keys, [metrics[key] for key in keys], color="tab:blue", height=0.6)
     for place, key in enumerate(keys):
-        axes.text(figures[key], place, f" {figures[key]:.2f}", va="center")
+        axes.text(metrics[key], place, f" {metrics[key]:.2f}", va="center")
         if key in goals:
             axes.plot([goals[key]] * 2, [place - 0.4, place + 0.4], color="tab:red")
     axes.axvline(1, color="grey", linewidth=0.8)
     axes.set_xscale("log")
-    axes.set_xlabel("times as fast as the peer (red: target)")
+    axes.set_xlabel("speed-up (red: target)")
     axes.margins(x=0.15)
     save(figure, path)
 
 
-def courses(lines: dict[str, list[list[float]]], path: Path) -> None:
+def curves(lines: dict[str, list[list[float]]], path: Path) -> None:
     figure, axes = pyplot.subplots(figsize=(8, 5))
     for name, points in lines.items():
         if points:
@@ -56,7 +56,7 @@ def courses(lines: dict[str, list[list[float]]], path: Path) -> None:
     axes.set_xticks(seconds, seconds)
     axes.set_xlim(*limits)
     axes.minorticks_off()
-    axes.set_xlabel("seconds (ours from the client's start, PyTorch's from the training's)")
+    axes.set_xlabel("seconds (gradmill: including start-up; PyTorch: training only)")
     axes.set_ylabel("validation error, %")
     axes.legend()
     save(figure, path)
@@ -67,19 +67,19 @@ def rates(lines: dict[str, list[list[float]]], path: Path) -> None:
     for name, points in lines.items():
         axes.plot([p[0] for p in points], [p[1] for p in points], label=f"{name} batches")
     axes.set_ylim(bottom=0)
-    axes.set_xlabel("seconds since both jobs run")
-    axes.set_ylabel("rows a second over the last 10 s")
+    axes.set_xlabel("seconds since both jobs started")
+    axes.set_ylabel("rows per second over the last 10 s")
     axes.legend()
     save(figure, path)
 
 
 if __name__ == "__main__":
-    bench, course, folder = map(Path, sys.argv[1:])
+    bench, curve, folder = map(Path, sys.argv[1:])
     found = json.loads(bench.read_text())
     if any("_vs_" in key for key in found):
         ratios(found, folder / "ratios.svg")
-    drawn = json.loads(course.read_text())
+    drawn = json.loads(curve.read_text())
     if drawn["errors"]:
-        courses(drawn["errors"], folder / "time_to_error.svg")
+        curves(drawn["errors"], folder / "time_to_error.svg")
     if drawn["rates"]:
         rates(drawn["rates"], folder / "fair_share.svg")

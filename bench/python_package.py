@@ -169,7 +169,7 @@ class Benchmarks:
         return math.inf
 
     def torch(self):
-        recipes = [recipe for recipe in reversed(RECIPES) if recipe.script == ALL_ROWS]
+        recipes = [recipe for recipe in RECIPES if recipe.script == ALL_ROWS]
         with ExitStack() as stack:
             peer = Torch(stack)
 

@@ -2,6 +2,7 @@
 """Runs all benchmarks and writes the reports; see scripts/bench."""
 from __future__ import annotations
 
+import argparse
 import json
 import signal
 import statistics
@@ -20,30 +21,30 @@ import targets
 import time_to_error
 from processes import PYTHON, ROOT, Failed, Peer, run, values
 
-RUNS = 5
-FOLDER = ROOT / "bench"
+REPORTS = ROOT / "bench"
 CLUSTER_BENCH = ROOT / "build" / "release" / "bench" / "cluster_bench"
 PREDICT_BENCH = ROOT / "build" / "release" / "bench" / "predict_bench"
-PREDICT_FIGURES = ("bare_two_hop_p50_us_at_2000", "bare_two_hop_p99_us_at_2000",
+PREDICT_METRICS = ("bare_two_hop_p50_us_at_2000", "bare_two_hop_p99_us_at_2000",
                    "bare_two_hop_rps_64_connections", "predict_p50_us_at_2000",
                    "predict_p99_us_at_2000", "predict_rps_64_connections",
                    "predict_p99_us_while_training", "predict_batch4096_rows_per_s")
-CLUSTER_FIGURES = ("wall_example_s", "task_overhead_us", "wire_bytes_ratio", "durability_cost",
+CLUSTER_METRICS = ("wall_example_s", "task_overhead_us", "wire_bytes_ratio", "durability_cost",
                    "heartbeat_cost")
 
 
-def say(text: str) -> None:
+def log(text: str) -> None:
     print(f"== {text}", file=sys.stderr, flush=True)
 
 
 class Session:
     """The metrics and failures so far."""
 
-    def __init__(self) -> None:
-        self.figures: dict[str, float] = {}
+    def __init__(self, runs: int) -> None:
+        self.runs = runs
+        self.metrics: dict[str, float] = {}
         self.variants: dict[str, str] = {}
-        self.courses: dict[str, time_to_error.Course] = {}
-        self.rates: dict[str, fair_share.Course] = {}
+        self.curves: dict[str, time_to_error.Curve] = {}
+        self.rates: dict[str, fair_share.Curve] = {}
         self.failures: list[str] = []
 
     def part(self, name: str, measure: Callable[[], None]) -> None:
@@ -54,110 +55,119 @@ class Session:
             self.failures.append(f"{name}: {error}")
 
     def kernel(self) -> None:
-        figures, variants = kernel_rows.measure(RUNS, say)
-        self.figures |= figures
+        metrics, variants = kernel_rows.measure(self.runs, log)
+        self.metrics |= metrics
         self.variants |= variants
 
     def sklearn(self) -> None:
-        say("scikit-learn")
+        log("scikit-learn")
         with Peer("sklearn_steps.py") as peer:
             for name in peer.answer("?").split():
-                rates = [float(peer.answer(name).split()[1]) for _ in range(RUNS)]
-                self.figures[f"{name}_samples_per_s"] = statistics.median(rates)
+                rates = [float(peer.answer(name).split()[1]) for _ in range(self.runs)]
+                self.metrics[f"{name}_samples_per_s"] = statistics.median(rates)
 
     def cluster(self) -> None:
-        runs: dict[str, list[float]] = {}
         ours = kernel_rows.Ours()
-        for number in range(RUNS):
-            say(f"two nodes, run {number + 1} of {RUNS}")
+        for _ in range(self.runs):
             ours.measure(("kernel_example_s",), pinned=False)
-            for name, value in values(run([str(CLUSTER_BENCH)]).stdout.splitlines()).items():
-                runs.setdefault(name, []).append(value)
-        for name, measured in (ours.runs | runs).items():
-            self.figures[name] = statistics.median(measured)
-        missing = [name for name in CLUSTER_FIGURES if name not in runs]
-        if missing:
-            raise Failed(f"cluster_bench does not print {', '.join(missing)}")
+        self.metrics["kernel_example_s"] = statistics.median(ours.runs["kernel_example_s"])
+        self._program(CLUSTER_BENCH, CLUSTER_METRICS, runs=1)  # It repeats its measurements itself.
 
     def predictions(self) -> None:
-        runs: dict[str, list[float]] = {}
-        for number in range(RUNS):
-            say(f"predictions, run {number + 1} of {RUNS}")
-            for name, value in values(run([str(PREDICT_BENCH)]).stdout.splitlines()).items():
-                runs.setdefault(name, []).append(value)
-        self.figures |= {name: statistics.median(measured) for name, measured in runs.items()}
-        missing = [name for name in PREDICT_FIGURES if name not in runs]
-        if missing:
-            raise Failed(f"predict_bench does not print {', '.join(missing)}")
+        self._program(PREDICT_BENCH, PREDICT_METRICS, self.runs)
+
+    def _program(self, program: Path, expected: tuple[str, ...], runs: int) -> None:
+        """Records the medians of the `name value` lines that a benchmark program prints."""
+        samples: dict[str, list[float]] = {}
+        for number in range(runs):
+            log(f"{program.name}, run {number + 1} of {runs}")
+            for name, value in values(run([str(program)]).stdout.splitlines()).items():
+                samples.setdefault(name, []).append(value)
+        self.metrics |= {name: statistics.median(measured) for name, measured in samples.items()}
+        if missing := [name for name in expected if name not in samples]:
+            raise Failed(f"{program.name} did not print {', '.join(missing)}")
 
     def fair_share(self) -> None:
-        figures, self.rates = fair_share.measure(say)
-        self.figures |= figures
+        metrics, self.rates = fair_share.measure(log)
+        self.metrics |= metrics
 
     def first_task(self) -> None:
-        self.figures |= first_task.measure(say)
+        self.metrics |= first_task.measure(log)
 
     def time_to_error(self) -> None:
-        figures, variants, courses = time_to_error.compare(RUNS, say)
-        self.figures |= figures
+        metrics, variants, curves = time_to_error.compare(self.runs, log)
+        self.metrics |= metrics
         self.variants |= variants
-        self.courses |= courses
+        self.curves |= curves
 
     def members(self) -> None:
-        self.figures |= members.measure(say)
+        self.metrics |= members.measure(log)
 
     def accurate(self) -> None:
-        figures, self.courses["gradmill, accurate"] = time_to_error.accurate(RUNS, say)
-        self.figures |= figures
+        metrics, self.curves["gradmill, accurate"] = time_to_error.accurate(self.runs, log)
+        self.metrics |= metrics
 
 
 def draw(session: Session) -> None:
-    """The plots of what was measured."""
+    """Plots the results."""
     bench = ROOT / "build" / "bench.json"
     with tempfile.TemporaryDirectory(prefix="gradmill-bench-") as scratch:
-        courses = Path(scratch, "courses.json")
-        courses.write_text(json.dumps({"errors": session.courses, "rates": session.rates}))
-        run([PYTHON, "-B", str(FOLDER / "plots.py"), str(bench), str(courses), str(FOLDER)])
+        curves = Path(scratch, "curves.json")
+        curves.write_text(json.dumps({"errors": session.curves, "rates": session.rates}))
+        run([PYTHON, "-B", str(REPORTS / "plots.py"), str(bench), str(curves), str(REPORTS)])
 
 
 def write_training(session: Session) -> None:
     about = {"variants": session.variants,
              "machine": machine.description() | {"kernel variant": session.variants.pop(
                  "kernel_isa", "?")}}
-    plots = [plot for plot in report.PLOTS if (FOLDER / plot).exists()]
-    (FOLDER / "RESULTS.md").write_text(report.results(session.figures, about, plots))
+    plots = [plot for plot in report.PLOTS if (REPORTS / plot).exists()]
+    (REPORTS / "RESULTS.md").write_text(report.results(session.metrics, about, plots, session.runs))
 
 
 def write_serving(session: Session) -> None:
-    (FOLDER / "SERVING.md").write_text(report.serving(session.figures, machine.description()))
+    (REPORTS / "SERVING.md").write_text(report.serving(session.metrics, machine.description(), session.runs))
+
+
+def parse_arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="scripts/bench")
+    modes = parser.add_mutually_exclusive_group()
+    modes.add_argument("--quick", dest="mode", action="store_const", const="quick", help="only the kernel")
+    modes.add_argument("--serving", dest="mode", action="store_const", const="serving", help="only predictions")
+    parser.add_argument("--runs", type=int, default=5, metavar="N", help="report the median of N runs (default: 5)")
+    parser.set_defaults(mode="all")
+    options = parser.parse_args()
+    if options.runs < 1:
+        parser.error("--runs must be at least 1")
+    return options
 
 
 def main() -> int:
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, lambda got, _: sys.exit(128 + got))
-    mode = (sys.argv[1:] or ["--all"])[0]
-    session = Session()
-    chosen = {"--all": targets.FIGURES, "--serving": targets.SERVING,
-              "--quick": targets.QUICK}[mode]
-    if mode != "--serving":
+    options = parse_arguments()
+    mode, session = options.mode, Session(options.runs)
+    chosen = {"all": targets.METRICS, "serving": targets.SERVING,
+              "quick": targets.QUICK}[mode]
+    if mode != "serving":
         session.part("kernel rows", session.kernel)
-    if mode == "--all":
+    if mode == "all":
         session.part("scikit-learn", session.sklearn)
         session.part("two nodes", session.cluster)
         session.part("time to error", session.time_to_error)
         session.part("accurate preset", session.accurate)
         session.part("members", session.members)
-    if mode != "--quick":
+    if mode != "quick":
         session.part("predictions", session.predictions)
         session.part("fair share", session.fair_share)
         session.part("first task", session.first_task)
-    (ROOT / "build" / "bench.json").write_text(json.dumps(session.figures, indent=2) + "\n")
-    if mode != "--quick":
+    (ROOT / "build" / "bench.json").write_text(json.dumps(session.metrics, indent=2) + "\n")
+    if mode != "quick":
         session.part("plots", lambda: draw(session))
         session.part("report", lambda: write_serving(session))
-    if mode == "--all":
+    if mode == "all":
         session.part("report", lambda: write_training(session))
-    print(report.plain(report.rows(session.figures, chosen)))
+    print(report.plain(report.rows(session.metrics, chosen)))
     for failure in session.failures:
         print(f"not measured: {failure}", file=sys.stderr)
     return 1 if session.failures else 0

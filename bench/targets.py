@@ -3,147 +3,142 @@ from __future__ import annotations
 
 from typing import Callable, Mapping, NamedTuple, Optional
 
-Figures = Mapping[str, float]
+Metrics = Mapping[str, float]
 
 PREDICT_FLOP = 2116  # a row of 16-24-26
 
 
-class Figure(NamedTuple):
+class Metric(NamedTuple):
     key: str
-    what: str
-    goal: Optional[Callable[[Figures], float]] = None
+    description: str
+    goal: Optional[Callable[[Metrics], float]] = None
     goal_text: str = ""
     at_most: bool = False  # else at least
     stretch: Optional[float] = None
-    value: Optional[Callable[[Figures], float]] = None  # what is compared; else the figure itself
+    value: Optional[Callable[[Metrics], float]] = None  # what is compared; else the metric itself
     quick: bool = True
 
 
-def share(part: float, of: str) -> Callable[[Figures], float]:
-    return lambda figures: part * figures[of]
+def share(part: float, of: str) -> Callable[[Metrics], float]:
+    return lambda metrics: part * metrics[of]
 
 
-def fixed(value: float) -> Callable[[Figures], float]:
-    return lambda figures: value
+def fixed(value: float) -> Callable[[Metrics], float]:
+    return lambda metrics: value
 
 
 F32, F64 = "peak_f32_gflops", "peak_f64_gflops"
 
 TRAINING = [
-    Figure(F32, "measured FMA peak of one core, float"),
-    Figure("letters_full_gflops", "16-24-26, full batch of 1500, one thread, complete step",
+    Metric(F32, "Peak FMA throughput of one core, float32"),
+    Metric("letters_full_gflops", "16-24-26, full batch of 1,500, one thread",
            share(0.75, F32), "0.75 × peak"),
-    Figure("letters_full_vs_torch", "samples a second against PyTorch", fixed(4.5), "4.5 ×"),
-    Figure("letters_full_vs_numpy", "samples a second against NumPy", fixed(3.2), "3.2 ×"),
-    Figure("letters_b64_vs_torch", "16-24-26, batch 64, SGD step", fixed(20), "20 ×"),
-    Figure("mlp_16_256_128_26_b64_gflops", "batch 64, Adam step", share(0.60, F32), "0.60 × peak"),
-    Figure("mlp_16_256_128_26_b64_vs_torch", "the same against PyTorch", fixed(2), "2 ×"),
-    Figure("mnist_784_512_10_b256_gflops", "batch 256, SGD step", share(0.80, F32), "0.80 × peak"),
-    Figure("mnist_784_512_10_b256_vs_torch", "the same against PyTorch", fixed(1), "1 ×"),
-    Figure("letters_full_threads2", "speed-up of 2 threads over 1", fixed(1.75), "1.75"),
-    Figure("predict_letters_rows_per_s", "classes of raw rows, one core",
-           lambda figures: 0.55 * figures[F32] * 1e9 / PREDICT_FLOP,
+    Metric("letters_full_vs_torch", "Speed-up over PyTorch", fixed(4.5), "4.5 ×"),
+    Metric("letters_full_vs_numpy", "Speed-up over NumPy", fixed(3.2), "3.2 ×"),
+    Metric("letters_b64_vs_torch", "16-24-26, SGD, batch of 64: speed-up over PyTorch", fixed(20), "20 ×"),
+    Metric("mlp_16_256_128_26_b64_gflops", "16-256-128-26, Adam, batch of 64", share(0.60, F32), "0.60 × peak"),
+    Metric("mlp_16_256_128_26_b64_vs_torch", "Speed-up over PyTorch", fixed(2), "2 ×"),
+    Metric("mnist_784_512_10_b256_gflops", "784-512-10, SGD, batch of 256", share(0.80, F32), "0.80 × peak"),
+    Metric("mnist_784_512_10_b256_vs_torch", "Speed-up over PyTorch", fixed(1), "1 ×"),
+    Metric("letters_full_threads2", "Speed-up of two threads over one", fixed(1.75), "1.75"),
+    Metric("predict_letters_rows_per_s", "Inference throughput of 16-24-26, one core",
+           lambda metrics: 0.55 * metrics[F32] * 1e9 / PREDICT_FLOP,
            f"0.55 × peak / {PREDICT_FLOP} FLOP"),
-    Figure(F64, "measured FMA peak of one core, double"),
-    Figure("double_letters_full_gflops", "letters_full in double", share(0.65, F64),
-           "0.65 × the double peak"),
-    Figure("kernel_example_s", "the example's tasks bare, on 2 threads", quick=False),
-    Figure("wall_example_s", "the example (3 × 75, h 24, 11 shards), 2 nodes, start to exit",
-           fixed(0.05), "0.05 s beyond kernel_example_s", at_most=True, quick=False,
-           value=lambda figures: figures["wall_example_s"] - figures["kernel_example_s"]),
-    Figure("task_overhead_us", "time of a task beyond compute and load", fixed(200), "200",
+    Metric(F64, "Peak FMA throughput of one core, float64"),
+    Metric("double_letters_full_gflops", "16-24-26, full batch, float64", share(0.65, F64),
+           "0.65 × peak"),
+    Metric("kernel_example_s", "Compute time of the letters example, two threads", quick=False),
+    Metric("wall_example_s", "Wall time of the letters example, two nodes (5 runs)",
+           fixed(0.05), "compute time + 0.05 s", at_most=True, quick=False,
+           value=lambda metrics: metrics["wall_example_s"] - metrics["kernel_example_s"]),
+    Metric("task_overhead_us", "Scheduling and RPC overhead per task (5 runs)", fixed(200), "200",
            at_most=True, quick=False),
-    Figure("durability_cost", "share of the example's time that the state folder takes",
+    Metric("durability_cost", "Slowdown of the example relative to an in-memory store (31 runs)",
            fixed(0.05), "0.05", at_most=True, quick=False),
-    Figure("heartbeat_cost", "share of a longer example (12 × 75) that heartbeats take", fixed(0.02),
-           "0.02, the noise", at_most=True, quick=False),
-    Figure("wire_bytes_ratio", "bytes on the wire over weights and deltas, 16-256-128-26",
+    Metric("heartbeat_cost", "Slowdown of a 12-round example due to heartbeats (15 runs)", fixed(0.02),
+           "0.02", at_most=True, quick=False),
+    Metric("wire_bytes_ratio", "Network traffic relative to the size of weights and updates (one run)",
            fixed(1.05), "1.05", at_most=True, quick=False),
-    Figure("time_to_4pct_s", "start of the client to 4 % validation error, 2 nodes", quick=False),
-    Figure("time_to_4pct_vs_torch", "PyTorch's time to 4 % over ours", fixed(3), "3 ×",
+    Metric("time_to_4pct_s", "Time to 4 % validation error, two nodes", quick=False),
+    Metric("time_to_4pct_vs_torch", "Speed-up over PyTorch", fixed(3), "3 ×",
            stretch=5, quick=False),
-    Figure("time_to_3pct_s", "start of the client to 3 % validation error, 2 nodes", quick=False),
-    Figure("time_to_3pct_vs_torch", "PyTorch's time to 3 % over ours", fixed(3), "3 ×",
+    Metric("time_to_3pct_s", "Time to 3 % validation error, two nodes", quick=False),
+    Metric("time_to_3pct_vs_torch", "Speed-up over PyTorch", fixed(3), "3 ×",
            stretch=5, quick=False),
-    Figure("best_error", "last round of the accurate preset, 2 nodes", fixed(0.020), "0.020",
+    Metric("best_error", "Validation error of `--preset accurate --rounds 160`", fixed(0.020), "0.020",
            at_most=True, stretch=0.018, quick=False),
-    Figure("best_error_s", "start of that client to its exit",
-           lambda figures: 10 if figures["best_error"] <= 0.018 else 6, "6 s, at 0.018 10 s",
+    Metric("best_error_s", "Wall time of that job, two nodes",
+           lambda metrics: 10 if metrics["best_error"] <= 0.018 else 6, "6 s (10 s if the error is ≤ 0.018)",
            at_most=True, quick=False),
-    Figure("members_error", "the default recipe on the letters, 2 nodes, one run", fixed(0.020), "0.020",
+    Metric("members_error", "Validation error of the default ensemble (one run)", fixed(0.020), "0.020",
            at_most=True, quick=False),
-    Figure("members_s", "start of that client to its exit", fixed(20), "20 s", at_most=True, quick=False),
-    Figure("members_nodes2", "the same on one node, over that", fixed(1.9), "1.9 ×", quick=False),
-    Figure("accurate_members_error", "the same with the accurate preset", fixed(0.0165), "0.0165",
+    Metric("members_s", "Wall time of that job, two nodes (one run)", fixed(20), "20 s", at_most=True, quick=False),
+    Metric("members_nodes2", "Speed-up of two nodes over one (one run)", fixed(1.9), "1.9 ×", quick=False),
+    Metric("accurate_members_error", "Validation error of `--preset accurate` (one run)", fixed(0.0165), "0.0165",
            at_most=True, quick=False),
 ]
 
 SERVING = [
-    Figure("bare_two_hop_p50_us_at_2000", "calls that do nothing, by way of a second server, 2000 a "
-           "second: median in µs"),
-    Figure("bare_two_hop_p99_us_at_2000", "the same: 99th percentile"),
-    Figure("bare_two_hop_rps_64_connections", "such calls a second, 64 connections"),
-    Figure("predict_p50_us_at_2000", "single rows, 2000 a second, 2 nodes: median in µs", fixed(150),
+    Metric("bare_two_hop_p50_us_at_2000", "Baseline, an empty RPC through a relay: median latency"),
+    Metric("bare_two_hop_p99_us_at_2000", "Empty RPC: p99 latency"),
+    Metric("bare_two_hop_rps_64_connections", "Empty RPC: throughput"),
+    Metric("predict_p50_us_at_2000", "Thrift: median latency", fixed(150),
            "150", at_most=True),
-    Figure("predict_p99_us_at_2000", "the same: 99th percentile", fixed(1000), "1000", at_most=True),
-    Figure("predict_p99_us_while_training", "the same beside a training job", fixed(5000), "5000",
+    Metric("predict_p99_us_at_2000", "Thrift: p99 latency", fixed(1000), "1000", at_most=True),
+    Metric("predict_p99_us_while_training", "Thrift: p99 latency during a training job", fixed(5000), "5000",
            at_most=True),
-    Figure("predict_rps_64_connections", "single rows a second, 64 connections", fixed(35_000),
+    Metric("predict_rps_64_connections", "Thrift: throughput", fixed(35_000),
            "35,000"),
-    Figure("http_p50_us_above_native", "single rows by HTTP, 2000 a second: median above the native "
-           "call's, in µs", fixed(100), "100", at_most=True),
-    Figure("http_rps_over_native", "by HTTP on 64 connections: rows a second over the native protocol's",
+    Metric("http_p50_us_above_native", "REST: median latency minus Thrift's", fixed(100), "100", at_most=True),
+    Metric("http_rps_over_native", "REST: throughput relative to Thrift",
            fixed(0.8), "0.8"),
-    Figure("http_rps_64_connections", "the same: rows a second"),
-    Figure("open_inference_p50_us_above_native", "by the Open Inference Protocol: median above the "
-           "native call's, in µs", fixed(100), "100", at_most=True),
-    Figure("open_inference_rps_over_native", "the same on 64 connections: rows a second over the native "
-           "protocol's", fixed(0.8), "0.8"),
-    Figure("open_inference_rps_64_connections", "the same: rows a second"),
-    Figure("nginx_p50_us_at_2000", "nginx with a fixed answer, 2000 a second: median in µs"),
-    Figure("nginx_rps_64_connections", "the same: answers a second, 64 connections"),
-    Figure("predict_batch4096_rows_per_s", "rows a second in requests of 4096, 4 connections",
+    Metric("http_rps_64_connections", "REST: throughput"),
+    Metric("open_inference_p50_us_above_native", "Open Inference: median latency minus Thrift's", fixed(100), "100", at_most=True),
+    Metric("open_inference_rps_over_native", "Open Inference: throughput relative to Thrift", fixed(0.8), "0.8"),
+    Metric("open_inference_rps_64_connections", "Open Inference: throughput"),
+    Metric("nginx_p50_us_at_2000", "Baseline, nginx with a constant response: median latency"),
+    Metric("nginx_rps_64_connections", "nginx: throughput"),
+    Metric("predict_batch4096_rows_per_s", "Thrift: throughput with 4,096 rows per request, 4 connections",
            fixed(10e6), "10,000,000"),
-    Figure("fair_share_apart_max", "two prediction jobs whose batches differ in cost, 60 s: most that "
-           "their rates over 10 s differ", fixed(0.10), "0.10", at_most=True),
-    Figure("fair_share_apart_mean", "the same: on average"),
-    Figure("holding_task_p95_ms", "tasks of a job that holds all slots: compute, 95th percentile"),
-    Figure("first_task_p50_ms", "25 new jobs beside it: median wait of the first task"),
-    Figure("first_task_max_ms", "the same: longest", fixed(100), "100", at_most=True),
+    Metric("fair_share_apart_max", "Largest throughput difference of two jobs (one run of 60 s)", fixed(0.10), "0.10", at_most=True),
+    Metric("fair_share_apart_mean", "Mean throughput difference in that run"),
+    Metric("holding_task_p95_ms", "p95 task duration of a job that fills all slots (one run)"),
+    Metric("first_task_p50_ms", "Median queueing time of 25 new jobs in that run"),
+    Metric("first_task_max_ms", "Longest queueing time in that run", fixed(100), "100", at_most=True),
 ]
 
-FIGURES = TRAINING + SERVING
-QUICK = [figure for figure in TRAINING if figure.quick]
+METRICS = TRAINING + SERVING
+QUICK = [metric for metric in TRAINING if metric.quick]
 
 
-def judge(figure: Figure, figures: Figures) -> str:
+def judge(metric: Metric, metrics: Metrics) -> str:
     """Reached, or by how much it is missed; empty without a target."""
-    if figure.goal is None:
+    if metric.goal is None:
         return ""
     try:
-        value = figure.value(figures) if figure.value else figures[figure.key]
-        goal = figure.goal(figures)
+        value = metric.value(metrics) if metric.value else metrics[metric.key]
+        goal = metric.goal(metrics)
     except KeyError:
-        return "not reached" if figure.key.startswith("time_to") else "not measured"
-    if value <= goal if figure.at_most else value >= goal:
-        better = figure.stretch is not None and (
-            value <= figure.stretch if figure.at_most else value >= figure.stretch)
-        return "reached, stretch too" if better else "reached"
+        return "not reached" if metric.key.startswith("time_to") else "not measured"
+    if value <= goal if metric.at_most else value >= goal:
+        better = metric.stretch is not None and (
+            value <= metric.stretch if metric.at_most else value >= metric.stretch)
+        return "stretch target reached" if better else "reached"
     return f"missed by {abs(value - goal) / goal:.1%}"
 
 
-def goal_of(figure: Figure, figures: Figures) -> str:
+def goal_of(metric: Metric, metrics: Metrics) -> str:
     """The target in words, and in numbers where it depends on a measured one."""
-    if figure.goal is None:
+    if metric.goal is None:
         return "–"
-    text = ("≤ " if figure.at_most else "≥ ") + figure.goal_text
-    if "peak" in figure.goal_text:
+    text = ("≤ " if metric.at_most else "≥ ") + metric.goal_text
+    if "peak" in metric.goal_text:
         try:
-            text += f" = {number(figure.goal(figures))}"
+            text += f" = {number(metric.goal(metrics))}"
         except KeyError:
             pass
-    if figure.stretch is not None:
-        text += f", stretch {figure.stretch:g}"
+    if metric.stretch is not None:
+        text += f", stretch {metric.stretch:g}"
     return text
 
 

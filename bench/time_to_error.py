@@ -13,7 +13,7 @@ from recipes import ALL_ROWS, PLAIN_ADAM, RECIPES, Recipe
 TARGETS = {"4pct": 0.04, "3pct": 0.03}
 ENGINES = ("by-hand", "modules")
 KEYS = {"modules": "torch", "by-hand": "torch_by_hand", "adam": "torch_adam"}
-Course = list[tuple[float, float]]
+Curve = list[tuple[float, float]]
 
 
 class Contender(NamedTuple):
@@ -35,7 +35,7 @@ class Torch:
         self.stack = stack
         self.peers: dict[tuple[str, int, bool], Peer] = {}
 
-    def train(self, who: Contender, seed: int) -> tuple[dict[str, float], Course]:
+    def train(self, who: Contender, seed: int) -> tuple[dict[str, float], Curve]:
         key = who.recipe.script, who.threads, who.avx512
         if key not in self.peers:
             self.peers[key] = self.stack.enter_context(
@@ -51,19 +51,23 @@ class Torch:
         return values(lines), [(float(seconds), float(error)) for seconds, error in points]
 
 
-def chosen(torch: Torch, say: Callable[[str], None]) -> dict[tuple[str, str], Contender]:
+def chosen(torch: Torch, log: Callable[[str], None]) -> dict[tuple[str, str], Contender]:
     """The fastest contender for each target and engine, by the median of three seeds."""
     medians: dict[Contender, dict[str, float]] = {}
 
     def measure(who: Contender) -> None:
-        runs = [torch.train(who, seed)[0] for seed in (1, 2, 3)]
+        runs = [torch.train(who, 1)[0]]
+        record = min((m["3pct"] for other, m in medians.items() if other.engine == who.engine), default=math.inf)
+        if 1.5 * record < runs[0]["time_to_4pct_s"] < math.inf:
+            return  # Too slow to win either target.
+        runs += [torch.train(who, seed)[0] for seed in (2, 3)]
         medians[who] = {t: statistics.median(r[f"time_to_{t}_s"] for r in runs) for t in TARGETS}
 
     def best(target: str, engine: str) -> Contender:
         return min((w for w in medians if w.engine == engine), key=lambda w: medians[w][target])
 
     for engine in ENGINES:
-        say(f"PyTorch's recipes, {engine}")
+        log(f"PyTorch's recipes, {engine}")
         for recipe in RECIPES:
             if recipe.script == ALL_ROWS or engine == ENGINES[0]:  # many small steps: by hand only
                 measure(Contender(recipe, engine))
@@ -84,48 +88,48 @@ def client(preset: str, seed: int) -> Training:
         return cluster.train("--preset", preset, "--rounds", ROUNDS_OF[preset], "--seed", str(seed))
 
 
-def finite(figures: dict[str, float]) -> dict[str, float]:
+def finite(metrics: dict[str, float]) -> dict[str, float]:
     """Omits the targets that were never reached."""
-    return {name: value for name, value in figures.items() if math.isfinite(value) and value > 0}
+    return {name: value for name, value in metrics.items() if math.isfinite(value) and value > 0}
 
 
-def compare(runs: int, say: Callable[[str], None]
-            ) -> tuple[dict[str, float], dict[str, str], dict[str, Course]]:
+def compare(runs: int, log: Callable[[str], None]
+            ) -> tuple[dict[str, float], dict[str, str], dict[str, Curve]]:
     """Interleaves gradmill and PyTorch, one seed per run. Returns metrics, notes and the first curves."""
     ours: list[Training] = []
     theirs: dict[tuple[str, str], list[float]] = {}
-    courses: dict[str, Course] = {}
+    curves: dict[str, Curve] = {}
     with ExitStack() as stack:
         torch = Torch(stack)
-        contenders = chosen(torch, say)
+        contenders = chosen(torch, log)
         contenders |= {(target, "adam"): Contender(PLAIN_ADAM, "modules") for target in TARGETS}
         for seed in range(1, runs + 1):
-            say(f"time to error, run {seed} of {runs}")
+            log(f"time to error, run {seed} of {runs}")
             ours.append(client("fast", seed))
             for (target, engine), who in contenders.items():
-                figures, course = torch.train(who, seed)
-                theirs.setdefault((target, engine), []).append(figures[f"time_to_{target}_s"])
-                courses.setdefault(f"PyTorch {engine}, for {target[0]} %", course)
-    courses["gradmill, fast"] = ours[0].course
-    figures = {"fast_error": statistics.median(training.course[-1][1] for training in ours),
+                metrics, curve = torch.train(who, seed)
+                theirs.setdefault((target, engine), []).append(metrics[f"time_to_{target}_s"])
+                curves.setdefault(f"PyTorch {engine}, for {target[0]} %", curve)
+    curves["gradmill, fast"] = ours[0].curve
+    metrics = {"fast_error": statistics.median(training.curve[-1][1] for training in ours),
                "fast_error_s": statistics.median(training.seconds for training in ours)}
     for target, error in TARGETS.items():
         mine = statistics.median(training.reached(error) for training in ours)
-        figures[f"time_to_{target}_s"] = mine
+        metrics[f"time_to_{target}_s"] = mine
         times = {engine: statistics.median(theirs[target, engine]) for engine in KEYS}
         for engine, key in KEYS.items():
-            figures[f"{key}_time_to_{target}_s"] = times[engine]
-            figures[f"time_to_{target}_vs_{key}"] = times[engine] / mine
+            metrics[f"{key}_time_to_{target}_s"] = times[engine]
+            metrics[f"time_to_{target}_vs_{key}"] = times[engine] / mine
     about = {f"time to {target[0]} % {engine}": str(who)
              for (target, engine), who in contenders.items()}
-    return finite(figures), about, courses
+    return finite(metrics), about, curves
 
 
-def accurate(runs: int, say: Callable[[str], None]) -> tuple[dict[str, float], Course]:
+def accurate(runs: int, log: Callable[[str], None]) -> tuple[dict[str, float], Curve]:
     trainings: list[Training] = []
     for seed in range(1, runs + 1):
-        say(f"accurate preset, run {seed} of {runs}")
+        log(f"accurate preset, run {seed} of {runs}")
         trainings.append(client("accurate", seed))
-    return {"best_error": statistics.median(training.course[-1][1] for training in trainings),
+    return {"best_error": statistics.median(training.curve[-1][1] for training in trainings),
             "best_error_s": statistics.median(training.seconds for training in trainings),
-            }, trainings[0].course
+            }, trainings[0].curve

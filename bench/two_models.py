@@ -20,7 +20,7 @@ def train(cluster: Cluster, folder: Path) -> None:
     _write_samples(LETTERS / "validate_letters.txt", data / "validate_1.txt", 26)
     for model, hidden in MODELS.items():
         cluster.client("job", "submit", "train", "--data", str(data), "--model", model, "--classes",
-                       "26", "--hidden", hidden, "--rounds", "1", "--epochs", "1", "--eta", "1e-4")
+                       "26", "--hidden", hidden, "--rounds", "1", "--epochs", "1", "--lr", "1e-4")
 
 
 def write_rows(path: Path, rows: int) -> None:

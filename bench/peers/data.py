@@ -46,7 +46,7 @@ def standardized(rows: Rows, like: Rows) -> Rows:
 
 @functools.cache
 def letters1() -> Rows:
-    """The first shard, raw, as the course's rule has it."""
+    """The first shard, without standardisation."""
     return _read(LETTERS / "train_letters1.txt")
 
 
