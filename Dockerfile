@@ -23,7 +23,8 @@ WORKDIR /var/lib/gradmill
 EXPOSE 9000 9001 9080
 CMD ["gradmill", "--help"]
 
-# Workers and the importer are pure Python. They need the extra `pretrained`, but not the compiled extension.
+# Workers and the importer are pure Python. They need the extras `pretrained` and `parquet` and the xlsx reader, but
+# neither the compiled extension nor the other dependencies of the Python API.
 FROM programs AS pretrained
 USER root
 # For example, --index-url of a mirror.
@@ -36,7 +37,10 @@ RUN apt-get update \
  && cd /opt/gradmill \
  && python3 -m venv venv \
  && python3 -c 'import sys, tomllib; \
-      print(*tomllib.load(sys.stdin.buffer)["project"]["optional-dependencies"]["pretrained"], sep="\n")' \
+      project = tomllib.load(sys.stdin.buffer)["project"]; \
+      extras = project["optional-dependencies"]; \
+      xlsx = [name for name in project["dependencies"] if name.startswith("python-calamine")]; \
+      print(*extras["pretrained"], *extras["parquet"], *xlsx, sep="\n")' \
       <pyproject.toml >requirements.txt \
  && venv/bin/pip install --no-cache-dir $PIP_OPTIONS -r requirements.txt \
  && echo /opt/gradmill/python >"$(echo venv/lib/python3*/site-packages)/gradmill.pth"

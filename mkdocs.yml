@@ -37,6 +37,9 @@ nav:
       - how-to/install-python.md
       - how-to/train.md
       - how-to/predict.md
+      - how-to/explain.md
+      - how-to/intervals.md
+      - how-to/serve.md
       - how-to/pretrained.md
       - how-to/web-ui.md
       - how-to/cluster.md
