@@ -1,6 +1,7 @@
 // Checks that commands print valid JSON without unexpected nulls, even for empty objects.
 #include <atomic>
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <sstream>
 #include <string>
@@ -105,8 +106,8 @@ class JsonTest : public testing::Test {
     link_.responses[0].state = wire::JobState::FAILED;
   }
 
-  /// Runs a command with --format json and validates its output.
-  void expect_json(const std::string& line) {
+  /// Runs a command with --format json and validates its output and the error it throws, if any.
+  void expect_json(const std::string& line, std::optional<ErrorCode> expected_error = {}) {
     std::istringstream text(line);
     std::vector<std::string> words;
     for (std::string word; text >> word;) {
@@ -115,8 +116,13 @@ class JsonTest : public testing::Test {
     words.insert(words.end(), {"--format", "json", "--coordinator", "h:1"});
     std::ostringstream out;
     std::ostringstream err;
-    static_cast<void>(
-        client::run(parse_request(words).value(), link_.client(), {out, err, 0, interrupted_}));
+    try {
+      static_cast<void>(
+          client::run(parse_request(words).value(), link_.client(), {out, err, 0, interrupted_}));
+      EXPECT_FALSE(expected_error.has_value()) << line;
+    } catch (const Error& error) {
+      EXPECT_EQ(expected_error, error.code()) << line << ": " << error.what();
+    }
     SCOPED_TRACE(line + ": " + out.str());
     const json value = json::parse(out.str(), nullptr, false);
     ASSERT_FALSE(value.is_discarded());
@@ -147,10 +153,13 @@ TEST_F(JsonTest, EveryCommandPrintsValidJsonWithoutUnexpectedNulls) {
                                  "model show m",
                                  "model stats m",
                                  "fault list",
-                                 "predict m --row 1",
-                                 "predict m --row 1e38"}) {
+                                 "predict m --row 1"}) {
     expect_json(line);
   }
+}
+
+TEST_F(JsonTest, PredictionWithoutUsableRowsFailsAndPrintsValidJson) {
+  expect_json("predict m --row 1e38", ErrorCode::kInvalidInput);
 }
 
 TEST_F(JsonTest, PredictionJobWithoutResultsPrintsValidJson) {

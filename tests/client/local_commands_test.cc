@@ -238,6 +238,9 @@ TEST_F(LocalCommandsTest, PredictHandlesExtremeValuesAndProtectsInputFiles) {
               HasSubstr("is an input file"));
   std::ofstream(path("new.csv.gz")) << "which is not read";
   EXPECT_THAT(refusal({"predict", path("m"), directory_, "--output", path("new.csv.gz")}),
+              HasSubstr("cannot be written as .gz"));
+  std::filesystem::create_symlink(path("new.csv.gz"), path("link"));
+  EXPECT_THAT(refusal({"predict", path("m"), path("new.csv"), "--output", path("link")}),
               HasSubstr("a compressed copy of an input file"));
 }
 

@@ -34,7 +34,7 @@ expect_of_coordinator() {
   done
 }
 
-expect 'client jo' job client jo
+expect 'client jo' 'join job' client jo
 expect 'client  job   sh' show client job sh
 expect 'client job show ' latest client job show ''
 expect 'client job list --format ' 'text json' client job list --format ''
@@ -50,7 +50,7 @@ expect 'coordinator 9000 1 --state-dir ' ' (files)' coordinator 9000 1 --state-d
 expect 'compute_node 9001 0 --log-format ' 'text json' compute_node 9001 0 --log-format ''
 expect 'client job show --coordinator 127.0.0.1:1 ' latest \
   client job show --coordinator 127.0.0.1 : 1 ''
-expect 'gradmill jo' job gradmill jo
+expect 'gradmill jo' 'join job' gradmill jo
 expect 'gradmill he' help gradmill he
 expect 'gradmill help job sh' show gradmill help job sh
 for name in gradmill client; do

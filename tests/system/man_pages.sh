@@ -25,7 +25,7 @@ general=$(sed -n '/^COMMON OPTIONS/,/^COMMANDS/p' <<<"$page")
 for noun in $("$2/bin/client" --complete= | tail -n +2); do
   for verb in $("$2/bin/client" --complete= "$noun" | tail -n +2); do
     case $noun:$verb in
-      gc:* | help:* | predict:* | up:* | job:gc | job:submit) continue ;;
+      gc:* | help:* | logout:* | predict:* | up:* | job:gc | job:submit) continue ;;
     esac
     section=$(sed -n "/^   gradmill $noun $verb/,/^   gradmill/p" <<<"$page")
     [ -n "$section" ] || fail "the page of client lacks $noun $verb"

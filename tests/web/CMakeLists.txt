@@ -31,6 +31,6 @@ if(configuration STREQUAL "release" AND GRADMILL_TESTS STREQUAL "all")
   add_test(NAME page.pretrained COMMAND node "${PROJECT_SOURCE_DIR}/web/tests/pretrained_test.js")
   add_test(NAME page.workflow COMMAND node "${PROJECT_SOURCE_DIR}/web/tests/workflow_test.js")
   set_tests_properties(page.built page.join page.pretrained page.workflow PROPERTIES LABELS web COST 10 TIMEOUT 300)
-  # It looks at the time of the first paint, and keeps two processors busy by itself.
+  # It keeps two processors busy by itself.
   set_tests_properties(page.browser PROPERTIES LABELS web RUN_SERIAL ON TIMEOUT 600)
 endif()

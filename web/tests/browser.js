@@ -37,10 +37,14 @@ export const download = async (start) =>
 export const upload = (button, name, content) =>
   page.getByLabel(button).setInputFiles({ name, mimeType: "application/octet-stream", buffer: Buffer.from(content) });
 export const row = (name) => page.getByRole("row", { name });
-export const screenshot = (name, options) =>
-  page.screenshot({ path: `${ROOT}/build/screenshots/${name}.png`, caret: "initial", ...options });
 
-/** Saves screenshots and checks accessibility, in dark mode at phone size and light mode at desktop size. */
+/** Saves a screenshot if GRADMILL_SCREENSHOTS is set. It is opt-in because a capture can hang a busy Chromium. */
+export async function screenshot(name, options) {
+  if (!process.env.GRADMILL_SCREENSHOTS) return;
+  await page.screenshot({ path: `${ROOT}/build/screenshots/${name}.png`, caret: "initial", ...options });
+}
+
+/** Checks accessibility and page width, in dark mode at phone size and light mode at desktop size. */
 export async function inspect(name) {
   await page.evaluate(axe.source);
   for (const [colorScheme, size] of [

@@ -73,24 +73,16 @@ describe("the web UI", () => {
   afterEach(() => assert.deepEqual(problems.splice(0), []));
   after(stopAll);
 
-  it("is small, paints quickly and warns that authentication is off", async () => {
+  it("is small and warns that authentication is off", async () => {
     await see("No users");
     await inspect("upload");
     const fresh = await open(); // A warm browser with an empty cache.
-    const paint = await fresh.evaluate(
-      () =>
-        new Promise((resolve) =>
-          new PerformanceObserver((list) =>
-            list.getEntriesByName("first-contentful-paint").forEach((one) => resolve(one.startTime)),
-          ).observe({ type: "paint", buffered: true }),
-        ),
-    );
+    await see("No users", fresh);
     const bytes = await fresh.evaluate(() =>
       performance.getEntries().reduce((sum, one) => sum + (one.transferSize ?? 0), 0),
     );
     await fresh.close();
-    console.log(`first paint after ${Math.round(paint)} ms, ${bytes} bytes`);
-    assert.ok(paint < 500 && bytes > 10_000 && bytes < 300_000);
+    assert.ok(bytes > 10_000 && bytes < 300_000, `${bytes} bytes`);
   });
 
   it("trains on a dropped file and predicts as the user types", async () => {

@@ -1,11 +1,12 @@
-// Measures how much an open web UI slows training, and page load times with thousands of jobs and
-// models. Prints `key value` lines.
+// Measures the first paint, how much an open web UI slows training, and page load times with thousands
+// of jobs and models. Prints `key value` lines, and fails if the first paint misses its target.
 // usage, after scripts/test --all: node web/tests/page_bench.js
 import { get } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { launchBrowser, Cluster } from "./cluster.js";
 
 const SAMPLE_MS = 2000;
+const FIRST_PAINT_TARGET_MS = 500;
 const median = (values) => values.sort((a, b) => a - b)[values.length >> 1];
 const cluster = new Cluster();
 const browser = await launchBrowser();
@@ -25,6 +26,23 @@ async function replay(requests) {
     ...requests.map(([at, url]) => sleep(at).then(() => get(url, (response) => response.resume()))),
   ]);
   events.destroy();
+}
+
+/** Measures the first contentful paint with an empty cache. */
+async function firstPaint() {
+  const times = [];
+  for (let sample = 0; sample < 5; ++sample) {
+    const page = await browser.newPage();
+    await page.goto(cluster.url);
+    const time = await page.waitForFunction(() => performance.getEntriesByName("first-contentful-paint")[0]?.startTime);
+    times.push(await time.jsonValue());
+    await page.close();
+  }
+  console.log("first_paint_ms", Math.round(median(times)));
+  if (median(times) >= FIRST_PAINT_TARGET_MS) {
+    console.error(`the first paint misses its target of ${FIRST_PAINT_TARGET_MS} ms`);
+    process.exitCode = 1;
+  }
 }
 
 async function besideTraining(page) {
@@ -68,6 +86,7 @@ try {
   await cluster.startCoordinator();
   await cluster.startNode();
   await cluster.startNode();
+  await firstPaint();
   const page = await browser.newPage();
   await besideTraining(page);
   await withThousands(page);
