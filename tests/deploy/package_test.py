@@ -64,7 +64,8 @@ def test_services_are_confined(cluster):
 
 
 def test_reload_and_restart_after_a_crash(cluster):
-    cluster.shell(f"systemctl reload {SERVICES}; sleep 1")
+    cluster.shell(f"systemctl reload {SERVICES}")
+    wait_until(lambda: cluster.journal().count("no certificate files to reload") == 2, "both services to handle SIGHUP")
     assert cluster.shell(f"systemctl is-active {SERVICES}").split() == ["active"] * 2
     cluster.shell(f"systemctl kill --signal=KILL {SERVICES}")
     wait_until(lambda: cluster.attempt("gradmill node list").returncode == 0, "the restart")
