@@ -1,5 +1,5 @@
 # The extension gradmill._core. pip supplies the interpreter; other builds default to build/venv, which
-# scripts/install-python-packages creates.
+# scripts/support/install-python-packages creates.
 if(NOT Python_EXECUTABLE)
   set(Python_EXECUTABLE "${PROJECT_SOURCE_DIR}/build/venv/bin/python")
 endif()

@@ -13,10 +13,10 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_G
   add_compile_options(-ffold-simple-inlines -fno-ipa-modref -fno-tree-pta)
 endif()
 
-# The interpreter of the virtual environment that scripts/install-python-packages creates.
+# The interpreter of the virtual environment that scripts/support/install-python-packages creates.
 set(python "${PROJECT_SOURCE_DIR}/build/venv/bin/python")
 # A command prefix that runs a test with temporary servers; follow it with --postgresql or --s3.
-set(with_servers "${python}" -B "${PROJECT_SOURCE_DIR}/scripts/with-servers")
+set(with_servers "${python}" -B "${PROJECT_SOURCE_DIR}/scripts/support/with-servers")
 
 # Precompile the headers that most tests include.
 file(CONFIGURE OUTPUT headers.cc CONTENT "")

@@ -14,7 +14,7 @@ def main() -> None:
     parser.add_argument("--jobs", type=int, default=5000)
     options = parser.parse_args()
     if not shutil.which("chromium"):
-        subprocess.run(["scripts/install-packages", "chromium"], check=True)
+        subprocess.run(["scripts/support/install-packages", "chromium"], check=True)
     subprocess.run(["scripts/build-page", "--packages"], check=True)
     result = json.loads(subprocess.check_output(["node", "web/tests/list_bench.js", str(options.jobs)],
                                                 env=os.environ | {"GRADMILL_BIN": options.bin}))

@@ -3,7 +3,7 @@ gradmill_test(blob_test unit
   SOURCES contract_test.cc directory_store_test.cc s3_config_test.cc
   LINK gradmill_blob gradmill_test_mounts)
 
-# By hand: scripts/with-servers --s3 BUILD/tests/blob/blob_s3_test
+# By hand: scripts/support/with-servers --s3 BUILD/tests/blob/blob_s3_test
 add_executable(blob_s3_test EXCLUDE_FROM_ALL contract_test.cc s3_store_test.cc)
 gradmill_compile_together(blob_s3_test)
 target_precompile_headers(blob_s3_test REUSE_FROM gradmill_test_headers)
@@ -23,6 +23,6 @@ if(GRADMILL_TESTS STREQUAL "all" AND NOT GRADMILL_SANITIZE)
              WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
     set_tests_properties(${configuration}.ha_cluster.${class} PROPERTIES
                          LABELS system COST 50 TIMEOUT 900 PROCESSORS 2
-                         ENVIRONMENT "GRADMILL_BIN=${PROJECT_BINARY_DIR}/bin;PYTHONPATH=${PROJECT_SOURCE_DIR}/scripts")
+                         ENVIRONMENT "GRADMILL_BIN=${PROJECT_BINARY_DIR}/bin;PYTHONPATH=${PROJECT_SOURCE_DIR}/scripts/support")
   endforeach()
 endif()

@@ -18,7 +18,7 @@ namespace gradmill::blob {
 std::string make_test_location() {
   const char* bucket = std::getenv("GRADMILL_TEST_S3");
   if (bucket == nullptr) {
-    throw std::runtime_error("run this program with scripts/with-servers --s3");
+    throw std::runtime_error("run this program with scripts/support/with-servers --s3");
   }
   return bucket + ("/" + random_id(16));
 }

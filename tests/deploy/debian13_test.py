@@ -18,7 +18,7 @@ import tutorial
 from artifacts import CACHE, ROOT, base_tree
 from servers.process import run
 
-PACKAGES = set((ROOT / "scripts/build-packages.txt").read_text().split())
+PACKAGES = set((ROOT / "scripts/support/build-packages.txt").read_text().split())
 # The tutorial uses fixed ports.
 PRIVATE_NETWORK = ("unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh")
 
@@ -49,7 +49,7 @@ def quickstart(tree, user=0):
 
 
 def follow_tutorial(tree):
-    installation = run_inside(tree, "scripts/install-packages", "curl")
+    installation = run_inside(tree, "scripts/support/install-packages", "curl")
     assert installation.returncode == 0, installation.stderr
     shutil.rmtree(tree / "root/.local/state/gradmill", ignore_errors=True)  # From an earlier run in a kept tree.
     result = run_inside(tree, "bash", "-c", tutorial.script(), prefix=PRIVATE_NETWORK)
@@ -83,7 +83,7 @@ def test_quickstart_without_apt_lists_only_what_is_missing(system):
 
 
 def test_dependency_check_accepts_the_build_machine():
-    run([ROOT / "scripts/check-dependencies"])
+    run([ROOT / "scripts/support/check-dependencies"])
 
 
 @pytest.mark.timeout(3600)

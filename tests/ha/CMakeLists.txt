@@ -3,7 +3,7 @@ function(gradmill_ha_test name)
   add_test(NAME ${configuration}.ha.${name} COMMAND ${python} -B ${ARGN}
            WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
   set_tests_properties(${configuration}.ha.${name} PROPERTIES LABELS system COST 50 TIMEOUT 900
-    ENVIRONMENT "GRADMILL_BIN=${PROJECT_BINARY_DIR}/bin;PYTHONPATH=${PROJECT_SOURCE_DIR}/scripts")
+    ENVIRONMENT "GRADMILL_BIN=${PROJECT_BINARY_DIR}/bin;PYTHONPATH=${PROJECT_SOURCE_DIR}/scripts/support")
 endfunction()
 
 gradmill_ha_test(auto_tls -m unittest --buffer auto_tls_test)

@@ -1,5 +1,5 @@
 # Parameterised tests run on each back end whose servers the environment provides. By hand:
-# scripts/with-servers --postgresql --s3 BUILD/tests/coordinator/store/coordinator_store_test
+# scripts/support/with-servers --postgresql --s3 BUILD/tests/coordinator/store/coordinator_store_test
 set(sources concurrency_test.cc fixture.cc records.cc)
 if(NOT GRADMILL_TESTS STREQUAL "threads")
   list(APPEND sources backup_test.cc blobs_test.cc codec_test.cc contract_test.cc full_disk_test.cc

@@ -1,4 +1,4 @@
-// Exported table models in ONNX Runtime, which scripts/fetch-onnxruntime provides.
+// Exported table models in ONNX Runtime, which scripts/support/fetch-onnxruntime provides.
 #include <algorithm>
 #include <array>
 #include <cstdlib>
@@ -160,7 +160,7 @@ std::string compare(const table::Table& data, const Trial& trial) {
       "' && NODE_PATH=build/onnxruntime/node_modules node tests/model/exchange/run_onnx.js '" +
       model_file.path() + "' '" + case_file.path() + "'";
   // NOLINTNEXTLINE(concurrency-mt-unsafe): the test has one thread.
-  EXPECT_EQ(std::system(command.c_str()), 0) << "scripts/fetch-onnxruntime must have run";
+  EXPECT_EQ(std::system(command.c_str()), 0) << "scripts/support/fetch-onnxruntime must have run";
   return inputs;
 }
 

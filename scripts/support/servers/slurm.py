@@ -33,7 +33,7 @@ def find_program(package, name):
     for path in (ROOT / "build" / package / name, ROOT / "build" / package / f"{name}-wlm"):
         if path.exists():
             return path
-    raise LaunchError("Slurm is not installed; run scripts/fetch-slurm")
+    raise LaunchError("Slurm is not installed; run scripts/support/fetch-slurm")
 
 
 class Slurm(ServerGroup):

@@ -49,7 +49,7 @@ upsertQuery = """
 def find_weed():
     weed = shutil.which("weed") or shutil.which(ROOT / "build/seaweedfs/bin/weed")
     if not weed:
-        raise LaunchError("SeaweedFS is not installed; run scripts/fetch-seaweedfs")
+        raise LaunchError("SeaweedFS is not installed; run scripts/support/fetch-seaweedfs")
     return os.path.abspath(weed)
 
 

@@ -90,7 +90,7 @@ class Kubernetes(ServerGroup):
         if os.geteuid() != 0:
             raise LaunchError("the Kubernetes test cluster needs root")
         if not all(path.exists() for path in (CATATONIT, *PROGRAMS.values())):
-            raise LaunchError("Kubernetes is not installed; run scripts/fetch-kubernetes")
+            raise LaunchError("Kubernetes is not installed; run scripts/support/fetch-kubernetes")
         self._create_namespaces()
         self._write_credentials()
         self._start(["etcd", "--unsafe-no-fsync"], responds(2379, "/health")).wait_until_ready()

@@ -56,7 +56,7 @@ class PostgreSQL(ServerGroup):
     def _copy_unpacked_programs(self):
         """The server's account may have no access to the checkout, so it runs a copy."""
         if not find_programs(UNPACKED):
-            raise LaunchError("PostgreSQL is not installed; run scripts/fetch-postgresql")
+            raise LaunchError("PostgreSQL is not installed; run scripts/support/fetch-postgresql")
         return find_programs(shutil.copytree(UNPACKED, self.directory / "programs", symlinks=True))
 
     def create_database(self, name):
