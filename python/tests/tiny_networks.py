@@ -16,7 +16,6 @@ import numpy as np
 import onnx
 from onnx import TensorProto, helper, numpy_helper
 from PIL import Image
-from tokenizers import Tokenizer, models, normalizers, pre_tokenizers, processors
 
 FEATURES = 8
 COLOURS = ["red", "green", "blue"]
@@ -77,14 +76,7 @@ def text_source(directory, classes=True):
         )
     tokens = helper.make_tensor_value_info("input_ids", TensorProto.INT64, ["n", "tokens"])
     directory = _write_source(directory, config, tokens, nodes, weights)
-    tokenizer = Tokenizer(models.WordLevel({word: i for i, word in enumerate(WORDS)}, "[UNK]"))
-    tokenizer.normalizer = normalizers.Lowercase()
-    tokenizer.pre_tokenizer = pre_tokenizers.Whitespace()
-    tokenizer.post_processor = processors.TemplateProcessing(
-        "[CLS] $A", special_tokens=[("[CLS]", 1)]
-    )
-    tokenizer.enable_padding(length=MAX_TOKENS)  # As in MiniLM's file; gradmill must not pad.
-    tokenizer.save(str(directory / "tokenizer.json"))
+    (directory / "tokenizer.json").write_text(json.dumps(_tokenizer()))
     return directory
 
 
@@ -136,6 +128,36 @@ def bad_images():
         "corrupt.jpg": b"This is not an image.",
         "truncated.jpg": image_bytes("red", format="JPEG")[:-100],
         "huge.png": oversized_png(30_000),
+    }
+
+
+def _tokenizer():
+    """Return a tokenizer.json in the hub's format, which every version of tokenizers reads."""
+    start, text = {"SpecialToken": {"id": "[CLS]", "type_id": 0}}, {"id": "A", "type_id": 0}
+    return {
+        "version": "1.0",
+        "added_tokens": [],
+        "normalizer": {"type": "Lowercase"},
+        "pre_tokenizer": {"type": "Whitespace"},
+        "model": {
+            "type": "WordLevel",
+            "vocab": {word: index for index, word in enumerate(WORDS)},
+            "unk_token": "[UNK]",
+        },
+        "post_processor": {
+            "type": "TemplateProcessing",
+            "single": [start, {"Sequence": text}],
+            "pair": [start, {"Sequence": text}, {"Sequence": {"id": "B", "type_id": 1}}],
+            "special_tokens": {"[CLS]": {"id": "[CLS]", "ids": [1], "tokens": ["[CLS]"]}},
+        },
+        # As in MiniLM's file; gradmill must not pad.
+        "padding": {
+            "strategy": {"Fixed": MAX_TOKENS},
+            "direction": "Right",
+            "pad_id": 0,
+            "pad_type_id": 0,
+            "pad_token": "[UNK]",
+        },
     }
 
 

@@ -9,8 +9,8 @@ from typing import Any
 
 import numpy as np
 import onnxruntime
+import tokenizers
 from numpy.typing import NDArray
-from tokenizers import Tokenizer
 
 from gradmill._backbone.images import ImageTransform
 from gradmill._backbone.model_file import Backbone
@@ -108,10 +108,22 @@ def _image_encoder(settings: dict[str, Any], input_name: str) -> Encoder:
     return lambda item: {input_name: transform(item)}
 
 
+def _load_tokenizer(definition: bytes, max_tokens: int) -> Any:
+    """Return a tokenizer that truncates to `max_tokens` and does not pad."""
+    tokenizer: Any = tokenizers.Tokenizer.from_str(definition.decode())
+    # transformers, and therefore the convert extra, still requires the interface before 1.0.
+    if tokenizers.__version__.startswith("0."):
+        tokenizer.no_padding()
+        tokenizer.enable_truncation(max_tokens)
+        return tokenizer
+    tokenizers.set_max_threads(1)
+    tokenizer.padding = None
+    tokenizer.truncation = tokenizers.Truncation(max_tokens)
+    return tokenizer.compile()
+
+
 def _text_encoder(definition: bytes, max_tokens: int, inputs: list[str]) -> Encoder:
-    tokenizer = Tokenizer.from_str(definition.decode())
-    tokenizer.no_padding()
-    tokenizer.enable_truncation(max_tokens)
+    tokenizer = _load_tokenizer(definition, max_tokens)
 
     def encode(item: bytes) -> dict[str, NDArray[Any]]:
         with blame_input("the text is not valid UTF-8"):
