@@ -9,30 +9,24 @@ from statistics import geometric_mean
 import pandas as pd
 from matplotlib import pyplot
 
-from plots import save
+from bench.common.figures import save
+from bench.common.tables import markdown
 
 NAMES = {"default": "gradmill", "fast": "gradmill --preset fast", "search": "gradmill --search",
          "catboost-defaults": "CatBoost (defaults)", "catboost": "CatBoost", "xgboost": "XGBoost",
          "lightgbm": "LightGBM", "tfidf-words": "TF-IDF (words)", "tfidf-ngrams": "TF-IDF (words and characters)"}
-BASELINES = {**NAMES, "reference": "the recorded XGBoost"}
-# Suite, system, baseline, quantity, and the greatest acceptable geometric mean of their ratio.
-TARGETS = [
-    ("mixed", "default", "reference", "loss", 1.0),
-    ("mixed", "default", "catboost-defaults", "loss", 1.02),
-    ("mixed", "default", "catboost-defaults", "cpu_seconds", 1.0),
-    ("mixed", "fast", "reference", "loss", 1.06),
-    ("mixed", "fast", "xgboost", "loss", 1.06),
-    ("mixed", "fast", "xgboost", "cpu_seconds", 1.0),
-    ("mixed", "search", "default", "loss", 0.97),
-    ("mixed", "search", "catboost-defaults", "loss", 0.99),
-    ("text", "default", "tfidf-words", "loss", 1.0),
-    ("text", "default", "tfidf-ngrams", "loss", 1.0),
+BASELINES = {**NAMES, "reference": "Recorded XGBoost"}
+# Suite, system and baseline.
+PAIRS = [
+    ("mixed", "default", "catboost-defaults"),
+    ("mixed", "default", "reference"),
+    ("mixed", "fast", "xgboost"),
+    ("mixed", "fast", "reference"),
+    ("mixed", "search", "default"),
+    ("mixed", "search", "catboost-defaults"),
+    ("text", "default", "tfidf-words"),
+    ("text", "default", "tfidf-ngrams"),
 ]
-WORST_RATIO_MAX = 1.25
-
-
-def _markdown(header: list[str], rows: Iterable[list[str]]) -> str:
-    return "\n".join(f"| {' | '.join(row)} |" for row in [header, ["---"] * len(header), *rows])
 
 
 def _by_table(results: pd.DataFrame, suite: str, quantity: str) -> pd.DataFrame:
@@ -47,26 +41,18 @@ def _ratios(results: pd.DataFrame, suite: str, system: str, baseline: str, quant
     return (values[system] / values[baseline]).dropna()
 
 
-def _targets(results: pd.DataFrame) -> str:
-    def row(name: str, suite: str, ratios: pd.Series, limit: float, is_worst: bool = False) -> list[str]:
-        if ratios.empty:
-            return [name, "", f"≤ {limit:.2f}", "", "not measured"]
-        value = ratios.max() if is_worst else geometric_mean(ratios)
-        tables = results[results.suite == suite].table.nunique()
-        return [name, f"{value:.3f}" + (f" ({ratios.idxmax()})" if is_worst else ""), f"≤ {limit:.2f}",
-                f"{len(ratios)} of {tables}", "reached" if value <= limit else "missed"]
-
+def _pairs(results: pd.DataFrame) -> str:
     rows = []
-    for suite, system, baseline, quantity, limit in TARGETS:
-        what = "CPU time" if quantity == "cpu_seconds" else "Error" if suite == "text" else "Loss"
-        rows.append(row(f"{what} of {NAMES[system]} over {BASELINES[baseline]}", suite,
-                        _ratios(results, suite, system, baseline, quantity), limit))
-    recorded = _ratios(results, "mixed", "default", "reference", "loss")
-    rows.insert(1, row("The same, on the worst table", "mixed", recorded, WORST_RATIO_MAX, is_worst=True))
-    small = results[results.suite == "small"]
-    rows.append(row("Error over the limit, on the worst small table and seed", "small",
-                    (small.loss / small.reference).groupby(small.table).max(), 1.0, is_worst=True))
-    return _markdown(["Ratio", "Measured", "Target", "Tables", "Result"], rows)
+    for suite, system, baseline in PAIRS:
+        loss = _ratios(results, suite, system, baseline, "loss")
+        if loss.empty:
+            continue
+        # The recorded losses come without CPU times.
+        cpu = "" if baseline == "reference" else (
+            f"{geometric_mean(_ratios(results, suite, system, baseline, 'cpu_seconds')):.3f}")
+        rows.append([NAMES[system], BASELINES[baseline], str(len(loss)), f"{geometric_mean(loss):.3f}",
+                     f"{loss.max():.3f} ({loss.idxmax()})", cpu])
+    return markdown(["System", "Baseline", "Tables", "Loss ratio", "Worst loss ratio", "CPU time ratio"], rows)
 
 
 def _comparisons(results: pd.DataFrame) -> Iterable[tuple[str, pd.Series, pd.Series]]:
@@ -78,7 +64,7 @@ def _comparisons(results: pd.DataFrame) -> Iterable[tuple[str, pd.Series, pd.Ser
 
 
 def _summary(results: pd.DataFrame) -> str:
-    return _markdown(
+    return markdown(
         ["Relative to gradmill's default", "Test loss", "CPU time", "The default wins", "The default loses on"],
         ([NAMES[system], f"{geometric_mean(loss):.3f}", f"{geometric_mean(cpu):.2f}",
           f"{(loss > 1).sum()} of {len(loss)}", ", ".join(loss.index[loss < 1]) or "none"]
@@ -96,20 +82,22 @@ def _details(results: pd.DataFrame, suite: str) -> str:
         return f"{value:.5g}" + (f" ({cpu.at[table, system]:.1f} s)" if system in NAMES else "")
 
     reference = "Limit" if suite == "small" else "Recorded XGBoost"
-    return _markdown(["Table", "Metric", *(NAMES.get(system, reference) for system in loss)],
-                     ([table, metric[table], *(cell(table, system) for system in loss)] for table in loss.index))
+    return markdown(["Table", "Metric", *(NAMES.get(system, reference) for system in loss)],
+                    ([table, metric[table], *(cell(table, system) for system in loss)] for table in loss.index))
 
 
 def report(results: pd.DataFrame) -> str:
-    """Returns the contents of TABLES.md."""
+    """Returns the contents of tables.md."""
     parts = ["# Accuracy and CPU time on tables",
-             "Generated by `scripts/bench --tables` from `tables.csv`; see [the method](../docs/design/accuracy.md).\n"
+             "Generated by `scripts/bench --tables` from `tables.csv`; see "
+             "[the method](../../docs/design/accuracy.md).\n"
              "Times are CPU seconds of training. Ratios are geometric means over tables, and lower is better.\n"
+             "\"Recorded XGBoost\" and \"Limit\" come with the data; they were not measured in this run.\n"
              f"Peers: {', '.join(sorted(set(results.version.dropna()))) or 'none'}."]
     for suite, title in ("mixed", "Mixed tables"), ("text", "Text"), ("small", "Small tables"):
         if (results.suite == suite).any():
             parts += [f"## {title}", _details(results, suite)]
-    return "\n\n".join([*parts, "## Summary", _summary(results), "## Targets", _targets(results)]) + "\n"
+    return "\n\n".join([*parts, "## Summary", _summary(results), "## Selected pairs", _pairs(results)]) + "\n"
 
 
 def plot(results: pd.DataFrame, path: Path) -> None:

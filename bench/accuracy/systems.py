@@ -23,7 +23,7 @@ from sklearn.model_selection import train_test_split
 from sklearn.pipeline import make_pipeline, make_union
 from threadpoolctl import threadpool_limits
 
-from processes import run
+from bench.common.processes import run
 
 GRADMILL_OPTIONS = {"default": [], "fast": ["--preset", "fast"], "search": ["--search"]}
 BOOSTERS = ["catboost-defaults", "catboost", "xgboost", "lightgbm"]

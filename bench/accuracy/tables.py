@@ -16,9 +16,9 @@ from typing import Any
 
 import pandas as pd
 
-import table_report
-from processes import ROOT
-from table_systems import BOOSTERS, GRADMILL_OPTIONS, TFIDF_MODELS, Table, measure
+from bench.accuracy import page
+from bench.accuracy.systems import BOOSTERS, GRADMILL_OPTIONS, TFIDF_MODELS, Table, measure
+from bench.common.processes import BIN, RESULTS, ROOT
 
 SYSTEMS = {"mixed": [*GRADMILL_OPTIONS, *BOOSTERS], "text": ["default", *TFIDF_MODELS], "small": ["default"]}
 KEY = ["suite", "table", "system", "seed"]
@@ -35,9 +35,9 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--seeds", nargs="+", type=int, default=[1], metavar="SEED", help="default: 1")
     parser.add_argument("--resume", action="store_true", help="skip the measurements that are already saved")
     parser.add_argument("--jobs", type=int, default=1, help="concurrent measurements, each on one thread")
-    parser.add_argument("--bin", type=Path, default=ROOT / "build/release/bin", help="the directory of the programs")
-    parser.add_argument("--output", type=Path, default=ROOT / "bench", metavar="DIR",
-                        help="where to keep tables.csv, TABLES.md and tables.svg (default: bench)")
+    parser.add_argument("--bin", type=Path, default=BIN, help="the directory of the programs")
+    parser.add_argument("--output", type=Path, default=RESULTS, metavar="DIR",
+                        help="where to keep tables.csv, tables.md and tables.svg (default: bench/results)")
     parser.add_argument("--readme", action="store_true", help="also update the summary in README.md")
     return parser.parse_args()
 
@@ -98,12 +98,12 @@ def main() -> None:
     if not path.exists():
         sys.exit(f"there are no results in {path}; see --help")
     results = pd.read_csv(path)
-    report = table_report.report(results)
+    report = page.report(results)
     print(report)
-    (options.output / "TABLES.md").write_text(report)
-    table_report.plot(results, options.output / "tables.svg")
+    (options.output / "tables.md").write_text(report)
+    page.plot(results, options.output / "tables.svg")
     if options.readme:
-        table_report.update_readme(results, ROOT / "README.md")
+        page.update_readme(results, ROOT / "README.md")
     sys.exit(not succeeded)
 
 

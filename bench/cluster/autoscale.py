@@ -11,8 +11,6 @@ from servers import Slurm, exit_on_signals, wait_until
 from servers.process import ROOT
 from slurm_cluster import WIDE_JOB, ElasticCluster
 
-REACTION_TARGET_SECONDS = 2
-
 
 def time_of_first_job(slurm):
     """Waits until squeue lists a job, and returns the Unix time."""
@@ -53,12 +51,12 @@ def main():
     with Slurm() as slurm:
         print("plain sbatch:", describe([sbatch_seconds(slurm) for _ in range(arguments.runs)]))
         times = [reaction_seconds(programs, slurm) for _ in range(arguments.runs)]
-        print(f"queued work until the request for nodes: {describe(times)} (target: {REACTION_TARGET_SECONDS} s)")
+        print(f"queued work until the request for nodes: {describe(times)}")
         with ElasticCluster(programs, slurm, "--scale-down-after", "5s") as cluster:
             states = [result["state"] for _ in range(arguments.cycles)
                       for results in cluster.scale_up_and_down() for result in results]
             print("requested nodes:", *cluster.sizes())
-            print(f"failed jobs: {len(states) - states.count('succeeded')} of {len(states)} (target: 0)")
+            print(f"failed jobs: {len(states) - states.count('succeeded')} of {len(states)}")
 
 
 if __name__ == "__main__":

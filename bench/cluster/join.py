@@ -9,8 +9,6 @@ from account import Account
 from harness import BIN, training
 from servers import wait_until
 
-TARGET_SECONDS = 3
-
 
 def time_one_node(owner, join, name):
     with Account(owner.programs) as account:
@@ -22,7 +20,7 @@ def time_one_node(owner, join, name):
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__)
+    parser = argparse.ArgumentParser(prog="scripts/bench --join", description=__doc__)
     parser.add_argument("--bin", type=pathlib.Path, default=BIN, help="directory of the gradmill program")
     parser.add_argument("--runs", type=int, default=10)
     options = parser.parse_args()
@@ -30,7 +28,7 @@ def main():
         join = owner.up().join
         seconds = [time_one_node(owner, join, f"node-{n}") for n in range(options.runs)]
     print(f"join until the first finished job, on loopback: median {statistics.median(seconds):.2f} s, "
-          f"maximum {max(seconds):.2f} s of {options.runs} runs (target: {TARGET_SECONDS} s)")
+          f"maximum {max(seconds):.2f} s of {options.runs} runs")
 
 
 if __name__ == "__main__":

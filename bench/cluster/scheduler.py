@@ -2,7 +2,6 @@
 
 import argparse
 import contextlib
-import json
 import pathlib
 import statistics
 import subprocess
@@ -10,7 +9,9 @@ import time
 
 from harness import BIN, Deployment
 from servers import exit_on_signals, wait_until
-from servers.process import ROOT, http_request, run
+from servers.process import ROOT, run
+
+from bench.common.measurement import report, scaled, status, timed
 
 LETTERS = ROOT / "data/letters"
 ROW = "2,8,3,5,1,8,13,0,6,6,10,8,0,8,0,8"
@@ -26,15 +27,6 @@ function done(summary, latency)
         errors.connect + errors.read + errors.write + errors.status + errors.timeout)
 end
 """
-
-
-def report(name, value, unit="", at_most=None, at_least=None):
-    target = ""
-    if at_most is not None:
-        target = f"at most {at_most}: {'reached' if value <= at_most else 'MISSED'}"
-    if at_least is not None:
-        target = f"at least {at_least}: {'reached' if value >= at_least else 'MISSED'}"
-    print(f"  {name:44}{value:10.3f} {unit:4}{target}".rstrip(), flush=True)
 
 
 @contextlib.contextmanager
@@ -54,7 +46,7 @@ def both_versions(options, nodes):
         yield [stack.enter_context(cluster_of(path, nodes)) for path in (options.bin, options.baseline) if path]
 
 
-def compare(name, unit, clusters, measure, runs, **target):
+def compare(name, unit, clusters, measure, runs):
     """Reports the medians of interleaved runs, and their ratio."""
     values = [[] for _ in clusters]
     order = list(zip(clusters, values))
@@ -66,23 +58,7 @@ def compare(name, unit, clusters, measure, runs, **target):
     report(name, ours, unit)
     if baseline:
         report("  baseline", baseline[0], unit)
-        report("  ratio", ours / baseline[0], **target)
-
-
-def scaled(options, count):
-    return max(1, round(count * options.scale))
-
-
-def timed(function, *arguments):
-    start = time.monotonic()
-    function(*arguments)
-    return time.monotonic() - start
-
-
-def status(cluster, job, query=""):
-    code, body = http_request(cluster.coordinators[0].http_port, f"/api/v1/jobs/{job}{query}")
-    assert code == 200, body
-    return json.loads(body)
+        report("  ratio", ours / baseline[0])
 
 
 def epochs_of_latest_job(cluster):
@@ -132,8 +108,8 @@ def first_progress_seconds(cluster, *arguments):
 def progress(options):
     """From the loaded data to the first progress line"""
     with cluster_of(options.bin) as cluster:
-        report("in process", first_progress_seconds(cluster), "s", at_most=2)
-        report("on a cluster", first_progress_seconds(cluster, "--coordinator", cluster.addresses), "s", at_most=2)
+        report("in process", first_progress_seconds(cluster), "s")
+        report("on a cluster", first_progress_seconds(cluster, "--coordinator", cluster.addresses), "s")
 
 
 def preemption(options):
@@ -141,12 +117,12 @@ def preemption(options):
     with cluster_of(options.bin) as cluster:
         report("alone, for comparison", timed(cluster.client, *rounds(LETTERS, 3)), "s")
         cluster.client(*ensemble(4, 128), "--epochs", 2000, "--id", "long", "--no-wait")
-        for name, priority, target in (("higher priority", 1, 2), ("equal priority", 0, 4)):
+        for name, priority in (("higher priority", 1), ("equal priority", 0)):
             times = []
             for _ in range(3):
                 wait_for_busy_slots(cluster)
                 times.append(timed(cluster.client, *rounds(LETTERS, 3), "--priority", priority))
-            report(name, max(times), "s", at_most=target)
+            report(name, max(times), "s")
 
 
 def crash(options):
@@ -162,14 +138,14 @@ def crash(options):
             fit = status(cluster, "long")["fits"][0]
             return fit["node"] not in ("", before["node"]) and fit["fraction"] > before["fraction"]
 
-        report("time until the lost work is redone", timed(wait_until, has_caught_up, "the fit"), "s", at_most=10)
+        report("time until the lost work is redone", timed(wait_until, has_caught_up, "the fit"), "s")
 
 
 def alone(options):
     """An ensemble of two long fits alone on two nodes"""
     with both_versions(options, nodes=2) as clusters:
         job = ensemble(2, scaled(options, 288))
-        compare("time", "s", clusters, lambda cluster: timed(cluster.client, *job), runs=2, at_most=1.03)
+        compare("time", "s", clusters, lambda cluster: timed(cluster.client, *job), runs=2)
         # Early stopping can differ between versions, in which case the times are not comparable.
         compare("epochs", "", clusters, epochs_of_latest_job, runs=1)
 
@@ -181,7 +157,7 @@ def scaling(options):
         with cluster_of(options.bin, nodes) as cluster:
             seconds.append(timed(cluster.client, *ensemble(8, scaled(options, 80))))
         report(name, seconds[-1], "s")
-    report("speed-up", seconds[0] / seconds[1], at_least=1.9)
+    report("speed-up", seconds[0] / seconds[1])
 
 
 def rates(options):
@@ -205,7 +181,7 @@ def rates(options):
         per_second = [(last - first) / window for first, last in zip(rows_after(1), rows_after(window))]
     for model, rate in zip(models, per_second):
         report(f"rows of the {model} model", rate, "/s")
-    report("difference", 100 * (1 - min(per_second) / max(per_second)), "%", at_most=5)
+    report("difference", 100 * (1 - min(per_second) / max(per_second)), "%")
 
 
 def overhead(options):
@@ -217,7 +193,7 @@ def overhead(options):
         return 1e6 * job["seconds"] / (shards * count)
 
     with both_versions(options, nodes=1) as clusters:
-        compare("time per task", "us", clusters, microseconds, runs=scaled(options, 7), at_most=1.1)
+        compare("time per task", "us", clusters, microseconds, runs=scaled(options, 7))
 
 
 def serving(options):
@@ -235,8 +211,8 @@ def serving(options):
             cluster.client(*rounds(LETTERS, 3))
             cluster.client("predict", "letters", "--row", ROW)
         runs = scaled(options, 5)
-        compare("median latency, 1 connection", "us", clusters, lambda one: load(one, 1)[0], runs, at_most=1.1)
-        compare("throughput, 64 connections", "/s", clusters, lambda one: load(one, 64)[1], runs, at_least=0.9)
+        compare("median latency, 1 connection", "us", clusters, lambda one: load(one, 1)[0], runs)
+        compare("throughput, 64 connections", "/s", clusters, lambda one: load(one, 64)[1], runs)
 
 
 def utilisation(options):
@@ -249,19 +225,12 @@ def utilisation(options):
         for name, arguments in jobs.items():
             job = cluster.client(*arguments)
             tasks = sum(node["tasks"] for node in job["nodes"])
-            report(f"{name} on {nodes} nodes", tasks / (nodes * job["seconds"]), at_least=0.9)
-
-
-def size(_):
-    """Lines of C++"""
-    for directory in ("src/coordinator", "src"):
-        files = [path for path in (ROOT / directory).rglob("*") if path.suffix in (".cc", ".h")]
-        report(directory, sum(path.read_bytes().count(b"\n") for path in files) / 1000, "k")
+            report(f"{name} on {nodes} nodes", tasks / (nodes * job["seconds"]))
 
 
 def main():
     parts = {part.__name__: part for part in
-             (progress, preemption, crash, alone, scaling, rates, overhead, serving, utilisation, size)}
+             (progress, preemption, crash, alone, scaling, rates, overhead, serving, utilisation)}
     parser = argparse.ArgumentParser(prog="scripts/bench --scheduler", description=__doc__)
     parser.add_argument("--baseline", type=pathlib.Path, metavar="DIR", help="programs of another version to compare")
     parser.add_argument("--bin", type=pathlib.Path, default=BIN, metavar="DIR", help="programs to measure")

@@ -1,4 +1,4 @@
-"""A coordinator and two nodes of this machine, and a client whose progress is timed."""
+"""A local cluster, and a client whose progress is timed."""
 from __future__ import annotations
 
 import re
@@ -9,9 +9,7 @@ import time
 from pathlib import Path
 from typing import NamedTuple
 
-from processes import ROOT, Failed, run, stop
-
-BIN = ROOT / "build" / "release" / "bin"
+from bench.common.processes import BIN, ROOT, Failed, run, stop
 
 
 class Training(NamedTuple):
@@ -24,7 +22,7 @@ class Training(NamedTuple):
 
 
 class Cluster:
-    """Fresh servers on free ports; everything ends with the context."""
+    """A context manager that runs a new coordinator and its nodes on free ports."""
 
     def __init__(self, nodes: int = 2) -> None:
         self.nodes = nodes

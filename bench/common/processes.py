@@ -12,7 +12,9 @@ import time
 from pathlib import Path
 from typing import Iterable, Iterator, Mapping, Optional, Sequence
 
-ROOT = Path(__file__).resolve().parents[1]
+ROOT = Path(__file__).resolve().parents[2]
+BIN = ROOT / "build" / "release" / "bin"
+RESULTS = ROOT / "bench" / "results"
 PYTHON = sys.executable  # scripts/bench starts the interpreter that has the peers.
 
 
@@ -41,7 +43,7 @@ def one_core() -> list[str]:
 
 
 def values(lines: Iterable[str]) -> dict[str, float]:
-    """The lines `name value` that hold a number."""
+    """Parses the lines of the form `name number`, and ignores all others."""
     result: dict[str, float] = {}
     for line in lines:
         words = line.split()
@@ -74,7 +76,7 @@ def stop(process: subprocess.Popen[str]) -> None:
         process.wait()
 
 
-# PyTorch's own vector code uses AVX2 unasked; where there is AVX-512, that is another variant.
+# PyTorch's vector code uses AVX2 by default, so AVX-512 is measured as a separate variant.
 AVX512 = {"ATEN_CPU_CAPABILITY": "avx512"}
 
 
@@ -84,7 +86,7 @@ def has_avx512() -> bool:
 
 
 class Peer:
-    """A peer's script, which answers a line on stdin with lines on stdout, one at a time."""
+    """A running script of bench/peers, which reads one request per line and prints its response."""
 
     def __init__(self, script: str, pinned: bool = True, threads: int = 1,
                  environment: Optional[Mapping[str, str]] = None) -> None:

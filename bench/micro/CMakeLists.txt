@@ -1,13 +1,12 @@
 # Micro-benchmarks on Google Benchmark. scripts/bench --kernel builds and runs them.
 find_package(benchmark 1.7 REQUIRED)
-add_executable(micro_bench fma_peak_bench.cc gradient_bench.cc main.cc prediction_bench.cc table_bench.cc
-               training_bench.cc workloads.cc)
+gradmill_benchmark(micro_bench fma_peak_bench.cc gradient_bench.cc main.cc prediction_bench.cc table_bench.cc
+                   training_bench.cc workloads.cc)
 # The peak is that of this machine, and needs its accumulators in registers.
 set_source_files_properties(fma_peak_bench.cc PROPERTIES COMPILE_OPTIONS "-O3;-march=native"
                             SKIP_UNITY_BUILD_INCLUSION ON)
 gradmill_compile_together(micro_bench)
-target_include_directories(micro_bench PRIVATE "${PROJECT_SOURCE_DIR}/tests")  # For ml/letters.h.
-target_link_libraries(micro_bench PRIVATE benchmark::benchmark gradmill_engine gradmill_warnings)
+target_link_libraries(micro_bench PRIVATE benchmark::benchmark gradmill_engine)
 target_compile_definitions(micro_bench PRIVATE GRADMILL_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 
 add_test(NAME micro_bench_smoke COMMAND micro_bench --benchmark_min_time=0.001)

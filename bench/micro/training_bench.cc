@@ -1,5 +1,5 @@
 // Whole training tasks, including the optimiser, through the functions that a compute node calls.
-// bench/kernel_rows.py compares these benchmarks with PyTorch and NumPy, and refers to them by
+// bench/training/kernel.py compares these benchmarks with PyTorch and NumPy, and refers to them by
 // name.
 #include <cmath>
 #include <string>

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Samples a second of NumPy's full-batch step on one thread, in two layouts of the samples.
+"""Measures the rows per second of NumPy's full-batch step on one thread, in two layouts of the samples.
 
 Both write into memory that was allocated beforehand. Biases belong to the weights, against a
 constant 1 at the end of each layer's input.
 
-usage: numpy_steps.py [NAME... | -]      names are ROW/VARIANT; `-` reads them from stdin
+usage: numpy_steps.py [NAME... | -]      names are WORKLOAD/VARIANT; `-` reads them from stdin
 """
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
-"""Measures one row at a time: those named on the command line, or, for `-`, in lines on stdin.
+"""Measures the workloads that are named on the command line or, with the argument `-`, on stdin.
 
-A line is `NAME [SECONDS]`, or `?`, which is answered by all names.
+A line is `NAME [SECONDS]`, or `?` to list all names.
 """
 from __future__ import annotations
 

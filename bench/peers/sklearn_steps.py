@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Samples a second of scikit-learn's MLPClassifier on one thread: Adam, batches of 64.
+"""Measures the rows per second of scikit-learn's MLPClassifier on one thread: Adam, batches of 64.
 
 usage: sklearn_steps.py [NAME... | -]      `-` reads the names from stdin
 """

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Our way of training in PyTorch: shards in turn, averaged deltas, an optimiser on the average.
+"""gradmill's round-based training in PyTorch: an optimiser applies the mean update of the shards.
 
 One process trains every shard of a round from the round's weights and from zero state. Prints
 `name value` lines; inf is a target that was not reached. `-` as the only argument reads lines of

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Samples a second of PyTorch's training steps on one thread, in every variant.
+"""Measures the rows per second of PyTorch's training steps on one thread, in every variant.
 
-usage: torch_steps.py [NAME... | -]      names are ROW/VARIANT; `-` reads them from stdin
+usage: torch_steps.py [NAME... | -]      names are WORKLOAD/VARIANT; `-` reads them from stdin
 """
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Other ways to classify images with ResNet-50, for pretrained.py."""
+"""Other ways to classify images with ResNet-50: ONNX Runtime, transformers and Ray Data."""
 
 import logging
 import multiprocessing

@@ -22,9 +22,9 @@ import pandas as pd
 from harness import BIN, Deployment
 from servers import exit_on_signals, wait_until
 
-import pretrained_peers as peers
-from pretrained_peers import BATCH_SIZE, CORES
-from scheduler import report, scaled, status, timed
+from bench.common.measurement import report, scaled, status, timed
+from bench.pretrained import baselines
+from bench.pretrained.baselines import BATCH_SIZE, CORES
 
 MODELS = {
     "resnet50": "microsoft/resnet-50",
@@ -83,20 +83,20 @@ def reference(options):
         (love,) = cluster.client("predict", "sentiment", "--text", "we love you")["predictions"]
         percent = 100 * love["probabilities"]["POSITIVE"]
         report('"we love you" is POSITIVE', percent, "%")
-        report("  difference from 99.987", abs(percent - 99.987), at_most=0.001)
+        report("  published value", 99.987, "%")
 
         submit(cluster, "sentiment", sentences, "--limit", len(positive), "--output", "sst2.npy")
         correct = (np.load(cluster.directory / "sst2.npy").argmax(axis=1) == positive).sum()
         report(f"SST-2, correct of {len(positive)}", correct)
         if len(positive) == 872:
-            report("  difference from 794", abs(correct - 794), at_most=1)
+            report("  published value", 794)
 
         paths = write_photographs(options, cluster, scaled(options, 16))
         submit(cluster, "resnet50", "photos", "--output", "photos.npy")
         ours = np.load(cluster.directory / "photos.npy")
-        theirs = peers.transformers_probabilities(MODELS["resnet50"], paths)
+        theirs = baselines.transformers_probabilities(MODELS["resnet50"], paths)
     errors = {backend: 1e6 * np.abs(ours - values).max() for backend, values in theirs.items()}
-    report("ResNet-50, difference from transformers", errors["pil"], "ppm", at_most=100)
+    report("ResNet-50, difference from transformers", errors["pil"], "ppm")
     report("  if torchvision resizes instead of Pillow", errors["torchvision"], "ppm")
 
 
@@ -111,19 +111,19 @@ def throughput(options):
                 submit, cluster, "resnet50", "photos", "--output", output, *arguments
             )
 
-        def compare(name, theirs, ours, target):
+        def compare(name, theirs, ours):
             report(name, theirs, "/s")
-            report("  ratio", ours / theirs, at_least=target)
+            report("  ratio", ours / theirs)
 
         cold, warm = job_rate("cold.csv"), job_rate("warm.csv")
         report(f"{count} images on two nodes", warm, "/s")
-        compare("one node", job_rate("one.csv", "--node", cluster.nodes[0].address), warm, 1.85)
-        bare = count / peers.loop_seconds(peers.OnnxLoop, model, paths)
-        compare("ONNX Runtime loop", bare, warm, 0.9)
-        pipeline = count / peers.loop_seconds(peers.Pipeline, MODELS["resnet50"], paths)
-        compare("transformers pipeline", pipeline, warm, 1.2)
+        compare("one node", job_rate("one.csv", "--node", cluster.nodes[0].address), warm)
+        bare = count / baselines.loop_seconds(baselines.OnnxLoop, model, paths)
+        compare("ONNX Runtime loop", bare, warm)
+        pipeline = count / baselines.loop_seconds(baselines.Pipeline, MODELS["resnet50"], paths)
+        compare("transformers pipeline", pipeline, warm)
         report("two nodes, cold", cold, "/s")
-        compare("Ray Data, cold", count / peers.ray_seconds(model, paths), cold, 1.1)
+        compare("Ray Data, cold", count / baselines.ray_seconds(model, paths), cold)
 
 
 def rates(options):
@@ -149,7 +149,7 @@ def rates(options):
     slopes = np.polyfit(np.array(times) - times[0], counts, 1)[0]
     for name, slope in zip(jobs, slopes, strict=True):
         report(name, slope, "/s")
-    report("difference", 100 * (1 - slopes.min() / slopes.max()), "%", at_most=5)
+    report("difference", 100 * (1 - slopes.min() / slopes.max()), "%")
 
 
 def worker_megabytes(cluster, field):
@@ -175,8 +175,8 @@ def memory(options):
         submit(cluster, "resnet50", "photos", "--limit", count)
         after, peak = worker_megabytes(cluster, "VmRSS"), worker_megabytes(cluster, "VmHWM")
     report(f"after {warm_up} images", before, "MB")
-    report(f"growth over {count} more", after - before, "MB", at_most=10)
-    report("peak, including loading", peak, "MB", at_most=500)
+    report(f"growth over {count} more", after - before, "MB")
+    report("peak, including loading", peak, "MB")
 
 
 def copy_split(options, cluster, name, split):
@@ -228,15 +228,15 @@ def measure_head(options, name, backbone):
         ours = (pd.read_csv(cluster.directory / "predicted.csv").label == test_labels).mean()
         if train.is_dir():
             seconds = timed(cluster.client, *training, "--seed", 2)
-            report("retraining with cached features", seconds, "s", at_most=2)
+            report("retraining with cached features", seconds, "s")
             local = ["train", train, "--backbone", model_path(backbone), "--seed", 3]
             seconds = timed(functools.partial(cluster.client, at=""), *local)
-            report("  without a cluster", seconds, "s", at_most=2)
+            report("  without a cluster", seconds, "s")
         theirs = tuned_logistic_regression(embed(train), train_labels).predict(embed(test))
     baseline = (theirs == test_labels).mean()
     report("accuracy of the head", ours)
     report("accuracy of tuned logistic regression", baseline)
-    report("  difference", round(ours - baseline, 6), at_least=-0.01)
+    report("  difference", ours - baseline)
 
 
 def flowers(options):

@@ -26,10 +26,10 @@ from sklearn.exceptions import ConvergenceWarning
 from sklearn.model_selection import GridSearchCV
 
 import gradmill
-from peers import data
-from processes import ROOT
-from recipes import ALL_ROWS, RECIPES
-from time_to_error import ENGINES, Contender, Torch
+from bench.common.processes import ROOT
+from bench.peers import data
+from bench.training.time_to_error import ENGINES, Contender, Torch
+from bench.training.torch_recipes import ALL_ROWS, RECIPES
 
 CLASSIFIERS = (gradmill.MLPClassifier, neural_network.MLPClassifier)
 
@@ -54,18 +54,14 @@ def print_row(*cells):
     print("| " + " | ".join(cells) + " |", flush=True)
 
 
-def report_speed(name, target, seconds, note=""):
+def report_speed(name, seconds, note=""):
     """Print a row for `seconds`, which holds our times and the peer's."""
     ours, theirs = map(median, seconds)
-    speed_up = theirs / ours
-    verdict = "reached" if target <= speed_up < math.inf else "missed"
-    times = (f"{value:.3g} s" for value in (ours, theirs))
-    print_row(name, *times, f"{speed_up:.2f}", f"≥ {target}", verdict, note)
+    print_row(name, f"{ours:.3g} s", f"{theirs:.3g} s", f"{theirs / ours:.2f}", note)
 
 
-def report_size(name, size, limit):
-    verdict = "reached" if size <= limit else "missed"
-    print_row(name, f"{size / 1e6:.1f} MB", "", "", f"≤ {limit / 1e6:.0f} MB", verdict, "")
+def report_size(name, size):
+    print_row(name, f"{size / 1e6:.1f} MB", "", "", "")
 
 
 def accuracy_note(scores):
@@ -103,7 +99,7 @@ class Benchmarks:
     def _epochs(self, count):
         return {"max_iter": self._scaled(count), "n_iter_no_change": self._scaled(count)}
 
-    def _compare_fits(self, name, target, train, test, **parameters):
+    def _compare_fits(self, name, train, test, **parameters):
         seconds, scores = ([], []), ([], [])
         for seed in self.seeds:
             for side, classifier in enumerate(CLASSIFIERS):
@@ -111,13 +107,13 @@ class Benchmarks:
                 time.sleep(0.2)  # The peer's BLAS threads spin for a while after their last call.
                 seconds[side].append(seconds_of(partial(model.fit, *train)))
                 scores[side].append(model.score(*test))
-        report_speed(name, target, seconds, accuracy_note(scores))
+        report_speed(name, seconds, accuracy_note(scores))
 
     def fit(self):
-        for hidden, epochs, target in ((24,), 30, 25), ((256, 128), 10, 4):
+        for hidden, epochs in ((24,), 30), ((256, 128), 10):
             parameters = {"hidden_layer_sizes": hidden, "batch_size": 64, **self._epochs(epochs)}
             name = f"letters, {hidden}, batch 64"
-            self._compare_fits(name, target, self.train, self.test, **parameters)
+            self._compare_fits(name, self.train, self.test, **parameters)
         x, y = self._cast(
             *datasets.make_classification(
                 10_000, 784, n_informative=60, n_classes=10, class_sep=2, random_state=0
@@ -125,8 +121,8 @@ class Benchmarks:
         )
         train, test = (x[:8000], y[:8000]), (x[8000:], y[8000:])
         parameters = {"hidden_layer_sizes": (512,), **self._epochs(5)}
-        self._compare_fits("784-512-10, synthetic", 2, train, test, **parameters)
-        self._compare_fits("iris", 5, self.iris, self.iris, **self._epochs(200))
+        self._compare_fits("784-512-10, synthetic", train, test, **parameters)
+        self._compare_fits("iris", self.iris, self.iris, **self._epochs(200))
 
     def grid(self):
         grid = {
@@ -143,17 +139,17 @@ class Benchmarks:
             seconds.append([seconds_of(partial(search.fit, *self.train))])
             scores.append([search.score(*self.test)])
         get_reusable_executor(reuse=True).shutdown()
-        report_speed("grid search, 24 × 5 fits, two cores", 8, seconds, accuracy_note(scores))
+        report_speed("grid search, 24 × 5 fits, two cores", seconds, accuracy_note(scores))
 
     def predict(self):
         models = [make(max_iter=2, random_state=1).fit(*self.train) for make in CLASSIFIERS]
-        for rows, repeats, target in (1, self._scaled(2000), 2), (self._scaled(1e6), 1, 4):
+        for rows, repeats in (1, self._scaled(2000)), (self._scaled(1e6), 1):
             x = np.resize(self.test.x, (rows, self.test.x.shape[1]))
             seconds = ([], [])
             for _ in self.seeds:
                 for side, model in enumerate(models):
                     seconds[side].append(seconds_of(partial(model.predict_proba, x), repeats))
-            report_speed(f"predict_proba, 16-100-26, batch of {rows:,}", target, seconds)
+            report_speed(f"predict_proba, 16-100-26, batch of {rows:,}", seconds)
 
     def _our_time_to_error(self, seed):
         """Return the training time to 3 % error. As for PyTorch, validation is not timed."""
@@ -183,27 +179,27 @@ class Benchmarks:
             best = fastest(best._replace(engine=e, threads=t) for e in ENGINES for t in (1, 2))
             runs = [(self._our_time_to_error(seed), their_time(best, seed)) for seed in self.seeds]
         note = f"PyTorch {best.engine}, {best}"
-        report_speed("letters to 3 % error", 1.5, zip(*runs, strict=True), note)
+        report_speed("letters to 3 % error", zip(*runs, strict=True), note)
 
     def memory(self):
         small_fit = partial(gradmill.MLPClassifier(max_iter=5).fit, *self.iris)
         seconds_of(small_fit, self._scaled(100))
         before = reset_memory()
         seconds_of(small_fit, self._scaled(1000))
-        report_size(f"memory growth over {self._scaled(1000):,} fits", reset_memory() - before, 1e6)
+        report_size(f"memory growth over {self._scaled(1000):,} fits", reset_memory() - before)
 
         x = np.random.default_rng(0).random((self._scaled(1e6), 32), dtype=np.float32)
         y = x[:, :10].argmax(axis=1)
         before = reset_memory()
         gradmill.MLPClassifier(max_iter=1).fit(x, y)
         name = f"extra memory of a fit on {x.nbytes / 1e6:.0f} MB"
-        report_size(name, memory_bytes("VmHWM") - before, 1.5 * x.nbytes)
+        report_size(name, memory_bytes("VmHWM") - before)
 
     def wheel(self):
         build = Path(gradmill.__file__).parents[2]
         with tempfile.TemporaryDirectory() as output:
             command = [ROOT / "scripts/package", "wheel", "--from", build, "--output", output]
-            report_size("wheel", os.path.getsize(subprocess.check_output(command).strip()), 40e6)
+            report_size("wheel", os.path.getsize(subprocess.check_output(command).strip()))
 
 
 def main():
@@ -218,8 +214,8 @@ def main():
 
     peers = ", ".join(f"{name} {metadata.version(name)}" for name in ("scikit-learn", "torch"))
     print(f"{peers}; {options.dtype}; {len(os.sched_getaffinity(0))} cores\n")
-    print_row("Measurement", "gradmill", "Peer", "Speed-up", "Target", "Result", "Notes")
-    print_row(*["---"] * 7)
+    print_row("Measurement", "gradmill", "Peer", "Speed-up", "Notes")
+    print_row(*["---"] * 5)
     benchmarks = Benchmarks(options)
     for name in options.only:
         getattr(benchmarks, name)()

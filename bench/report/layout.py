@@ -1,147 +1,150 @@
-"""The reported metrics and their targets, in table order."""
+"""The contents of the training and serving pages: each metric, and the baseline that it is compared with."""
 from __future__ import annotations
 
-from typing import Callable, Mapping, NamedTuple, Optional
-
-Metrics = Mapping[str, float]
-
-PREDICT_FLOP = 2116  # a row of 16-24-26
+from typing import NamedTuple
 
 
-class Metric(NamedTuple):
-    key: str
+class Row(NamedTuple):
+    """A measurement of gradmill. `key`, `baseline_key` and `ratio_key` name metrics."""
     description: str
-    goal: Optional[Callable[[Metrics], float]] = None
-    goal_text: str = ""
-    at_most: bool = False  # else at least
-    stretch: Optional[float] = None
-    value: Optional[Callable[[Metrics], float]] = None  # what is compared; else the metric itself
-    quick: bool = True
+    key: str
+    unit: str = ""
+    baseline: str = ""
+    baseline_key: str = ""
+    ratio_key: str = ""  # The median ratio of interleaved runs. Without it, the two medians are divided.
 
 
-def share(part: float, of: str) -> Callable[[Metrics], float]:
-    return lambda metrics: part * metrics[of]
+class Section(NamedTuple):
+    title: str
+    text: str
+    rows: list[Row]
+    plot: str = ""
 
 
-def fixed(value: float) -> Callable[[Metrics], float]:
-    return lambda metrics: value
+class Page(NamedTuple):
+    name: str
+    title: str
+    sections: list[Section]
 
 
-F32, F64 = "peak_f32_gflops", "peak_f64_gflops"
+PEERS = {"torch": "PyTorch", "torch_by_hand": "PyTorch, manual gradients", "torch_adam": "PyTorch, untuned Adam",
+         "numpy": "NumPy", "numpy_by_hand": "NumPy, fastest layout"}
+WORKLOADS = {"letters_full": "16-24-26, full batch of 1,500",
+             "letters_b64": "16-24-26, SGD, batch of 64",
+             "mlp_16_256_128_26_b64": "16-256-128-26, Adam, batch of 64",
+             "mnist_784_512_10_b256": "784-512-10, SGD, batch of 256"}
 
-TRAINING = [
-    Metric(F32, "Peak FMA throughput of one core, float32"),
-    Metric("letters_full_gflops", "16-24-26, full batch of 1,500, one thread",
-           share(0.75, F32), "0.75 × peak"),
-    Metric("letters_full_vs_torch", "Speed-up over PyTorch", fixed(4.5), "4.5 ×"),
-    Metric("letters_full_vs_numpy", "Speed-up over NumPy", fixed(3.2), "3.2 ×"),
-    Metric("letters_b64_vs_torch", "16-24-26, SGD, batch of 64: speed-up over PyTorch", fixed(20), "20 ×"),
-    Metric("mlp_16_256_128_26_b64_gflops", "16-256-128-26, Adam, batch of 64", share(0.60, F32), "0.60 × peak"),
-    Metric("mlp_16_256_128_26_b64_vs_torch", "Speed-up over PyTorch", fixed(2), "2 ×"),
-    Metric("mnist_784_512_10_b256_gflops", "784-512-10, SGD, batch of 256", share(0.80, F32), "0.80 × peak"),
-    Metric("mnist_784_512_10_b256_vs_torch", "Speed-up over PyTorch", fixed(1), "1 ×"),
-    Metric("letters_full_threads2", "Speed-up of two threads over one", fixed(1.75), "1.75"),
-    Metric("predict_letters_rows_per_s", "Inference throughput of 16-24-26, one core",
-           lambda metrics: 0.55 * metrics[F32] * 1e9 / PREDICT_FLOP,
-           f"0.55 × peak / {PREDICT_FLOP} FLOP"),
-    Metric(F64, "Peak FMA throughput of one core, float64"),
-    Metric("double_letters_full_gflops", "16-24-26, full batch, float64", share(0.65, F64),
-           "0.65 × peak"),
-    Metric("kernel_example_s", "Compute time of the letters example, two threads", quick=False),
-    Metric("wall_example_s", "Wall time of the letters example, two nodes (5 runs)",
-           fixed(0.05), "compute time + 0.05 s", at_most=True, quick=False,
-           value=lambda metrics: metrics["wall_example_s"] - metrics["kernel_example_s"]),
-    Metric("task_overhead_us", "Scheduling and RPC overhead per task (5 runs)", fixed(200), "200",
-           at_most=True, quick=False),
-    Metric("durability_cost", "Slowdown of the example relative to an in-memory store (31 runs)",
-           fixed(0.05), "0.05", at_most=True, quick=False),
-    Metric("heartbeat_cost", "Slowdown of a 12-round example due to heartbeats (15 runs)", fixed(0.02),
-           "0.02", at_most=True, quick=False),
-    Metric("wire_bytes_ratio", "Network traffic relative to the size of weights and updates (one run)",
-           fixed(1.05), "1.05", at_most=True, quick=False),
-    Metric("time_to_4pct_s", "Time to 4 % validation error, two nodes", quick=False),
-    Metric("time_to_4pct_vs_torch", "Speed-up over PyTorch", fixed(3), "3 ×",
-           stretch=5, quick=False),
-    Metric("time_to_3pct_s", "Time to 3 % validation error, two nodes", quick=False),
-    Metric("time_to_3pct_vs_torch", "Speed-up over PyTorch", fixed(3), "3 ×",
-           stretch=5, quick=False),
-    Metric("best_error", "Validation error of `--preset accurate --rounds 160`", fixed(0.020), "0.020",
-           at_most=True, stretch=0.018, quick=False),
-    Metric("best_error_s", "Wall time of that job, two nodes",
-           lambda metrics: 10 if metrics["best_error"] <= 0.018 else 6, "6 s (10 s if the error is ≤ 0.018)",
-           at_most=True, quick=False),
-    Metric("members_error", "Validation error of the default ensemble (one run)", fixed(0.020), "0.020",
-           at_most=True, quick=False),
-    Metric("members_s", "Wall time of that job, two nodes (one run)", fixed(20), "20 s", at_most=True, quick=False),
-    Metric("members_nodes2", "Speed-up of two nodes over one (one run)", fixed(1.9), "1.9 ×", quick=False),
-    Metric("accurate_members_error", "Validation error of `--preset accurate` (one run)", fixed(0.0165), "0.0165",
-           at_most=True, quick=False),
+
+def _throughput(workload: str, *peers: str) -> list[Row]:
+    return [Row(WORKLOADS[workload], f"{workload}_samples_per_s", "rows/s", PEERS[peer],
+                f"{peer}_{workload}_samples_per_s", f"{workload}_vs_{peer}")
+            for peer in ("torch", "torch_by_hand", *peers)]
+
+
+def _against_peak(workload: str) -> Row:
+    return Row(WORKLOADS[workload], f"{workload}_gflops", "GFLOP/s", "Peak, float32", "peak_f32_gflops")
+
+
+def _time_to_error(percent: int) -> list[Row]:
+    name = f"time_to_{percent}pct"
+    return [Row(f"Time to {percent} % error", f"{name}_s", "s", PEERS[peer], f"{peer}_{name}_s", f"{name}_vs_{peer}")
+            for peer in ("torch", "torch_by_hand", "torch_adam")]
+
+
+KERNEL_SECTIONS = [
+    Section(
+        "Training throughput on one core",
+        "Runs of gradmill, PyTorch and NumPy are interleaved on the same core. \"PyTorch\" is the fastest variant that "
+        "uses modules, autograd and `torch.optim`, without `torch.compile`. \"Manual gradients\" is the fastest of all "
+        "variants, including backpropagation into preallocated arrays. \"NumPy\" stores one sample per row.",
+        [*_throughput("letters_full", "numpy", "numpy_by_hand"), *_throughput("letters_b64"),
+         *_throughput("mlp_16_256_128_26_b64"), *_throughput("mnist_784_512_10_b256")],
+        "![Speed-up over PyTorch and NumPy](ratios.svg)"),
+    Section(
+        "Kernel efficiency",
+        "The peak is the throughput of fused multiply-add instructions on one core, which no kernel can exceed.",
+        [_against_peak("letters_full"), _against_peak("mlp_16_256_128_26_b64"), _against_peak("mnist_784_512_10_b256"),
+         Row("16-24-26, full batch, float64", "double_letters_full_gflops", "GFLOP/s", "Peak, float64",
+             "peak_f64_gflops"),
+         Row("784-512-10 with `--kernel eigen`", "eigen_mnist_784_512_10_b256_gflops", "GFLOP/s", "The tuned kernel",
+             "mnist_784_512_10_b256_gflops"),
+         Row("16-24-26, full batch: speed-up of two threads over one", "letters_full_threads2"),
+         Row("16-256-256-26: throughput with batches of 32 over batches of 128", "batch_32_over_128"),
+         Row("16-24-26, inference on one core", "predict_letters_rows_per_s", "rows/s")]),
 ]
 
-SERVING = [
-    Metric("bare_two_hop_p50_us_at_2000", "Baseline, an empty RPC through a relay: median latency"),
-    Metric("bare_two_hop_p99_us_at_2000", "Empty RPC: p99 latency"),
-    Metric("bare_two_hop_rps_64_connections", "Empty RPC: throughput"),
-    Metric("predict_p50_us_at_2000", "Thrift: median latency", fixed(150),
-           "150", at_most=True),
-    Metric("predict_p99_us_at_2000", "Thrift: p99 latency", fixed(1000), "1000", at_most=True),
-    Metric("predict_p99_us_while_training", "Thrift: p99 latency during a training job", fixed(5000), "5000",
-           at_most=True),
-    Metric("predict_rps_64_connections", "Thrift: throughput", fixed(35_000),
-           "35,000"),
-    Metric("http_p50_us_above_native", "REST: median latency minus Thrift's", fixed(100), "100", at_most=True),
-    Metric("http_rps_over_native", "REST: throughput relative to Thrift",
-           fixed(0.8), "0.8"),
-    Metric("http_rps_64_connections", "REST: throughput"),
-    Metric("open_inference_p50_us_above_native", "Open Inference: median latency minus Thrift's", fixed(100), "100", at_most=True),
-    Metric("open_inference_rps_over_native", "Open Inference: throughput relative to Thrift", fixed(0.8), "0.8"),
-    Metric("open_inference_rps_64_connections", "Open Inference: throughput"),
-    Metric("nginx_p50_us_at_2000", "Baseline, nginx with a constant response: median latency"),
-    Metric("nginx_rps_64_connections", "nginx: throughput"),
-    Metric("predict_batch4096_rows_per_s", "Thrift: throughput with 4,096 rows per request, 4 connections",
-           fixed(10e6), "10,000,000"),
-    Metric("fair_share_apart_max", "Largest throughput difference of two jobs (one run of 60 s)", fixed(0.10), "0.10", at_most=True),
-    Metric("fair_share_apart_mean", "Mean throughput difference in that run"),
-    Metric("holding_task_p95_ms", "p95 task duration of a job that fills all slots (one run)"),
-    Metric("first_task_p50_ms", "Median queueing time of 25 new jobs in that run"),
-    Metric("first_task_max_ms", "Longest queueing time in that run", fixed(100), "100", at_most=True),
-]
+TRAINING = Page("training", "Training benchmarks", [
+    *KERNEL_SECTIONS,
+    Section(
+        "scikit-learn",
+        "`MLPClassifier` runs on one thread, and uses Adam for both networks.",
+        [Row(WORKLOADS["letters_b64"], "letters_b64_samples_per_s", "rows/s", "scikit-learn",
+             "sklearn_16_24_26_b64_samples_per_s"),
+         Row(WORKLOADS["mlp_16_256_128_26_b64"], "mlp_16_256_128_26_b64_samples_per_s", "rows/s", "scikit-learn",
+             "sklearn_16_256_128_26_b64_samples_per_s")]),
+    Section(
+        "Time to a validation error on the letters",
+        "gradmill trains one network on two nodes, with `--preset fast --rounds 62` unless noted. Its time includes "
+        "everything from the start of the client. PyTorch's time excludes imports, data loading and validation. Except "
+        "for the Adam recipe, the PyTorch recipes were tuned on the validation file, which favours them.",
+        [*_time_to_error(4), *_time_to_error(3),
+         Row("Final validation error", "fast_error"),
+         Row("Wall time of the whole job", "fast_error_s", "s"),
+         Row("Final validation error of `--preset accurate --rounds 160`", "best_error"),
+         Row("Wall time of `--preset accurate --rounds 160`", "best_error_s", "s")],
+        "![Validation error over time](time_to_error.svg)"),
+    Section(
+        "Ensembles on the letters",
+        "Each value comes from one run.",
+        [Row("Validation error of `--preset accurate`", "accurate_members_error", "", "The default recipe",
+             "members_error"),
+         Row("Wall time of the default recipe on two nodes", "members_s", "s"),
+         Row("Speed-up of two nodes over one", "members_nodes2")]),
+    Section(
+        "Cluster overhead",
+        "The letters example trains 24 hidden units on 11 shards, for 3 rounds of 75 epochs.",
+        [Row("The letters example on two nodes (5 runs)", "wall_example_s", "s", "Two threads in one process",
+             "kernel_example_s"),
+         Row("Scheduling and RPC overhead per task (5 runs)", "task_overhead_us", "µs"),
+         Row("Relative slowdown of the example against an in-memory store (31 runs)", "durability_cost"),
+         Row("Relative slowdown of a 12-round example due to heartbeats (15 runs)", "heartbeat_cost"),
+         Row("Network traffic over the size of weights and updates (one run)", "wire_bytes_ratio")]),
+])
 
-METRICS = TRAINING + SERVING
-QUICK = [metric for metric in TRAINING if metric.quick]
-
-
-def judge(metric: Metric, metrics: Metrics) -> str:
-    """Reached, or by how much it is missed; empty without a target."""
-    if metric.goal is None:
-        return ""
-    try:
-        value = metric.value(metrics) if metric.value else metrics[metric.key]
-        goal = metric.goal(metrics)
-    except KeyError:
-        return "not reached" if metric.key.startswith("time_to") else "not measured"
-    if value <= goal if metric.at_most else value >= goal:
-        better = metric.stretch is not None and (
-            value <= metric.stretch if metric.at_most else value >= metric.stretch)
-        return "stretch target reached" if better else "reached"
-    return f"missed by {abs(value - goal) / goal:.1%}"
-
-
-def goal_of(metric: Metric, metrics: Metrics) -> str:
-    """The target in words, and in numbers where it depends on a measured one."""
-    if metric.goal is None:
-        return "–"
-    text = ("≤ " if metric.at_most else "≥ ") + metric.goal_text
-    if "peak" in metric.goal_text:
-        try:
-            text += f" = {number(metric.goal(metrics))}"
-        except KeyError:
-            pass
-    if metric.stretch is not None:
-        text += f", stretch {metric.stretch:g}"
-    return text
-
-
-def number(value: float) -> str:
-    """Formats a number with four significant digits or thousands separators."""
-    return f"{value:,.0f}" if abs(value) >= 10000 else f"{value:.4g}"
+SERVING = Page("serving", "Serving benchmarks", [
+    Section(
+        "Predictions",
+        "The coordinator, two nodes and the load generator share one machine. A request holds one row. Latency is "
+        "measured at 2,000 requests/s, and throughput on 64 connections. Neither baseline computes anything: the empty "
+        "RPC passes through a relay, as a prediction does, and nginx returns a constant response.",
+        [Row("Thrift: median latency", "predict_p50_us_at_2000", "µs", "Empty RPC", "bare_two_hop_p50_us_at_2000"),
+         Row("Thrift: median latency", "predict_p50_us_at_2000", "µs", "nginx", "nginx_p50_us_at_2000"),
+         Row("Thrift: p99 latency", "predict_p99_us_at_2000", "µs", "Empty RPC", "bare_two_hop_p99_us_at_2000"),
+         Row("Thrift: p99 latency during a training job", "predict_p99_us_while_training", "µs", "Without training",
+             "predict_p99_us_at_2000"),
+         Row("Thrift: throughput", "predict_rps_64_connections", "requests/s", "Empty RPC",
+             "bare_two_hop_rps_64_connections"),
+         Row("REST: throughput", "http_rps_64_connections", "requests/s", "nginx", "nginx_rps_64_connections"),
+         Row("Open Inference: throughput", "open_inference_rps_64_connections", "requests/s", "nginx",
+             "nginx_rps_64_connections"),
+         Row("REST: throughput over Thrift's", "http_rps_over_native"),
+         Row("REST: median latency minus Thrift's", "http_p50_us_above_native", "µs"),
+         Row("Open Inference: throughput over Thrift's", "open_inference_rps_over_native"),
+         Row("Open Inference: median latency minus Thrift's", "open_inference_p50_us_above_native", "µs"),
+         Row("Thrift: throughput with 4,096 rows per request, 4 connections", "predict_batch4096_rows_per_s",
+             "rows/s")]),
+    Section(
+        "Two concurrent prediction jobs",
+        "The values come from one run of 60 s. The costly model has two hidden layers of 4,096 units, and the cheap "
+        "model has one layer of 24. Both jobs use batches of 100 rows. Throughput is averaged over 10 s, after a "
+        "warm-up of 5 s, and differences are relative to the faster job.",
+        [Row("Largest throughput difference", "fair_share_apart_max"),
+         Row("Mean throughput difference", "fair_share_apart_mean")],
+        "![Throughput of two prediction jobs of equal weight](fair_share.svg)"),
+    Section(
+        "Queueing time of new jobs",
+        "The values come from one run, in which 25 jobs start while another job fills all slots.",
+        [Row("Median queueing time", "first_task_p50_ms", "ms"),
+         Row("Longest queueing time", "first_task_max_ms", "ms"),
+         Row("p95 task duration of the job that fills the slots", "holding_task_p95_ms", "ms")]),
+])

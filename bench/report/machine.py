@@ -7,7 +7,7 @@ import re
 from importlib import metadata
 from pathlib import Path
 
-from processes import PYTHON, ROOT, run
+from bench.common.processes import PYTHON, ROOT, run
 
 PACKAGES = ("torch", "numpy", "scikit-learn")
 FLAGS = r"(fma|avx.*|amx.*|sse4_2)"

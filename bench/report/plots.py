@@ -1,47 +1,36 @@
-#!/usr/bin/env python3
-"""Plots the speed-ups, the learning curves and the throughput of concurrent jobs.
-
-usage: plots.py BENCH_JSON CURVES_JSON FOLDER
-"""
+"""Plots the speed-ups, the learning curves and the throughput of concurrent jobs."""
 from __future__ import annotations
 
-import json
-import sys
 from pathlib import Path
+from typing import Mapping, Sequence
 
-import matplotlib
+from matplotlib import pyplot
 
-matplotlib.use("svg")
-matplotlib.rcParams["svg.hashsalt"] = "gradmill"  # the same metrics give the same file
+from bench.common.figures import save
+from bench.report.layout import TRAINING
 
-from matplotlib import pyplot  # noqa: E402
-
-from targets import METRICS  # noqa: E402
-
-
-def save(figure: pyplot.Figure, path: Path) -> None:
-    figure.tight_layout()
-    figure.savefig(path, metadata={"Date": None})
-    pyplot.close(figure)
+Lines = Mapping[str, Sequence[tuple[float, float]]]
 
 
-def ratios(metrics: dict[str, float], path: Path) -> None:
-    keys = [key for key in metrics if "_vs_" in key][::-1]
-    goals = {f.key: f.goal(metrics) for f in METRICS if f.goal and "_vs_" in f.key}
-    figure, axes = pyplot.subplots(figsize=(8, 0.4 * len(keys) + 1.2))
-    axes.barh(keys, [metrics[key] for key in keys], color="tab:blue", height=0.6)
-    for place, key in enumerate(keys):
-        axes.text(metrics[key], place, f" {metrics[key]:.2f}", va="center")
-        if key in goals:
-            axes.plot([goals[key]] * 2, [place - 0.4, place + 0.4], color="tab:red")
+def ratios(metrics: Mapping[str, float], path: Path) -> None:
+    """Draws each speed-up over a peer as a bar that starts at 1, so that losses point to the left."""
+    speed_ups = {f"{row.description}: {row.baseline}": metrics[row.ratio_key]
+                 for section in TRAINING.sections for row in section.rows if row.ratio_key in metrics}
+    if not speed_ups:
+        return
+    figure, axes = pyplot.subplots(figsize=(9, 0.32 * len(speed_ups) + 1.2))
+    for place, (name, value) in enumerate(speed_ups.items()):
+        axes.barh(name, value - 1, left=1, height=0.6, color="tab:blue" if value >= 1 else "tab:red")
+        axes.text(max(value, 1), place, f" {value:.2f}", va="center")
     axes.axvline(1, color="grey", linewidth=0.8)
-    axes.set_xscale("log")
-    axes.set_xlabel("speed-up (red: target)")
+    axes.invert_yaxis()
+    axes.set(xscale="log", xlabel="speed-up of gradmill (red: slower)")
+    axes.xaxis.set_major_formatter("{x:g}")
     axes.margins(x=0.15)
     save(figure, path)
 
 
-def curves(lines: dict[str, list[list[float]]], path: Path) -> None:
+def curves(lines: Lines, path: Path) -> None:
     figure, axes = pyplot.subplots(figsize=(8, 5))
     for name, points in lines.items():
         if points:
@@ -49,7 +38,7 @@ def curves(lines: dict[str, list[list[float]]], path: Path) -> None:
     for error in (4, 3, 2):
         axes.axhline(error, color="grey", linewidth=0.6)
     axes.set_xscale("log")
-    limits = axes.get_xlim()  # ticks beyond the lines are not to widen them
+    limits = axes.get_xlim()  # Setting the ticks would widen the axis.
     axes.set_yscale("log")
     axes.set_yticks([2, 3, 4, 5, 10, 20, 50, 100], [2, 3, 4, 5, 10, 20, 50, 100])
     seconds = [0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10]
@@ -62,7 +51,7 @@ def curves(lines: dict[str, list[list[float]]], path: Path) -> None:
     save(figure, path)
 
 
-def rates(lines: dict[str, list[list[float]]], path: Path) -> None:
+def rates(lines: Lines, path: Path) -> None:
     figure, axes = pyplot.subplots(figsize=(8, 4))
     for name, points in lines.items():
         axes.plot([p[0] for p in points], [p[1] for p in points], label=f"{name} batches")
@@ -71,15 +60,3 @@ def rates(lines: dict[str, list[list[float]]], path: Path) -> None:
     axes.set_ylabel("rows per second over the last 10 s")
     axes.legend()
     save(figure, path)
-
-
-if __name__ == "__main__":
-    bench, curve, folder = map(Path, sys.argv[1:])
-    found = json.loads(bench.read_text())
-    if any("_vs_" in key for key in found):
-        ratios(found, folder / "ratios.svg")
-    drawn = json.loads(curve.read_text())
-    if drawn["errors"]:
-        curves(drawn["errors"], folder / "time_to_error.svg")
-    if drawn["rates"]:
-        rates(drawn["rates"], folder / "fair_share.svg")

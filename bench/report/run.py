@@ -1,27 +1,19 @@
-#!/usr/bin/env python3
-"""Runs all benchmarks and writes the reports; see scripts/bench."""
+"""Runs the training and serving benchmarks, and writes their pages in bench/results."""
 from __future__ import annotations
 
 import argparse
+import datetime
 import json
 import signal
 import statistics
 import sys
-import tempfile
-from pathlib import Path
 from typing import Callable
 
-import fair_share
-import first_task
-import kernel_rows
-import machine
-import members
-import report
-import targets
-import time_to_error
-from processes import PYTHON, ROOT, Failed, Peer, run, values
+from bench.common.processes import BIN, RESULTS, ROOT, Failed, Peer, run, values
+from bench.report import layout, machine, pages, plots
+from bench.serving import fair_share, first_task
+from bench.training import ensemble, kernel, time_to_error
 
-REPORTS = ROOT / "bench"
 CLUSTER_BENCH = ROOT / "build" / "release" / "bench" / "cluster_bench"
 PREDICT_BENCH = ROOT / "build" / "release" / "bench" / "predict_bench"
 PREDICT_METRICS = ("bare_two_hop_p50_us_at_2000", "bare_two_hop_p99_us_at_2000",
@@ -55,7 +47,7 @@ class Session:
             self.failures.append(f"{name}: {error}")
 
     def kernel(self) -> None:
-        metrics, variants = kernel_rows.measure(self.runs, log)
+        metrics, variants = kernel.measure(self.runs, log)
         self.metrics |= metrics
         self.variants |= variants
 
@@ -67,7 +59,7 @@ class Session:
                 self.metrics[f"{name}_samples_per_s"] = statistics.median(rates)
 
     def cluster(self) -> None:
-        ours = kernel_rows.Ours()
+        ours = kernel.Ours()
         for _ in range(self.runs):
             ours.measure(("kernel_example_s",), pinned=False)
         self.metrics["kernel_example_s"] = statistics.median(ours.runs["kernel_example_s"])
@@ -100,37 +92,31 @@ class Session:
         self.variants |= variants
         self.curves |= curves
 
-    def members(self) -> None:
-        self.metrics |= members.measure(log)
+    def ensembles(self) -> None:
+        self.metrics |= ensemble.measure(log)
 
     def accurate(self) -> None:
         metrics, self.curves["gradmill, accurate"] = time_to_error.accurate(self.runs, log)
         self.metrics |= metrics
 
 
-def draw(session: Session) -> None:
-    """Plots the results."""
-    bench = ROOT / "build" / "bench.json"
-    with tempfile.TemporaryDirectory(prefix="gradmill-bench-") as scratch:
-        curves = Path(scratch, "curves.json")
-        curves.write_text(json.dumps({"errors": session.curves, "rates": session.rates}))
-        run([PYTHON, "-B", str(REPORTS / "plots.py"), str(bench), str(curves), str(REPORTS)])
-
-
-def write_training(session: Session) -> None:
-    about = {"variants": session.variants,
-             "machine": machine.description() | {"kernel variant": session.variants.pop(
-                 "kernel_isa", "?")}}
-    plots = [plot for plot in report.PLOTS if (REPORTS / plot).exists()]
-    (REPORTS / "RESULTS.md").write_text(report.results(session.metrics, about, plots, session.runs))
-
-
-def write_serving(session: Session) -> None:
-    (REPORTS / "SERVING.md").write_text(report.serving(session.metrics, machine.description(), session.runs))
+def write_pages(session: Session, with_training: bool) -> None:
+    record = {"version": run([str(BIN / "gradmill"), "--version"]).stdout.split()[1],
+              "date": datetime.date.today().isoformat(), "runs": session.runs, "environment": machine.description(),
+              "variants": {}, "metrics": session.metrics}
+    pages.write(layout.SERVING, record)
+    if session.rates:
+        plots.rates(session.rates, RESULTS / "fair_share.svg")
+    if with_training:
+        record["environment"]["kernel variant"] = session.variants.pop("kernel_isa", "?")
+        pages.write(layout.TRAINING, record | {"variants": session.variants})
+        plots.ratios(session.metrics, RESULTS / "ratios.svg")
+        if session.curves:
+            plots.curves(session.curves, RESULTS / "time_to_error.svg")
 
 
 def parse_arguments() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(prog="scripts/bench")
+    parser = argparse.ArgumentParser(prog="scripts/bench", description=__doc__)
     modes = parser.add_mutually_exclusive_group()
     modes.add_argument("--quick", dest="mode", action="store_const", const="quick", help="only the kernel")
     modes.add_argument("--serving", dest="mode", action="store_const", const="serving", help="only predictions")
@@ -147,27 +133,24 @@ def main() -> int:
         signal.signal(number, lambda got, _: sys.exit(128 + got))
     options = parse_arguments()
     mode, session = options.mode, Session(options.runs)
-    chosen = {"all": targets.METRICS, "serving": targets.SERVING,
-              "quick": targets.QUICK}[mode]
     if mode != "serving":
-        session.part("kernel rows", session.kernel)
+        session.part("kernels", session.kernel)
     if mode == "all":
         session.part("scikit-learn", session.sklearn)
         session.part("two nodes", session.cluster)
         session.part("time to error", session.time_to_error)
         session.part("accurate preset", session.accurate)
-        session.part("members", session.members)
+        session.part("ensembles", session.ensembles)
     if mode != "quick":
         session.part("predictions", session.predictions)
         session.part("fair share", session.fair_share)
         session.part("first task", session.first_task)
     (ROOT / "build" / "bench.json").write_text(json.dumps(session.metrics, indent=2) + "\n")
     if mode != "quick":
-        session.part("plots", lambda: draw(session))
-        session.part("report", lambda: write_serving(session))
-    if mode == "all":
-        session.part("report", lambda: write_training(session))
-    print(report.plain(report.rows(session.metrics, chosen)))
+        session.part("pages", lambda: write_pages(session, with_training=mode == "all"))
+    sections = {"all": layout.TRAINING.sections + layout.SERVING.sections, "serving": layout.SERVING.sections,
+                "quick": layout.KERNEL_SECTIONS}[mode]
+    print(pages.for_terminal(sections, session.metrics))
     for failure in session.failures:
         print(f"not measured: {failure}", file=sys.stderr)
     return 1 if session.failures else 0

@@ -6,9 +6,9 @@ import time
 from pathlib import Path
 from typing import Callable, NamedTuple
 
-from cluster import Cluster
-from processes import Failed
-from two_models import MODELS, train, write_rows
+from bench.common.cluster import Cluster
+from bench.common.processes import Failed
+from bench.serving.two_models import MODELS, train, write_rows
 
 SECONDS = 60.0  # of the measurement
 SETTLING = 5.0  # from when both jobs run

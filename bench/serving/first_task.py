@@ -7,9 +7,9 @@ import time
 from pathlib import Path
 from typing import Any, Callable
 
-from cluster import Cluster
-from processes import Failed
-from two_models import train, write_rows
+from bench.common.cluster import Cluster
+from bench.common.processes import Failed
+from bench.serving.two_models import train, write_rows
 
 JOBS = 25
 BATCH_ROWS = 100  # of the job that holds the slots

@@ -1,6 +1,6 @@
 // Benchmarks predictions with real processes over loopback. Prints `key value` lines.
 // usage: predict_bench [KEY...]; without keys, all of them.
-//        predict_bench serve [PORT]: answers hello, by asking the server at PORT if there is one
+//        predict_bench serve [PORT]: serves the empty RPC, and relays it to PORT if that is given
 #include <algorithm>
 #include <chrono>
 #include <cstdio>

@@ -4,8 +4,8 @@ from __future__ import annotations
 import itertools
 from pathlib import Path
 
-from cluster import Cluster
-from processes import ROOT
+from bench.common.cluster import Cluster
+from bench.common.processes import ROOT
 
 LETTERS = ROOT / "data" / "letters"
 # Hidden layers; a batch of the first takes thousands of times as long as one of the second.

@@ -60,7 +60,7 @@ def measure_throughput(options):
                          download_seconds([*curl, url, "-o", copy])))
     for name, times in (("put", puts), ("get", gets)):
         ours, peer = (options.size / statistics.median(column) for column in zip(*times))
-        print(f"  {name} {ours:.0f} MB/s, curl {peer:.0f} MB/s: {ours / peer:.2f} (target: at least 0.6)")
+        print(f"  {name} {ours:.0f} MB/s, curl {peer:.0f} MB/s: {ours / peer:.2f}")
 
 
 def measure_memory(options):
@@ -77,7 +77,7 @@ def measure_memory(options):
 
         peaks = peak_anonymous_mb([*cluster.coordinators, *cluster.nodes], put_and_get)
     for server, peak in peaks.items():
-        print(f"  {server.name} {peak:.0f} MB (target: at most 300)")
+        print(f"  {server.name} {peak:.0f} MB")
 
 
 def measure_small_files(options):
@@ -94,7 +94,7 @@ def measure_small_files(options):
                           seconds(["cp", "-r", source, f"{source}-copy"], ["sync"])))
             assert cluster.client("file", "ls", source.name)["count"] == options.count
     ours, peer = map(statistics.median, zip(*times))
-    print(f"  put --recursive {ours:.2f} s, cp -r and sync {peer:.2f} s: {ours / peer:.2f} (target: at most 10)")
+    print(f"  put --recursive {ours:.2f} s, cp -r and sync {peer:.2f} s: {ours / peer:.2f}")
 
 
 def main():

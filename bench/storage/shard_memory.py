@@ -50,7 +50,7 @@ def main():
         stored = cluster.client("coordinator", "show")["folder_bytes"] / 1e6
         print(f"Peak anonymous memory with {stored:.0f} MB of shards (two rounds, {time.monotonic() - start:.0f} s)")
         for server, peak in peaks.items():
-            print(f"  {server.name:20}{peak:.0f} MB (target: at most 300)")
+            print(f"  {server.name:20}{peak:.0f} MB")
 
 
 if __name__ == "__main__":

@@ -28,7 +28,7 @@ def failover_seconds(cluster, number):
 
 
 def measure_failover(database, s3, runs):
-    print(f"Signal to the leader until the next finished round, on PostgreSQL and S3 ({runs} runs; target: 5 s)")
+    print(f"Signal to the leader until the next finished round, on PostgreSQL and S3 ({runs} runs)")
     url = database.create_database("failover")
     with Deployment(environment=s3.environment) as cluster:
         for _ in range(2):
@@ -62,9 +62,9 @@ def measure_letters(database, s3, baseline, runs):
     medians = {name: statistics.median(run[name] for run in times) for name in stores}
     for name, median in medians.items():
         print(f"  {name:20}median {median:.3f} s, first {times[0][name]:.3f} s")
-    for name, other, target in (("SQLite", "baseline", 1.05), ("PostgreSQL and S3", "SQLite", 1.3)):
+    for name, other in (("SQLite", "baseline"), ("PostgreSQL and S3", "SQLite")):
         if other in medians:
-            print(f"  {name} over {other}: {medians[name] / medians[other]:.2f} (target: at most {target})")
+            print(f"  {name} over {other}: {medians[name] / medians[other]:.2f}")
 
 
 def main():

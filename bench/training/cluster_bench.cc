@@ -123,7 +123,7 @@ double wire_bytes_ratio() {
   return round / static_cast<double>(sizeof(float) * kParameters * (kNodes + kShards));
 }
 
-/// The client's own example with two nodes.
+/// Returns the wall time of the letters example on two nodes.
 double wall_example_s() {
   const Cluster cluster;
   std::vector<double> walls;

@@ -3,11 +3,11 @@ from __future__ import annotations
 
 from typing import Callable
 
-from cluster import Cluster, Training
+from bench.common.cluster import Cluster, Training
 
 
 def measure(log: Callable[[str], None]) -> dict[str, float]:
-    """One run of each, since each takes many seconds."""
+    """Runs each job once, because the jobs are long."""
     def train(nodes: int, preset: str) -> Training:
         log(f"ensemble with preset {preset}, nodes: {nodes}")
         with Cluster(nodes) as cluster:

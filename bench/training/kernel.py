@@ -7,7 +7,7 @@ import statistics
 from contextlib import ExitStack
 from typing import Callable
 
-from processes import AVX512, ROOT, Peer, has_avx512, one_core, run
+from bench.common.processes import AVX512, ROOT, Peer, has_avx512, one_core, run
 
 MICRO_BENCH = ROOT / "build" / "release" / "bench" / "micro" / "micro_bench"
 COMPARED = {
@@ -16,7 +16,7 @@ COMPARED = {
     "mlp_16_256_128_26_b64": ("torch",),
     "mnist_784_512_10_b256": ("torch",),
 }
-# What is measured of ours in one go.
+# The workloads whose FLOP rate is reported beside their workload rate.
 GFLOPS = ("letters_full", "mlp_16_256_128_26_b64", "mnist_784_512_10_b256")
 ALONE = ("peak_f32_gflops", "peak_f64_gflops", "predict_letters_rows_per_s",
          "batch_32_over_128", "double_letters_full_gflops", "eigen_mnist_784_512_10_b256_gflops")
@@ -24,10 +24,10 @@ BOTH_CORES = ("letters_full_threads2",)
 
 
 def metric(name: str, result: Callable[[str], dict]) -> float:
-    """Computes a metric of targets.py. `result` returns the JSON result of a micro-benchmark."""
+    """Computes a metric of report/layout.py. `result` returns the JSON result of a micro-benchmark."""
 
-    def train(row: str, threads: int = 1) -> dict:
-        return result(f"train/{row}/threads:{threads}")
+    def train(workload: str, threads: int = 1) -> dict:
+        return result(f"train/{workload}/threads:{threads}")
 
     derived = {
         "peak_f32_gflops": lambda: result("fma_peak<float>")["FLOP"] / 1e9,
@@ -66,7 +66,7 @@ class Ours:
 
 
 class Candidate:
-    """A variant of a row in a peer's process."""
+    """One implementation of a workload in a peer's process."""
 
     def __init__(self, peer: Peer, where: str, name: str) -> None:
         self.peer, self.name = peer, name
@@ -89,9 +89,9 @@ def candidates(stack: ExitStack, peer: str) -> list[Candidate]:
     return result
 
 
-def best_of(found: list[Candidate], row: str, plain: bool = False) -> Candidate:
-    """The fastest variant of a row: a short run each, and a second one of the first three."""
-    fitting = [c for c in found if c.name.startswith(row + "/") and (c.plain or not plain)]
+def best_of(found: list[Candidate], workload: str, plain: bool = False) -> Candidate:
+    """Returns the fastest variant of a workload. Each gets a short run, and the best three get a second run."""
+    fitting = [c for c in found if c.name.startswith(workload + "/") and (c.plain or not plain)]
     rates = {c: c.rate(0.05) for c in fitting}
     leaders = sorted(fitting, key=lambda c: -rates[c])[:3]
     return max(leaders, key=lambda c: max(rates[c], c.rate(0.1)))
@@ -107,18 +107,18 @@ def measure(runs: int, log: Callable[[str], None]) -> tuple[dict[str, float], di
         chosen: dict[tuple[str, str], Candidate] = {}
         for peer in ("torch", "numpy"):
             found = candidates(stack, peer)
-            for row, peers in COMPARED.items():
+            for workload, peers in COMPARED.items():
                 if peer in peers:
-                    chosen[row, peer] = best_of(found, row, plain=True)
-                    chosen[row, f"{peer}_by_hand"] = best_of(found, row)
+                    chosen[workload, peer] = best_of(found, workload, plain=True)
+                    chosen[workload, f"{peer}_by_hand"] = best_of(found, workload)
         rates: dict[tuple[str, str], list[float]] = {key: [] for key in chosen}
         ratios: dict[tuple[str, str], list[float]] = {key: [] for key in chosen}
         for number in range(runs):
-            log(f"kernel rows, run {number + 1} of {runs}")
-            for row in COMPARED:
-                names = (f"{row}_samples_per_s",) + ((f"{row}_gflops",) if row in GFLOPS else ())
+            log(f"kernels, run {number + 1} of {runs}")
+            for workload in COMPARED:
+                names = (f"{workload}_samples_per_s",) + ((f"{workload}_gflops",) if workload in GFLOPS else ())
                 mine = ours.measure(names)[names[0]]
-                for key in (key for key in chosen if key[0] == row):
+                for key in (key for key in chosen if key[0] == workload):
                     theirs = chosen[key].rate(0.2)
                     rates[key].append(theirs)
                     ratios[key].append(mine / theirs)
@@ -128,9 +128,9 @@ def measure(runs: int, log: Callable[[str], None]) -> tuple[dict[str, float], di
                 ours.measure((name,), pinned=False)
     for name, measured in ours.runs.items():
         metrics[name] = statistics.median(measured)
-    for (row, peer), candidate in chosen.items():
-        metrics[f"{peer}_{row}_samples_per_s"] = statistics.median(rates[row, peer])
-        metrics[f"{row}_vs_{peer}"] = statistics.median(ratios[row, peer])
-        about[f"{row} {peer}"] = candidate.variant
+    for (workload, peer), candidate in chosen.items():
+        metrics[f"{peer}_{workload}_samples_per_s"] = statistics.median(rates[workload, peer])
+        metrics[f"{workload}_vs_{peer}"] = statistics.median(ratios[workload, peer])
+        about[f"{workload} {peer}"] = candidate.variant
     about["kernel_isa"] = ours.isa
     return metrics, about

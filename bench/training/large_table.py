@@ -83,7 +83,7 @@ def main():
         print(f"{millions:g} million rows: {time.monotonic() - start:.0f} s, {cpu / millions:.1f} CPU seconds per "
               f"million rows, validation error {result['validation_error']:.4f} (label noise: {LABEL_NOISE})")
         for program, peak in peaks.items():
-            print(f"  {program.name:20}{peak:.0f} MB (target: at most 1000)", flush=True)
+            print(f"  {program.name:20}{peak:.0f} MB", flush=True)
 
 
 if __name__ == "__main__":

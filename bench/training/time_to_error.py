@@ -6,9 +6,9 @@ import statistics
 from contextlib import ExitStack
 from typing import Callable, NamedTuple
 
-from cluster import Cluster, Training
-from processes import AVX512, Peer, has_avx512, values
-from recipes import ALL_ROWS, PLAIN_ADAM, RECIPES, Recipe
+from bench.common.cluster import Cluster, Training
+from bench.common.processes import AVX512, Peer, has_avx512, values
+from bench.training.torch_recipes import ALL_ROWS, PLAIN_ADAM, RECIPES, Recipe
 
 TARGETS = {"4pct": 0.04, "3pct": 0.03}
 ENGINES = ("by-hand", "modules")
@@ -17,7 +17,7 @@ Curve = list[tuple[float, float]]
 
 
 class Contender(NamedTuple):
-    """A recipe with what runs it."""
+    """A PyTorch recipe, and the engine and threads that run it."""
     recipe: Recipe
     engine: str
     threads: int = 1
@@ -35,13 +35,13 @@ class Torch:
         self.stack = stack
         self.peers: dict[tuple[str, int, bool], Peer] = {}
 
-    def train(self, who: Contender, seed: int) -> tuple[dict[str, float], Curve]:
-        key = who.recipe.script, who.threads, who.avx512
+    def train(self, contender: Contender, seed: int) -> tuple[dict[str, float], Curve]:
+        key = contender.recipe.script, contender.threads, contender.avx512
         if key not in self.peers:
             self.peers[key] = self.stack.enter_context(
-                Peer(who.recipe.script, pinned=who.threads == 1, threads=who.threads,
-                     environment=AVX512 if who.avx512 else {}))
-        options = f"{who.recipe.options} --engine {who.engine} --threads {who.threads} --seed {seed}"
+                Peer(contender.recipe.script, pinned=contender.threads == 1, threads=contender.threads,
+                     environment=AVX512 if contender.avx512 else {}))
+        options = f"{contender.recipe.options} --engine {contender.engine} --threads {contender.threads} --seed {seed}"
         lines: list[str] = []
         for line in self.peers[key].answers(options):
             lines.append(line)
@@ -55,13 +55,13 @@ def chosen(torch: Torch, log: Callable[[str], None]) -> dict[tuple[str, str], Co
     """The fastest contender for each target and engine, by the median of three seeds."""
     medians: dict[Contender, dict[str, float]] = {}
 
-    def measure(who: Contender) -> None:
-        runs = [torch.train(who, 1)[0]]
-        record = min((m["3pct"] for other, m in medians.items() if other.engine == who.engine), default=math.inf)
+    def measure(contender: Contender) -> None:
+        runs = [torch.train(contender, 1)[0]]
+        record = min((m["3pct"] for other, m in medians.items() if other.engine == contender.engine), default=math.inf)
         if 1.5 * record < runs[0]["time_to_4pct_s"] < math.inf:
             return  # Too slow to win either target.
-        runs += [torch.train(who, seed)[0] for seed in (2, 3)]
-        medians[who] = {t: statistics.median(r[f"time_to_{t}_s"] for r in runs) for t in TARGETS}
+        runs += [torch.train(contender, seed)[0] for seed in (2, 3)]
+        medians[contender] = {t: statistics.median(r[f"time_to_{t}_s"] for r in runs) for t in TARGETS}
 
     def best(target: str, engine: str) -> Contender:
         return min((w for w in medians if w.engine == engine), key=lambda w: medians[w][target])
@@ -78,7 +78,7 @@ def chosen(torch: Torch, log: Callable[[str], None]) -> dict[tuple[str, str], Co
     return {(target, engine): best(target, engine) for target in TARGETS for engine in ENGINES}
 
 
-# With rounds a preset trains one network, which is what the peers are compared with.
+# With --rounds, a preset trains a single network, as PyTorch does.
 ROUNDS_OF = {"fast": "62", "accurate": "160"}
 
 
@@ -89,7 +89,7 @@ def client(preset: str, seed: int) -> Training:
 
 
 def finite(metrics: dict[str, float]) -> dict[str, float]:
-    """Omits the targets that were never reached."""
+    """Omits the times to errors that were never reached."""
     return {name: value for name, value in metrics.items() if math.isfinite(value) and value > 0}
 
 
@@ -106,8 +106,8 @@ def compare(runs: int, log: Callable[[str], None]
         for seed in range(1, runs + 1):
             log(f"time to error, run {seed} of {runs}")
             ours.append(client("fast", seed))
-            for (target, engine), who in contenders.items():
-                metrics, curve = torch.train(who, seed)
+            for (target, engine), contender in contenders.items():
+                metrics, curve = torch.train(contender, seed)
                 theirs.setdefault((target, engine), []).append(metrics[f"time_to_{target}_s"])
                 curves.setdefault(f"PyTorch {engine}, for {target[0]} %", curve)
     curves["gradmill, fast"] = ours[0].curve
@@ -120,8 +120,8 @@ def compare(runs: int, log: Callable[[str], None]
         for engine, key in KEYS.items():
             metrics[f"{key}_time_to_{target}_s"] = times[engine]
             metrics[f"time_to_{target}_vs_{key}"] = times[engine] / mine
-    about = {f"time to {target[0]} % {engine}": str(who)
-             for (target, engine), who in contenders.items()}
+    about = {f"time to {target[0]} % {engine}": str(contender)
+             for (target, engine), contender in contenders.items()}
     return finite(metrics), about, curves
 
 

@@ -9,8 +9,6 @@ import tempfile
 import time
 from pathlib import Path
 
-TARGET = 0.25
-
 
 def seconds(*command) -> float:
     start = time.perf_counter()
@@ -42,7 +40,7 @@ def main() -> None:
                  seconds(program, "explain", model, test, "--row", "1")) for _ in range(options.runs)]
     training, importance, shapley = map(statistics.median, zip(*runs))
     print(f"{options.table}: training {training:.2f} s, importance {importance:.2f} s, Shapley values {shapley:.2f} s")
-    print(f"importance over training: {importance / training:.3f} (target on adult: at most {TARGET})")
+    print(f"importance over training: {importance / training:.3f}")
 
 
 if __name__ == "__main__":

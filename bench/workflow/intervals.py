@@ -16,7 +16,6 @@ from sklearn.ensemble import HistGradientBoostingRegressor
 from sklearn.model_selection import train_test_split
 
 COVERAGE = 0.9
-TARGET = (0.88, 0.93)
 
 
 def gradmill_intervals(program: Path, table: Path, label: str) -> tuple[np.ndarray, np.ndarray]:
@@ -54,7 +53,7 @@ def main() -> None:
     if not options.tables:
         parser.error("--tables or GRADMILL_TABLES is required")
 
-    print(f"coverage of {COVERAGE:.0%} intervals; target: {TARGET[0]} to {TARGET[1]}")
+    print(f"coverage of {COVERAGE:.0%} intervals")
     print(f"{'table':<10}{'test rows':>10}  {'system':<14}{'coverage':>8}{'mean width':>12}")
     for row in pd.read_csv(options.tables / "index.tsv", sep="\t").itertuples():
         if row.task != "regression" or (options.only and row.name not in options.only):
@@ -65,8 +64,7 @@ def main() -> None:
                    "scikit-learn": boosting_intervals(train, test, row.label)}
         for system, (lower, upper) in systems.items():
             coverage = test[row.label].between(lower, upper).mean()
-            verdict = "" if TARGET[0] <= coverage <= TARGET[1] else "  outside the target"
-            print(f"{row.name:<10}{len(test):>10}  {system:<14}{coverage:>8.3f}{np.nanmean(upper - lower):>12.5g}{verdict}",
+            print(f"{row.name:<10}{len(test):>10}  {system:<14}{coverage:>8.3f}{np.nanmean(upper - lower):>12.5g}",
                   flush=True)
 
 

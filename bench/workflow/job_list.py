@@ -5,11 +5,9 @@ import os
 import shutil
 import subprocess
 
-TARGET_SECONDS = 0.3
-
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
+    parser = argparse.ArgumentParser("scripts/bench --workflow job_list", description=__doc__)
     parser.add_argument("--bin", default="build/release/bin")
     parser.add_argument("--jobs", type=int, default=5000)
     options = parser.parse_args()
@@ -20,7 +18,7 @@ def main() -> None:
                                                 env=os.environ | {"GRADMILL_BIN": options.bin}))
     print(f"load {options.jobs} jobs: {result.pop('load'):.3f} s")
     for action, seconds in result.items():
-        print(f"{action}, slowest of {len(seconds)}: {max(seconds):.3f} s (target: at most {TARGET_SECONDS} s)")
+        print(f"{action}, slowest of {len(seconds)}: {max(seconds):.3f} s")
 
 
 if __name__ == "__main__":

@@ -10,8 +10,6 @@ import time
 import numpy
 import pandas
 
-TARGET = 1.5
-
 
 def mixed_table(rows):
     """Returns 10 columns with four decimals, 5 of integers, 4 of categories, and a label."""
@@ -26,7 +24,7 @@ def mixed_table(rows):
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__)
+    parser = argparse.ArgumentParser("scripts/bench --workflow parquet_load", description=__doc__)
     parser.add_argument("--bin", type=pathlib.Path, default="build/release/bin")
     parser.add_argument("--rows", type=int, default=1_000_000)
     parser.add_argument("--repeats", type=int, default=5)
@@ -46,7 +44,7 @@ def main():
     assert columns["csv"] == columns["parquet"], "the two files were read differently"
     csv, parquet = map(statistics.median, seconds.values())
     print(f"loading {options.rows} rows: Parquet {parquet:.2f} s, CSV {csv:.2f} s, "
-          f"ratio {parquet / csv:.2f} (target: at most {TARGET})")
+          f"ratio {parquet / csv:.2f}")
 
 
 if __name__ == "__main__":

@@ -4,7 +4,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-SCRIPTS = {path.stem: path for path in sorted(Path(__file__).with_name("workflow").glob("*.py"))}
+SCRIPTS = {path.stem: path for path in sorted(Path(__file__).parent.glob("*.py")) if path.stem != "run"}
 
 
 def main() -> int:

@@ -1,4 +1,4 @@
-"""A coordinator that scales on Slurm, for slurm_test.py and bench/autoscale.py."""
+"""A coordinator that scales on Slurm, for slurm_test.py and bench/cluster/autoscale.py."""
 
 import json
 import os
