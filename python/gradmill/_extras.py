@@ -19,5 +19,6 @@ def require_extra(extra: str, purpose: str) -> None:
     """Raise `UnavailableError`, with the install command, if the extra is missing."""
     if not has_extra(extra):
         raise UnavailableError(
-            f"{purpose} needs the '{extra}' extra; in the repository, run: pip install '.[{extra}]'"
+            f"{purpose} needs the '{extra}' extra; "
+            f"in the repository, run: scripts/install --extras {extra}"
         )

@@ -40,8 +40,8 @@ def load(path: str | os.PathLike[str]) -> LoadedModel:
 def import_model(source: str | os.PathLike[str]) -> PretrainedModel:
     """Import a pretrained network with its preprocessing and labels.
 
-    This needs the extra `gradmill[pretrained]`, and `gradmill[convert]` if the source has no ONNX
-    file. Downloads are cached.
+    This needs the extra `gradmill[pretrained]`. A source without an ONNX file, other than DINOv2,
+    also needs `gradmill[convert]`. Downloads are cached.
 
     Parameters
     ----------

@@ -3,6 +3,7 @@
 import json
 import shutil
 import socket
+import struct
 import sys
 
 import numpy as np
@@ -128,5 +129,92 @@ def test_refuses_external_data(source, in_attribute):
 def test_conversion_names_its_extra(source, monkeypatch):
     monkeypatch.setitem(sys.modules, "torch", None)
     (source / "model.onnx").rename(source / "model.safetensors")
-    with pytest.raises(UnavailableError, match=r"pip install '\.\[convert\]'"):
+    with pytest.raises(UnavailableError, match="scripts/install --extras convert"):
         load(source)
+
+
+@pytest.fixture
+def dinov2(source, monkeypatch):
+    """A DINOv2 checkpoint without layers, in an environment without PyTorch."""
+    monkeypatch.setitem(sys.modules, "torch", None)
+    (source / "model.onnx").unlink()
+    config = {
+        "architectures": ["Dinov2Model"],
+        "model_type": "dinov2",
+        "hidden_act": "gelu",
+        "hidden_size": 2,
+        "image_size": 8,
+        "layer_norm_eps": 1e-6,
+        "mlp_ratio": 4,
+        "num_attention_heads": 1,
+        "num_channels": 3,
+        "num_hidden_layers": 0,
+        "patch_size": 4,
+        "qkv_bias": True,
+        "use_swiglu_ffn": False,
+    }
+    (source / "config.json").write_text(json.dumps(config))
+    write_safetensors(source / "model.safetensors", DINOV2_WEIGHTS)
+    return source
+
+
+DINOV2_WEIGHTS = {
+    "embeddings.cls_token": np.float32([[[0, 5]]]),
+    "embeddings.mask_token": np.zeros((1, 2), np.float32),
+    "embeddings.patch_embeddings.projection.bias": np.zeros(2, np.float32),
+    "embeddings.patch_embeddings.projection.weight": np.ones((2, 3, 4, 4), np.float32),
+    "embeddings.position_embeddings": np.ones((1, 5, 2), np.float32),
+    "layernorm.bias": np.float32([10, 20]),
+    "layernorm.weight": np.float32([2, 3]),
+}
+
+
+def write_safetensors(path, tensors):
+    header, data = {}, b""
+    for name, tensor in tensors.items():
+        offsets = [len(data), len(data) + tensor.nbytes]
+        header[name] = {
+            "dtype": f"F{8 * tensor.itemsize}",
+            "shape": tensor.shape,
+            "data_offsets": offsets,
+        }
+        data += tensor.tobytes()
+    text = json.dumps(header).encode()
+    path.write_bytes(struct.pack("<Q", len(text)) + text + data)
+
+
+def test_dinov2_needs_no_pytorch(dinov2):
+    assert load(dinov2).embed(tiny.image_bytes("red")) == pytest.approx([10 - 2, 20 + 3])
+
+
+@pytest.mark.parametrize(
+    ("fields", "tensors", "message"),
+    [
+        ({"num_hidden_layers": 1}, {}, "encoder.layer.0.norm1.weight is missing"),
+        ({"image_size": 12}, {}, r"embeddings is F32 \[1, 5, 2\] instead of F32 \[1, 10, 2\]"),
+        ({}, {"layernorm.bias": np.float16([1, 2])}, "layernorm.bias is F16"),
+        ({}, {"embeddings.register_tokens": np.float32([1])}, "register_tokens is not part"),
+    ],
+)
+def test_dinov2_refuses_mismatching_weights(dinov2, fields, tensors, message):
+    update(dinov2 / "config.json", **fields)
+    write_safetensors(dinov2 / "model.safetensors", DINOV2_WEIGHTS | tensors)
+    with pytest.raises(InvalidInputError, match=f"does not match config.json: .*{message}"):
+        load(dinov2)
+
+
+@pytest.mark.parametrize("size", [100, -1])
+def test_dinov2_refuses_a_truncated_file(dinov2, size):
+    weights = dinov2 / "model.safetensors"
+    weights.write_bytes(weights.read_bytes()[:size])
+    with pytest.raises(InvalidInputError, match="model.safetensors.* is truncated"):
+        load(dinov2)
+
+
+@pytest.mark.parametrize(
+    "fields", [{"use_swiglu_ffn": True}, {"hidden_act": "relu"}, {"dtype": "bfloat16"}]
+)
+def test_other_variants_of_dinov2_are_left_to_pytorch(dinov2, fields):
+    update(dinov2 / "config.json", **fields)
+    with pytest.raises(UnavailableError, match="--extras convert"):
+        load(dinov2)

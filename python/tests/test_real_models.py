@@ -10,14 +10,14 @@ import os
 import re
 import shutil
 import subprocess
+import sys
 from importlib.resources import files
+from importlib.util import find_spec
 from pathlib import Path
 
 import numpy as np
 import pytest
-from PIL import Image, ImageOps
 
-from tiny_networks import encode
 from worker_client import Worker, labels_of, run_importer
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(900)]
@@ -26,7 +26,7 @@ ROOT = Path(__file__).resolve().parents[2]
 PEERS_PYTHON = Path(os.environ.get("GRADMILL_PEERS", ROOT / "build/peers"), "bin/python")
 TEMPLE, FLOWER = (files("sklearn.datasets.images") / name for name in ("china.jpg", "flower.jpg"))
 
-RUN_TRANSFORMERS = """
+CLASSIFY_IMAGES = """
 import sys
 from PIL import Image
 from transformers import AutoImageProcessor, AutoModelForImageClassification
@@ -36,6 +36,48 @@ processor = AutoImageProcessor.from_pretrained(name, backend="pil")
 inputs = processor([Image.open(path) for path in paths], return_tensors="pt")
 print(AutoModelForImageClassification.from_pretrained(name)(**inputs).logits.softmax(1).tolist())
 """
+EMBED_IMAGES = """
+import sys
+from PIL import Image
+from transformers import AutoImageProcessor, AutoModel
+
+name, *paths = sys.argv[1:]
+processor = AutoImageProcessor.from_pretrained(name, backend="pil")
+inputs = processor([Image.open(path) for path in paths], return_tensors="pt")
+print(AutoModel.from_pretrained(name)(**inputs).pooler_output.tolist())
+"""
+EMBED_TEXTS = """
+import sys
+import torch
+from transformers import AutoModel, AutoTokenizer
+
+name, *texts = sys.argv[1:]
+tokenizer, model = AutoTokenizer.from_pretrained(name), AutoModel.from_pretrained(name)
+inputs = (tokenizer(text, truncation=True, return_tensors="pt") for text in texts)
+means = torch.cat([model(**one).last_hidden_state.mean(1) for one in inputs])
+print(torch.nn.functional.normalize(means).tolist())
+"""
+# Every size differs from DINOv2-small, and the crop is not square.
+SAVE_RANDOM_DINOV2 = """
+import sys
+import torch
+from transformers import BitImageProcessor, Dinov2Config, Dinov2Model
+
+torch.manual_seed(0)
+sizes = dict(hidden_size=24, num_hidden_layers=2, num_attention_heads=3, mlp_ratio=2, patch_size=8)
+model = Dinov2Model(Dinov2Config(image_size=40, layer_norm_eps=0.01, **sizes))
+for parameter in model.parameters():
+    torch.nn.init.normal_(parameter, std=0.3)
+model.save_pretrained(sys.argv[1])
+crop = {"height": 32, "width": 56}
+BitImageProcessor(size={"shortest_edge": 64}, crop_size=crop).save_pretrained(sys.argv[1])
+"""
+TEXTS = [
+    "",
+    "Naïve café-goers PAID $4.50!",
+    " 東京\tｆｕｌｌ 🙂 [SEP]  x",
+    "Too long to fit. " * 200,
+]
 
 
 @pytest.fixture(autouse=True)
@@ -54,15 +96,20 @@ def model_cache(monkeypatch):
     monkeypatch.setenv("OMP_NUM_THREADS", "1")
 
 
-def imported(name):
-    result = run_importer(f"hf:{name}", python=PEERS_PYTHON)
+def imported(name, python=PEERS_PYTHON):
+    result = run_importer(f"hf:{name}", python=python)
     assert "error" not in result, result
     assert len(result["revision"]) == 40
     return result["path"]
 
 
-def cosine(a, b):
-    return a @ b / np.linalg.norm(a) / np.linalg.norm(b)
+def imported_without_pytorch(name):
+    assert not find_spec("torch"), "run these tests in build/venv"
+    return imported(name, sys.executable)
+
+
+def run_transformers(script, *arguments):
+    return json.loads(subprocess.check_output([PEERS_PYTHON, "-c", script, *arguments]))
 
 
 def test_sentiment_matches_the_published_output():
@@ -73,9 +120,12 @@ def test_sentiment_matches_the_published_output():
         assert worker.classify(b"").sum() == pytest.approx(1)
 
 
-@pytest.mark.parametrize("owner", ["Xenova", "sentence-transformers"])
-def test_minilm_matches_the_published_embedding(owner):
-    with Worker(imported(f"{owner}/all-MiniLM-L6-v2")) as worker:
+@pytest.mark.parametrize(
+    ("owner", "importer"),
+    [("Xenova", imported_without_pytorch), ("sentence-transformers", imported)],
+)
+def test_minilm_matches_the_published_embedding(owner, importer):
+    with Worker(importer(f"{owner}/all-MiniLM-L6-v2")) as worker:
         start = worker.embed(b"hello world")[:5]
     assert start == pytest.approx([-0.034478, 0.03102, 0.00673, 0.02611, -0.039362], abs=1e-4)
 
@@ -84,8 +134,8 @@ def test_resnet50_matches_transformers():
     name = "microsoft/resnet-50"
     with Worker(imported(name)) as worker:
         ours = [worker.classify(path.read_bytes()) for path in (TEMPLE, FLOWER)]
-    theirs = subprocess.check_output([PEERS_PYTHON, "-c", RUN_TRANSFORMERS, name, TEMPLE, FLOWER])
-    np.testing.assert_allclose(ours, json.loads(theirs), rtol=0, atol=1e-4)
+    theirs = run_transformers(CLASSIFY_IMAGES, name, TEMPLE, FLOWER)
+    np.testing.assert_allclose(ours, theirs, rtol=0, atol=1e-4)
 
 
 @pytest.mark.parametrize(
@@ -105,20 +155,39 @@ def test_timm_recognises_a_building(name, features):
     assert {"palace", "monastery", "stupa, tope"} & set(np.array(labels_of(model))[best])
 
 
-def test_dinov2_recognises_a_mirrored_photograph():
-    items = FLOWER.read_bytes(), encode(ImageOps.mirror(Image.open(FLOWER))), TEMPLE.read_bytes()
-    with Worker(imported("facebook/dinov2-small")) as worker:
-        flower, mirrored, temple = map(worker.embed, items)
-    assert len(flower) == 384
-    assert cosine(flower, mirrored) > 0.9
-    assert cosine(flower, temple) < 0.5
+def assert_same_image_embeddings(model, original):
+    with Worker(model) as worker:
+        ours = [worker.embed(path.read_bytes()) for path in (TEMPLE, FLOWER)]
+    theirs = run_transformers(EMBED_IMAGES, original, TEMPLE, FLOWER)
+    np.testing.assert_allclose(ours, theirs, rtol=0, atol=1e-4 * np.abs(theirs).max())
 
 
-def test_albert_recognises_a_paraphrase():
-    texts = b"The cat sleeps on the sofa.", b"A kitten naps on the couch.", b"Interest rates rose."
-    with Worker(imported("albert/albert-base-v2")) as worker:
-        cat, kitten, rates = map(worker.embed, texts)
-    assert cosine(cat, kitten) > cosine(cat, rates)
+def assert_same_text_embeddings(model, original):
+    with Worker(model) as worker:
+        ours = [worker.embed(text.encode()) for text in TEXTS]
+    np.testing.assert_allclose(ours, run_transformers(EMBED_TEXTS, original, *TEXTS), atol=1e-4)
+
+
+def test_default_image_backbone_matches_transformers():
+    name = "facebook/dinov2-small"
+    assert_same_image_embeddings(imported_without_pytorch(name), name)
+
+
+def test_dinov2_of_other_sizes_matches_transformers(tmp_path):
+    subprocess.run([PEERS_PYTHON, "-c", SAVE_RANDOM_DINOV2, tmp_path], check=True)
+    result = run_importer("--output", tmp_path / "imported", tmp_path)
+    assert "error" not in result, result
+    assert_same_image_embeddings(result["path"], tmp_path)
+
+
+def test_default_text_backbone_matches_transformers():
+    model = imported_without_pytorch("Xenova/all-MiniLM-L6-v2")
+    assert_same_text_embeddings(model, "sentence-transformers/all-MiniLM-L6-v2")
+
+
+def test_albert_matches_transformers():
+    name = "albert/albert-base-v2"
+    assert_same_text_embeddings(imported(name), name)
 
 
 def test_quickstart(monkeypatch):

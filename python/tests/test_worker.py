@@ -59,7 +59,7 @@ def test_without_the_extra():
         assert bare.request("hello").header["capabilities"] == []
         response = bare.request("thumbnail", RED).header
     assert response["kind"] == "unavailable"
-    assert "pip install '.[pretrained]'" in response["error"]
+    assert "scripts/install --extras pretrained" in response["error"]
 
 
 @pytest.mark.parametrize("format", ["JPEG", "PNG", "WEBP", "GIF", "BMP", "TIFF"])

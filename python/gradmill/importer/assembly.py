@@ -14,9 +14,9 @@ from gradmill._backbone.model_file import MAX_GRAPH_BYTES, Backbone
 from gradmill._backbone.network import Network, pool
 from gradmill._errors import InvalidInputError, blame_input
 from gradmill._extras import require_extra
-from gradmill.importer import graph
+from gradmill.importer import dinov2, graph
 from gradmill.importer.configuration import Configuration, read_configuration
-from gradmill.importer.source import PICKLE_REFUSAL, PICKLE_SUFFIXES, Source, open_source
+from gradmill.importer.source import PICKLE_REFUSAL, PICKLE_SUFFIXES, WEIGHTS, Source, open_source
 
 if TYPE_CHECKING:
     from gradmill.importer.conversion import Original
@@ -32,7 +32,7 @@ def assemble(name: str, labels: list[str] | None) -> tuple[Backbone, list[str]]:
         configuration = read_configuration(source)
         example, *probes = _sample_items(configuration.input)
         labels = labels or configuration.labels
-        if ready := _ready_files(source, configuration):
+        if ready := _ready_files(source, configuration) or _built_files(source, configuration):
             backbone = _describe(source, configuration, *ready)
             network = Network(backbone)
         else:
@@ -65,7 +65,7 @@ def _ready_files(source: Source, configuration: Configuration) -> tuple[bytes, b
     architectures = str(source.config("config.json").get("architectures"))
     predicts_tokens = "ForMaskedLM" in architectures and not source.find("modules.json")
     lacks_tokenizer = configuration.input == "text" and not tokenizer
-    convertible = "model.safetensors" in source.files and not source.chosen_graph
+    convertible = WEIGHTS in source.files and not source.chosen_graph
     if convertible and (predicts_tokens or lacks_tokenizer):
         return None
     if lacks_tokenizer:
@@ -76,15 +76,23 @@ def _ready_files(source: Source, configuration: Configuration) -> tuple[bytes, b
     ).read_bytes() if tokenizer else b""
 
 
+def _built_files(source: Source, configuration: Configuration) -> tuple[bytes, bytes] | None:
+    """Return a graph and an empty tokenizer, if gradmill implements the architecture itself."""
+    if WEIGHTS not in source.files or not dinov2.is_supported(source.config("config.json")):
+        return None
+    _check_size(source, WEIGHTS)
+    return dinov2.build(source, *configuration.preprocessing["crop"]), b""
+
+
 def _check_convertible(source: Source) -> None:
-    if "model.safetensors" not in source.files:
+    if WEIGHTS not in source.files:
         if any(name.endswith(PICKLE_SUFFIXES) for name in source.files):
             raise source.refusal(PICKLE_REFUSAL)
         raise source.refusal("it has neither model.onnx nor model.safetensors")
     if "config.json" not in source.files:
         raise source.refusal("it has no config.json")
     require_extra("convert", f"{source.name} has no ONNX file, and converting it")
-    _check_size(source, "model.safetensors")
+    _check_size(source, WEIGHTS)
 
 
 def _check_size(source: Source, name: str) -> None:

@@ -14,11 +14,10 @@ from PIL import Image
 
 from gradmill._backbone.network import Vector
 from gradmill.importer.configuration import CONFIG_FILES, TOKENIZER_FILES, Configuration
-from gradmill.importer.source import Source
+from gradmill.importer.source import WEIGHTS, Source
 
-_WEIGHTS = "model.safetensors"
 _STAGED_FILES = (
-    _WEIGHTS,
+    WEIGHTS,
     *CONFIG_FILES,
     *TOKENIZER_FILES,
     "added_tokens.json",
@@ -97,7 +96,7 @@ def _output_name(configuration: Configuration) -> str:
 def _check_complete(source: Source, missing: list[str]) -> None:
     """Refuse a model that the library has completed with random weights."""
     if missing:
-        raise source.refusal(f"{_WEIGHTS} lacks {len(missing)} tensors, such as {min(missing)}")
+        raise source.refusal(f"{WEIGHTS} lacks {len(missing)} tensors, such as {min(missing)}")
 
 
 def _load_timm(source: Source) -> Original:
@@ -110,7 +109,7 @@ def _load_timm(source: Source) -> Original:
         raise source.refusal("only the built-in architectures of timm are supported")
     options = {key: config[key] for key in ("num_classes", "global_pool") if key in config}
     model = timm.create_model(config["architecture"], **options).eval()
-    loaded = model.load_state_dict(load_file(source.fetch(_WEIGHTS)), strict=False)
+    loaded = model.load_state_dict(load_file(source.fetch(WEIGHTS)), strict=False)
     _check_complete(source, loaded.missing_keys)
 
     settings = timm.data.resolve_data_config(pretrained_cfg=config["pretrained_cfg"])

@@ -9,6 +9,7 @@ from typing import Any
 
 from gradmill._errors import InvalidInputError, UnavailableError, blame_input, one_line
 
+WEIGHTS = "model.safetensors"
 PICKLE_SUFFIXES = (".bin", ".ckpt", ".pickle", ".pkl", ".pt", ".pth")
 PICKLE_REFUSAL = (
     "pickled weights are refused because loading them can run arbitrary code; "
