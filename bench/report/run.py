@@ -7,6 +7,7 @@ import json
 import signal
 import statistics
 import sys
+from pathlib import Path
 from typing import Callable
 
 from bench.common.processes import BIN, RESULTS, ROOT, Failed, Peer, run, values
