@@ -195,8 +195,8 @@ def test_bad_files(files, message):
 
 
 def test_without_python(files):
-    assert "[parquet]" in files.error("train orders.parquet", GRADMILL_PYTHON="/bin/false")
-    assert "pip install" in files.error("train orders.xlsx", GRADMILL_PYTHON="/no/python")
+    assert "--extras parquet" in files.error("train orders.parquet", GRADMILL_PYTHON="/bin/false")
+    assert "scripts/install" in files.error("train orders.xlsx", GRADMILL_PYTHON="/no/python")
 
 
 def test_uploads_and_stored_files(files):

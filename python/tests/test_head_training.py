@@ -189,7 +189,7 @@ def test_cluster_trains_the_same_heads(place):
 def test_interruption_cancels_the_extraction_job(place):
     place.add_coordinator("--state-dir", "state")
     arguments = ["train", "colours", "--backbone", "vision", "--coordinator", place.addresses]
-    assert "pip install '.[pretrained]'" in place.run("gradmill", *arguments).stderr
+    assert "scripts/install --extras pretrained" in place.run("gradmill", *arguments).stderr
     place.add_node(task_delay="60min")
     place.wait_for_nodes()
     process = place.enter_context(

@@ -207,7 +207,7 @@ def test_nodes_without_the_extra_get_no_tasks(workspace):
     workspace.serve()
     workspace.start_node(python="/bin/false")
     for command in (f"{JOB} --data photos", "predict colours photos"):
-        hint = "pip install '.[pretrained]' in the gradmill repository"
+        hint = "scripts/install --extras pretrained in the gradmill repository"
         assert hint in workspace.text(command, code=1).stderr
     workspace.start_node()
     assert column(workspace.rows(f"{JOB} --data photos --batch-size 1"), "label") == COLOURS

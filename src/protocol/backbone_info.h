@@ -21,6 +21,6 @@ struct BackboneInfo {
 
 /// How to enable a machine to run pretrained models. Error messages put it after "run".
 inline constexpr std::string_view kInstallPretrained =
-    "pip install '.[pretrained]' in the gradmill repository";
+    "scripts/install --extras pretrained in the gradmill repository";
 
 }  // namespace gradmill

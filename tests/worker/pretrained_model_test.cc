@@ -161,7 +161,7 @@ TEST(PretrainedImport, ReturnsTheFileOrTheCause) {
   const auto import_absent = [] { import_pretrained("absent.onnx", "new.safetensors", {}); };
   EXPECT_THAT(import_absent, ThrowsMessage<Error>(HasSubstr("absent.onnx")));
   const program::ScopedVariable absent("GRADMILL_PYTHON", "/absent");
-  EXPECT_THAT(import_absent, ThrowsMessage<Error>(HasSubstr("pip install")));
+  EXPECT_THAT(import_absent, ThrowsMessage<Error>(HasSubstr("scripts/install")));
 }
 
 }  // namespace
