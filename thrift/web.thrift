@@ -217,6 +217,11 @@ struct Preparation {
   7: optional JobAccepted job  // After a feature extraction, the training job.
 }
 
+/** Whether the cluster has the software to train on images. */
+struct ImageTrainingCheck {
+  1: string obstacle  // What is missing, and how to install it; empty if nothing is.
+}
+
 struct PreparationRequest {
   1: string preparation_id
 }

@@ -105,6 +105,7 @@ class Description(Case):
         self.finish(self.ok("POST jobs:predict", {"job_id": "photos", "data_id": "store:photos/", "model": "image"})["job_id"])
         self.call("jobItems", job_id="photos")
         self.call("jobItems.image", job_id="photos")
+        self.assertEqual(self.call("getPreparation.check")["obstacle"], "")
         self.prepared(self.call("submitJob.head", body={"training": {"data_id": "store:no/"}}), "failed")
 
     def predict(self, status):

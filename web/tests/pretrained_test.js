@@ -46,7 +46,6 @@ async function seeImages(region, count) {
 describe("images and texts in the web UI", () => {
   before(async () => {
     Object.assign(process.env, {
-      GRADMILL_PYTHON: PYTHON,
       PYTHONPATH: `${ROOT}/python`,
       GRADMILL_CACHE: local("cache"),
       HF_HUB_OFFLINE: "1",
@@ -55,12 +54,30 @@ describe("images and texts in the web UI", () => {
     // The importer finds these in its cache, so the tests need no network.
     cpSync(local("text.safetensors"), local("cache/models/tiny%2Fsentiment.safetensors"));
     cpSync(local("image-backbone.safetensors"), local("cache/models/facebook%2Fdinov2-small.safetensors"));
+    process.env.GRADMILL_PYTHON = "/bin/false";
     await cluster.startCoordinator();
-    await cluster.startNode();
     await startBrowser();
   });
   afterEach(() => assert.deepEqual(problems.splice(0), []));
   after(stopAll);
+
+  it("names a missing extra before it uploads any image", async () => {
+    const refuses = async (reason) => {
+      await dropFolders(local("images"));
+      await see(new RegExp(`${reason}.*scripts/install --extras pretrained`), page.getByRole("alert"));
+      assert.deepEqual((await cluster.call("files")).files, []);
+    };
+    await follow("Train");
+    await refuses("the coordinator lacks");
+    await inspect("missing-extra");
+
+    await cluster.startNode();
+    await cluster.kill(cluster.coordinator);
+    process.env.GRADMILL_PYTHON = PYTHON;
+    await cluster.startCoordinator();
+    await refuses("no node can run");
+    await cluster.startNode();
+  });
 
   it("imports a model by name and classifies a sentence", async () => {
     await follow("Models");

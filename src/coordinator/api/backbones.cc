@@ -88,6 +88,21 @@ std::string resolve_backbone(Coordinator& coordinator,
   return import_from_hub(coordinator, backbone, engine::backbone_model_name(backbone), context);
 }
 
+void check_image_training(Coordinator& coordinator) {
+  const auto is_image_backbone = [](const wire::ModelSummary& summary) {
+    return summary.backbone.input == wire::InputKind::IMAGE && summary.backbone.embedding > 0 &&
+           summary.job_id.empty();
+  };
+  if (model::pretrained_runtime().empty() &&
+      std::ranges::none_of(coordinator.models().champions(), is_image_backbone)) {
+    throw Error(ErrorCode::kFailed,
+                fmt::format("the coordinator lacks the 'pretrained' extra; run {}, and restart the "
+                            "coordinator and its nodes from that environment",
+                            kInstallPretrained));
+  }
+  extraction_nodes(coordinator, {});
+}
+
 engine::FeatureExtractor job_extractor(Coordinator& coordinator,
                                        const ServedModel& model,
                                        const SubmitOptions& options,

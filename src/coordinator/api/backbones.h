@@ -28,6 +28,10 @@ namespace gradmill::coordinator::web {
                                            const std::string& backbone,
                                            const PreparationContext& context);
 
+/// Throws Error, with the install command, if no live node runs pretrained models, or if no image
+/// backbone is registered and the coordinator cannot import one.
+void check_image_training(Coordinator& coordinator);
+
 /// Returns an extractor that runs embedding jobs with the priority and on the nodes of `options`.
 /// `coordinator` and `context` must outlive it. Throws Error if the model has no embeddings or no
 /// node can run it.

@@ -93,6 +93,19 @@ wire::Preparation start_head_training(Call& call, const wire::TrainHeadRequest& 
   return call.backend.preparations.start(std::move(work));
 }
 
+wire::ImageTrainingCheck check_images(Call& call, const wire::Nothing& /*request*/) {
+  wire::ImageTrainingCheck check;
+  try {
+    check_image_training(call.backend.coordinator);
+  } catch (const Error& error) {
+    if (error.code() != ErrorCode::kFailed) {
+      throw;
+    }
+    check.obstacle = error.what();
+  }
+  return check;
+}
+
 wire::Preparation get_preparation(Call& call, const wire::PreparationRequest& request) {
   return call.backend.preparations.status(request.preparation_id);
 }
@@ -111,6 +124,10 @@ Routes pretrained_routes() {
             "Start extracting features with a backbone, and then train a model on them.",
             start_head_training)
           .needing("training"),
+      route("GET /api/v1/preparations:check",
+            "getPreparation.check",
+            "Check that the cluster can train on images, before uploading them.",
+            check_images),
       route("GET /api/v1/preparations/{preparation_id}",
             "getPreparation",
             "Get the progress or the result of an import or a feature extraction.",
