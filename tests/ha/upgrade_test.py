@@ -1,0 +1,82 @@
+"""Model files and a state directory from earlier versions keep working; see the READMEs in tests/data."""
+
+import csv
+import http.client
+import json
+import sys
+import tarfile
+import unittest
+
+from harness import Deployment
+from servers.process import HOST, ROOT
+
+VERSION_01 = ROOT / "tests/data/models-0.1"
+VERSION_02 = ROOT / "tests/data/version-0.2"
+
+
+def rows_of(path):
+    with open(path, newline="", encoding="utf-8") as file:
+        return list(csv.DictReader(file))
+
+
+class Upgrade(unittest.TestCase):
+    def setUp(self):
+        worker = {"GRADMILL_PYTHON": sys.executable, "PYTHONPATH": str(ROOT / "python"), "PYTHONDONTWRITEBYTECODE": "1"}
+        self.place = self.enterContext(Deployment(environment=worker))
+
+    def predict(self, model, data, *options):
+        """Returns the rows that `model` predicts now, and those that its version predicted."""
+        self.place.client("predict", model, data, *options, "--output", "predicted.csv", at="")
+        return rows_of(self.place.directory / "predicted.csv"), rows_of(f"{model}.expected.csv")
+
+    def test_models_of_0_1_predict_the_same(self):
+        for name in ("fruit-classifier.safetensors", "fruit-regressor.safetensors", "letters-mlp.safetensors",
+                     "letters-mlp.npz"):
+            with self.subTest(name):
+                data = VERSION_01 / f"{name.split('-')[0]}.csv"
+                self.assertEqual(*self.predict(VERSION_01 / name, data, "--labelled"))
+
+    def test_models_of_0_2_predict_the_same(self):
+        for name in ("classifier", "multiclass", "recipe", "regressor", "rounds", "targets"):
+            with self.subTest(name):
+                interval = ["--interval", 0.9] if name in ("recipe", "regressor") else []
+                model = VERSION_02 / f"orders-{name}.safetensors"
+                self.assertEqual(*self.predict(model, VERSION_02 / "orders.csv", *interval))
+
+    def test_models_with_a_backbone_predict_the_same_up_to_rounding(self):
+        """Embeddings depend on the CPU and on the version of ONNX Runtime."""
+        for name, data in (("orders-backbone", "orders.csv"), ("images-head", "images")):
+            actual, expected = self.predict(VERSION_02 / f"{name}.safetensors", VERSION_02 / data)
+            for now, then in zip(actual, expected, strict=True):
+                columns = [column for column in then if column.startswith("probability of ")]
+                self.assertTrue(columns)
+                for column in columns:
+                    self.assertAlmostEqual(float(now[column]), float(then[column]), places=4)
+
+    def test_state_directory_of_0_2(self):
+        place, client = self.place, self.place.client
+        expected = json.loads((VERSION_02 / "state.expected.json").read_text())
+        with tarfile.open(VERSION_02 / "state.tar.gz") as archive:
+            archive.extraction_filter = lambda member, path: member  # The archive is ours.
+            archive.extractall(place.directory)
+        coordinator = place.add_coordinator("--state-dir", place.directory / "state")
+        place.add_node(task_delay=None)
+
+        self.assertEqual({job["job_id"]: job["state"] for job in client("job", "list")}, expected["jobs"])
+        for job, digest in expected["hashes"].items():
+            self.assertEqual(client("job", "show", job)["parameters_sha256"], digest)
+        for model, predictions in expected["predictions"].items():
+            self.assertEqual(client("predict", model, VERSION_02 / "orders.csv")["predictions"], predictions)
+
+        client("job", "resume", "paused")
+        self.assertEqual(client("job", "follow", "paused")["parameters_sha256"], expected["paused_hash"])
+
+        for version, rows in ((1, 150), (2, 6)):
+            client("file", "get", f"tables/orders.csv@{version}", f"{version}.csv")
+            self.assertEqual(len(rows_of(place.directory / f"{version}.csv")), rows)
+
+        connection = http.client.HTTPConnection(HOST, coordinator.http_port, timeout=60)
+        self.addCleanup(connection.close)
+        connection.request("POST", "/api/v1/session", json.dumps({"name": "vic", "password": "password of vic"}),
+                           {"Content-Type": "application/json"})
+        self.assertEqual(json.load(connection.getresponse())["role"], "viewer")
