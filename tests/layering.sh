@@ -113,6 +113,11 @@ while IFS=: read -r path include; do
 done < <(grep -roE --include='*.h' --include='*.cc' '^#include [<"][^>"]+[>"]' src include examples |
   sed 's/:#include /:/')
 
+if grep -rnE '[jJ]son::(sax_)?parse\([^)]' src --exclude json_text.cc; then
+  echo "use the functions of base/json_text.h, because each call of the template costs seconds to compile"
+  status=1
+fi
+
 # The Python extension may include only the public API and its own headers.
 if grep -rP '^#include "(?!gradmill/)[^"]*/' python/src; then
   echo "python/src may include only the headers in include/gradmill"

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/error.h"
+#include "base/json_text.h"
 #include "blob/s3_config.h"
 
 namespace gradmill::blob {
@@ -92,7 +93,7 @@ nlohmann::json SeaweedLocator::fetch_array(const std::string& url, const char* f
   if (status != 200) {
     throw lookup_error("HTTP status " + std::to_string(status));
   }
-  return nlohmann::json::parse(body).value(field, nlohmann::json::array());
+  return parse_json(body).value(field, nlohmann::json::array());
 }
 
 }  // namespace gradmill::blob

@@ -10,6 +10,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/error.h"
+#include "base/json_text.h"
 #include "ml/topology.h"
 
 namespace gradmill::ml {
@@ -154,7 +155,7 @@ InputLayout InputLayout::from_text(std::string_view text) {
     return layout;
   }
   try {
-    const nlohmann::json json = nlohmann::json::parse(text);
+    const nlohmann::json json = parse_json(text);
     layout.clip = parse_layout_float(json.at("clip"));
     layout.statistics = parse_layout_size(json.at("statistics"), kUnitsMax);
     for (const nlohmann::json& field : json.at("fields")) {

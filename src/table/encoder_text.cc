@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/error.h"
+#include "base/json_text.h"
 #include "table/encoder.h"
 
 namespace gradmill::table {
@@ -134,7 +135,7 @@ decltype(EncodedColumn::input) input_from(const nlohmann::json& json) {
 void check_depth(std::string_view text) {
   constexpr int kDeepest = 4;  // The depth of inputs[i].edges[j].
   const nlohmann::json nothing =
-      nlohmann::json::parse(text, [](int depth, auto /*event*/, const auto& /*value*/) {
+      parse_json(text, OnMalformed::kThrow, [](int depth, auto /*event*/, const auto& /*value*/) {
         return depth <= kDeepest ? false : throw invalid_input("the model's encoder is corrupt");
       });
 }
@@ -173,7 +174,7 @@ Encoder Encoder::from_text(std::string_view text) {
   bool is_compact = false;
   try {
     check_depth(text);
-    const nlohmann::json all = nlohmann::json::parse(text);
+    const nlohmann::json all = parse_json(text);
     all.at("columns").get_to(header.names);
     all.at("targets").get_to(header.targets);
     all.at("named").get_to(header.has_header);

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/check.h"
+#include "base/json_text.h"
 
 namespace gradmill::wire {
 
@@ -87,7 +88,7 @@ std::string comment_in(const json& part) {
 
 Description read_description() {
   Description all;
-  const json text = json::parse(kDescriptionText);
+  const json text = parse_json(kDescriptionText);
   for (const json& one : text.at("enums")) {
     all.enumerations.emplace(one.at("name"), enumerator_names_in(one));
   }

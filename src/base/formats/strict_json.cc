@@ -9,6 +9,7 @@
 
 #include "base/error.h"
 #include "base/formats/text.h"
+#include "base/json_text.h"
 
 namespace gradmill::formats {
 namespace {
@@ -70,7 +71,7 @@ json parse_strict_json(std::string_view text, const std::string& what) {
     return true;
   };
   try {
-    return json::parse(text.begin(), text.end(), watch);
+    return parse_json(text, OnMalformed::kThrow, watch);
   } catch (const json::parse_error& error) {
     throw invalid_input(fmt::format("{} is not JSON: syntax error at byte {}", what, error.byte));
   } catch (const json::exception&) {

@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "base/json_text.h"
 #include "base/plain_text.h"
 #include "client/report/candidate_table.h"
 #include "client/report/formatting.h"
@@ -179,7 +180,7 @@ ordered_json as_json(const JobSpecification& job) {
   for (auto [name, value] : hyperparameters(job.training())) {
     std::replace(name.begin(), name.end(), '-', '_');
     // Hyperparameter values are strings; emit the numeric ones as JSON numbers.
-    const ordered_json number = ordered_json::parse(value, nullptr, false);
+    const ordered_json number = parse_ordered_json(value, OnMalformed::kDiscard);
     json[name] = number.is_number() ? number : ordered_json(value);
   }
   json["training_sha256"] = digests(job.shards);

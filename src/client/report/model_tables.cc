@@ -11,6 +11,7 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
+#include "base/json_text.h"
 #include "base/plain_text.h"
 #include "client/report/formatting.h"
 #include "client/report/json_output.h"
@@ -306,7 +307,7 @@ void write_model_details(std::ostream& to,
                          const std::vector<std::string>& text_columns) {
   if (format == Format::kJson) {
     ordered_json json = as_json(model);
-    json["encoder"] = model.has_encoder ? ordered_json::parse(encoder.text()) : ordered_json();
+    json["encoder"] = model.has_encoder ? parse_ordered_json(encoder.text()) : ordered_json();
     if (!text_columns.empty()) {
       json["text_columns"] = text_columns;
     }

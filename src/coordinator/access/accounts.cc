@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/error.h"
+#include "base/json_text.h"
 #include "base/plain_text.h"
 #include "base/random_id.h"
 #include "base/utc_time.h"
@@ -90,9 +91,8 @@ wire::Token new_token(const std::string& user, Role role, std::int64_t seconds) 
 Accounts::Accounts(AccountStore& store, bool always_authenticate)
     : store_(store), always_authenticate_(always_authenticate) {
   const std::string text = store.load();
-  publish(text.empty()
-              ? wire::StoredAccounts()
-              : wire::from_json<wire::StoredAccounts>(nlohmann::ordered_json::parse(text)));
+  publish(text.empty() ? wire::StoredAccounts()
+                       : wire::from_json<wire::StoredAccounts>(parse_ordered_json(text)));
 }
 
 std::shared_ptr<const wire::StoredAccounts> Accounts::state() const {

@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "base/event_log.h"
+#include "base/json_text.h"
 #include "base/plain_text.h"
 #include "base/utc_time.h"
 #include "wire/json.h"
@@ -39,8 +40,8 @@ wire::AuditPage AuditLog::page(std::size_t limit, const std::string& cursor) con
       break;
     }
     try {
-      page.entries.push_back(wire::from_json<wire::AuditEntry>(nlohmann::ordered_json::parse(
-          all.substr(at, all.find('\n', at + 1) - at), nullptr, false)));
+      page.entries.push_back(wire::from_json<wire::AuditEntry>(
+          parse_ordered_json(all.substr(at, all.find('\n', at + 1) - at), OnMalformed::kDiscard)));
     } catch (const Error&) {
       continue;  // The line was truncated.
     }

@@ -8,6 +8,7 @@
 
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json_text.h"
 #include "base/plain_text.h"
 #include "base/utc_time.h"
 #include "wire/description.h"
@@ -87,7 +88,7 @@ Enrollments::Enrollments(CredentialStore& store,
                          EnrollmentOptions options)
     : store_(store), authority_(std::move(authority)), options_(std::move(options)) {
   for (const std::string& text : store.load()) {
-    const auto stored = wire::from_json<wire::Credential>(nlohmann::ordered_json::parse(text));
+    const auto stored = wire::from_json<wire::Credential>(parse_ordered_json(text));
     credentials_.emplace(stored.name, stored);
   }
   for (const StaticToken& given : options_.tokens) {

@@ -9,6 +9,7 @@
 #include <fmt/core.h>
 
 #include "base/error.h"
+#include "base/json_text.h"
 #include "base/plain_text.h"
 #include "net/rpc/limits.h"
 
@@ -18,32 +19,32 @@ namespace {
 using nlohmann::json;
 
 /// A SAX handler that limits the depth. The library's own callback takes quadratic time.
-class BoundedEvents {
+class BoundedEvents final : public json::json_sax_t {
  public:
   explicit BoundedEvents(JsonListener& listener) : listener_(listener) {}
 
-  bool null() { return scalar(nullptr); }
-  bool boolean(bool value) { return scalar(value); }
-  bool number_integer(std::int64_t value) { return scalar(value); }
-  bool number_unsigned(std::uint64_t value) { return scalar(value); }
-  bool number_float(double value, const std::string& /*text*/) { return scalar(value); }
-  bool string(std::string& value) { return scalar(value); }
-  static bool binary(json::binary_t& /*bytes*/) { return false; }  // Never occurs in JSON text.
-  bool key(std::string& name) {
+  bool null() override { return scalar(nullptr); }
+  bool boolean(bool value) override { return scalar(value); }
+  bool number_integer(std::int64_t value) override { return scalar(value); }
+  bool number_unsigned(std::uint64_t value) override { return scalar(value); }
+  bool number_float(double value, const std::string& /*text*/) override { return scalar(value); }
+  bool string(std::string& value) override { return scalar(value); }
+  bool binary(json::binary_t& /*bytes*/) override { return false; }  // Never occurs in JSON text.
+  bool key(std::string& name) override {
     key_.swap(name);
     return true;
   }
-  bool start_object(std::size_t /*size*/) { return begin(json::value_t::object); }
-  bool start_array(std::size_t /*size*/) { return begin(json::value_t::array); }
-  bool end_object() { return end_array(); }
-  bool end_array() {
+  bool start_object(std::size_t /*size*/) override { return begin(json::value_t::object); }
+  bool start_array(std::size_t /*size*/) override { return begin(json::value_t::array); }
+  bool end_object() override { return end_array(); }
+  bool end_array() override {
     --depth_;
     listener_.end();
     return true;
   }
-  static bool parse_error(std::size_t byte,
-                          const std::string& token,
-                          const json::exception& error) {
+  bool parse_error(std::size_t byte,
+                   const std::string& token,
+                   const json::exception& error) override {
     if (dynamic_cast<const json::out_of_range*>(&error) != nullptr) {
       throw invalid_input(fmt::format(
           "the number {} at byte {} is out of range for a double; use null for a missing value",
@@ -166,10 +167,7 @@ void read_object(std::string_view text, JsonListener& listener) {
     text = repaired = replace_lone_surrogates(std::string(text));
   }
   BoundedEvents events(listener);
-  // Unlike json::sax_parse(), this does not compile readers of four binary formats.
-  nlohmann::detail::parser<json, nlohmann::detail::iterator_input_adapter<const char*>>(
-      {text.data(), text.data() + text.size()})
-      .sax_parse(&events);
+  parse_json_events(text, events);
   if (!events.is_object()) {
     throw invalid_input("the request body must be a JSON object");
   }

@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "base/json_text.h"
 #include "coordinator/api/embedded.h"
 #include "coordinator/api/routes/routes.h"
 
@@ -193,7 +194,7 @@ Json operation_of(const Route& route, Json& schemas) {
 }  // namespace
 
 Json openapi_of(const Routes& routes) {
-  Json document = Json::parse(embedded_file("schemas.json"));
+  Json document = parse_ordered_json(embedded_file("schemas.json"));
   document["info"]["version"] = GRADMILL_VERSION;
   Json schemas = document["components"]["schemas"];
   response_schema(wire::describe<wire::Problem>(), schemas);

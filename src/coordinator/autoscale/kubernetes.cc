@@ -9,6 +9,7 @@
 
 #include "base/durable_file.h"
 #include "base/error.h"
+#include "base/json_text.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -113,7 +114,7 @@ class KubernetesGroup final : public NodeGroup {
  private:
   void call(const std::string& patch) {
     const KubernetesResponse response = call_kubernetes(url_, patch);
-    const nlohmann::json body = nlohmann::json::parse(response.body, nullptr, false);
+    const nlohmann::json body = parse_json(response.body, OnMalformed::kDiscard);
     if (response.status != 200 || !body.contains("spec")) {
       throw Error(ErrorCode::kFailed,
                   fmt::format("Kubernetes refused to scale Deployment {} (HTTP {}): {}{}",

@@ -7,6 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/json_text.h"
 #include "coordinator/store/codec_fields.h"
 #include "protocol/specification_check.h"
 
@@ -199,7 +200,7 @@ T Codec<T>::decode(std::string_view text) {
   std::string cause;
   try {
     T value{};
-    JsonMapping::read(nlohmann::json::parse(text), value);
+    JsonMapping::read(parse_json(text), value);
     if constexpr (std::same_as<T, JobAdded>) {
       require_valid(value.definition.specification != nullptr, "job");
     }

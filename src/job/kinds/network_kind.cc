@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/json_text.h"
 #include "base/overload.h"
 #include "job/kinds/training_state.h"
 #include "job/task_output.h"
@@ -35,7 +36,7 @@ std::string network_result_defect(const TaskResult& result) {
 }
 
 Task network_task(const Definition& definition, const DurableState& state) {
-  const auto bound = nlohmann::json::parse(state.entries.at(kNetworkBoundEntry).document);
+  const auto bound = parse_json(state.entries.at(kNetworkBoundEntry).document);
   Task task = {.key = {1, 0},
                .input = {.operation = Operation::kFitNetwork,
                          .weights = {definition.specification->network()->fit, nullptr},

@@ -8,6 +8,7 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
+#include "base/json_text.h"
 #include "job/planted.h"
 #include "ml/parameter_bytes.h"
 
@@ -59,7 +60,7 @@ TrainingState TrainingState::restore(const DurableState& durable) {
   state.model.server = std::make_shared<const ml::ServerState>(
       ml::ServerState{restore_moment(entry, kFirstMoment), restore_moment(entry, kSecondMoment)});
   state.result = entry.blobs.at(kResultWeights);
-  const auto document = nlohmann::json::parse(entry.document);
+  const auto document = parse_json(entry.document);
   document.at("rows_left_out").get_to(state.rows_left_out);
   document.at("best_cost").get_to(state.best_cost);
   document.at("lowest_error").get_to(state.lowest_error);
@@ -151,7 +152,7 @@ std::optional<Outcome> TrainingState::outcome(const TrainingPlan& plan) const {
 }
 
 SavedFit SavedFit::restore(const Entry& entry) {
-  const auto document = nlohmann::json::parse(entry.document);
+  const auto document = parse_json(entry.document);
   if (document.empty()) {
     return {entry.blobs.at(0)};
   }

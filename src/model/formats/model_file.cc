@@ -16,6 +16,7 @@
 #include "base/error.h"
 #include "base/formats/strict_json.h"
 #include "base/formats/text.h"
+#include "base/json_text.h"
 #include "base/plain_text.h"
 #include "ml/activation_name.h"
 #include "model/formats/backbone_file.h"
@@ -115,15 +116,14 @@ std::vector<double> take_numbers(std::map<std::string, std::string>& metadata,
     throw wrong();
   }
   // The comma count above limits the number of values; the callback limits the nesting depth.
-  const json list = json::parse(
-      text,
-      [&](int depth, json::parse_event_t event, const json& /*parsed*/) {
-        if (depth > 0 && event != json::parse_event_t::value) {
-          throw wrong();
-        }
-        return true;
-      },
-      false);
+  const json list = parse_json(text,
+                               OnMalformed::kDiscard,
+                               [&](int depth, json::parse_event_t event, const json& /*parsed*/) {
+                                 if (depth > 0 && event != json::parse_event_t::value) {
+                                   throw wrong();
+                                 }
+                                 return true;
+                               });
   if (!list.is_array() || list.size() != count) {
     throw wrong();
   }

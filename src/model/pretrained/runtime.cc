@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <system_error>
 
+#include "base/json_text.h"
 #include "model/pretrained/backbone_runner.h"
 #include "worker/worker_pool.h"
 
@@ -85,7 +86,7 @@ std::string import_pretrained(const std::string& source,
     throw missing_runtime(error.what());
   }
   worker::Response result;
-  result.header = nlohmann::json::parse(importer_output(*importer, options.stop), nullptr, false);
+  result.header = parse_json(importer_output(*importer, options.stop), OnMalformed::kDiscard);
   const std::string ending = importer->finish();
   result.check();
   if (result.text("path").empty()) {

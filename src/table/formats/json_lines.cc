@@ -9,6 +9,7 @@
 
 #include "base/error.h"
 #include "base/formats/text.h"
+#include "base/json_text.h"
 #include "table/cell_text.h"
 #include "table/names.h"
 
@@ -106,7 +107,7 @@ class JsonLinesReader {
       if (formats::trimmed(*line).empty()) {
         continue;
       }
-      if (FlatObject object; nlohmann::json::sax_parse(line->begin(), line->end(), &object)) {
+      if (FlatObject object; parse_json_events(*line, object)) {
         add_row(object);
       } else {
         add_bad_row(fmt::format("line {} {}", line_, object.problem));
