@@ -114,10 +114,24 @@ TYPED_TEST(SampleTilesTest, DenseForwardMultipliesAddsTheBiasAndAppliesTheFuncti
     AlignedArray<TypeParam> plain(out * kLd);
     AlignedArray<TypeParam> relu(out * kLd);
     std::fill_n(plain.data(), plain.size(), TypeParam(77));
-    dense_forward<MlPy>(
-        plain.data(), source.data(), packed.data(), bias.data(), out, in, samples, kLd);
-    dense_forward<Relu>(
-        relu.data(), source.data(), packed.data(), bias.data(), out, in, samples, kLd);
+    dense_forward(KernelActivation::kMlPy,
+                  plain.data(),
+                  source.data(),
+                  packed.data(),
+                  bias.data(),
+                  out,
+                  in,
+                  samples,
+                  kLd);
+    dense_forward(KernelActivation::kRelu,
+                  relu.data(),
+                  source.data(),
+                  packed.data(),
+                  bias.data(),
+                  out,
+                  in,
+                  samples,
+                  kLd);
     for (std::size_t o = 0; o < out; ++o) {
       for (std::size_t s = 0; s < samples; ++s) {
         const TypeParam sum = this->product(matrix, source, in, o, s) + bias.data()[o];
@@ -139,7 +153,14 @@ TYPED_TEST(SampleTilesTest, DenseBackwardMultipliesByTheDerivativeAtTheOutputs) 
     const auto outputs = this->whole_numbers(out * kLd);
     AlignedArray<TypeParam> deltas(out * kLd);
     std::copy_n(outputs.data(), outputs.size(), deltas.data());
-    dense_backward<MlPy>(deltas.data(), source.data(), packed.data(), out, in, samples, kLd);
+    dense_backward(KernelActivation::kMlPy,
+                   deltas.data(),
+                   source.data(),
+                   packed.data(),
+                   out,
+                   in,
+                   samples,
+                   kLd);
     for (std::size_t o = 0; o < out; ++o) {
       for (std::size_t s = 0; s < kLd; ++s) {
         const TypeParam output = outputs.data()[o * kLd + s];

@@ -1,6 +1,7 @@
 // Vectorised activation functions. Each derivative is computed from the function's output.
 #pragma once
 
+#include "ml/kernel/kernel_table.h"
 #include "ml/kernel/lane_math.h"
 
 namespace gradmill::ml {
@@ -62,6 +63,22 @@ struct MlPy {
     return where_not_negative(output, delta);
   }
 };
+
+/// Calls f with an instance of the activation class that corresponds to `function`.
+template <class F>
+[[gnu::always_inline]] inline void with_activation(KernelActivation function, const F& f) {
+  switch (function) {
+    case KernelActivation::kRelu:
+      return f(Relu{});
+    case KernelActivation::kTanh:
+      return f(Tanh{});
+    case KernelActivation::kSigmoid:
+      return f(Sigmoid{});
+    case KernelActivation::kMlPy:
+    case KernelActivation::kIdentity:
+      return f(MlPy{});
+  }
+}
 
 }  // namespace GRADMILL_ISA
 }  // namespace gradmill::ml

@@ -12,52 +12,8 @@
 
 namespace gradmill::ml {
 inline namespace GRADMILL_ISA {
+
 namespace {
-
-/// Calls f with an instance of the activation class that corresponds to `function`.
-template <class F>
-[[gnu::always_inline]] inline void with_activation(KernelActivation function, const F& f) {
-  switch (function) {
-    case KernelActivation::kRelu:
-      return f(Relu{});
-    case KernelActivation::kTanh:
-      return f(Tanh{});
-    case KernelActivation::kSigmoid:
-      return f(Sigmoid{});
-    case KernelActivation::kMlPy:
-    case KernelActivation::kIdentity:
-      return f(MlPy{});
-  }
-}
-
-template <class T>
-void dense_forward_by(KernelActivation function,
-                      T* target,
-                      const T* source,
-                      const T* packed,
-                      const T* bias,
-                      std::size_t out,
-                      std::size_t in,
-                      std::size_t samples,
-                      std::size_t ld) {
-  with_activation(function, [&]<class Unit>(Unit) {
-    dense_forward<Unit>(target, source, packed, bias, out, in, samples, ld);
-  });
-}
-
-template <class T>
-void dense_backward_by(KernelActivation function,
-                       T* outputs,
-                       const T* source,
-                       const T* packed,
-                       std::size_t out,
-                       std::size_t in,
-                       std::size_t samples,
-                       std::size_t ld) {
-  with_activation(function, [&]<class Unit>(Unit) {
-    dense_backward<Unit>(outputs, source, packed, out, in, samples, ld);
-  });
-}
 
 template <class T>
 void unit_forward_by(KernelActivation function,
@@ -98,8 +54,8 @@ template <class T>
 constexpr KernelTable<T> table_of() {
   return {
       .dense_order = dense_order,
-      .dense_forward = dense_forward_by<T>,
-      .dense_backward = dense_backward_by<T>,
+      .dense_forward = dense_forward<T>,
+      .dense_backward = dense_backward<T>,
       .outer_order = outer_order,
       .outer_product = outer_product<T>,
       .row_sums = row_sums<T>,

@@ -60,9 +60,28 @@ template <std::size_t Outs, std::size_t Vectors, class T>
   }
 }
 
-/// Computes bias + matrix * source, where `source` is [in][samples]. Calls finish(value, address)
-/// for each SIMD vector of the result, with its address in `target`, [out][samples]. `packed` is
-/// the matrix in the order given by dense_order(). A null `bias` means zero.
+/// Stores f(sum, address) for each SIMD vector of the register tile `acc`, which starts at `tile`.
+template <std::size_t Outs, std::size_t Vectors, class T, class F>
+[[gnu::always_inline]] inline void store_dense(const Lanes<T> (&acc)[Outs][Vectors],
+                                               T* tile,
+                                               std::size_t ld,
+                                               const F& f) {
+#pragma GCC unroll 16
+  for (std::size_t o = 0; o < Outs; ++o) {
+#pragma GCC unroll 2
+    for (std::size_t v = 0; v < Vectors; ++v) {
+      T* const place = tile + o * ld + v * Lanes<T>::kCount;
+      f(acc[o][v], place).store(place);
+    }
+  }
+}
+
+/// Computes bias + matrix * source, where `source` is [in][samples]. Calls finish(acc, address) for
+/// each register tile of the result, with its address in `target`, [out][samples]. `packed` is the
+/// matrix in the order given by dense_order(). A null `bias` means zero.
+///
+/// Each instantiation has dozens of unrolled loops and takes seconds to compile. The activation is
+/// therefore a run-time choice inside `finish`, not a template parameter.
 template <class T, class Finish>
 [[gnu::always_inline]] inline void dense_tiles(T* target,
                                                const T* source,
@@ -80,13 +99,7 @@ template <class T, class Finish>
         V acc[Outs][Vectors];
         accumulate_dense(
             acc, source + s, packed + first * in, bias != nullptr ? bias + first : nullptr, in, ld);
-#pragma GCC unroll 16
-        for (std::size_t o = 0; o < Outs; ++o) {
-#pragma GCC unroll 2
-          for (std::size_t v = 0; v < Vectors; ++v) {
-            finish(acc[o][v], target + (first + o) * ld + s + v * V::kCount);
-          }
-        }
+        finish(acc, target + first * ld + s);
       };
       std::size_t s = 0;
       for (; s + kDenseVectors * V::kCount <= samples; s += kDenseVectors * V::kCount) {
@@ -99,10 +112,11 @@ template <class T, class Finish>
   });
 }
 
-/// Computes a layer's forward pass, target = f(bias + matrix * source), where f is the
-/// activation function `Unit`. `source` is [in][samples] and `target` is [out][samples].
-template <class Unit, class T>
-void dense_forward(T* target,
+/// Computes a layer's forward pass, target = function(bias + matrix * source). `source` is
+/// [in][samples] and `target` is [out][samples].
+template <class T>
+void dense_forward(KernelActivation function,
+                   T* target,
                    const T* source,
                    const T* packed,
                    const T* bias,
@@ -110,16 +124,32 @@ void dense_forward(T* target,
                    std::size_t in,
                    std::size_t samples,
                    std::size_t ld) {
-  const auto finish = [](Lanes<T> sum, T * place) __attribute__((always_inline)) {
-    Unit::forward(sum).store(place);
+  using V = Lanes<T>;
+  const auto finish = [=](const auto& acc, T* tile) __attribute__((always_inline)) {
+    if (function == KernelActivation::kRelu) {
+      store_dense(acc, tile, ld, [](V sum, const T*) { return Relu::forward(sum); });
+    } else {
+      store_dense(acc, tile, ld, [](V sum, const T*) { return sum; });
+    }
   };
   dense_tiles(target, source, packed, bias, out, in, samples, ld, finish);
+  // These two cost much more than a second pass over the layer's outputs.
+  with_activation(function, [&]<class Unit>(Unit) {
+    if constexpr (std::is_same_v<Unit, Tanh> || std::is_same_v<Unit, Sigmoid>) {
+      for (T* row = target; row != target + out * ld; row += ld) {
+        for (std::size_t s = 0; s < samples; s += V::kCount) {
+          Unit::forward(V::load(row + s)).store(row + s);
+        }
+      }
+    }
+  });
 }
 
 /// Backpropagates the deltas `source`, [in][samples], through a layer. Overwrites the activations
-/// `outputs`, [out][samples], with (matrix * source) times the derivative of the activation.
-template <class Unit, class T>
-void dense_backward(T* outputs,
+/// `outputs`, [out][samples], with (matrix * source) times the derivative of `function`.
+template <class T>
+void dense_backward(KernelActivation function,
+                    T* outputs,
                     const T* source,
                     const T* packed,
                     std::size_t out,
@@ -127,8 +157,13 @@ void dense_backward(T* outputs,
                     std::size_t samples,
                     std::size_t ld) {
   const T* const no_bias = nullptr;
-  const auto finish = [](Lanes<T> sum, T * place) __attribute__((always_inline)) {
-    Unit::backward(Lanes<T>::load(place), sum).store(place);
+  const auto finish = [=](const auto& acc, T* tile) __attribute__((always_inline)) {
+    with_activation(
+        function, [&]<class Unit>(Unit) __attribute__((always_inline)) {
+          store_dense(acc, tile, ld, [](Lanes<T> sum, const T* output) {
+            return Unit::backward(Lanes<T>::load(output), sum);
+          });
+        });
   };
   dense_tiles(outputs, source, packed, no_bias, out, in, samples, ld, finish);
 }
