@@ -158,7 +158,8 @@ void write_prediction_parquet(std::ostream& to,
   for (std::size_t row = 0; row < predictions.rows(); ++row) {
     chunk += rows.line(row);
     if (chunk.size() >= kChunkBytes) {
-      writer.append_csv(std::exchange(chunk, {}));
+      writer.append_csv(chunk);
+      chunk.clear();
     }
   }
   writer.append_csv(chunk);
