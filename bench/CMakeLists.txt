@@ -1,5 +1,5 @@
 # Benchmark programs, run by scripts/bench. None is part of the default build. The target `benchmarks` builds
-# them all, as the smoke tests with the label `bench` require.
+# them all, as the smoke tests of `scripts/test --suite bench` require.
 add_custom_target(benchmarks)
 
 # gradmill_benchmark(TARGET SOURCE...): a benchmark program, which may include the helpers in tests/.
@@ -16,7 +16,7 @@ add_subdirectory(micro)
 if(TARGET gradmill_system)
   gradmill_benchmark(forgetful_coordinator training/forgetful_coordinator.cc
                      ../tests/coordinator/service/memory_store.cc)
-  target_link_libraries(forgetful_coordinator PRIVATE gradmill_coordinator gradmill_common)
+  gradmill_link(forgetful_coordinator gradmill_coordinator)
   set_target_properties(forgetful_coordinator PROPERTIES
                         RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/bin")
 
@@ -24,10 +24,10 @@ if(TARGET gradmill_system)
   target_link_libraries(cluster_bench PRIVATE gradmill_system)
 
   gradmill_benchmark(predict_bench serving/predict_bench.cc serving/load_generator.cc)
-  target_link_libraries(predict_bench PRIVATE gradmill_system gradmill_common)
+  gradmill_link(predict_bench gradmill_common gradmill_system)
   target_compile_definitions(predict_bench PRIVATE GRADMILL_NGINX="${PROJECT_SOURCE_DIR}/build/nginx/nginx")
 
   add_test(NAME cluster_bench_smoke COMMAND cluster_bench task_overhead_us)
   add_test(NAME predict_bench_smoke COMMAND predict_bench predict_p50_us_at_2000)
-  set_tests_properties(cluster_bench_smoke predict_bench_smoke PROPERTIES LABELS bench TIMEOUT 120 PROCESSORS 2)
+  set_tests_properties(cluster_bench_smoke predict_bench_smoke PROPERTIES LABELS suite:bench TIMEOUT 120 PROCESSORS 2)
 endif()

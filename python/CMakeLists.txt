@@ -1,15 +1,19 @@
-# The extension gradmill._core. pip supplies the interpreter; other builds default to build/venv, which
-# scripts/support/install-python-packages creates.
-if(NOT Python_EXECUTABLE)
-  set(Python_EXECUTABLE "${PROJECT_SOURCE_DIR}/build/venv/bin/python")
+# The extension gradmill._core. pip supplies the interpreter and nanobind; other builds take them from build/tools,
+# which `scripts/support/install-python-packages --tools` creates.
+if(NOT SKBUILD)
+  set(Python_EXECUTABLE "${PROJECT_SOURCE_DIR}/build/tools/bin/python")
 endif()
 find_package(Python 3.11 REQUIRED COMPONENTS Interpreter Development.Module)
 find_package(nanobind CONFIG REQUIRED PATHS "${Python_SITELIB}")
 
+# In nanobind's split mode, the module uses only Python's stable ABI, so one build serves every version from 3.11 on.
+# The version-specific code is in the package nanobind-backend.
 file(GLOB sources CONFIGURE_DEPENDS src/*.cc)
-nanobind_add_module(gradmill_python NOMINSIZE PROTECT_STACK NB_SUPPRESS_WARNINGS NB_DOMAIN gradmill ${sources})
+nanobind_add_module(gradmill_python NOMINSIZE PROTECT_STACK NB_SUPPRESS_WARNINGS NB_DOMAIN gradmill
+                    BACKEND_MODULE nanobind_backend STABLE_ABI_VERSION 3.11 ${sources})
 gradmill_compile_together(gradmill_python)
-target_link_libraries(gradmill_python PRIVATE gradmill_client gradmill_warnings)
+target_compile_options(gradmill_python PRIVATE ${GRADMILL_WARM_FLAGS})
+gradmill_link(gradmill_python gradmill_client gradmill_warnings)
 
 # Export only the entry point: other extensions have their own copies of Thrift, protobuf and fmt.
 file(CONFIGURE OUTPUT exports.map CONTENT "{ global: PyInit__core; local: *; };\n")
@@ -20,7 +24,6 @@ set(package "${CMAKE_CURRENT_BINARY_DIR}/gradmill")
 set_target_properties(gradmill_python PROPERTIES OUTPUT_NAME _core LIBRARY_OUTPUT_DIRECTORY "${package}")
 configure_file(build_tree_init.py.in "${package}/__init__.py" @ONLY)
 file(CREATE_LINK ../../bin "${package}/bin" SYMBOLIC)
-configure_file(gradmill-python.in "${PROJECT_BINARY_DIR}/bin/gradmill-python" @ONLY)
 
 add_custom_target(gradmill_python_stub VERBATIM DEPENDS gradmill_python
   COMMAND "${Python_EXECUTABLE}" -B -m nanobind.stubgen --quiet --import . --module gradmill._core
@@ -30,7 +33,3 @@ add_custom_target(gradmill_python_stub VERBATIM DEPENDS gradmill_python
 install(TARGETS gradmill_python client coordinator compute_node
         LIBRARY DESTINATION gradmill COMPONENT python EXCLUDE_FROM_ALL
         RUNTIME DESTINATION gradmill/bin COMPONENT python EXCLUDE_FROM_ALL)
-
-if(NOT GRADMILL_TESTS STREQUAL "none")
-  add_subdirectory(tests)
-endif()

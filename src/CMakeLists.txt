@@ -1,37 +1,27 @@
-# There are few libraries because each is a unity build; tests/layering.sh checks the dependencies between
-# the directories inside them. A library may link only those that come later in this list.
-set(libraries coordinator client engine http blob node common model ml base)
-list(TRANSFORM libraries PREPEND gradmill_)
+# The libraries and their components; see cmake/Components.cmake. tests/layering.sh checks the dependencies between
+# the directories inside them. Split a component when it takes more than 7 % of the build (scripts/bench --build).
 set_property(GLOBAL PROPERTY GLOBAL_DEPENDS_NO_CYCLES ON)
-foreach(library IN LISTS libraries)
-  add_library(${library} STATIC)
-  target_link_libraries(${library} PUBLIC gradmill_options PRIVATE gradmill_warnings)
-endforeach()
-target_link_libraries(gradmill_coordinator PUBLIC gradmill_blob gradmill_engine gradmill_http)
-target_link_libraries(gradmill_blob PUBLIC gradmill_base)
-target_link_libraries(gradmill_client PUBLIC gradmill_engine gradmill_common)
-target_link_libraries(gradmill_engine PUBLIC gradmill_model)
-target_link_libraries(gradmill_http PUBLIC gradmill_common)
-target_link_libraries(gradmill_node PUBLIC gradmill_common)
-target_link_libraries(gradmill_common PUBLIC gradmill_model)
-target_link_libraries(gradmill_model PUBLIC gradmill_ml)
-target_link_libraries(gradmill_ml PUBLIC gradmill_base PRIVATE gradmill_openmp)
-target_link_libraries(gradmill_base PUBLIC nlohmann_json::nlohmann_json Threads::Threads)
 
-if(GRADMILL_SANITIZE)  # The client mostly waits, and optimising it with sanitizers takes minutes.
-  target_compile_options(gradmill_client PRIVATE -O0)
-endif()
+set(headers <algorithm> <array> <chrono> <condition_variable> <deque> <filesystem> <fstream> <functional> <future>
+    <map> <memory> <mutex> <optional> <random> <set> <span> <sstream> <thread> <variant> <fmt/format.h>
+    <nlohmann/json.hpp>)
+gradmill_precompile(gradmill_headers_WARM FLAGS ${GRADMILL_WARM_FLAGS} LINK fmt::fmt HEADERS ${headers})
 
-if(GRADMILL_PRECOMPILE)
-  set(headers <algorithm> <chrono> <condition_variable> <deque> <filesystem> <functional> <map> <memory>
-      <mutex> <optional> <random> <set> <span> <sstream> <thread> <variant> <fmt/format.h> <nlohmann/json.hpp>)
-  foreach(library IN ITEMS gradmill_engine gradmill_model)
-    target_precompile_headers(${library} PRIVATE ${headers})
-  endforeach()
-  foreach(library IN ITEMS gradmill_coordinator gradmill_client gradmill_common)
-    target_precompile_headers(${library} PRIVATE ${headers} <wire/coordinator_types.h>)
-  endforeach()
-endif()
+gradmill_library(base LINK fmt::fmt nlohmann_json::nlohmann_json Threads::Threads HOT all)
+gradmill_library(ml USES base HOT training fits)
+gradmill_library(model USES ml HOT rows WARM files jobs schema)
+gradmill_library(engine USES model WARM training COLD exchange)
+gradmill_library(blob USES base COLD stores)
+
+# Only the libraries from here on may depend on Thrift, and so use this header.
+gradmill_precompile(gradmill_headers_COLD FLAGS ${GRADMILL_COLD_FLAGS} LINK fmt::fmt gradmill_wire_types
+                    HEADERS ${headers} <wire/CoordinatorService.h> <wire/client_types.h> <wire/web_types.h>)
+
+gradmill_library(common USES model LINK gradmill_wire_types WARM wire COLD program)
+gradmill_library(http USES common WARM server)
+gradmill_library(node USES common WARM all)
+gradmill_library(client USES engine common WARM rows COLD commands support)
+gradmill_library(coordinator USES blob engine http WARM scheduler serving COLD service store api program)
 
 add_subdirectory(base)
 add_subdirectory(blob)
@@ -54,7 +44,3 @@ add_subdirectory(base/program)
 add_subdirectory(coordinator)
 add_subdirectory(compute_node)
 add_subdirectory(client)
-
-foreach(library IN LISTS libraries)
-  gradmill_compile_together(${library})
-endforeach()

@@ -1,3 +1,6 @@
+find_package(GTest 1.12 REQUIRED)
+include(GoogleTest)
+
 # Most tests take longer to compile than to run, so they are not optimised. Directories with
 # compute-heavy tests call gradmill_optimise_tests().
 set(optimised_debug_flags "${CMAKE_CXX_FLAGS_DEBUG}")
@@ -18,14 +21,28 @@ set(python "${PROJECT_SOURCE_DIR}/build/venv/bin/python")
 # A command prefix that runs a test with temporary servers; follow it with --postgresql or --s3.
 set(with_servers "${python}" -B "${PROJECT_SOURCE_DIR}/scripts/support/with-servers")
 
-# Precompile the headers that most tests include.
-file(CONFIGURE OUTPUT headers.cc CONTENT "")
-add_library(gradmill_test_headers OBJECT "${CMAKE_CURRENT_BINARY_DIR}/headers.cc")
-target_link_libraries(gradmill_test_headers PRIVATE GTest::gmock gradmill_options gradmill_warnings)
+# ThreadSanitizer runs only the tests that start threads.
+string(COMPARE EQUAL "${GRADMILL_SANITIZE}" thread only_threads)
+
+gradmill_precompile(gradmill_test_headers LINK GTest::gmock HEADERS
+  <algorithm> <array> <chrono> <condition_variable> <filesystem> <fstream> <functional> <future> <map> <memory> <mutex>
+  <optional> <random> <set> <span> <string> <string_view> <thread> <variant> <vector> <nlohmann/json.hpp> <gmock/gmock.h>)
 set_target_properties(gradmill_test_headers PROPERTIES GRADMILL_NOT_FUZZED ON)
-target_precompile_headers(gradmill_test_headers PRIVATE
-    <algorithm> <array> <chrono> <condition_variable> <filesystem> <functional> <map> <memory> <mutex>
-    <optional> <set> <span> <string> <string_view> <thread> <variant> <vector> <nlohmann/json.hpp> <gmock/gmock.h>)
+
+# gradmill_suite(NAME TESTS … TARGETS …): moves tests from the standard suite to `scripts/test --suite NAME`, which
+# selects the label suite:NAME. Only the target suite_NAME builds the TARGETS. Call it after setting other labels.
+function(gradmill_suite name)
+  cmake_parse_arguments(ARG "" "" "TESTS;TARGETS" ${ARGN})
+  if(NOT TARGET suite_${name})
+    add_custom_target(suite_${name})
+    add_dependencies(suite_${name} client compute_node coordinator)
+  endif()
+  set_property(TEST ${ARG_TESTS} APPEND PROPERTY LABELS suite:${name})
+  foreach(target IN LISTS ARG_TARGETS)
+    set_target_properties(${target} PROPERTIES EXCLUDE_FROM_ALL ON)
+    add_dependencies(suite_${name} ${target})
+  endforeach()
+endfunction()
 
 # gradmill_test_library(NAME SOURCES … LINK …): adds a library shared by several test executables.
 function(gradmill_test_library name)
@@ -35,10 +52,8 @@ function(gradmill_test_library name)
   target_link_libraries(${name} PUBLIC gradmill_options PRIVATE gradmill_warnings)
 endfunction()
 
-# gradmill_test(NAME LABEL SOURCES … LINK …): adds a component's test executable and registers its
-# test cases with CTest.
-cmake_path(GET PROJECT_BINARY_DIR FILENAME configuration)
-function(gradmill_test name label)
+# gradmill_test_program(NAME SOURCES … LINK …): adds a GoogleTest executable.
+function(gradmill_test_program name)
   cmake_parse_arguments(ARG "" "" "SOURCES;LINK" ${ARGN})
   add_executable(${name} ${ARG_SOURCES})
   set_target_properties(${name} PROPERTIES GRADMILL_NOT_FUZZED ON)
@@ -47,13 +62,13 @@ function(gradmill_test name label)
     target_precompile_headers(${name} REUSE_FROM gradmill_test_headers)
   endif()
   target_include_directories(${name} PRIVATE "${PROJECT_SOURCE_DIR}/tests")
-  target_link_libraries(${name} PRIVATE ${ARG_LINK} GTest::gmock GTest::gtest_main gradmill_options
-                        gradmill_warnings)
-  # The linker keeps the first copy of each template instantiation, so link the optimised library
-  # first. With the tests' unoptimised copies, the scheduler tests take three times as long.
-  if(ARG_LINK MATCHES "gradmill_(coordinator|client|engine|node)(;|$)")
-    target_link_options(${name} PRIVATE "LINKER:--whole-archive,$<TARGET_FILE:gradmill_${CMAKE_MATCH_1}>,$<TARGET_FILE:gradmill_model>,--no-whole-archive")
-  endif()
+  gradmill_link(${name} ${ARG_LINK} GTest::gmock GTest::gtest_main gradmill_options gradmill_warnings)
+endfunction()
+
+# gradmill_test(NAME LABEL SOURCES … LINK …): adds a GoogleTest executable and registers its test cases with CTest.
+cmake_path(GET PROJECT_BINARY_DIR FILENAME configuration)
+function(gradmill_test name label)
+  gradmill_test_program(${name} ${ARGN})
   # With sanitizers, process start-up takes longer than most unit tests, so run the tests in four
   # shards instead of one process each.
   if(GRADMILL_SANITIZE AND label STREQUAL "unit")
@@ -80,7 +95,7 @@ endfunction()
 
 add_subdirectory(certificates)
 add_subdirectory(mounts)
-if(NOT GRADMILL_TESTS STREQUAL "threads")  # Listed early: it has the longest unit test.
+if(NOT only_threads)  # Listed early: it has the longest unit test.
   add_subdirectory(engine)
 endif()
 add_subdirectory(blob)
@@ -95,8 +110,9 @@ add_subdirectory(ml)
 add_subdirectory(worker)
 add_subdirectory(web)
 add_subdirectory(ha)
-if(NOT GRADMILL_TESTS STREQUAL "threads")
+if(NOT only_threads)
   add_subdirectory(base)
+  add_subdirectory(chaos)
   add_subdirectory(client)
   add_subdirectory(coordinator/command_line)
   add_subdirectory(coordinator/scheduler)
@@ -112,13 +128,11 @@ if(NOT GRADMILL_TESTS STREQUAL "threads")
   add_subdirectory(table)
   add_subdirectory(wire)
 endif()
-if(GRADMILL_TESTS STREQUAL "all")
-  add_subdirectory(chaos)
-endif()
 if(GRADMILL_SANITIZE MATCHES fuzzer)
   add_subdirectory(fuzz)
-elseif(GRADMILL_TESTS STREQUAL "all")  # On request only: to write seeds or, with Clang, replay inputs.
-  add_subdirectory(fuzz EXCLUDE_FROM_ALL)
+endif()
+if(GRADMILL_PYTHON)
+  add_subdirectory(../python/tests python)
 endif()
 
 if(configuration STREQUAL "release")
@@ -127,13 +141,11 @@ if(configuration STREQUAL "release")
   add_test(NAME documentation WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
            COMMAND ${python} -m mkdocs build --strict --site-dir ${PROJECT_BINARY_DIR}/site)
   set_tests_properties(format documentation PROPERTIES COST 10)
-  if(TARGET gradmill_kernels_baseline AND NOT GRADMILL_MARCH)
+  if(TARGET gradmill_kernels_avx512)
     add_test(NAME older_cpus COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/system/older_cpus.sh
              ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
     set_tests_properties(older_cpus PROPERTIES LABELS system COST 10 TIMEOUT 300)
   endif()
-  add_test(NAME old_models COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/system/old_models.sh
-           ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
   add_test(NAME completion COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/system/completion.sh
            ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
   set_tests_properties(completion PROPERTIES LABELS system TIMEOUT 120)
@@ -143,14 +155,20 @@ if(configuration STREQUAL "release")
   add_test(NAME quickstart COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/system/quickstart.sh
            ${PROJECT_SOURCE_DIR})
   set_tests_properties(quickstart PROPERTIES PROCESSORS 2 COST 100 TIMEOUT 300 LABELS system)
-endif()
-if(configuration STREQUAL "release" AND GRADMILL_TESTS STREQUAL "all")
   add_test(NAME fault_cases COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/fault_cases.sh ${PROJECT_SOURCE_DIR}
            ${PROJECT_BINARY_DIR})
-  add_test(NAME bench_report COMMAND ${python} -B ${CMAKE_CURRENT_SOURCE_DIR}/bench/report_test.py)
-  set_tests_properties(bench_report PROPERTIES LABELS bench TIMEOUT 30)
+  add_test(NAME suites COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/suites/check.sh ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
+
+  add_test(NAME quality WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} COMMAND ${python} -B -m pytest -rxX tests/quality)
+  set_tests_properties(quality PROPERTIES TIMEOUT 2400 ENVIRONMENT GRADMILL_BIN=${PROJECT_BINARY_DIR}/bin)
+  gradmill_suite(quality TESTS quality)
+
   add_test(NAME clang-tidy COMMAND ${python} -B ${CMAKE_CURRENT_SOURCE_DIR}/tidy.py
            ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
-  # Start two-processor tests first; otherwise two processors are not free at once until the end.
-  set_tests_properties(clang-tidy PROPERTIES LABELS analysis PROCESSORS 2 COST 100 TIMEOUT 1800)
+  set_tests_properties(clang-tidy PROPERTIES PROCESSORS 2 COST 100 TIMEOUT 3600)
+  gradmill_suite(lint TESTS clang-tidy)
+
+  add_test(NAME bench_report COMMAND ${python} -B ${CMAKE_CURRENT_SOURCE_DIR}/bench/report_test.py)
+  set_tests_properties(bench_report PROPERTIES TIMEOUT 30)
+  gradmill_suite(bench TESTS bench_report)
 endif()

@@ -38,17 +38,15 @@ list(APPEND commands COMMAND sed -i "/^  out << .*to_string(/{/\"message=\"/!d}"
 add_custom_command(OUTPUT ${sources} ${headers} "${description}" DEPENDS ${idl_files} embed.cmake
                    COMMAND ${CMAKE_COMMAND} -E make_directory "${generated}/wire" ${commands}
                    VERBATIM)
-# Use a unity build: parsing the same headers for every source would double the compile time.
-list(TRANSFORM sources REPLACE ".*/(.+)" "#include \"wire/\\1\"\n" OUTPUT_VARIABLE lines)
-string(JOIN "" text ${lines})
-set(batch "${generated}/all.cc")
-file(CONFIGURE OUTPUT "${batch}" CONTENT "${text}" @ONLY)
-set_source_files_properties("${batch}" PROPERTIES OBJECT_DEPENDS "${sources};${headers}")
-add_library(gradmill_wire_types STATIC "${batch}" "${description}")
+add_library(gradmill_wire_types STATIC ${sources} "${description}")
 target_include_directories(gradmill_wire_types SYSTEM PUBLIC "${generated}" "${generated}/wire")
-target_link_libraries(gradmill_wire_types PUBLIC PkgConfig::Thrift Threads::Threads
-                      PRIVATE gradmill_options)
-target_compile_options(gradmill_wire_types PRIVATE -w)
-if(GRADMILL_SANITIZE)  # With sanitizers, optimising the generated code takes minutes.
-  target_compile_options(gradmill_wire_types PRIVATE -O0)
-endif()
+target_link_libraries(gradmill_wire_types PUBLIC PkgConfig::Thrift Threads::Threads PRIVATE gradmill_options)
+target_compile_options(gradmill_wire_types PRIVATE -w ${GRADMILL_COLD_FLAGS})
+set_target_properties(gradmill_wire_types PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
+foreach(source IN LISTS sources)
+  if(source MATCHES "Service[.]cpp$")
+    set_source_files_properties("${source}" PROPERTIES UNITY_GROUP services)
+  else()
+    set_source_files_properties("${source}" PROPERTIES UNITY_GROUP types)
+  endif()
+endforeach()

@@ -6,8 +6,8 @@ gradmill_benchmark(micro_bench fma_peak_bench.cc gradient_bench.cc main.cc predi
 set_source_files_properties(fma_peak_bench.cc PROPERTIES COMPILE_OPTIONS "-O3;-march=native"
                             SKIP_UNITY_BUILD_INCLUSION ON)
 gradmill_compile_together(micro_bench)
-target_link_libraries(micro_bench PRIVATE benchmark::benchmark gradmill_engine)
+gradmill_link(micro_bench gradmill_engine benchmark::benchmark)
 target_compile_definitions(micro_bench PRIVATE GRADMILL_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 
 add_test(NAME micro_bench_smoke COMMAND micro_bench --benchmark_min_time=0.001)
-set_tests_properties(micro_bench_smoke PROPERTIES LABELS bench TIMEOUT 120)
+set_tests_properties(micro_bench_smoke PROPERTIES LABELS suite:bench TIMEOUT 120)

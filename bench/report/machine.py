@@ -35,8 +35,7 @@ def _compiler() -> str:
     entries = dict(re.findall(r"^(\w+):\w+=(.*)$", cache.read_text(), re.MULTILINE))
     compiler = entries.get("CMAKE_CXX_COMPILER", "c++")
     version = run([compiler, "--version"]).stdout.splitlines()[0]
-    march = entries.get("GRADMILL_MARCH", "")
-    return f"{version}, {f'-march={march}' if march else 'portable release build'}"
+    return f"{version}, portable release build"
 
 
 def description() -> dict[str, str]:

@@ -1,27 +1,42 @@
-# One CTest test per file, so that the files run in parallel.
-set(selection)
-set(lint_options)
-if(NOT GRADMILL_TESTS STREQUAL "all")
-  set(selection -m "not slow")
-  set(lint_options --no-types)
-endif()
+# The interpreter with which the programs of this build directory start workers and the importer.
+configure_file(gradmill-python.in "${PROJECT_BINARY_DIR}/bin/gradmill-python" @ONLY)
+
 set(environment "PYTHONPATH=${PROJECT_BINARY_DIR}/python" "GRADMILL_BIN=${PROJECT_BINARY_DIR}/bin"
                 PYTHONDONTWRITEBYTECODE=1 OPENBLAS_NUM_THREADS=1)
+function(gradmill_pytest name timeout)
+  add_test(NAME python.${name} WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}" COMMAND "${python}" -m pytest --quiet ${ARGN})
+  set_tests_properties(python.${name} PROPERTIES LABELS python COST 20 TIMEOUT ${timeout} ENVIRONMENT "${environment}")
+endfunction()
+
+# One CTest test per file, so that the files run in parallel.
 file(GLOB files CONFIGURE_DEPENDS test_*.py)
-if(NOT GRADMILL_TESTS STREQUAL "all")
-  # All of its tests are slow, and pytest fails when it selects none.
-  list(FILTER files EXCLUDE REGEX "test_real_models\\.py$")
-endif()
+list(FILTER files EXCLUDE REGEX "test_real_models[.]py$")
 foreach(file IN LISTS files)
   cmake_path(GET file STEM name)
-  add_test(NAME python.${name} WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}"
-           COMMAND "${Python_EXECUTABLE}" -m pytest --quiet ${selection} "${file}")
-  set_tests_properties(python.${name} PROPERTIES LABELS python COST 20 TIMEOUT 900 ENVIRONMENT "${environment}")
+  gradmill_pytest(${name} 900 -m "not slow" "${file}")
 endforeach()
+gradmill_pytest(slow 1800 -m slow ${files})  # tests/suites/slow.txt selects it.
 
-add_test(NAME python.lint COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/lint.sh" ${lint_options})
-set_tests_properties(python.lint PROPERTIES LABELS python COST 20 TIMEOUT 600)
-if(GRADMILL_TESTS STREQUAL "all")
-  add_test(NAME python.wheel COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/wheel/run.sh" "${PROJECT_BINARY_DIR}")
-  set_tests_properties(python.wheel PROPERTIES LABELS python COST 100 TIMEOUT 1800)
-endif()
+gradmill_pytest(test_real_models 2400 python/tests/test_real_models.py)
+gradmill_suite(real-models TESTS python.test_real_models)
+
+add_test(NAME python.lint COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/lint.sh" --no-types)
+add_test(NAME python.types COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/lint.sh")
+gradmill_suite(lint TESTS python.types)
+
+# gradmill_installation_test(NAME SUITE COMMAND…): a test that installs the wheel in $GRADMILL_WHEEL, and its
+# dependencies from PyPI.
+function(gradmill_installation_test name suite)
+  add_test(NAME python.${name} WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}"
+           COMMAND python/tests/wheel/with_wheel.sh "${PROJECT_BINARY_DIR}" ${ARGN})
+  set_tests_properties(python.${name} PROPERTIES TIMEOUT 2400)
+  gradmill_suite(${suite} TESTS python.${name})
+endfunction()
+gradmill_installation_test(wheel.oldest wheel python/tests/wheel/minimal_system.sh)
+gradmill_installation_test(wheel.newest wheel python/tests/wheel/newest_python.sh)
+gradmill_installation_test(extras extras "${python}" -B -m pytest python/tests/wheel/extras.py)
+
+# scripts/install builds in build/release, so nothing else may run meanwhile.
+add_test(NAME python.install WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}" COMMAND python/tests/wheel/install.sh)
+set_tests_properties(python.install PROPERTIES TIMEOUT 1200 RUN_SERIAL ON)
+gradmill_suite(wheel TESTS python.install)

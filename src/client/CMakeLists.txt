@@ -1,31 +1,33 @@
-gradmill_sources(gradmill_client
-  SOURCES commands/commands.cc commands/completion.cc commands/describe_command.cc commands/fault_commands.cc
-          commands/garbage_command.cc commands/job_commands.cc commands/job_control.cc commands/job_following.cc
-          commands/job_logs.cc commands/job_profile.cc commands/job_reference.cc commands/job_scheduling.cc
+gradmill_sources(gradmill_client_commands
+  SOURCES composition.cc commands/backup_commands.cc commands/cluster_bootstrap.cc commands/commands.cc
+          commands/completion.cc commands/describe_command.cc commands/enrollment_commands.cc
+          commands/explain_command.cc commands/fault_commands.cc commands/file_commands.cc
+          commands/garbage_command.cc commands/head_preparation.cc commands/item_input.cc commands/job_commands.cc
+          commands/job_control.cc commands/job_following.cc commands/job_logs.cc commands/job_profile.cc
+          commands/job_reference.cc commands/job_scheduling.cc commands/local_job.cc commands/log_pipe.cc
           commands/model_commands.cc commands/model_source.cc commands/node_commands.cc commands/predict_command.cc
-          commands/prediction_fetching.cc commands/prediction_job.cc commands/prediction_submission.cc
-          commands/query_commands.cc commands/reevaluation.cc commands/submission.cc commands/training_command.cc
-          commands/log_pipe.cc commands/serve_command.cc
-          commands/up_command.cc commands/user_commands.cc link/coordinator_client.cc link/lookups.cc
-          link/retry_timer.cc report/candidate_table.cc report/explanation_table.cc report/fault_table.cc
-          report/job_tables.cc report/json_output.cc report/metric_output.cc report/model_output.cc
-          report/model_tables.cc report/node_tables.cc report/output_file.cc report/prediction_output.cc
+          commands/prediction_fetching.cc commands/prediction_input.cc commands/prediction_job.cc
+          commands/prediction_submission.cc commands/query_commands.cc commands/reevaluation.cc
+          commands/serve_command.cc commands/staging.cc commands/submission.cc commands/token_commands.cc
+          commands/training_command.cc commands/up_command.cc commands/user_commands.cc)
+gradmill_sources(gradmill_client_support
+  SOURCES adapter/thrift_channel.cc api/client.cc api/client_training.cc api/remote_job.cc api/session.cc
+          files/catalog.cc files/chunk_plan.cc files/cluster_extractor.cc files/download.cc files/local_file.cc
+          files/upload.cc link/cluster_model.cc link/coordinator_client.cc link/failover_channel.cc link/lookups.cc
+          link/retry_timer.cc login/login.cc report/attribution_tables.cc report/candidate_table.cc
+          report/ensemble_profile.cc report/explanation_table.cc report/fault_table.cc report/file_tables.cc
+          report/formatting.cc report/item_output.cc report/job_tables.cc report/json_output.cc
+          report/metric_output.cc report/model_output.cc report/model_tables.cc report/node_tables.cc
           report/prediction_report.cc report/profile.cc report/profile_plot.cc report/profile_table.cc
           report/progress.cc report/report.cc report/schema_table.cc report/statistics_tables.cc report/table.cc
-          report/formatting.cc request/common_options.cc request/describe_request.cc request/fault_request.cc
-          request/job_request.cc request/model_request.cc request/node_request.cc request/predict_request.cc
-          request/preset.cc request/program_name.cc request/schema_options.cc request/submit_request.cc
-          request/train_request.cc request/training_options.cc request/training_reader.cc request/command.cc
-          commands/file_commands.cc commands/staging.cc files/catalog.cc files/chunk_plan.cc files/download.cc
-          files/local_file.cc files/upload.cc report/file_tables.cc report/transfer_bar.cc report/ensemble_profile.cc
-          commands/backup_commands.cc commands/local_job.cc link/failover_channel.cc adapter/thrift_channel.cc composition.cc
-          commands/explain_command.cc report/attribution_tables.cc request/explain_request.cc
-          commands/head_preparation.cc files/cluster_extractor.cc
-          commands/prediction_input.cc report/prediction_table.cc report/row_details.cc request/row_options.cc
-          commands/item_input.cc report/item_output.cc request/item_options.cc request/read_options.cc
-          commands/cluster_bootstrap.cc commands/enrollment_commands.cc commands/token_commands.cc login/login.cc
-          link/cluster_model.cc api/client.cc api/client_training.cc api/remote_job.cc api/session.cc)
-gradmill_program(client LINK gradmill_client)
+          report/transfer_bar.cc request/command.cc request/common_options.cc request/describe_request.cc
+          request/explain_request.cc request/fault_request.cc request/item_options.cc request/job_request.cc
+          request/model_request.cc request/node_request.cc request/predict_request.cc request/preset.cc
+          request/program_name.cc request/read_options.cc request/row_options.cc request/schema_options.cc
+          request/submit_request.cc request/train_request.cc request/training_options.cc request/training_reader.cc)
+gradmill_sources(gradmill_client_rows
+  SOURCES report/output_file.cc report/prediction_output.cc report/prediction_table.cc report/row_details.cc)
+gradmill_program(client gradmill_client)
 # `gradmill` is the user-facing name of the client.
 add_custom_command(TARGET client POST_BUILD VERBATIM
   COMMAND "${CMAKE_COMMAND}" -E create_symlink client "${PROJECT_BINARY_DIR}/bin/gradmill")

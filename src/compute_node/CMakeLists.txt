@@ -1,6 +1,6 @@
-gradmill_sources(gradmill_node
+gradmill_sources(gradmill_node_all
   SOURCES worker/cluster_fence.cc worker/load_simulation.cc worker/model_cache.cc
           worker/staged_task.cc worker/thread_group.cc worker/usage_meter.cc worker/worker.cc
           membership/join_plan.cc membership/joiner.cc adapter/node_certificate.cc adapter/node_handler.cc
           adapter/thrift_join_link.cc command_line/command_line.cc composition.cc)
-gradmill_program(compute_node LINK gradmill_node)
+gradmill_program(compute_node gradmill_node)

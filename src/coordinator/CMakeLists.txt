@@ -1,37 +1,29 @@
+add_subdirectory(api)
 add_subdirectory(scheduler)
-gradmill_sources(gradmill_coordinator SOURCES $<TARGET_OBJECTS:gradmill_core>)
-
-gradmill_sources(gradmill_coordinator
-  SOURCES service/blob_repository.cc service/coordinator.cc service/coordinator_actions.cc
-          service/coordinator_events.cc service/durable_calls.cc service/event_quota.cc
-          service/fault_relay.cc service/file_report.cc service/file_stream.cc
-          service/garbage_collector.cc service/job_computations.cc service/job_intake.cc
-          service/job_predictions.cc service/job_removal.cc service/job_results.cc
-          service/job_service.cc service/journal.cc service/membership.cc
-          service/model_building.cc service/model_keeper.cc service/model_report.cc
-          service/model_service.cc service/node_report.cc service/node_session.cc
-          service/node_sessions.cc service/note_log.cc service/recent_calls.cc
-          service/shared_scheduler.cc service/statistics/duration_sketch.cc
-          service/statistics/job_recorders.cc service/statistics/model_recorders.cc
-          service/statistics/query_recorder.cc service/statistics/rate_window.cc
-          service/statistics/task_timer.cc service/statistics_report.cc service/status_report.cc
-          service/submissions.cc service/task_run.cc service/upload_tracker.cc
-  LINK spdlog::spdlog)
-
 add_subdirectory(serving)
 add_subdirectory(store)
-gradmill_sources(gradmill_coordinator
-  SOURCES access/access_list.cc access/accounts.cc access/audit_log.cc access/login_limit.cc access/password.cc
-          access/signing_key.cc adapter/checking_processor.cc adapter/coordinator_handler.cc
-          access/enrollments.cc adapter/enrollment_handler.cc adapter/file_handler.cc adapter/thrift_node_link.cc
+gradmill_sources(gradmill_coordinator_service
+  SOURCES service/blob_repository.cc service/coordinator.cc service/coordinator_actions.cc
+          service/coordinator_events.cc service/durable_calls.cc service/event_quota.cc service/fault_relay.cc
+          service/file_report.cc service/file_stream.cc service/garbage_collector.cc service/job_computations.cc
+          service/job_intake.cc service/job_predictions.cc service/job_removal.cc service/job_results.cc
+          service/job_service.cc service/journal.cc service/membership.cc service/model_building.cc
+          service/model_keeper.cc service/model_report.cc service/model_service.cc service/node_report.cc
+          service/node_session.cc service/node_sessions.cc service/note_log.cc service/recent_calls.cc
+          service/shared_scheduler.cc service/statistics/duration_sketch.cc service/statistics/job_recorders.cc
+          service/statistics/model_recorders.cc service/statistics/query_recorder.cc
+          service/statistics/rate_window.cc service/statistics/task_timer.cc service/statistics_report.cc
+          service/status_report.cc service/submissions.cc service/task_run.cc service/upload_tracker.cc)
+gradmill_sources(gradmill_coordinator_store
+  SOURCES access/access_list.cc access/accounts.cc access/audit_log.cc access/enrollments.cc access/login_limit.cc
+          access/password.cc access/signing_key.cc
   LINK PkgConfig::Jwt PkgConfig::Sodium)
-add_subdirectory(api)
-gradmill_sources(gradmill_coordinator
-  SOURCES autoscale/autoscaler.cc autoscale/kubernetes.cc autoscale/scaling_policy.cc autoscale/slurm.cc
-          autoscaling.cc command_line/autoscale_options.cc
-  LINK CURL::libcurl)
-gradmill_sources(gradmill_coordinator
-  SOURCES election/leader_election.cc election/restart.cc election/standby_handler.cc
+gradmill_sources(gradmill_coordinator_program
+  SOURCES auto_tls.cc autoscaling.cc composition.cc protection.cc adapter/checking_processor.cc
+          adapter/coordinator_handler.cc adapter/enrollment_handler.cc adapter/file_handler.cc
+          adapter/thrift_node_link.cc autoscale/autoscaler.cc autoscale/kubernetes.cc autoscale/scaling_policy.cc
+          autoscale/slurm.cc command_line/auto_tls_options.cc command_line/autoscale_options.cc
           command_line/backup_command.cc command_line/command_line.cc command_line/store_location.cc
-          command_line/auto_tls_options.cc auto_tls.cc composition.cc protection.cc)
-gradmill_program(coordinator LINK gradmill_coordinator)
+          election/leader_election.cc election/restart.cc election/standby_handler.cc
+  LINK CURL::libcurl)
+gradmill_program(coordinator gradmill_coordinator)

@@ -4,25 +4,18 @@ gradmill_test(blob_test unit
   LINK gradmill_blob gradmill_test_mounts)
 
 # By hand: scripts/support/with-servers --s3 BUILD/tests/blob/blob_s3_test
-add_executable(blob_s3_test EXCLUDE_FROM_ALL contract_test.cc s3_store_test.cc)
-gradmill_compile_together(blob_s3_test)
-target_precompile_headers(blob_s3_test REUSE_FROM gradmill_test_headers)
-set_target_properties(blob_s3_test PROPERTIES GRADMILL_NOT_FUZZED ON)
-target_include_directories(blob_s3_test PRIVATE "${PROJECT_SOURCE_DIR}/tests")
-target_link_libraries(blob_s3_test PRIVATE gradmill_blob GTest::gmock GTest::gtest_main gradmill_warnings)
+gradmill_test_program(blob_s3_test SOURCES contract_test.cc s3_store_test.cc LINK gradmill_blob)
+add_test(NAME ${configuration}.blob.s3 COMMAND ${with_servers} --s3 $<TARGET_FILE:blob_s3_test>)
+set_tests_properties(${configuration}.blob.s3 PROPERTIES LABELS system COST 10 TIMEOUT 600)
+gradmill_suite(storage TESTS ${configuration}.blob.s3 TARGETS blob_s3_test)
 
-if(GRADMILL_TESTS STREQUAL "all")
-  set_target_properties(blob_s3_test PROPERTIES EXCLUDE_FROM_ALL OFF)
-  add_test(NAME ${configuration}.blob.s3 COMMAND ${with_servers} --s3 $<TARGET_FILE:blob_s3_test>)
-  set_tests_properties(${configuration}.blob.s3 PROPERTIES LABELS system COST 10 TIMEOUT 600)
-endif()
-
-if(GRADMILL_TESTS STREQUAL "all" AND NOT GRADMILL_SANITIZE)
+if(NOT GRADMILL_SANITIZE)
   foreach(class IN ITEMS Replication Outages Command)
     add_test(NAME ${configuration}.ha_cluster.${class} COMMAND ${python} -B -m unittest replication_test.${class}
              WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
     set_tests_properties(${configuration}.ha_cluster.${class} PROPERTIES
                          LABELS system COST 50 TIMEOUT 900 PROCESSORS 2
                          ENVIRONMENT "GRADMILL_BIN=${PROJECT_BINARY_DIR}/bin;PYTHONPATH=${PROJECT_SOURCE_DIR}/scripts/support")
+    gradmill_suite(storage TESTS ${configuration}.ha_cluster.${class})
   endforeach()
 endif()

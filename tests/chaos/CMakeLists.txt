@@ -7,15 +7,18 @@ gradmill_test_library(gradmill_chaos_core SOURCES
   LINK gradmill_system)
 target_include_directories(gradmill_chaos_core PUBLIC "${PROJECT_SOURCE_DIR}/tests")
 
-gradmill_test(chaos_unit_test unit
+gradmill_test_program(chaos_unit_test
   SOURCES measures_test.cc plan_test.cc proxy_test.cc report_test.cc
   LINK gradmill_chaos_core)
+add_test(NAME ${configuration}.chaos.unit COMMAND chaos_unit_test --gtest_brief=1)
+set_tests_properties(${configuration}.chaos.unit PROPERTIES TIMEOUT 300)
 
 add_executable(gradmill_chaos main.cc)
 target_link_libraries(gradmill_chaos PRIVATE gradmill_chaos_core gradmill_options gradmill_warnings)
 
 # This seed covers every fault in the shortest time.
-if(configuration STREQUAL "release")
-  add_test(NAME release.chaos.short COMMAND gradmill_chaos --minutes 0.4 --seed 925)
-  set_tests_properties(release.chaos.short PROPERTIES LABELS chaos PROCESSORS 2 COST 100 TIMEOUT 600)
-endif()
+add_test(NAME ${configuration}.chaos.short COMMAND gradmill_chaos --minutes 0.4 --seed 925)
+set_tests_properties(${configuration}.chaos.short PROPERTIES PROCESSORS 2 COST 100 TIMEOUT 600)
+
+gradmill_suite(chaos TESTS ${configuration}.chaos.unit ${configuration}.chaos.short
+               TARGETS gradmill_chaos_core chaos_unit_test gradmill_chaos)

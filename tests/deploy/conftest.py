@@ -1,4 +1,4 @@
-"""Fixtures of the deployment tests, which `scripts/test --deploy` runs as root.
+"""Fixtures of the deployment tests, which the `deploy-*` suites of scripts/test run as root.
 
 GRADMILL_BUILD names the build tree (default: build/release). The artifacts are cached in build/deploy. Each fixture
 is a path that its variable can override, for example to test a released package.

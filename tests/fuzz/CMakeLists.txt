@@ -1,6 +1,6 @@
 gradmill_optimise_tests()
 
-# gradmill_fuzz(NAME SOURCES … LINK …): NAME_fuzz, which ctest runs for a few seconds.
+# gradmill_fuzz(NAME SOURCES … LINK …): NAME_fuzz, which the suite runs for two minutes.
 function(gradmill_fuzz name)
   cmake_parse_arguments(ARG "" "" "SOURCES;LINK" ${ARGN})
   add_executable(${name}_fuzz ${name}_fuzz.cc ${ARG_SOURCES})
@@ -8,13 +8,11 @@ function(gradmill_fuzz name)
   target_include_directories(${name}_fuzz PRIVATE "${PROJECT_SOURCE_DIR}/tests")
   target_link_libraries(${name}_fuzz PRIVATE ${ARG_LINK} gradmill_options gradmill_warnings)
   target_link_options(${name}_fuzz PRIVATE -fsanitize=fuzzer)
-  if(NOT GRADMILL_SANITIZE MATCHES fuzzer)
-    return()
-  endif()
   add_test(NAME fuzz.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run_target.sh
            $<TARGET_FILE:${name}_fuzz> ${CMAKE_CURRENT_SOURCE_DIR}/seeds/${name}
-           ${CMAKE_CURRENT_BINARY_DIR}/ctest/${name} 7)
-  set_tests_properties(fuzz.${name} PROPERTIES LABELS fuzz COST 10 TIMEOUT 120)
+           ${CMAKE_CURRENT_BINARY_DIR}/ctest/${name} 120)
+  set_tests_properties(fuzz.${name} PROPERTIES PROCESSORS 2 TIMEOUT 300)
+  gradmill_suite(fuzz TESTS fuzz.${name} TARGETS ${name}_fuzz)
 endfunction()
 
 gradmill_fuzz(command_line
@@ -22,6 +20,7 @@ gradmill_fuzz(command_line
 gradmill_fuzz(coordinator_processor
   SOURCES connection.cc jobs.cc ../coordinator/service/memory_store.cc
   LINK gradmill_coordinator)
+gradmill_fuzz(enrollment LINK gradmill_coordinator)
 gradmill_fuzz(http LINK gradmill_http)
 gradmill_fuzz(json LINK gradmill_coordinator)
 gradmill_fuzz(model_file LINK gradmill_common)

@@ -1,4 +1,5 @@
 // The input is a connection to a coordinator that has a finished job and no node. See connection.h.
+// If bit 2 of the first byte is set, the coordinator issues certificates, and the peer has none.
 #include <algorithm>
 #include <memory>
 #include <optional>
@@ -15,6 +16,7 @@
 #include "coordinator/service/temporary_file_store.h"
 #include "fuzz/connection.h"
 #include "fuzz/jobs.h"
+#include "fuzz/memory_credential_store.h"
 #include "fuzz/target.h"
 #include "net/faults/fault_injector.h"
 
@@ -103,12 +105,27 @@ bool is_read_only(const fuzz::DecodedReply& answer) {
   return right == Right::kConnect || right == Right::kView;
 }
 
+/// Without a valid token, a peer that has no certificate can do nothing but say hello.
+void check_unauthenticated(World& world, std::string_view input) {
+  static fuzz::MemoryCredentialStore store;
+  static Enrollments enrollments(store, pki::Authority(pki::Authority::generate()), {});
+  CoordinatorParts parts = world.parts();
+  parts.enrollments = &enrollments;
+  const auto handlers = make_coordinator_handlers([&] { return parts; }, 2);
+  for (const fuzz::DecodedReply& response : fuzz::serve(*handlers, input)) {
+    GRADMILL_CHECK(!response.is_success || response.method == "hello");
+  }
+}
+
 void check_input(std::string_view input) {
   static std::unique_ptr<World> world;
   static const auto handlers = make_coordinator_handlers([] { return world->parts(); }, 2);
   if (world == nullptr) {
     spdlog::set_level(spdlog::level::off);
     world = std::make_unique<World>();
+  }
+  if (!input.empty() && (input.front() & 4) != 0) {
+    return check_unauthenticated(*world, input);
   }
   const std::vector<fuzz::DecodedReply> responses = fuzz::serve(*handlers, input);
   if (!std::all_of(responses.begin(), responses.end(), is_read_only)) {

@@ -148,6 +148,19 @@ void write_fault_calls_to_the_coordinator() {
                   call<Client>([&](Client& c) { c.send_setFaults(clear); })}));
 }
 
+void write_calls_without_a_certificate() {
+  using Client = wire::CoordinatorServiceClient;
+  wire::EnrollRequest enroll;
+  enroll.secret = std::string(32, 'a');
+  std::string input = messages({call<Client>([&](Client& c) { c.send_enroll(enroll); }),
+                                call<Client>([](Client& c) { c.send_renewCertificate({}); }),
+                                call<Client>([](Client& c) { c.send_createJoinToken({}); }),
+                                call<Client>([](Client& c) { c.send_listCredentials({}); }),
+                                call<Client>([](Client& c) { c.send_revokeCredential({}); })});
+  input.front() = 4;
+  write("coordinator_processor", "without_a_certificate", input);
+}
+
 void write_prediction_job_calls() {
   using Client = wire::CoordinatorServiceClient;
   JobSpecification job;
@@ -420,6 +433,7 @@ int main(int argc, char** argv) {
   }
   gradmill::fuzz::g_directory = argv[1];
   gradmill::fuzz::write_coordinator_calls();
+  gradmill::fuzz::write_calls_without_a_certificate();
   gradmill::fuzz::write_prediction_job_calls();
   gradmill::fuzz::write_fault_calls_to_the_coordinator();
   gradmill::fuzz::write_node_calls();

@@ -5,7 +5,7 @@ set(sanitizer_environment "LSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}
 gradmill_test(ml_threads_test unit
   SOURCES batch_kernel_test.cc block_kernel_test.cc flush_subnormals_test.cc parallel_test.cc sparse_tiles_test.cc
   LINK gradmill_ml gradmill_openmp)
-if(GRADMILL_TESTS STREQUAL "threads")
+if(only_threads)
   return()
 endif()
 
@@ -33,7 +33,7 @@ target_compile_options(ml_test PRIVATE $<$<CONFIG:Debug>:-O0>)
 foreach(set baseline avx2 avx512)
   if(TARGET gradmill_kernels_${set})
     set(test "${configuration}.KernelChoice.${set}")
-    add_test(NAME "${test}" COMMAND ml_test "--gtest_filter=Kernels.*:GoldenLosses.*")
+    add_test(NAME "${test}" COMMAND ml_test "--gtest_filter=Kernels.*:GoldenLosses.*:EigenKernelTest*")
     add_test(NAME "${test}.checksums" COMMAND ml_fit_test "--gtest_filter=*.TrainToAKnownChecksum*")
     set_tests_properties("${test}" "${test}.checksums" PROPERTIES LABELS unit TIMEOUT 60
       ENVIRONMENT "GRADMILL_KERNEL=${set}")

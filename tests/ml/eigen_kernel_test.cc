@@ -5,7 +5,9 @@
 #include <cmath>
 #include <cstdint>
 #include <limits>
+#include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -91,17 +93,24 @@ TYPED_TEST(EigenKernelTest, IsBitIdenticalForAnyThreadCount) {
   }
 }
 
-// Equal kernel ids promise bit-identical results. These hashes are those of the portable build.
+// Equal kernel ids promise bit-identical results. The KernelChoice tests repeat this for each set.
 TYPED_TEST(EigenKernelTest, MatchesTheGoldenHashOfItsKernelId) {
-  if (std::string(kernel_id()) != "eigen-3.4.0-sse2") {
-    GTEST_SKIP() << "the digests are not those of " << kernel_id();
+  using Hashes = std::pair<std::string, std::string>;  // In float and in double.
+  const std::map<std::string, Hashes> golden = {
+      {"eigen-3.4.0-sse2", {"f417403311993ca9", "30b820bcafa6dcf4"}},
+      {"eigen-3.4.0-avx2", {"43bf2cefef4408ea", "f0d878b386784ab7"}},
+      {"eigen-3.4.0-avx512", {"405024e3009db8c8", "ee0fa85e337ffcf4"}}};
+  const auto found = golden.find(kernel_id());
+  if (found == golden.end()) {
+    GTEST_SKIP() << "no hashes are recorded for " << kernel_id();
   }
   std::string deltas;
   for (const TrainingRule& rule : this->rules()) {
     deltas += this->train(rule).delta;
   }
+  const auto& [in_float, in_double] = found->second;
   EXPECT_EQ(sha256(deltas).hex().substr(0, 16),
-            kPrecisionOf<TypeParam> == Precision::kFloat ? "f417403311993ca9" : "30b820bcafa6dcf4");
+            kPrecisionOf<TypeParam> == Precision::kFloat ? in_float : in_double);
 }
 
 TYPED_TEST(EigenKernelTest, PredictsTheSameProbabilitiesAsTheTunedKernel) {
@@ -203,6 +212,13 @@ TEST(KernelChoice, ChangesTheKernelId) {
   EXPECT_TRUE(std::string(kernel_id()).starts_with("eigen-3.")) << kernel_id();
   choose_kernel(KernelChoice::kGradmill);
   EXPECT_EQ(kernel_id(), ours);
+}
+
+TEST(Kernels, HaveADifferentEigenIdInEachSet) {
+  std::set<std::string> ids;
+  for (const Kernels* const set : runnable_kernels()) {
+    EXPECT_TRUE(ids.insert(set->eigen->id).second) << set->eigen->id;
+  }
 }
 
 }  // namespace

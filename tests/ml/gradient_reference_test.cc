@@ -28,17 +28,21 @@ class GradientReferenceTest : public testing::Test {
       expect_near_reference(
           batch_gradient<T>(net, shard, all_rows(shard), parameters), expected, net.topology, rows);
     }
-    {
-      SCOPED_TRACE("EigenKernel");
-      expect_near_reference(
-          kernel_gradient<T>(EigenKernel<T>(net.topology, net.activation, net.label_smoothing, 1),
-                             shard,
-                             all_rows(shard),
-                             parameters,
-                             net.dropout),
-          expected,
-          net.topology,
-          rows);
+    for (const Kernels* const set : runnable_kernels()) {
+      SCOPED_TRACE(set->eigen->id);
+      expect_near_reference(kernel_gradient<T>(EigenKernel<T>(net.topology,
+                                                              net.activation,
+                                                              net.label_smoothing,
+                                                              1,
+                                                              Objective::kCrossEntropy,
+                                                              *set),
+                                               shard,
+                                               all_rows(shard),
+                                               parameters,
+                                               net.dropout),
+                            expected,
+                            net.topology,
+                            rows);
     }
     if (net.is_plain()) {
       SCOPED_TRACE("BlockKernel");

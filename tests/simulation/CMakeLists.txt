@@ -1,35 +1,38 @@
 gradmill_optimise_tests()
 
-add_executable(simulation
+add_library(gradmill_simulator OBJECT
   cluster.cc coordinator.cc fault_scenario.cc main.cc monitor.cc node.cc oracle.cc rule_scenarios.cc
   scale.cc store.cc workload.cc)
-gradmill_compile_together(simulation)
-target_include_directories(simulation PRIVATE "${PROJECT_SOURCE_DIR}/tests")
-target_link_libraries(simulation PRIVATE gradmill_model gradmill_warnings)
+gradmill_compile_together(gradmill_simulator)
+target_include_directories(gradmill_simulator PRIVATE "${PROJECT_SOURCE_DIR}/tests")
+target_link_libraries(gradmill_simulator PUBLIC gradmill_model gradmill_warnings)
 
-function(gradmill_simulation_test name histories)
-  add_test(NAME ${configuration}.simulation.${name} COMMAND simulation --histories ${histories})
-  set_tests_properties(${configuration}.simulation.${name} PROPERTIES LABELS simulation COST 10 TIMEOUT 180 ${ARGN})
-endfunction()
-
-set(fence "${PROJECT_SOURCE_DIR}/src/compute_node/worker/cluster_fence.cc")
-if(GRADMILL_SANITIZE OR NOT GRADMILL_TESTS STREQUAL "all")
-  target_sources(simulation PRIVATE $<TARGET_OBJECTS:gradmill_core> "${fence}")
-  gradmill_simulation_test(histories 300)
+add_executable(simulation $<TARGET_OBJECTS:gradmill_coordinator_scheduler>)
+target_link_libraries(simulation PRIVATE gradmill_simulator gradmill_node)
+add_test(NAME ${configuration}.simulation.short COMMAND simulation --histories 300)
+set_tests_properties(${configuration}.simulation.short PROPERTIES COST 10 TIMEOUT 600)
+if(GRADMILL_SANITIZE)
   return()
 endif()
 
-# The full tier compiles the code under test again, with the defects of defects.txt.
+# This program compiles the code under test again, with the defects of defects.txt.
 # The environment variable GRADMILL_DEFECT enables one of them.
-file(GLOB_RECURSE plantable CONFIGURE_DEPENDS
-     "${PROJECT_SOURCE_DIR}/src/coordinator/scheduler/*.cc" "${PROJECT_SOURCE_DIR}/src/job/kinds/*.cc")
-add_library(gradmill_planted OBJECT ${plantable} "${fence}" planted.cc)
-gradmill_compile_together(gradmill_planted)
-target_compile_definitions(gradmill_planted PRIVATE GRADMILL_PLANTED_DEFECTS)
-target_link_libraries(gradmill_planted PRIVATE gradmill_base gradmill_warnings)
-target_link_libraries(simulation PRIVATE gradmill_planted)
+get_target_property(scheduler gradmill_coordinator_scheduler SOURCES)
+get_target_property(jobs gradmill_model_jobs SOURCES)
+add_executable(simulation_with_defects
+               ${scheduler} ${jobs} "${PROJECT_SOURCE_DIR}/src/compute_node/worker/cluster_fence.cc" planted.cc)
+gradmill_compile_together(simulation_with_defects)
+target_compile_definitions(simulation_with_defects PRIVATE GRADMILL_PLANTED_DEFECTS)
+target_link_libraries(simulation_with_defects PRIVATE gradmill_simulator)
 
-gradmill_simulation_test(histories 2000)
+function(gradmill_simulation_test name histories)
+  set(test ${configuration}.simulation.${name})
+  add_test(NAME ${test} COMMAND simulation_with_defects --histories ${histories})
+  set_tests_properties(${test} PROPERTIES COST 10 TIMEOUT 1200 ${ARGN})
+  gradmill_suite(simulation TESTS ${test} TARGETS simulation_with_defects)
+endfunction()
+
+gradmill_simulation_test(histories 10000)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS defects.txt)
 file(STRINGS defects.txt defects)
 foreach(line IN LISTS defects)

@@ -25,3 +25,36 @@ for cpu in Haswell Nehalem; do
   actual=$(weight_hashes qemu-x86_64 -cpu "$cpu")
   [ "$actual" = "$expected" ] || { echo "$cpu: expected $expected, got $actual"; exit 1; }
 done
+
+# The Eigen kernel has a variant for each of these CPUs. On the emulated CPU, the servers must choose that variant
+# and train the weights that it trains on this machine.
+start() {  # start LOG COMMAND...: starts a server and sets `address`.
+  "${@:2}" --kernel eigen 2>"$1" &
+  servers+=($!)
+  until address=$(grep -sm1 'listening on' "$1"); do
+    kill -0 "${servers[-1]}" || { cat "$1" >&2; exit 1; }
+    read -rt 0.05 <> <(:) || true
+  done
+  address=${address##* }
+}
+eigen_hash() {  # Arguments: the node's command prefix. The coordinator gives tasks only to a node of $set.
+  local servers=()
+  trap 'kill "${servers[@]}"; wait' EXIT
+  rm -rf state ./*.log
+  start coordinator.log env GRADMILL_KERNEL="$set" "$bin/coordinator" 0 round-robin --state-dir state \
+    --capacity-timeout 60s
+  local coordinator=$address
+  start node.log "$@" "$bin/compute_node" 0 0 --join "$coordinator"
+  "$bin/gradmill" train letters.csv --task classification --hidden 40 --activation tanh --epochs 2 --rounds 2 \
+    --learning-rate 0.0001 --coordinator "$coordinator" --format json | jq -er .parameters_sha256
+  kill "${servers[@]}"
+  wait
+  trap - EXIT
+}
+for pair in Haswell:avx2 Nehalem:baseline; do
+  cpu=${pair%:*} set=${pair#*:}
+  [ "$set" = baseline ] || grep -qw avx2 /proc/cpuinfo || continue
+  expected=$(eigen_hash env GRADMILL_KERNEL="$set")
+  actual=$(eigen_hash qemu-x86_64 -cpu "$cpu")
+  [ "$actual" = "$expected" ] || { echo "$cpu, Eigen kernel: expected $expected, got $actual"; exit 1; }
+done

@@ -1,10 +1,11 @@
-"""Uses the estimators and all three programs of an installed wheel. run.sh starts this script."""
+"""Uses the estimators and all three programs of an installation, in the working directory."""
 
 import ctypes.util
 import json
 import os
 import shutil
 import subprocess
+import sys
 import urllib.request
 from importlib import metadata, resources
 
@@ -18,14 +19,16 @@ def output_of(*command):
     return subprocess.check_output(command, text=True)
 
 
-assert os.getuid() != 0
-assert not shutil.which("c++")
-assert not ctypes.util.find_library("gomp")
+if "--minimal-system" in sys.argv:
+    assert os.getuid() != 0
+    assert not shutil.which("c++")
+    assert not ctypes.util.find_library("gomp")
+    assert (resources.files("gradmill") / "licenses/libssl3.txt").is_file()
 
 assert gradmill.__version__ == metadata.version("gradmill")
 for program in ("gradmill", "gradmill-coordinator", "gradmill-node"):
     assert gradmill.__version__ in output_of(program, "--version")
-for name in ("py.typed", "_core.pyi", "licenses/libssl3.txt"):
+for name in ("py.typed", "_core.pyi"):
     assert (resources.files("gradmill") / name).is_file(), name
 
 X, y = load_iris(return_X_y=True)

@@ -1,4 +1,5 @@
-gradmill_sources(gradmill_model
-  SOURCES idx_array.cc natural_order.cc node_list.cc npy_array.cc number_field.cc strict_json.cc text.cc
-          zip_archive.cc
+gradmill_sources(gradmill_model_rows
+  SOURCES idx_array.cc npy_array.cc number_field.cc text.cc)
+gradmill_sources(gradmill_model_files
+  SOURCES natural_order.cc node_list.cc strict_json.cc zip_archive.cc
   LINK PkgConfig::Libzip)

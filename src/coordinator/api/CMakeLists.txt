@@ -2,17 +2,23 @@
 set(files app.css app.js docs.html docs.js icon.svg index.html swagger-ui.css swagger-ui.js)
 list(TRANSFORM files PREPEND "${PROJECT_SOURCE_DIR}/web/dist/")
 list(APPEND files "${CMAKE_CURRENT_SOURCE_DIR}/schemas.json" "${PROJECT_SOURCE_DIR}/data/penguins/penguins.csv")
-add_custom_command(OUTPUT embedded.cc DEPENDS ${files} embed.cmake VERBATIM
-  COMMAND ${CMAKE_COMMAND} "-DFILES=${files}" -DTO=embedded.cc -P "${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake")
+set(EMBEDDED_FILES)
+foreach(file IN LISTS files)
+  cmake_path(GET file FILENAME name)
+  string(MAKE_C_IDENTIFIER "${name}" symbol)
+  string(APPEND EMBEDDED_FILES " \\\n  FILE(${symbol}, \"${name}\", \"${file}\")")
+endforeach()
+configure_file(embedded.cc.in embedded.cc @ONLY)
+set_source_files_properties("${CMAKE_CURRENT_BINARY_DIR}/embedded.cc" PROPERTIES OBJECT_DEPENDS "${files}")
 add_library(gradmill_page STATIC "${CMAKE_CURRENT_BINARY_DIR}/embedded.cc")
 target_link_libraries(gradmill_page PRIVATE gradmill_options)
 
-gradmill_sources(gradmill_coordinator
-  SOURCES gate.cc inference_request.cc json_body.cc json_rows.cc
-          live/event_feed.cc live/metrics.cc live/timeline.cc route.cc routes/open_inference.cc
-          routes/predictions.cc site.cc table_models.cc tensor_rows.cc
-          prediction_csv.cc openapi.cc routes/credentials.cc routes/data.cc routes/jobs.cc routes/models.cc routes/monitoring.cc routes/nodes.cc
-          routes/files.cc routes/page.cc routes/users.cc uploads.cc
-          backbones.cc item_rows.cc job_submission.cc model_data.cc preparations.cc routes/job_items.cc
-          routes/evaluation.cc routes/job_table.cc routes/pretrained.cc stored_items.cc
+gradmill_sources(gradmill_coordinator_serving
+  SOURCES gate.cc inference_request.cc json_body.cc json_rows.cc prediction_csv.cc route.cc site.cc tensor_rows.cc
+          routes/open_inference.cc routes/predictions.cc)
+gradmill_sources(gradmill_coordinator_api
+  SOURCES backbones.cc item_rows.cc job_submission.cc model_data.cc openapi.cc preparations.cc stored_items.cc
+          table_models.cc uploads.cc live/event_feed.cc live/metrics.cc live/timeline.cc routes/credentials.cc
+          routes/data.cc routes/evaluation.cc routes/files.cc routes/job_items.cc routes/job_table.cc routes/jobs.cc
+          routes/models.cc routes/monitoring.cc routes/nodes.cc routes/page.cc routes/pretrained.cc routes/users.cc
   LINK gradmill_page PkgConfig::Prometheus)

@@ -1,2 +1,2 @@
-gradmill_sources(gradmill_coordinator
+gradmill_sources(gradmill_coordinator_serving
   SOURCES batch_queue.cc batch_sender.cc batcher.cc node_pool.cc registered_models.cc remote_predictor.cc)

@@ -1,4 +1,4 @@
-gradmill_sources(gradmill_coordinator
+gradmill_sources(gradmill_coordinator_store
   SOURCES backend.cc backup.cc blob_catalog.cc codec.cc folded_commits.cc record_writer.cc
           sql_account_store.cc sql_credential_store.cc
           sql_file_store.cc sql_job_store.cc state_directory.cc state_loader.cc

@@ -6,6 +6,9 @@
 //   -gradient  dW_n = D_n' A_{n-1}          db_n = the sum of D_n's rows
 //
 // With dropout, A_n and D_n of hidden layers are multiplied by a mask M_n, drawn for each step.
+//
+// This file is compiled once per instruction set. The build renames the namespace Eigen each time,
+// so that the linker cannot merge inline functions of different sets.
 #include "ml/gradient/eigen_gradient.h"
 
 #include <algorithm>
@@ -18,6 +21,7 @@
 #include "ml/numerics/aligned.h"
 
 namespace gradmill::ml {
+inline namespace GRADMILL_ISA {
 namespace {
 
 template <class T>
@@ -47,7 +51,7 @@ template <class T>
 Matrix<T> activate(Activation activation, const Matrix<T>& z) {
   switch (activation) {
     case Activation::kRelu:
-      return (z.array() < 0).select(T(0), z);  // NaN stays NaN.
+      return z.unaryExpr([](T sum) { return sum < 0 ? 0 : sum; });  // NaN stays NaN.
     case Activation::kTanh:
       return 2 / (1 + (-2 * z.array()).exp()) - 1;
     case Activation::kSigmoid:
@@ -62,7 +66,8 @@ Matrix<T> activate(Activation activation, const Matrix<T>& z) {
 template <class T>
 Matrix<T> backpropagate_activation(Activation activation, const Matrix<T>& z, const Matrix<T>& d) {
   if (activation == Activation::kRelu || activation == Activation::kMlPy) {
-    return (z.array() >= 0).select(d, T(0));
+    // Unlike select(), this is vectorised, and has no branch to mispredict.
+    return z.binaryExpr(d, [](T sum, T delta) { return sum >= 0 ? delta : 0; });
   }
   const Matrix<T> a = activate(activation, z);
   if (activation == Activation::kTanh) {
@@ -143,13 +148,11 @@ Matrix<T> output_error(const NetworkLayout& net,
   return d;
 }
 
-}  // namespace
-
 template <class T>
-double eigen_gradient(const NetworkLayout& net,
-                      const RowBatch<T>& batch,
-                      const T* parameters,
-                      T* negative_gradient) {
+double add_gradient(const NetworkLayout& net,
+                    const RowBatch<T>& batch,
+                    const T* parameters,
+                    T* negative_gradient) {
   const auto row = [&](std::size_t r) { return batch.samples.row(batch.rows[r]); };
   const auto [a, z, p] = forward(net,
                                  padded_block<T>(batch.rows.size(), batch.samples.features(), row),
@@ -159,9 +162,9 @@ double eigen_gradient(const NetworkLayout& net,
   Matrix<T> d = output_error(net, batch, p, loss);
   for (std::size_t n = net.layers.size(); n-- > 0;) {
     const LayerView& layer = net.layers[n];
-    Eigen::Map<Matrix<T>>(negative_gradient + layer.weight, layer.out, layer.in).noalias() =
+    Eigen::Map<Matrix<T>>(negative_gradient + layer.weight, layer.out, layer.in).noalias() +=
         d.transpose() * a[n];
-    Eigen::Map<Row<T>>(negative_gradient + layer.bias, layer.out) = d.colwise().sum();
+    Eigen::Map<Row<T>>(negative_gradient + layer.bias, layer.out) += d.colwise().sum();
     if (n > 0) {
       // Assigned first: as an argument, the product would be evaluated in another order.
       d = d * weights(layer, parameters);
@@ -173,7 +176,7 @@ double eigen_gradient(const NetworkLayout& net,
 }
 
 template <class T>
-void eigen_outputs(const NetworkLayout& net,
+void write_outputs(const NetworkLayout& net,
                    const FeatureRows<T>& samples,
                    const T* parameters,
                    OutputKind kind,
@@ -185,14 +188,29 @@ void eigen_outputs(const NetworkLayout& net,
   std::copy_n(result.data(), samples.rows * result.cols(), outputs);
 }
 
-template double eigen_gradient(const NetworkLayout&, const RowBatch<float>&, const float*, float*);
-template double eigen_gradient(const NetworkLayout&,
-                               const RowBatch<double>&,
-                               const double*,
-                               double*);
-template void eigen_outputs(
-    const NetworkLayout&, const FeatureRows<float>&, const float*, OutputKind, float*);
-template void eigen_outputs(
-    const NetworkLayout&, const FeatureRows<double>&, const double*, OutputKind, double*);
+#define GRADMILL_QUOTE(text) #text
+#define GRADMILL_DOTTED(a, b, c) GRADMILL_QUOTE(a) "." GRADMILL_QUOTE(b) "." GRADMILL_QUOTE(c)
 
+constexpr const char* kId =
+    "eigen-" GRADMILL_DOTTED(EIGEN_WORLD_VERSION, EIGEN_MAJOR_VERSION, EIGEN_MINOR_VERSION)
+#if defined(EIGEN_VECTORIZE_NEON)
+        "-neon";
+#elif defined(EIGEN_VECTORIZE_AVX512)
+        "-avx512";
+#elif defined(EIGEN_VECTORIZE_AVX2)
+        "-avx2";
+#elif defined(EIGEN_VECTORIZE_SSE2)
+        "-sse2";
+#else
+        "-other";
+#endif
+
+}  // namespace
+
+extern const EigenKernels kEigenKernels;
+constinit const EigenKernels kEigenKernels = {
+    kId,
+    {{add_gradient<float>, write_outputs<float>}, {add_gradient<double>, write_outputs<double>}}};
+
+}  // namespace GRADMILL_ISA
 }  // namespace gradmill::ml

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <span>
+#include <tuple>
 #include <vector>
 
 #include "ml/gradient/dropout.h"
@@ -29,18 +30,6 @@ struct RowBatch {
   Dropout dropout{};
 };
 
-/// The number of rows that one thread processes per call of eigen_gradient() or eigen_outputs().
-inline constexpr std::size_t kEigenRows = 128;
-
-/// Returns the loss summed over `batch` and writes its negative gradient to `negative_gradient`, in
-/// the same layout as `parameters`. Applies the batch's dropout to hidden units. Results are
-/// bit-identical for the same Eigen version and instruction set. Thread-safe.
-template <class T>
-[[nodiscard]] double eigen_gradient(const NetworkLayout& net,
-                                    const RowBatch<T>& batch,
-                                    const T* parameters,
-                                    T* negative_gradient);
-
 /// A view of a row-major feature matrix whose rows start `stride` elements apart.
 template <class T>
 struct FeatureRows {
@@ -52,16 +41,29 @@ struct FeatureRows {
 /// Selects the output layer's raw values (logits or regression outputs) or their softmax.
 enum class OutputKind { kRaw, kProbabilities };
 
-/// Runs the forward pass and writes `outputs`, [rows, output units]. Numeric overflow gives
-/// non-finite values. A row's result does not depend on the other rows. Thread-safe.
+/// The forward and backward pass in one precision. Both functions are thread-safe.
 template <class T>
-void eigen_outputs(const NetworkLayout& net,
-                   const FeatureRows<T>& samples,
-                   const T* parameters,
-                   OutputKind kind,
-                   T* outputs);
+struct EigenPasses {
+  /// Returns the loss summed over `batch` and adds its negative gradient to `negative_gradient`,
+  /// which has the layout of `parameters`. Applies the batch's dropout to hidden units.
+  double (*gradient)(const NetworkLayout& net,
+                     const RowBatch<T>& batch,
+                     const T* parameters,
+                     T* negative_gradient);
+  /// Runs the forward pass and writes `outputs`, [rows, output units]. Numeric overflow gives
+  /// non-finite values. A row's result does not depend on the other rows.
+  void (*outputs)(const NetworkLayout& net,
+                  const FeatureRows<T>& samples,
+                  const T* parameters,
+                  OutputKind kind,
+                  T* outputs);
+};
 
-/// Returns Eigen's version and instruction set, which together determine how results are rounded.
-[[nodiscard]] const char* eigen_id();
+/// The passes as compiled for one instruction set; see Kernels::eigen.
+struct EigenKernels {
+  /// Eigen's version and the instruction set, which together determine how results are rounded.
+  const char* id;
+  std::tuple<EigenPasses<float>, EigenPasses<double>> passes;
+};
 
 }  // namespace gradmill::ml

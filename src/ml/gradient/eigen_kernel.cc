@@ -9,14 +9,22 @@
 #include "ml/threads/parallel_region.h"
 
 namespace gradmill::ml {
+namespace {
+
+/// The number of rows that a thread processes at a time.
+constexpr std::size_t kEigenRows = 128;
+
+}  // namespace
 
 template <class T>
 EigenKernel<T>::EigenKernel(const Topology& topology,
                             Activation activation,
                             double label_smoothing,
                             int threads,
-                            Objective objective)
-    : flat_(layer_views(topology)),
+                            Objective objective,
+                            const Kernels& set)
+    : passes_(std::get<EigenPasses<T>>(set.eigen->passes)),
+      flat_(layer_views(topology)),
       net_{flat_, activation, label_smoothing, objective},
       threads_(std::max(1, threads)) {
   for (LayerView& layer : net_.layers) {
@@ -95,13 +103,16 @@ double EigenKernel<T>::sum_blocks(const RowBatch<T>& batch,
       const RowBatch<T> block = {batch.samples,
                                  batch.rows.subspan(first, std::min(kEigenRows, rows - first)),
                                  batch.dropout.after(first)};
-      block_gradient = AlignedArray<T>(size_);
-      block_loss = eigen_gradient(net_, block, parameters, block_gradient.data());
+      if (first > 0) {  // No other block touches the sum before the first one has finished.
+        block_gradient = AlignedArray<T>(size_);
+      }
+      block_loss = passes_.gradient(
+          net_, block, parameters, first > 0 ? block_gradient.data() : negative_gradient);
     });
 #pragma omp ordered
     guard.run([&] {
       std::transform(negative_gradient,
-                     negative_gradient + size_,
+                     negative_gradient + block_gradient.size(),
                      block_gradient.data(),
                      negative_gradient,
                      std::plus<>());
@@ -177,7 +188,7 @@ void EigenKernel<T>::forward(const FeatureRows<T>& samples,
     const FeatureRows<T> block = {samples.features + first * samples.stride,
                                   samples.stride,
                                   std::min(kEigenRows, samples.rows - first)};
-    eigen_outputs(net_, block, parameters, kind, result + first * net_.layers.back().out);
+    passes_.outputs(net_, block, parameters, kind, result + first * net_.layers.back().out);
   });
 }
 

@@ -7,6 +7,7 @@
 
 #include "ml/gradient/eigen_gradient.h"
 #include "ml/gradient/gradient_kernel.h"
+#include "ml/kernel/kernels.h"
 #include "ml/numerics/aligned.h"
 
 namespace gradmill::ml {
@@ -24,7 +25,8 @@ class EigenKernel final : public GradientKernel<T> {
               Activation activation,
               double label_smoothing,
               int threads,
-              Objective objective = Objective::kCrossEntropy);
+              Objective objective = Objective::kCrossEntropy,
+              const Kernels& set = kernels());
 
   [[nodiscard]] std::size_t size() const override { return size_; }
   void import_parameters(std::span<const T> flat, T* block) const override;
@@ -62,6 +64,7 @@ class EigenKernel final : public GradientKernel<T> {
                          std::size_t rows,
                          const T* parameters);
 
+  EigenPasses<T> passes_;
   std::vector<LayerView> flat_;  // The unpadded layout of model files.
   NetworkLayout net_;
   int threads_;

@@ -13,6 +13,8 @@
 namespace gradmill::ml {
 inline namespace GRADMILL_ISA {
 
+extern const EigenKernels kEigenKernels;  // Defined in gradient/eigen_gradient.cc.
+
 namespace {
 
 template <class T>
@@ -98,7 +100,7 @@ constexpr const char* kName = kRegisterBytes == 64   ? "avx512"
 }  // namespace
 
 const Kernels& all() {
-  static constexpr Kernels kAll = {kName, table_of<float>(), table_of<double>()};
+  static constexpr Kernels kAll = {kName, &kEigenKernels, table_of<float>(), table_of<double>()};
   return kAll;
 }
 

@@ -285,9 +285,12 @@ struct KernelTable {
 template <class T>
 inline constexpr std::size_t kSoftmaxColumns = 256 / sizeof(T);
 
+struct EigenKernels;
+
 /// The float and double kernels compiled for one instruction set.
 struct Kernels {
   const char* name;
+  const EigenKernels* eigen;  ///< Unlike the tuned kernels, these round differently in each set.
   KernelTable<float> in_float;
   KernelTable<double> in_double;
 

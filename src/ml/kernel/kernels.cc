@@ -98,7 +98,7 @@ void choose_kernel(KernelChoice choice) { choice_of_process = choice; }
 KernelChoice chosen_kernel() { return choice_of_process; }
 
 const char* kernel_id() {
-  return choice_of_process == KernelChoice::kEigen ? eigen_id() : "lanes64-3";
+  return choice_of_process == KernelChoice::kEigen ? kernels().eigen->id : "lanes64-3";
 }
 
 }  // namespace gradmill::ml

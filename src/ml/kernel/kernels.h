@@ -10,9 +10,9 @@
 
 namespace gradmill::ml {
 
-/// Returns the kernels for the best instruction set that the CPU supports. All sets give
-/// bit-identical results. The environment variable GRADMILL_KERNEL can select another supported
-/// set. The choice is made on the first call. Thread-safe.
+/// Returns the kernels for the best instruction set that the CPU supports. The tuned kernels
+/// give bit-identical results in all sets. The environment variable GRADMILL_KERNEL can select
+/// another supported set. The choice is made on the first call. Thread-safe.
 [[nodiscard]] const Kernels& kernels();
 
 /// Returns every kernel set in this build that the CPU supports, from narrowest to widest SIMD.

@@ -1,2 +1,2 @@
-gradmill_sources(gradmill_common
+gradmill_sources(gradmill_common_wire
   SOURCES corruption.cc fault_injector.cc)

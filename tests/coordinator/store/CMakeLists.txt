@@ -1,7 +1,7 @@
 # Parameterised tests run on each back end whose servers the environment provides. By hand:
 # scripts/support/with-servers --postgresql --s3 BUILD/tests/coordinator/store/coordinator_store_test
 set(sources concurrency_test.cc fixture.cc records.cc)
-if(NOT GRADMILL_TESTS STREQUAL "threads")
+if(NOT only_threads)
   list(APPEND sources backup_test.cc blobs_test.cc codec_test.cc contract_test.cc full_disk_test.cc
                       files_test.cc lease_test.cc refusal_test.cc)
 endif()
@@ -14,6 +14,5 @@ function(gradmill_store_test name filter)
 endfunction()
 
 gradmill_store_test(postgresql */postgresql_directory --postgresql)
-if(GRADMILL_TESTS STREQUAL "all")
-  gradmill_store_test(s3 */*_s3 --postgresql --s3)
-endif()
+gradmill_store_test(s3 */*_s3 --postgresql --s3)
+gradmill_suite(storage TESTS ${configuration}.store.s3)

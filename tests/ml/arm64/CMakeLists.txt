@@ -16,19 +16,18 @@ find_package(Eigen3 3.4 REQUIRED NO_MODULE)
 
 # Use the main project's flags and source lists.
 get_filename_component(PROJECT_SOURCE_DIR ../../.. ABSOLUTE)
-set(GRADMILL_BATCH 200)
 set(GRADMILL_MOLD OFF)
 include("${PROJECT_SOURCE_DIR}/cmake/OpenMPRuntime.cmake")
 include("${PROJECT_SOURCE_DIR}/cmake/Options.cmake")
+include("${PROJECT_SOURCE_DIR}/cmake/Components.cmake")
 
 set(base check.cc checksum.cc number_range.cc processors.cc)
 list(TRANSFORM base PREPEND "${PROJECT_SOURCE_DIR}/src/base/")
-add_library(gradmill_base STATIC ${base})
-target_compile_definitions(gradmill_base PUBLIC FMT_HEADER_ONLY XXH_INLINE_ALL)
-target_link_libraries(gradmill_base PUBLIC gradmill_options)
+gradmill_library(base HOT all)
+gradmill_sources(gradmill_base_all SOURCES ${base})
+target_compile_definitions(gradmill_base_all PUBLIC FMT_HEADER_ONLY XXH_INLINE_ALL)
 
-add_library(gradmill_ml STATIC)
-target_link_libraries(gradmill_ml PUBLIC gradmill_base PRIVATE gradmill_openmp gradmill_warnings)
+gradmill_library(ml USES base HOT training fits)
 add_subdirectory("${PROJECT_SOURCE_DIR}/src/ml" ml)
 
 # Emulated arithmetic is slow, so this omits the tests that sweep over large networks.
@@ -37,7 +36,4 @@ add_executable(kernel_test ../compact_test.cc ../exact_math_test.cc ../flush_sub
 target_include_directories(kernel_test PRIVATE "${PROJECT_SOURCE_DIR}/tests")
 target_compile_options(kernel_test PRIVATE -O1 -fstack-reuse=none)  # See src/ml/CMakeLists.txt.
 target_link_libraries(kernel_test PRIVATE gradmill_ml gradmill_openmp gradmill_warnings GTest::gtest_main)
-
-foreach(target IN ITEMS gradmill_base gradmill_ml kernel_test)
-  gradmill_compile_together(${target})
-endforeach()
+gradmill_compile_together(kernel_test)

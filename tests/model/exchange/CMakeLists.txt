@@ -3,17 +3,19 @@ gradmill_test(exchange_test unit
   LINK gradmill_engine onnx)
 
 # Third-party readers run only in the release configuration, because they are not instrumented.
-if(GRADMILL_TESTS STREQUAL "all" AND configuration STREQUAL "release")
-  # Debian's package of one OpenCV module has no CMake package.
-  find_path(OPENCV_INCLUDE_DIR opencv2/dnn.hpp PATH_SUFFIXES opencv4 REQUIRED)
-  find_library(OPENCV_CORE_LIBRARY opencv_core REQUIRED)
-  find_library(OPENCV_DNN_LIBRARY opencv_dnn REQUIRED)
-  gradmill_test(other_readers_test formats
-    SOURCES other_readers_test.cc
-    LINK gradmill_engine "${OPENCV_DNN_LIBRARY}" "${OPENCV_CORE_LIBRARY}")
-  target_include_directories(other_readers_test SYSTEM PRIVATE "${OPENCV_INCLUDE_DIR}")
-  target_compile_definitions(other_readers_test PRIVATE GRADMILL_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
-
-  gradmill_test(onnx_runtime_test formats SOURCES onnx_runtime_test.cc LINK gradmill_engine onnx)
-  target_compile_definitions(onnx_runtime_test PRIVATE GRADMILL_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+if(NOT configuration STREQUAL "release")
+  return()
 endif()
+
+# gradmill_reader_test(NAME LIBRARY…): the tests in NAME_test.cc.
+function(gradmill_reader_test name)
+  gradmill_test_program(${name}_test SOURCES ${name}_test.cc LINK gradmill_engine ${ARGN})
+  target_compile_definitions(${name}_test PRIVATE GRADMILL_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+  add_test(NAME release.${name} COMMAND ${name}_test --gtest_brief=1)
+  gradmill_suite(formats TESTS release.${name} TARGETS ${name}_test)
+endfunction()
+
+gradmill_reader_test(onnx_runtime onnx)
+# Debian's package of one OpenCV module has no CMake package. Only this suite needs it, so it may be missing now.
+gradmill_reader_test(other_readers opencv_dnn opencv_core)
+target_compile_options(other_readers_test PRIVATE "SHELL:-isystem /usr/include/opencv4")

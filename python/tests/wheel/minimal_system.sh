@@ -1,10 +1,9 @@
 #!/usr/bin/env bash
-# Packages a build, then installs and uses the wheel as an unprivileged user of a minimal Debian system
-# without a compiler or gradmill's libraries. Needs root or sudo for debootstrap and chroot.
-# usage: python/tests/wheel/run.sh BUILD_DIR
+# Installs and uses the wheel as an unprivileged user of a minimal Debian system, with its Python (3.11 on Debian 12)
+# and without a compiler or gradmill's libraries. Needs root or sudo for debootstrap and chroot.
+# usage: GRADMILL_WHEEL=FILE python/tests/wheel/minimal_system.sh
 # GRADMILL_ROOTFS names an existing system with python3-venv; the default is build/rootfs, created once.
 set -euo pipefail
-build=$(realpath "$1")
 cd "$(dirname "$0")/../../.."
 sudo=()
 [ "$(id -u)" -eq 0 ] || sudo=(sudo)
@@ -20,7 +19,7 @@ fi
 
 home=$(mktemp -d "$root/tmp/home.XXXXXX")
 trap '"${sudo[@]}" rm -rf "$home"' EXIT
-wheel=$(scripts/package wheel --from "$build" --output "$home/wheels")
+wheel=$GRADMILL_WHEEL
 bytes=$(stat --format %s "$wheel")
 echo "${wheel##*/}: $bytes bytes"
 build/venv/bin/pip download --quiet --disable-pip-version-check --dest "$home/wheels" "$wheel"
@@ -35,5 +34,5 @@ cp python/tests/wheel/use_installation.py "$home"
     python3 -m venv venv
     . venv/bin/activate
     pip install --quiet --no-compile --no-index --find-links wheels gradmill
-    timeout 600 python use_installation.py'
+    timeout 600 python use_installation.py --minimal-system'
 [ "$bytes" -le 40000000 ] || { echo "the wheel exceeds 40 MB" >&2; exit 1; }

@@ -1,0 +1,20 @@
+#!/usr/bin/env bash
+# Checks that no test is left out: scripts/test knows every suite, and every pattern matches.
+# usage: check.sh SOURCE_DIR BUILD_DIR
+set -euo pipefail
+cd "$1"
+status=0
+fail() { echo "$1" >&2 && status=1; }
+
+suites=$(scripts/test --suite list | cut -d' ' -f1)
+for label in $(ctest --test-dir "$2" --print-labels | sed -n 's/^ *suite://p'); do
+  grep -qx "$label" <<<"$suites" || fail "tests/suites/suites.txt lacks the suite $label"
+done
+tests=$(ctest --test-dir "$2" --show-only)
+while read -r pattern; do
+  grep -qE "$pattern" <<<"$tests" || fail "no test matches $pattern"
+done < <(grep -hv '^#' tests/suites/{slow,sweeps}.txt)
+for file in tests/deploy/*_test.py; do
+  grep -qE "deployment_tests=\(.*\b$(basename "$file" _test.py)\b" scripts/test || fail "no suite runs $file"
+done
+exit $status
