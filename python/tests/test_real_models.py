@@ -191,7 +191,7 @@ def test_albert_matches_transformers():
 
 
 def test_quickstart(monkeypatch):
-    monkeypatch.setenv("GRADMILL_PYTHON", str(PEERS_PYTHON))
+    monkeypatch.setenv("GRADMILL_PYTHON", sys.executable)
     output = subprocess.check_output([ROOT / "scripts/quickstart", "--pretrained"], text=True)
     lines = output.splitlines()
     assert any("we love you" in line and "POSITIVE" in line for line in lines), output

@@ -108,7 +108,7 @@ def test_parquet(user, tmp_path, versions):
     new_orders.to_excel(tmp_path / "new-orders.xlsx", sheet_name="March", index=False)
 
     user.install("parquet", versions)
-    user.run_example("docs/how-to/install-python.md", "orders.parquet")
+    user.run_example("README.md", "orders.parquet")
     assert list(pd.read_parquet(tmp_path / "predictions.parquet")["late"]) == ["no", "yes"]
 
 
