@@ -5,6 +5,9 @@ on:
     branches: [main]
     tags: ["v*"]
   pull_request:
+  schedule:
+    - cron: "0 3 * * 0"
+  workflow_dispatch:
 
 permissions:
   contents: read
@@ -14,9 +17,33 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  test:
+  # Each change runs two suites. Tags, weekly runs and manual runs use all of them.
+  suites:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    outputs:
+      names: ${{ steps.list.outputs.names }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - id: list
+        env:
+          ALL: ${{ github.ref_type == 'tag' || github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' }}
+        run: |
+          names='["standard", "quality"]'
+          if [ "$ALL" = true ]; then
+            names=$(scripts/test --suite list | cut -d' ' -f1 | jq -Rnc '[inputs]')
+          fi
+          echo "names=$names" >>"$GITHUB_OUTPUT"
+
+  test:
+    needs: suites
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        suite: ${{ fromJSON(needs.suites.outputs.names) }}
     container:
       image: debian:12
       options: --init --privileged  # Some tests create mount and network namespaces.
@@ -24,15 +51,22 @@ jobs:
       - name: Install Git
         run: |
           apt-get update
-          apt-get install -y --no-install-recommends ca-certificates git
+          apt-get install -y --no-install-recommends bzip2 ca-certificates git
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - run: scripts/test
-      - run: scripts/package deb --from build/release
-      - run: scripts/package wheel --from build/release
-      - uses: actions/upload-artifact@v5
+      - uses: mamba-org/setup-micromamba@v2  # Some suites take programs from conda-forge.
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: scripts/test --suite ${{ matrix.suite }}
+      - if: matrix.suite == 'standard'
+        run: |
+          scripts/package deb --from build/release
+          scripts/package wheel --from build/release
+      - if: matrix.suite == 'standard'
+        uses: actions/upload-artifact@v5
         with:
           name: packages
           path: dist/
