@@ -34,7 +34,7 @@ nav:
   - Tutorial: tutorial.md
   - How-to guides:
       - how-to/install.md
-      - how-to/install-python.md
+      - how-to/packages.md
       - how-to/train.md
       - how-to/predict.md
       - how-to/explain.md
