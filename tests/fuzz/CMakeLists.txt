@@ -11,7 +11,7 @@ function(gradmill_fuzz name)
   add_test(NAME fuzz.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run_target.sh
            $<TARGET_FILE:${name}_fuzz> ${CMAKE_CURRENT_SOURCE_DIR}/seeds/${name}
            ${CMAKE_CURRENT_BINARY_DIR}/ctest/${name} 120)
-  set_tests_properties(fuzz.${name} PROPERTIES PROCESSORS 2 TIMEOUT 300)
+  set_tests_properties(fuzz.${name} PROPERTIES TIMEOUT 300)
   gradmill_suite(fuzz TESTS fuzz.${name} TARGETS ${name}_fuzz)
 endfunction()
 

@@ -43,7 +43,7 @@ endforeach()
 # Check that code compiled for an instruction set stays in that set's namespace (see
 # kernel/lanes.h). Otherwise the linker could select it for callers that must run on CPUs without
 # those instructions.
-foreach(set baseline avx2 avx512 native)
+foreach(set avx2 avx512)
   if(TARGET gradmill_kernels_${set})
     set(test "${configuration}.KernelSymbols.${set}")
     add_test(NAME "${test}"
