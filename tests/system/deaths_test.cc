@@ -90,10 +90,9 @@ TEST_P(NodeEnds, DuringAnRpcWithoutChangingTheResult) {
   const ScratchDirectory directory;
   directory.write("once", "");
   Cluster::Options options;
-  options.node_limits =
-      std::string("export LD_PRELOAD=" GRADMILL_END_AT_RESULT) +
-      " ASAN_OPTIONS=verify_asan_link_order=0 GRADMILL_TEST_END_BY=" + GetParam() +
-      " GRADMILL_TEST_END_ONCE=" + directory.path("once");
+  options.node_limits = std::string("export LD_PRELOAD=" GRADMILL_END_AT_RESULT) +
+                        " GRADMILL_TEST_END_BY=" + GetParam() +
+                        " GRADMILL_TEST_END_ONCE=" + directory.path("once");
   Cluster cluster(options);
   EXPECT_EQ(hash_of(cluster.train(short_job())), undisturbed);
   EXPECT_FALSE(std::filesystem::exists(directory.path("once")));

@@ -67,7 +67,6 @@ inline Cluster::Options with_paced_rounds() {
 /// Returns the environment that injects a fault at POINT:N or POINT:N:ERRNO.
 inline std::vector<std::string> struck_at(const Cluster& cluster, const std::string& at) {
   return {"LD_PRELOAD=" GRADMILL_STRIKE_AT,
-          "ASAN_OPTIONS=verify_asan_link_order=0",
           "GRADMILL_TEST_STATE=" + cluster.state_directory(),
           "GRADMILL_TEST_STRIKE_AT=" + at};
 }
