@@ -149,10 +149,31 @@ bool start_waiting_task(ClusterState& state, Run& run) {
   return false;
 }
 
+/// Work stealing: starts a task that is queued for a full node on a node with an available slot.
+bool steal_queued_task(ClusterState& state, Run& run) {
+  if (run.tasks.queues().empty() || !has_available_slot(state, run)) {
+    return false;
+  }
+  for (const auto& [id, queue] : run.tasks.queues()) {
+    ScheduledTask& task = *queue.tasks.begin()->second;
+    if (const auto picked = state.policy->pick(candidates(state, run, task, false), 1)) {
+      start_attempt(state, run, task, state.nodes.at(*picked));
+      return true;
+    }
+  }
+  return false;
+}
+
 bool start_next_task(ClusterState& state) {
-  for (Run* const run : state.ranked_runs([](const Run& one) { return one.tasks.wants_slots(); })) {
+  const std::vector<Run*> runs =
+      state.ranked_runs([](const Run& run) { return run.tasks.wants_slots(); });
+  for (Run* const run : runs) {
     review_queues(state, *run);
     if (start_queued_task(state, *run) || start_waiting_task(state, *run)) {
+      return true;
+    }
+    // A policy's queues may leave a slot idle, but must not pass it to a job that ranks lower.
+    if (run != runs.back() && steal_queued_task(state, *run)) {
       return true;
     }
   }

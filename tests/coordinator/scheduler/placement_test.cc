@@ -21,6 +21,15 @@ TEST_F(Placement, RoundRobinDealsEvenlyToUnequalNodes) {
   EXPECT_EQ(node(1).tally.tasks, 25U);
 }
 
+TEST_F(Placement, QueuedTasksKeepTheirRankForOtherNodes) {
+  start(2, "round-robin");
+  nodes_[1].slowdown = 4;
+  submit("high", {.tasks = 100, .priority = {.level = 1}});
+  submit("low", {.tasks = 1000});
+  EXPECT_LT(finish("high"), 9s);  // Both nodes need 8 s together; half of the tasks take n1 20 s.
+  EXPECT_LE(results("low"), 4);
+}
+
 TEST_F(Placement, LoadBalancingAvoidsASlowNodeUntilItRecovers) {
   start(2);
   nodes_[1].slowdown = 20;
