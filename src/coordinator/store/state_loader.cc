@@ -14,6 +14,9 @@
 namespace gradmill::coordinator::storage {
 namespace {
 
+/// The kernel ID of a store that has recorded none: the tuned kernel of version 0.2.
+constexpr const char* kInitialKernelId = "lanes64-3";
+
 std::string chosen_kernel_name() { return std::string(ml::name_of(ml::chosen_kernel())); }
 
 template <class T>
@@ -32,9 +35,10 @@ class StateLoader {
     state_.epoch = backend_.database->epoch();
     update_settings(keep_jobs);
     read_rows();
+    adopt_kernel_id();
     for (StoredJob& job : state_.jobs) {
       if (!read_entry_blobs(job.durable)) {
-        fail(job);
+        fail(job, "checkpoint_corrupt", "its checkpoint is missing or corrupt");
       }
     }
     return std::move(state_);
@@ -52,6 +56,27 @@ class StateLoader {
         std::max(keep_jobs, parse_integer<std::uint32_t>(setting("keep_jobs")).value_or(1));
     schema::kSettings.put(*sql, {"keep_jobs", 0, std::to_string(state_.keep_jobs)});
     schema::kSettings.put(*sql, {"kernel", 0, chosen_kernel_name()});
+    kernel_id_ = schema::kSettings.get(*sql, "kernel_id").value_or(kInitialKernelId);
+    sql->commit();
+  }
+
+  /// Fails the unfinished jobs if the arithmetic has changed, as the Eigen kernel's does on another
+  /// CPU. Refusing to start would instead tie the store's models and files to the old hardware.
+  void adopt_kernel_id() {
+    const std::string current = ml::kernel_id();
+    if (kernel_id_ == current) {
+      return;
+    }
+    for (StoredJob& job : state_.jobs) {
+      if (!has_ended(job.state)) {
+        fail(job,
+             "kernel_changed",
+             "the coordinator's kernel changed to " + current +
+                 ", so the result would not be reproducible");
+      }
+    }
+    const PooledConnection sql = backend_.database->begin_write();
+    schema::kSettings.put(*sql, {"kernel_id", 0, current});
     sql->commit();
   }
 
@@ -137,22 +162,23 @@ class StateLoader {
     return bytes != nullptr;
   }
 
-  void fail(StoredJob& job) const {
+  void fail(StoredJob& job, const char* event, const std::string& cause) const {
     job.state = JobState::kFailed;
-    job.end = {"internal", "its checkpoint is missing or corrupt; submit the job again"};
+    job.end = {"internal", cause + "; submit the job again"};
     job.ended_ms = wall_now_ms();
     job.rounds.clear();
     job.durable.entries.clear();
     const Record record = StateChanged{job.id, job.state, job.end, job.ended_ms, job.tallies};
     commit_records(*backend_.blobs, {&record, 1});
     log_event({.level = LogLevel::kError,
-               .event = "checkpoint_corrupt",
+               .event = event,
                .fields = {{"job", job.id}},
                .message = job.end.message});
   }
 
   const Backend& backend_;
   StoredState state_;
+  std::string kernel_id_;  ///< Of the previous leader.
   std::map<std::string, JobProgress> progress_;
   std::map<std::string, std::map<std::uint64_t, BlobRef>> outputs_;
   // Jobs with the same weights or model share one copy in memory.

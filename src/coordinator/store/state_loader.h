@@ -12,7 +12,8 @@ namespace gradmill::coordinator::storage {
 /// not be bit-identical.
 void check_kernel(SqlConnection& sql);
 
-/// Implements JobStore::load(), and records the current --kernel and `keep_jobs`.
+/// Implements JobStore::load(), and records the current kernel and `keep_jobs`. Fails the
+/// unfinished jobs that cannot continue with bit-identical results.
 [[nodiscard]] StoredState load_stored_state(const Backend& backend, std::uint32_t keep_jobs);
 
 }  // namespace gradmill::coordinator::storage

@@ -28,6 +28,16 @@ TEST_P(StoreContract, RefusesAnotherKernel) {
   EXPECT_THAT(refusal_without_changes(sandbox_), HasSubstr("was created with --kernel eigen"));
 }
 
+TEST_P(StoreContract, DoesNotResumeTheJobsOfAnotherKernelId) {
+  commit({added("a"), finished("a", 1)});
+  schema::kSettings.put(*sandbox_.connect(), {"kernel_id", 0, "another-instruction-set"});
+  EXPECT_THAT(restart().jobs.at(0).end.message, HasSubstr("kernel changed"));
+  commit({added("b")});
+  const StoredState state = restart();
+  EXPECT_EQ(state.jobs.at(0).state, JobState::kFailed);
+  EXPECT_EQ(state.jobs.at(1).state, JobState::kPending);
+}
+
 TEST_P(StoreContract, RefusesAForeignDatabase) {
   const Sandbox foreign(GetParam());
   write_file(foreign.path("state/gradmill.db"), "");
