@@ -1,11 +1,9 @@
 #include "compute_node/composition.h"
 
-#include <cstdlib>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <thread>
 
 #include <fmt/format.h>
@@ -38,17 +36,7 @@ constexpr std::chrono::milliseconds kCallDrainTimeout{1500};
 constexpr std::chrono::milliseconds kEnrollmentPause{500};
 constexpr std::chrono::milliseconds kCertificateCheckInterval{250};
 
-/// Logs the kernel in use. Throws Error(kInvalidInput) if GRADMILL_KERNEL names another.
 void log_kernel() {
-  const char* const wanted = std::getenv("GRADMILL_KERNEL");  // NOLINT(concurrency-mt-unsafe)
-  if (wanted != nullptr && std::string_view(ml::kernels().name) != wanted) {
-    std::string names;
-    for (const ml::Kernels* const set : ml::runnable_kernels()) {
-      names += (names.empty() ? "" : ", ") + std::string(set->name);
-    }
-    throw invalid_input(fmt::format(
-        "GRADMILL_KERNEL: this machine cannot run '{}'; supported kernels: {}", wanted, names));
-  }
   log_event({.event = "kernel_chosen",
              .fields = {{"kernel_id", ml::kernel_id()}, {"instructions", ml::kernels().name}},
              .message = fmt::format("kernel {} for {}", ml::kernel_id(), ml::kernels().name),

@@ -229,13 +229,14 @@ TEST(BadInput, ServerArguments) {
 }
 
 TEST(BadInput, UnsupportedKernels) {
-  Process node(
-      with({"/usr/bin/env", "GRADMILL_KERNEL=abacus"}, command("compute_node", {"0", "0"})));
-  EXPECT_EQ(node.wait(seconds(10)), 2);
-  const std::string line =
-      "compute_node: GRADMILL_KERNEL: this machine cannot run 'abacus'; supported kernels: ";
-  EXPECT_EQ(node.err().rfind(line, 0), 0U) << node.err();
-  EXPECT_GT(node.err().size(), line.size() + 1);
+  for (const std::string program : {"compute_node", "coordinator"}) {
+    Process server(with({"/usr/bin/env", "GRADMILL_KERNEL=abacus"}, command(program, {"0", "1"})));
+    EXPECT_EQ(server.wait(seconds(10)), 2);
+    const std::string line =
+        program + ": GRADMILL_KERNEL: this machine cannot run 'abacus'; supported kernels: ";
+    EXPECT_EQ(server.err().rfind(line, 0), 0U) << server.err();
+    EXPECT_GT(server.err().size(), line.size() + 1);
+  }
 }
 
 TEST(BadInput, PortInUse) {

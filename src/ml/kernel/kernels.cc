@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <array>
 #include <cstdlib>
+#include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/check.h"
+#include "base/error.h"
 #include "ml/gradient/eigen_gradient.h"
 
 namespace gradmill::ml {
@@ -63,10 +65,15 @@ std::vector<const Kernels*> found_kernels() {
   return found;
 }
 
+/// Returns the instruction set that the environment selects, or an empty string.
+std::string requested_set() {
+  const char* const name = std::getenv("GRADMILL_KERNEL");  // NOLINT(concurrency-mt-unsafe)
+  return name != nullptr ? name : "";
+}
+
 const Kernels& chosen_kernels() {
-  const char* const wanted = std::getenv("GRADMILL_KERNEL");  // NOLINT(concurrency-mt-unsafe)
   for (const Kernels* const set : runnable_kernels()) {
-    if (wanted != nullptr && std::string_view(set->name) == wanted) {
+    if (set->name == requested_set()) {
       return *set;
     }
   }
@@ -93,7 +100,18 @@ KernelChoice kernel_from_name(std::string_view name) {
   return static_cast<KernelChoice>(found - kKernelNames.begin());
 }
 
-void choose_kernel(KernelChoice choice) { choice_of_process = choice; }
+void choose_kernel(KernelChoice choice) {
+  const std::string requested = requested_set();
+  if (!requested.empty() && requested != kernels().name) {
+    std::string names;
+    for (const Kernels* const set : runnable_kernels()) {
+      names += (names.empty() ? "" : ", ") + std::string(set->name);
+    }
+    throw invalid_input("GRADMILL_KERNEL: this machine cannot run '" + requested +
+                        "'; supported kernels: " + names);
+  }
+  choice_of_process = choice;
+}
 
 KernelChoice chosen_kernel() { return choice_of_process; }
 

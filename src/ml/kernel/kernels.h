@@ -34,7 +34,7 @@ inline constexpr std::array<std::string_view, 2> kKernelNames = {"gradmill", "ei
 
 /// Selects the hand-tuned or the Eigen kernels for the whole process. Call it at start-up, before
 /// preparing samples or networks, because their memory layout depends on the choice. Not
-/// thread-safe.
+/// thread-safe. Throws Error(kInvalidInput) if GRADMILL_KERNEL names an unsupported set.
 void choose_kernel(KernelChoice choice);
 [[nodiscard]] KernelChoice chosen_kernel();
 
