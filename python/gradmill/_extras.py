@@ -5,7 +5,15 @@ from importlib.util import find_spec
 from gradmill._errors import UnavailableError
 
 _MODULES = {
-    "pretrained": ["huggingface_hub", "numpy", "onnx", "onnxruntime", "PIL", "tokenizers"],
+    "pretrained": [
+        "huggingface_hub",
+        "numpy",
+        "onnx",
+        "onnxruntime",
+        "PIL",
+        "safetensors",
+        "tokenizers",
+    ],
     "convert": ["onnxscript", "timm", "torch", "transformers"],
 }
 

@@ -3,12 +3,12 @@
 import json
 import shutil
 import socket
-import struct
 import sys
 
 import numpy as np
 import onnx
 import pytest
+from safetensors.numpy import save_file
 
 import tiny_networks as tiny
 from gradmill._backbone.network import Network
@@ -154,7 +154,7 @@ def dinov2(source, monkeypatch):
         "use_swiglu_ffn": False,
     }
     (source / "config.json").write_text(json.dumps(config))
-    write_safetensors(source / "model.safetensors", DINOV2_WEIGHTS)
+    save_file(DINOV2_WEIGHTS, source / "model.safetensors")
     return source
 
 
@@ -169,20 +169,6 @@ DINOV2_WEIGHTS = {
 }
 
 
-def write_safetensors(path, tensors):
-    header, data = {}, b""
-    for name, tensor in tensors.items():
-        offsets = [len(data), len(data) + tensor.nbytes]
-        header[name] = {
-            "dtype": f"F{8 * tensor.itemsize}",
-            "shape": tensor.shape,
-            "data_offsets": offsets,
-        }
-        data += tensor.tobytes()
-    text = json.dumps(header).encode()
-    path.write_bytes(struct.pack("<Q", len(text)) + text + data)
-
-
 def test_dinov2_needs_no_pytorch(dinov2):
     assert load(dinov2).embed(tiny.image_bytes("red")) == pytest.approx([10 - 2, 20 + 3])
 
@@ -191,28 +177,38 @@ def test_dinov2_needs_no_pytorch(dinov2):
     ("fields", "tensors", "message"),
     [
         ({"num_hidden_layers": 1}, {}, "encoder.layer.0.norm1.weight is missing"),
-        ({"image_size": 12}, {}, r"embeddings is F32 \[1, 5, 2\] instead of F32 \[1, 10, 2\]"),
-        ({}, {"layernorm.bias": np.float16([1, 2])}, "layernorm.bias is F16"),
+        ({"image_size": 12}, {}, r"is float32 \[1, 5, 2\] instead of float32 \[1, 10, 2\]"),
+        ({}, {"layernorm.bias": np.float16([1, 2])}, "layernorm.bias is float16"),
         ({}, {"embeddings.register_tokens": np.float32([1])}, "register_tokens is not part"),
     ],
 )
 def test_dinov2_refuses_mismatching_weights(dinov2, fields, tensors, message):
     update(dinov2 / "config.json", **fields)
-    write_safetensors(dinov2 / "model.safetensors", DINOV2_WEIGHTS | tensors)
+    save_file(DINOV2_WEIGHTS | tensors, dinov2 / "model.safetensors")
     with pytest.raises(InvalidInputError, match=f"does not match config.json: .*{message}"):
         load(dinov2)
 
 
-@pytest.mark.parametrize("size", [100, -1])
-def test_dinov2_refuses_a_truncated_file(dinov2, size):
+@pytest.mark.parametrize(
+    "damage",
+    [lambda data: data[:100], lambda data: data[:-1], lambda data: data[:-8] + data[-16:]],
+    ids=["truncated header", "truncated data", "repeated data"],
+)
+def test_dinov2_refuses_a_damaged_file(dinov2, damage):
     weights = dinov2 / "model.safetensors"
-    weights.write_bytes(weights.read_bytes()[:size])
-    with pytest.raises(InvalidInputError, match="model.safetensors.* is truncated"):
+    weights.write_bytes(damage(weights.read_bytes()))
+    with pytest.raises(InvalidInputError, match="cannot read model.safetensors"):
         load(dinov2)
 
 
 @pytest.mark.parametrize(
-    "fields", [{"use_swiglu_ffn": True}, {"hidden_act": "relu"}, {"dtype": "bfloat16"}]
+    "fields",
+    [
+        {"use_swiglu_ffn": True},
+        {"hidden_act": "relu"},
+        {"dtype": "bfloat16"},
+        {"patch_size": [4, 4]},
+    ],
 )
 def test_other_variants_of_dinov2_are_left_to_pytorch(dinov2, fields):
     update(dinov2 / "config.json", **fields)

@@ -51,14 +51,14 @@ def write(file: IO[bytes], backbone: Backbone, labels: list[str]) -> None:
 def read_description(descriptor: int) -> dict[str, Any]:
     """Read only the description of the backbone."""
     with blame_input(_MALFORMED):
-        header, _ = read_header(descriptor)
+        header, _ = _read_header(descriptor)
         return dict(json.loads(header["__metadata__"]["backbone"]))
 
 
 def read(descriptor: int) -> Backbone:
     """Read the backbone, without moving the file offset, which the parent process shares."""
     with blame_input(_MALFORMED):
-        header, data_offset = read_header(descriptor)
+        header, data_offset = _read_header(descriptor)
 
         def tensor(name: str) -> bytes:
             begin, end = header[name]["data_offsets"]
@@ -68,8 +68,8 @@ def read(descriptor: int) -> Backbone:
         return Backbone(read_description(descriptor), tensor(_GRAPH), tokenizer)
 
 
-def read_header(descriptor: int) -> tuple[dict[str, Any], int]:
-    """Return the header of any safetensors file, and the offset at which its data begins."""
+def _read_header(descriptor: int) -> tuple[dict[str, Any], int]:
+    """Return the safetensors header, and the offset at which the data begins."""
     (length,) = _LENGTH.unpack(os.pread(descriptor, _LENGTH.size, 0))
     text = _read_range(descriptor, _LENGTH.size, length, _MAX_HEADER_BYTES)
     return json.loads(text), _LENGTH.size + length

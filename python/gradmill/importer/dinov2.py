@@ -4,14 +4,13 @@ Its publisher provides only safetensors weights. The graph follows `Dinov2Model`
 with which test_real_models.py compares it.
 """
 
-import math
 from typing import Any
 
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 from onnx import NodeProto, TensorProto, helper, numpy_helper
+from safetensors.numpy import load_file
 
-from gradmill._backbone import model_file
 from gradmill._errors import blame_input
 from gradmill.importer.source import WEIGHTS, Source
 
@@ -39,7 +38,11 @@ _OPSET, _IR_VERSION = 20, 9
 def is_supported(config: dict[str, Any]) -> bool:
     """Return whether `build` implements the model that a config.json describes."""
     precision = config.get("dtype") or config.get("torch_dtype") or "float32"
-    return precision == "float32" and all(config.get(k) == v for k, v in _FIXED_SETTINGS.items())
+    return (
+        precision == "float32"
+        and all(config.get(name) == value for name, value in _FIXED_SETTINGS.items())
+        and all(isinstance(config.get(name), int | float) for name in _SIZES)
+    )
 
 
 def build(source: Source, height: int, width: int) -> bytes:
@@ -49,8 +52,6 @@ def build(source: Source, height: int, width: int) -> bytes:
     source's config.json.
     """
     config = source.config("config.json")
-    if missing := _SIZES - config.keys():
-        raise source.refusal(f"config.json lacks {', '.join(sorted(missing))}")
     graph = _Graph(source, config)
     tokens = _embeddings(graph, config, height, width)
     layers = config["num_hidden_layers"]
@@ -125,23 +126,18 @@ class _Graph:
         self._nodes: list[NodeProto] = []
         self._constants: list[TensorProto] = []
         path = source.fetch(WEIGHTS)
-        with blame_input(f"cannot read {WEIGHTS} of {source.name}"), path.open("rb") as file:
-            self._unused, offset = model_file.read_header(file.fileno())
-            self._data = np.fromfile(file, np.uint8, offset=offset)
-        self._unused.pop("__metadata__", None)
+        with blame_input(f"cannot read {WEIGHTS} of {source.name}"):
+            self._unused: dict[str, NDArray[Any]] = load_file(path)
 
     def weight(self, name: str, *shape: int) -> NDArray[np.float32]:
         """Take a float32 tensor of the given shape from the checkpoint."""
         if name not in self._unused:
             raise self._mismatch(f"{name} is missing")
-        entry = self._unused.pop(name)
-        if (entry["dtype"], entry["shape"]) != ("F32", list(shape)):
-            found = f"{entry['dtype']} {entry['shape']}"
-            raise self._mismatch(f"{name} is {found} instead of F32 {list(shape)}")
-        data = self._data[slice(*entry["data_offsets"])]
-        if len(data) != 4 * math.prod(shape):
-            raise self._source.refusal(f"{WEIGHTS} is truncated")
-        return data.view(np.float32).reshape(shape)
+        tensor = self._unused.pop(name)
+        if (tensor.dtype, tensor.shape) != (np.float32, shape):
+            found = f"{tensor.dtype} {list(tensor.shape)}"
+            raise self._mismatch(f"{name} is {found} instead of float32 {list(shape)}")
+        return tensor
 
     def constant(self, values: ArrayLike) -> str:
         name = f"constant{len(self._constants)}"
