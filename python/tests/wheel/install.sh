@@ -22,7 +22,8 @@ PYTHON=false refuses "is not Python 3.11" unused
 [ ! -e unused ]
 
 touch before
-"$root/scripts/install" --extras none "my env"
+ln -s "$root/build/venv" relative
+PYTHON=relative/bin/python "$root/scripts/install" --extras none "my env"
 [ -z "$(find "$root/build/release/src" -name '*.o' -newer before)" ]
 . "my env/bin/activate"
 has() { python -c "import importlib.util, sys; sys.exit(not importlib.util.find_spec('$1'))"; }
@@ -31,7 +32,7 @@ timeout 600 python "$root/python/tests/wheel/use_installation.py"
 
 stale=$(python -c 'import gradmill._errors as module; print(module.__file__)')
 echo "raise SystemExit('an earlier build')" >>"$stale"
-"$root/scripts/install" "my env"
+"$root/scripts/install"  # It finds the active environment.
 cmp "$stale" "$root/python/gradmill/_errors.py"
 has pyarrow
 has onnxruntime
