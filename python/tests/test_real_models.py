@@ -195,4 +195,4 @@ def test_quickstart(monkeypatch):
     output = subprocess.check_output([ROOT / "scripts/quickstart", "--pretrained"], text=True)
     lines = output.splitlines()
     assert any("we love you" in line and "POSITIVE" in line for line in lines), output
-    assert any(re.fullmatch(r"photos.flower.jpg\s+\w.*\s[\d.]+", line) for line in lines), output
+    assert any(re.fullmatch(r"photos.flower.jpg\s+dahlia\s+[\d.]+", line) for line in lines), output

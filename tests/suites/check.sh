@@ -10,6 +10,10 @@ suites=$(scripts/test --suite list | cut -d' ' -f1)
 for label in $(ctest --test-dir "$2" --print-labels | sed -n 's/^ *suite://p'); do
   grep -qx "$label" <<<"$suites" || fail "tests/suites/suites.txt lacks the suite $label"
 done
+for mistake in asan --suite --suite= "-R layering --suite unknown"; do
+  # shellcheck disable=SC2086  # A mistake may have several words.
+  [[ $(timeout 5 scripts/test $mistake 2>&1) == *"see scripts/test --suite list" ]] || fail "scripts/test accepts $mistake"
+done
 tests=$(ctest --test-dir "$2" --show-only)
 while read -r pattern; do
   grep -qE "$pattern" <<<"$tests" || fail "no test matches $pattern"
