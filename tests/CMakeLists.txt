@@ -83,14 +83,16 @@ function(gradmill_test name label)
   # mostly wait and need only one processor, except under sanitizers.
   set(cost 0)
   set(processors 1)
+  set(timeout 180)
   if(label STREQUAL "system")
     set(cost 10)
+    set(timeout 900)  # A complete sweep restarts a coordinator more than a hundred times.
     if(GRADMILL_SANITIZE)
       set(processors 2)
     endif()
   endif()
   gtest_discover_tests(${name} TEST_PREFIX "${configuration}." DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 60
-                       PROPERTIES LABELS ${label} TIMEOUT 180 COST ${cost} PROCESSORS ${processors})
+                       PROPERTIES LABELS ${label} TIMEOUT ${timeout} COST ${cost} PROCESSORS ${processors})
 endfunction()
 
 add_subdirectory(certificates)
