@@ -14,4 +14,6 @@ timeout 600 python "$root/python/tests/wheel/use_installation.py"
 
 GRADMILL_BIN=$(python -c 'import gradmill; print(gradmill.__path__[0])')/bin
 export GRADMILL_BIN PYTHONDONTWRITEBYTECODE=1 OPENBLAS_NUM_THREADS=1
-pytest --quiet -m "not slow" "$root"/python/tests/test_{auto,mlp,process,tables,worker}.py
+# Two tests need the build tree: one runs nanobind, and the other hides site-packages, which here contains gradmill.
+pytest --quiet -m "not slow" -k "not test_stub_is_current and not test_without_the_extra" \
+  "$root"/python/tests/test_{auto,mlp,process,tables,worker}.py
