@@ -151,8 +151,10 @@ int unlink(const char* path) noexcept {
 }
 
 int mkdir(const char* path, mode_t mode) noexcept {
-  static const auto real = next<int (*)(const char*, mode_t)>("mkdir");
-  return fails_at(path, "make-folder") ? -1 : real(path, mode);
+  // A sanitizer creates its log directory before the C library has an environment, and would
+  // deadlock if this call allocated memory then.
+  const bool fails = environ != nullptr && fails_at(path, "make-folder");
+  return fails ? -1 : ::mkdirat(AT_FDCWD, path, mode);
 }
 
 }  // extern "C"
