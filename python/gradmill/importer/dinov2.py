@@ -134,7 +134,7 @@ class _Graph:
         if name not in self._unused:
             raise self._mismatch(f"{name} is missing")
         tensor = self._unused.pop(name)
-        if (tensor.dtype, tensor.shape) != (np.float32, shape):
+        if tensor.dtype != np.float32 or tensor.shape != shape:
             found = f"{tensor.dtype} {list(tensor.shape)}"
             raise self._mismatch(f"{name} is {found} instead of float32 {list(shape)}")
         return tensor
