@@ -93,6 +93,8 @@ TEST_P(NodeEnds, DuringAnRpcWithoutChangingTheResult) {
   options.node_limits = std::string("export LD_PRELOAD=" GRADMILL_END_AT_RESULT) +
                         " GRADMILL_TEST_END_BY=" + GetParam() +
                         " GRADMILL_TEST_END_ONCE=" + directory.path("once");
+  // The overflow is deliberate, and an exit in mid-call leaves OpenMP's memory behind.
+  options.node_limits += " ASAN_OPTIONS=${ASAN_OPTIONS:-}:handle_segv=0:detect_leaks=0";
   Cluster cluster(options);
   EXPECT_EQ(hash_of(cluster.train(short_job())), undisturbed);
   EXPECT_FALSE(std::filesystem::exists(directory.path("once")));
