@@ -21,7 +21,7 @@ include("${PROJECT_SOURCE_DIR}/cmake/OpenMPRuntime.cmake")
 include("${PROJECT_SOURCE_DIR}/cmake/Options.cmake")
 include("${PROJECT_SOURCE_DIR}/cmake/Components.cmake")
 
-set(base check.cc checksum.cc number_range.cc processors.cc)
+set(base check.cc checksum.cc json_text.cc number_range.cc processors.cc)
 list(TRANSFORM base PREPEND "${PROJECT_SOURCE_DIR}/src/base/")
 gradmill_library(base HOT all)
 gradmill_sources(gradmill_base_all SOURCES ${base})
