@@ -171,7 +171,7 @@ struct Rows {
 }
 
 /** The network architecture and hyperparameters that determine a task's weight update. */
-struct TrainingRule {
+struct TrainingConfig {
   1: list<i32> units,              // Layer sizes: input features, hidden layers, then outputs
                                    // (classes or regression targets).
   18: Objective objective,

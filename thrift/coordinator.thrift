@@ -37,7 +37,7 @@ struct PredictionPlan {
 
 /** The configurations among which an ensemble job chooses, besides its own rule. */
 struct Portfolio {
-  1: list<common.TrainingRule> alternatives,
+  1: list<common.TrainingConfig> alternatives,
   2: i32 pilot_folds,  // Number of folds on which the candidates are compared.
   3: bool may_grow,    // Try a larger network if the best candidate underfits.
   4: bool is_temporal  // Validate on the latest rows only, then refit on all rows.
@@ -48,7 +48,7 @@ struct Portfolio {
  * then has one round for each fit that it may need, and lists its single shard once per round.
  */
 struct TrainingPlan {
-  1: common.TrainingRule rule,
+  1: common.TrainingConfig rule,
   2: ServerRule server,
   3: i32 rounds,
   4: list<common.BlobRef> validation,          // The validation shards, in order.

@@ -40,7 +40,7 @@ struct GradientProblem {
   }
 
   int threads;
-  ml::TrainingRule rule;
+  ml::TrainingConfig rule;
   ml::Shard shard;
   std::vector<float> parameters;
   std::vector<float> gradient;

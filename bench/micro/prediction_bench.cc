@@ -11,7 +11,7 @@
 namespace gradmill::bench {
 namespace {
 
-void predict(benchmark::State& state, const ml::TrainingRule& rule) {
+void predict(benchmark::State& state, const ml::TrainingConfig& rule) {
   const ml::Shard shard = pixels(static_cast<std::uint32_t>(state.range(0)), rule.topology);
   const ml::RowsView rows = {
       shard.rows, shard.features, std::get<std::vector<std::uint8_t>>(shard.values).data()};

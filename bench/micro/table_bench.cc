@@ -12,8 +12,8 @@
 
 #include "base/check.h"
 #include "base/descriptor.h"
-#include "table/read_table.h"
-#include "table/schema.h"
+#include "table/profile/schema.h"
+#include "table/read/read_table.h"
 
 namespace gradmill::table {
 namespace {

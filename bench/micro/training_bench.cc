@@ -19,7 +19,7 @@ namespace {
 
 /// Measures one long task; each benchmark iteration is one epoch.
 void train(benchmark::State& state,
-           ml::TrainingRule rule,
+           ml::TrainingConfig rule,
            ml::KernelChoice kernel = ml::KernelChoice::kGradmill) {
   ml::choose_kernel(kernel);
   const ml::Shard shard =
@@ -65,7 +65,7 @@ BENCHMARK_CAPTURE(train,
 /// The README's positional example without a cluster: 3 rounds of 75 epochs on 11 shards, two at a
 /// time.
 void letters_example(benchmark::State& state) {
-  ml::TrainingRule rule = full_batch();
+  ml::TrainingConfig rule = full_batch();
   rule.epochs = 75;
   rule.min_loss_change = 0.2;
   std::vector<ml::Samples> samples;

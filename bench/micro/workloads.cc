@@ -29,8 +29,8 @@ ml::Shard pixels(std::uint32_t rows, const ml::Topology& topology) {
   return shard;
 }
 
-ml::TrainingRule full_batch(ml::Precision precision) {
-  ml::TrainingRule rule;
+ml::TrainingConfig full_batch(ml::Precision precision) {
+  ml::TrainingConfig rule;
   rule.topology.units = {16, 24, 26};
   rule.precision = precision;
   rule.learning_rate = 1e-4;
@@ -39,10 +39,10 @@ ml::TrainingRule full_batch(ml::Precision precision) {
   return rule;
 }
 
-ml::TrainingRule mini_batch(std::vector<std::uint32_t> units,
-                            ml::Optimizer optimizer,
-                            std::uint32_t batch_size) {
-  ml::TrainingRule rule;
+ml::TrainingConfig mini_batch(std::vector<std::uint32_t> units,
+                              ml::Optimizer optimizer,
+                              std::uint32_t batch_size) {
+  ml::TrainingConfig rule;
   rule.topology.units = std::move(units);
   rule.optimizer = optimizer;
   rule.learning_rate = 1e-3;

@@ -8,7 +8,7 @@
 #include <benchmark/benchmark.h>
 
 #include "ml/shard.h"
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 
 namespace gradmill::bench {
 
@@ -19,12 +19,12 @@ namespace gradmill::bench {
 [[nodiscard]] ml::Shard pixels(std::uint32_t rows, const ml::Topology& topology);
 
 /// Returns the positional client's full-batch rule for the letters, without early stopping.
-[[nodiscard]] ml::TrainingRule full_batch(ml::Precision precision = ml::Precision::kFloat);
+[[nodiscard]] ml::TrainingConfig full_batch(ml::Precision precision = ml::Precision::kFloat);
 
 /// Returns a mini-batch rule for a network with the given layer sizes.
-[[nodiscard]] ml::TrainingRule mini_batch(std::vector<std::uint32_t> units,
-                                          ml::Optimizer optimizer,
-                                          std::uint32_t batch_size);
+[[nodiscard]] ml::TrainingConfig mini_batch(std::vector<std::uint32_t> units,
+                                            ml::Optimizer optimizer,
+                                            std::uint32_t batch_size);
 
 /// Sets the `rows` and `FLOP` rate counters for `rows` forward and backward passes per iteration.
 /// Only the matrix products are counted, as if they were dense.

@@ -8,7 +8,7 @@ gradmill_sources(gradmill_coordinator_service
           service/file_report.cc service/file_stream.cc service/garbage_collector.cc service/job_computations.cc
           service/job_intake.cc service/job_predictions.cc service/job_removal.cc service/job_results.cc
           service/job_service.cc service/journal.cc service/membership.cc service/model_building.cc
-          service/model_keeper.cc service/model_report.cc service/model_service.cc service/node_report.cc
+          service/durable_registry.cc service/model_report.cc service/model_service.cc service/node_report.cc
           service/node_session.cc service/node_sessions.cc service/note_log.cc service/recent_calls.cc
           service/shared_scheduler.cc service/statistics/duration_sketch.cc service/statistics/job_recorders.cc
           service/statistics/model_recorders.cc service/statistics/query_recorder.cc

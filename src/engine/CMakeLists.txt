@@ -1,7 +1,13 @@
 gradmill_sources(gradmill_engine_training
-  SOURCES backbone_source.cc budget.cc candidates.cc column_embeddings.cc data_set.cc feature_cache.cc
-          feature_extraction.cc folds.cc head_recipe.cc head_training.cc item_set.cc item_sharder.cc large_table.cc
-          local_executor.cc local_training.cc outliers.cc plan_notes.cc prediction_job.cc prediction_json.cc
-          recipe.cc row_split.cc sample_weights.cc split_suggestions.cc split_warnings.cc stored_shards.cc
-          training_job.cc training_labels.cc validation_reuse.cc validation_set.cc warm_start.cc)
+  SOURCES embed/backbone_source.cc embed/column_embeddings.cc embed/feature_cache.cc embed/feature_extraction.cc
+          embed/head_training.cc
+          encode/item_sharder.cc encode/stored_shards.cc
+          evaluate/validation_reuse.cc
+          local/local_executor.cc local/local_training.cc
+          plan/budget.cc plan/candidates.cc plan/folds.cc plan/head_recipe.cc plan/large_table.cc plan/outliers.cc
+          plan/plan_notes.cc plan/recipe.cc plan/row_split.cc plan/sample_weights.cc plan/split_suggestions.cc
+          plan/split_warnings.cc plan/training_job.cc plan/training_labels.cc plan/validation_set.cc
+          plan/warm_start.cc
+          predict/prediction_job.cc predict/prediction_json.cc
+          read/data_set.cc read/item_set.cc)
 add_subdirectory(api)

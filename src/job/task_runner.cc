@@ -13,7 +13,7 @@ namespace gradmill::job {
 namespace {
 
 void check_training_input(const TaskInput& input, const PreparedShard& shard) {
-  const ml::TrainingRule& rule = *input.rule;
+  const ml::TrainingConfig& rule = *input.rule;
   if (shard.features != ml::row_width(rule) || shard.classes > rule.topology.outputs() ||
       shard.targets != ml::regression_target_count(rule.objective, rule.topology) ||
       (rule.members == 0 && input.weights.bytes->size() != ml::weight_bytes(rule))) {
@@ -75,7 +75,7 @@ RunResult run_prediction(const model::Model& model,
 }  // namespace
 
 std::shared_ptr<const PreparedShard> prepare_shard(const Blob& shard,
-                                                   const ml::TrainingRule& rule) {
+                                                   const ml::TrainingConfig& rule) {
   ml::BorrowedShard rows = formats::borrow_shard(*shard.bytes);
   rows.owner = rule.inputs.empty() ? nullptr : shard.bytes;
   if (rows.features != ml::row_width(rule) ||

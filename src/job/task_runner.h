@@ -30,7 +30,7 @@ struct PreparedShard {
 
 /// Decodes a shard for training with `rule`. Throws Error(kInvalidInput) if it is malformed.
 [[nodiscard]] std::shared_ptr<const PreparedShard> prepare_shard(const Blob& shard,
-                                                                 const ml::TrainingRule& rule);
+                                                                 const ml::TrainingConfig& rule);
 
 /// Provides a task's decoded inputs, usually from a cache. The runner calls only what it needs.
 struct TaskResources {

@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <string_view>
 
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 
 namespace gradmill::ml {
 

@@ -61,7 +61,7 @@ class Evaluator::Network {
 template <class T>
 class Evaluator::BlockNetwork final : public Network {
  public:
-  BlockNetwork(const TrainingRule& rule, std::string_view parameters, int threads)
+  BlockNetwork(const TrainingConfig& rule, std::string_view parameters, int threads)
       : kernel_(rule.topology, rule.activation, threads),
         parameters_(parameters_from<T>(parameters)) {}
 
@@ -80,7 +80,7 @@ class Evaluator::BlockNetwork final : public Network {
 template <class T>
 class Evaluator::BatchNetwork final : public Network {
  public:
-  BatchNetwork(const TrainingRule& rule, std::string_view parameters, int threads)
+  BatchNetwork(const TrainingConfig& rule, std::string_view parameters, int threads)
       : standardization_(rule.standardization),
         output_(rule.output),
         kernel_(make_gradient_kernel<T>(rule, threads)),
@@ -128,7 +128,7 @@ class Evaluator::BatchNetwork final : public Network {
 template <class T>
 class Evaluator::CompactNetwork final : public Network {
  public:
-  CompactNetwork(const TrainingRule& rule, std::string_view parameters)
+  CompactNetwork(const TrainingConfig& rule, std::string_view parameters)
       : output_(rule.output),
         width_(rule.topology.outputs()),
         kernel_(member_spec(rule), rule.activation),
@@ -158,7 +158,7 @@ class Evaluator::CompactNetwork final : public Network {
   AlignedArray<T> block_;
 };
 
-Evaluator::Evaluator(const TrainingRule& rule, std::string_view parameters, int threads) {
+Evaluator::Evaluator(const TrainingConfig& rule, std::string_view parameters, int threads) {
   const auto make = [&]<class T>(T /*element*/) -> std::unique_ptr<Network> {
     if (!rule.inputs.empty()) {
       return std::make_unique<CompactNetwork<T>>(rule, parameters);

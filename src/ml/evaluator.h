@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "ml/samples.h"
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 
 namespace gradmill::ml {
 
@@ -24,7 +24,7 @@ class Evaluator {
  public:
   /// Creates an evaluator that uses up to `threads` threads. `parameters` holds one network as
   /// little-endian values in the floating-point type `rule.precision`.
-  Evaluator(const TrainingRule& rule, std::string_view parameters, int threads);
+  Evaluator(const TrainingConfig& rule, std::string_view parameters, int threads);
   Evaluator(Evaluator&&) noexcept;
   Evaluator& operator=(Evaluator&&) noexcept;
   ~Evaluator();

@@ -13,17 +13,17 @@
 
 #include "base/number_range.h"
 #include "ml/training/server_optimizer.h"
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 
 namespace gradmill::ml {
 
-/// Describes one numeric hyperparameter. To add a hyperparameter, add a member to TrainingRule and
-/// append an entry to the table in hyperparameters.cc.
+/// Describes one numeric hyperparameter. To add a hyperparameter, add a member to TrainingConfig
+/// and append an entry to the table in hyperparameters.cc.
 struct Hyperparameter {
   /// The hyperparameter's name in serialised data, which must never change. In JSON, hyphens in the
   /// name become underscores.
   std::string_view name;
-  std::variant<double TrainingRule::*, std::uint32_t TrainingRule::*> field;
+  std::variant<double TrainingConfig::*, std::uint32_t TrainingConfig::*> field;
   NumberRange range;
   std::span<const Optimizer> optimizers;  ///< The optimisers that use this hyperparameter.
   /// If set, the hyperparameter applies only to this loss function.
@@ -41,10 +41,10 @@ struct Hyperparameter {
   [[nodiscard]] bool applies_to(Optimizer optimizer) const;
   [[nodiscard]] bool applies_to(Objective of) const { return objective.value_or(of) == of; }
   /// Returns the value of this hyperparameter in the training configuration `rule`.
-  [[nodiscard]] double get(const TrainingRule& rule) const;
+  [[nodiscard]] double get(const TrainingConfig& rule) const;
   /// Sets this hyperparameter to `value` in the training configuration `rule`. Throws
   /// Error(kInvalidInput) if the value is out of range.
-  void set(TrainingRule& rule, double value) const;
+  void set(TrainingConfig& rule, double value) const;
   /// Throws Error(kInvalidInput), naming the hyperparameter and its valid range, if `value` is out
   /// of range.
   void check(double value) const;

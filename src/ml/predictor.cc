@@ -22,8 +22,8 @@ namespace {
 // With more features, the standardisation lookup table no longer fits in the cache.
 constexpr std::size_t kMaxLookupFeatures = 1024;
 
-TrainingRule rule_of(const Network& network, const Topology& topology) {
-  TrainingRule rule;
+TrainingConfig rule_of(const Network& network, const Topology& topology) {
+  TrainingConfig rule;
   rule.topology = topology;
   rule.objective = network.objective;
   rule.activation = network.activation;

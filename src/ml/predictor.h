@@ -11,7 +11,7 @@
 #include "ml/member_spec.h"
 #include "ml/standardization.h"
 #include "ml/topology.h"
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 
 namespace gradmill::ml {
 

@@ -8,13 +8,13 @@
 
 namespace gradmill::ml {
 
-bool uses_blocks(const TrainingRule& rule) {
+bool uses_blocks(const TrainingConfig& rule) {
   return chosen_kernel() == KernelChoice::kGradmill && rule.optimizer == Optimizer::kGd &&
          has_classes(rule.objective) && rule.label_smoothing == 0 && rule.inputs.empty() &&
          parameter_count(rule.topology) <= BlockKernel<float>::kMaxParameters;
 }
 
-Samples prepare_samples(const BorrowedShard& shard, const TrainingRule& rule) {
+Samples prepare_samples(const BorrowedShard& shard, const TrainingConfig& rule) {
   const bool in_double = rule.precision == Precision::kDouble;
   if (uses_blocks(rule)) {
     return in_double ? Samples{SampleBlocks<double>(shard, rule.standardization)}
@@ -25,7 +25,7 @@ Samples prepare_samples(const BorrowedShard& shard, const TrainingRule& rule) {
                    : Samples{SampleRows<float>(shard, rule.standardization, is_compact)};
 }
 
-std::string samples_key(const TrainingRule& rule) {
+std::string samples_key(const TrainingConfig& rule) {
   std::string key = uses_blocks(rule) ? "blocks" : rule.inputs.empty() ? "rows" : "compact";
   key += rule.precision == Precision::kDouble ? " double" : " float";
   for (const std::vector<double>* list :

@@ -8,7 +8,7 @@
 #include "ml/inputs/sample_blocks.h"
 #include "ml/inputs/sample_rows.h"
 #include "ml/shard.h"
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 
 namespace gradmill::ml {
 
@@ -26,14 +26,14 @@ struct Samples {
 /// Returns whether the training configuration `rule` uses BlockKernel, the gradient implementation
 /// that is vectorised across samples. BlockKernel handles full-batch training of small classifiers
 /// without label smoothing, unless the Eigen implementation is selected.
-[[nodiscard]] bool uses_blocks(const TrainingRule& rule);
+[[nodiscard]] bool uses_blocks(const TrainingConfig& rule);
 
 /// Standardises `shard` and converts it to the memory layout and precision that the training
 /// configuration `rule` needs.
-[[nodiscard]] Samples prepare_samples(const BorrowedShard& shard, const TrainingRule& rule);
+[[nodiscard]] Samples prepare_samples(const BorrowedShard& shard, const TrainingConfig& rule);
 
 /// Returns a cache key for preprocessed training data. Training configurations with equal keys can
 /// share the result of prepare_samples().
-[[nodiscard]] std::string samples_key(const TrainingRule& rule);
+[[nodiscard]] std::string samples_key(const TrainingConfig& rule);
 
 }  // namespace gradmill::ml

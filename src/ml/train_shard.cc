@@ -7,7 +7,7 @@
 
 namespace gradmill::ml {
 
-TrainingResult train_shard(const TrainingRule& rule,
+TrainingResult train_shard(const TrainingConfig& rule,
                            const Samples& samples,
                            std::string_view parameters,
                            const TaskPosition& position,
@@ -16,10 +16,10 @@ TrainingResult train_shard(const TrainingRule& rule,
   return Trainer(threads).train(rule, samples, parameters, position, stop);
 }
 
-std::string initial_parameter_bytes(const TrainingRule& rule) {
+std::string initial_parameter_bytes(const TrainingConfig& rule) {
   std::string bytes;
   for (std::uint32_t member = 0; member < network_count(rule); ++member) {
-    const TrainingRule own = member_rule(rule, member);
+    const TrainingConfig own = member_rule(rule, member);
     bytes += rule.precision == Precision::kDouble
                  ? bytes_from<double>(initial_parameters<double>(own))
                  : bytes_from<float>(initial_parameters<float>(own));

@@ -7,7 +7,7 @@
 
 #include "ml/samples.h"
 #include "ml/training/training_result.h"
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 
 namespace gradmill::ml {
 
@@ -20,7 +20,7 @@ namespace gradmill::ml {
 ///
 /// The result is bit-identical for any number of `threads`. `stop` is checked between steps, and
 /// also within the steps of large networks.
-[[nodiscard]] TrainingResult train_shard(const TrainingRule& rule,
+[[nodiscard]] TrainingResult train_shard(const TrainingConfig& rule,
                                          const Samples& samples,
                                          std::string_view parameters,
                                          const TaskPosition& position,
@@ -29,6 +29,6 @@ namespace gradmill::ml {
 
 /// Returns the initial parameters of all networks of a job, little endian, in the floating-point
 /// type `rule.precision`.
-[[nodiscard]] std::string initial_parameter_bytes(const TrainingRule& rule);
+[[nodiscard]] std::string initial_parameter_bytes(const TrainingConfig& rule);
 
 }  // namespace gradmill::ml

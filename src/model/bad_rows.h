@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <span>
 
-#include "table/encoder.h"
+#include "table/encode/encoder.h"
 #include "table/table.h"
 
 namespace gradmill::model {

@@ -11,7 +11,7 @@
 #include "model/formats/model_file.h"
 #include "protocol/items.h"
 #include "protocol/prediction.h"
-#include "table/encoder.h"
+#include "table/encode/encoder.h"
 
 namespace gradmill::model {
 

@@ -20,7 +20,7 @@ std::string text_of(std::uint32_t value) { return std::to_string(value); }
 
 using Hyperparameters = std::vector<std::pair<std::string, std::string>>;
 
-void add_optimizer(Hyperparameters& all, const ml::TrainingRule& rule) {
+void add_optimizer(Hyperparameters& all, const ml::TrainingConfig& rule) {
   all.emplace_back("optimizer", name_of(rule.optimizer));
   for (const ml::Hyperparameter& one : ml::hyperparameters()) {
     const bool is_none = one.zero_disables && one.get(rule) == 0;
@@ -53,7 +53,7 @@ void add_list(std::string& text, const char* field, const std::vector<Number>& v
   text += '\n';
 }
 
-void add_inputs_and_output(std::string& text, const ml::TrainingRule& rule) {
+void add_inputs_and_output(std::string& text, const ml::TrainingConfig& rule) {
   if (!rule.inputs.empty()) {
     add(text, "inputs", rule.inputs.text());
   }
@@ -67,7 +67,7 @@ void add_portfolio(std::string& text, const ml::Portfolio& portfolio) {
   add(text,
       "portfolio",
       fmt::format("{} {} {}", portfolio.pilot_folds, portfolio.may_grow, portfolio.is_temporal));
-  for (const ml::TrainingRule& rule : portfolio.alternatives) {
+  for (const ml::TrainingConfig& rule : portfolio.alternatives) {
     add_list(text, "alternative", rule.topology.units);
     Hyperparameters all;
     add_optimizer(all, rule);
@@ -168,7 +168,7 @@ Digest job_digest(const JobSpecification& specification) {
                               specification.shards.front().digest.hex()));
   }
   const TrainingPlan& plan = specification.training();
-  const ml::TrainingRule& rule = plan.rule;
+  const ml::TrainingConfig& rule = plan.rule;
   std::string text = "gradmill job 2\n";
   add_list(text, "units", rule.topology.units);
   if (rule.objective != ml::Objective::kCrossEntropy) {  // The default is omitted.

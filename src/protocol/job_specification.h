@@ -12,7 +12,7 @@
 #include "base/blob.h"
 #include "ml/ensemble/portfolio.h"
 #include "ml/training/server_optimizer.h"
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 #include "protocol/prediction.h"
 
 namespace gradmill {
@@ -45,7 +45,7 @@ struct TableOrigin {
 /// (ml/ensemble/portfolio.h). It has ml::fit_count_max() rounds, of which it may need fewer, and as
 /// many shards, which are all the same blob.
 struct TrainingPlan {
-  ml::TrainingRule rule;
+  ml::TrainingConfig rule;
   ml::ServerRule server;
   std::uint32_t rounds = 0;          ///< >= 1.
   std::uint32_t validate_every = 1;  ///< The validation interval in rounds, >= 1.

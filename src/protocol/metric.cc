@@ -7,7 +7,7 @@
 
 namespace gradmill {
 
-const Metric& metric_called(std::string_view name, ml::Objective objective) {
+const Metric& metric_by_name(std::string_view name, ml::Objective objective) {
   std::string known;
   for (const Metric& metric : kMetrics) {
     if (metric.objective != objective) {

@@ -45,7 +45,7 @@ inline constexpr std::array<Metric, 9> kMetrics = {{
 
 /// Looks up a metric; an empty name selects the validation error. Throws Error(kInvalidInput),
 /// listing the valid names, if the objective has no such metric.
-[[nodiscard]] const Metric& metric_called(std::string_view name, ml::Objective objective);
+[[nodiscard]] const Metric& metric_by_name(std::string_view name, ml::Objective objective);
 
 /// Returns the metric's value, or nullopt if it was not measured.
 [[nodiscard]] std::optional<double> value_of(const Metric& metric, const Metrics& metrics);

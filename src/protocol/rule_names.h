@@ -10,7 +10,7 @@
 #include "base/check.h"
 #include "ml/activation_name.h"
 #include "ml/training/server_optimizer.h"
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 
 namespace gradmill {
 

@@ -27,7 +27,7 @@ void require(bool kept, const std::string& message) {
   }
 }
 
-void check_topology(const ml::TrainingRule& rule) {
+void check_topology(const ml::TrainingConfig& rule) {
   require(ml::parameter_count(rule.topology) > 0,
           fmt::format(
               "the topology is outside the limits: {} layers, {} units per layer, {} parameters",
@@ -40,8 +40,8 @@ void check_topology(const ml::TrainingRule& rule) {
           "activation ml-py requires exactly one hidden layer");
 }
 
-void check_numbers(const ml::TrainingRule& rule) {
-  const ml::TrainingRule untouched;
+void check_numbers(const ml::TrainingConfig& rule) {
+  const ml::TrainingConfig untouched;
   for (const ml::Hyperparameter& one : ml::hyperparameters()) {
     const double value = one.get(rule);
     const bool is_used = one.applies_to(rule.optimizer);
@@ -61,7 +61,7 @@ void check_numbers(const ml::TrainingRule& rule) {
           "exactly one of epochs and steps-per-round must be set");
 }
 
-void check_inputs_and_output(const ml::TrainingRule& rule) {
+void check_inputs_and_output(const ml::TrainingConfig& rule) {
   require(rule.inputs.empty() || rule.inputs.dense_inputs() == rule.topology.features(),
           "the input layout does not match the topology");
   require(rule.inputs.empty() || rule.optimizer != ml::Optimizer::kGd,
@@ -76,12 +76,12 @@ void check_inputs_and_output(const ml::TrainingRule& rule) {
           "a link function requires numeric targets");
 }
 
-void check_search(const ml::TrainingRule& rule) {
+void check_search(const ml::TrainingConfig& rule) {
   require(rule.members > 0, "a search requires ensemble members");
   require(rule.activation != ml::Activation::kMlPy, "a search cannot use activation ml-py");
 }
 
-void check_standardization(const ml::TrainingRule& rule) {
+void check_standardization(const ml::TrainingConfig& rule) {
   const auto& [mean, deviation] = rule.standardization;
   const auto fits = [&](const std::vector<double>& list) {
     return list.size() ==
@@ -122,7 +122,7 @@ void check_portfolio(const TrainingPlan& plan) {
   require(portfolio.alternatives.size() <= ml::kAlternativesMax && portfolio.pilot_folds > 0,
           fmt::format("an ensemble requires a pilot fold and at most {} alternatives",
                       ml::kAlternativesMax));
-  const auto shared = [](const ml::TrainingRule& rule) {
+  const auto shared = [](const ml::TrainingConfig& rule) {
     return std::tuple(ml::row_width(rule),
                       rule.inputs.empty(),
                       rule.topology.outputs(),
@@ -133,7 +133,7 @@ void check_portfolio(const TrainingPlan& plan) {
                       rule.standardization);
   };
   std::uint64_t parameters = ml::member_spec(plan.rule).parameter_size();
-  for (const ml::TrainingRule& rule : portfolio.alternatives) {
+  for (const ml::TrainingConfig& rule : portfolio.alternatives) {
     check_rule(rule);
     require(shared(rule) == shared(plan.rule),
             "all candidates must share their columns, folds, objective, activation and precision");
@@ -181,7 +181,7 @@ bool is_id_character(char c) {
 
 }  // namespace
 
-void check_rule(const ml::TrainingRule& rule) {
+void check_rule(const ml::TrainingConfig& rule) {
   check_topology(rule);
   check_numbers(rule);
   check_inputs_and_output(rule);
@@ -266,7 +266,7 @@ void check_specification(const JobSpecification& specification) {
     check_portfolio(plan);
   }
   check_table(plan);
-  static_cast<void>(metric_called(plan.metric, plan.rule.objective));
+  static_cast<void>(metric_by_name(plan.metric, plan.rule.objective));
   check_quorum(plan, specification.shards.size());
   require(!plan.initial_weights || plan.initial_weights->bytes == ml::weight_bytes(plan.rule),
           "the size of the initial weights does not match the topology");

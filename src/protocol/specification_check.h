@@ -8,7 +8,7 @@
 namespace gradmill {
 
 /// Checks limits, ranges and combinations of fields. Throws Error(kInvalidInput) naming the field.
-void check_rule(const ml::TrainingRule& rule);
+void check_rule(const ml::TrainingConfig& rule);
 void check_server_rule(const ml::ServerRule& rule);
 
 /// Like check_rule(). Does not check the batch size in bytes, which depends on the rows.

@@ -2,11 +2,17 @@ find_path(FAST_FLOAT_INCLUDE_DIR fast_float/fast_float.h REQUIRED)
 target_include_directories(gradmill_model_rows SYSTEM PUBLIC "${FAST_FLOAT_INCLUDE_DIR}")
 
 gradmill_sources(gradmill_model_rows
-  SOURCES array_columns.cc array_table.cc byte_input.cc cell_text.cc cells.cc column_summary.cc compact_row.cc
-          date_text.cc encoder.cc encoder_fit.cc gzip_reader.cc raw_rows.cc table.cc text_features.cc text_input.cc
-          text_pool.cc text_table.cc value_counts.cc formats/arrow_table.cc
+  SOURCES cell_text.cc cells.cc date_text.cc table.cc text_pool.cc
+          encode/compact_row.cc encode/encoder.cc encode/encoder_fit.cc encode/text_features.cc
+          profile/column_summary.cc profile/value_counts.cc
+          read/array_columns.cc read/array_table.cc read/byte_input.cc read/gzip_reader.cc read/raw_rows.cc
+          read/csv/text_input.cc read/csv/text_table.cc
+          read/formats/arrow_table.cc
   LINK PkgConfig::Utf8proc ZLIB::ZLIB)
 gradmill_sources(gradmill_model_schema
-  SOURCES decimal_separator.cc diagnostics.cc dialect.cc encoder_text.cc join_files.cc names.cc preamble.cc
-          quoted_lines.cc read_options.cc read_table.cc row_order.cc schema.cc formats/file_format.cc
-          formats/json_lines.cc formats/parquet_writer.cc formats/table_worker.cc formats/zipped_input.cc)
+  SOURCES encode/encoder_text.cc
+          profile/diagnostics.cc profile/row_order.cc profile/schema.cc
+          read/join_files.cc read/names.cc read/read_options.cc read/read_table.cc
+          read/csv/decimal_separator.cc read/csv/dialect.cc read/csv/preamble.cc read/csv/quoted_lines.cc
+          read/formats/file_format.cc read/formats/json_lines.cc read/formats/parquet_writer.cc
+          read/formats/table_worker.cc read/formats/zipped_input.cc)

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "table/cells.h"
-#include "table/read_options.h"
+#include "table/read/read_options.h"
 #include "table/text_pool.h"
 
 namespace gradmill::table {

@@ -51,7 +51,7 @@ ml::ServerRule server_rule_from(const ServerRule& rule) {
 
 Portfolio portfolio_to_wire(const ml::Portfolio& portfolio) {
   Portfolio to;
-  for (const ml::TrainingRule& rule : portfolio.alternatives) {
+  for (const ml::TrainingConfig& rule : portfolio.alternatives) {
     to.alternatives.push_back(to_wire(rule));
   }
   to.pilot_folds = static_cast<std::int32_t>(portfolio.pilot_folds);
@@ -62,7 +62,7 @@ Portfolio portfolio_to_wire(const ml::Portfolio& portfolio) {
 
 ml::Portfolio portfolio_from(const Portfolio& portfolio) {
   ml::Portfolio to;
-  for (const TrainingRule& rule : portfolio.alternatives) {
+  for (const TrainingConfig& rule : portfolio.alternatives) {
     to.alternatives.push_back(rule_from(rule));
   }
   to.pilot_folds = unsigned_from<std::uint32_t>(portfolio.pilot_folds, "the number of pilot folds");

@@ -3,7 +3,7 @@
 
 #include <wire/web_types.h>
 
-#include "table/schema.h"
+#include "table/profile/schema.h"
 
 namespace gradmill::wire {
 

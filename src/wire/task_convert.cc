@@ -146,7 +146,7 @@ TaskRequest request_from(const RunTaskRequest& request) {
     return to;
   }
   if (input.operation != gradmill::Operation::kFitNetwork) {
-    input.rule = std::make_shared<const ml::TrainingRule>(rule_from(request.rule));
+    input.rule = std::make_shared<const ml::TrainingConfig>(rule_from(request.rule));
   }
   input.rounds = unsigned_from<std::uint32_t>(request.rounds, "the number of rounds");
   if (to.id.round < 1 || to.id.round > input.rounds) {

@@ -50,8 +50,8 @@ constexpr EnumTable<ml::Schedule, Schedule::type, 3> kSchedules = {{
 
 /// Omits default values, so that a peer that lacks a hyperparameter can still run the jobs that do
 /// not use it.
-std::map<std::string, double> numbers_to_wire(const ml::TrainingRule& rule) {
-  static const ml::TrainingRule untouched;
+std::map<std::string, double> numbers_to_wire(const ml::TrainingConfig& rule) {
+  static const ml::TrainingConfig untouched;
   std::map<std::string, double> to;
   for (const ml::Hyperparameter& one : ml::hyperparameters()) {
     if (one.get(rule) != one.get(untouched)) {
@@ -70,7 +70,7 @@ const ml::Hyperparameter& hyperparameter_from(const std::string& name) {
   return *found;
 }
 
-ml::OutputTransform output_transform_from(const TrainingRule& rule) {
+ml::OutputTransform output_transform_from(const TrainingConfig& rule) {
   ml::OutputTransform to;
   if (rule.__isset.link) {
     if (std::ranges::count(ml::kLinkNames, std::string_view(rule.link)) == 0) {
@@ -120,8 +120,8 @@ gradmill::BlobRef blob_from(const BlobRef& blob, const char* field) {
   return {digest_from(blob.digest, field), unsigned_from<std::uint64_t>(blob.bytes, field)};
 }
 
-TrainingRule to_wire(const ml::TrainingRule& rule) {
-  TrainingRule to;
+TrainingConfig to_wire(const ml::TrainingConfig& rule) {
+  TrainingConfig to;
   to.units.assign(rule.topology.units.begin(), rule.topology.units.end());
   to.objective = to_wire(rule.objective, kObjectives);
   to.activation = to_wire(rule.activation, kActivations);
@@ -143,8 +143,8 @@ TrainingRule to_wire(const ml::TrainingRule& rule) {
   return to;
 }
 
-ml::TrainingRule rule_from(const TrainingRule& rule) {
-  ml::TrainingRule to;
+ml::TrainingConfig rule_from(const TrainingConfig& rule) {
+  ml::TrainingConfig to;
   if (rule.units.size() > ml::kLayersMax + 1) {
     throw invalid_input("the topology has too many layers");
   }

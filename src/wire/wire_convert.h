@@ -17,7 +17,7 @@
 #include "base/address.h"
 #include "base/blob.h"
 #include "base/error.h"
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 #include "protocol/not_durable.h"
 #include "protocol/not_leader.h"
 #include "protocol/task.h"
@@ -32,8 +32,8 @@ namespace gradmill::wire {
 [[nodiscard]] BlobRef to_wire(const gradmill::BlobRef& blob);
 [[nodiscard]] gradmill::BlobRef blob_from(const BlobRef& blob, const char* field);
 
-[[nodiscard]] TrainingRule to_wire(const ml::TrainingRule& rule);
-[[nodiscard]] ml::TrainingRule rule_from(const TrainingRule& rule);
+[[nodiscard]] TrainingConfig to_wire(const ml::TrainingConfig& rule);
+[[nodiscard]] ml::TrainingConfig rule_from(const TrainingConfig& rule);
 
 [[nodiscard]] Fence to_wire(const gradmill::Fence& fence);
 [[nodiscard]] gradmill::Fence fence_from(const Fence& fence);

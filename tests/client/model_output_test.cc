@@ -11,7 +11,7 @@
 
 #include "base/durable_file.h"
 #include "base/error.h"
-#include "engine/warm_start.h"
+#include "engine/plan/warm_start.h"
 #include "model/exchange/model_format.h"
 #include "model/formats/model_file.h"
 
@@ -112,7 +112,7 @@ TEST_F(ModelOutputTest, ValidatesOutputPath) {
 
 TEST_F(ModelOutputTest, SavedModelSupportsWarmStart) {
   write_model(path(), specification_, job_, {weights_});
-  ml::TrainingRule rule = specification_.training().rule;
+  ml::TrainingConfig rule = specification_.training().rule;
   engine::TrainingOptions options;
   options.init_from = path();
   const engine::WarmStart start(options);

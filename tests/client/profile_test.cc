@@ -105,7 +105,7 @@ TEST(Profile, CountsNodeWithoutTasksAsWaiting) {
 }
 
 TEST(Profile, CountsRowsOfStepBasedJobs) {
-  ml::TrainingRule rule;
+  ml::TrainingConfig rule;
   rule.steps_per_round = 5;
   rule.batch_size = 16;
   EXPECT_EQ(compute_profile(job_of({1000}), rule, {round_of(1, 1, {task(0, "a:1", 1, 0)})}).rows,

@@ -66,7 +66,7 @@ TEST(Request, PositionalFormDefaultsToFullBatchGradientDescent) {
   EXPECT_EQ(request.early_stop, 0U);
   EXPECT_EQ(request.standardize, engine::Standardize::kNo);
   EXPECT_TRUE(request.wait);
-  const ml::TrainingRule& rule = request.rule;
+  const ml::TrainingConfig& rule = request.rule;
   EXPECT_EQ(rule.activation, ml::Activation::kRelu);
   EXPECT_EQ(rule.precision, ml::Precision::kFloat);
   EXPECT_EQ(rule.optimizer, ml::Optimizer::kGd);
@@ -270,7 +270,7 @@ TEST(Request, ChangingTheOptimizerDropsInapplicablePresetValues) {
             "momentum");
   EXPECT_EQ(read(fast({"--optimizer", "adam", "--learning-rate", "0.01"})).rule.batch_size,
             presets().front().rule.batch_size);
-  const ml::TrainingRule gd =
+  const ml::TrainingConfig gd =
       read(fast({"--optimizer", "gd", "--learning-rate", "0.0001", "--epochs", "3"})).rule;
   EXPECT_EQ(gd.batch_size, 0U);
   EXPECT_EQ(gd.label_smoothing, 0);

@@ -17,7 +17,7 @@ namespace {
 Blob model_file(std::uint64_t seed,
                 const std::string& activation = "relu",
                 std::vector<std::uint32_t> units = {3, 4, 5}) {
-  ml::TrainingRule rule;
+  ml::TrainingConfig rule;
   rule.topology.units = std::move(units);
   rule.seed = seed;
   formats::ModelFile model;

@@ -63,16 +63,16 @@ class WorkerTest : public testing::Test {
   [[nodiscard]] TaskRequest request(std::uint64_t attempt) const {
     return {.id = {"job", 1, 0, attempt},
             .input = {.operation = rule_.members > 0 ? Operation::kFit : Operation::kTrainShard,
-                      .rule = std::make_shared<const ml::TrainingRule>(rule_),
+                      .rule = std::make_shared<const ml::TrainingConfig>(rule_),
                       .weights = weights_,
                       .shard = shard_.ref}};
   }
   [[nodiscard]] TaskRequest endless(std::uint64_t attempt) const {
-    ml::TrainingRule rule = rule_;
+    ml::TrainingConfig rule = rule_;
     rule.epochs = 1'000'000'000;
     rule.min_loss_change = 0;
     TaskRequest task = request(attempt);
-    task.input.rule = std::make_shared<const ml::TrainingRule>(rule);
+    task.input.rule = std::make_shared<const ml::TrainingConfig>(rule);
     return task;
   }
   /// Returns a prediction task whose model is not inline.
@@ -101,7 +101,7 @@ class WorkerTest : public testing::Test {
   Blob shard_;
   Blob weights_;
   Blob model_;
-  ml::TrainingRule rule_;
+  ml::TrainingConfig rule_;
   std::atomic<TimePoint> now_{TimePoint(std::chrono::hours(1))};
   std::unique_ptr<Worker> worker_;
 };

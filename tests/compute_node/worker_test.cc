@@ -31,7 +31,7 @@ TEST(PreparedShard, IsMadeWithoutACopyOfTheFeatures) {
   shard.values = std::vector<float>(std::size_t{shard.rows} * shard.features, 0.25F);
   shard.labels.resize(shard.rows);
   const Blob blob = {{}, share_bytes(formats::encode_shard(shard))};
-  ml::TrainingRule rule;
+  ml::TrainingConfig rule;
   rule.topology = {{shard.features, 2, 2}};
   for (const ml::Optimizer optimizer : {ml::Optimizer::kGd, ml::Optimizer::kAdam}) {
     rule.optimizer = optimizer;

@@ -1,4 +1,4 @@
-#include "engine/folds.h"
+#include "engine/plan/folds.h"
 
 #include <map>
 #include <string>
@@ -8,7 +8,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "table/row_order.h"
+#include "table/profile/row_order.h"
 #include "table/table_file.h"
 
 namespace gradmill::engine {

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "engine/head_training.h"
+#include "engine/embed/head_training.h"
 
 namespace gradmill::engine {
 namespace {

@@ -6,8 +6,8 @@
 
 #include "base/file_mapping.h"
 #include "base/spilled_bytes.h"
-#include "engine/recipe.h"
-#include "engine/row_split.h"
+#include "engine/plan/recipe.h"
+#include "engine/plan/row_split.h"
 #include "engine/test_tables.h"
 
 namespace gradmill::engine {

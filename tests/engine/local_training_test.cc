@@ -14,7 +14,7 @@
 #include "base/blob_loader.h"
 #include "base/error.h"
 #include "base/number_text.h"
-#include "engine/budget.h"
+#include "engine/plan/budget.h"
 #include "engine/test_tables.h"
 #include "model/formats/npz_file.h"
 #include "model/formats/shard_blob.h"

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/local_training.h"
+#include "engine/local/local_training.h"
 #include "model/scoring.h"
 #include "table/table_file.h"
 

@@ -9,8 +9,8 @@
 #include <gtest/gtest.h>
 
 #include "base/error.h"
-#include "engine/recipe.h"
-#include "engine/row_split.h"
+#include "engine/plan/recipe.h"
+#include "engine/plan/row_split.h"
 #include "engine/test_tables.h"
 #include "model/formats/shard_blob.h"
 #include "table/peak_memory.h"
@@ -347,7 +347,7 @@ TEST(TrainingJob, RejectsASingleClassWithGradientDescent) {
 TEST(Recipe, ExplicitEpochsSetThePassesOverTablesOfAnySize) {
   TrainingOptions options;
   options.rule = default_recipe_rule();
-  ml::TrainingRule expected = plan_for({1000, 150, 7}, options).rule;
+  ml::TrainingConfig expected = plan_for({1000, 150, 7}, options).rule;
   options.rule.epochs = expected.epochs = 50;
   options.given = {"epochs"};
   EXPECT_EQ(plan_for({1000, 150, 7}, options).rule, expected);

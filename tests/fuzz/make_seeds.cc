@@ -274,7 +274,7 @@ void write_fit_calls(const wire::PutBlobRequest& put,
                      wire::PollTaskRequest poll) {
   using Client = wire::NodeServiceClient;
   JobSpecification ensemble = *specification();
-  ml::TrainingRule& rule = ensemble.training().rule;
+  ml::TrainingConfig& rule = ensemble.training().rule;
   rule.members = 2;
   rule.optimizer = ml::Optimizer::kAdam;
   rule.batch_size = 1;

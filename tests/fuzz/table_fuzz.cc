@@ -9,8 +9,8 @@
 
 #include "base/error.h"
 #include "fuzz/target.h"
-#include "table/read_table.h"
-#include "table/schema.h"
+#include "table/profile/schema.h"
+#include "table/read/read_table.h"
 
 namespace gradmill::fuzz {
 namespace {

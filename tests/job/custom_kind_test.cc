@@ -11,7 +11,7 @@
 
 #include "base/overload.h"
 #include "coordinator/scheduler/scheduler.h"
-#include "engine/local_executor.h"
+#include "engine/local/local_executor.h"
 #include "ml/kernel/kernels.h"
 #include "ml/random_shard.h"
 #include "ml/train_shard.h"
@@ -57,17 +57,17 @@ class LearningRateSweep final : public Kind {
 
  private:
   void add_tasks(Effects& effects) const {
-    ml::TrainingRule rule = {.topology = {{8, 2}},
-                             .optimizer = ml::Optimizer::kSgd,
-                             .learning_rate = 1e-4,
-                             .epochs = 20,
-                             .batch_size = 16};
+    ml::TrainingConfig rule = {.topology = {{8, 2}},
+                               .optimizer = ml::Optimizer::kSgd,
+                               .learning_rate = 1e-4,
+                               .epochs = 20,
+                               .batch_size = 16};
     const Blob weights = make_blob(ml::initial_parameter_bytes(rule));
     for (std::uint32_t index = 0; index < kSweepSize; ++index, rule.learning_rate *= 10) {
       if (!losses_.contains(index)) {
         effects.tasks.push_back(
             {.key = {1, index},
-             .input = {.rule = std::make_shared<ml::TrainingRule>(rule), .weights = weights},
+             .input = {.rule = std::make_shared<ml::TrainingConfig>(rule), .weights = weights},
              .output_bytes_max = weights.ref.bytes});
       }
     }

@@ -6,7 +6,7 @@
 
 #include <gmock/gmock.h>
 
-#include "engine/prediction_job.h"
+#include "engine/predict/prediction_job.h"
 #include "job/kind_driver.h"
 #include "ml/parameter_bytes.h"
 #include "model/formats/item_shard.h"

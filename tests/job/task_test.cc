@@ -30,15 +30,15 @@ class FitTask : public testing::Test {
     return source.get_token();
   }
 
-  const ml::TrainingRule rule = {.topology = {{3, 4, 2}},
-                                 .optimizer = ml::Optimizer::kAdam,
-                                 .learning_rate = 0.01,
-                                 .epochs = 3,
-                                 .batch_size = 8,
-                                 .members = 2};
+  const ml::TrainingConfig rule = {.topology = {{3, 4, 2}},
+                                   .optimizer = ml::Optimizer::kAdam,
+                                   .learning_rate = 0.01,
+                                   .epochs = 3,
+                                   .batch_size = 8,
+                                   .members = 2};
   Task task = {.key = {1, 1},
                .input = {.operation = Operation::kFit,
-                         .rule = std::make_shared<ml::TrainingRule>(rule),
+                         .rule = std::make_shared<ml::TrainingConfig>(rule),
                          .weights = make_blob(ml::encode_fit_request({{.fold = 1}}))}};
 };
 

@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 
 namespace gradmill::ml {
 

@@ -7,26 +7,26 @@
 #include <vector>
 
 #include "ml/random_shard.h"
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 
 namespace gradmill::ml {
 
 /// Returns a rule with every encoding. Its widths cross panels and end within a SIMD vector.
-inline TrainingRule compact_rule(std::uint32_t bins = 35) {
+inline TrainingConfig compact_rule(std::uint32_t bins = 35) {
   using enum InputEncoding;
   std::vector<float> edges;
   for (std::uint32_t k = 0; k <= bins; ++k) {
     edges.push_back(3 * static_cast<float>(k * k) / static_cast<float>(bins * bins) - 1.5F);
   }
-  TrainingRule rule = {.precision = Precision::kDouble,
-                       .optimizer = Optimizer::kAdam,
-                       .learning_rate = 0.01,
-                       .epochs = 4,
-                       .batch_size = 2000,
-                       .weight_decay = 0.1,
-                       .embedding_rate = 0.1,
-                       .input_scale_rate = 0.06,
-                       .input_l1 = 0.1};
+  TrainingConfig rule = {.precision = Precision::kDouble,
+                         .optimizer = Optimizer::kAdam,
+                         .learning_rate = 0.01,
+                         .epochs = 4,
+                         .batch_size = 2000,
+                         .weight_decay = 0.1,
+                         .embedding_rate = 0.1,
+                         .input_scale_rate = 0.06,
+                         .input_l1 = 0.1};
   rule.inputs = {{{kNumber, 1, 0, edges},
                   {kCode, 1, 6},
                   {kOneHot, 1, 4},
@@ -44,7 +44,7 @@ inline TrainingRule compact_rule(std::uint32_t bins = 35) {
 }
 
 /// Returns random rows for `rule`. Some ids are unknown, and targets are in [0, 1).
-inline Shard compact_shard(std::uint32_t rows, const TrainingRule& rule) {
+inline Shard compact_shard(std::uint32_t rows, const TrainingConfig& rule) {
   Shard shard = random_shard(rows, row_width(rule), rule.topology.outputs(), 1);
   Draw draw(2);
   float* value = std::get<std::vector<float>>(shard.values).data();
@@ -68,7 +68,7 @@ inline Shard compact_shard(std::uint32_t rows, const TrainingRule& rule) {
 /// Has one hidden layer, ReLU or tanh, and takes full-batch Adam steps at a constant rate.
 class CompactReference {
  public:
-  CompactReference(TrainingRule rule, std::vector<double> parameters)
+  CompactReference(TrainingConfig rule, std::vector<double> parameters)
       : rule_(std::move(rule)), p_(std::move(parameters)) {}
 
   [[nodiscard]] const std::vector<double>& parameters() const { return p_; }
@@ -219,7 +219,7 @@ class CompactReference {
     return m / (1 - std::pow(0.9, steps_)) / std::sqrt(v / (1 - std::pow(0.999, steps_)) + 1e-16);
   }
 
-  TrainingRule rule_;
+  TrainingConfig rule_;
   std::vector<double> p_;
   LayerView first_ = layer_views(rule_.topology).front();
   LayerView last_ = layer_views(rule_.topology).back();

@@ -18,7 +18,7 @@
 namespace gradmill::ml {
 namespace {
 
-std::vector<double> compact_parameters(const TrainingRule& rule) {
+std::vector<double> compact_parameters(const TrainingConfig& rule) {
   std::vector<double> parameters(member_spec(rule).parameter_size());
   Draw draw(3);
   std::generate(parameters.begin(), parameters.end(), [&] { return draw.between(-0.2, 0.2); });
@@ -27,7 +27,7 @@ std::vector<double> compact_parameters(const TrainingRule& rule) {
 
 std::vector<float>& floats_of(Shard& shard) { return std::get<std::vector<float>>(shard.values); }
 
-std::string fitted_record(const TrainingRule& rule,
+std::string fitted_record(const TrainingConfig& rule,
                           const Shard& shard,
                           const FitSpec& spec,
                           int threads = 1) {
@@ -35,7 +35,7 @@ std::string fitted_record(const TrainingRule& rule,
       .training.delta;
 }
 
-void expect_reference_steps(TrainingRule rule, std::uint32_t rows) {
+void expect_reference_steps(TrainingConfig rule, std::uint32_t rows) {
   const Shard shard = compact_shard(rows, rule);
   rule.standardization = standardization_of(std::span(&shard, 1));
   const std::vector<double> start = compact_parameters(rule);
@@ -53,7 +53,7 @@ void expect_reference_steps(TrainingRule rule, std::uint32_t rows) {
 
 TEST(CompactRows, TrainLikeTheReference) {
   for (const std::uint32_t bins : {2U, 35U}) {  // Without and with summation by parts.
-    TrainingRule rule = compact_rule(bins);
+    TrainingConfig rule = compact_rule(bins);
     expect_reference_steps(rule, 37);
     rule.activation = Activation::kTanh;
     rule.objective = Objective::kSquaredError;
@@ -65,14 +65,14 @@ TEST(CompactRows, TrainLikeTheReference) {
 }
 
 TEST(CompactRows, TrainLikeTheReferenceWhenABatchTakesTwoPasses) {
-  TrainingRule rule = compact_rule();
+  TrainingConfig rule = compact_rule();
   rule.topology.units[1] = 5;
   rule.input_scale_rate = rule.input_l1 = 0;
   expect_reference_steps(rule, 1100);
 }
 
 TEST(CompactRows, PredictLikeTheReferenceInAnyBatchAndInstructionSet) {
-  const TrainingRule rule = compact_rule();
+  const TrainingConfig rule = compact_rule();
   Shard shard = compact_shard(150, rule);
   floats_of(shard)[0] = 3e38F;
   CompactReference reference(rule, compact_parameters(rule));
@@ -97,7 +97,7 @@ TEST(CompactRows, PredictLikeTheReferenceInAnyBatchAndInstructionSet) {
 
 // CMakeLists.txt runs this test with each instruction set.
 TEST(CompactRows, TrainToAKnownChecksumWithAnyThreadCount) {
-  TrainingRule rule = compact_rule();
+  TrainingConfig rule = compact_rule();
   rule.precision = Precision::kFloat;
   rule.topology.units[1] = 700;
   rule.epochs = rule.members = 2;
@@ -110,7 +110,7 @@ TEST(CompactRows, TrainToAKnownChecksumWithAnyThreadCount) {
 }
 
 TEST(CompactRows, FitPredictsItsHeldOutBlocksWithoutReadingTheirLabels) {
-  TrainingRule rule = compact_rule();
+  TrainingConfig rule = compact_rule();
   rule.members = 3;
   rule.epochs = 1;
   rule.relevance_power = 1;

@@ -37,7 +37,7 @@ struct Outcome {
 };
 
 Outcome train(const Run& run) {
-  TrainingRule rule;
+  TrainingConfig rule;
   rule.topology.units = {16, run.hidden, 26};
   rule.activation = run.activation;
   rule.precision = run.precision;

@@ -24,8 +24,10 @@ class DivergenceTest : public testing::Test {
  protected:
   static constexpr double kHuge = sizeof(T) == sizeof(double) ? 1e300 : 1e37;
 
-  static TrainingRule rule_of(Optimizer optimizer, double learning_rate, std::uint32_t hidden = 8) {
-    TrainingRule rule;
+  static TrainingConfig rule_of(Optimizer optimizer,
+                                double learning_rate,
+                                std::uint32_t hidden = 8) {
+    TrainingConfig rule;
     rule.topology.units = {6, hidden, hidden, 4};
     rule.precision = kPrecisionOf<T>;
     rule.optimizer = optimizer;
@@ -36,11 +38,11 @@ class DivergenceTest : public testing::Test {
     return rule;
   }
 
-  static TrainingResult train(const TrainingRule& rule, const std::vector<T>& start) {
+  static TrainingResult train(const TrainingConfig& rule, const std::vector<T>& start) {
     const Shard shard = random_shard(50, rule.topology, 1);
     return train_shard(rule, prepare_samples(shard, rule), bytes_from<T>(start), {}, 1, {});
   }
-  static TrainingResult train(const TrainingRule& rule) {
+  static TrainingResult train(const TrainingConfig& rule) {
     return train(rule, scaled_parameters<T>(rule.topology, 2));
   }
 };
@@ -62,7 +64,7 @@ TYPED_TEST(DivergenceTest, NeverReturnsNan) {
   for (const Optimizer optimizer : kAllOptimizers) {
     for (const Activation activation : kActivations) {
       for (double learning_rate = 1e-2; learning_rate < this->kHuge; learning_rate *= 1e3) {
-        TrainingRule rule = this->rule_of(optimizer, learning_rate);
+        TrainingConfig rule = this->rule_of(optimizer, learning_rate);
         rule.activation = activation;
         rule.weight_decay = optimizer == Optimizer::kAdam ? 0.1 : 0;
         const TrainingResult result = this->train(rule);
@@ -79,7 +81,7 @@ TYPED_TEST(DivergenceTest, IsReportedForParametersThatAreNotFinite) {
   using Limits = std::numeric_limits<TypeParam>;
   for (const Optimizer optimizer : kAllOptimizers) {
     for (const Activation activation : kActivations) {
-      TrainingRule rule = this->rule_of(optimizer, 0.01);
+      TrainingConfig rule = this->rule_of(optimizer, 0.01);
       rule.activation = activation;
       const std::vector<TypeParam> sound = scaled_parameters<TypeParam>(rule.topology, 2);
       for (const TypeParam value : {Limits::quiet_NaN(), Limits::infinity(), -Limits::infinity()}) {
@@ -98,7 +100,7 @@ TYPED_TEST(DivergenceTest, IsReportedForParametersThatAreNotFinite) {
 // No loss is computed after the last step, so the parameters themselves must be checked.
 TYPED_TEST(DivergenceTest, IsDetectedAfterTheLastStep) {
   for (const Optimizer optimizer : kAllOptimizers) {
-    TrainingRule rule = this->rule_of(optimizer, std::numeric_limits<TypeParam>::max());
+    TrainingConfig rule = this->rule_of(optimizer, std::numeric_limits<TypeParam>::max());
     rule.epochs = optimizer == Optimizer::kGd ? 1 : 0;
     rule.steps_per_round = optimizer == Optimizer::kGd ? 0 : 1;
     rule.weight_decay = optimizer == Optimizer::kGd ? 0 : 2;

@@ -32,12 +32,12 @@ class EigenKernelTest : public testing::Test {
   ~EigenKernelTest() override { choose_kernel(KernelChoice::kGradmill); }
 
   /// Returns one training rule per optimiser.
-  static std::vector<TrainingRule> rules() {
-    std::vector<TrainingRule> rules;
+  static std::vector<TrainingConfig> rules() {
+    std::vector<TrainingConfig> rules;
     for (const Optimizer optimizer :
          {Optimizer::kGd, Optimizer::kSgd, Optimizer::kMomentum, Optimizer::kAdam}) {
       const bool is_full = optimizer == Optimizer::kGd;
-      TrainingRule rule;
+      TrainingConfig rule;
       rule.topology.units = {6, 20, 9, 4};
       rule.activation = kActivations[rules.size() % 3];
       rule.precision = kPrecisionOf<T>;
@@ -53,7 +53,7 @@ class EigenKernelTest : public testing::Test {
     return rules;
   }
 
-  TrainingResult train(const TrainingRule& rule, int threads = 1) const {
+  TrainingResult train(const TrainingConfig& rule, int threads = 1) const {
     const std::string start = bytes_from<T>(scaled_parameters<T>(rule.topology, 2));
     return train_shard(rule, prepare_samples(shard_, rule), start, {}, threads, {});
   }
@@ -63,7 +63,7 @@ class EigenKernelTest : public testing::Test {
 TYPED_TEST_SUITE(EigenKernelTest, Precisions, PrecisionNames);
 
 TYPED_TEST(EigenKernelTest, MatchesTheTunedKernelUpToRounding) {
-  for (const TrainingRule& rule : this->rules()) {
+  for (const TrainingConfig& rule : this->rules()) {
     choose_kernel(KernelChoice::kEigen);
     const TrainingResult by_eigen = this->train(rule);
     choose_kernel(KernelChoice::kGradmill);
@@ -82,7 +82,7 @@ TYPED_TEST(EigenKernelTest, MatchesTheTunedKernelUpToRounding) {
 }
 
 TYPED_TEST(EigenKernelTest, IsBitIdenticalForAnyThreadCount) {
-  for (const TrainingRule& rule : this->rules()) {
+  for (const TrainingConfig& rule : this->rules()) {
     const TrainingResult alone = this->train(rule);
     EXPECT_FALSE(alone.delta.empty());
     for (const int threads : {2, 3}) {
@@ -105,7 +105,7 @@ TYPED_TEST(EigenKernelTest, MatchesTheGoldenHashOfItsKernelId) {
     GTEST_SKIP() << "no hashes are recorded for " << kernel_id();
   }
   std::string deltas;
-  for (const TrainingRule& rule : this->rules()) {
+  for (const TrainingConfig& rule : this->rules()) {
     deltas += this->train(rule).delta;
   }
   const auto& [in_float, in_double] = found->second;
@@ -159,7 +159,7 @@ TYPED_TEST(EigenKernelTest, PredictsIndependentlyOfTheBatch) {
     for (const std::uint32_t at_once : {2U, 31U, 33U, 127U, 129U, 300U}) {
       EXPECT_EQ(predict(at_once), alone) << at_once;
     }
-    TrainingRule rule;
+    TrainingConfig rule;
     rule.topology = network.topology;
     rule.activation = network.activation;
     rule.precision = network.precision;
@@ -173,7 +173,7 @@ TYPED_TEST(EigenKernelTest, PredictsIndependentlyOfTheBatch) {
 
 TYPED_TEST(EigenKernelTest, CountsTheSameErrorsAsTheReference) {
   for (const Activation activation : kActivations) {
-    TrainingRule rule;
+    TrainingConfig rule;
     rule.topology.units = {6, 10, 7};
     rule.activation = activation;
     rule.precision = kPrecisionOf<TypeParam>;
@@ -189,7 +189,7 @@ TYPED_TEST(EigenKernelTest, CountsTheSameErrorsAsTheReference) {
 TYPED_TEST(EigenKernelTest, DetectsNonFiniteValues) {
   constexpr auto kInfinity = std::numeric_limits<TypeParam>::infinity();
   constexpr auto kNan = std::numeric_limits<TypeParam>::quiet_NaN();
-  for (TrainingRule rule : this->rules()) {
+  for (TrainingConfig rule : this->rules()) {
     rule.activation = Activation::kRelu;
     rule.learning_rate = sizeof(TypeParam) == sizeof(double) ? 1e300 : 1e37;
     EXPECT_TRUE(this->train(rule).diverged) << static_cast<int>(rule.optimizer);

@@ -21,8 +21,8 @@
 namespace gradmill::ml {
 namespace {
 
-TrainingRule rule_of_ensemble() {
-  TrainingRule rule;
+TrainingConfig rule_of_ensemble() {
+  TrainingConfig rule;
   rule.topology.units = {5, 16, 12, 3};
   rule.precision = Precision::kDouble;
   rule.optimizer = Optimizer::kAdam;
@@ -33,7 +33,7 @@ TrainingRule rule_of_ensemble() {
   return rule;
 }
 
-std::vector<double> trained_member(const TrainingRule& rule,
+std::vector<double> trained_member(const TrainingConfig& rule,
                                    const Shard& shard,
                                    std::uint32_t fold) {
   const std::string request = encode_fit_request({.spec = {.fold = fold}});
@@ -42,11 +42,11 @@ std::vector<double> trained_member(const TrainingRule& rule,
 }
 
 TEST(Ensemble, MemberEqualsASingleNetworkTrainedWithoutItsFold) {
-  const TrainingRule rule = rule_of_ensemble();
+  const TrainingConfig rule = rule_of_ensemble();
   const Shard all = random_shard(30, rule.topology, 1);
   const std::vector<double> member = trained_member(rule, all, 2);
 
-  TrainingRule plain = member_rule(rule, 2);
+  TrainingConfig plain = member_rule(rule, 2);
   plain.members = 0;
   std::vector<std::uint32_t> rows;
   for (std::uint32_t row = 0; row < all.rows; ++row) {
@@ -65,7 +65,7 @@ TEST(Ensemble, MemberEqualsASingleNetworkTrainedWithoutItsFold) {
 }
 
 TEST(Ensemble, SmoothStartEnlargesOnlyNonBinWeights) {
-  TrainingRule rule = rule_of_ensemble();
+  TrainingConfig rule = rule_of_ensemble();
   rule.smooth_start = 2;
   rule.learning_rate = 1e-12;
   Shard shard = random_shard(30, rule.topology, 1);
@@ -85,7 +85,7 @@ TEST(Ensemble, SmoothStartEnlargesOnlyNonBinWeights) {
 }
 
 TEST(Ensemble, PredictsTheMeanOfMemberProbabilities) {
-  const TrainingRule rule = rule_of_ensemble();
+  const TrainingConfig rule = rule_of_ensemble();
   const Shard shard = random_shard(1, rule.topology, 2);
   const std::string bytes = initial_parameter_bytes(rule);
   std::vector<double> mean(3);

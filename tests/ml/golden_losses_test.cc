@@ -20,7 +20,7 @@ namespace gradmill::ml {
 namespace {
 
 struct Golden {
-  TrainingRule rule;
+  TrainingConfig rule;
   std::uint32_t rows = 0;
   std::vector<double> losses;
   std::vector<double> parameters;
@@ -90,7 +90,7 @@ Shard made_shard(std::uint32_t rows, const Topology& topology) {
 /// Steps one epoch at a time, and compares every loss and the parameters at the end.
 template <class T>
 void expect_golden(const Golden& golden, double tolerance) {
-  TrainingRule rule = golden.rule;
+  TrainingConfig rule = golden.rule;
   rule.precision = sizeof(T) == sizeof(double) ? Precision::kDouble : Precision::kFloat;
   rule.epochs = 1;
   std::vector<T> parameters;

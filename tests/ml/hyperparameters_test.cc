@@ -19,7 +19,7 @@ TEST(Hyperparameters, AreFoundByTheirNames) {
 }
 
 TEST(Hyperparameters, HaveAFieldEach) {
-  TrainingRule rule;
+  TrainingConfig rule;
   for (const Hyperparameter& one : hyperparameters()) {
     EXPECT_NE(one.get(rule), other_value(one)) << one.name << " shares a field";
     one.set(rule, other_value(one));
@@ -28,7 +28,7 @@ TEST(Hyperparameters, HaveAFieldEach) {
 }
 
 TEST(Hyperparameters, StayInRange) {
-  TrainingRule rule;
+  TrainingConfig rule;
   for (const Hyperparameter& one : hyperparameters()) {
     EXPECT_TRUE(!one.default_value || one.range.contains(*one.default_value)) << one.name;
     for (const double wrong : {-1.0, std::nan(""), HUGE_VAL}) {
@@ -40,14 +40,14 @@ TEST(Hyperparameters, StayInRange) {
       }
     }
   }
-  EXPECT_EQ(rule, TrainingRule{});
+  EXPECT_EQ(rule, TrainingConfig{});
 }
 
 // Jobs without it would change their digests, and nodes that lack it would refuse them.
 TEST(Hyperparameters, ThatCanBeLeftOutStartAtNone) {
   for (const Hyperparameter& one : hyperparameters()) {
     if (one.zero_disables) {
-      EXPECT_EQ(one.get(TrainingRule{}), 0) << one.name;
+      EXPECT_EQ(one.get(TrainingConfig{}), 0) << one.name;
       EXPECT_EQ(one.default_value.value_or(0), 0) << one.name;
     }
   }

@@ -13,8 +13,8 @@
 namespace gradmill::ml {
 namespace {
 
-TrainingRule course_rule(const Topology& topology, std::uint64_t seed) {
-  TrainingRule rule;
+TrainingConfig course_rule(const Topology& topology, std::uint64_t seed) {
+  TrainingConfig rule;
   rule.topology = topology;
   rule.seed = seed;
   return rule;
@@ -115,7 +115,7 @@ TEST(InitialParameters, MiniBatchOptimizersUseHeAndGlorotBounds) {
   for (const Optimizer optimizer : {Optimizer::kSgd, Optimizer::kMomentum, Optimizer::kAdam}) {
     for (const Activation activation :
          {Activation::kRelu, Activation::kTanh, Activation::kSigmoid}) {
-      TrainingRule rule = course_rule({{50, 60, 100, 40}}, 3);
+      TrainingConfig rule = course_rule({{50, 60, 100, 40}}, 3);
       rule.optimizer = optimizer;
       rule.activation = activation;
       const std::vector<double> block = initial_parameters<double>(rule);
@@ -141,7 +141,7 @@ TEST(InitialParameters, MiniBatchOptimizersUseHeAndGlorotBounds) {
 // NumPy: RandomState(1).uniform(-b, b, 6) with b = sqrt(6 / 5). The generator's first value in [0,
 // 1) is 0.417022004702574.
 TEST(InitialParameters, MiniBatchOptimizersDrawTheLastLayerFirst) {
-  TrainingRule rule = course_rule({{4, 2, 3}}, 1);
+  TrainingConfig rule = course_rule({{4, 2, 3}}, 1);
   rule.optimizer = Optimizer::kSgd;
   const std::vector<double> block = initial_parameters<double>(rule);
   const LayerView last = layer_views(rule.topology)[1];

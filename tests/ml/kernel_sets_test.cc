@@ -145,7 +145,7 @@ TYPED_TEST(KernelSetsTest, OverflowGivesANonFiniteLossInEverySet) {
 template <class T>
 std::string after_steps(Optimizer optimizer, const Kernels& set) {
   constexpr std::size_t kSize = 10 * kLaneBytes;
-  TrainingRule rule;
+  TrainingConfig rule;
   rule.optimizer = optimizer;
   rule.learning_rate = 0.01;
   rule.weight_decay = 0.1;

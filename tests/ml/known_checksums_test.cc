@@ -92,11 +92,11 @@ class KnownChecksums : public testing::Test {
     return std::get<std::vector<float>>(shard.values);
   }
 
-  TrainingRule rule = {.topology = {{9, 70, 13, 5}},
-                       .precision = kPrecisionOf<T>,
-                       .learning_rate = 0.01,
-                       .epochs = 3,
-                       .min_loss_change = 0};
+  TrainingConfig rule = {.topology = {{9, 70, 13, 5}},
+                         .precision = kPrecisionOf<T>,
+                         .learning_rate = 0.01,
+                         .epochs = 3,
+                         .min_loss_change = 0};
   Shard shard = random_shard(75, rule.topology, 1);
   std::string results;
 };

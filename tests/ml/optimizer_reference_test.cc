@@ -21,7 +21,7 @@ namespace {
 /// A reference implementation of SGD, Nesterov momentum and AdamW on flat parameters.
 class ReferenceOptimizer {
  public:
-  ReferenceOptimizer(const TrainingRule& rule, std::size_t size)
+  ReferenceOptimizer(const TrainingConfig& rule, std::size_t size)
       : rule_(rule), first_(size), second_(size), is_weight_(size, true), layer_scale_(size, 1) {
     for (const LayerView& layer : layer_views(rule.topology)) {
       for (std::size_t k = layer.weight; k < layer.bias && rule.learning_rate_fan_in > 0; ++k) {
@@ -61,7 +61,7 @@ class ReferenceOptimizer {
     }
   }
 
-  TrainingRule rule_;
+  TrainingConfig rule_;
   std::vector<double> first_;
   std::vector<double> second_;
   std::vector<bool> is_weight_;
@@ -74,7 +74,7 @@ struct ReferenceResult {
   double loss = 0;
 };
 
-ReferenceResult train_reference(const TrainingRule& rule,
+ReferenceResult train_reference(const TrainingConfig& rule,
                                 const Shard& shard,
                                 const std::vector<double>& start,
                                 const TaskPosition& position) {
@@ -154,7 +154,7 @@ class OptimizerReferenceTest : public testing::Test {
   }
 
   static constexpr double kTolerance = sizeof(T) == sizeof(double) ? 1e-9 : 1e-3;
-  TrainingRule rule_;
+  TrainingConfig rule_;
 };
 TYPED_TEST_SUITE(OptimizerReferenceTest, Precisions, PrecisionNames);
 
@@ -258,7 +258,7 @@ TYPED_TEST(OptimizerReferenceTest, TrainsPanelsOfEveryWidth) {
 // Double precision only: float rounding could move a pre-activation across ReLU's kink.
 TEST(ReferenceOptimizer, TrainsEveryActivation) {
   for (const Activation activation : kActivations) {
-    TrainingRule rule;
+    TrainingConfig rule;
     rule.topology.units = {5, 17, 4};
     rule.activation = activation;
     rule.precision = Precision::kDouble;

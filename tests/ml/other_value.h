@@ -9,7 +9,7 @@ namespace gradmill::ml {
 inline double other_value(const Hyperparameter& one) { return one.range.whole ? 3 : 0.25; }
 
 /// Sets the hyperparameter to a non-default value and adjusts dependent settings to stay valid.
-inline void set_other_value(const Hyperparameter& one, TrainingRule& rule) {
+inline void set_other_value(const Hyperparameter& one, TrainingConfig& rule) {
   if (one.name == "epochs" || one.name == "members" || one.name == "search") {
     rule.steps_per_round = 0;
     rule.epochs = 1;

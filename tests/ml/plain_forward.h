@@ -11,7 +11,7 @@
 #include "ml/gradient/dropout.h"
 #include "ml/shard.h"
 #include "ml/topology.h"
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 
 namespace gradmill::ml {
 

@@ -25,7 +25,7 @@ class PortfolioJob : public testing::Test {
     double work = 0;
     for (Stage stage; !(stage = next_stage(base, portfolio, done)).fits.empty();) {
       for (const FitSpec& spec : stage.fits) {
-        const TrainingRule rule = candidate_rule(base, portfolio, spec.candidate);
+        const TrainingConfig rule = candidate_rule(base, portfolio, spec.candidate);
         const std::string network(spec.keeps_network ? network_bytes(rule) : 0, '\0');
         const double error = error_of(spec.candidate);
         const HeldOut held_out = {{spec.fold}, {0}, {}, {error}};
@@ -42,12 +42,12 @@ class PortfolioJob : public testing::Test {
     ensemble = assemble_ensemble(base, portfolio, done, selection);
   }
 
-  TrainingRule base = {.topology = {{2, 128, 128, 1}},
-                       .objective = Objective::kSquaredError,
-                       .optimizer = Optimizer::kAdam,
-                       .learning_rate = 0.01,
-                       .epochs = 10,
-                       .members = 4};
+  TrainingConfig base = {.topology = {{2, 128, 128, 1}},
+                         .objective = Objective::kSquaredError,
+                         .optimizer = Optimizer::kAdam,
+                         .learning_rate = 0.01,
+                         .epochs = 10,
+                         .members = 4};
   Portfolio portfolio = {.alternatives = {base, base}, .pilot_folds = 2};
   std::string bytes;
   std::vector<FitRecord> done;
@@ -114,7 +114,7 @@ TEST_F(PortfolioJob, ATemporalJobIsScoredOnItsLatestRowsAndRefitted) {
 TEST_F(PortfolioJob, TheSearchIsVariedAndBoundedInWork) {
   std::set<std::vector<std::uint32_t>> shapes;
   for (std::uint32_t candidate = 6; candidate < 100; ++candidate) {
-    const TrainingRule rule = candidate_rule(base, portfolio, candidate);
+    const TrainingConfig rule = candidate_rule(base, portfolio, candidate);
     shapes.insert(rule.topology.units);
     EXPECT_LE(fit_work(rule, 1), 4 * fit_work(base, 1));
   }
@@ -136,7 +136,7 @@ TEST_F(PortfolioJob, RejectsDefectiveRecords) {
 }
 
 TEST(TemperatureScaling, MatchesTheWeightedFrequencyAndScalesOnlyTheLastLayer) {
-  const TrainingRule rule = {.topology = {{1, 1, 2}}, .epochs = 1, .members = 2};
+  const TrainingConfig rule = {.topology = {{1, 1, 2}}, .epochs = 1, .members = 2};
   const std::string ones = bytes_from<float>(std::vector(6, 1.0F));
   const std::vector<FitRecord> done = {{{}, 1, {{0, 2}, {0, 1}, {3, 1}, {3, 0, 3, 0}}, ones}};
   const Selection selection = select_ensemble(rule, {}, done);

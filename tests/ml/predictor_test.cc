@@ -153,7 +153,7 @@ TYPED_TEST(PredictorTest, AgreesWithTheEvaluator) {
       Predictor predictor(std::make_shared<const PreparedNetwork>(network));
       const Predictions got = predicted(predictor, shard, 900);
       const Shard labelled = with_labels(shard, got.classes);
-      TrainingRule rule;
+      TrainingConfig rule;
       rule.topology = net.topology;
       rule.activation = activation;
       rule.precision = kPrecisionOf<TypeParam>;
@@ -219,7 +219,7 @@ TYPED_TEST(PredictorTest, OverflowingRowsGetNanAndDoNotAffectOtherRows) {
       const bool is_bounded = activation == Activation::kTanh || activation == Activation::kSigmoid;
       EXPECT_EQ(without > 0, !is_bounded) << name_of(net, odd.rows);
       // Validation counts overflowing rows as errors, whatever their label.
-      TrainingRule rule;
+      TrainingConfig rule;
       rule.topology = net.topology;
       rule.activation = activation;
       rule.precision = kPrecisionOf<TypeParam>;

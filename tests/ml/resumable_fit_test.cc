@@ -58,16 +58,16 @@ class ResumableFit : public testing::Test {
   }
 
   // The widths are not multiples of the SIMD width, and an epoch ends with a short batch.
-  TrainingRule rule = {.topology = {{5, 70, 13, 3}},
-                       .optimizer = Optimizer::kAdam,
-                       .learning_rate = 0.01,
-                       .epochs = 12,
-                       .batch_size = 8,
-                       .weight_decay = 0.1,
-                       .label_smoothing = 0.1,
-                       .dropout = 0.2,
-                       .schedule = Schedule::kOneCycle,
-                       .members = 2};
+  TrainingConfig rule = {.topology = {{5, 70, 13, 3}},
+                         .optimizer = Optimizer::kAdam,
+                         .learning_rate = 0.01,
+                         .epochs = 12,
+                         .batch_size = 8,
+                         .weight_decay = 0.1,
+                         .label_smoothing = 0.1,
+                         .dropout = 0.2,
+                         .schedule = Schedule::kOneCycle,
+                         .members = 2};
   Shard shard = random_shard(42, rule.topology, 1);
   std::stop_source yield;
 };

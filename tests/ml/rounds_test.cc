@@ -62,7 +62,7 @@ class RoundsTest : public testing::Test {
   }
 
   Shard shard_;
-  TrainingRule rule_;
+  TrainingConfig rule_;
   std::vector<T> start_;
 };
 TYPED_TEST_SUITE(RoundsTest, Precisions, PrecisionNames);

@@ -11,8 +11,8 @@
 namespace gradmill::ml {
 namespace {
 
-TrainingRule rule_of(Precision precision, Optimizer optimizer, std::uint32_t hidden) {
-  TrainingRule rule;
+TrainingConfig rule_of(Precision precision, Optimizer optimizer, std::uint32_t hidden) {
+  TrainingConfig rule;
   rule.topology.units = {3, hidden, 2};
   rule.precision = precision;
   rule.optimizer = optimizer;
@@ -34,7 +34,7 @@ TEST(UsesBlocks, UpToTheParameterLimit) {
 }
 
 TEST(UsesBlocks, NotForSmoothedLabels) {
-  TrainingRule rule = rule_of(Precision::kFloat, Optimizer::kGd, 24);
+  TrainingConfig rule = rule_of(Precision::kFloat, Optimizer::kGd, 24);
   rule.label_smoothing = 0.1;
   EXPECT_FALSE(uses_blocks(rule));
 }
@@ -57,7 +57,7 @@ TEST(SamplesKey, DistinguishesLayoutPrecisionAndStandardization) {
   std::set<std::string> keys;
   for (const Precision precision : {Precision::kFloat, Precision::kDouble}) {
     for (const Optimizer optimizer : {Optimizer::kGd, Optimizer::kSgd}) {
-      TrainingRule rule = rule_of(precision, optimizer, 24);
+      TrainingConfig rule = rule_of(precision, optimizer, 24);
       keys.insert(samples_key(rule));
       rule.standardization = {{1, 2, 3}, {4, 5, 6}};
       keys.insert(samples_key(rule));
@@ -69,9 +69,9 @@ TEST(SamplesKey, DistinguishesLayoutPrecisionAndStandardization) {
 }
 
 TEST(SamplesKey, IgnoresSettingsThatDoNotAffectTheLayout) {
-  TrainingRule rule = rule_of(Precision::kFloat, Optimizer::kSgd, 24);
+  TrainingConfig rule = rule_of(Precision::kFloat, Optimizer::kSgd, 24);
   rule.standardization = {{1, 2, 3}, {4, 5, 6}};
-  TrainingRule other = rule_of(Precision::kFloat, Optimizer::kAdam, 80);
+  TrainingConfig other = rule_of(Precision::kFloat, Optimizer::kAdam, 80);
   other.standardization = rule.standardization;
   other.learning_rate = 1;
   other.seed = 9;

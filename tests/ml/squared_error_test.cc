@@ -103,7 +103,7 @@ Shard linear_shard(std::uint32_t rows) {
 
 TYPED_TEST(SquaredError, LearnsTargetsOfAnyScale) {
   const Shard shard = linear_shard(500);
-  TrainingRule rule;
+  TrainingConfig rule;
   rule.topology = {{2, 2}};
   rule.objective = Objective::kSquaredError;
   rule.precision = sizeof(TypeParam) == 8 ? Precision::kDouble : Precision::kFloat;

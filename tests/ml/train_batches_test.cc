@@ -43,7 +43,7 @@ class TrainBatchesTest : public testing::Test {
   }
 
   Shard shard_;
-  TrainingRule rule_;
+  TrainingConfig rule_;
 };
 TYPED_TEST_SUITE(TrainBatchesTest, Precisions, PrecisionNames);
 

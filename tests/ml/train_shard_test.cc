@@ -73,7 +73,7 @@ class TrainShardTest : public testing::Test {
   }
 
   Shard shard_;
-  TrainingRule rule_;
+  TrainingConfig rule_;
   std::vector<T> start_;
 };
 TYPED_TEST_SUITE(TrainShardTest, Precisions, PrecisionNames);

@@ -16,14 +16,14 @@ namespace gradmill::ml {
 namespace {
 
 /// Returns configurations that each differ in a setting that invalidates the cached buffers.
-std::vector<TrainingRule> different_rules() {
-  TrainingRule rule;
+std::vector<TrainingConfig> different_rules() {
+  TrainingConfig rule;
   rule.topology.units = {6, 20, 4};
   rule.optimizer = Optimizer::kAdam;
   rule.learning_rate = 0.01;
   rule.batch_size = 8;
   rule.epochs = 2;
-  std::vector<TrainingRule> rules(7, rule);
+  std::vector<TrainingConfig> rules(7, rule);
   rules[1].optimizer = Optimizer::kMomentum;
   rules[2].label_smoothing = 0.2;
   rules[3].activation = Activation::kTanh;
@@ -38,7 +38,7 @@ TEST(Trainer, IsBitIdenticalToAFreshTrainerPerTask) {
   const Shard shard = random_shard(50, 6, 4, 5);
   Trainer trainer(1);
   for (std::uint32_t round = 1; round <= 2; ++round) {
-    for (const TrainingRule& rule : different_rules()) {
+    for (const TrainingConfig& rule : different_rules()) {
       const Samples samples = prepare_samples(shard, rule);
       const std::string parameters = initial_parameter_bytes(rule);
       const TaskPosition position = {.round = round, .rounds = 2, .shard = 3};
@@ -53,7 +53,7 @@ TEST(Trainer, IsBitIdenticalToAFreshTrainerPerTask) {
 }
 
 TEST(LongStep, CanBeCancelled) {
-  const TrainingRule rule = different_rules().front();
+  const TrainingConfig rule = different_rules().front();
   const auto kernel = make_gradient_kernel<float>(rule, 1);
   const SampleRows<float> samples(random_shard(10, rule.topology, 1), rule.standardization);
   const std::vector<std::uint32_t> rows(3 * GradientKernel<float>::kMaxRowsPerPass, 0);

@@ -85,7 +85,7 @@ Workload prediction_job(std::string id,
 }
 
 std::string training_output(const Workload& job, TaskKey key, std::string_view weights) {
-  const ml::TrainingRule& rule = job.specification.training().rule;
+  const ml::TrainingConfig& rule = job.specification.training().rule;
   const std::uint64_t seed = mixed(mixed(checksum(job.id) + rule.seed + key.round) + key.shard);
   if (!job.specification.is_ensemble()) {
     return random_floats(seed ^ checksum(weights), weights.size());
@@ -94,7 +94,7 @@ std::string training_output(const Workload& job, TaskKey key, std::string_view w
   if (job.diverges == key) {
     return ml::encode_fit_record({spec});
   }
-  const ml::TrainingRule own = ml::candidate_rule(rule, {}, spec.candidate);
+  const ml::TrainingConfig own = ml::candidate_rule(rule, {}, spec.candidate);
   const std::string network = random_floats(seed, spec.keeps_network ? ml::network_bytes(own) : 0);
   const auto logit = static_cast<double>(seed % 4);
   return ml::encode_fit_record({spec, 1, {{spec.fold}, {0}, {}, {logit, 0, 0, 0}}, network});

@@ -8,8 +8,8 @@
 #include <gtest/gtest.h>
 
 #include "base/checksum.h"
-#include "table/read_table.h"
-#include "table/value_counts.h"
+#include "table/profile/value_counts.h"
+#include "table/read/read_table.h"
 
 namespace gradmill::table {
 namespace {

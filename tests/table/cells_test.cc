@@ -12,7 +12,7 @@
 
 #include "base/spilled_bytes.h"
 #include "model/formats/error_of.h"
-#include "table/encoder.h"
+#include "table/encode/encoder.h"
 #include "table/table_file.h"
 
 namespace gradmill::table {

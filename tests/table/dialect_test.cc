@@ -1,9 +1,9 @@
-#include "table/dialect.h"
+#include "table/read/csv/dialect.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "table/decimal_separator.h"
+#include "table/read/csv/decimal_separator.h"
 
 namespace gradmill::table {
 namespace {

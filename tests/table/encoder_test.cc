@@ -1,4 +1,4 @@
-#include "table/encoder.h"
+#include "table/encode/encoder.h"
 
 #include <cmath>
 #include <ctime>

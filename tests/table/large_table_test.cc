@@ -11,7 +11,7 @@
 #include "base/formats/zip_archive.h"
 #include "model/formats/error_of.h"
 #include "table/peak_memory.h"
-#include "table/schema.h"
+#include "table/profile/schema.h"
 #include "table/table_file.h"
 
 namespace gradmill::table {

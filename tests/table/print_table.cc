@@ -6,7 +6,7 @@
 #include <string>
 
 #include "base/error.h"
-#include "table/read_table.h"
+#include "table/read/read_table.h"
 
 int main(int argc, char** argv) try {
   namespace table = gradmill::table;

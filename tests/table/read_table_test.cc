@@ -1,4 +1,4 @@
-#include "table/read_table.h"
+#include "table/read/read_table.h"
 
 #include <unistd.h>
 #include <zlib.h>

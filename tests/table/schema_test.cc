@@ -1,4 +1,4 @@
-#include "table/schema.h"
+#include "table/profile/schema.h"
 
 #include <string>
 #include <vector>

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "table/read_table.h"
+#include "table/read/read_table.h"
 
 namespace gradmill::table {
 

@@ -110,7 +110,7 @@ TEST(JobConvert, EveryChoiceRoundTrips) {
 
 TEST(JobConvert, KeepsEveryHyperparameter) {
   for (const ml::Hyperparameter& one : ml::hyperparameters()) {
-    ml::TrainingRule rule = specification().training().rule;
+    ml::TrainingConfig rule = specification().training().rule;
     rule.optimizer = one.optimizers.back();
     if (rule.optimizer == ml::Optimizer::kGd) {
       rule = {.topology = {{2, 3}}, .learning_rate = 1, .epochs = 1};

@@ -76,15 +76,15 @@ TEST(WireJson, SpellsEnumerationsAsOptionsAndReasonsDo) {
   EXPECT_THAT(words("ServerOptimizer"), UnorderedElementsAreArray(kServerOptimizerNames));
   EXPECT_THAT(words("FaultProblem"), ElementsAre("not_enabled", "unreachable"));
 
-  TrainingRule rule;
+  TrainingConfig rule;
   rule.schedule = Schedule::ONE_CYCLE;
   const ordered_json json = to_json(rule);
   EXPECT_EQ(json["schedule"], "one-cycle");
   EXPECT_EQ(json["objective"], nullptr);
-  EXPECT_EQ(from_json<TrainingRule>(json), rule);
-  EXPECT_EQ(refusal<TrainingRule>(R"({"schedule": "ONE_CYCLE"})"),
+  EXPECT_EQ(from_json<TrainingConfig>(json), rule);
+  EXPECT_EQ(refusal<TrainingConfig>(R"({"schedule": "ONE_CYCLE"})"),
             "'schedule' must be one of: constant, cosine, one-cycle");
-  EXPECT_EQ(refusal<TrainingRule>(R"({"schedule": 3})"), "'schedule' must be a string");
+  EXPECT_EQ(refusal<TrainingConfig>(R"({"schedule": 3})"), "'schedule' must be a string");
 }
 
 TEST(WireJson, SpellsTimesInUtc) {

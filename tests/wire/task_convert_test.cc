@@ -11,14 +11,14 @@ namespace gradmill::wire {
 namespace {
 
 TaskRequest resumed_fit() {
-  ml::TrainingRule rule;
+  ml::TrainingConfig rule;
   rule.topology.units = {2, 3, 2};
   rule.learning_rate = 0.1;
   rule.epochs = 1;
   return {.id = {"job", 1, 2, std::uint64_t{3} << 32U},
           .load_rule = gradmill::LoadRule::kNone,
           .input = {.operation = gradmill::Operation::kFit,
-                    .rule = std::make_shared<const ml::TrainingRule>(rule),
+                    .rule = std::make_shared<const ml::TrainingConfig>(rule),
                     .weights = make_blob(std::string(kInlineBytesMax + 1, 'w')),
                     .checkpoint = make_blob("checkpoint")}};
 }

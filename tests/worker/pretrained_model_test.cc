@@ -7,7 +7,7 @@
 #include "model/model.h"
 #include "model/pretrained/backbone_runner.h"
 #include "model/pretrained/runtime.h"
-#include "table/read_table.h"
+#include "table/read/read_table.h"
 
 namespace gradmill::model {
 namespace {

@@ -1,4 +1,4 @@
-"""Reads Parquet and Arrow IPC files for src/table/formats/arrow_table.cc.
+"""Reads Parquet and Arrow IPC files for src/table/read/formats/arrow_table.cc.
 
 The first chunk holds the column names as a string list. Each later chunk holds a row count and then
 every column: either 0 and one float64 per row (NaN if missing), or 1, a string list and one index

@@ -2,9 +2,9 @@
 
 #include "base/program/exit_code.h"
 #include "client/report/schema_table.h"
-#include "engine/data_set.h"
-#include "engine/folds.h"
-#include "table/read_table.h"
+#include "engine/plan/folds.h"
+#include "engine/read/data_set.h"
+#include "table/read/read_table.h"
 
 namespace gradmill::client {
 

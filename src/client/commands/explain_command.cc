@@ -9,7 +9,7 @@
 #include "client/commands/model_source.h"
 #include "client/commands/prediction_input.h"
 #include "client/report/attribution_tables.h"
-#include "engine/prediction_job.h"
+#include "engine/predict/prediction_job.h"
 #include "model/exchange/model_format.h"
 #include "model/explanation/importance.h"
 #include "model/explanation/shapley.h"

@@ -10,8 +10,8 @@
 #include "base/durable_file.h"
 #include "base/mapped_file.h"
 #include "client/files/cluster_extractor.h"
-#include "engine/backbone_source.h"
-#include "engine/feature_cache.h"
+#include "engine/embed/backbone_source.h"
+#include "engine/embed/feature_cache.h"
 #include "model/exchange/model_format.h"
 
 namespace gradmill::client {

@@ -6,7 +6,7 @@
 #include "client/link/coordinator_client.h"
 #include "client/report/console.h"
 #include "client/request/request.h"
-#include "engine/head_training.h"
+#include "engine/embed/head_training.h"
 
 namespace gradmill::client {
 

@@ -7,7 +7,7 @@
 #include "base/plain_text.h"
 #include "client/link/cluster_model.h"
 #include "client/report/output_file.h"
-#include "table/read_table.h"
+#include "table/read/read_table.h"
 
 namespace gradmill::client {
 namespace {

@@ -7,7 +7,7 @@
 #include "client/link/coordinator_client.h"
 #include "client/report/console.h"
 #include "client/request/request.h"
-#include "engine/item_set.h"
+#include "engine/read/item_set.h"
 
 namespace gradmill::client {
 

@@ -3,7 +3,7 @@
 
 #include "client/report/console.h"
 #include "client/report/report.h"
-#include "engine/local_training.h"
+#include "engine/local/local_training.h"
 
 namespace gradmill::client {
 

@@ -287,7 +287,7 @@ void show_model_file(const std::string& path, Format format, const Console& cons
   model.suspects_leak = !model.doubt.empty();
   model.metrics = evaluation::stored_metrics(file);
   model.metric =
-      metric_called(evaluation::stored_selection_metric(file, objective), objective).name;
+      metric_by_name(evaluation::stored_selection_metric(file, objective), objective).name;
   for (const auto& [name, value] : evaluation::stored_hyperparameters(file)) {
     model.rule.emplace_back().name = name;
     model.rule.back().value = value;

@@ -29,11 +29,11 @@
 #include "client/report/metric_output.h"
 #include "client/report/output_file.h"
 #include "client/report/prediction_output.h"
-#include "engine/prediction_job.h"
+#include "engine/predict/prediction_job.h"
 #include "model/exchange/model_format.h"
 #include "model/scoring.h"
-#include "table/formats/parquet_writer.h"
-#include "table/read_table.h"
+#include "table/read/formats/parquet_writer.h"
+#include "table/read/read_table.h"
 #include "wire/json.h"
 
 namespace gradmill::client {

@@ -26,7 +26,7 @@
 #include "client/report/output_file.h"
 #include "client/report/prediction_output.h"
 #include "model/exchange/model_format.h"
-#include "table/formats/parquet_writer.h"
+#include "table/read/formats/parquet_writer.h"
 #include "wire/description.h"
 #include "wire/json.h"
 #include "wire/prediction_convert.h"

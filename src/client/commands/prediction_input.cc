@@ -9,8 +9,8 @@
 
 #include "base/error.h"
 #include "base/formats/text.h"
-#include "table/formats/parquet_writer.h"
-#include "table/read_table.h"
+#include "table/read/formats/parquet_writer.h"
+#include "table/read/read_table.h"
 
 namespace gradmill::client {
 namespace {

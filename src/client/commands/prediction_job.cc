@@ -20,7 +20,7 @@
 #include "client/report/json_output.h"
 #include "client/report/output_file.h"
 #include "client/request/program_name.h"
-#include "engine/prediction_job.h"
+#include "engine/predict/prediction_job.h"
 #include "model/evaluation/prediction_intervals.h"
 #include "protocol/specification_check.h"
 #include "wire/description.h"

@@ -6,7 +6,7 @@
 #include "client/commands/model_source.h"
 #include "client/commands/prediction_input.h"
 #include "client/report/output_file.h"
-#include "engine/prediction_job.h"
+#include "engine/predict/prediction_job.h"
 
 namespace gradmill::client {
 namespace {

@@ -16,13 +16,13 @@
 #include "client/commands/model_source.h"
 #include "client/link/lookups.h"
 #include "client/report/formatting.h"
-#include "engine/validation_reuse.h"
+#include "engine/evaluate/validation_reuse.h"
 #include "model/evaluation/outlier_rows.h"
 #include "model/formats/shard_blob.h"
 #include "model/scoring.h"
 #include "protocol/model_name.h"
 #include "protocol/promotion.h"
-#include "table/read_table.h"
+#include "table/read/read_table.h"
 #include "wire/job_convert.h"
 
 namespace gradmill::client {
@@ -382,7 +382,7 @@ std::optional<wire::Remeasurement> reevaluate(const wire::ModelDetails& candidat
     report(incumbent.metric);
     const ml::Objective objective =
         incumbent.labels.empty() ? ml::Objective::kSquaredError : ml::Objective::kCrossEntropy;
-    check_is_no_worse(metric_called(incumbent.metric, objective),
+    check_is_no_worse(metric_by_name(incumbent.metric, objective),
                       {newer, found->of_newer.at(incumbent.metric)},
                       {older, found->of_older.at(incumbent.metric)},
                       request.alias);

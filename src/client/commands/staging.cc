@@ -10,7 +10,7 @@
 #include "client/files/upload.h"
 #include "client/report/transfer_bar.h"
 #include "client/request/store_path.h"
-#include "engine/item_set.h"
+#include "engine/read/item_set.h"
 
 namespace gradmill::client {
 namespace {

@@ -8,9 +8,9 @@
 #include <fmt/core.h>
 
 #include "client/link/lookups.h"
-#include "engine/backbone_source.h"
-#include "engine/feature_cache.h"
-#include "engine/prediction_job.h"
+#include "engine/embed/backbone_source.h"
+#include "engine/embed/feature_cache.h"
+#include "engine/predict/prediction_job.h"
 #include "protocol/model_name.h"
 #include "wire/description.h"
 #include "wire/job_convert.h"

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "client/link/coordinator_client.h"
-#include "engine/head_training.h"
+#include "engine/embed/head_training.h"
 #include "model/pretrained/runtime.h"
 
 namespace gradmill::client {

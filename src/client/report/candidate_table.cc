@@ -39,7 +39,7 @@ nlohmann::ordered_json candidates_to_json(const TrainingPlan& plan,
   }
   auto all = nlohmann::ordered_json::array();
   for (const auto& [number, fits] : by_candidate) {
-    const ml::TrainingRule rule =
+    const ml::TrainingConfig rule =
         ml::candidate_rule(plan.rule, plan.portfolio, static_cast<std::uint32_t>(number - 1));
     const std::vector<std::uint32_t>& units = rule.topology.units;
     all.push_back({{"candidate", number},

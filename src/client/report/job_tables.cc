@@ -55,7 +55,7 @@ std::string time_taken_text(const wire::JobSummary& job) {
                               : time_text(job.seconds);
 }
 
-bool is_standardized(const ml::TrainingRule& rule) {
+bool is_standardized(const ml::TrainingConfig& rule) {
   return ml::changes_features(rule.standardization, ml::row_width(rule));
 }
 

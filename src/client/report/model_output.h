@@ -8,7 +8,7 @@
 #include "base/blob.h"
 #include "base/descriptor.h"
 #include "client/report/report.h"
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 #include "protocol/job_specification.h"
 
 namespace gradmill::client {

@@ -8,7 +8,7 @@
 #include <wire/coordinator_types.h>
 
 #include "client/request/request.h"
-#include "table/encoder.h"
+#include "table/encode/encoder.h"
 
 namespace gradmill::client {
 

@@ -8,8 +8,8 @@
 #include "base/durable_file.h"
 #include "base/error.h"
 #include "client/request/store_path.h"
-#include "table/array_table.h"
-#include "table/read_table.h"
+#include "table/read/array_table.h"
+#include "table/read/read_table.h"
 
 namespace gradmill::client {
 namespace {

@@ -12,8 +12,8 @@
 #include "base/plain_text.h"
 #include "client/report/json_output.h"
 #include "client/report/metric_output.h"
-#include "engine/prediction_json.h"
-#include "table/formats/parquet_writer.h"
+#include "engine/predict/prediction_json.h"
+#include "table/read/formats/parquet_writer.h"
 
 namespace gradmill::client {
 namespace {

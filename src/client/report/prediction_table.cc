@@ -8,9 +8,9 @@
 
 #include "base/number_text.h"
 #include "client/report/formatting.h"
-#include "engine/prediction_json.h"
+#include "engine/predict/prediction_json.h"
 #include "table/cell_text.h"
-#include "table/formats/parquet_writer.h"
+#include "table/read/formats/parquet_writer.h"
 
 namespace gradmill::client {
 namespace {

@@ -7,7 +7,7 @@
 #include "client/report/row_details.h"
 #include "model/evaluation/prediction_intervals.h"
 #include "protocol/prediction.h"
-#include "table/encoder.h"
+#include "table/encode/encoder.h"
 
 namespace gradmill::client {
 

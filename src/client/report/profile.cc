@@ -17,7 +17,7 @@ constexpr double kShortRound = 0.002;
 constexpr double kNegligibleOverhead = 0.1;
 
 std::uint64_t rows_of(const wire::GetJobResponse& job,
-                      const ml::TrainingRule& rule,
+                      const ml::TrainingConfig& rule,
                       const wire::TaskReport& task) {
   if (rule.steps_per_round > 0) {
     return std::uint64_t{rule.steps_per_round} * rule.batch_size;
@@ -29,7 +29,7 @@ std::uint64_t rows_of(const wire::GetJobResponse& job,
 }
 
 RoundProfile round_profile(const wire::GetJobResponse& job,
-                           const ml::TrainingRule& rule,
+                           const ml::TrainingConfig& rule,
                            const wire::RoundReport& report,
                            const std::map<std::string, NodeProfile>& names) {
   std::map<std::string, NodeProfile> nodes = names;
@@ -156,7 +156,7 @@ std::string advice_on_waits(const JobProfile& profile, const wire::GetJobRespons
 }  // namespace
 
 JobProfile compute_profile(const wire::GetJobResponse& job,
-                           const ml::TrainingRule& rule,
+                           const ml::TrainingConfig& rule,
                            const std::vector<wire::RoundReport>& rounds) {
   std::map<std::string, NodeProfile> names;
   for (const wire::RoundReport& report : rounds) {

@@ -7,7 +7,7 @@
 
 #include <wire/coordinator_types.h>
 
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 
 namespace gradmill::client {
 
@@ -58,7 +58,7 @@ struct JobProfile {
 /// Computes a training job's profile from its round reports, which must include task reports.
 /// Returns an empty profile if `rounds` is empty.
 [[nodiscard]] JobProfile compute_profile(const wire::GetJobResponse& job,
-                                         const ml::TrainingRule& rule,
+                                         const ml::TrainingConfig& rule,
                                          const std::vector<wire::RoundReport>& rounds);
 
 /// Returns a short tuning suggestion that addresses the job's largest source of overhead.

@@ -12,7 +12,7 @@
 
 #include "client/request/request.h"
 #include "protocol/job_specification.h"
-#include "table/schema.h"
+#include "table/profile/schema.h"
 
 namespace gradmill::client {
 

@@ -7,7 +7,7 @@
 
 #include "client/report/console.h"
 #include "client/request/request.h"
-#include "table/schema.h"
+#include "table/profile/schema.h"
 
 namespace gradmill::client {
 

@@ -1,5 +1,5 @@
 // Presets for round-based training. For other jobs, --preset selects a variant of the default
-// recipe in engine/recipe.h.
+// recipe in engine/plan/recipe.h.
 #pragma once
 
 #include <cstdint>
@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "ml/training/server_optimizer.h"
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 
 namespace gradmill::client {
 
@@ -20,7 +20,7 @@ struct Preset {
   std::vector<std::uint32_t> hidden;
   bool standardize = false;
   /// The preset's data-independent hyperparameters. The optimiser always uses mini-batches.
-  ml::TrainingRule rule;
+  ml::TrainingConfig rule;
   ml::ServerRule server;
   std::uint32_t validate_every = 1;  ///< The validation interval, in rounds.
 };

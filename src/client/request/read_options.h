@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/program/arguments.h"
-#include "table/read_options.h"
+#include "table/read/read_options.h"
 
 namespace gradmill::client {
 

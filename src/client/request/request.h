@@ -12,17 +12,17 @@
 
 #include "base/address.h"
 #include "base/tls_files.h"
-#include "engine/training_options.h"
+#include "engine/options/training_options.h"
 #include "gradmill/explanation.h"
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 #include "protocol/fault_settings.h"
 #include "protocol/file_name.h"
 #include "protocol/job_priority.h"
 #include "protocol/job_status.h"
 #include "protocol/node_filter.h"
 #include "protocol/retention.h"
-#include "table/read_options.h"
-#include "table/schema.h"
+#include "table/profile/schema.h"
+#include "table/read/read_options.h"
 
 namespace gradmill::client {
 

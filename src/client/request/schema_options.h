@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/program/arguments.h"
-#include "table/schema.h"
+#include "table/profile/schema.h"
 
 namespace gradmill::client {
 

@@ -11,7 +11,7 @@
 #include "client/request/store_path.h"
 #include "client/request/training_options.h"
 #include "client/request/training_reader.h"
-#include "engine/data_set.h"
+#include "engine/read/data_set.h"
 
 namespace gradmill::client {
 

@@ -309,8 +309,8 @@ class TrainReader {
     return name ? number(*name, kRoundsMax, 0) : base_.rounds;
   }
 
-  [[nodiscard]] ml::TrainingRule read_rule() const {
-    ml::TrainingRule rule;
+  [[nodiscard]] ml::TrainingConfig read_rule() const {
+    ml::TrainingConfig rule;
     rule.precision =
         named<ml::Precision>(arguments_.choice("--precision", kPrecisionNames), kPrecisionNames);
     rule.seed = arguments_.integer("--seed", 0, kSeedMax);
@@ -354,12 +354,14 @@ class TrainReader {
   }
 
   /// Sets the hyperparameter `name` from `argument`, which is an option or a positional argument.
-  void read_from(const std::string& argument, std::string_view name, ml::TrainingRule& rule) const {
+  void read_from(const std::string& argument,
+                 std::string_view name,
+                 ml::TrainingConfig& rule) const {
     const ml::Hyperparameter& parameter = *ml::find_hyperparameter(name);
     parameter.set(rule, arguments_.number(argument, parameter.range));
   }
 
-  void read_length(ml::TrainingRule& rule) const {
+  void read_length(ml::TrainingConfig& rule) const {
     if (arguments_.given("--steps-per-round")) {
       if (arguments_.given("--epochs")) {
         throw_conflict("--steps-per-round", "--epochs");
@@ -375,7 +377,7 @@ class TrainReader {
     }
   }
 
-  void read_learning_rate(ml::TrainingRule& rule) const {
+  void read_learning_rate(ml::TrainingConfig& rule) const {
     if (const auto name = given_as("<eta>", "--learning-rate")) {
       read_from(*name, "eta", rule);
       return;

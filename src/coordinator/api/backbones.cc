@@ -7,8 +7,8 @@
 
 #include "base/mapped_file.h"
 #include "coordinator/api/job_submission.h"
-#include "engine/feature_cache.h"
-#include "engine/prediction_job.h"
+#include "engine/embed/feature_cache.h"
+#include "engine/predict/prediction_job.h"
 #include "model/pretrained/runtime.h"
 #include "protocol/model_name.h"
 

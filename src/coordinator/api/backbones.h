@@ -5,7 +5,7 @@
 
 #include "coordinator/api/preparations.h"
 #include "coordinator/service/coordinator.h"
-#include "engine/head_training.h"
+#include "engine/embed/head_training.h"
 
 namespace gradmill::coordinator::web {
 

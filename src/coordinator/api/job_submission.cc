@@ -7,7 +7,7 @@
 #include "ml/hyperparameters.h"
 #include "protocol/model_name.h"
 #include "protocol/not_durable.h"
-#include "table/formats/file_format.h"
+#include "table/read/formats/file_format.h"
 #include "wire/schema_convert.h"
 
 namespace gradmill::coordinator::web {

@@ -10,7 +10,7 @@
 #include "base/random_id.h"
 #include "coordinator/api/uploads.h"
 #include "coordinator/service/coordinator.h"
-#include "engine/training_job.h"
+#include "engine/plan/training_job.h"
 #include "protocol/specification_check.h"
 #include "wire/wire_convert.h"
 

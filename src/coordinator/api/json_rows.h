@@ -6,7 +6,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "table/encoder.h"
+#include "table/encode/encoder.h"
 
 namespace gradmill::coordinator::web {
 

@@ -5,9 +5,9 @@
 
 #include "base/number_text.h"
 #include "base/plain_text.h"
-#include "engine/prediction_json.h"
+#include "engine/predict/prediction_json.h"
 #include "table/cell_text.h"
-#include "table/text_input.h"
+#include "table/read/csv/text_input.h"
 
 namespace gradmill::coordinator::web {
 namespace {

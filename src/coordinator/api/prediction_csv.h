@@ -4,7 +4,7 @@
 #include <string>
 
 #include "coordinator/api/table_models.h"
-#include "table/raw_rows.h"
+#include "table/read/raw_rows.h"
 
 namespace gradmill::coordinator::web {
 

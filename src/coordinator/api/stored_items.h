@@ -8,7 +8,7 @@
 #include <string>
 
 #include "coordinator/api/uploads.h"
-#include "engine/item_set.h"
+#include "engine/read/item_set.h"
 
 namespace gradmill::coordinator::web {
 

@@ -3,7 +3,7 @@
 #include <fmt/core.h>
 
 #include "coordinator/api/json_body.h"
-#include "engine/prediction_json.h"
+#include "engine/predict/prediction_json.h"
 #include "net/http/message.h"
 
 namespace gradmill::coordinator::web {

@@ -8,7 +8,7 @@
 #include "coordinator/api/inference_request.h"
 #include "coordinator/api/item_rows.h"
 #include "model/exchange/onnx_file.h"
-#include "table/encoder.h"
+#include "table/encode/encoder.h"
 
 namespace gradmill::coordinator::web {
 

@@ -6,8 +6,8 @@
 #include "base/freed_memory.h"
 #include "base/plain_text.h"
 #include "coordinator/service/file_stream.h"
-#include "table/formats/file_format.h"
-#include "table/read_table.h"
+#include "table/read/formats/file_format.h"
+#include "table/read/read_table.h"
 
 namespace gradmill::coordinator::web {
 

@@ -12,7 +12,7 @@
 
 #include "base/blob.h"
 #include "ml/topology.h"
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 #include "protocol/file_name.h"
 #include "protocol/metric.h"
 #include "protocol/prediction.h"

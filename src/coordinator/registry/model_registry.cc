@@ -44,7 +44,7 @@ std::optional<double> recorded(const ModelVersion& of, const ModelVersion& judge
   const std::string& metric = judge.lineage.metric;
   return metric.empty() || !of.lineage.validation_error
              ? of.lineage.validation_error
-             : value_of(metric_called(metric, judge.objective), of.lineage.metrics);
+             : value_of(metric_by_name(metric, judge.objective), of.lineage.metrics);
 }
 
 /// Returns whether callers could switch between two models. Their backbones may differ.
@@ -82,7 +82,7 @@ void check_is_better(const ModelVersion& version,
         fmt::format("{} has a suspected target leak, unlike {}{}", name, other, ending));
   }
   const bool is_by_error = version.lineage.metric.empty();
-  const Metric& metric = metric_called(version.lineage.metric, version.objective);
+  const Metric& metric = metric_by_name(version.lineage.metric, version.objective);
   std::optional<double> ours = recorded(version, version);
   std::optional<double> theirs = recorded(before, version);
   const bool is_measured = measured && measured->against == before.version;
@@ -107,7 +107,7 @@ void check_is_better(const ModelVersion& version,
   theirs = recorded(before, before);
   // A remeasurement has only one metric; the client has already compared the holder's.
   if (!is_measured && ours && theirs && before.lineage.warning.empty()) {
-    const Metric& of_holder = metric_called(before.lineage.metric, before.objective);
+    const Metric& of_holder = metric_by_name(before.lineage.metric, before.objective);
     check_is_no_worse(of_holder, {name, *ours}, {other, *theirs}, alias);
   }
 }

@@ -34,8 +34,8 @@ Coordinator::Coordinator(const CoordinatorOptions& options,
       stored_(std::move(state)),
       blobs_(store, options.cache),
       validation_cache_(kValidationCacheBytes),
-      model_keeper_(blobs_),
-      models_(model_keeper_,
+      durable_registry_(blobs_),
+      models_(durable_registry_,
               blobs_,
               [this](const CallMade& call, const auto& edit, const auto& on_retry) {
                 change_models(call, edit, on_retry);
@@ -50,11 +50,11 @@ Coordinator::Coordinator(const CoordinatorOptions& options,
       notes_(journal_, stored_.epoch),
       sessions_(scheduler_, *this, std::move(make_link), options.heartbeat_interval),
       computations_(scheduler_, input_loader()),
-      submissions_(scheduler_, calls_, blobs_, model_keeper_, options.jobs_max),
+      submissions_(scheduler_, calls_, blobs_, durable_registry_, options.jobs_max),
       jobs_(scheduler_, calls_, store, blobs_, models_, job_recorders_),
-      results_(scheduler_, journal_, blobs_, model_keeper_),
+      results_(scheduler_, journal_, blobs_, durable_registry_),
       removal_(scheduler_, calls_, store, collector_, job_recorders_, options.scheduler.retention),
-      membership_(scheduler_, calls_, sessions_, stored_.coordinator, model_keeper_) {
+      membership_(scheduler_, calls_, sessions_, stored_.coordinator, durable_registry_) {
   std::vector<StoredNode> members;
   members.reserve(nodes.size() + stored_.nodes.size());
   for (const Address& address : nodes) {
@@ -62,7 +62,7 @@ Coordinator::Coordinator(const CoordinatorOptions& options,
   }
   members.insert(members.end(), stored_.nodes.begin(), stored_.nodes.end());
   stored_.nodes = std::move(members);
-  model_keeper_.restore(std::move(stored_.models), std::move(stored_.aliases));
+  durable_registry_.restore(std::move(stored_.models), std::move(stored_.aliases));
 }
 
 // NOLINTNEXTLINE(bugprone-exception-escape): stop() throws only because of a bug
@@ -88,7 +88,7 @@ KindFactory Coordinator::kind_factory() {
 }
 
 Journal::Hooks Coordinator::journal_hooks() {
-  return {.complete = [this](std::vector<Record>& batch) { model_keeper_.complete(batch); },
+  return {.complete = [this](std::vector<Record>& batch) { durable_registry_.complete(batch); },
           .saved = [this](std::uint64_t ticket) { saved(ticket); },
           .committed =
               [this](std::span<const Record> records) {
@@ -137,7 +137,7 @@ void Coordinator::run_clock() {
 }
 
 void Coordinator::saved(std::uint64_t ticket) {
-  model_keeper_.publish();
+  durable_registry_.publish();
   const std::unique_lock lock = scheduler_.lock();
   scheduler_.handle_locked([&](TimePoint now) {
     Actions actions = scheduler_->saved(ticket, now);
@@ -153,10 +153,11 @@ void Coordinator::change_models(const CallMade& call,
                                 const ModelService::OnRetry& on_retry) {
   const std::optional<std::int64_t> made_ms =
       calls_.transact(call, Journal::IfBlocked::kRefuse, [&] {
-        return Journal::Transaction{model_keeper_.stage(edit), [this] { model_keeper_.publish(); }};
+        return Journal::Transaction{durable_registry_.stage(edit),
+                                    [this] { durable_registry_.publish(); }};
       });
   if (made_ms && on_retry) {
-    on_retry(*model_keeper_.registry(), *made_ms);
+    on_retry(*durable_registry_.registry(), *made_ms);
   }
 }
 

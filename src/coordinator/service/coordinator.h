@@ -16,6 +16,7 @@
 #include "coordinator/ports/node_listener.h"
 #include "coordinator/service/blob_repository.h"
 #include "coordinator/service/durable_calls.h"
+#include "coordinator/service/durable_registry.h"
 #include "coordinator/service/garbage_collector.h"
 #include "coordinator/service/job_computations.h"
 #include "coordinator/service/job_removal.h"
@@ -23,7 +24,6 @@
 #include "coordinator/service/job_service.h"
 #include "coordinator/service/journal.h"
 #include "coordinator/service/membership.h"
-#include "coordinator/service/model_keeper.h"
 #include "coordinator/service/model_service.h"
 #include "coordinator/service/node_sessions.h"
 #include "coordinator/service/note_log.h"
@@ -149,7 +149,7 @@ class Coordinator final : private NodeEvents {
   std::vector<WorkListener*> work_listeners_;
   BlobRepository blobs_;
   evaluation::ValidationCacheBudget validation_cache_;
-  ModelKeeper model_keeper_;
+  DurableRegistry durable_registry_;
   ModelService models_;
   GarbageCollector collector_;
   Journal journal_;

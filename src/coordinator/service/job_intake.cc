@@ -32,7 +32,7 @@ formats::ShardView validated_shard(const std::string& what, const Blob& content)
 /// `labels`.
 std::uint64_t checked_rows(const std::string& what,
                            const BlobRef& ref,
-                           const ml::TrainingRule& rule,
+                           const ml::TrainingConfig& rule,
                            std::uint32_t labels,
                            const BlobLoader& load) {
   const Blob content = load(ref);

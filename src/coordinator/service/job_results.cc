@@ -9,14 +9,14 @@
 namespace gradmill::coordinator {
 
 Blob JobResults::get_blob(const BlobRef& ref) {
-  if (std::optional<Blob> file = model_keeper_.file(ref)) {
+  if (std::optional<Blob> file = durable_registry_.file(ref)) {
     return *std::move(file);
   }
   return blobs_.get(ref);
 }
 
 bool JobResults::is_result(const BlobRef& ref) {
-  if (model_keeper_.has_file(ref)) {
+  if (durable_registry_.has_file(ref)) {
     return true;
   }
   const std::unique_lock lock = scheduler_.lock();

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "coordinator/service/blob_repository.h"
+#include "coordinator/service/durable_registry.h"
 #include "coordinator/service/journal.h"
-#include "coordinator/service/model_keeper.h"
 #include "coordinator/service/shared_scheduler.h"
 
 namespace gradmill::coordinator {
@@ -17,8 +17,8 @@ class JobResults {
   JobResults(SharedScheduler& scheduler,
              Journal& journal,
              BlobRepository& blobs,
-             ModelKeeper& models)
-      : scheduler_(scheduler), journal_(journal), blobs_(blobs), model_keeper_(models) {}
+             DurableRegistry& models)
+      : scheduler_(scheduler), journal_(journal), blobs_(blobs), durable_registry_(models) {}
 
   /// Returns any stored blob, including training data. Throws Error(kNotFound).
   [[nodiscard]] Blob get_blob(const BlobRef& ref);
@@ -36,7 +36,7 @@ class JobResults {
   SharedScheduler& scheduler_;
   Journal& journal_;
   BlobRepository& blobs_;
-  ModelKeeper& model_keeper_;
+  DurableRegistry& durable_registry_;
 };
 
 }  // namespace gradmill::coordinator

@@ -9,7 +9,7 @@
 #include <wire/coordinator_types.h>
 
 #include "coordinator/service/durable_calls.h"
-#include "coordinator/service/model_keeper.h"
+#include "coordinator/service/durable_registry.h"
 #include "coordinator/service/node_sessions.h"
 #include "coordinator/service/shared_scheduler.h"
 #include "protocol/node_status.h"
@@ -25,7 +25,7 @@ class Membership {
              DurableCalls& calls,
              NodeSessions& sessions,
              std::string coordinator,
-             const ModelKeeper& models)
+             const DurableRegistry& models)
       : scheduler_(scheduler),
         calls_(calls),
         sessions_(sessions),
@@ -69,7 +69,7 @@ class Membership {
   DurableCalls& calls_;
   NodeSessions& sessions_;
   const std::string coordinator_;
-  const ModelKeeper& models_;
+  const DurableRegistry& models_;
 };
 
 }  // namespace gradmill::coordinator

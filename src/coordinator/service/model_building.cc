@@ -145,7 +145,7 @@ ModelLineage lineage_of(const TrainedJob& trained, const evaluation::Measurement
   lineage.metrics = measurement.scores().metrics();
   lineage.metric = plan.metric;
   lineage.validation_rows = validation_identity(plan);
-  lineage.validation_error = value_of(metric_called("", plan.rule.objective), lineage.metrics);
+  lineage.validation_error = value_of(metric_by_name("", plan.rule.objective), lineage.metrics);
 
   std::vector<double> errors;
   for (const RoundError& round : trained.errors) {

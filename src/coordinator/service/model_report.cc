@@ -150,7 +150,7 @@ wire::ModelDetails report_model(const ModelRegistry& registry, std::string_view 
   if (version.backbone) {
     report.__set_backbone(wire::to_wire(*version.backbone));
   }
-  report.metric = metric_called(version.lineage.metric, version.objective).name;
+  report.metric = metric_by_name(version.lineage.metric, version.objective).name;
   report.file_sha256 = wire::to_wire(version.file.digest);
   report.file_bytes = static_cast<std::int64_t>(version.file.bytes);
   report.parameters_sha256 = wire::to_wire(version.parameters);

@@ -28,7 +28,7 @@ namespace gradmill::coordinator {
 /// Sets the model selection metric and the other metrics in a JobSummary or a ModelSummary.
 template <class Summary>
 void report_metric(const ModelVersion& version, Summary& summary) {
-  const Metric& metric = metric_called(version.lineage.metric, version.objective);
+  const Metric& metric = metric_by_name(version.lineage.metric, version.objective);
   if (const std::optional<double> value = value_of(metric, version.lineage.metrics)) {
     summary.metric = {{std::string(metric.name), *value}};
   }

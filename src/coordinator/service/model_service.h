@@ -16,7 +16,7 @@
 #include "coordinator/scheduler/record.h"
 #include "coordinator/scheduler/views.h"
 #include "coordinator/service/blob_repository.h"
-#include "coordinator/service/model_keeper.h"
+#include "coordinator/service/durable_registry.h"
 #include "coordinator/service/statistics/model_recorders.h"
 
 namespace gradmill::coordinator {
@@ -33,7 +33,7 @@ class ModelService {
   using Change =
       std::function<void(const CallMade& call, const Edit& edit, const OnRetry& on_retry)>;
 
-  ModelService(const ModelKeeper& models, BlobRepository& blobs, Change change)
+  ModelService(const DurableRegistry& models, BlobRepository& blobs, Change change)
       : models_(models), blobs_(blobs), change_(std::move(change)) {}
 
   [[nodiscard]] std::shared_ptr<const ModelVersion> resolve(std::string_view reference) const {
@@ -84,7 +84,7 @@ class ModelService {
   void delete_model(const std::string& model, const std::string& call = {});
 
  private:
-  const ModelKeeper& models_;
+  const DurableRegistry& models_;
   BlobRepository& blobs_;
   const Change change_;
   ModelRecorders recorders_;

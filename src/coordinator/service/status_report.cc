@@ -231,7 +231,7 @@ wire::JobSummary summarize(const Job& job, SchedulingMode scheduling) {
   if (const std::optional<double> error = job.durable.summary.validation_error) {
     const ml::Objective objective = job.definition.specification->training().rule.objective;
     summary.__set_validation_error(*error);
-    summary.metric.emplace(metric_called("", objective).name, *error);
+    summary.metric.emplace(metric_by_name("", objective).name, *error);
   }
   for (const auto& [node, tally] : job.tallies) {
     summary.tasks += static_cast<std::int64_t>(tally.tasks);

@@ -104,7 +104,7 @@ std::vector<Digest> Submissions::submit(const std::string& id,
     check_job_limit();
   }
   if (!options.model.empty() && !specification.prediction()) {
-    model_keeper_.check_capacity(options.model);
+    durable_registry_.check_capacity(options.model);
   }
   calls_.check_store();
   BlobPin pin = blobs_.pin(shared->stored_blobs());
@@ -176,10 +176,10 @@ std::shared_ptr<void> Submissions::lock_id(const std::string& id) {
 JobAdded Submissions::admit(const std::string& id,
                             const std::shared_ptr<const JobSpecification>& specification) {
   if (const PredictionPlan* const plan = specification->prediction()) {
-    const std::shared_ptr<const ModelRegistry> registry = model_keeper_.registry();
+    const std::shared_ptr<const ModelRegistry> registry = durable_registry_.registry();
     const std::vector<const ModelVersion*> versions = registry->with_file(plan->model.file);
     // Reading the file reports corruption now instead of failing the job later.
-    if (versions.empty() || !model_keeper_.file(plan->model.file)) {
+    if (versions.empty() || !durable_registry_.file(plan->model.file)) {
       throw Error(
           ErrorCode::kNotFound,
           fmt::format(

@@ -8,8 +8,8 @@
 
 #include "coordinator/service/blob_repository.h"
 #include "coordinator/service/durable_calls.h"
+#include "coordinator/service/durable_registry.h"
 #include "coordinator/service/keyed_mutex.h"
-#include "coordinator/service/model_keeper.h"
 #include "coordinator/service/shared_scheduler.h"
 #include "protocol/job_specification.h"
 #include "protocol/submit_options.h"
@@ -23,12 +23,12 @@ class Submissions {
   Submissions(SharedScheduler& scheduler,
               DurableCalls& calls,
               BlobRepository& blobs,
-              ModelKeeper& models,
+              DurableRegistry& models,
               std::uint32_t jobs_max)
       : scheduler_(scheduler),
         calls_(calls),
         blobs_(blobs),
-        model_keeper_(models),
+        durable_registry_(models),
         jobs_max_(jobs_max) {}
 
   /// Queues a job durably and returns an empty list, or returns the blobs to upload first.
@@ -64,7 +64,7 @@ class Submissions {
   SharedScheduler& scheduler_;
   DurableCalls& calls_;
   BlobRepository& blobs_;
-  ModelKeeper& model_keeper_;
+  DurableRegistry& durable_registry_;
   const std::uint32_t jobs_max_;
   KeyedMutex<std::string> ids_;
 };

@@ -84,7 +84,7 @@ auto as_tuple(MaybeConst<TaskReport> auto& task) {
 
 // All other values are stored as JSON objects. The keys must never change.
 
-void visit_fields(MaybeConst<ml::TrainingRule> auto& rule, const auto& field) {
+void visit_fields(MaybeConst<ml::TrainingConfig> auto& rule, const auto& field) {
   field("units", rule.topology.units);
   field("objective", rule.objective);
   field("activation", rule.activation);

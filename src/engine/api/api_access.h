@@ -10,9 +10,9 @@
 #include <variant>
 #include <vector>
 
-#include "engine/head_training.h"
-#include "engine/local_training.h"
-#include "engine/training_job.h"
+#include "engine/embed/head_training.h"
+#include "engine/local/local_training.h"
+#include "engine/plan/training_job.h"
 #include "gradmill/gradmill.h"
 #include "model/formats/model_file.h"
 #include "model/model.h"

@@ -12,8 +12,8 @@
 #include "base/formats/text.h"
 #include "engine/api/api_access.h"
 #include "table/cell_text.h"
-#include "table/read_table.h"
-#include "table/text_input.h"
+#include "table/read/csv/text_input.h"
+#include "table/read/read_table.h"
 
 namespace gradmill {
 

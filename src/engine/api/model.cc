@@ -9,8 +9,8 @@
 #include "base/error.h"
 #include "base/processors.h"
 #include "engine/api/api_access.h"
-#include "engine/prediction_job.h"
-#include "engine/prediction_json.h"
+#include "engine/predict/prediction_job.h"
+#include "engine/predict/prediction_json.h"
 #include "model/evaluation/prediction_intervals.h"
 #include "model/evaluation/trained_model.h"
 #include "model/exchange/model_format.h"
@@ -18,7 +18,7 @@
 #include "model/explanation/shapley.h"
 #include "model/pretrained/runtime.h"
 #include "model/scoring.h"
-#include "table/read_table.h"
+#include "table/read/read_table.h"
 
 namespace gradmill {
 

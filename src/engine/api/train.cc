@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "engine/api/api_access.h"
-#include "engine/backbone_source.h"
-#include "engine/local_training.h"
+#include "engine/embed/backbone_source.h"
+#include "engine/local/local_training.h"
 
 namespace gradmill {
 namespace {

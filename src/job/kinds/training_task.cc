@@ -12,7 +12,7 @@
 namespace gradmill::job {
 namespace {
 
-std::string training_result_defect(const ml::TrainingRule& rule,
+std::string training_result_defect(const ml::TrainingConfig& rule,
                                    std::uint64_t expected_bytes,
                                    const TaskResult& result) {
   const std::string_view delta = *result.output.bytes;
@@ -30,7 +30,7 @@ std::string training_result_defect(const ml::TrainingRule& rule,
   return "";
 }
 
-std::string fit_result_defect(const ml::TrainingRule& rule,
+std::string fit_result_defect(const ml::TrainingConfig& rule,
                               const ml::FitSpec& spec,
                               const TaskResult& result) {
   if (!std::isfinite(result.loss) || result.epochs > rule.epochs) {
@@ -44,7 +44,7 @@ std::string fit_result_defect(const ml::TrainingRule& rule,
 
 Task training_task(const Definition& definition, TaskKey key, const Blob& weights) {
   const TrainingPlan& plan = definition.specification->training();
-  const std::shared_ptr<const ml::TrainingRule> rule(definition.specification, &plan.rule);
+  const std::shared_ptr<const ml::TrainingConfig> rule(definition.specification, &plan.rule);
   const std::uint64_t bytes = weights.ref.bytes;
   return {.key = key,
           .input = {.operation = Operation::kTrainShard,
@@ -61,7 +61,7 @@ Task training_task(const Definition& definition, TaskKey key, const Blob& weight
 
 Task fit_task(const Definition& definition, TaskKey key, const ml::FitSpec& spec) {
   const TrainingPlan& plan = definition.specification->training();
-  const auto rule = std::make_shared<const ml::TrainingRule>(
+  const auto rule = std::make_shared<const ml::TrainingConfig>(
       ml::candidate_rule(plan.rule, plan.portfolio, spec.candidate));
   Task task = {.key = key,
                .input = {.operation = Operation::kFit,

@@ -34,7 +34,7 @@ HeldOut pooled_folds(const CandidateFits& fits, std::uint32_t folds) {
 
 }  // namespace
 
-std::uint32_t pilot_fold_count(const TrainingRule& base, const Portfolio& portfolio) {
+std::uint32_t pilot_fold_count(const TrainingConfig& base, const Portfolio& portfolio) {
   if (portfolio.is_temporal) {
     return 1;
   }
@@ -42,7 +42,7 @@ std::uint32_t pilot_fold_count(const TrainingRule& base, const Portfolio& portfo
   return has_choice ? std::min(portfolio.pilot_folds, base.members) : base.members;
 }
 
-CompletedFits::CompletedFits(const TrainingRule& base,
+CompletedFits::CompletedFits(const TrainingConfig& base,
                              const Portfolio& portfolio,
                              std::span<const FitRecord> done)
     : objective_(base.objective) {

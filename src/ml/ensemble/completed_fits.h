@@ -11,7 +11,8 @@
 namespace gradmill::ml {
 
 /// Returns the number of folds on which a job compares its candidates.
-[[nodiscard]] std::uint32_t pilot_fold_count(const TrainingRule& base, const Portfolio& portfolio);
+[[nodiscard]] std::uint32_t pilot_fold_count(const TrainingConfig& base,
+                                             const Portfolio& portfolio);
 
 struct CandidateFits {
   std::vector<const FitRecord*> folds{};     ///< The fits with held-out rows, indexed by fold.
@@ -23,7 +24,7 @@ struct CandidateFits {
 class CompletedFits {
  public:
   /// Throws Error(kFailed) if the records do not belong to the job.
-  CompletedFits(const TrainingRule& base,
+  CompletedFits(const TrainingConfig& base,
                 const Portfolio& portfolio,
                 std::span<const FitRecord> done);
 

@@ -37,7 +37,7 @@ void serialize_checkpoint(Archive& archive, Checkpoint& checkpoint) {
 
 }  // namespace
 
-std::uint64_t checkpoint_bytes_max(const TrainingRule& rule) {
+std::uint64_t checkpoint_bytes_max(const TrainingConfig& rule) {
   return checkpoint_size_bound(network_bytes(rule)) +
          compact_state_size_max(rule) * element_bytes(rule.precision);
 }

@@ -72,7 +72,7 @@ std::vector<FitRecord> decode_fit_records(std::string_view bytes) {
   return records;
 }
 
-bool has_valid_shape(const FitRecord& record, const TrainingRule& rule) {
+bool has_valid_shape(const FitRecord& record, const TrainingConfig& rule) {
   const auto& [rows, truth, weights, outputs] = record.held_out;
   const std::uint32_t width = rule.topology.outputs();
   const auto is_class = [&](double label) { return label >= 0 && label < width; };
@@ -85,7 +85,7 @@ bool has_valid_shape(const FitRecord& record, const TrainingRule& rule) {
 }
 
 std::string fit_record_defect(std::string_view bytes,
-                              const TrainingRule& rule,
+                              const TrainingConfig& rule,
                               const FitSpec& spec) try {
   const std::vector<FitRecord> records = decode_fit_records(bytes);
   if (bytes.starts_with(kFitRecordsHeader) || records.size() != 1 || records.front().spec != spec) {
@@ -102,7 +102,7 @@ std::string fit_record_defect(std::string_view bytes,
   return "it is malformed";
 }
 
-std::uint64_t fit_record_bytes_max(const TrainingRule& rule) {
+std::uint64_t fit_record_bytes_max(const TrainingConfig& rule) {
   constexpr std::uint64_t kBytesPerValue =
       sizeof(std::uint32_t) + sizeof(float) + 2 * sizeof(double);
   return encode_fit_record({}).size() + kHeldOutValuesMax * kBytesPerValue + network_bytes(rule);

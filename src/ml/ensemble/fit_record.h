@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 
 namespace gradmill::ml {
 
@@ -57,12 +57,12 @@ inline constexpr std::string_view kFitRecordsHeader = "GMFITS01";
 [[nodiscard]] std::vector<FitRecord> decode_fit_records(std::string_view bytes);
 
 /// Returns whether the sizes and class indices of a record agree with `rule`.
-[[nodiscard]] bool has_valid_shape(const FitRecord& record, const TrainingRule& rule);
+[[nodiscard]] bool has_valid_shape(const FitRecord& record, const TrainingConfig& rule);
 
 /// Returns why `bytes` cannot be the result of `spec` under `rule`, or an empty string.
 [[nodiscard]] std::string fit_record_defect(std::string_view bytes,
-                                            const TrainingRule& rule,
+                                            const TrainingConfig& rule,
                                             const FitSpec& spec);
-[[nodiscard]] std::uint64_t fit_record_bytes_max(const TrainingRule& rule);
+[[nodiscard]] std::uint64_t fit_record_bytes_max(const TrainingConfig& rule);
 
 }  // namespace gradmill::ml

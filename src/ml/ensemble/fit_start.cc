@@ -46,9 +46,11 @@ std::vector<std::uint32_t> non_bin_features(const InputLayout& layout) {
   return features;
 }
 
-/// Multiplies the first layer's weights by the inputs' relevance and TrainingRule::smooth_start.
+/// Multiplies the first layer's weights by the inputs' relevance and TrainingConfig::smooth_start.
 template <class T>
-void scale_first_layer(const TrainingRule& rule, const SampleRows<T>& samples, FitStart<T>& start) {
+void scale_first_layer(const TrainingConfig& rule,
+                       const SampleRows<T>& samples,
+                       FitStart<T>& start) {
   const LayerView layer = layer_views(rule.topology).front();
   std::vector<T> factors(start.inputs.relevance.begin(), start.inputs.relevance.end());
   factors.resize(layer.in, 1);
@@ -69,7 +71,7 @@ void scale_first_layer(const TrainingRule& rule, const SampleRows<T>& samples, F
 
 /// Zeroes the embeddings that training will not touch, so that their ids act as unknown ones.
 template <class T>
-void clear_unseen_embeddings(const TrainingRule& rule,
+void clear_unseen_embeddings(const TrainingConfig& rule,
                              const SampleRows<T>& samples,
                              std::span<const std::uint32_t> rows,
                              T* embeddings) {
@@ -96,7 +98,7 @@ void clear_unseen_embeddings(const TrainingRule& rule,
 }
 
 template <class T>
-void fit_inputs_to_labels(const TrainingRule& rule,
+void fit_inputs_to_labels(const TrainingConfig& rule,
                           const SampleRows<T>& samples,
                           std::span<const std::uint32_t> rows,
                           FitStart<T>& start) {
@@ -124,7 +126,7 @@ void fit_inputs_to_labels(const TrainingRule& rule,
 }  // namespace
 
 template <class T>
-FitStart<T> prepare_fit(const TrainingRule& rule,
+FitStart<T> prepare_fit(const TrainingConfig& rule,
                         const SampleRows<T>& samples,
                         std::span<const std::uint32_t> rows,
                         std::string_view warm_start) {
@@ -139,11 +141,11 @@ FitStart<T> prepare_fit(const TrainingRule& rule,
   return start;
 }
 
-template FitStart<float> prepare_fit(const TrainingRule&,
+template FitStart<float> prepare_fit(const TrainingConfig&,
                                      const SampleRows<float>&,
                                      std::span<const std::uint32_t>,
                                      std::string_view);
-template FitStart<double> prepare_fit(const TrainingRule&,
+template FitStart<double> prepare_fit(const TrainingConfig&,
                                       const SampleRows<double>&,
                                       std::span<const std::uint32_t>,
                                       std::string_view);

@@ -19,7 +19,7 @@ struct FitStart {
 /// Prepares a fit, reading only the labels of the training `rows`. Starts from `warm_start`, of
 /// which only the target statistics are replaced, or from seeded parameters if that is empty.
 template <class T>
-[[nodiscard]] FitStart<T> prepare_fit(const TrainingRule& rule,
+[[nodiscard]] FitStart<T> prepare_fit(const TrainingConfig& rule,
                                       const SampleRows<T>& samples,
                                       std::span<const std::uint32_t> rows,
                                       std::string_view warm_start);

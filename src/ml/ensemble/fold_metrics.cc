@@ -75,7 +75,7 @@ void for_each_output_row(const SampleRows<T>& samples,
 }  // namespace
 
 template <class T>
-FoldMetrics evaluate_fold(const TrainingRule& rule,
+FoldMetrics evaluate_fold(const TrainingConfig& rule,
                           const SampleRows<T>& samples,
                           std::span<const std::uint32_t> rows,
                           GradientKernel<T>& kernel,
@@ -101,7 +101,7 @@ FoldMetrics evaluate_fold(const TrainingRule& rule,
 }
 
 template <class T>
-HeldOut predict_fold(const TrainingRule& rule,
+HeldOut predict_fold(const TrainingConfig& rule,
                      const SampleRows<T>& samples,
                      std::span<const std::uint32_t> rows,
                      GradientKernel<T>& kernel,
@@ -129,22 +129,22 @@ HeldOut predict_fold(const TrainingRule& rule,
   return held_out;
 }
 
-template FoldMetrics evaluate_fold(const TrainingRule&,
+template FoldMetrics evaluate_fold(const TrainingConfig&,
                                    const SampleRows<float>&,
                                    std::span<const std::uint32_t>,
                                    GradientKernel<float>&,
                                    const float*);
-template FoldMetrics evaluate_fold(const TrainingRule&,
+template FoldMetrics evaluate_fold(const TrainingConfig&,
                                    const SampleRows<double>&,
                                    std::span<const std::uint32_t>,
                                    GradientKernel<double>&,
                                    const double*);
-template HeldOut predict_fold(const TrainingRule&,
+template HeldOut predict_fold(const TrainingConfig&,
                               const SampleRows<float>&,
                               std::span<const std::uint32_t>,
                               GradientKernel<float>&,
                               const float*);
-template HeldOut predict_fold(const TrainingRule&,
+template HeldOut predict_fold(const TrainingConfig&,
                               const SampleRows<double>&,
                               std::span<const std::uint32_t>,
                               GradientKernel<double>&,

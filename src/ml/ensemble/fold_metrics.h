@@ -21,7 +21,7 @@ struct FoldMetrics {
 
 /// Evaluates `parameters`, which are in the layout of `kernel`, on the held-out `rows`.
 template <class T>
-[[nodiscard]] FoldMetrics evaluate_fold(const TrainingRule& rule,
+[[nodiscard]] FoldMetrics evaluate_fold(const TrainingConfig& rule,
                                         const SampleRows<T>& samples,
                                         std::span<const std::uint32_t> rows,
                                         GradientKernel<T>& kernel,
@@ -29,7 +29,7 @@ template <class T>
 
 /// Predicts the held-out `rows`, or as many of them as kHeldOutValuesMax allows.
 template <class T>
-[[nodiscard]] HeldOut predict_fold(const TrainingRule& rule,
+[[nodiscard]] HeldOut predict_fold(const TrainingConfig& rule,
                                    const SampleRows<T>& samples,
                                    std::span<const std::uint32_t> rows,
                                    GradientKernel<T>& kernel,

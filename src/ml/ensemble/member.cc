@@ -44,7 +44,7 @@ FoldRows split_fold(const SampleRows<T>& samples, const FitSpec& spec, std::uint
 }
 
 /// Returns the number of epochs from one validation to the next.
-std::uint32_t validation_interval(const TrainingRule& rule) {
+std::uint32_t validation_interval(const TrainingConfig& rule) {
   constexpr std::uint32_t kValidations = 16;
   constexpr std::uint32_t kIntervalMax = 32;
   return rule.inputs.empty() ? 1 : std::min(kIntervalMax, (rule.epochs - 1) / kValidations + 1);
@@ -54,7 +54,9 @@ std::uint32_t validation_interval(const TrainingRule& rule) {
 template <class T>
 class MemberTraining {
  public:
-  MemberTraining(const TrainingRule& rule, const SampleRows<T>& samples, const FitAttempt& attempt)
+  MemberTraining(const TrainingConfig& rule,
+                 const SampleRows<T>& samples,
+                 const FitAttempt& attempt)
       : rule_(rule),
         samples_(samples),
         spec_(attempt.request.spec),
@@ -198,7 +200,7 @@ class MemberTraining {
     return result;
   }
 
-  const TrainingRule& rule_;
+  const TrainingConfig& rule_;
   const SampleRows<T>& samples_;
   const FitSpec& spec_;
   const FitAttempt& attempt_;
@@ -218,19 +220,21 @@ class MemberTraining {
 
 }  // namespace
 
-TrainingRule member_rule(TrainingRule rule, std::uint32_t member) {
+TrainingConfig member_rule(TrainingConfig rule, std::uint32_t member) {
   rule.seed += member;
   return rule;
 }
 
 template <class T>
-FitResult train_member(const TrainingRule& rule,
+FitResult train_member(const TrainingConfig& rule,
                        const SampleRows<T>& samples,
                        const FitAttempt& attempt) {
   return MemberTraining<T>(rule, samples, attempt).run();
 }
 
-template FitResult train_member(const TrainingRule&, const SampleRows<float>&, const FitAttempt&);
-template FitResult train_member(const TrainingRule&, const SampleRows<double>&, const FitAttempt&);
+template FitResult train_member(const TrainingConfig&, const SampleRows<float>&, const FitAttempt&);
+template FitResult train_member(const TrainingConfig&,
+                                const SampleRows<double>&,
+                                const FitAttempt&);
 
 }  // namespace gradmill::ml

@@ -6,7 +6,7 @@
 
 #include "ml/ensemble/fit_record.h"
 #include "ml/ensemble/resumable_fit.h"
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 
 namespace gradmill::ml {
 
@@ -19,7 +19,7 @@ struct FitAttempt {
 
 /// Returns a copy of the training configuration `rule` with a distinct random seed for the given
 /// ensemble member.
-[[nodiscard]] TrainingRule member_rule(TrainingRule rule, std::uint32_t member);
+[[nodiscard]] TrainingConfig member_rule(TrainingConfig rule, std::uint32_t member);
 
 /// Trains one network and selects an epoch on its held-out fold; see run_fit().
 ///
@@ -31,7 +31,7 @@ struct FitAttempt {
 /// and the schedule runs to its end. The annealed last epoch is then kept unless its
 /// FoldMetrics::squares is over 5 % worse, because a small lead on one fold is mostly noise.
 template <class T>
-[[nodiscard]] FitResult train_member(const TrainingRule& rule,
+[[nodiscard]] FitResult train_member(const TrainingConfig& rule,
                                      const SampleRows<T>& samples,
                                      const FitAttempt& attempt);
 

@@ -17,19 +17,19 @@ constexpr double kFinalistWeightMin = 3.0 / 16;
 /// The limit on the fit_work() of a grown candidate.
 constexpr double kGrownWorkMax = 4e11;
 
-std::uint32_t searched_finalists_max(const TrainingRule& base) {
+std::uint32_t searched_finalists_max(const TrainingConfig& base) {
   return std::min((base.search + 3) / 4, 4U);
 }
 
 /// Returns the number of fits that complete a candidate that has networks for `folds` folds.
-std::uint32_t remaining_fit_count(const TrainingRule& base,
+std::uint32_t remaining_fit_count(const TrainingConfig& base,
                                   const Portfolio& portfolio,
                                   std::uint32_t folds) {
   return base.members - (portfolio.is_temporal ? 0 : folds);
 }
 
 /// Search trials come first, because every later round has to copy the networks of earlier fits.
-std::vector<FitSpec> pilot_fits(const TrainingRule& base, const Portfolio& portfolio) {
+std::vector<FitSpec> pilot_fits(const TrainingConfig& base, const Portfolio& portfolio) {
   const std::uint32_t folds = pilot_fold_count(base, portfolio);
   const std::uint32_t listed = portfolio.listed();
   std::vector<FitSpec> fits;
@@ -46,7 +46,7 @@ std::vector<FitSpec> pilot_fits(const TrainingRule& base, const Portfolio& portf
 /// The decisions that follow the pilot fits.
 class PilotResults {
  public:
-  PilotResults(const TrainingRule& base,
+  PilotResults(const TrainingConfig& base,
                const Portfolio& portfolio,
                std::span<const FitRecord> done)
       : base_(base),
@@ -60,7 +60,7 @@ class PilotResults {
     constexpr double kStillImproving = 0.9;
     const std::uint32_t best =
         std::ranges::min(listed_.candidates, {}, &CandidateResult::loss).candidate;
-    const TrainingRule rule = candidate_rule(base_, portfolio_, best);
+    const TrainingConfig rule = candidate_rule(base_, portfolio_, best);
     double best_epochs = 0;
     std::uint64_t rows = 0;
     for (const FitRecord* fit : history_.candidates().at(best).folds) {
@@ -158,7 +158,7 @@ class PilotResults {
     }
   }
 
-  const TrainingRule& base_;
+  const TrainingConfig& base_;
   const Portfolio& portfolio_;
   const std::uint32_t folds_;
   const CompletedFits history_;
@@ -167,9 +167,9 @@ class PilotResults {
 
 }  // namespace
 
-TrainingRule candidate_rule(const TrainingRule& base,
-                            const Portfolio& portfolio,
-                            std::uint32_t candidate) {
+TrainingConfig candidate_rule(const TrainingConfig& base,
+                              const Portfolio& portfolio,
+                              std::uint32_t candidate) {
   const std::uint32_t listed = portfolio.listed();
   if (candidate >= 2 * listed) {
     return varied_rule(base, portfolio, candidate - 2 * listed);
@@ -177,17 +177,17 @@ TrainingRule candidate_rule(const TrainingRule& base,
   if (candidate >= listed) {
     return grown_rule(candidate_rule(base, portfolio, candidate - listed));
   }
-  TrainingRule rule = candidate == 0 ? base : portfolio.alternatives[candidate - 1];
+  TrainingConfig rule = candidate == 0 ? base : portfolio.alternatives[candidate - 1];
   rule.seed = base.seed;
   rule.search = 0;
   return rule;
 }
 
-std::uint32_t trial_count(const TrainingRule& base, const Portfolio& portfolio) {
+std::uint32_t trial_count(const TrainingConfig& base, const Portfolio& portfolio) {
   return base.search * pilot_fold_count(base, portfolio);
 }
 
-std::uint32_t fit_count_max(const TrainingRule& base, const Portfolio& portfolio) {
+std::uint32_t fit_count_max(const TrainingConfig& base, const Portfolio& portfolio) {
   const std::uint32_t folds = pilot_fold_count(base, portfolio);
   std::uint32_t later = portfolio.listed() * remaining_fit_count(base, portfolio, folds);
   if (portfolio.may_grow) {
@@ -197,7 +197,7 @@ std::uint32_t fit_count_max(const TrainingRule& base, const Portfolio& portfolio
          searched_finalists_max(base) * base.members;
 }
 
-Stage next_stage(const TrainingRule& base,
+Stage next_stage(const TrainingConfig& base,
                  const Portfolio& portfolio,
                  std::span<const FitRecord> done) {
   Stage pilots = {pilot_fits(base, portfolio), fit_count_max(base, portfolio)};
@@ -222,7 +222,7 @@ Stage next_stage(const TrainingRule& base,
   return last;
 }
 
-double fit_work(const TrainingRule& rule, std::uint64_t rows) {
+double fit_work(const TrainingConfig& rule, std::uint64_t rows) {
   constexpr double kFlopPerEmbeddingValue = 6;
   double tokens = 0;
   for (const InputField& field : rule.inputs.fields) {
@@ -236,7 +236,7 @@ double fit_work(const TrainingRule& rule, std::uint64_t rows) {
   return per_row * trained_share * static_cast<double>(rows) * rule.epochs;
 }
 
-double job_work_max(const TrainingRule& base, const Portfolio& portfolio, std::uint64_t rows) {
+double job_work_max(const TrainingConfig& base, const Portfolio& portfolio, std::uint64_t rows) {
   const auto sum_of_largest = [&](std::uint32_t first, std::uint32_t count, std::uint32_t taken) {
     std::vector<double> work(count);
     for (std::uint32_t n = 0; n < count; ++n) {

@@ -12,7 +12,7 @@
 
 #include "ml/ensemble/fit_record.h"
 #include "ml/member_spec.h"
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 
 namespace gradmill::ml {
 
@@ -20,7 +20,7 @@ namespace gradmill::ml {
 struct Portfolio {
   /// Further candidates. They share the base rule's rows, folds, objective, activation, precision
   /// and standardisation.
-  std::vector<TrainingRule> alternatives{};
+  std::vector<TrainingConfig> alternatives{};
   std::uint32_t pilot_folds = 1;
   bool may_grow = false;
   /// Fold 0 has the latest rows and is the only one held out. Members are refitted on all rows.
@@ -38,15 +38,15 @@ inline constexpr std::size_t kAlternativesMax = 7;
 
 /// With n listed candidates, [0, n) are those, [n, 2n) their larger versions, and the next
 /// `base.search` are random variations that depend only on their number.
-[[nodiscard]] TrainingRule candidate_rule(const TrainingRule& base,
-                                          const Portfolio& portfolio,
-                                          std::uint32_t candidate);
+[[nodiscard]] TrainingConfig candidate_rule(const TrainingConfig& base,
+                                            const Portfolio& portfolio,
+                                            std::uint32_t candidate);
 
 /// Returns an upper bound on a job's fits. It is exact for one candidate that may not grow.
-[[nodiscard]] std::uint32_t fit_count_max(const TrainingRule& base, const Portfolio& portfolio);
+[[nodiscard]] std::uint32_t fit_count_max(const TrainingConfig& base, const Portfolio& portfolio);
 
 /// Returns the number of search trials. They are a job's first fits, and keep no network.
-[[nodiscard]] std::uint32_t trial_count(const TrainingRule& base, const Portfolio& portfolio);
+[[nodiscard]] std::uint32_t trial_count(const TrainingConfig& base, const Portfolio& portfolio);
 
 /// Fits that are independent of each other.
 struct Stage {
@@ -57,7 +57,7 @@ struct Stage {
 
 /// Returns the next stage, given the results of all earlier stages in order. A candidate is dropped
 /// if one of its fits has diverged, which must not be the case for candidate 0.
-[[nodiscard]] Stage next_stage(const TrainingRule& base,
+[[nodiscard]] Stage next_stage(const TrainingConfig& base,
                                const Portfolio& portfolio,
                                std::span<const FitRecord> done);
 
@@ -76,7 +76,7 @@ struct Selection {
 
 /// Weights the candidates. An unfinished job uses those with the most trained networks.
 /// Throws Error(kFailed) if the records do not belong to the job.
-[[nodiscard]] Selection select_ensemble(const TrainingRule& base,
+[[nodiscard]] Selection select_ensemble(const TrainingConfig& base,
                                         const Portfolio& portfolio,
                                         std::span<const FitRecord> done);
 
@@ -86,16 +86,16 @@ struct Ensemble {
 };
 
 /// Collects the networks of the candidates to which `selection` gives weight.
-[[nodiscard]] Ensemble assemble_ensemble(const TrainingRule& base,
+[[nodiscard]] Ensemble assemble_ensemble(const TrainingConfig& base,
                                          const Portfolio& portfolio,
                                          std::span<const FitRecord> done,
                                          const Selection& selection);
 
 /// Estimates the floating-point operations of one fit on `rows` rows, without early stopping.
-[[nodiscard]] double fit_work(const TrainingRule& rule, std::uint64_t rows);
+[[nodiscard]] double fit_work(const TrainingConfig& rule, std::uint64_t rows);
 
 /// Returns an upper bound on the summed fit_work() of a job, whichever candidates it selects.
-[[nodiscard]] double job_work_max(const TrainingRule& base,
+[[nodiscard]] double job_work_max(const TrainingConfig& base,
                                   const Portfolio& portfolio,
                                   std::uint64_t rows);
 

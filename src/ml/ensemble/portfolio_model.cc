@@ -39,7 +39,7 @@ std::string with_scaled_outputs(std::string_view bytes, const Topology& topology
 
 }  // namespace
 
-Selection select_ensemble(const TrainingRule& base,
+Selection select_ensemble(const TrainingConfig& base,
                           const Portfolio& portfolio,
                           std::span<const FitRecord> done) {
   const CompletedFits history(base, portfolio, done);
@@ -66,7 +66,7 @@ Selection select_ensemble(const TrainingRule& base,
   return selection;
 }
 
-Ensemble assemble_ensemble(const TrainingRule& base,
+Ensemble assemble_ensemble(const TrainingConfig& base,
                            const Portfolio& portfolio,
                            std::span<const FitRecord> done,
                            const Selection& selection) {

@@ -10,7 +10,7 @@
 
 namespace gradmill::ml {
 
-FitResult run_fit(const TrainingRule& rule,
+FitResult run_fit(const TrainingConfig& rule,
                   const Samples& samples,
                   std::string_view request,
                   std::string_view checkpoint,
@@ -25,7 +25,7 @@ FitResult run_fit(const TrainingRule& rule,
       (!start.empty() && start.size() != network_bytes(rule))) {
     throw invalid_input("invalid ensemble task: its fold, epoch or weights are out of range");
   }
-  const TrainingRule own = member_rule(rule, spec.fold);
+  const TrainingConfig own = member_rule(rule, spec.fold);
   FitResult result;
   with_team(training_team_size(control.threads), [&] {
     result = rule.precision == Precision::kFloat

@@ -10,7 +10,7 @@
 #include "ml/ensemble/fit_progress.h"
 #include "ml/samples.h"
 #include "ml/training/training_result.h"
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 
 namespace gradmill::ml {
 
@@ -42,14 +42,14 @@ struct FitResult {
 ///
 /// Throws Error(kInvalidInput) if the request does not match the rule, there are no training or no
 /// held-out rows, or the checkpoint is corrupt or belongs to another fit.
-[[nodiscard]] FitResult run_fit(const TrainingRule& rule,
+[[nodiscard]] FitResult run_fit(const TrainingConfig& rule,
                                 const Samples& samples,
                                 std::string_view request,
                                 std::string_view checkpoint,
                                 const FitControl& control);
 
 /// Returns an upper bound on the size of any checkpoint of a fit under `rule`.
-[[nodiscard]] std::uint64_t checkpoint_bytes_max(const TrainingRule& rule);
+[[nodiscard]] std::uint64_t checkpoint_bytes_max(const TrainingConfig& rule);
 
 /// Returns whether `checkpoint` matches its own checksum.
 [[nodiscard]] bool is_intact_checkpoint(std::string_view checkpoint);

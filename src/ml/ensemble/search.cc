@@ -20,7 +20,7 @@ double draw_log_uniform(SplitMix64& random, double least, double most) {
   return most * exact_exp(exact_log(least / most) * random.below(kLevels + 1) / kLevels);
 }
 
-void resize_network(TrainingRule& rule,
+void resize_network(TrainingConfig& rule,
                     std::uint32_t depth,
                     std::uint32_t width,
                     double epoch_factor) {
@@ -31,7 +31,7 @@ void resize_network(TrainingRule& rule,
       static_cast<std::uint32_t>(std::clamp<double>(rule.epochs * epoch_factor, 1, kEpochsMax));
 }
 
-void vary_inputs(SplitMix64& random, TrainingRule& rule) {
+void vary_inputs(SplitMix64& random, TrainingConfig& rule) {
   rule.inputs.clip = draw_one_of(random, {3.0F, 6.0F, 10.0F});
   rule.embedding_rate = draw_log_uniform(random, 0.03, 0.3);
   rule.category_dropout = draw_one_of(random, {0.0, 0.1, 0.3});
@@ -48,14 +48,16 @@ void vary_inputs(SplitMix64& random, TrainingRule& rule) {
 }
 
 /// Draws a size by rejection sampling, and keeps the present size if no draw is affordable.
-TrainingRule with_varied_size(SplitMix64& random, const TrainingRule& rule, double row_work_max) {
+TrainingConfig with_varied_size(SplitMix64& random,
+                                const TrainingConfig& rule,
+                                double row_work_max) {
   constexpr int kDraws = 16;
   const std::uint64_t size_max =
       std::max<std::uint64_t>(member_spec(rule).parameter_size(), 1'000'000);
   for (int draw = 0; draw < kDraws; ++draw) {
     const std::uint32_t depth = draw_one_of(random, {1U, 2U, 3U});
     const std::uint32_t width = draw_one_of(random, {64U, 128U, 256U, 512U});
-    TrainingRule resized = rule;
+    TrainingConfig resized = rule;
     resize_network(resized, depth, width, draw_log_uniform(random, 0.25, 4));
     if (fit_work(resized, 1) <= row_work_max && member_spec(resized).parameter_size() <= size_max) {
       return resized;
@@ -66,7 +68,7 @@ TrainingRule with_varied_size(SplitMix64& random, const TrainingRule& rule, doub
 
 }  // namespace
 
-TrainingRule grown_rule(TrainingRule rule) {
+TrainingConfig grown_rule(TrainingConfig rule) {
   resize_network(rule, 2, 256, 2);
   if (has_classes(rule.objective) && rule.dropout > 0) {
     rule.dropout = std::max(rule.dropout, 0.15);
@@ -74,11 +76,11 @@ TrainingRule grown_rule(TrainingRule rule) {
   return rule;
 }
 
-TrainingRule varied_rule(const TrainingRule& base,
-                         const Portfolio& portfolio,
-                         std::uint32_t number) {
+TrainingConfig varied_rule(const TrainingConfig& base,
+                           const Portfolio& portfolio,
+                           std::uint32_t number) {
   SplitMix64 random(SplitMix64(number).next());
-  TrainingRule rule = candidate_rule(base, portfolio, number % portfolio.listed());
+  TrainingConfig rule = candidate_rule(base, portfolio, number % portfolio.listed());
   // Only the listed links are known to suit the targets.
   rule.output = candidate_rule(base, portfolio, random.below(portfolio.listed())).output;
   rule.learning_rate *= draw_log_uniform(random, 0.4, 2.5);
@@ -88,7 +90,7 @@ TrainingRule varied_rule(const TrainingRule& base,
     vary_inputs(random, rule);
   }
   double row_work = fit_work(base, 1);
-  for (const TrainingRule& alternative : portfolio.alternatives) {
+  for (const TrainingConfig& alternative : portfolio.alternatives) {
     row_work = std::max(row_work, fit_work(alternative, 1));
   }
   return with_varied_size(random, rule, 4 * row_work);

@@ -8,12 +8,12 @@
 namespace gradmill::ml {
 
 /// Returns a wider network that trains twice as long.
-[[nodiscard]] TrainingRule grown_rule(TrainingRule rule);
+[[nodiscard]] TrainingConfig grown_rule(TrainingConfig rule);
 
 /// Returns configuration `number` of a random search (Bergstra and Bengio 2012), which varies the
 /// listed candidates in turn. Its work is at most four times that of the most expensive of them.
-[[nodiscard]] TrainingRule varied_rule(const TrainingRule& base,
-                                       const Portfolio& portfolio,
-                                       std::uint32_t number);
+[[nodiscard]] TrainingConfig varied_rule(const TrainingConfig& base,
+                                         const Portfolio& portfolio,
+                                         std::uint32_t number);
 
 }  // namespace gradmill::ml

@@ -87,7 +87,7 @@ BatchKernel<T>::BatchKernel(const Topology& topology,
 
 // NOLINTNEXTLINE(cppcoreguidelines-pro-type-member-init)
 template <class T>
-BatchKernel<T>::BatchKernel(const TrainingRule& rule,
+BatchKernel<T>::BatchKernel(const TrainingConfig& rule,
                             int threads,
                             CompactInputs<T>* compact,
                             const Kernels& set)

@@ -13,7 +13,7 @@
 #include "ml/kernel/kernels.h"
 #include "ml/numerics/aligned.h"
 #include "ml/topology.h"
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 
 namespace gradmill::ml {
 
@@ -61,7 +61,7 @@ class BatchKernel final : public GradientKernel<T> {
               const Kernels& set = kernels());
   /// Creates a kernel with the loss of `rule`. Unless `compact` is null, batch() and
   /// sample_outputs() read compact rows through it, and its parameters follow the first size().
-  BatchKernel(const TrainingRule& rule,
+  BatchKernel(const TrainingConfig& rule,
               int threads,
               CompactInputs<T>* compact,
               const Kernels& set = kernels());

@@ -9,7 +9,7 @@
 #include "ml/kernel/kernels.h"
 #include "ml/numerics/aligned.h"
 #include "ml/topology.h"
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 
 namespace gradmill::ml {
 

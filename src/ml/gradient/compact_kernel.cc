@@ -9,7 +9,8 @@ template <class T>
 CompactKernel<T>::CompactKernel(const MemberSpec& spec, Activation activation, const Kernels& set)
     : topology_(spec.topology),
       inputs_(spec, set),
-      layers_(TrainingRule{.topology = spec.topology, .activation = activation}, 1, &inputs_, set) {
+      layers_(
+          TrainingConfig{.topology = spec.topology, .activation = activation}, 1, &inputs_, set) {
   constexpr std::size_t kRowsPerPass = 128;  // Keeps the expanded rows in the cache.
   indices_.resize(kRowsPerPass);
   std::iota(indices_.begin(), indices_.end(), 0U);

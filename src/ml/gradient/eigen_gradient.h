@@ -10,7 +10,7 @@
 #include "ml/gradient/dropout.h"
 #include "ml/inputs/sample_rows.h"
 #include "ml/topology.h"
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 
 namespace gradmill::ml {
 

@@ -7,7 +7,7 @@
 namespace gradmill::ml {
 
 template <class T>
-std::unique_ptr<GradientKernel<T>> make_gradient_kernel(const TrainingRule& rule,
+std::unique_ptr<GradientKernel<T>> make_gradient_kernel(const TrainingConfig& rule,
                                                         int threads,
                                                         CompactInputs<T>* compact) {
   if (chosen_kernel() == KernelChoice::kEigen && compact == nullptr &&
@@ -18,10 +18,10 @@ std::unique_ptr<GradientKernel<T>> make_gradient_kernel(const TrainingRule& rule
   return std::make_unique<BatchKernel<T>>(rule, threads, compact);
 }
 
-template std::unique_ptr<GradientKernel<float>> make_gradient_kernel(const TrainingRule&,
+template std::unique_ptr<GradientKernel<float>> make_gradient_kernel(const TrainingConfig&,
                                                                      int,
                                                                      CompactInputs<float>*);
-template std::unique_ptr<GradientKernel<double>> make_gradient_kernel(const TrainingRule&,
+template std::unique_ptr<GradientKernel<double>> make_gradient_kernel(const TrainingConfig&,
                                                                       int,
                                                                       CompactInputs<double>*);
 

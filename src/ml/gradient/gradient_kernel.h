@@ -11,7 +11,7 @@
 
 #include "ml/gradient/dropout.h"
 #include "ml/inputs/sample_rows.h"
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 
 namespace gradmill::ml {
 
@@ -124,7 +124,7 @@ class GradientKernel {
 /// input stage, which must outlive the result, always use the hand-tuned one.
 template <class T>
 [[nodiscard]] std::unique_ptr<GradientKernel<T>> make_gradient_kernel(
-    const TrainingRule& rule, int threads, CompactInputs<T>* compact = nullptr);
+    const TrainingConfig& rule, int threads, CompactInputs<T>* compact = nullptr);
 
 /// Returns the size of the team (see with_team()) in which to train with `threads` threads.
 [[nodiscard]] int training_team_size(int threads);

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "ml/kernel/kernel_table.h"
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 
 namespace gradmill::ml {
 

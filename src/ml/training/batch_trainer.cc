@@ -18,7 +18,7 @@
 namespace gradmill::ml {
 
 template <class T>
-BatchTrainer<T>::BatchTrainer(const TrainingRule& rule, int threads)
+BatchTrainer<T>::BatchTrainer(const TrainingConfig& rule, int threads)
     : rule_(rule),
       inputs_(rule.inputs.empty()
                   ? nullptr
@@ -40,7 +40,7 @@ T* BatchTrainer<T>::full_gradient_buffer() {
 }
 
 template <class T>
-bool BatchTrainer<T>::is_compatible(const TrainingRule& rule) const {
+bool BatchTrainer<T>::is_compatible(const TrainingConfig& rule) const {
   return rule.topology == rule_.topology && rule.activation == rule_.activation &&
          rule.objective == rule_.objective && rule.label_smoothing == rule_.label_smoothing &&
          rule.optimizer == rule_.optimizer && rule.inputs == rule_.inputs &&
@@ -48,7 +48,7 @@ bool BatchTrainer<T>::is_compatible(const TrainingRule& rule) const {
 }
 
 template <class T>
-TrainingResult BatchTrainer<T>::train(const TrainingRule& rule,
+TrainingResult BatchTrainer<T>::train(const TrainingConfig& rule,
                                       const SampleRows<T>& samples,
                                       std::string_view parameters,
                                       const TaskPosition& position,
@@ -65,7 +65,7 @@ TrainingResult BatchTrainer<T>::train(const TrainingRule& rule,
 }
 
 template <class T>
-void BatchTrainer<T>::start(const TrainingRule& rule,
+void BatchTrainer<T>::start(const TrainingConfig& rule,
                             std::span<const T> parameters,
                             FittedInputs fitted) {
   if (!unflatten(parameters, block_.span())) {
@@ -78,7 +78,7 @@ void BatchTrainer<T>::start(const TrainingRule& rule,
 }
 
 template <class T>
-TrainingResult BatchTrainer<T>::train_full_batch(const TrainingRule& rule,
+TrainingResult BatchTrainer<T>::train_full_batch(const TrainingConfig& rule,
                                                  const SampleRows<T>& samples,
                                                  const std::stop_token& stop) {
   std::vector<std::uint32_t> all(samples.rows());
@@ -93,7 +93,7 @@ TrainingResult BatchTrainer<T>::train_full_batch(const TrainingRule& rule,
 }
 
 template <class T>
-TrainingResult BatchTrainer<T>::train_mini_batches(const TrainingRule& rule,
+TrainingResult BatchTrainer<T>::train_mini_batches(const TrainingConfig& rule,
                                                    const SampleRows<T>& samples,
                                                    const TaskPosition& position,
                                                    const std::stop_token& stop) {
@@ -122,7 +122,7 @@ TrainingResult BatchTrainer<T>::train_mini_batches(const TrainingRule& rule,
 }
 
 template <class T>
-void BatchTrainer<T>::run_steps(const TrainingRule& rule,
+void BatchTrainer<T>::run_steps(const TrainingConfig& rule,
                                 const SampleRows<T>& samples,
                                 const StepRange& range,
                                 const std::stop_token& stop,

@@ -16,7 +16,7 @@
 #include "ml/training/compact_training.h"
 #include "ml/training/optimizer.h"
 #include "ml/training/training_result.h"
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 
 namespace gradmill::ml {
 
@@ -49,25 +49,25 @@ template <class T>
 class BatchTrainer {
  public:
   /// Throws Error(kInvalidInput) if the input layout does not suit the rest of `rule`.
-  BatchTrainer(const TrainingRule& rule, int threads);
+  BatchTrainer(const TrainingConfig& rule, int threads);
 
   /// Returns whether the training configuration `rule` has the architecture, loss and optimiser
   /// this trainer was built for.
-  [[nodiscard]] bool is_compatible(const TrainingRule& rule) const;
+  [[nodiscard]] bool is_compatible(const TrainingConfig& rule) const;
 
   /// Trains a network on one data shard, starting from `parameters`, and returns the parameter
   /// update (see train_shard()).
-  [[nodiscard]] TrainingResult train(const TrainingRule& rule,
+  [[nodiscard]] TrainingResult train(const TrainingConfig& rule,
                                      const SampleRows<T>& samples,
                                      std::string_view parameters,
                                      const TaskPosition& position,
                                      const std::stop_token& stop);
 
   /// Loads `parameters` and resets the optimiser.
-  void start(const TrainingRule& rule, std::span<const T> parameters, FittedInputs fitted = {});
+  void start(const TrainingConfig& rule, std::span<const T> parameters, FittedInputs fitted = {});
   /// Takes mini-batch steps from the current state. `stop` may interrupt a step, which is then not
   /// reported and leaves the state unspecified.
-  void run_steps(const TrainingRule& rule,
+  void run_steps(const TrainingConfig& rule,
                  const SampleRows<T>& samples,
                  const StepRange& range,
                  const std::stop_token& stop,
@@ -87,17 +87,17 @@ class BatchTrainer {
   bool unflatten(std::span<const T> flat, std::span<T> buffer) const;
 
  private:
-  TrainingResult train_full_batch(const TrainingRule& rule,
+  TrainingResult train_full_batch(const TrainingConfig& rule,
                                   const SampleRows<T>& samples,
                                   const std::stop_token& stop);
-  TrainingResult train_mini_batches(const TrainingRule& rule,
+  TrainingResult train_mini_batches(const TrainingConfig& rule,
                                     const SampleRows<T>& samples,
                                     const TaskPosition& position,
                                     const std::stop_token& stop);
   T* full_gradient_buffer();
   [[nodiscard]] std::size_t flat_size(std::size_t buffer_size) const;
 
-  TrainingRule rule_;  // only the fields that is_compatible() compares are used
+  TrainingConfig rule_;  // only the fields that is_compatible() compares are used
   std::unique_ptr<CompactInputs<T>> inputs_;     // null without an input layout
   std::unique_ptr<CompactTraining<T>> compact_;  // likewise
   std::unique_ptr<GradientKernel<T>> kernel_;

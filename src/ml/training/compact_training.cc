@@ -8,7 +8,7 @@
 namespace gradmill::ml {
 
 template <class T>
-CompactTraining<T>::CompactTraining(const TrainingRule& rule,
+CompactTraining<T>::CompactTraining(const TrainingConfig& rule,
                                     CompactInputs<T>& inputs,
                                     FittedInputs fitted)
     : inputs_(inputs),
@@ -58,7 +58,7 @@ bool CompactTraining<T>::restore(std::span<const T> state) {
   return true;
 }
 
-std::size_t compact_state_size_max(const TrainingRule& rule) {
+std::size_t compact_state_size_max(const TrainingConfig& rule) {
   return rule.inputs.embedding_rows() +
          InputScales<float>::kStateRows * rounded_up(rule.inputs.dense_inputs(), kLanes<float>);
 }

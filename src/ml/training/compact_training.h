@@ -23,7 +23,7 @@ template <class T>
 class CompactTraining {
  public:
   /// `inputs` must outlive this object.
-  CompactTraining(const TrainingRule& rule, CompactInputs<T>& inputs, FittedInputs fitted);
+  CompactTraining(const TrainingConfig& rule, CompactInputs<T>& inputs, FittedInputs fitted);
 
   /// Puts the input stage into training mode for the step of `dropout`.
   void begin_step(const Dropout& dropout);
@@ -48,7 +48,7 @@ class CompactTraining {
 };
 
 /// Returns an upper bound on the size of CompactTraining::state().
-[[nodiscard]] std::size_t compact_state_size_max(const TrainingRule& rule);
+[[nodiscard]] std::size_t compact_state_size_max(const TrainingConfig& rule);
 
 extern template class CompactTraining<float>;
 extern template class CompactTraining<double>;

@@ -10,7 +10,7 @@
 
 #include "ml/numerics/flush_subnormals.h"
 #include "ml/training/training_result.h"
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 
 namespace gradmill::ml {
 
@@ -20,7 +20,7 @@ namespace gradmill::ml {
 /// 1500 rows is the shard size of the letters dataset. Below that size the scaling is quadratic,
 /// because both the loss and the gradient descent update shrink with the row count. Above it the
 /// scaling is linear, because more rows need a lower learning rate.
-[[nodiscard]] inline double convergence_tolerance(const TrainingRule& rule, std::size_t rows) {
+[[nodiscard]] inline double convergence_tolerance(const TrainingConfig& rule, std::size_t rows) {
   const double share = static_cast<double>(rows) / 1500;
   return rule.min_loss_change * share * std::min(share, 1.0);
 }
@@ -29,7 +29,7 @@ namespace gradmill::ml {
 /// reached. `pass()` must fill `negative_gradient`, in the same layout as `parameters`, and return
 /// the loss summed over `rows` rows.
 template <class T, class Pass>
-[[nodiscard]] TrainingResult full_batch_gradient_descent(const TrainingRule& rule,
+[[nodiscard]] TrainingResult full_batch_gradient_descent(const TrainingConfig& rule,
                                                          std::size_t rows,
                                                          std::span<T> parameters,
                                                          std::span<const T> negative_gradient,

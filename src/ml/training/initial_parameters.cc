@@ -17,7 +17,7 @@ double uniform(std::mt19937& generator) {
 }
 
 /// Returns the bound b of layer n's initial weights, which are uniform in [-b, b).
-double bound_of(const TrainingRule& rule, std::size_t n) {
+double bound_of(const TrainingConfig& rule, std::size_t n) {
   if (rule.optimizer == Optimizer::kGd) {
     return 0.01;
   }
@@ -31,7 +31,7 @@ double bound_of(const TrainingRule& rule, std::size_t n) {
 }  // namespace
 
 template <class T>
-std::vector<T> initial_parameters(const TrainingRule& rule) {
+std::vector<T> initial_parameters(const TrainingConfig& rule) {
   std::mt19937 generator(static_cast<std::uint32_t>(rule.seed));
   const MemberSpec spec = member_spec(rule);
   std::vector<T> parameters(spec.parameter_size());
@@ -58,7 +58,7 @@ std::vector<T> initial_parameters(const TrainingRule& rule) {
   return parameters;
 }
 
-template std::vector<float> initial_parameters(const TrainingRule&);
-template std::vector<double> initial_parameters(const TrainingRule&);
+template std::vector<float> initial_parameters(const TrainingConfig&);
+template std::vector<double> initial_parameters(const TrainingConfig&);
 
 }  // namespace gradmill::ml

@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 
 namespace gradmill::ml {
 
@@ -18,9 +18,9 @@ namespace gradmill::ml {
 /// drawn in the same order as in the original Python implementation: the last layer first,
 /// and within a layer the biases, followed by the weights of each input.
 template <class T>
-[[nodiscard]] std::vector<T> initial_parameters(const TrainingRule& rule);
+[[nodiscard]] std::vector<T> initial_parameters(const TrainingConfig& rule);
 
-extern template std::vector<float> initial_parameters(const TrainingRule&);
-extern template std::vector<double> initial_parameters(const TrainingRule&);
+extern template std::vector<float> initial_parameters(const TrainingConfig&);
+extern template std::vector<double> initial_parameters(const TrainingConfig&);
 
 }  // namespace gradmill::ml

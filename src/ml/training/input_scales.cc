@@ -5,7 +5,7 @@
 namespace gradmill::ml {
 
 template <class T>
-InputScales<T>::InputScales(const TrainingRule& rule,
+InputScales<T>::InputScales(const TrainingConfig& rule,
                             std::span<const float> relevance,
                             const Kernels& set)
     : table_(set.table<T>()),

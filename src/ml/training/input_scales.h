@@ -23,7 +23,7 @@ class InputScales {
   using Chunk = typename GradientKernel<T>::Chunk;
 
   /// `relevance` has a positive factor per input, or is empty.
-  InputScales(const TrainingRule& rule, std::span<const float> relevance, const Kernels& set);
+  InputScales(const TrainingConfig& rule, std::span<const float> relevance, const Kernels& set);
 
   /// Returns whether update_chunk() replaces the optimiser's update for a chunk of a BatchKernel.
   [[nodiscard]] bool covers(const Chunk& chunk) const {

@@ -25,7 +25,7 @@ BatchOptimizer<T>::BatchOptimizer(Optimizer optimizer, std::size_t size, const K
 }
 
 template <class T>
-void BatchOptimizer<T>::start(const TrainingRule& rule) {
+void BatchOptimizer<T>::start(const TrainingConfig& rule) {
   learning_rate_ = rule.learning_rate;
   learning_rate_fan_in_ = rule.learning_rate_fan_in;
   weight_decay_ = rule.weight_decay;

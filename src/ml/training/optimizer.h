@@ -6,7 +6,7 @@
 
 #include "ml/kernel/kernels.h"
 #include "ml/numerics/aligned.h"
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 
 namespace gradmill::ml {
 
@@ -21,7 +21,7 @@ class BatchOptimizer {
 
   /// Resets the optimiser state and reads the hyperparameters from `rule`, which must specify the
   /// optimiser that was passed to the constructor.
-  void start(const TrainingRule& rule);
+  void start(const TrainingConfig& rule);
 
   /// Begins an optimiser step for a batch of `rows` rows, with the learning rate multiplied by
   /// `factor`.

@@ -47,7 +47,7 @@ double schedule_position(const TaskPosition& task, std::uint64_t step, std::uint
   return (static_cast<double>(task.round - 1) + in_round) / static_cast<double>(task.rounds);
 }
 
-double dropout_rate(const TrainingRule& rule, double position) {
+double dropout_rate(const TrainingConfig& rule, double position) {
   const double into_fade = position - (1 - rule.dropout_fade);
   return into_fade > 0
              ? rule.dropout * schedule_factor(Schedule::kCosine, into_fade / rule.dropout_fade)

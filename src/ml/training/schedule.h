@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 
 namespace gradmill::ml {
 
@@ -18,6 +18,6 @@ namespace gradmill::ml {
                                        std::uint64_t steps);
 
 /// Returns the dropout rate at `position`, the completed fraction of the job.
-[[nodiscard]] double dropout_rate(const TrainingRule& rule, double position);
+[[nodiscard]] double dropout_rate(const TrainingConfig& rule, double position);
 
 }  // namespace gradmill::ml

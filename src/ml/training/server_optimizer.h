@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 
 namespace gradmill::ml {
 

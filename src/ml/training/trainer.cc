@@ -19,7 +19,7 @@ class Trainer::Impl {
   [[nodiscard]] int threads() const { return threads_; }
 
   template <class T>
-  [[nodiscard]] TrainingResult train(const TrainingRule& rule,
+  [[nodiscard]] TrainingResult train(const TrainingConfig& rule,
                                      const SampleBlocks<T>& samples,
                                      std::string_view bytes,
                                      const TaskPosition& /*position*/,
@@ -36,7 +36,7 @@ class Trainer::Impl {
     return result;
   }
   template <class T>
-  [[nodiscard]] TrainingResult train(const TrainingRule& rule,
+  [[nodiscard]] TrainingResult train(const TrainingConfig& rule,
                                      const SampleRows<T>& samples,
                                      std::string_view bytes,
                                      const TaskPosition& position,
@@ -46,7 +46,7 @@ class Trainer::Impl {
 
  private:
   template <class T>
-  BatchTrainer<T>& batches(const TrainingRule& rule) {
+  BatchTrainer<T>& batches(const TrainingConfig& rule) {
     auto* const last = std::get_if<BatchTrainer<T>>(&last_);
     if (last != nullptr && last->is_compatible(rule)) {
       return *last;
@@ -63,7 +63,7 @@ Trainer::Trainer(Trainer&&) noexcept = default;
 Trainer& Trainer::operator=(Trainer&&) noexcept = default;
 Trainer::~Trainer() = default;
 
-TrainingResult Trainer::train(const TrainingRule& rule,
+TrainingResult Trainer::train(const TrainingConfig& rule,
                               const Samples& samples,
                               std::string_view parameters,
                               const TaskPosition& position,

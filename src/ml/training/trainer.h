@@ -7,7 +7,7 @@
 
 #include "ml/samples.h"
 #include "ml/training/training_result.h"
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 
 namespace gradmill::ml {
 
@@ -21,7 +21,7 @@ class Trainer {
   Trainer& operator=(Trainer&&) noexcept;
   ~Trainer();
 
-  [[nodiscard]] TrainingResult train(const TrainingRule& rule,
+  [[nodiscard]] TrainingResult train(const TrainingConfig& rule,
                                      const Samples& samples,
                                      std::string_view parameters,
                                      const TaskPosition& position,

@@ -17,7 +17,7 @@ namespace {
 
 /// Returns whether the standardized targets fit the kernel's precision. Per-round validation skips
 /// rows that do not, and the metrics must agree with it.
-bool targets_fit_precision(const ml::TrainingRule& rule, std::span<const double> targets) {
+bool targets_fit_precision(const ml::TrainingConfig& rule, std::span<const double> targets) {
   std::size_t column = ml::row_width(rule);
   return rule.precision != ml::Precision::kFloat ||
          std::all_of(targets.begin(), targets.end(), [&](double target) {
@@ -113,7 +113,7 @@ void Measurement::advance_part() {
 }
 
 void Measurement::advance_out_of_fold() {
-  const ml::TrainingRule& rule = specification_->training().rule;
+  const ml::TrainingConfig& rule = specification_->training().rule;
   const std::size_t width = rule.topology.outputs();
   std::size_t& row = out_of_fold_row_;
   for (std::uint32_t n = 0; n < chunk_rows_ && row < out_of_fold_.rows.size();

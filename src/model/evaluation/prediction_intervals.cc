@@ -110,12 +110,12 @@ std::size_t coverage_percent(double coverage) {
 
 }  // namespace
 
-bool supports_intervals(const ml::TrainingRule& rule) {
+bool supports_intervals(const ml::TrainingConfig& rule) {
   return !ml::has_classes(rule.objective) && rule.output.link != ml::Link::kLogit &&
          rule.topology.outputs() <= kResidualBinsMax;
 }
 
-std::string residual_quantiles(const ml::TrainingRule& rule,
+std::string residual_quantiles(const ml::TrainingConfig& rule,
                                std::span<const double> actual,
                                std::span<const double> predicted) {
   if (!supports_intervals(rule) || actual.empty()) {

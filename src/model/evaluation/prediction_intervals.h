@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 #include "model/formats/model_file.h"
 
 namespace gradmill::evaluation {
@@ -18,11 +18,11 @@ namespace gradmill::evaluation {
 inline constexpr const char* kResidualQuantilesKey = "residual_quantiles";
 
 /// Returns whether models trained with `rule` have intervals: regressors of up to 100 targets.
-[[nodiscard]] bool supports_intervals(const ml::TrainingRule& rule);
+[[nodiscard]] bool supports_intervals(const ml::TrainingConfig& rule);
 
 /// Summarises predictions for held-out rows as JSON of at most 250 kB. `actual` and `predicted` are
 /// row-major [rows, targets]. Returns an empty string without rows or unless supports_intervals().
-[[nodiscard]] std::string residual_quantiles(const ml::TrainingRule& rule,
+[[nodiscard]] std::string residual_quantiles(const ml::TrainingConfig& rule,
                                              std::span<const double> actual,
                                              std::span<const double> predicted);
 

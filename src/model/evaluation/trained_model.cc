@@ -24,7 +24,7 @@ constexpr const char* kLeakWarning =
 constexpr std::size_t kLineBytesMax = 2'000;  // Stored texts must fit in an RPC response.
 
 /// Names the constant prediction that a model has to beat.
-std::string baseline_name(const ml::TrainingRule& rule) {
+std::string baseline_name(const ml::TrainingConfig& rule) {
   if (ml::has_classes(rule.objective)) {
     return "majority class";
   }
@@ -107,7 +107,7 @@ std::string candidates_text(const TrainingPlan& plan,
                             std::span<const ml::CandidateResult> candidates) {
   nlohmann::json list = nlohmann::json::array();
   for (const ml::CandidateResult& result : candidates) {
-    const ml::TrainingRule rule = ml::candidate_rule(plan.rule, plan.portfolio, result.candidate);
+    const ml::TrainingConfig rule = ml::candidate_rule(plan.rule, plan.portfolio, result.candidate);
     const std::vector<std::uint32_t>& units = rule.topology.units;
     list.push_back({{"candidate", result.candidate + 1},
                     {"hidden", std::vector(units.begin() + 1, units.end() - 1)},
@@ -126,7 +126,7 @@ std::string candidates_text(const TrainingPlan& plan,
 std::map<std::string, std::string> job_metadata(const JobSpecification& specification,
                                                 const Outcome& outcome) {
   const TrainingPlan& plan = specification.training();
-  const ml::TrainingRule& rule = plan.rule;
+  const ml::TrainingConfig& rule = plan.rule;
   std::map<std::string, std::string> metadata;
   metadata["activation"] = name_of(rule.activation);
   metadata["job"] = outcome.job;
@@ -320,7 +320,7 @@ std::string quality_warning(const TrainingPlan& plan,
                             std::span<const double> errors) {
   const bool has_classes = ml::has_classes(plan.rule.objective);
   const Metrics baseline = scores.baseline(baseline_means(plan));
-  const Metric& error = metric_called("", plan.rule.objective);
+  const Metric& error = metric_by_name("", plan.rule.objective);
   const double baseline_error = value_of(error, baseline).value_or(0);
   if (has_classes && plan.rule.topology.classes() == 1) {
     return "the model has only one class; use --label NAME if the label is in another column";
@@ -350,7 +350,7 @@ std::string quality_warning(const TrainingPlan& plan,
            "; try a smaller --learning-rate, and check that the validation data resembles the "
            "training data";
   }
-  const Metric& asked = metric_called(plan.metric, plan.rule.objective);
+  const Metric& asked = metric_by_name(plan.metric, plan.rule.objective);
   const Metric& metric = has_classes && value_of(asked, metrics) ? asked : error;
   const double baseline_value = *value_of(metric, baseline);
   const double reached = value_of(metric, metrics).value_or(baseline_value);

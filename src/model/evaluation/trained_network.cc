@@ -8,7 +8,7 @@
 namespace gradmill::evaluation {
 namespace {
 
-TrainedNetwork network_from(const ml::TrainingRule& rule, ml::Ensemble ensemble) {
+TrainedNetwork network_from(const ml::TrainingConfig& rule, ml::Ensemble ensemble) {
   std::vector<ml::MemberSpec>& specs = ensemble.members;
   TrainedNetwork result = {
       .network = {.topology = specs.empty() ? rule.topology : specs.front().topology,
@@ -64,7 +64,7 @@ TrainedNetwork trained_network(const TrainingPlan& plan,
 
 TrainedNetwork untrained_network(const TrainingPlan& plan) {
   std::vector specs(std::max(1U, plan.rule.members), ml::member_spec(plan.rule));
-  for (const ml::TrainingRule& rule : plan.portfolio.alternatives) {
+  for (const ml::TrainingConfig& rule : plan.portfolio.alternatives) {
     specs.insert(specs.end(), plan.rule.members, ml::member_spec(rule));
   }
   return network_from(plan.rule, {.members = std::move(specs)});

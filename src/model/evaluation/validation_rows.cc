@@ -112,9 +112,9 @@ ValidationResult Validator::result() const {
   }
   if (needs_outputs()) {
     const Metrics metrics = measurement_.scores().metrics();
-    const Metric& metric = metric_called(plan_.metric, plan_.rule.objective);
+    const Metric& metric = metric_by_name(plan_.metric, plan_.rule.objective);
     const std::optional<double> value = value_of(metric, metrics);
-    return {.error = value_of(metric_called("", plan_.rule.objective), metrics)
+    return {.error = value_of(metric_by_name("", plan_.rule.objective), metrics)
                          .value_or(std::numeric_limits<double>::quiet_NaN()),
             .seconds = seconds_,
             .rows_left_out = measurement_.rows_left_out(),

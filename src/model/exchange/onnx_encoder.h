@@ -4,7 +4,7 @@
 #include <string>
 
 #include "model/exchange/onnx_graph.h"
-#include "table/encoder.h"
+#include "table/encode/encoder.h"
 
 namespace gradmill::exchange {
 

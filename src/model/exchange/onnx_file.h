@@ -20,7 +20,7 @@
 #include <vector>
 
 #include "model/formats/model_file.h"
-#include "table/encoder.h"
+#include "table/encode/encoder.h"
 
 namespace gradmill::exchange {
 

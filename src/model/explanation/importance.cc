@@ -20,10 +20,10 @@ const Metric& importance_metric(const Signature& signature, const std::string& n
   const bool has_classes = !signature.labels.empty();
   const bool is_multi_label = !signature.encoder.header().target_classes.empty();
   if ((has_classes || is_multi_label) && (name.empty() || name == "log_loss")) {
-    return metric_called("log_loss", ml::Objective::kCrossEntropy);
+    return metric_by_name("log_loss", ml::Objective::kCrossEntropy);
   }
-  return metric_called(name,
-                       has_classes ? ml::Objective::kCrossEntropy : ml::Objective::kSquaredError);
+  return metric_by_name(name,
+                        has_classes ? ml::Objective::kCrossEntropy : ml::Objective::kSquaredError);
 }
 
 double score_sample(const Signature& signature,

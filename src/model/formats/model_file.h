@@ -24,7 +24,7 @@
 #include "ml/predictor.h"
 #include "ml/standardization.h"
 #include "ml/topology.h"
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 #include "protocol/backbone_info.h"
 
 namespace gradmill::formats {

@@ -14,7 +14,7 @@
 
 #include "base/error.h"
 #include "ml/topology.h"
-#include "ml/training_rule.h"
+#include "ml/training_config.h"
 
 namespace gradmill::formats {
 

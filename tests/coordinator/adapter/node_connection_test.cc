@@ -38,7 +38,7 @@ class NodeConnection : public testing::Test {
   }
   /// A model of two features and two classes.
   static Blob model(std::uint64_t seed, std::uint32_t hidden_units = 300) {
-    ml::TrainingRule rule;
+    ml::TrainingConfig rule;
     rule.topology.units = {2, hidden_units, hidden_units, 2};
     rule.seed = seed;
     formats::ModelFile model;

@@ -34,7 +34,7 @@ class EnsembleJobs : public ServiceTest {
     job.shards.assign(2, blobs_.front().ref);
     job.training().rounds = 2;
     job.training().records_fits = true;
-    ml::TrainingRule& rule = job.training().rule;
+    ml::TrainingConfig& rule = job.training().rule;
     rule.topology.units = {3, 32, 32, 3};
     rule.members = 2;
     rule.optimizer = ml::Optimizer::kSgd;

@@ -85,7 +85,7 @@ class StatusReport : public testing::Test {
   }
 
   std::shared_ptr<JobSpecification> specification_ = std::make_shared<JobSpecification>();
-  ml::TrainingRule& rule_ = specification_->training().rule;
+  ml::TrainingConfig& rule_ = specification_->training().rule;
   Job job_;
   JobActivity activity_;
 };

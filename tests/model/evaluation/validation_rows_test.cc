@@ -56,7 +56,7 @@ class ValidationRowsTest : public testing::Test {
     return std::make_shared<ValidationRows>(specification_, loader_of(blobs_), budget);
   }
   [[nodiscard]] double errors() {
-    const ml::TrainingRule& rule = specification_->training().rule;
+    const ml::TrainingConfig& rule = specification_->training().rule;
     ml::Evaluator evaluator(rule, *weights_.bytes, 1);
     double errors = 0;
     for (const BlobRef& ref : specification_->training().validation) {

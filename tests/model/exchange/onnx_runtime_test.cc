@@ -14,7 +14,7 @@
 #include "ml/parameter_bytes.h"
 #include "model/exchange/onnx_file.h"
 #include "table/date_text.h"
-#include "table/encoder.h"
+#include "table/encode/encoder.h"
 #include "table/table_file.h"
 
 namespace gradmill::exchange {

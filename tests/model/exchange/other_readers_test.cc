@@ -47,8 +47,8 @@ const std::vector<ml::Shard>& letters() {
   return shards;
 }
 
-ml::TrainingRule rule_with(ml::Activation activation, ml::Precision precision, bool standardize) {
-  ml::TrainingRule rule;
+ml::TrainingConfig rule_with(ml::Activation activation, ml::Precision precision, bool standardize) {
+  ml::TrainingConfig rule;
   rule.topology.units = {16, 24, 26};
   if (activation == ml::Activation::kTanh) {
     rule.topology.units = {16, 48, 24, 26};
@@ -66,7 +66,7 @@ ml::TrainingRule rule_with(ml::Activation activation, ml::Precision precision, b
 }
 
 /// Trains a model with one sequential pass over the training shards.
-ModelFile trained(const ml::TrainingRule& rule) {
+ModelFile trained(const ml::TrainingConfig& rule) {
   std::string weights = ml::initial_parameter_bytes(rule);
   ml::ServerState state;
   for (std::uint32_t k = 0; k < 11; ++k) {
@@ -109,7 +109,7 @@ ml::Shard labelled(ml::Shard shard, const cv::Mat& probabilities) {
 }
 
 /// Checks that OpenCV and gradmill predict the same class for every row of the letters data.
-void expect_same_classes(const ml::TrainingRule& rule, double errors_max) {
+void expect_same_classes(const ml::TrainingConfig& rule, double errors_max) {
   const ModelFile model = trained(rule);
   const std::string file = encode_onnx(model);
   cv::dnn::Net network = cv::dnn::readNetFromONNX(file.data(), file.size());
@@ -128,7 +128,7 @@ void expect_same_classes(const ml::TrainingRule& rule, double errors_max) {
 }
 
 TEST(OpenCv, PredictsTheSameRegressionValues) {
-  ml::TrainingRule rule;
+  ml::TrainingConfig rule;
   rule.topology = {{16, 30, 2}};
   rule.objective = ml::Objective::kSquaredError;
   rule.activation = ml::Activation::kTanh;

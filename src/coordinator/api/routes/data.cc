@@ -6,9 +6,9 @@
 #include "coordinator/api/stored_items.h"
 #include "coordinator/service/file_report.h"
 #include "coordinator/service/file_stream.h"
-#include "engine/folds.h"
-#include "engine/prediction_job.h"
-#include "engine/training_job.h"
+#include "engine/plan/folds.h"
+#include "engine/plan/training_job.h"
+#include "engine/predict/prediction_job.h"
 #include "wire/prediction_convert.h"
 #include "wire/schema_convert.h"
 

@@ -2,7 +2,7 @@
 #include <fmt/core.h>
 
 #include "coordinator/api/routes/routes.h"
-#include "engine/prediction_json.h"
+#include "engine/predict/prediction_json.h"
 #include "model/formats/item_shard.h"
 #include "model/pretrained/runtime.h"
 #include "protocol/row_mark.h"

@@ -5,7 +5,7 @@
 #include "coordinator/api/prediction_csv.h"
 #include "coordinator/api/routes/routes.h"
 #include "protocol/model_name.h"
-#include "table/read_table.h"
+#include "table/read/read_table.h"
 #include "wire/prediction_convert.h"
 
 namespace gradmill::coordinator::web {

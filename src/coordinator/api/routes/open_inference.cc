@@ -12,7 +12,7 @@
 #include "coordinator/api/json_rows.h"
 #include "coordinator/api/routes/routes.h"
 #include "coordinator/api/tensor_rows.h"
-#include "engine/prediction_json.h"
+#include "engine/predict/prediction_json.h"
 #include "protocol/model_name.h"
 
 namespace gradmill::coordinator::web {

@@ -3,9 +3,9 @@
 #include "coordinator/api/json_rows.h"
 #include "coordinator/api/prediction_csv.h"
 #include "coordinator/api/routes/routes.h"
-#include "engine/prediction_json.h"
+#include "engine/predict/prediction_json.h"
 #include "model/tabular_model.h"
-#include "table/read_table.h"
+#include "table/read/read_table.h"
 #include "wire/job_convert.h"
 #include "wire/prediction_convert.h"
 

@@ -1,0 +1,110 @@
+// User-facing training options. Anything left unspecified is derived from the data.
+#pragma once
+
+#include <array>
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "ml/training/server_optimizer.h"
+#include "ml/training_config.h"
+#include "table/profile/schema.h"
+
+namespace gradmill::engine {
+
+/// The trade-off between training time and accuracy, as selected by --preset.
+enum class Effort { kAuto, kFast, kAccurate };
+inline constexpr std::array<std::string_view, 3> kEffortNames = {"auto", "fast", "accurate"};
+
+/// Whether a federated-averaging job scales features to zero mean and unit variance.
+enum class Standardize {
+  kNo,
+  /// A preset enabled feature standardization. It is skipped on a warm start from an unstandardized
+  /// model.
+  kByPreset,
+  /// The user requested feature standardization. The request is an error on a warm start from an
+  /// unstandardized model.
+  kRequested,
+};
+
+/// The minimum number of shard results needed to finish a round after its deadline has passed.
+struct Quorum {
+  /// The number of shard results needed to finish a training round, or 0 if given as a fraction.
+  std::uint32_t shards = 0;
+  /// The fraction of shards, in (0, 1], whose results are needed to finish a training round. The
+  /// resulting count is rounded up.
+  double share = 0;
+};
+
+/// Per-class weights in the training loss.
+struct ClassWeights {
+  bool balanced = false;  ///< Gives every class the same total weight.
+  /// A positive loss weight per class label. Unlisted labels have weight 1.
+  std::map<std::string, double> by_label;
+
+  [[nodiscard]] bool empty() const { return !balanced && by_label.empty(); }
+};
+
+/// Returns the default training settings that do not depend on the data: Adam with a cosine
+/// learning rate schedule. Ensembles on tables replace the schedule with one cycle.
+[[nodiscard]] inline ml::TrainingConfig default_recipe_rule() {
+  return {.optimizer = ml::Optimizer::kAdam, .batch_size = 1, .schedule = ml::Schedule::kCosine};
+}
+
+/// The options from which make_training_job() builds a job.
+struct TrainingOptions {
+  table::SchemaOptions columns;
+  /// The number of classes, if declared by the user. Labels are then integers in [0, classes).
+  std::optional<std::uint32_t> classes;
+  /// Number of trailing columns used as regression targets, or 0 to take the label from the schema
+  /// options.
+  std::uint32_t target_count = 0;
+  /// Whether the table's last column holds sample weights that the user supplied separately. The
+  /// model then does not list that column among its inputs.
+  bool has_appended_weights = false;
+  ClassWeights class_weights;
+  std::string metric;     ///< Metric for model selection; empty selects the default.
+  std::string init_from;  ///< Model file for a warm start; empty for random initial weights.
+
+  std::uint64_t feature_bytes_max = UINT64_MAX;  ///< Limit on the size of the encoded features.
+  Effort effort = Effort::kAuto;
+  /// The single-core time budget that determines how many hyperparameter candidates to try. If 0,
+  /// the configured candidate count, `rule.search`, is used.
+  std::chrono::milliseconds budget{0};
+  std::vector<std::uint32_t> hidden;  ///< Width of each hidden layer.
+  /// The training hyperparameters. Numeric values that the user did not set explicitly may be
+  /// replaced with defaults chosen from the data.
+  ml::TrainingConfig rule;
+  /// Keys of the hyperparameters that the user set explicitly, including "hidden", "activation" and
+  /// "schedule".
+  std::set<std::string, std::less<>> given;
+
+  /// The number of federated-averaging rounds. If 0, the training method (usually an ensemble) and
+  /// its per-round settings are chosen automatically.
+  std::uint32_t rounds = 0;
+  std::uint32_t validate_every = 1;  ///< Validation interval, in rounds.
+  std::uint32_t early_stop = 0;      ///< Early-stopping patience, in rounds; 0 disables it.
+  /// How many shard results suffice to finish a training round after its deadline. If unset, every
+  /// round waits for all shards.
+  std::optional<Quorum> quorum;
+  std::chrono::milliseconds round_deadline{0};
+  ml::ServerRule server;
+  Standardize standardize = Standardize::kNo;
+  /// Whether the learning rate comes from a preset rather than the user, and must therefore be
+  /// scaled for the shard count and the objective.
+  bool uses_preset_learning_rate = false;
+
+  [[nodiscard]] bool uses_default_recipe() const { return rounds == 0; }
+  /// Returns whether each input file becomes one shard with its row order preserved, as it does for
+  /// full-batch gradient descent.
+  [[nodiscard]] bool shards_by_file() const {
+    return !uses_default_recipe() && rule.optimizer == ml::Optimizer::kGd;
+  }
+};
+
+}  // namespace gradmill::engine

@@ -1,0 +1,252 @@
+#include "engine/plan/candidates.h"
+
+#include <algorithm>
+#include <cmath>
+#include <vector>
+
+namespace gradmill::engine {
+namespace {
+
+using ml::InputEncoding;
+
+constexpr std::size_t kRowsOfSmallTable = 4000;
+constexpr double kEpochsOfTinyTable = 100;
+/// Target statistics take one input per output, so they suit only a few classes or targets.
+constexpr std::uint32_t kOutputsWithStatisticsMax = 8;
+
+/// Returns enough epochs for 1200 steps of the default batch size, but 12 to 240.
+double standard_epochs(std::size_t rows) {
+  const double rows_of_steps = 1200.0 * (rows < kRowsOfSmallTable ? 64 : 128);
+  return std::clamp(rows_of_steps / static_cast<double>(rows), 12.0, 240.0);
+}
+
+/// Returns enough epochs for a hard problem: at least 48, falling to 10 for very large tables.
+double generous_epochs(std::size_t rows) {
+  const auto count = static_cast<double>(rows);
+  const double rows_of_steps = rows < kRowsOfSmallTable ? 1200 * 64 : 2400 * 128;
+  return std::clamp(rows_of_steps / count, std::clamp(1.5e6 / count, 10.0, 48.0), 240.0);
+}
+
+/// Builds one candidate. Its arguments must outlive it.
+class CandidateBuilder {
+ public:
+  CandidateBuilder(const DataShape& data, const TrainingOptions& options)
+      : data_(data), options_(options), rule_(options.rule), epochs_(standard_epochs(data.rows)) {}
+
+  ml::TrainingConfig make(CandidateKind kind) {
+    set_common_hyperparameters();
+    if (!data_.inputs.empty()) {
+      set_table_hyperparameters();
+    }
+    switch (kind) {
+      case CandidateKind::kBinned:
+        make_binned();
+        break;
+      case CandidateKind::kSelective:
+        make_selective();
+        break;
+      case CandidateKind::kSmooth:
+        make_smooth();
+        break;
+      case CandidateKind::kWide:
+        make_wide();
+        weigh_by_relevance();
+        break;
+      case CandidateKind::kShallow:
+        make_shallow();
+        break;
+      case CandidateKind::kFast:
+        make_fast();
+        break;
+    }
+    if (rule_.inputs.statistics == 0) {
+      recode_fields(rule_.inputs, InputEncoding::kCode, InputEncoding::kIgnored);
+    }
+    rule_.epochs = static_cast<std::uint32_t>(std::lround(epochs_));
+    apply_overrides(options_, rule_);
+    rule_.members = static_cast<std::uint32_t>(
+        std::min<std::size_t>({rule_.members, data_.rows, data_.folds_max}));
+    set_topology();
+    return rule_;
+  }
+
+ private:
+  [[nodiscard]] bool has_classes() const { return ml::has_classes(data_.objective); }
+  [[nodiscard]] bool has_fields(InputEncoding encoding) const {
+    return count_fields(rule_.inputs, encoding) > 0;
+  }
+
+  void set_common_hyperparameters() {
+    rule_.objective = data_.objective;
+    rule_.batch_size =
+        options_.given.contains("batch-size")
+            ? static_cast<std::uint32_t>(std::min<std::size_t>(rule_.batch_size, data_.rows))
+        : data_.rows < kRowsOfSmallTable ? 64
+                                         : 128;
+    rule_.learning_rate = 0.006 * std::sqrt(rule_.batch_size / 128.0);
+    rule_.label_smoothing = 0;  // Smoothing would inflate the probabilities of rare classes.
+    rule_.dropout = 0.15;
+    rule_.dropout_fade = 0.5;
+    rule_.learning_rate_fan_in = 100;
+    rule_.smooth_start = has_classes() && options_.init_from.empty() ? 0.7 : 0;
+    // More folds also mean more rows per member.
+    rule_.members = options_.effort == Effort::kFast       ? 4
+                    : options_.effort == Effort::kAccurate ? 16
+                                                           : 8;
+    rule_.output.link = data_.targets.is_multi_label ? ml::Link::kLogit : ml::Link::kIdentity;
+  }
+
+  /// Sets what applies to compact rows, but not to heads or to models with an expanded encoder.
+  void set_table_hyperparameters() {
+    rule_.inputs = data_.inputs;
+    rule_.schedule = options_.given.contains("schedule") ? rule_.schedule : ml::Schedule::kOneCycle;
+    rule_.weight_decay = 0.01;
+    rule_.output_init_scale = has_classes() ? 0 : 0.1;
+    rule_.embedding_rate = rule_.inputs.embedding_rows() > 0 ? kEmbeddingRate : 0;
+    rule_.category_dropout = has_fields(InputEncoding::kEmbedding) ? 0.05 : 0;
+    rule_.text_dropout = has_fields(InputEncoding::kBag) ? 0.5 : 0;
+    if (data_.targets.is_non_negative) {
+      rule_.output.lowest = 0;
+    }
+    if (data_.targets.is_skewed) {
+      rule_.output.link = ml::Link::kLog;
+      rule_.output.highest = 2 * data_.targets.largest;  // Bounds exponential extrapolation.
+    }
+  }
+
+  void make_binned() {
+    if (data_.rows < kRowsToGrow) {
+      make_wide();
+      epochs_ =
+          std::min(epochs_, standard_epochs(data_.rows) * (data_.rows < kRowsOfSmallTable ? 1 : 2));
+    } else if (!has_classes()) {
+      rule_.dropout = 0.05;
+    }
+  }
+
+  void make_wide() {
+    if (data_.rows >= kRowsOfTinyTable) {
+      hidden_ = {options_.effort == Effort::kAccurate && data_.rows >= 10'000 ? 512U : 256U, 256};
+    }
+    epochs_ = data_.rows < kRowsOfTinyTable ? kEpochsOfTinyTable : generous_epochs(data_.rows);
+  }
+
+  void make_shallow() {
+    hidden_ = {128};
+    rule_.dropout = 0.3;
+    epochs_ *= options_.effort == Effort::kFast ? 0.6 : 1;
+  }
+
+  void make_smooth() {
+    hidden_ = {128, 64};
+    epochs_ = data_.rows < kRowsOfTinyTable ? kEpochsOfTinyTable : 2 * epochs_;
+    rule_.dropout = 0.05;
+    rule_.input_scale_rate = 0.06;
+    rule_.output_init_scale = 0.1;
+    rule_.inputs.clip = 6;
+    for (ml::InputField& field : rule_.inputs.fields) {
+      field.edges.clear();
+    }
+    recode_days(InputEncoding::kIgnored);
+    if (rule_.output.link == ml::Link::kLog) {  // Lets validation choose between the links.
+      rule_.output.link = ml::Link::kIdentity;
+    }
+  }
+
+  void make_selective() {
+    if (has_classes() && data_.outputs <= kOutputsWithStatisticsMax) {
+      recode_days(InputEncoding::kCode);
+      recode_fields(rule_.inputs, InputEncoding::kEmbedding, InputEncoding::kStatistics);
+    }
+    select_inputs();
+    if (has_classes()) {
+      hidden_ = {128, 64};
+      rule_.dropout = 0.15;
+    }
+  }
+
+  void make_fast() {
+    if (data_.outputs <= kOutputsWithStatisticsMax && options_.init_from.empty() &&
+        !data_.inputs.empty()) {
+      select_inputs();
+      return;
+    }
+    // Problems with many classes keep more epochs, because each class needs enough updates.
+    epochs_ = generous_epochs(data_.rows) * std::clamp(data_.outputs / 25.0, 0.32, 1.0);
+    rule_.learning_rate = 0.006;
+  }
+
+  void select_inputs() {
+    hidden_ = {64, 64};
+    epochs_ *= 0.6;
+    rule_.dropout = 0.05;
+    rule_.output_init_scale = 0.1;
+    if (rule_.optimizer == ml::Optimizer::kAdam) {
+      rule_.input_scale_rate = 0.06;
+      rule_.input_l1 = 0.1;
+    }
+    weigh_by_relevance();
+    if (data_.outputs <= kOutputsWithStatisticsMax &&
+        (has_fields(InputEncoding::kCode) || has_fields(InputEncoding::kStatistics))) {
+      rule_.inputs.statistics = (has_classes() && data_.outputs == 2 ? 1 : data_.outputs) + 1;
+    }
+  }
+
+  void weigh_by_relevance() {
+    if (has_many_columns(data_) && !rule_.inputs.empty() &&
+        rule_.optimizer == ml::Optimizer::kAdam) {
+      rule_.relevance_power = 1;
+    }
+  }
+
+  void recode_days(InputEncoding encoding) {
+    for (const std::size_t field : data_.day_fields) {
+      rule_.inputs.fields[field].encoding = encoding;
+    }
+  }
+
+  void set_topology() {
+    // Embeddings are as wide as the first layer, so a large vocabulary needs a narrower layer.
+    constexpr std::uint64_t kEmbeddingValuesMax = 20'000'000;  // Of all members together.
+    const std::uint64_t vectors = std::uint64_t{rule_.inputs.embedding_rows()} * rule_.members;
+    while (hidden_.front() > 16 && vectors * hidden_.front() > kEmbeddingValuesMax) {
+      hidden_.front() /= 2;
+    }
+    std::vector<std::uint32_t>& units = rule_.topology.units;
+    units = options_.given.contains("hidden") ? options_.hidden : hidden_;
+    units.insert(units.begin(),
+                 rule_.inputs.empty() ? data_.features : rule_.inputs.dense_inputs());
+    units.push_back(data_.outputs);
+  }
+
+  const DataShape& data_;
+  const TrainingOptions& options_;
+  ml::TrainingConfig rule_;
+  double epochs_;
+  std::vector<std::uint32_t> hidden_ = {128, 128};
+};
+
+}  // namespace
+
+ml::TrainingConfig make_candidate(CandidateKind kind,
+                                  const DataShape& data,
+                                  const TrainingOptions& options) {
+  return CandidateBuilder(data, options).make(kind);
+}
+
+std::size_t count_fields(const ml::InputLayout& layout, InputEncoding encoding) {
+  return static_cast<std::size_t>(
+      std::ranges::count(layout.fields, encoding, &ml::InputField::encoding));
+}
+
+void recode_fields(ml::InputLayout& layout, InputEncoding from, InputEncoding to) {
+  for (ml::InputField& field : layout.fields) {
+    field.encoding = field.encoding == from ? to : field.encoding;
+  }
+}
+
+bool has_many_columns(const DataShape& data) {
+  return data.columns > 16 && 16 * data.columns > data.rows;
+}
+
+}  // namespace gradmill::engine

@@ -1,0 +1,175 @@
+#include "engine/plan/folds.h"
+
+#include <algorithm>
+#include <bit>
+#include <functional>
+#include <numeric>
+#include <unordered_map>
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "base/error.h"
+#include "base/formats/text.h"
+#include "base/secret_hash.h"
+#include "table/date_text.h"
+
+namespace gradmill::engine {
+namespace {
+
+constexpr std::uint32_t kHoldOutParts = 5;
+
+/// Groups, numbered in order of first appearance.
+struct RowGroups {
+  std::vector<std::uint32_t> of_row;
+  std::vector<std::size_t> sizes;
+};
+
+RowGroups find_row_groups(const table::Column& column, std::span<const std::uint32_t> rows) {
+  RowGroups groups;
+  std::unordered_map<std::uint64_t, std::uint32_t, SecretHash> numbers;
+  for (const std::uint32_t row : rows) {
+    const auto [entry, is_new] =
+        numbers.try_emplace(std::bit_cast<std::uint64_t>(column.cells[row]),
+                            static_cast<std::uint32_t>(numbers.size()));
+    if (is_new) {
+      groups.sizes.push_back(0);
+    }
+    ++groups.sizes[entry->second];
+    groups.of_row.push_back(entry->second);
+  }
+  if (groups.sizes.size() < 2) {
+    throw invalid_input("--group: column " + formats::in_quotes(column.name) +
+                        " has only one value; validation requires at least two groups");
+  }
+  return groups;
+}
+
+/// Puts the largest remaining group into the smallest fold (Graham's LPT rule). The canonical row
+/// order sorts by label, so groups of equal size are stratified.
+std::vector<std::uint8_t> blocks_by_group(const RowGroups& groups, std::uint32_t folds) {
+  std::vector<std::uint32_t> order(groups.sizes.size());
+  std::iota(order.begin(), order.end(), 0U);
+  std::ranges::stable_sort(
+      order, std::greater(), [&](std::uint32_t group) { return groups.sizes[group]; });
+  std::vector<std::size_t> fold_rows(folds);
+  std::vector<std::size_t> block_rows(std::size_t{2} * folds);
+  std::vector<std::uint8_t> of_group(order.size());
+  for (const std::uint32_t group : order) {
+    const auto fold =
+        static_cast<std::size_t>(std::ranges::min_element(fold_rows) - fold_rows.begin());
+    const std::size_t block = block_rows[fold] <= block_rows[fold + folds] ? fold : fold + folds;
+    fold_rows[fold] += groups.sizes[group];
+    block_rows[block] += groups.sizes[group];
+    of_group[group] = static_cast<std::uint8_t>(block);
+  }
+  std::vector<std::uint8_t> blocks(groups.of_row.size());
+  std::ranges::transform(
+      groups.of_row, blocks.begin(), [&](std::uint32_t group) { return of_group[group]; });
+  return blocks;
+}
+
+std::vector<double> read_row_times(const table::Column& column,
+                                   const table::ColumnSummary& summary,
+                                   std::span<const std::uint32_t> rows) {
+  std::vector<double> times;
+  times.reserve(rows.size());
+  for (const std::uint32_t row : rows) {
+    const std::optional<double> time = time_of_cell(column, summary, column.cells[row]);
+    if (!time) {
+      throw invalid_input(fmt::format(
+          "--time: column {} is missing or invalid in row {}; fill it in or remove the row",
+          formats::in_quotes(column.name),
+          row + 1));
+    }
+    times.push_back(*time);
+  }
+  if (std::ranges::adjacent_find(times, std::not_equal_to()) == times.end()) {
+    throw invalid_input("--time: column " + formats::in_quotes(column.name) +
+                        " has only one value; validation requires earlier and later rows");
+  }
+  return times;
+}
+
+/// Each block is a period, so that target statistics are also learned from other periods.
+std::vector<std::uint8_t> blocks_by_time(const std::vector<double>& times, std::uint32_t folds) {
+  std::vector<double> sorted = times;
+  std::ranges::sort(sorted);
+  const auto rows_before = [&](double time) {
+    return static_cast<std::size_t>(std::ranges::lower_bound(sorted, time) - sorted.begin());
+  };
+  const double second_time = *std::ranges::upper_bound(sorted, sorted.front());
+  const std::size_t earlier = rows_before(
+      std::max(second_time, sorted[sorted.size() * (kHoldOutParts - 1) / kHoldOutParts]));
+  std::vector<std::uint8_t> blocks(times.size());
+  std::ranges::transform(times, blocks.begin(), [&](double time) {
+    const std::size_t rank = rows_before(time);
+    if (rank >= earlier) {
+      return static_cast<std::uint8_t>(2 * (rank - earlier) / (times.size() - earlier) * folds);
+    }
+    const std::size_t period = 2 * rank * (folds - 1) / earlier;
+    return static_cast<std::uint8_t>(1 + period / 2 + period % 2 * folds);
+  });
+  return blocks;
+}
+
+}  // namespace
+
+std::string split_name(const table::Schema& schema) {
+  if (schema.group) {
+    return "group " + schema.columns[*schema.group].name;
+  }
+  return schema.time ? "time " + schema.columns[*schema.time].name : "";
+}
+
+std::optional<double> time_of_cell(const table::Column& column,
+                                   const table::ColumnSummary& summary,
+                                   table::Cell cell) {
+  if (summary.type == table::ColumnType::kDate) {
+    return table::parse_date_seconds(column.format_cell(cell), summary.date_format);
+  }
+  return cell.is_number() ? std::optional(cell.number()) : std::nullopt;
+}
+
+std::uint32_t fold_count(const table::Table& table,
+                         const table::Schema& schema,
+                         std::span<const std::uint32_t> rows,
+                         std::uint32_t wanted) {
+  if (!schema.group) {
+    return wanted;
+  }
+  const std::size_t groups = find_row_groups(table.columns[*schema.group], rows).sizes.size();
+  return std::min(wanted, static_cast<std::uint32_t>(groups));
+}
+
+std::vector<std::uint8_t> assign_blocks(const table::Table& table,
+                                        const table::Schema& schema,
+                                        std::span<const std::uint32_t> rows,
+                                        std::uint32_t folds) {
+  if (schema.group) {
+    return blocks_by_group(find_row_groups(table.columns[*schema.group], rows), folds);
+  }
+  if (schema.time) {
+    return blocks_by_time(
+        read_row_times(table.columns[*schema.time], schema.columns[*schema.time], rows), folds);
+  }
+  return {};
+}
+
+std::vector<std::uint32_t> hold_out_fold(const table::Table& table,
+                                         const table::Schema& schema,
+                                         std::vector<std::uint32_t>& rows) {
+  const std::uint32_t folds = fold_count(table, schema, rows, kHoldOutParts);
+  const std::vector<std::uint8_t> blocks = assign_blocks(table, schema, rows, folds);
+  // Fold 0 has the largest group, which may be most of the table.
+  const std::uint32_t held_fold = schema.group ? folds - 1 : 0;
+  std::vector<std::uint32_t> kept;
+  std::vector<std::uint32_t> held;
+  for (std::size_t n = 0; n < rows.size(); ++n) {
+    (blocks[n] % folds == held_fold ? held : kept).push_back(rows[n]);
+  }
+  rows = std::move(kept);
+  return held;
+}
+
+}  // namespace gradmill::engine

@@ -1,0 +1,209 @@
+#include "engine/plan/recipe.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+#include <vector>
+
+#include "base/error.h"
+#include "engine/plan/candidates.h"
+#include "engine/plan/large_table.h"
+#include "engine/plan/row_split.h"
+#include "ml/ensemble/portfolio.h"
+#include "ml/hyperparameters.h"
+
+namespace gradmill::engine {
+namespace {
+
+constexpr std::size_t kEnsembleRowsMax = 1'000'000;
+
+bool has_only_text(const DataShape& data) {
+  return data.columns > 0 && count_fields(data.inputs, ml::InputEncoding::kBag) == data.columns;
+}
+
+/// Returns whether an ensemble is too costly: each member holds all rows and runs all epochs.
+bool is_too_large_for_ensemble(const DataShape& data, const ml::TrainingConfig& rule) {
+  constexpr double kWorkPerFit = 6e11;
+  constexpr std::size_t kBytes = std::size_t{256} << 20U;
+  constexpr std::size_t kLargeTableRows = 100'000;
+  return data.rows >= kEnsembleRowsMax || data.rows * data.features * sizeof(float) > kBytes ||
+         (data.rows > kLargeTableRows && ml::fit_work(rule, data.rows) > kWorkPerFit);
+}
+
+/// Returns whether the user has left the choice of networks to validation.
+bool may_compare_candidates(const DataShape& data, const TrainingOptions& options) {
+  return !data.inputs.empty() && options.rule.optimizer == ml::Optimizer::kAdam &&
+         !options.given.contains("members") && !options.given.contains("hidden") &&
+         !options.given.contains("epochs");
+}
+
+std::vector<CandidateKind> candidate_kinds(const DataShape& data, const TrainingOptions& options) {
+  if (has_only_text(data)) {
+    return {CandidateKind::kShallow};
+  }
+  if (options.effort == Effort::kFast) {
+    return {CandidateKind::kFast};
+  }
+  if (!may_compare_candidates(data, options)) {
+    return {CandidateKind::kWide};
+  }
+  const auto has = [&](ml::InputEncoding encoding) {
+    return count_fields(data.inputs, encoding) > 0;
+  };
+  const bool is_accurate = options.effort == Effort::kAccurate;
+  const bool tries_all = data.rows >= kRowsOfTinyTable || is_accurate;
+  std::vector<CandidateKind> kinds = {
+      is_accurate && data.rows >= kRowsToGrow ? CandidateKind::kWide : CandidateKind::kBinned};
+  if (tries_all || has_many_columns(data) || has(ml::InputEncoding::kCode) ||
+      has(ml::InputEncoding::kEmbedding)) {
+    kinds.push_back(CandidateKind::kSelective);
+  }
+  if (tries_all || data.targets.is_skewed) {
+    kinds.push_back(CandidateKind::kSmooth);
+  }
+  if (has(ml::InputEncoding::kBag)) {
+    kinds.push_back(CandidateKind::kShallow);
+  }
+  return kinds;
+}
+
+TrainingPlan ensemble_plan(const DataShape& data, const TrainingOptions& options) {
+  constexpr double kWorkOfCostlyFit = 2e11;
+  constexpr std::uint32_t kEmbeddingRowsToGrowMax = 8192;
+  const std::vector<CandidateKind> kinds = candidate_kinds(data, options);
+  const bool compares = kinds.size() > 1;
+  // Text that is only noise, such as names, is easily overfitted, so some candidates ignore text.
+  DataShape without_text = data;
+  recode_fields(without_text.inputs, ml::InputEncoding::kBag, ml::InputEncoding::kIgnored);
+  std::vector<ml::TrainingConfig> rules;
+  for (const CandidateKind kind : kinds) {
+    const bool reads_text =
+        !compares || kind == CandidateKind::kShallow || kind == CandidateKind::kSelective;
+    rules.push_back(make_candidate(kind, reads_text ? data : without_text, options));
+  }
+  std::uint32_t pilot_folds = data.rows < 10'000 ? 4 : 2;
+  if (compares && options.effort == Effort::kAuto &&
+      ml::fit_work(rules.front(), data.rows) > kWorkOfCostlyFit) {
+    pilot_folds = 1;
+    for (ml::TrainingConfig& rule : rules) {
+      rule.members = std::min(rule.members, 5U);
+    }
+  }
+  TrainingPlan plan;
+  plan.records_fits = true;
+  plan.rule = rules.front();
+  plan.portfolio = {.alternatives = {std::next(rules.begin()), rules.end()},
+                    .pilot_folds = std::min(pilot_folds, plan.rule.members),
+                    .may_grow = compares && options.effort == Effort::kAuto &&
+                                data.rows >= kRowsToGrow &&
+                                data.inputs.embedding_rows() <= kEmbeddingRowsToGrowMax,
+                    .is_temporal = !options.columns.time.empty()};
+  plan.rounds = ml::fit_count_max(plan.rule, plan.portfolio);
+  return plan;
+}
+
+TrainingPlan explicit_round_plan(const DataShape& data, const TrainingOptions& options) {
+  TrainingPlan plan;
+  plan.rule = options.rule;
+  plan.rule.topology = {{data.features, data.outputs}};
+  std::vector<std::uint32_t>& units = plan.rule.topology.units;
+  units.insert(units.begin() + 1, options.hidden.begin(), options.hidden.end());
+  plan.rule.objective = data.objective;
+  plan.server = options.server;
+  plan.rounds = options.rounds;
+  plan.validate_every = options.validate_every;
+  plan.early_stop = options.early_stop;
+  plan.keep_best = !options.shards_by_file();
+  const bool has_classes = ml::has_classes(data.objective);
+  if (!has_classes && !options.given.contains("label-smoothing")) {
+    plan.rule.label_smoothing = 0;
+  }
+  if (data.targets.is_multi_label) {
+    if (options.shards_by_file()) {
+      throw invalid_input(
+          "multi-label classification cannot use optimizer gd; choose another --optimizer, or "
+          "--task regression");
+    }
+    plan.rule.output.link = ml::Link::kLogit;
+  }
+  if (data.inputs.embedding_rows() > 0 && !options.given.contains("embedding-rate")) {
+    plan.rule.embedding_rate = kEmbeddingRate;  // The embeddings come from a warm start.
+  }
+  if (options.uses_preset_learning_rate) {
+    // Preset learning rates were tuned on eleven shards, whose gradient noise averages out.
+    // Regression needs a lower rate because its gradient, unlike that of softmax, is unbounded.
+    const auto shards = static_cast<double>(shard_count(data.rows, data.features));
+    plan.rule.learning_rate *= std::min(1.0, shards / 11) * (has_classes ? 1 : 0.1);
+  }
+  return plan;
+}
+
+}  // namespace
+
+void DataShape::set_columns(const table::Encoder& encoder) {
+  columns = encoder.columns().size();
+  inputs = encoder.input_layout();
+  day_fields.clear();
+  std::size_t field = 0;
+  for (const table::EncodedColumn& column : encoder.columns()) {
+    const auto* const number = std::get_if<table::NumericInput>(&column.input);
+    if (encoder.is_compact() && number != nullptr && !number->date_format.empty() &&
+        !number->codes.empty()) {
+      day_fields.push_back(field + 1);
+    }
+    field += table::compact_fields(column).size();
+  }
+}
+
+table::EncoderOptions encoder_options(const table::Schema& schema,
+                                      const TrainingOptions& options,
+                                      bool is_head) {
+  constexpr std::size_t kBinnedColumnsMax = 200;
+  if (!options.uses_default_recipe()) {
+    return {.standardizes = false};
+  }
+  std::size_t binned = 0;
+  for (std::size_t n = 0; n < schema.columns.size(); ++n) {
+    const table::ColumnSummary& column = schema.columns[n];
+    binned +=
+        schema.is_feature(n) && column.type != table::ColumnType::kCategory && column.values > 3
+            ? 1U
+            : 0U;
+  }
+  const std::size_t bins = binned > kBinnedColumnsMax ? 0 : 16;
+  if (is_head) {
+    return {.bins = bins};
+  }
+  return {.bins = bins,
+          .max_categories = SIZE_MAX,
+          .min_category_rows = 1,
+          .is_compact = true,
+          .finds_codes = bins > 0 && schema.rows < kEnsembleRowsMax};
+}
+
+void apply_overrides(const TrainingOptions& options, ml::TrainingConfig& rule) {
+  for (const ml::Hyperparameter& parameter : ml::hyperparameters()) {
+    if (options.given.contains(parameter.name)) {
+      parameter.set(rule, parameter.get(options.rule));
+    }
+  }
+}
+
+TrainingPlan plan_for(const DataShape& data, const TrainingOptions& options) {
+  if (!options.uses_default_recipe()) {
+    return explicit_round_plan(data, options);
+  }
+  ml::TrainingConfig single = make_candidate(
+      has_only_text(data) ? CandidateKind::kShallow : CandidateKind::kBinned, data, options);
+  if (options.given.contains("members") || single.search > 0 ||
+      !is_too_large_for_ensemble(data, single)) {
+    return ensemble_plan(data, options);
+  }
+  single.schedule = options.rule.schedule;  // Server momentum already provides a warm-up.
+  if (options.effort == Effort::kFast && !options.given.contains("epochs")) {
+    single.epochs /= 3;
+  }
+  return large_table_plan(data, options, single);
+}
+
+}  // namespace gradmill::engine

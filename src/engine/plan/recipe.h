@@ -1,0 +1,54 @@
+// The default recipe: the hyperparameters used unless the user overrides them. They depend only on
+// the data, never on timing or on the number of nodes.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "engine/options/training_options.h"
+#include "protocol/job_specification.h"
+#include "table/encode/encoder.h"
+
+namespace gradmill::engine {
+
+/// The properties of numeric targets that decide which link functions are tried.
+struct TargetProfile {
+  bool is_multi_label = false;
+  bool is_non_negative = false;
+  bool is_skewed = false;  ///< Every target is non-negative and has a long right tail.
+  double largest = 0;
+};
+
+/// The dimensions of the encoded training data, and the training objective.
+struct DataShape {
+  std::size_t rows = 0;
+  std::uint32_t features = 0;  ///< The number of values in an encoded row.
+  std::uint32_t outputs = 0;
+  ml::Objective objective = ml::Objective::kCrossEntropy;
+  TargetProfile targets{};
+  std::uint32_t folds_max = ml::kMembersMax;  ///< Each fold needs at least one group.
+  std::size_t columns = 0;                    ///< The number of feature columns.
+  ml::InputLayout inputs{};                   ///< Empty unless the rows are compact.
+  std::vector<std::size_t> day_fields{};  ///< The fields of `inputs` that identify a date's day.
+
+  /// Sets `columns`, `inputs` and `day_fields`.
+  void set_columns(const table::Encoder& encoder);
+};
+
+/// Chooses how to encode a table. The default recipe uses compact rows, except for a head.
+[[nodiscard]] table::EncoderOptions encoder_options(const table::Schema& schema,
+                                                    const TrainingOptions& options,
+                                                    bool is_head);
+
+/// Copies the hyperparameters that the user set to `rule`.
+void apply_overrides(const TrainingOptions& options, ml::TrainingConfig& rule);
+
+/// Chooses a job's network architecture, hyperparameters and training method, leaving the data
+/// references and standardization unset.
+///
+/// The job trains an ensemble, unless the user requested rounds of federated averaging or the table
+/// is too large. Hyperparameters that the user set override the automatic choices.
+[[nodiscard]] TrainingPlan plan_for(const DataShape& data, const TrainingOptions& options);
+
+}  // namespace gradmill::engine

@@ -1,0 +1,456 @@
+#include "engine/plan/training_job.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cmath>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "base/error.h"
+#include "base/formats/text.h"
+#include "base/freed_memory.h"
+#include "base/plain_text.h"
+#include "engine/encode/stored_shards.h"
+#include "engine/plan/budget.h"
+#include "engine/plan/folds.h"
+#include "engine/plan/head_recipe.h"
+#include "engine/plan/outliers.h"
+#include "engine/plan/plan_notes.h"
+#include "engine/plan/recipe.h"
+#include "engine/plan/row_split.h"
+#include "engine/plan/sample_weights.h"
+#include "engine/plan/split_warnings.h"
+#include "engine/plan/training_labels.h"
+#include "engine/plan/validation_set.h"
+#include "engine/plan/warm_start.h"
+#include "ml/ensemble/portfolio.h"
+#include "model/evaluation/trained_model.h"
+#include "model/formats/shard_blob.h"
+#include "protocol/metric.h"
+#include "protocol/specification_check.h"
+#include "table/profile/row_order.h"
+
+namespace gradmill::engine {
+namespace {
+
+std::uint32_t quorum_of(const Quorum& quorum, std::size_t shards) {
+  if (quorum.shards > shards) {
+    throw invalid_input("--quorum: " + std::to_string(quorum.shards) + " is more than the " +
+                        std::to_string(shards) + " training shards");
+  }
+  if (quorum.shards > 0) {
+    return quorum.shards;
+  }
+  // In floating point, 0.07 * 100 is slightly above 7 and would round up to 8.
+  constexpr double kRounding = 1e-9;
+  const double least = std::ceil(quorum.share * static_cast<double>(shards) - kRounding);
+  return std::max(1U, static_cast<std::uint32_t>(least));
+}
+
+void check_network_size(const ml::TrainingConfig& rule) {
+  const std::uint32_t features = std::max(rule.topology.features(), ml::row_width(rule));
+  if (features > ml::kUnitsMax) {
+    throw invalid_input(fmt::format(
+        "the columns encode to {} features, but the limit is {}; use --ignore to exclude columns",
+        features,
+        ml::kUnitsMax));
+  }
+  if (ml::parameter_count(rule.topology) == 0) {
+    throw invalid_input(
+        fmt::format("a network with {} features and {} {} would have more than {} parameters; use "
+                    "fewer hidden units",
+                    features,
+                    rule.topology.outputs(),
+                    ml::has_classes(rule.objective) ? "classes" : "targets",
+                    ml::kParametersMax));
+  }
+}
+
+/// Holds the intermediate state of make_training_job(). Each instance builds one job.
+class TrainingJobBuilder {
+ public:
+  TrainingJobBuilder(DataSet data, TrainingOptions options, ColumnEmbeddings embeddings)
+      : data_(std::move(data)), options_(std::move(options)), embeddings_(std::move(embeddings)) {}
+
+  TrainingJob make() {
+    std::string fingerprint = table::fingerprint(data_.training);
+    if (!options_.init_from.empty()) {
+      warm_start_.emplace(options_);
+      signature_ = warm_start_->signature();
+      signature_.prepare_table(data_.training, data_.files.training.front());
+    }
+    analyze_table();
+    choose_embedded_columns();
+    choose_labels();
+    choose_plan();
+    signature_.check_encoded_size(
+        data_.training.rows() + (data_.validation ? data_.validation->rows() : 0),
+        options_.feature_bytes_max);
+    compute_sample_weights();
+    choose_shards();
+    choose_validation_shards();
+    encode_tables();
+    fit_plan_to_shards();
+    standardize();
+    add_blobs();
+    describe();
+    plan().table.fingerprint = std::move(fingerprint);
+    check_specification(job_.specification);
+    evaluation::check_model_fits_file(job_.specification);
+    return std::move(job_);
+  }
+
+ private:
+  [[nodiscard]] TrainingPlan& plan() { return job_.specification.training(); }
+  [[nodiscard]] bool has_classes() const {
+    return job_.schema.task == table::Task::kClassification;
+  }
+  [[nodiscard]] std::span<const Blob> training_shards() const {
+    return {job_.blobs.data(), shards_.size()};
+  }
+  [[nodiscard]] bool is_head() const { return embeddings_.width > 0; }
+  [[nodiscard]] std::size_t feature_count() const {
+    return signature_.encoder.features() + signature_.text_columns.size() * embeddings_.width;
+  }
+  void note(std::string line) { job_.schema.notes.push_back(std::move(line)); }
+  void warn(std::string line) {
+    if (!line.empty()) {
+      job_.schema.warnings.push_back(std::move(line));
+    }
+  }
+
+  void analyze_table() {
+    const std::vector<table::Column>& columns = data_.training.columns;
+    table::SchemaOptions options = options_.columns;
+    options.keeps_numeric_columns = !options_.uses_default_recipe();
+    options.has_backbone = is_head();
+    options.uses_text =
+        warm_start_ ? signature_.encoder.is_compact() : options_.uses_default_recipe();
+    for (std::size_t left = std::min<std::size_t>(options_.target_count, columns.size()); left > 0;
+         --left) {
+      options.label += columns[columns.size() - left].name + (left > 1 ? "," : "");
+    }
+    job_.schema = table::infer_schema(data_.training, options);
+    table::normalize_dates(data_.training, job_.schema);
+    rows_ = table::canonical_row_order(data_.training, job_.schema);
+    std::vector<std::string> targets;
+    for (const std::size_t target : job_.schema.targets) {
+      targets.push_back(columns[target].name);
+    }
+    if (warm_start_ && targets != signature_.encoder.header().targets) {
+      throw invalid_input("--init-from: " + options_.init_from + " predicts column " +
+                          formats::in_quotes(signature_.encoder.header().targets.front()) +
+                          ", but the job has different targets");
+    }
+    check_classes(job_.schema, rows_.size(), options_);
+    const std::size_t fewest = options_.uses_default_recipe() || !data_.validation ? 4 : 1;
+    if (rows_.size() < fewest) {
+      throw invalid_input("too few labelled rows: " + std::to_string(rows_.size()) + "; at least " +
+                          std::to_string(fewest) + " are needed for training and validation");
+    }
+    if (!data_.validation) {
+      for (std::string& line : split_suggestions(data_.training, job_.schema)) {
+        warn(std::move(line));
+      }
+    }
+  }
+
+  void choose_embedded_columns() {
+    for (std::size_t n = 0; n < job_.schema.columns.size(); ++n) {
+      if (job_.schema.is_input(n) && !job_.schema.is_feature(n)) {
+        signature_.text_columns.push_back(job_.schema.columns[n].name);
+      }
+    }
+    if (is_head() && signature_.text_columns.empty()) {
+      throw invalid_input(
+          "the table has no text column for the backbone; mark one with --as COLUMN=text");
+    }
+  }
+
+  void choose_labels() {
+    const std::size_t inherited = signature_.labels.size();
+    signature_.labels = class_labels(job_.schema, options_, signature_.labels);
+    if (warm_start_ && signature_.labels.size() > inherited) {
+      note(fmt::format("new classes added to those of {}: {}, e.g. {}",
+                       options_.init_from,
+                       signature_.labels.size() - inherited,
+                       formats::in_quotes(signature_.labels.back())));
+    }
+  }
+
+  void fit_encoder() {
+    table::Encoder& encoder = signature_.encoder;
+    encoder = table::Encoder::fitted(data_.training,
+                                     job_.schema,
+                                     encoder_sample(rows_),
+                                     encoder_options(job_.schema, options_, is_head()));
+    if (options_.has_appended_weights) {
+      table::Header header = encoder.header();
+      header.names.pop_back();
+      encoder = table::Encoder(std::move(header), encoder.columns(), encoder.is_compact());
+    }
+  }
+
+  /// Fits the encoder to the training rows, then chooses a plan for the resulting features.
+  void fit() {
+    if (!warm_start_) {
+      fit_encoder();
+    }
+    DataShape shape = {
+        .rows = rows_.size() + held_out_.size(),
+        .features = static_cast<std::uint32_t>(feature_count()),
+        .outputs = static_cast<std::uint32_t>(has_classes() ? signature_.labels.size()
+                                                            : job_.schema.targets.size()),
+        .objective = has_classes() ? ml::Objective::kCrossEntropy : ml::Objective::kSquaredError};
+    shape.set_columns(signature_.encoder);
+    if (!has_classes()) {
+      shape.targets = profile_targets(signature_, data_.training, rows_);
+    }
+    if (options_.uses_default_recipe() && held_out_.empty()) {
+      shape.folds_max = fold_count(data_.training, job_.schema, rows_, ml::kMembersMax);
+    }
+    plan() = plan_for(shape, is_head() ? with_head_recipe(shape, options_) : options_);
+    if (warm_start_) {
+      warm_start_->adopt(plan().rule);
+      if (plan().rule.output.link == ml::Link::kLog && !shape.targets.is_non_negative) {
+        throw invalid_input(
+            "--init-from: " + options_.init_from +
+            " has a log link, which cannot predict negative targets; train a new model");
+      }
+    }
+    check_network_size(plan().rule);
+  }
+
+  void size_search_to_budget() {
+    const auto rows = std::span(rows_).first(std::min<std::size_t>(256, rows_.size()));
+    ml::Shard sample = signature_.features(data_.training, rows);
+    embeddings_.prepare({&data_.training}, signature_.text_columns);
+    embeddings_.append_to(sample, data_.training, rows, signature_.text_columns);
+    const auto remaining = options_.budget - (std::chrono::steady_clock::now() - started_);
+    const std::uint32_t candidates =
+        plan().is_ensemble() ? candidates_within_budget(remaining, plan(), rows_.size(), sample)
+                             : 0;
+    if (candidates == 0) {
+      note("the budget leaves no time for a search; omit --budget to reproduce this run");
+      return;
+    }
+    plan().rule.search = candidates;
+    plan().rounds = ml::fit_count_max(plan().rule, plan().portfolio);
+    note("the budget allows " + std::to_string(candidates) + " candidates; use --search " +
+         std::to_string(candidates) + " to reproduce this run");
+  }
+
+  void choose_plan() {
+    if (options_.uses_default_recipe() || data_.validation) {
+      fit();
+    }
+    if (!plan().is_ensemble() && !data_.validation) {
+      held_out_ = job_.schema.group || job_.schema.time
+                      ? hold_out_fold(data_.training, job_.schema, rows_)
+                      : hold_out(rows_);
+      fit();  // The held-out rows must not leak into the encoder.
+    }
+    if (options_.budget.count() > 0) {
+      size_search_to_budget();
+    }
+    const ml::Objective objective = plan().rule.objective;
+    const std::string default_metric =
+        has_classes() && !options_.class_weights.empty() ? "balanced_accuracy" : plan().metric;
+    const Metric& metric =
+        metric_by_name(options_.metric.empty() ? default_metric : options_.metric, objective);
+    plan().metric = metric.name == metric_by_name("", objective).name ? "" : metric.name;
+    if (!signature_.encoder.is_plain()) {
+      plan().table.encoder = signature_.encoder.text();
+    }
+    if (signature_.labels != formats::numbered_labels(plan().rule.topology.outputs())) {
+      plan().table.labels = signature_.labels;
+    }
+    if (is_head()) {
+      plan().table.backbone = embeddings_.backbone;
+      plan().table.text_columns = signature_.text_columns;
+    }
+  }
+
+  void compute_sample_weights() {
+    weights_ = sample_weights(data_.training, job_.schema, signature_, rows_, options_);
+    if (job_.schema.weight) {
+      warn(dominant_weight_warning(data_.training.columns[*job_.schema.weight], rows_));
+    }
+  }
+
+  void choose_shards() {
+    if (options_.shards_by_file()) {
+      shards_ = split_by_file(rows_, data_.training);
+      warn(class_skew_warning(data_, signature_, shards_));
+      std::erase(shards_, model::Rows());
+    } else if (plan().is_ensemble()) {
+      shards_ = {rows_};
+      blocks_ = assign_blocks(data_.training, job_.schema, rows_, plan().rule.members);
+    } else {
+      const auto count = options_.uses_default_recipe() ? recipe_shard_count : shard_count;
+      shards_ = split_round_robin(rows_, count(rows_.size() + held_out_.size(), feature_count()));
+    }
+  }
+
+  void choose_validation_shards() {
+    const model::Rows rows = select_validation_rows(data_, signature_, rows_, held_out_, job_);
+    const table::Table& table = data_.validation ? *data_.validation : data_.training;
+    validation_shards_ = options_.shards_by_file()
+                             ? split_by_file(rows, table)
+                             : split_round_robin(rows, shard_count(rows.size(), feature_count()));
+    std::erase(validation_shards_, model::Rows());
+  }
+
+  /// Encodes `table` shard by shard, so that only one shard must fit in memory.
+  void encode(table::Table table, std::vector<model::Rows> shards) {
+    const std::vector<std::string> names = used_columns(signature_);
+    const std::set<std::string> used(names.begin(), names.end());
+    std::erase_if(table.columns,
+                  [&](const table::Column& one) { return !used.contains(one.name); });
+    for (table::Table& part : table::split_table(std::move(table), std::move(shards))) {
+      release_freed_memory();
+      const model::Rows rows = model::rows_from(0, part.rows());
+      ml::Shard shard = signature_.shard(part, rows);
+      embeddings_.append_to(shard, part, rows, signature_.text_columns);
+      part = {};
+      if (const std::size_t index = job_.blobs.size(); index < shards_.size()) {
+        shard.blocks = blocks_;
+        for (std::size_t n = 0; n < rows.size() && !weights_.empty(); ++n) {
+          shard.weights.push_back(static_cast<float>(weights_[shards_[index][n]]));
+        }
+      }
+      job_.blobs.push_back(store_shard(shard));
+    }
+  }
+
+  /// Encodes the training and validation tables into shards, consuming both tables.
+  void encode_tables() {
+    std::vector<model::Rows> of_training = shards_;
+    if (data_.validation) {
+      embeddings_.prepare({&data_.training, &*data_.validation}, signature_.text_columns);
+    } else {
+      embeddings_.prepare({&data_.training}, signature_.text_columns);
+      of_training.insert(of_training.end(), validation_shards_.begin(), validation_shards_.end());
+    }
+    encode(std::exchange(data_.training, {}), std::move(of_training));
+    if (data_.validation) {
+      encode(std::exchange(*data_.validation, {}), validation_shards_);
+    }
+    release_freed_memory();
+  }
+
+  void fit_plan_to_shards() {
+    bool are_bytes = true;
+    for (const Blob& shard : training_shards()) {
+      are_bytes = are_bytes && !formats::view_shard(*shard.bytes).has_floats;
+    }
+    // The default tolerance was tuned on small unscaled integers. On other data it mistakes the
+    // slow start of gradient descent for convergence.
+    if (options_.shards_by_file() && !options_.given.contains("min-loss-change") &&
+        (!are_bytes || options_.standardize != Standardize::kNo)) {
+      plan().rule.min_loss_change = 0;
+    }
+    if (options_.quorum) {
+      plan().quorum = quorum_of(*options_.quorum, shards_.size());
+      plan().round_deadline = options_.round_deadline;
+    }
+  }
+
+  /// Chooses the standardization. A warm start must reuse the one its weights were trained with.
+  /// Otherwise regression targets are always standardized, and features only on request.
+  void standardize() {
+    ml::Standardization& all = plan().rule.standardization;
+    if (warm_start_) {
+      all = warm_start_->standardization();
+    } else if (options_.standardize != Standardize::kNo && !signature_.encoder.is_compact()) {
+      all = full_standardization(training_shards());
+    } else if (!has_classes()) {
+      all = target_standardization(training_shards());
+    }
+    if (is_head()) {
+      std::vector<ml::Shard> decoded;
+      for (const Blob& shard : training_shards()) {
+        decoded.push_back(formats::decode_shard(*shard.bytes));
+      }
+      standardize_embeddings(all, decoded, signature_.encoder.features(), embeddings_.width);
+    }
+    for (ml::TrainingConfig& alternative : plan().portfolio.alternatives) {
+      alternative.standardization = all;
+    }
+  }
+
+  void add_blobs() {
+    std::vector<BlobRef>& shards = job_.specification.shards;
+    for (std::size_t n = 0; n < job_.blobs.size(); ++n) {
+      const BlobRef ref = job_.blobs[n].ref;
+      if (n < shards_.size()) {
+        shards.insert(shards.end(), plan().is_ensemble() ? plan().rounds : 1, ref);
+      } else {
+        plan().validation.push_back(ref);
+      }
+    }
+    if (warm_start_) {
+      plan().initial_weights = job_.blobs.emplace_back(warm_start_->weights(plan().rule)).ref;
+    }
+  }
+
+  void describe() {
+    if (const std::vector<std::string>& files = data_.files.ignored; !files.empty()) {
+      note("files ignored because they are not named like the train* files: " +
+           std::to_string(files.size()) + ", e.g. " + files.front());
+    }
+    for (std::string& line : merged_category_notes(signature_.encoder, job_.schema)) {
+      note(std::move(line));
+    }
+    if (!held_out_.empty()) {
+      note(std::to_string(held_out_.size()) +
+           " rows are held out for validation; use --validation FILE to supply your own");
+    }
+    if (warm_start_ && !data_.validation) {
+      warn("if " + options_.init_from +
+           " was trained on these rows, the validation error is optimistic; "
+           "use --validation FILE to supply unseen rows");
+    }
+    if (options_.uses_default_recipe()) {
+      note(recipe_note(plan(), shards_.size()));
+    }
+    constexpr std::size_t kStoredWarningsMax = 32;
+    TableOrigin& origin = plan().table;
+    origin.warnings = job_.schema.warnings;
+    origin.warnings.resize(std::min(origin.warnings.size(), kStoredWarningsMax));
+    // A warning may quote a file name, which need not be UTF-8.
+    std::ranges::transform(origin.warnings, origin.warnings.begin(), plain_line);
+    origin.suspects_leak = job_.schema.suspects_leak;
+    origin.split = data_.validation ? "" : split_name(job_.schema);
+  }
+
+  std::chrono::steady_clock::time_point started_ = std::chrono::steady_clock::now();
+  DataSet data_;
+  TrainingOptions options_;
+  ColumnEmbeddings embeddings_;
+  std::optional<WarmStart> warm_start_;
+  model::Signature signature_;
+  model::Rows rows_;                 // Training rows.
+  model::Rows held_out_;             // Rows of the training table reserved for validation.
+  std::vector<model::Rows> shards_;  // Partition of rows_.
+  std::vector<model::Rows>
+      validation_shards_;             // Partition of held_out_ or of the validation table.
+  std::vector<double> weights_;       // Sample weight per table row; empty if unweighted.
+  std::vector<std::uint8_t> blocks_;  // See ml::Shard::blocks.
+  TrainingJob job_;                   // Its blobs start with the training shards.
+};
+
+}  // namespace
+
+TrainingJob make_training_job(DataSet data, TrainingOptions options, ColumnEmbeddings embeddings) {
+  return TrainingJobBuilder(std::move(data), std::move(options), std::move(embeddings)).make();
+}
+
+}  // namespace gradmill::engine

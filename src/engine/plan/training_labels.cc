@@ -1,0 +1,140 @@
+#include "engine/plan/training_labels.h"
+
+#include <algorithm>
+#include <cmath>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "base/error.h"
+#include "base/formats/text.h"
+#include "base/number.h"
+#include "base/number_text.h"
+#include "model/formats/shard_blob.h"
+
+namespace gradmill::engine {
+namespace {
+
+/// Rejects regression targets whose sum of squares could overflow or underflow. `truth` holds the
+/// targets of `rows`.
+void check_targets(const ml::Shard& truth,
+                   const model::Rows& rows,
+                   const std::vector<std::string>& names) {
+  for (std::size_t k = 0; k < truth.target_count; ++k) {
+    const std::string column = "column " + formats::in_quotes(names[k]);
+    double largest = 0;
+    for (std::size_t n = 0; n < rows.size(); ++n) {
+      const double target = truth.targets[n * truth.target_count + k];
+      if (std::abs(target) > 1e100) {
+        throw invalid_input(column + " has " + number_text(target) + " in row " +
+                            std::to_string(rows[n] + 1) +
+                            ", but targets must not exceed 1e100 in magnitude; remove the value "
+                            "if it marks missing data, or rescale the targets");
+      }
+      largest = std::max(largest, std::abs(target));
+    }
+    if (largest > 0 && largest < 1e-100) {
+      throw invalid_input("the largest target in " + column +
+                          " is below 1e-100; rescale the targets");
+    }
+  }
+}
+
+/// Returns the warning about the label column from a non-empty list of schema warnings, which may
+/// start with warnings about features.
+const std::string& label_column_warning(const std::vector<std::string>& warnings) {
+  const auto found = std::ranges::find_if(
+      warnings, [](const std::string& line) { return line.find("--label") != std::string::npos; });
+  return found == warnings.end() ? warnings.front() : *found;
+}
+
+/// Returns the class count when integer labels serve as class indices, including indices that no
+/// row uses. Returns 0 if the labels are not such integers.
+std::uint32_t numbered_classes(const table::Schema& schema, const TrainingOptions& options) {
+  std::uint32_t count = 0;
+  for (const table::ValueFrequency& one : schema.classes) {
+    const std::optional<std::uint32_t> number = parse_integer<std::uint32_t>(one.value);
+    if (number && *number < options.classes.value_or(formats::kClassesMax)) {
+      count = std::max(count, *number + 1);
+    } else if (options.classes) {
+      throw invalid_input("the label " + formats::in_quotes(one.value) +
+                          " is not an integer below --classes " + std::to_string(*options.classes));
+    } else {
+      return 0;
+    }
+  }
+  return options.classes.value_or(count);
+}
+
+/// Returns whether a non-negative target has a long right tail, and varies enough relative to its
+/// mean for effects to be multiplicative.
+bool has_long_tail(const ml::Shard& truth, std::size_t target) {
+  double mean = 0;
+  for (std::size_t n = target; n < truth.targets.size(); n += truth.target_count) {
+    mean += truth.targets[n] / truth.rows;
+  }
+  if (mean == 0) {
+    return false;
+  }
+  double variance = 0;
+  double third_moment = 0;
+  for (std::size_t n = target; n < truth.targets.size(); n += truth.target_count) {
+    const double relative = truth.targets[n] / mean - 1;
+    variance += relative * relative / truth.rows;
+    third_moment += relative * relative * relative / truth.rows;
+  }
+  const double variation = std::sqrt(variance);
+  return variation > 0.25 && third_moment > variance * variation;  // A skewness above 1.
+}
+
+}  // namespace
+
+void check_classes(const table::Schema& schema, std::size_t rows, const TrainingOptions& options) {
+  const std::size_t classes = schema.classes.size();
+  const bool is_unlearnable = classes < 2 || (2 * classes > rows && !options.columns.task);
+  const bool has_predefined_classes = !options.init_from.empty() || options.classes;
+  if (schema.task == table::Task::kClassification && is_unlearnable && !has_predefined_classes &&
+      !schema.warnings.empty()) {
+    throw invalid_input(label_column_warning(schema.warnings));
+  }
+}
+
+std::vector<std::string> class_labels(const table::Schema& schema,
+                                      const TrainingOptions& options,
+                                      std::vector<std::string> inherited) {
+  std::vector<std::string> labels = std::move(inherited);
+  if (options.init_from.empty() && (options.classes || options.shards_by_file())) {
+    labels = formats::numbered_labels(numbered_classes(schema, options));
+  }
+  const std::set<std::string> known(labels.begin(), labels.end());
+  for (const table::ValueFrequency& one : schema.classes) {
+    if (!known.contains(one.value)) {
+      labels.push_back(one.value);
+    }
+  }
+  if (labels.size() > formats::kClassesMax) {
+    throw invalid_input("the label has " + std::to_string(labels.size()) +
+                        " values; a model supports at most " +
+                        std::to_string(formats::kClassesMax) + " classes");
+  }
+  return labels;
+}
+
+TargetProfile profile_targets(const model::Signature& signature,
+                              const table::Table& table,
+                              const model::Rows& rows) {
+  if (!signature.encoder.header().target_classes.empty()) {
+    return {.is_multi_label = true};
+  }
+  const ml::Shard truth = signature.ground_truth(table, rows);
+  check_targets(truth, rows, signature.encoder.header().targets);
+  TargetProfile profile;
+  profile.largest = std::ranges::max(truth.targets);
+  profile.is_skewed = profile.is_non_negative = std::ranges::min(truth.targets) >= 0;
+  for (std::size_t k = 0; k < truth.target_count; ++k) {
+    profile.is_skewed = profile.is_skewed && has_long_tail(truth, k);
+  }
+  return profile;
+}
+
+}  // namespace gradmill::engine

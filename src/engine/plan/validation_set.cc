@@ -1,0 +1,135 @@
+#include "engine/plan/validation_set.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "base/error.h"
+#include "engine/plan/outliers.h"
+#include "engine/plan/split_warnings.h"
+#include "ml/parameter_bytes.h"
+#include "table/profile/row_order.h"
+
+namespace gradmill::engine {
+namespace {
+
+/// Returns all column names with the targets last, so that row hashes reflect the choice of target.
+std::vector<std::string> with_targets_last(const table::Header& header) {
+  std::vector<std::string> names = header.names;
+  const std::set<std::string> targets(header.targets.begin(), header.targets.end());
+  std::erase_if(names, [&](const std::string& name) { return targets.contains(name); });
+  names.insert(names.end(), header.targets.begin(), header.targets.end());
+  return names;
+}
+
+RowKeys sorted_keys(const RowKeys& all, const model::Rows& rows) {
+  RowKeys keys;
+  keys.reserve(rows.size());
+  for (const std::uint32_t row : rows) {
+    keys.push_back(all[row]);
+  }
+  std::sort(keys.begin(), keys.end());
+  return keys;
+}
+
+void add_schema_warning(table::Schema& schema, std::string line) {
+  if (!line.empty()) {
+    schema.warnings.push_back(std::move(line));
+  }
+}
+
+/// Prepares the validation table and returns its labelled rows.
+model::Rows labelled_validation_rows(DataSet& data,
+                                     const model::Signature& signature,
+                                     table::Schema& schema) {
+  const std::string& name = data.files.validation.front();
+  signature.prepare_table(*data.validation, name);
+  for (const std::string& line : data.validation->notes) {
+    schema.notes.push_back("validation data: " + line);
+  }
+  try {
+    model::Rows rows = signature.labelled_rows(*data.validation);
+    if (rows.empty()) {
+      throw invalid_input("no row has a label");
+    }
+    if (rows.size() < data.validation->rows()) {
+      add_schema_warning(schema,
+                         "validation rows without a label: " +
+                             std::to_string(data.validation->rows() - rows.size()) +
+                             "; these rows are excluded");
+    }
+    if (const std::string unknown = signature.unknown_labels(*data.validation, rows);
+        !unknown.empty()) {
+      add_schema_warning(schema, "validation rows with a label not seen in training: " + unknown);
+    }
+    return rows;
+  } catch (const Error& error) {
+    throw invalid_input(name + ": " + error.what());
+  }
+}
+
+/// Returns whether any of `rows` has a feature value that must be imputed.
+bool needs_imputation(const table::Table& table,
+                      const model::Rows& rows,
+                      const model::Signature& signature) {
+  const std::vector<std::string>& targets = signature.encoder.header().targets;
+  return std::ranges::any_of(table.columns, [&](const table::Column& column) {
+    return std::ranges::any_of(rows,
+                               [&](std::uint32_t row) { return !column.cells[row].is_number(); }) &&
+           std::ranges::find(targets, column.name) == targets.end();
+  });
+}
+
+}  // namespace
+
+std::vector<std::string> used_columns(const model::Signature& signature) {
+  std::vector<std::string> used = signature.encoder.header().targets;
+  for (const table::EncodedColumn& column : signature.encoder.columns()) {
+    used.push_back(column.name);
+  }
+  used.insert(used.end(), signature.text_columns.begin(), signature.text_columns.end());
+  return used;
+}
+
+model::Rows select_validation_rows(DataSet& data,
+                                   const model::Signature& signature,
+                                   const model::Rows& training,
+                                   const model::Rows& held_out,
+                                   TrainingJob& job) {
+  TrainingPlan& plan = job.specification.training();
+  model::Rows rows =
+      data.validation ? labelled_validation_rows(data, signature, job.schema) : held_out;
+  const table::Table& table = data.validation ? *data.validation : data.training;
+  if (signature.labels.empty()) {
+    const std::size_t all = rows.size();
+    add_schema_warning(
+        job.schema,
+        exclude_validation_outliers(data.training, training, table, rows, signature.encoder, plan));
+    plan.table.lacks_far_rows = rows.size() < all;
+  }
+  if (plan.table.encoder.empty() && needs_imputation(table, rows, signature)) {
+    // Store the medians, or the model could not predict rows that its validation error includes.
+    plan.table.encoder = signature.encoder.text();
+  }
+  const std::vector<std::string> used = used_columns(signature);
+  const RowKeys of_training = table::row_hashes(data.training, used);
+  const RowKeys of_validation = data.validation ? table::row_hashes(table, used) : RowKeys();
+  const RowKeys& keys = data.validation ? of_validation : of_training;
+  if (std::string same = duplicate_files_warning(data, of_training, keys); !same.empty()) {
+    add_schema_warning(job.schema, std::move(same));
+  } else {
+    const RowKeys training_rows = sorted_keys(of_training, training);
+    add_schema_warning(job.schema,
+                       data.validation ? leakage_warning(training_rows, sorted_keys(keys, rows))
+                                       : duplicate_rows_warning(training_rows));
+  }
+  const RowKeys whole = table::row_hashes(table, with_targets_last(signature.encoder.header()));
+  plan.table.validation_rows =
+      sha256(ml::bytes_from<std::uint64_t>(sorted_keys(whole, rows.empty() ? training : rows)));
+  std::sort(rows.begin(), rows.end(), [&](std::uint32_t a, std::uint32_t b) {
+    return keys[a] < keys[b];
+  });
+  return rows;
+}
+
+}  // namespace gradmill::engine

@@ -1,0 +1,27 @@
+// Selects and checks a job's validation rows.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "engine/plan/training_job.h"
+#include "model/signature.h"
+
+namespace gradmill::engine {
+
+/// Returns the names of the target columns, followed by those of the feature and embedded columns.
+[[nodiscard]] std::vector<std::string> used_columns(const model::Signature& signature);
+
+/// Returns the validation rows, ordered by content: the labelled rows of `data.validation`, which
+/// is prepared for encoding, or else the `held_out` rows of the training table. Outliers are
+/// excluded.
+///
+/// Records the rows' identity in the plan of `job`, and adds notes and warnings to its schema.
+/// Throws Error(kInvalidInput) if the validation table does not match `signature`.
+[[nodiscard]] model::Rows select_validation_rows(DataSet& data,
+                                                 const model::Signature& signature,
+                                                 const model::Rows& training,
+                                                 const model::Rows& held_out,
+                                                 TrainingJob& job);
+
+}  // namespace gradmill::engine

@@ -1,0 +1,196 @@
+#include "engine/plan/warm_start.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "base/error.h"
+#include "ml/parameter_bytes.h"
+#include "model/exchange/model_format.h"
+#include "model/formats/model_tensors.h"
+#include "protocol/model_metadata.h"
+#include "protocol/rule_names.h"
+
+namespace gradmill::engine {
+namespace {
+
+/// Removes all members but those whose common spec has the largest total weight.
+formats::ModelFile heaviest_members(formats::ModelFile model) {
+  if (model.specs.empty()) {
+    return model;
+  }
+  const ml::MemberSpec heaviest =
+      *std::ranges::max_element(model.specs, {}, [&](const ml::MemberSpec& spec) {
+        return spec.weight * static_cast<double>(std::ranges::count(model.specs, spec));
+      });
+  const std::string all = std::exchange(model.parameters, {});
+  std::size_t offset = 0;
+  for (const ml::MemberSpec& spec : model.specs) {
+    const std::size_t bytes = spec.parameter_size() * ml::element_bytes(model.precision);
+    if (spec == heaviest) {
+      model.parameters.append(all, offset, bytes);
+    }
+    offset += bytes;
+  }
+  std::erase_if(model.specs, [&](const ml::MemberSpec& spec) { return spec != heaviest; });
+  model.members = static_cast<std::uint32_t>(model.specs.size());
+  model.topology = heaviest.topology;
+  return model;
+}
+
+/// Copies one unit's input weights between layouts that differ at most in the number of target
+/// statistics. If they do, the statistics have a new meaning and their weights are left out.
+void copy_input_weights(const ml::InputLayout& from,
+                        const ml::InputLayout& to,
+                        const double* source,
+                        double* target) {
+  for (const ml::InputField& field : from.fields) {
+    if (from.inputs_of(field) == to.inputs_of(field)) {
+      std::copy_n(source, from.inputs_of(field), target);
+    }
+    source += from.inputs_of(field);
+    target += to.inputs_of(field);
+  }
+}
+
+/// Copies a member's parameters to the zeroed `target`, which may have more classes. Tables of
+/// target statistics stay zero, because training refits them.
+void copy_member(const ml::MemberSpec& from,
+                 const ml::MemberSpec& to,
+                 const double* source,
+                 double* target) {
+  const std::vector<ml::LayerView> old_layers = ml::layer_views(from.topology);
+  const std::vector<ml::LayerView> new_layers = ml::layer_views(to.topology);
+  for (std::size_t n = 0; n < old_layers.size(); ++n) {
+    const ml::LayerView& old = old_layers[n];
+    const ml::LayerView& grown = new_layers[n];
+    for (std::size_t unit = 0; unit < old.out; ++unit) {
+      const double* const weights = source + old.weight + unit * old.in;
+      if (double* const copy = target + grown.weight + unit * grown.in; old.in == grown.in) {
+        std::copy_n(weights, old.in, copy);
+      } else {
+        copy_input_weights(from.inputs, to.inputs, weights, copy);
+      }
+    }
+    const double* const biases = source + old.bias;
+    std::fill_n(target + grown.bias, grown.out, *std::min_element(biases, biases + old.out));
+    std::copy_n(biases, old.out, target + grown.bias);
+  }
+  source += ml::parameter_count(from.topology);
+  target += ml::parameter_count(to.topology);
+  for (std::size_t row = 0, rows = from.inputs.embedding_rows(); row < rows; ++row) {
+    std::copy_n(
+        source + row * old_layers[0].out, old_layers[0].out, target + row * new_layers[0].out);
+  }
+}
+
+}  // namespace
+
+WarmStart::WarmStart(TrainingOptions& options)
+    : path_(options.init_from),
+      model_(heaviest_members(exchange::read_model_file(path_))),
+      signature_(model::Signature::of(model_, path_)) {
+  if (model_.backbone) {
+    throw_conflict("a pretrained network; use --backbone to train on top of it");
+  }
+  inherit_targets(options);
+  inherit_architecture(options);
+  if (options.rule.smooth_start > 0) {
+    throw_conflict("trained weights, so --smooth-start cannot be used");
+  }
+  if (options.standardize == Standardize::kRequested && model_.spec(0).inputs.empty() &&
+      !ml::changes_features(model_.standardization, model_.row_width())) {
+    throw invalid_input("--standardize cannot be used with --init-from " + path_ +
+                        ": that model was trained without standardization");
+  }
+}
+
+void WarmStart::throw_conflict(const std::string& has) const {
+  throw invalid_input("--init-from: " + path_ + " has " + has);
+}
+
+void WarmStart::inherit_targets(TrainingOptions& options) const {
+  // Multi-label targets are recognised only if the task is not a regression.
+  const bool is_multi_label = !signature_.encoder.header().target_classes.empty();
+  const table::Task task = signature_.labels.empty() && !is_multi_label
+                               ? table::Task::kRegression
+                               : table::Task::kClassification;
+  if (options.columns.task.value_or(task) != task) {
+    throw_conflict("the objective " +
+                   std::string(name_of(formats::objective_of(model_.metadata, path_))) +
+                   ", but the job uses " + std::string(name_of(options.rule.objective)));
+  }
+  options.columns.task = task;
+  if (options.columns.label.empty() && options.target_count == 0) {
+    for (const std::string& target : signature_.encoder.header().targets) {
+      options.columns.label += (options.columns.label.empty() ? "" : ",") + target;
+    }
+  }
+}
+
+void WarmStart::inherit_architecture(TrainingOptions& options) const {
+  const std::vector<std::uint32_t> hidden(model_.topology.units.begin() + 1,
+                                          model_.topology.units.end() - 1);
+  if (!options.given.insert("hidden").second && options.hidden != hidden) {
+    ml::Topology asked = {{model_.topology.features(), model_.topology.outputs()}};
+    asked.units.insert(asked.units.begin() + 1, options.hidden.begin(), options.hidden.end());
+    throw_conflict("the topology " + topology_text(model_.topology) + ", but the job uses " +
+                   topology_text(asked));
+  }
+  options.hidden = hidden;
+  const ml::Activation activation =
+      formats::activation_of(model_, path_).value_or(options.rule.activation);
+  if (options.given.contains("activation") && options.rule.activation != activation) {
+    throw_conflict("the activation " + std::string(name_of(activation)) + ", but the job uses " +
+                   std::string(name_of(options.rule.activation)));
+  }
+  options.rule.activation = activation;
+  if (model_.members > 1 && options.uses_default_recipe() &&
+      options.given.insert("members").second) {
+    options.rule.members = model_.members;
+  }
+}
+
+void WarmStart::adopt(ml::TrainingConfig& rule) const {
+  const ml::MemberSpec spec = model_.spec(0);
+  if (spec.inputs.statistics_size() > 0 && rule.members == 0) {
+    throw_conflict("target statistics, which training in rounds cannot refit; train a new model");
+  }
+  if (!spec.inputs.empty() && rule.optimizer == ml::Optimizer::kGd) {
+    throw_conflict("inputs that need mini-batches; use --optimizer adam");
+  }
+  rule.output.link = spec.output.link;
+  rule.inputs = spec.inputs;
+  if (spec.inputs.statistics_size() > 0 &&
+      rule.topology.outputs() > std::max(2U, spec.topology.outputs())) {
+    rule.inputs.statistics = rule.topology.outputs() + 1;
+  }
+  rule.topology.units.front() =
+      rule.inputs.empty() ? spec.topology.features() : rule.inputs.dense_inputs();
+}
+
+Blob WarmStart::weights(const ml::TrainingConfig& rule) const {
+  std::vector<double> all;
+  if (model_.precision == ml::Precision::kDouble) {
+    all = ml::parameters_from<double>(model_.parameters);
+  } else {
+    const std::vector<float> floats = ml::parameters_from<float>(model_.parameters);
+    all.assign(floats.begin(), floats.end());
+  }
+  const ml::MemberSpec from = model_.spec(0);
+  const ml::MemberSpec to = ml::member_spec(rule);
+  std::vector<double> grown(ml::network_count(rule) * to.parameter_size());
+  for (std::uint32_t member = 0; member < ml::network_count(rule); ++member) {
+    copy_member(from,
+                to,
+                &all[member % model_.members * from.parameter_size()],
+                &grown[member * to.parameter_size()]);
+  }
+  return make_blob(rule.precision == ml::Precision::kDouble
+                       ? ml::bytes_from<double>(grown)
+                       : ml::bytes_from<float>(std::vector<float>(grown.begin(), grown.end())));
+}
+
+}  // namespace gradmill::engine

@@ -1,0 +1,46 @@
+// Warm start: continues training from an existing model.
+#pragma once
+
+#include <string>
+
+#include "base/blob.h"
+#include "engine/options/training_options.h"
+#include "model/signature.h"
+
+namespace gradmill::engine {
+
+/// The model given by --init-from. The new job inherits its weights, topology, class labels,
+/// encoder and standardization. Of an ensemble of different networks, it inherits the kind with the
+/// largest total weight.
+class WarmStart {
+ public:
+  /// Reads the warm-start model file and updates `options` to match its task and architecture.
+  /// Throws Error(kInvalidInput), naming the file, if it is unreadable or conflicts with explicit
+  /// options.
+  explicit WarmStart(TrainingOptions& options);
+
+  [[nodiscard]] const model::Signature& signature() const { return signature_; }
+  [[nodiscard]] const ml::Standardization& standardization() const {
+    return model_.standardization;
+  }
+
+  /// Gives `rule`, which is otherwise complete, the model's input layout and link. Throws
+  /// Error(kInvalidInput) if the rule's kind of training does not support them.
+  void adopt(ml::TrainingConfig& rule) const;
+
+  /// Returns the warm-start weights for a job with the training configuration `rule`. New classes
+  /// start with zero weights and the lowest existing bias. Ensemble members cycle through the
+  /// members of the source model.
+  [[nodiscard]] Blob weights(const ml::TrainingConfig& rule) const;
+
+ private:
+  void inherit_architecture(TrainingOptions& options) const;
+  void inherit_targets(TrainingOptions& options) const;
+  [[noreturn]] void throw_conflict(const std::string& has) const;
+
+  std::string path_;
+  formats::ModelFile model_;
+  model::Signature signature_;
+};
+
+}  // namespace gradmill::engine

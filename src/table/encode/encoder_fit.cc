@@ -1,0 +1,337 @@
+// Fits an Encoder to the training rows.
+#include <algorithm>
+#include <cmath>
+#include <cstddef>
+#include <cstdint>
+#include <limits>
+#include <map>
+#include <optional>
+#include <span>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "table/date_text.h"
+#include "table/encode/compact_row.h"
+#include "table/encode/encoder.h"
+#include "table/profile/value_counts.h"
+
+namespace gradmill::table {
+namespace {
+
+// The columns of a compact encoder share these limits, which bound the size of a model.
+constexpr std::size_t kCategoryBytesMax = std::size_t{2} << 20U;
+constexpr std::size_t kBytesPerCategory = 10;  // Counted in addition to its text.
+constexpr std::size_t kCodesMax = 65'536;
+constexpr std::size_t kTermsMax = 16'384;
+
+/// Distinct numbers in ascending order, each with its row count.
+using Counts = std::vector<std::pair<double, std::uint64_t>>;
+
+/// Returns the quantile at `fraction` (0 to 1), without interpolation.
+double quantile(const Counts& counts, std::uint64_t rows, double fraction) {
+  const auto rank = static_cast<std::uint64_t>(fraction * static_cast<double>(rows - 1));
+  std::uint64_t before = 0;
+  for (const auto& [value, count] : counts) {
+    before += count;
+    if (before > rank) {
+      return value;
+    }
+  }
+  return counts.back().first;
+}
+
+std::vector<double> bin_edges(const Counts& counts, std::uint64_t rows, std::size_t bins) {
+  constexpr std::size_t kMinCount = 4;
+  std::vector<double> edges;
+  for (std::size_t n = 0; n <= bins && bins > 0; ++n) {
+    const double edge = quantile(counts, rows, static_cast<double>(n) / static_cast<double>(bins));
+    if (edges.empty() || (edge > edges.back() && std::isfinite(edge - edges.back()))) {
+      edges.push_back(edge);
+    }
+  }
+  return edges.size() >= kMinCount ? edges : std::vector<double>();
+}
+
+/// Like bin_edges(), but a frequent value cannot use up several quantiles, and a column with few
+/// values gets an edge at each of them.
+std::vector<double> spread_bin_edges(Counts counts, std::uint64_t rows, std::size_t bins) {
+  if (bins == 0) {
+    return {};
+  }
+  const std::uint64_t cap = counts.size() <= bins + 1 ? 1 : 1 + rows / (4 * bins);
+  std::uint64_t capped_rows = 0;
+  for (auto& one : counts) {
+    one.second = std::min(one.second, cap);
+    capped_rows += one.second;
+  }
+  return bin_edges(counts, capped_rows, bins);
+}
+
+/// Returns the distinct values if they can be codes: integers that repeat, and too many for bins to
+/// separate them. Each fit tests whether they are informative.
+std::vector<double> possible_codes(const Counts& counts) {
+  constexpr std::size_t kSeparatedByBins = 17;
+  std::vector<double> codes;
+  std::uint64_t rows = 0;
+  for (const auto& [value, count] : counts) {
+    if (value != std::floor(value)) {
+      return {};
+    }
+    if (codes.empty() || value != codes.back()) {
+      codes.push_back(value);
+    }
+    rows += count;
+  }
+  return codes.size() > kSeparatedByBins && 2 * codes.size() < rows ? codes : std::vector<double>();
+}
+
+/// Returns the 5th and 95th percentiles. If they are equal, as in a column of mostly zeros, the
+/// range is extended to include the interquartile range of the remaining values.
+std::pair<double, double> typical_range(const Counts& counts, std::uint64_t rows) {
+  const double low = quantile(counts, rows, 0.05);
+  const double high = quantile(counts, rows, 0.95);
+  if (low < high || counts.size() == 1) {
+    return {low, high};
+  }
+  Counts others = counts;
+  const auto usual = std::ranges::find(others, low, &Counts::value_type::first);
+  rows -= usual->second;
+  others.erase(usual);
+  return {std::min(low, quantile(others, rows, 0.25)), std::max(low, quantile(others, rows, 0.75))};
+}
+
+/// Clamps values that lie more than ten typical ranges outside the typical range (a wide variant of
+/// Tukey's fences). Otherwise one sentinel such as 1e30 would dominate the standard deviation.
+Counts winsorized(Counts counts, std::uint64_t rows) {
+  const auto [low, high] = typical_range(counts, rows);
+  const double reach = 10 * (high - low);
+  for (auto& one : counts) {
+    one.first = reach > 0 ? std::clamp(one.first, low - reach, high + reach) : one.first;
+  }
+  return counts;
+}
+
+/// Sets the mean and standard deviation. Summing in value order makes them independent of row
+/// order.
+void fit_scale(const Counts& counts, double rows, NumericInput& input) {
+  // Rescale by a power of two so that squares neither overflow nor underflow.
+  const double largest =
+      std::max({-counts.front().first, counts.back().first, std::numeric_limits<double>::min()});
+  const double unit = std::scalbn(1.0, std::ilogb(largest));
+  double sum = 0;
+  for (const auto& [value, count] : counts) {
+    sum += value / unit * static_cast<double>(count);
+  }
+  const double mean = sum / rows;
+  double squares = 0;
+  for (const auto& [value, count] : counts) {
+    squares += (value / unit - mean) * (value / unit - mean) * static_cast<double>(count);
+  }
+  input.mean = mean * unit;
+  const double deviation = std::sqrt(squares / rows) * unit;
+  // A constant column has zero deviation, up to rounding error.
+  input.deviation = deviation > 1e-15 * std::abs(input.mean) ? deviation : 1;
+}
+
+NumericInput number_input(const Counts& counts,
+                          std::uint64_t missing,
+                          const EncoderOptions& options) {
+  NumericInput input;
+  input.has_missing_indicator = missing > 0;
+  std::uint64_t rows = 0;
+  for (const auto& one : counts) {
+    rows += one.second;
+  }
+  if (rows > 0) {
+    fit_scale(winsorized(counts, rows), static_cast<double>(rows), input);
+    input.median = quantile(counts, rows, 0.5);
+    input.edges = options.is_compact ? spread_bin_edges(counts, rows, options.bins)
+                                     : bin_edges(counts, rows, options.bins);
+  }
+  // In a float, centring merges the small values of a column that spans many orders of magnitude.
+  if (options.is_compact && compact_edges(input).size() < input.edges.size() &&
+      std::abs(input.mean) < input.deviation) {
+    input.mean = 0;
+  }
+  return input;
+}
+
+/// Selects each period (day, week, year) that the timestamps exceed in range and vary within.
+std::vector<double> periods_of(const Counts& seconds) {
+  constexpr double kDay = 86'400;
+  std::vector<double> periods;
+  for (const double period : {kDay, 7 * kDay, 365.2425 * kDay}) {
+    const auto is_elsewhere = [&](const auto& one) {
+      return std::fmod(one.first - seconds.front().first, period) != 0;
+    };
+    if (std::any_of(seconds.begin(), seconds.end(), is_elsewhere) &&
+        seconds.back().first - seconds.front().first > period) {
+      periods.push_back(period);
+    }
+  }
+  return periods;
+}
+
+NumericInput date_input(const Column& column,
+                        const ValueCounts& counts,
+                        const ColumnSummary& summary,
+                        const EncoderOptions& options) {
+  const std::string_view format = summary.date_format;
+  std::map<double, std::uint64_t> rows_by_time;
+  std::uint64_t words = 0;
+  for (const ValueCount& one : counts.values) {
+    const std::optional<double> time = parse_date_seconds(column.format_cell(one.value), format);
+    (time ? rows_by_time[*time] : words) += one.rows;
+  }
+  const Counts seconds(rows_by_time.begin(), rows_by_time.end());
+  NumericInput input = number_input(seconds, counts.missing + words, options);
+  input.date_format = format;
+  input.allows_invalid_text = !summary.invalid_example.empty();
+  input.periods = periods_of(seconds);
+  if (options.is_compact) {
+    Counts days = seconds;
+    for (auto& one : days) {
+      one.first = day_number(one.first);
+    }
+    input.codes = possible_codes(days);
+  }
+  return input;
+}
+
+CategoricalInput category_input(const Column& column,
+                                const ValueCounts& counts,
+                                const EncoderOptions& options,
+                                std::size_t bytes_left) {
+  std::vector<ValueFrequency> all;
+  for (const ValueCount& one : counts.values) {
+    all.push_back({column.format_cell(one.value), one.rows});
+  }
+  std::sort(all.begin(), all.end(), [](const ValueFrequency& a, const ValueFrequency& b) {
+    return a.rows != b.rows ? a.rows > b.rows : a.value < b.value;
+  });
+  CategoricalInput input;
+  input.has_others = counts.missing > 0;
+  for (ValueFrequency& one : all) {
+    const std::size_t bytes = one.value.size() + kBytesPerCategory;
+    if (input.values.size() < options.max_categories && one.rows >= options.min_category_rows &&
+        bytes <= bytes_left) {
+      bytes_left -= bytes;
+      input.values.push_back(std::move(one.value));
+    } else {
+      input.has_others = true;
+    }
+  }
+  std::sort(input.values.begin(), input.values.end());
+  return input;
+}
+
+/// Disables standardisation and clipping, but keeps an offset if a float would be too imprecise.
+void leave_unscaled(const Counts& counts, NumericInput& input) {
+  // At this mean/deviation ratio a float keeps three useful digits.
+  constexpr double kFarOff = 1e4;
+  const bool is_rounded = std::any_of(counts.begin(), counts.end(), [](const auto& one) {
+    return std::abs(one.first) <= std::numeric_limits<float>::max() &&
+           static_cast<float>(one.first) != one.first;
+  });
+  const bool loses_digits =
+      is_rounded && counts.size() > 1 && std::abs(input.mean) > kFarOff * input.deviation;
+  input.mean = loses_digits ? *input.median : 0;
+  input.deviation = 1;
+  input.is_clipped = false;
+}
+
+NumericInput numeric_column_input(const Column& whole,
+                                  const ValueCounts& counts,
+                                  const EncoderOptions& options) {
+  Counts numbers;
+  numbers.reserve(counts.numbers);
+  std::uint64_t missing = counts.missing;
+  for (const ValueCount& one : counts.values) {
+    if (one.value.is_number()) {
+      numbers.emplace_back(one.value.number(), one.rows);
+    } else {
+      missing += one.rows;
+    }
+  }
+  NumericInput input = number_input(numbers, missing, options);
+  const Cells others = whole.cells.without_numbers();
+  input.allows_invalid_text =
+      std::any_of(others.begin(), others.end(), [](Cell cell) { return cell.is_text(); });
+  if (!options.standardizes) {
+    leave_unscaled(numbers, input);
+  }
+  if (options.is_compact && options.finds_codes) {
+    input.codes = possible_codes(numbers);
+  }
+  return input;
+}
+
+/// Counts the feature columns of `type` with at least `values` distinct values. Never returns 0.
+std::size_t columns_sharing_limit(const Schema& schema, ColumnType type, std::uint64_t values) {
+  std::size_t count = 0;
+  for (std::size_t n = 0; n < schema.columns.size(); ++n) {
+    const ColumnSummary& column = schema.columns[n];
+    count += column.type == type && column.values >= values && schema.is_feature(n) ? 1U : 0U;
+  }
+  return std::max<std::size_t>(1, count);
+}
+
+}  // namespace
+
+Encoder Encoder::fitted(const Table& table,
+                        const Schema& schema,
+                        std::span<const std::uint32_t> rows,
+                        const EncoderOptions& options) {
+  Header header;
+  header.has_header = table.has_header;
+  header.format = table.format;
+  header.target_classes = schema.target_classes;
+  for (const std::size_t target : schema.targets) {
+    header.targets.push_back(table.columns[target].name);
+  }
+  // Sort the indices once so that every column is read sequentially.
+  std::vector<std::uint32_t> ascending(rows.begin(), rows.end());
+  std::sort(ascending.begin(), ascending.end());
+  const std::size_t category_bytes =
+      options.is_compact
+          ? kCategoryBytesMax / columns_sharing_limit(schema, ColumnType::kCategory, 1000)
+          : SIZE_MAX;
+  const auto terms =
+      static_cast<std::uint32_t>(kTermsMax / columns_sharing_limit(schema, ColumnType::kText, 0));
+  std::size_t codes_left = kCodesMax;
+  std::vector<EncodedColumn> columns;
+  for (std::size_t n = 0; n < table.columns.size(); ++n) {
+    const Column& whole = table.columns[n];
+    header.names.push_back(whole.name);
+    if (table.has_header && schema.columns[n].type == ColumnType::kIdentifier &&
+        !schema.columns[n].is_used) {
+      header.identifiers.push_back(whole.name);
+    }
+    if (!schema.is_feature(n)) {
+      continue;
+    }
+    const ColumnSummary& summary = schema.columns[n];
+    if (summary.type == ColumnType::kText) {
+      columns.push_back({whole.name, NgramInput::fitted(whole, ascending, terms)});
+      continue;
+    }
+    const Column part = whole.part(ascending);
+    const ValueCounts counts = count_values(part);
+    if (summary.type == ColumnType::kCategory) {
+      columns.push_back({whole.name, category_input(part, counts, options, category_bytes)});
+      continue;
+    }
+    NumericInput input = summary.type == ColumnType::kDate
+                             ? date_input(part, counts, summary, options)
+                             : numeric_column_input(whole, counts, options);
+    if (input.codes.size() > codes_left) {
+      input.codes.clear();
+    }
+    codes_left -= input.codes.size();
+    columns.push_back({whole.name, std::move(input)});
+  }
+  return {std::move(header), std::move(columns), options.is_compact};
+}
+
+}  // namespace gradmill::table

@@ -1,0 +1,379 @@
+#include "table/profile/diagnostics.h"
+
+#include <algorithm>
+#include <bit>
+#include <cmath>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <unordered_map>
+
+#include <fmt/core.h>
+
+#include "base/error.h"
+#include "base/formats/text.h"
+#include "base/plain_text.h"
+#include "base/secret_hash.h"
+#include "table/cell_text.h"
+
+namespace gradmill::table {
+namespace {
+
+constexpr std::uint64_t kMinClassRows = 5;
+constexpr const char* kLabelHint = "; use --label NAME if the label is in another column";
+
+void warn_about_classes(const Column& label, const ValueCounts& counts, Schema& schema) {
+  const std::uint64_t rows = schema.rows - counts.missing;
+  if (schema.classes.size() <= 1) {
+    schema.warnings.push_back(schema.classes.empty()
+                                  ? std::string("no row has a label") + kLabelHint
+                                  : fmt::format("all {} rows have the label {}{}",
+                                                rows,
+                                                formats::in_quotes(schema.classes.front().value),
+                                                kLabelHint));
+    return;
+  }
+  if (2 * schema.classes.size() > rows) {
+    schema.warnings.push_back(
+        fmt::format("the label {} has {} distinct values in {} rows, too many for classification{}",
+                    formats::in_quotes(label.name),
+                    schema.classes.size(),
+                    rows,
+                    kLabelHint));
+    return;
+  }
+  std::uint64_t rare = 0;
+  const ValueFrequency* first = nullptr;
+  for (const ValueFrequency& one : schema.classes) {
+    if (one.rows < kMinClassRows) {
+      first = first == nullptr ? &one : first;
+      ++rare;
+    }
+  }
+  if (rare > 0) {
+    schema.warnings.push_back(
+        fmt::format("{}{} fewer than {} rows ({} has {}) and will rarely be predicted; add rows or "
+                    "merge rare classes",
+                    rare,
+                    rare == 1 ? " class has" : " classes have",
+                    kMinClassRows,
+                    formats::in_quotes(first->value),
+                    first->rows));
+  }
+}
+
+/// Returns whether each column value maps to a single label, with enough rows to rule out chance.
+bool determines_label(const Column& column, const ValueStats& stats, const Column& label) {
+  constexpr std::uint64_t kMinRowsPerValue = 5;
+  const std::size_t rows = column.cells.size();
+  std::size_t labelled = 0;
+  if (stats.values < 2 || stats.values * kMinRowsPerValue > rows) {
+    return false;
+  }
+  std::unordered_map<std::uint64_t, Cell, SecretHash> labels;
+  for (std::size_t row = 0; row < rows; ++row) {
+    if (label.cells[row].is_missing()) {
+      continue;
+    }
+    ++labelled;
+    const auto [known, is_new] =
+        labels.try_emplace(std::bit_cast<std::uint64_t>(column.cells[row]), label.cells[row]);
+    if (!is_new && known->second != label.cells[row]) {
+      return false;
+    }
+  }
+  return labels.size() * kMinRowsPerValue <= labelled;
+}
+
+/// Returns whether the classes occupy disjoint ranges of the column, like pass and fail of a score.
+bool separates_classes(const Column& column, const Column& label, const Schema& schema) {
+  constexpr std::size_t kMaxClasses = 20;
+  constexpr std::uint64_t kMinRowsPerRange = 20;
+  struct Range {
+    Cell label;
+    double minimum = 0;
+    double maximum = 0;
+    std::uint64_t rows = 0;
+  };
+  if (schema.classes.size() > kMaxClasses) {
+    return false;
+  }
+  std::vector<Range> ranges;
+  for (std::size_t row = 0; row < column.cells.size(); ++row) {
+    const Cell kind = label.cells[row];
+    if (kind.is_missing() || !column.cells[row].is_number()) {
+      continue;
+    }
+    const double x = column.cells[row].number();
+    const auto known = std::find_if(
+        ranges.begin(), ranges.end(), [&](const Range& one) { return one.label == kind; });
+    Range& range = known == ranges.end() ? ranges.emplace_back(Range{kind, x, x}) : *known;
+    range = {kind, std::min(range.minimum, x), std::max(range.maximum, x), range.rows + 1};
+    for (const Range& other : ranges) {
+      if (other.label != kind && other.minimum <= range.maximum && range.minimum <= other.maximum) {
+        return false;
+      }
+    }
+  }
+  return std::count_if(ranges.begin(), ranges.end(), [](const Range& one) {
+           return one.rows >= kMinRowsPerRange;
+         }) > 1;
+}
+
+/// Returns whether a numeric column is perfectly correlated with the regression target.
+bool is_perfectly_correlated(const Column& column, const Column& target) {
+  constexpr double kAlmostOne = 1 - 1e-9;
+  double rows = 0;
+  double mean_x = 0;
+  double mean_y = 0;
+  double xx = 0;
+  double yy = 0;
+  double xy = 0;
+  for (std::size_t row = 0; row < column.cells.size(); ++row) {  // Welford, 1962.
+    const Cell cell = column.cells[row];
+    const Cell truth = target.cells[row];
+    if (!cell.is_number() || !truth.is_number()) {
+      continue;
+    }
+    ++rows;
+    const double x = cell.number() - mean_x;
+    const double y = truth.number() - mean_y;
+    mean_x += x / rows;
+    mean_y += y / rows;
+    xx += x * (cell.number() - mean_x);
+    yy += y * (truth.number() - mean_y);
+    xy += x * (truth.number() - mean_y);
+  }
+  constexpr double kMinCount = 3;
+  return rows > kMinCount && xy * xy > kAlmostOne * xx * yy && xx > 0 && yy > 0;
+}
+
+bool leaks_label(const Table& table, std::size_t n, const ValueStats& stats, const Schema& schema) {
+  const Column& column = table.columns[n];
+  if (schema.task == Task::kRegression && schema.target_classes.empty()) {
+    return is_perfectly_correlated(column, table.columns[schema.targets.front()]);
+  }
+  return std::ranges::any_of(schema.targets, [&](std::size_t target) {
+    const Column& label = table.columns[target];
+    return determines_label(column, stats, label) || separates_classes(column, label, schema);
+  });
+}
+
+/// Returns whether the values look like row numbers of a table from which rows were removed.
+bool may_be_row_numbers(const ValueStats& stats, std::uint64_t rows) {
+  constexpr std::uint64_t kMinCount = 50;
+  if (rows < kMinCount || stats.numbers != rows || !stats.has_only_integers) {
+    return false;
+  }
+  const double span = stats.last.number() - stats.first.number();
+  return span >= static_cast<double>(rows) && span < 3 * static_cast<double>(rows);
+}
+
+void warn_about_invalid_values(const ValueStats& stats,
+                               const ColumnSummary& summary,
+                               Schema& schema) {
+  if (summary.missing > stats.missing) {
+    schema.warnings.push_back(
+        fmt::format("column {}{}{}, in {} of its rows; they are treated as missing; to keep them, "
+                    "use --as {}=category",
+                    formats::in_quotes(summary.name),
+                    summary.type == ColumnType::kDate ? " has invalid dates, such as "
+                                                      : " has non-numeric values, such as ",
+                    formats::in_quotes(summary.invalid_example),
+                    summary.missing - stats.missing,
+                    as_argument(summary.name)));
+  }
+}
+
+void warn_about_numeric_id(const Column& column, const ValueStats& stats, Schema& schema) {
+  constexpr std::uint64_t kFewKeys = 20;
+  const std::string what = "column " + formats::in_quotes(column.name);
+  if (may_be_row_numbers(stats, schema.rows) ||
+      (is_identifier_name(column.name) && stats.numbers > kFewKeys && stats.has_only_integers)) {
+    schema.warnings.push_back(
+        what + " looks like an identifier but is used as a numeric feature; use --ignore " +
+        as_argument(column.name) + " to exclude it");
+  }
+}
+
+/// Warns about a regression target that would dominate the squared error, and detects a totals row.
+void warn_about_target_outlier(const Column& label, const ValueCounts& counts, Schema& schema) {
+  constexpr std::uint64_t kMinCount = 20;  // With fewer values, one may equal the sum by chance.
+  constexpr double kOutlierRanges = 10;    // In multiples of the range of the other values.
+  if (counts.numbers == 0) {
+    return;
+  }
+  const auto number = [&](std::size_t n) { return counts.values[n].value.number(); };
+  const std::size_t last = counts.numbers - 1;
+  double others = 0;
+  for (std::size_t n = 0; n < last; ++n) {
+    others += number(n) * static_cast<double>(counts.values[n].rows);
+  }
+  // The tolerance allows for rounding in spreadsheet exports. The factor 3 rules out a doubling
+  // series, whose last value also equals the sum of the others.
+  if (counts.numbers >= kMinCount && counts.values[last].rows == 1 &&
+      number(last) > 3 * number(last - 1) &&
+      std::abs(others - number(last)) < 1e-4 * number(last)) {
+    schema.total = counts.values[last].value;
+    schema.warnings.push_back("the label " + formats::in_quotes(label.name) + " has " +
+                              label.format_cell(schema.total) +
+                              ", the sum of its other values; that row is skipped as a totals row");
+  } else if (const Cell outlier = find_outlier(counts, kOutlierRanges); !outlier.is_missing()) {
+    schema.warnings.push_back(
+        "the label " + formats::in_quotes(label.name) + " has " + label.format_cell(outlier) +
+        ", an extreme outlier; if it is a total or a missing-value code, remove the row");
+  }
+}
+
+void warn_about_degenerate_target(const ColumnSummary& label, Schema& schema) {
+  if (label.values <= 1 || label.type == ColumnType::kIdentifier) {
+    schema.warnings.push_back(
+        fmt::format("the label {}{}{}",
+                    formats::in_quotes(label.name),
+                    label.values <= 1 ? " is constant" : " looks like a row number",
+                    kLabelHint));
+  }
+}
+
+}  // namespace
+
+void check_class_count(const Schema& schema) {
+  constexpr std::uint64_t kTooMany = 100'000;
+  if (schema.classes.size() >= kTooMany) {
+    throw invalid_input(fmt::format("the label {} has {} classes, too many for classification{}",
+                                    formats::in_quotes(schema.columns[schema.targets.front()].name),
+                                    schema.classes.size(),
+                                    kLabelHint));
+  }
+}
+
+void add_data_warnings(const Table& table,
+                       std::span<const ValueStats> column_stats,
+                       const ValueCounts& label_counts,
+                       Schema& schema) {
+  const std::size_t target = schema.targets.front();
+  const Column& label = table.columns[target];
+  const bool has_classes = schema.task == Task::kClassification;
+  if (has_classes) {
+    warn_about_classes(label, label_counts, schema);
+  } else if (schema.target_classes.empty()) {
+    warn_about_degenerate_target(schema.columns[target], schema);
+    warn_about_target_outlier(label, label_counts, schema);
+  }
+  std::uint64_t unlabelled = 0;
+  for (std::size_t row = 0; row < schema.rows; ++row) {
+    const auto is_missing = [&](std::size_t n) {
+      return !schema.is_label(table.columns[n].cells[row]);
+    };
+    unlabelled += std::any_of(schema.targets.begin(), schema.targets.end(), is_missing) ? 1 : 0;
+  }
+  if (unlabelled > 0) {
+    const bool may_hide_class = has_classes && label_counts.numbers == 0 &&
+                                !table.format.na_values && unlabelled >= kMinClassRows;
+    schema.warnings.push_back(fmt::format(
+        "skipping {} of {}{}{}",
+        unlabelled,
+        schema.rows,
+        has_classes || !schema.target_classes.empty() ? " rows with a missing label"
+                                                      : " rows with a missing or non-numeric label",
+        may_hide_class ? "; if a marker such as NA is a class, use --na-values ''" : ""));
+  }
+  if (has_classes && schema.classes.size() < 2) {
+    return;
+  }
+  for (std::size_t n = 0; n < table.columns.size(); ++n) {
+    const Column& column = table.columns[n];
+    if (!schema.is_feature(n)) {
+      continue;
+    }
+    warn_about_invalid_values(column_stats[n], schema.columns[n], schema);
+    if (schema.columns[n].type == ColumnType::kNumber && schema.time != n) {
+      warn_about_numeric_id(column, column_stats[n], schema);
+    }
+    if (leaks_label(table, n, column_stats[n], schema)) {
+      schema.suspects_leak = true;
+      schema.warnings.push_back("column " + formats::in_quotes(column.name) +
+                                " predicts the label perfectly (possible leakage); if it is not "
+                                "available at prediction time, exclude it: --ignore " +
+                                as_argument(column.name));
+    }
+  }
+}
+
+void warn_about_label_spellings(Schema& schema) {
+  std::map<std::string, std::string_view> spellings;
+  for (const ValueFrequency& one : schema.classes) {
+    const auto [other, is_new] = spellings.emplace(folded_spelling(one.value), one.value);
+    if (!is_new) {
+      schema.warnings.push_back(fmt::format(
+          "the labels {} and {} are separate classes; if they mean the same, use one spelling",
+          formats::in_quotes(other->second),
+          formats::in_quotes(one.value)));
+      return;
+    }
+  }
+}
+
+void warn_about_units(const Column& column, const ValueCounts& counts, Schema& schema) {
+  constexpr std::size_t kValuesMin = 10;  // A few sizes, such as "16 GB", work well as categories.
+  const auto unit_of = [](std::string_view text) {
+    const std::size_t end = std::min(text.find_first_not_of("+-.,0123456789 "), text.size());
+    return is_numeric_field(text.substr(0, end)) ? text.substr(end) : std::string_view();
+  };
+  const std::vector<std::string_view> texts = distinct_text_prefixes(column, counts);
+  if (texts.size() < kValuesMin) {
+    return;
+  }
+  const std::string_view example = texts[texts.size() / 2];
+  const std::string_view unit = unit_of(example);
+  if (!unit.empty() && 2 * std::ranges::count(texts, unit, unit_of) > std::ssize(counts.values)) {
+    schema.warnings.push_back(fmt::format(
+        "column {} has values such as {}, which are not read as numbers; remove the unit {}",
+        formats::in_quotes(column.name),
+        formats::in_quotes(example),
+        formats::in_quotes(unit)));
+  }
+}
+
+void warn_about_count_label(const ValueCounts& label_counts, Schema& schema) {
+  constexpr std::ptrdiff_t kTailValuesMin = 3;
+  const std::vector<ValueCount>& values = label_counts.values;
+  if (schema.task != Task::kClassification || label_counts.numbers < values.size() ||
+      !has_only_integers(label_counts) || values.front().value.number() < 0) {
+    return;
+  }
+  const auto mode = std::ranges::max_element(values, {}, &ValueCount::rows);
+  const auto rises_significantly = [](const ValueCount& a, const ValueCount& b) {
+    return b.rows > a.rows && (b.rows - a.rows) * (b.rows - a.rows) > 9 * (a.rows + b.rows);
+  };
+  if (values.end() - mode > kTailValuesMin && 10 * values.back().rows <= mode->rows &&
+      std::adjacent_find(mode, values.end(), rises_significantly) == values.end()) {
+    schema.warnings.push_back(
+        fmt::format("the label {} looks like a count or a rating but is treated as {} classes; use "
+                    "--task regression to predict its expected value",
+                    formats::in_quotes(schema.columns[schema.targets.front()].name),
+                    values.size()));
+  }
+}
+
+void warn_about_feature_outliers(const Table& table,
+                                 std::span<const ValueStats> column_stats,
+                                 Schema& schema) {
+  for (std::size_t n = 0; n < table.columns.size(); ++n) {
+    const Column& column = table.columns[n];
+    const Cell outlier = column_stats[n].outlier;
+    if (!outlier.is_missing() && schema.is_feature(n) &&
+        schema.columns[n].type == ColumnType::kNumber) {
+      schema.warnings.push_back(
+          fmt::format("column {} has {} in row {}, an extreme outlier; if it is a missing-value "
+                      "code, leave the cell empty",
+                      formats::in_quotes(column.name),
+                      column.format_cell(outlier),
+                      std::find(column.cells.begin(), column.cells.end(), outlier).row() + 1));
+      return;
+    }
+  }
+}
+
+}  // namespace gradmill::table

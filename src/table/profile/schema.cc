@@ -1,0 +1,393 @@
+#include "table/profile/schema.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "base/error.h"
+#include "base/formats/text.h"
+#include "base/number.h"
+#include "base/plain_text.h"
+#include "table/date_text.h"
+#include "table/profile/diagnostics.h"
+#include "table/read/csv/text_input.h"
+
+namespace gradmill::table {
+namespace {
+
+std::string format_column_names(const Table& table) {
+  constexpr std::size_t kNamed = 12;
+  const std::size_t all = table.columns.size();
+  std::string text;
+  for (std::size_t n = 0; n < std::min(all, kNamed); ++n) {
+    text += (n == 0 ? "" : ", ") + formats::in_quotes(table.columns[n].name);
+  }
+  return text + (all > kNamed ? fmt::format(", and {} more", all - kNamed) : "");
+}
+
+/// Looks up a column by name, then by 1-based position. The error message starts with `option`.
+std::size_t find_column(const Table& table, const std::string& name, const char* option) {
+  for (std::size_t n = 0; n < table.columns.size(); ++n) {
+    if (table.columns[n].name == name) {
+      return n;
+    }
+  }
+  const auto number = parse_integer<std::uint64_t>(name);
+  if (number && *number >= 1 && *number <= table.columns.size()) {
+    return *number - 1;
+  }
+  throw invalid_input(fmt::format("{}: the table has no column {}; available columns: {}",
+                                  option,
+                                  formats::in_quotes(name),
+                                  format_column_names(table)));
+}
+
+std::vector<std::string> split_at_commas(const std::string& list) {
+  std::vector<std::string> parts;
+  std::size_t begin = 0;
+  for (std::size_t comma = 0; comma != std::string::npos; begin = comma + 1) {
+    comma = list.find(',', begin);
+    parts.push_back(list.substr(begin, comma - begin));
+  }
+  return parts;
+}
+
+/// Holds the state shared by the steps of schema inference.
+class SchemaInference {
+ public:
+  SchemaInference(const Table& table, const SchemaOptions& options)
+      : table_(table), options_(options) {}
+
+  Schema find() {
+    schema_.rows = table_.rows();
+    schema_.notes = table_.notes;
+    schema_.encodes_text = options_.uses_text && !options_.has_backbone;
+    summarize();
+    find_targets();
+    label_counts_ = count_values(table_.columns[schema_.targets.front()]);
+    find_task();
+    find_weight();
+    find_split();
+    choose_features();
+    check_class_count(schema_);
+    add_data_warnings(table_, column_stats_, label_counts_, schema_);
+    warn_about_label_spellings(schema_);
+    if (!options_.task) {
+      warn_about_count_label(label_counts_, schema_);
+    }
+    if (options_.keeps_numeric_columns) {
+      warn_about_feature_outliers(table_, column_stats_, schema_);
+    }
+    return std::move(schema_);
+  }
+
+ private:
+  /// Returns each column's type override from --as, if any.
+  [[nodiscard]] std::vector<std::optional<ColumnType>> type_overrides() const {
+    std::vector<std::optional<ColumnType>> types(table_.columns.size());
+    for (const auto& [name, type] : options_.types) {
+      const std::size_t n = find_column(table_, name, "--as");
+      const ValueCounts counts = count_values(table_.columns[n]);
+      if (type == ColumnType::kNumber && 2 * counts.numbers < counts.values.size()) {
+        const Cell text = counts.values.back().value;
+        throw invalid_input("--as: column " + formats::in_quotes(name) + " has " +
+                            formats::in_quotes(table_.columns[n].format_cell(text)) +
+                            ", which is not a number");
+      }
+      types[n] = type;
+    }
+    return types;
+  }
+
+  [[nodiscard]] ColumnType inferred_type(const Column& column, const ValueCounts& counts) const {
+    const ColumnType type = infer_column_type(column, counts);
+    return options_.has_backbone && type == ColumnType::kCategory && has_sentences(column, counts)
+               ? ColumnType::kText
+               : type;
+  }
+
+  void summarize() {
+    const std::vector<std::optional<ColumnType>> types = type_overrides();
+    for (std::size_t n = 0; n < table_.columns.size(); ++n) {
+      const Column& column = table_.columns[n];
+      const ValueCounts counts = count_values(column);
+      schema_.columns.push_back(
+          summarize_column(column, counts, types[n].value_or(inferred_type(column, counts))));
+      column_stats_.push_back(compute_value_stats(counts));
+      if (!types[n] && schema_.columns.back().minimum.empty() &&
+          std::ranges::count(options_.ignored, column.name) == 0) {
+        warn_about_units(column, counts, schema_);
+      }
+    }
+  }
+
+  void find_targets() {
+    if (options_.label.empty()) {
+      schema_.targets = {default_target()};
+      return;
+    }
+    for (const Column& column : table_.columns) {
+      if (column.name == options_.label) {  // Match before splitting: a name may contain commas.
+        schema_.targets = {find_column(table_, options_.label, "--label")};
+        return;
+      }
+    }
+    for (const std::string& part : split_at_commas(options_.label)) {
+      const std::size_t target = part == "first"  ? 0
+                                 : part == "last" ? table_.columns.size() - 1
+                                                  : find_column(table_, part, "--label");
+      if (std::count(schema_.targets.begin(), schema_.targets.end(), target) > 0) {
+        throw invalid_input("--label: column " + formats::in_quotes(part) + " is listed twice");
+      }
+      schema_.targets.push_back(target);
+    }
+  }
+
+  /// Picks a column with a conventional label name, or otherwise the last column. The web UI
+  /// recognises both notes by their prefix "the label is".
+  std::size_t default_target() {
+    for (const std::string_view usual : {"label", "class", "target", "y"}) {
+      for (std::size_t n = 0; n < table_.columns.size(); ++n) {
+        if (to_lower_ascii(table_.columns[n].name) == usual) {
+          schema_.notes.push_back("the label is column " +
+                                  formats::in_quotes(table_.columns[n].name) +
+                                  ", based on its name; use --label NAME to choose another");
+          return n;
+        }
+      }
+    }
+    schema_.notes.push_back("the label is the last column, " +
+                            formats::in_quotes(table_.columns.back().name) +
+                            "; use --label NAME to choose another");
+    return table_.columns.size() - 1;
+  }
+
+  /// Returns whether a label column implies regression. It must be numeric and have fractional
+  /// values, more than 100 distinct values, or more distinct values than half its labelled rows.
+  [[nodiscard]] bool is_regression_target(const ValueCounts& counts) const {
+    constexpr std::uint64_t kMaxClasses = 100;
+    // A few non-numeric values do not turn the task into classification; their rows are skipped.
+    const bool has_text = counts.numbers == 0 || counts.numbers < counts.values.size();
+    if (has_text && !has_measurements(counts)) {
+      return false;
+    }
+    return !has_only_integers(counts) || counts.numbers > kMaxClasses ||
+           2 * counts.numbers > schema_.rows - counts.missing;
+  }
+
+  /// Returns the two classes of each label column, or nothing unless all columns are binary.
+  [[nodiscard]] std::vector<std::array<std::string, 2>> binary_classes() const {
+    std::vector<std::array<std::string, 2>> classes;
+    for (const std::size_t n : schema_.targets) {
+      const ValueStats& stats = column_stats_[n];
+      const bool has_fractions = stats.numbers > 0 && !stats.has_only_integers;
+      if (stats.values != 2 || (has_fractions && !options_.task)) {
+        return {};
+      }
+      const Column& column = table_.columns[n];
+      classes.push_back({column.format_cell(stats.first), column.format_cell(stats.last)});
+    }
+    return classes;
+  }
+
+  void find_task() {
+    if (schema_.targets.size() > 1 && options_.task != Task::kRegression) {
+      schema_.target_classes = binary_classes();
+    }
+    if (!schema_.target_classes.empty()) {
+      schema_.task = Task::kRegression;
+      return;
+    }
+    const std::size_t target = schema_.targets.front();
+    const bool is_regression = schema_.targets.size() > 1 || is_regression_target(label_counts_);
+    schema_.task =
+        options_.task.value_or(is_regression ? Task::kRegression : Task::kClassification);
+    if (schema_.task == Task::kRegression) {
+      for (const std::size_t n : schema_.targets) {
+        check_numeric_target(n);
+      }
+      return;
+    }
+    if (schema_.targets.size() > 1) {
+      throw invalid_input(
+          "--label: multi-label classification requires exactly two values in each label column; "
+          "train a model per column instead");
+    }
+    for (const ValueCount& one : label_counts_.values) {
+      schema_.classes.push_back({table_.columns[target].format_cell(one.value), one.rows});
+    }
+  }
+
+  void check_numeric_target(std::size_t n) const {
+    const ValueStats& stats = column_stats_[n];
+    if (stats.numbers < stats.values && !has_measurements(count_values(table_.columns[n]))) {
+      throw invalid_input("column " + formats::in_quotes(table_.columns[n].name) + " has " +
+                          formats::in_quotes(table_.columns[n].format_cell(stats.last)) +
+                          ", which is not a number; regression requires a numeric label" +
+                          (schema_.targets.size() > 1
+                               ? ", and multi-label classification two values in each label column"
+                               : ""));
+    }
+  }
+
+  void find_weight() {
+    if (options_.weight.empty()) {
+      return;
+    }
+    const std::size_t n = find_column(table_, options_.weight, "--weight");
+    const Cells& cells = table_.columns[n].cells;
+    const auto wrong = std::find_if(cells.begin(), cells.end(), [](Cell cell) {
+      return !cell.is_number() || cell.number() < 0;
+    });
+    if (wrong != cells.end()) {
+      throw invalid_input(
+          fmt::format("--weight: column {} has {} in row {}; weights must be non-negative numbers",
+                      formats::in_quotes(options_.weight),
+                      formats::in_quotes(table_.columns[n].format_cell(*wrong)),
+                      wrong.row() + 1));
+    }
+    schema_.weight = n;
+    schema_.notes.push_back("rows are weighted by column " +
+                            formats::in_quotes(table_.columns[n].name));
+  }
+
+  [[nodiscard]] std::size_t find_split_column(const std::string& name, const char* option) const {
+    const std::size_t n = find_column(table_, name, option);
+    if (std::ranges::count(schema_.targets, n) > 0) {
+      throw invalid_input(
+          fmt::format("{}: column {} is the label; choose another column, or use --label NAME",
+                      option,
+                      formats::in_quotes(name)));
+    }
+    return n;
+  }
+
+  void find_split() {
+    if (!options_.group.empty() && !options_.time.empty()) {
+      throw invalid_input(
+          "--group cannot be used with --time; use --validation FILE to supply a split that "
+          "respects both");
+    }
+    if (!options_.group.empty()) {
+      schema_.group = find_split_column(options_.group, "--group");
+      schema_.notes.push_back("rows with the same " +
+                              formats::in_quotes(table_.columns[*schema_.group].name) +
+                              " stay in one fold; the column is not a feature");
+    }
+    if (options_.time.empty()) {
+      return;
+    }
+    schema_.time = find_split_column(options_.time, "--time");
+    ColumnSummary& column = schema_.columns[*schema_.time];
+    if (column.minimum.empty()) {
+      throw invalid_input("--time: column " + formats::in_quotes(column.name) +
+                          " must contain dates or numbers");
+    }
+    if (column.type == ColumnType::kIdentifier) {  // Consecutive time steps look like row numbers.
+      column.type = ColumnType::kNumber;
+    }
+    schema_.notes.push_back("the latest fifth of the rows by " + formats::in_quotes(column.name) +
+                            " is used for validation");
+  }
+
+  void choose_features() {
+    std::vector<bool> is_ignored(table_.columns.size());
+    for (const std::string& name : options_.ignored) {
+      is_ignored[find_column(table_, name, "--ignore")] = true;
+    }
+    if (schema_.weight) {
+      is_ignored[*schema_.weight] = true;
+    }
+    if (schema_.group) {
+      is_ignored[*schema_.group] = true;
+    }
+    bool has_features = false;
+    for (std::size_t n = 0; n < table_.columns.size(); ++n) {
+      ColumnSummary& column = schema_.columns[n];
+      const bool is_target = std::count(schema_.targets.begin(), schema_.targets.end(), n) > 0;
+      const bool is_kept = options_.keeps_numeric_columns && !table_.has_header &&
+                           column_stats_[n].missing == 0 &&
+                           column_stats_[n].numbers == column_stats_[n].values;
+      const bool is_usable = needs_embedding(column.type)
+                                 ? options_.has_backbone || options_.uses_text
+                                 : is_feature(column.type) || is_kept;
+      column.is_used = is_target || (!is_ignored[n] && is_usable);
+      if (column.is_used && !is_target && column.type == ColumnType::kIdentifier) {
+        schema_.warnings.push_back("column " + formats::in_quotes(column.name) +
+                                   " looks like a row number; use --ignore " +
+                                   as_argument(column.name) + " to exclude it");
+      }
+      has_features = has_features || (column.is_used && !is_target);
+      if (!column.is_used && !is_ignored[n]) {
+        note_ignored(column);
+      }
+    }
+    if (!has_features) {
+      throw invalid_input("the table has no usable feature columns" +
+                          (last_ignored_note_.empty() ? "" : "; " + last_ignored_note_));
+    }
+  }
+
+  void note_ignored(const ColumnSummary& column) {
+    const char* const why = column.type == ColumnType::kConstant ? "it is constant"
+                            : column.type == ColumnType::kText   ? "it looks like free text"
+                            : column.minimum.empty()             ? "its values are mostly unique"
+                            : column.values == schema_.rows      ? "it looks like a row number"
+                                                                 : "it looks like a row ID";
+    const bool can_override = column.type != ColumnType::kConstant;
+    last_ignored_note_ = "column " + formats::in_quotes(column.name) + " is ignored: " + why;
+    if (can_override) {
+      last_ignored_note_ += "; use --as " + as_argument(column.name) +
+                            (column.minimum.empty() ? "=category" : "=number") + " to keep it";
+    }
+    if (column.type == ColumnType::kText) {
+      last_ignored_note_ += ", or train with the default recipe or --backbone MODEL";
+    }
+    // Image data has dozens of constant border pixels, so list only the first few.
+    constexpr std::size_t kConstantsNamed = 3;
+    if (can_override || ++constants_ <= kConstantsNamed) {
+      schema_.notes.push_back(last_ignored_note_);
+    } else if (constants_ == kConstantsNamed + 1) {
+      schema_.notes.emplace_back("further constant columns are also ignored");
+    }
+  }
+
+  const Table& table_;
+  const SchemaOptions& options_;
+  std::vector<ValueStats> column_stats_;
+  ValueCounts label_counts_;  // Counts of the first label column.
+  Schema schema_;
+  std::string last_ignored_note_;  // The note about the most recently ignored column.
+  std::size_t constants_ = 0;      // Number of constant columns ignored so far.
+};
+
+}  // namespace
+
+Schema infer_schema(const Table& table, const SchemaOptions& options) {
+  return SchemaInference(table, options).find();
+}
+
+void normalize_dates(Table& table, const Schema& schema) {
+  for (std::size_t n = 0; n < table.columns.size(); ++n) {
+    const ColumnSummary& summary = schema.columns[n];
+    if (summary.type != ColumnType::kDate ||
+        (summary.invalid_example.empty() && summary.date_format != kBasicDateFormat) ||
+        !schema.is_feature(n)) {
+      continue;
+    }
+    Column& column = table.columns[n];
+    std::vector<Cell> cells(column.cells.begin(), column.cells.end());
+    for (Cell& cell : cells) {
+      const std::string text = column.format_cell(cell);
+      cell = parse_date_seconds(text, summary.date_format)
+                 ? Cell::of_text(column.texts.intern(text))
+                 : Cell();
+    }
+    column.cells = Cells(cells);
+  }
+}
+
+}  // namespace gradmill::table

@@ -1,0 +1,92 @@
+// Schema inference: column types, label and feature selection, and the learning task.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "table/profile/column_summary.h"
+#include "table/table.h"
+
+namespace gradmill::table {
+
+enum class Task { kClassification, kRegression };
+inline constexpr std::array<std::string_view, 2> kTaskNames = {"classification", "regression"};
+
+/// User overrides for schema inference. Anything left unset is inferred from the data.
+struct SchemaOptions {
+  /// Comma-separated label columns, each a name, a 1-based position, `first` or `last`. The default
+  /// is a column named label, class, target or y, or otherwise the last column.
+  std::string label;
+  std::vector<std::string> ignored;         ///< Columns to exclude, by name or 1-based position.
+  std::map<std::string, ColumnType> types;  ///< Column type overrides, by name or 1-based position.
+  std::optional<Task> task;
+  std::string weight{};  ///< The sample weight column; if empty, all rows have equal weight.
+  /// Whether to keep constant and row-number columns of a headerless numeric table as features, so
+  /// that an explicitly configured network has one input per column. Also enables a warning about
+  /// feature outliers, because such a network's inputs are not clipped.
+  bool keeps_numeric_columns = false;
+  /// Whether a backbone embeds text and image columns. Sentences then count as text even if they
+  /// are few or repeated.
+  bool has_backbone = false;
+  /// The column that identifies subjects whose rows must share a fold. It is not a feature.
+  std::string group{};
+  /// The numeric or date column whose latest rows are used for validation. It remains a feature.
+  std::string time{};
+  /// Whether the encoder can turn free text into n-gram features. A backbone takes precedence.
+  bool uses_text = false;
+};
+
+/// The inferred structure of a table, with the diagnostics to show to the user.
+struct Schema {
+  std::uint64_t rows = 0;
+  std::vector<ColumnSummary> columns;  ///< One summary per column, in table order.
+  std::vector<std::size_t> targets;    ///< Label column indices; exactly one for classification.
+  Task task = Task::kClassification;
+  /// Each class's label and row count, indexed by class; empty for regression.
+  std::vector<ValueFrequency> classes;
+  std::vector<std::string> notes;       ///< Messages on automatic choices and how to override them.
+  std::vector<std::string> warnings;    ///< Messages on likely data problems and how to fix them.
+  std::optional<std::size_t> weight{};  ///< Index of the column of non-negative sample weights.
+  /// Identifies a spreadsheet-style totals row, which is excluded from training, by its value in
+  /// the first label column. A missing value means that the table has no totals row.
+  Cell total{};
+  std::optional<std::size_t> group{};  ///< Index of the column named by SchemaOptions::group.
+  std::optional<std::size_t> time{};   ///< Index of the column named by SchemaOptions::time.
+  bool suspects_leak = false;          ///< Whether a feature predicts the label perfectly.
+  /// For multi-label classification, the negative and the positive class of each label column.
+  /// The task is then kRegression, and the targets are 0 and 1. Empty otherwise.
+  std::vector<std::array<std::string, 2>> target_classes{};
+  bool encodes_text = false;  ///< Whether text inputs become n-grams instead of embeddings.
+
+  /// Returns whether a cell of a label column is a usable label.
+  [[nodiscard]] bool is_label(Cell cell) const {
+    return task == Task::kRegression && target_classes.empty() ? cell.is_number()
+                                                               : !cell.is_missing();
+  }
+
+  /// Returns whether the column with this index is a model input.
+  [[nodiscard]] bool is_input(std::size_t column) const {
+    return columns[column].is_used && std::count(targets.begin(), targets.end(), column) == 0;
+  }
+  /// Returns whether the column is a model input that the encoder handles, rather than a backbone.
+  [[nodiscard]] bool is_feature(std::size_t column) const {
+    return is_input(column) && (encodes_text || !needs_embedding(columns[column].type));
+  }
+};
+
+/// Infers the schema of `table`. Throws Error(kInvalidInput) if an option names an unknown column
+/// or contradicts the data, if the label has too many classes, or if no feature column remains.
+[[nodiscard]] Schema infer_schema(const Table& table, const SchemaOptions& options);
+
+/// Replaces unparsable values in the date feature columns of `table` with missing values, and
+/// converts dates that were read as numbers to text, which the encoder expects.
+void normalize_dates(Table& table, const Schema& schema);
+
+}  // namespace gradmill::table

@@ -1,0 +1,44 @@
+// Detects a file's decimal separator (point or comma) by majority vote over a sample of its rows.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "table/read/csv/dialect.h"
+
+namespace gradmill::table {
+
+/// The evidence that one field provides about the decimal separator. 1.234 and 1,234 are ambiguous
+/// because the point or comma could also be a thousands separator.
+enum class Vote : std::uint8_t {
+  kInteger,
+  kPoint,
+  kAmbiguousPoint,
+  kComma,
+  kAmbiguousComma,
+  kText,
+  kMissing
+};
+
+/// Classifies a field by the decimal separators with which it parses as a number.
+[[nodiscard]] Vote vote_of(std::string_view field);
+
+struct DetectedDecimal {
+  std::optional<char> separator{};  ///< Unset if no number has a point or a comma.
+  std::string warning{};            ///< Describes the choice if it is a guess; empty otherwise.
+  /// Whether each column is mostly numeric. Others do not vote: "1,2" in a text is not a decimal.
+  std::vector<bool> is_numeric{};
+};
+
+/// Detects the decimal separator of `rows`, which were split at `delimiter`. If all numbers are
+/// ambiguous, 1.234 is a fraction, and 1,234 is a fraction only between semicolons.
+/// `prefers_comma` selects the comma instead, except for 1.234 between commas.
+[[nodiscard]] DetectedDecimal detect_decimal_separator(std::span<const Fields> rows,
+                                                       char delimiter,
+                                                       bool prefers_comma);
+
+}  // namespace gradmill::table

@@ -1,0 +1,151 @@
+#include "table/read/formats/arrow_table.h"
+
+#include <cmath>
+#include <cstring>
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "base/error.h"
+#include "table/cell_text.h"
+#include "table/read/csv/text_input.h"
+#include "table/read/formats/table_worker.h"
+#include "table/read/names.h"
+
+namespace gradmill::table {
+namespace {
+
+void require_valid_chunk(bool is_valid) {
+  if (!is_valid) {
+    throw Error(ErrorCode::kFailed, "the worker process sent a malformed table");
+  }
+}
+
+/// Consumes an untrusted chunk, whose layout python/gradmill/worker/arrow_reader.py describes.
+class ArrowChunk {
+ public:
+  explicit ArrowChunk(std::string_view bytes) : rest_(bytes) {}
+
+  template <class T>
+  std::vector<T> values(std::size_t count) {
+    require_valid_chunk(count > 0);
+    const std::string_view bytes = take(count * sizeof(T));
+    std::vector<T> result(count);
+    std::memcpy(result.data(), bytes.data(), bytes.size());
+    return result;
+  }
+
+  std::size_t integer() { return values<std::uint32_t>(1).front(); }
+
+  std::vector<std::string_view> strings() {
+    const std::vector<std::uint32_t> offsets = values<std::uint32_t>(integer() + 1);
+    std::vector<std::string_view> result(offsets.size() - 1);
+    for (std::size_t n = 0; n < result.size(); ++n) {
+      result[n] = take(offsets[n + 1] - offsets[n]);
+    }
+    return result;
+  }
+
+ private:
+  std::string_view take(std::size_t bytes) {
+    require_valid_chunk(bytes <= rest_.size());
+    return std::exchange(rest_, rest_.substr(bytes)).substr(0, bytes);
+  }
+
+  std::string_view rest_;
+};
+
+class ArrowTableBuilder {
+ public:
+  ArrowTableBuilder(const ByteInput& input, const ReadOptions& options)
+      : input_(input), options_(options) {}
+
+  void add_columns(ArrowChunk chunk, bool keeps_all_text) {
+    const std::vector<std::string_view> views = chunk.strings();
+    if (views.empty()) {
+      throw invalid_input(input_.name() + ": has no columns");
+    }
+    table_.columns = numbered_columns(views.size(), input_.name());
+    const Fields names(views.begin(), views.end());
+    set_names(table_, names, input_.name());
+    keeps_text_.assign(names.size(), keeps_all_text);
+    for (const std::size_t position : verbatim_positions(options_, names, names.size())) {
+      keeps_text_[position] = true;
+    }
+  }
+
+  void add_rows(ArrowChunk chunk) {
+    const std::size_t rows = chunk.integer();
+    for (std::size_t n = 0; n < table_.columns.size(); ++n) {
+      Column& column = table_.columns[n];
+      column.cells.append(chunk.integer() == 0 ? number_cells(chunk, rows, column, keeps_text_[n])
+                                               : string_cells(chunk, rows, column, keeps_text_[n]));
+    }
+  }
+
+  Table finish() { return std::move(table_); }
+
+ private:
+  std::vector<Cell> number_cells(ArrowChunk& chunk,
+                                 std::size_t rows,
+                                 Column& column,
+                                 bool keeps_text) {
+    const std::vector<double> numbers = chunk.values<double>(rows);
+    input_.check_size(csv_bytes_ += 2 * rows);
+    std::vector<Cell> cells(rows);
+    for (std::size_t row = 0; row < rows; ++row) {
+      // Adding zero turns -0 into 0.
+      cells[row] = std::isfinite(numbers[row]) ? Cell::of_number(numbers[row] + 0.0) : Cell();
+    }
+    for (std::size_t row = 0; keeps_text && row < rows; ++row) {
+      column.add_original_text(std::isnan(numbers[row]) ? "" : fmt::format("{}", numbers[row]));
+    }
+    return cells;
+  }
+
+  std::vector<Cell> string_cells(ArrowChunk& chunk,
+                                 std::size_t rows,
+                                 Column& column,
+                                 bool keeps_text) {
+    const std::vector<std::string_view> strings = chunk.strings();
+    const std::vector<std::uint32_t> indices = chunk.values<std::uint32_t>(rows);
+    for (const std::uint32_t index : indices) {
+      require_valid_chunk(index < strings.size());
+      csv_bytes_ += strings[index].size() + 1;
+    }
+    input_.check_size(csv_bytes_);
+    std::vector<Cell> distinct(strings.size());
+    for (std::size_t n = 0; n < strings.size(); ++n) {
+      distinct[n] = parse_cell(strings[n], '.', column.texts, !options_.format.na_values);
+    }
+    std::vector<Cell> cells(rows);
+    for (std::size_t row = 0; row < rows; ++row) {
+      cells[row] = distinct[indices[row]];
+      if (keeps_text) {
+        column.add_original_text(to_utf8(std::string(strings[indices[row]])));
+      }
+    }
+    return cells;
+  }
+
+  const ByteInput& input_;
+  const ReadOptions& options_;
+  Table table_;
+  std::vector<bool> keeps_text_;
+  std::uint64_t csv_bytes_ = 0;  // The size as CSV, if each number had one digit.
+};
+
+}  // namespace
+
+Table read_arrow_table(ByteInput& input, const ReadOptions& options, bool keeps_all_text) {
+  TableWorker reader(TableWorker::Library::kArrow, input.name());
+  reader.start({{"op", "read_arrow"}}, input.as_file());
+  ArrowTableBuilder builder(input, options);
+  builder.add_columns(ArrowChunk(reader.next().value_or("")), keeps_all_text);
+  while (const std::optional<std::string> chunk = reader.next()) {
+    builder.add_rows(ArrowChunk(*chunk));
+  }
+  return builder.finish();
+}
+
+}  // namespace gradmill::table

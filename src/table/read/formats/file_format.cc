@@ -1,0 +1,106 @@
+#include "table/read/formats/file_format.h"
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <utility>
+
+#include "base/formats/text.h"
+#include "table/read/csv/text_input.h"
+#include "table/read/csv/text_table.h"
+#include "table/read/formats/arrow_table.h"
+#include "table/read/formats/json_lines.h"
+#include "table/read/formats/zipped_input.h"
+
+namespace gradmill::table {
+namespace {
+
+/// Writes the original text of all columns as CSV.
+RawRows raw_rows_of(const Table& table) {
+  RawRows raw;
+  raw.decimal = '.';
+  for (const Column& column : table.columns) {
+    raw.names.push_back(column.name);
+  }
+  for (std::size_t row = 0; row < table.rows(); ++row) {
+    raw.starts.push_back(raw.text.size());
+    for (const Column& column : table.columns) {
+      raw.text += '"';
+      for (const char byte : column.original_text(row)) {
+        raw.text.append(byte == '"' ? 2 : 1, byte);
+      }
+      raw.text += "\",";
+    }
+    raw.text.back() = '\n';
+  }
+  return raw;
+}
+
+FileTable read_unzipped(ByteInput& input, const ReadOptions& options, RawRows* raw) {
+  const FileFormat format = detect_file_format(input.start());
+  if (format != FileFormat::kArrow && format != FileFormat::kJsonLines) {
+    return read_text_table(input, options, raw);
+  }
+  FileTable file;
+  file.name = input.name();
+  file.table = format == FileFormat::kArrow ? read_arrow_table(input, options, raw != nullptr)
+                                            : read_json_lines(input, options, raw != nullptr);
+  if (raw != nullptr) {
+    *raw = raw_rows_of(file.table);
+  }
+  return file;
+}
+
+}  // namespace
+
+FileFormat detect_file_format(std::string_view start) {
+  if (start.starts_with("PK\x03\x04")) {
+    return FileFormat::kZip;
+  }
+  // The byte after a magic word distinguishes it from a column name.
+  if (start.starts_with("PAR1\x15") || start.starts_with(std::string_view("ARROW1\0", 7)) ||
+      start.starts_with("\xFF\xFF\xFF\xFF")) {
+    return FileFormat::kArrow;
+  }
+  const std::string_view line = formats::LineReader(start).next().value_or("");
+  return line.starts_with("{\"") || line.starts_with("{ \"") ? FileFormat::kJsonLines
+                                                             : FileFormat::kText;
+}
+
+std::string uncompressed_name(const std::string& path) {
+  const std::filesystem::path file = path;
+  return file.extension() == ".gz" || file.extension() == ".zip" ? file.stem() : file.filename();
+}
+
+bool has_table_extension(const std::string& path) {
+  constexpr auto kExtensions = std::to_array<std::string_view>(
+      {".csv", ".tsv", ".parquet", ".arrow", ".arrows", ".feather", ".jsonl", ".ndjson", ".xlsx"});
+  const std::string name = uncompressed_name(to_lower_ascii(path));
+  return std::ranges::any_of(kExtensions,
+                             [&](std::string_view extension) { return name.ends_with(extension); });
+}
+
+bool is_auxiliary_file(std::string_view name) {
+  return name.starts_with('.') || name.starts_with("~$") || name.starts_with("readme.") ||
+         name.starts_with("license.");
+}
+
+FileTable read_any_format(ByteInput& input, const ReadOptions& options, RawRows* raw) {
+  if (input.is_in_memory()) {
+    return read_text_table(input, options, raw);
+  }
+  if (detect_file_format(input.start()) != FileFormat::kZip) {
+    return read_unzipped(input, options, raw);
+  }
+  ZippedInput zipped = open_zipped(input, options.sheet);
+  if (!zipped.is_worksheet) {
+    return read_unzipped(zipped.bytes, options, raw);
+  }
+  ReadOptions of_worksheet = options;
+  of_worksheet.format.delimiter = ',';
+  of_worksheet.format.decimal = '.';
+  of_worksheet.format.encoding.clear();
+  return read_text_table(zipped.bytes, of_worksheet, raw);
+}
+
+}  // namespace gradmill::table

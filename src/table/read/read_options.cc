@@ -1,0 +1,41 @@
+#include "table/read/read_options.h"
+
+#include <algorithm>
+#include <cctype>
+
+#include "base/error.h"
+#include "base/formats/text.h"
+
+namespace gradmill::table {
+
+TextFormat TextFormat::with_defaults(const TextFormat& defaults) const {
+  return {.delimiter = delimiter ? delimiter : defaults.delimiter,
+          .decimal = decimal ? decimal : defaults.decimal,
+          .has_header = has_header.has_value() ? has_header : defaults.has_header,
+          .encoding = encoding.empty() ? defaults.encoding : encoding,
+          .na_values = na_values ? na_values : defaults.na_values,
+          .prefers_decimal_comma = prefers_decimal_comma || defaults.prefers_decimal_comma};
+}
+
+void TextFormat::check() const {
+  const auto can_delimit = [](unsigned char byte) {
+    return byte > 0 && byte < 0x80 && std::isalnum(byte) == 0 &&
+           std::string_view("\"\r\n.+-").find(static_cast<char>(byte)) == std::string_view::npos;
+  };
+  if (delimiter && !can_delimit(static_cast<unsigned char>(*delimiter))) {
+    throw invalid_input("--delimiter: " + formats::in_quotes(std::string(1, *delimiter)) +
+                        " cannot separate fields; use a character such as ';', 'tab' or 'space'");
+  }
+  if (decimal && decimal != '.' && decimal != ',') {
+    throw invalid_input("--decimal: the decimal separator must be '.' or ','");
+  }
+  // Suffixes such as //IGNORE would make iconv drop invalid bytes silently.
+  if (!std::ranges::all_of(encoding, [](unsigned char byte) {
+        return std::isalnum(byte) != 0 || byte == '-' || byte == '_';
+      })) {
+    throw invalid_input("--encoding: " + formats::in_quotes(encoding) +
+                        " is not the name of an encoding, such as utf-8 or latin1");
+  }
+}
+
+}  // namespace gradmill::table

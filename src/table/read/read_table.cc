@@ -1,0 +1,162 @@
+#include "table/read/read_table.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <numeric>
+#include <system_error>
+#include <utility>
+
+#include "base/error.h"
+#include "base/formats/natural_order.h"
+#include "base/plain_text.h"
+#include "table/read/array_table.h"
+#include "table/read/byte_input.h"
+#include "table/read/csv/text_input.h"
+#include "table/read/formats/file_format.h"
+#include "table/read/join_files.h"
+
+namespace gradmill::table {
+namespace {
+
+/// Selects the files that end in one of `endings`, optionally followed by .gz or .zip.
+std::vector<std::string> files_ending(const std::vector<std::string>& files,
+                                      std::initializer_list<std::string_view> endings) {
+  std::vector<std::string> found;
+  for (const std::string& file : files) {
+    const std::string name = uncompressed_name(to_lower_ascii(file));
+    const auto ends_with = [&](std::string_view ending) { return name.ends_with(ending); };
+    if (!is_auxiliary_file(name) && std::any_of(endings.begin(), endings.end(), ends_with)) {
+      found.push_back(file);
+    }
+  }
+  return found;
+}
+
+/// Selects the array files. Label files are skipped because they are read with their features.
+std::vector<std::string> array_files(const std::vector<std::string>& files) {
+  std::vector<std::string> arrays = files_ending(files, {".npy", ".npz", "idx3-ubyte"});
+  for (const std::string& file : files) {
+    std::erase(arrays, find_label_file(file).value_or(""));
+  }
+  return arrays;
+}
+
+/// Selects the files of the first format that is present, because others are usually copies.
+std::vector<std::string> files_of_one_format(const std::vector<std::string>& all) {
+  for (const std::vector<std::string>& files :
+       {files_ending(all, {".csv", ".tsv", ".txt", ".data", ".dat"}),
+        array_files(all),
+        files_ending(all, {".parquet"}),
+        files_ending(all, {".arrow", ".arrows", ".feather"}),
+        files_ending(all, {".jsonl", ".ndjson"}),
+        files_ending(all, {".xlsx"})}) {
+    if (!files.empty()) {
+      return files;
+    }
+  }
+  return {};
+}
+
+FileTable read_file_table(ByteInput input,
+                          const std::string& path,
+                          const ReadOptions& options,
+                          RawRows* raw = nullptr) {
+  if (!is_array_file(input.start())) {
+    return read_any_format(input, options, raw);
+  }
+  FileTable file;
+  file.name = input.name();
+  file.table = read_array_table(input, path, options.expected.empty());
+  return file;
+}
+
+void check_is_text(ByteInput& input) {
+  if (is_array_file(input.start())) {
+    throw invalid_input(input.name() +
+                        ": array files are only supported on the command line; save it as CSV");
+  }
+}
+
+}  // namespace
+
+std::vector<std::string> list_table_files(const std::string& path) {
+  namespace fs = std::filesystem;
+  std::error_code failure;
+  if (!fs::is_directory(path, failure)) {
+    return {path};
+  }
+  std::vector<std::string> all;
+  for (fs::directory_iterator entry(path, failure), end; !failure && entry != end;
+       entry.increment(failure)) {
+    // If both data.csv and data.csv.gz exist, read the rows only once.
+    const bool is_copy =
+        (entry->path().extension() == ".gz" || entry->path().extension() == ".zip") &&
+        fs::exists(fs::path(entry->path()).replace_extension(), failure);
+    if (!is_copy) {
+      all.push_back(entry->path());
+    }
+  }
+  if (failure) {
+    throw invalid_input(plain_line(path) + ": cannot be read: " + failure.message());
+  }
+  std::vector<std::string> files = files_of_one_format(all);
+  if (files.empty()) {
+    throw invalid_input(plain_line(path) +
+                        ": contains no table files; expected .csv, .tsv, .txt, .data, " +
+                        ".dat, .parquet, .arrow, .jsonl, .xlsx, .npy, .npz or idx3-ubyte");
+  }
+  for (const std::string& file : files) {
+    if (!fs::is_regular_file(file, failure)) {  // Skipping it would silently change the model.
+      throw invalid_input(plain_line(file) + ": is not a regular file, or is a broken link");
+    }
+  }
+  std::sort(files.begin(), files.end(), formats::natural_less);
+  return files;
+}
+
+Table read_table(std::span<const std::string> files, const ReadOptions& options) {
+  std::vector<FileTable> tables;
+  ReadOptions of_next = options;
+  for (const std::string& file : files) {
+    tables.push_back(read_file_table(ByteInput(file), file, of_next));
+    of_next.format.prefers_decimal_comma |= tables.back().decimal == ',';
+  }
+  return join_files(std::move(tables), options);
+}
+
+Table parse_table(std::string_view text, const std::string& name, const ReadOptions& options) {
+  std::vector<FileTable> tables;
+  tables.push_back(read_file_table(ByteInput(text, name), "", options));
+  return join_files(std::move(tables), options);
+}
+
+Table read_untrusted_table(ByteInput input, const ReadOptions& options) {
+  check_is_text(input);
+  std::vector<FileTable> tables;
+  tables.push_back(read_file_table(std::move(input), "", options));
+  return join_files(std::move(tables), options);
+}
+
+Table read_untrusted_table(ByteInput input, const ReadOptions& options, RawRows& raw) {
+  check_is_text(input);
+  std::vector<FileTable> tables;
+  Table& all = tables.emplace_back(read_file_table(std::move(input), "", options, &raw)).table;
+  const std::size_t width = all.columns.size();
+  all.origins.resize(all.rows());  // Tracks which rows are removed as headers.
+  std::iota(all.origins.begin(), all.origins.end(), 0U);
+  Table table = join_files(std::move(tables), options);
+  if (table.origins.front() > 0) {
+    raw.names = raw.fields_of(0);
+  }
+  raw.names.resize(width);
+  // Rows without an origin are the restored all-missing rows at the start of the table.
+  std::vector<std::size_t> starts(table.rows() - table.origins.size(), raw.text.size());
+  raw.text.append(width - 1, raw.dialect.delimiter).push_back('\n');
+  for (const std::uint32_t row : std::exchange(table.origins, {})) {
+    starts.push_back(raw.starts[row]);
+  }
+  raw.starts = std::move(starts);
+  return table;
+}
+
+}  // namespace gradmill::table

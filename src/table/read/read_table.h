@@ -1,0 +1,39 @@
+// Entry points for reading tables from files, directories, standard input and memory.
+#pragma once
+
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "table/read/byte_input.h"
+#include "table/read/raw_rows.h"
+#include "table/read/read_options.h"
+#include "table/table.h"
+
+namespace gradmill::table {
+
+/// Expands `path` to a list of table files. A directory yields its files with a supported extension
+/// in natural order (part2 before part10); any other path, including "-", is returned as is. Throws
+/// Error(kInvalidInput) if a directory is unreadable or contains no table files.
+[[nodiscard]] std::vector<std::string> list_table_files(const std::string& path);
+
+/// Reads `files` ("-" is standard input) and concatenates their rows. The format, dialect and
+/// header of each file are detected unless `options` specifies them. Files with headers may order
+/// their columns differently. Throws Error(kInvalidInput) with a one-line message that names the
+/// file and the problem.
+[[nodiscard]] Table read_table(std::span<const std::string> files, const ReadOptions& options = {});
+
+/// Parses a table from the uncompressed file contents `text`, like read_table(). `name` is the file
+/// name to use in messages.
+[[nodiscard]] Table parse_table(std::string_view text,
+                                const std::string& name,
+                                const ReadOptions& options = {});
+
+/// Reads a table from untrusted input, such as an upload, like read_table(). Rejects array formats
+/// because the decompressed size of an .npz archive is unbounded.
+[[nodiscard]] Table read_untrusted_table(ByteInput input, const ReadOptions& options = {});
+/// Reads a table from untrusted input and also stores the original text of each row in `raw`.
+[[nodiscard]] Table read_untrusted_table(ByteInput input, const ReadOptions& options, RawRows& raw);
+
+}  // namespace gradmill::table
