@@ -26,7 +26,7 @@ def configure_sampling(
 
 def importance_arrays(result: _core.ImportanceResult, names: Sequence[str]) -> Bunch:
     """Order the importances by `names`, with zeros for the columns that the model ignores."""
-    used = {one.column: (one.mean, one.standard_deviation) for one in result.columns}
+    used = {entry.column: (entry.mean, entry.standard_deviation) for entry in result.columns}
     means, deviations = np.array([used.get(name, (0, 0)) for name in names]).T
     return Bunch(
         feature_names=np.array(names, dtype=object),
@@ -44,7 +44,7 @@ def shapley_arrays(
 ) -> Bunch:
     """Order the contributions like `importance_arrays`, and their outputs with `arrange`."""
     zeros = np.zeros((2, len(result.base_values)))
-    used = {one.column: (one.contributions, one.standard_errors) for one in result.columns}
+    used = {entry.column: (entry.contributions, entry.standard_errors) for entry in result.columns}
     contributions, errors = np.stack([used.get(name, zeros) for name in names], axis=1)
     # `arrange` may turn a probability p into 1 - p, which only negates a difference.
     offset = arrange(zeros)[0]

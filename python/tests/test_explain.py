@@ -148,15 +148,15 @@ def test_several_targets(parcels, estimator):
 def test_the_command_agrees_with_python_on_other_threads(cli, parcels, classifier):
     X, _, y = parcels
     shown = cli.client("explain", "late", "all.csv", "--threads", 3, at="")["columns"]
-    assert [one["column"] for one in shown] == ["zone", "weight", "noise"]
+    assert [entry["column"] for entry in shown] == ["zone", "weight", "noise"]
     expected = classifier.permutation_importance(X, y).importances_mean
-    assert [one["importance"] for one in shown] == expected[:0:-1].tolist()
+    assert [entry["importance"] for entry in shown] == expected[:0:-1].tolist()
 
     command = ["explain", "late", "unlabelled.csv", "--row", 2, "--threads", 3]
     expected = classifier.shapley_values(X, 1).contributions
     for k, label in enumerate(classifier.classes_):
         [output] = cli.client(*command, "--class", label, at="")["outputs"]
-        shown = {one["column"]: one["contribution"] for one in output["columns"]}
+        shown = {entry["column"]: entry["contribution"] for entry in output["columns"]}
         assert_allclose([shown.get(name, 0) for name in X], expected[:, k], atol=1e-7)
     text = cli.run("gradmill", *command).stdout
     assert text.startswith(f"probability of {classifier.predict(X)[1]}:")

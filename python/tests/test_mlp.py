@@ -148,15 +148,15 @@ def test_the_storage_format_does_not_matter(convert):
 
 @pytest.mark.parametrize("solver", ["adam", "lbfgs"])
 def test_threads_and_batching_do_not_matter(solver):
-    one, three = (
+    serial, parallel = (
         MLPClassifier((450, 450), solver=solver, max_iter=2, random_state=0, n_jobs=jobs).fit(
             X, LABELS
         )
         for jobs in (1, 3)
     )
-    assert one.loss_ == three.loss_
-    assert_array_equal(one.predict_proba(X), three.predict_proba(X))
-    assert_array_equal(one.predict_proba(X[7:8]), three.predict_proba(X)[7:8])
+    assert serial.loss_ == parallel.loss_
+    assert_array_equal(serial.predict_proba(X), parallel.predict_proba(X))
+    assert_array_equal(serial.predict_proba(X[7:8]), parallel.predict_proba(X)[7:8])
 
 
 def test_the_instruction_set_does_not_matter():

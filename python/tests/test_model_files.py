@@ -52,7 +52,7 @@ class Workspace(Deployment):
         return json.loads(self.command(f"{line} --format json").stdout)
 
     def write(self, name, rows, label):
-        columns = [one for one in rows[0] if one not in LABELS] + label.split(",")
+        columns = [column for column in rows[0] if column not in LABELS] + label.split(",")
         with (self.directory / name).open("w") as file:
             writer = csv.DictWriter(file, columns, extrasaction="ignore")
             writer.writeheader()

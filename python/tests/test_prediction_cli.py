@@ -119,7 +119,7 @@ def test_formats_and_stored_jobs_agree(orders):
         assert text[1].startswith("01 error: ")
         assert text[2].split() == list(row.values())[:4]
         shown = json.loads(orders.command(f"{line} --format json").stdout)["predictions"]
-        assert [one["input"]["order_id"] for one in shown] == ["01", "02", "03"]
+        assert [row["input"]["order_id"] for row in shown] == ["01", "02", "03"]
         assert [shown[1][name] for name in ("value", "lower", "upper")] == numbers
         orders.command(f"{line} --output out.parquet")
         saved = pyarrow.parquet.read_table(orders.directory / "out.parquet").to_pylist()
@@ -130,9 +130,9 @@ def test_formats_and_stored_jobs_agree(orders):
 def test_identifiers_are_optional_and_booleans_accept_digits(orders):
     flags = [[5, flag] for flag in (True, False, 1, 0)]
     orders.write("flags.csv", [["weight", "express"], *flags])
-    true, false, one, zero = orders.table("predict cost flags.csv")
+    true, false, digit_1, digit_0 = orders.table("predict cost flags.csv")
     assert list(true) == ["cost"]
-    assert one == true != false == zero
+    assert digit_1 == true != false == digit_0
 
 
 def test_training_keeps_the_model_of_another_table(orders):

@@ -22,8 +22,8 @@ using BlobLoader = std::function<Blob(const BlobRef&)>;
 /// Returns a thread-safe loader that shares ownership of `blobs`.
 [[nodiscard]] inline BlobLoader loader_of(const std::vector<Blob>& blobs) {
   const auto contents = std::make_shared<std::map<BlobRef, SharedBytes>>();
-  for (const Blob& one : blobs) {
-    contents->emplace(one.ref, one.bytes);
+  for (const Blob& blob : blobs) {
+    contents->emplace(blob.ref, blob.bytes);
   }
   return [contents](const BlobRef& ref) {
     const auto found = contents->find(ref);

@@ -78,7 +78,7 @@ int complete(const program::Completion& request) {
 
 int run_request(const Request& request) {
   const CommonRequest& common =
-      std::visit([](const CommonRequest& one) -> const CommonRequest& { return one; }, request);
+      std::visit([](const CommonRequest& base) -> const CommonRequest& { return base; }, request);
   const auto open_channel = [&common] {
     return make_cluster_channel(common.coordinators, common.tls, common.tls_coordinators);
   };

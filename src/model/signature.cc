@@ -418,8 +418,8 @@ ml::Shard Signature::features(const table::Table& table,
   shard.rows = static_cast<std::uint32_t>(rows.size());
   shard.features = static_cast<std::uint32_t>(encoder.features());
   std::vector<float> values = encoder.encode(table, rows);
-  const auto is_byte = [](float one) {
-    return one >= 0 && one <= 255 && one == static_cast<float>(static_cast<int>(one));
+  const auto is_byte = [](float value) {
+    return value >= 0 && value <= 255 && value == static_cast<float>(static_cast<int>(value));
   };
   if (!encoder.is_compact() && std::all_of(values.begin(), values.end(), is_byte)) {
     shard.values = std::vector<std::uint8_t>(values.begin(), values.end());
@@ -462,9 +462,9 @@ ml::Shard Signature::shard(const table::Table& table, std::span<const std::uint3
 
 table::Table Signature::decode_shards(std::span<const ml::Shard> shards) const {
   std::vector<float> all;
-  for (const ml::Shard& one : shards) {
+  for (const ml::Shard& shard : shards) {
     std::visit([&](const auto& values) { all.insert(all.end(), values.begin(), values.end()); },
-               one.values);
+               shard.values);
   }
   table::Table table = encoder.decode(all);
   const auto& classes = encoder.header().target_classes;
@@ -472,15 +472,15 @@ table::Table Signature::decode_shards(std::span<const ml::Shard> shards) const {
   for (std::size_t k = 0; k < targets.size(); ++k) {
     table::Column& column = table.columns.emplace_back();
     column.name = targets[k];
-    for (const ml::Shard& one : shards) {
-      for (const std::uint16_t label : one.labels) {
+    for (const ml::Shard& shard : shards) {
+      for (const std::uint16_t label : shard.labels) {
         column.cells.push_back(
             table::Cell::of_text(column.texts.intern(label < labels.size() ? labels[label] : "")));
       }
-      for (std::size_t n = k; n < one.targets.size(); n += targets.size()) {
-        column.cells.push_back(classes.empty() ? table::Cell::of_number(one.targets[n])
+      for (std::size_t n = k; n < shard.targets.size(); n += targets.size()) {
+        column.cells.push_back(classes.empty() ? table::Cell::of_number(shard.targets[n])
                                                : table::Cell::of_text(column.texts.intern(
-                                                     classes[k][one.targets[n] == 0 ? 0 : 1])));
+                                                     classes[k][shard.targets[n] == 0 ? 0 : 1])));
       }
     }
   }

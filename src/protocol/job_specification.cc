@@ -22,11 +22,12 @@ using Hyperparameters = std::vector<std::pair<std::string, std::string>>;
 
 void add_optimizer(Hyperparameters& all, const ml::TrainingConfig& rule) {
   all.emplace_back("optimizer", name_of(rule.optimizer));
-  for (const ml::Hyperparameter& one : ml::hyperparameters()) {
-    const bool is_none = one.zero_disables && one.get(rule) == 0;
-    if (one.applies_to(rule.optimizer) && !is_none) {
-      all.emplace_back(one.name,
-                       std::visit([&](auto member) { return text_of(rule.*member); }, one.field));
+  for (const ml::Hyperparameter& parameter : ml::hyperparameters()) {
+    const bool is_none = parameter.zero_disables && parameter.get(rule) == 0;
+    if (parameter.applies_to(rule.optimizer) && !is_none) {
+      all.emplace_back(
+          parameter.name,
+          std::visit([&](auto member) { return text_of(rule.*member); }, parameter.field));
     }
   }
   if (rule.optimizer != ml::Optimizer::kGd) {
@@ -140,9 +141,9 @@ std::vector<std::pair<std::string, std::string>> hyperparameters(const TrainingP
   }
   const ml::ServerRule& server = plan.server;
   all.emplace_back("server-optimizer", name_of(server.optimizer));
-  for (const ml::ServerHyperparameter& one : ml::kServerHyperparameters) {
-    if (one.default_for(server.optimizer)) {
-      all.emplace_back(one.name, number_text(server.*one.field));
+  for (const ml::ServerHyperparameter& parameter : ml::kServerHyperparameters) {
+    if (parameter.default_for(server.optimizer)) {
+      all.emplace_back(parameter.name, number_text(server.*parameter.field));
     }
   }
   all.emplace_back("rounds", std::to_string(plan.rounds));

@@ -267,10 +267,10 @@ void check_predictions(const PredictionsView& predictions,
     return;
   }
   for (std::size_t row = 0; row < rows; ++row) {
-    const std::optional<RowPrediction> one = predictions.at(row);
-    if (one && !std::all_of(one->values.begin(), one->values.end(), [](double value) {
-          return std::isfinite(value);
-        })) {
+    const std::optional<RowPrediction> prediction = predictions.at(row);
+    if (prediction && !std::all_of(prediction->values.begin(),
+                                   prediction->values.end(),
+                                   [](double value) { return std::isfinite(value); })) {
       throw invalid_input("a predicted value is not finite");
     }
   }

@@ -42,19 +42,19 @@ void check_topology(const ml::TrainingConfig& rule) {
 
 void check_numbers(const ml::TrainingConfig& rule) {
   const ml::TrainingConfig untouched;
-  for (const ml::Hyperparameter& one : ml::hyperparameters()) {
-    const double value = one.get(rule);
-    const bool is_used = one.applies_to(rule.optimizer);
-    if (value == 0 && (one.zero_disables || !is_used)) {
+  for (const ml::Hyperparameter& parameter : ml::hyperparameters()) {
+    const double value = parameter.get(rule);
+    const bool is_used = parameter.applies_to(rule.optimizer);
+    if (value == 0 && (parameter.zero_disables || !is_used)) {
       continue;
     }
-    one.check(value);
+    parameter.check(value);
     // A hyperparameter with a non-zero default is present even in rules that do not use it.
-    require(is_used || one.get(untouched) != 0,
-            std::string(one.name) + " cannot be used with optimizer " +
+    require(is_used || parameter.get(untouched) != 0,
+            std::string(parameter.name) + " cannot be used with optimizer " +
                 std::string(name_of(rule.optimizer)));
-    require(value == 0 || one.applies_to(rule.objective),
-            std::string(one.name) + " cannot be used with objective " +
+    require(value == 0 || parameter.applies_to(rule.objective),
+            std::string(parameter.name) + " cannot be used with objective " +
                 std::string(name_of(rule.objective)));
   }
   require((rule.epochs == 0) != (rule.steps_per_round == 0),
@@ -91,12 +91,12 @@ void check_standardization(const ml::TrainingConfig& rule) {
   };
   require(fits(mean) && fits(deviation),
           "standardization requires one mean and one standard deviation per column");
-  require(std::all_of(mean.begin(), mean.end(), [](double one) { return std::isfinite(one); }),
+  require(std::all_of(mean.begin(), mean.end(), [](double value) { return std::isfinite(value); }),
           "standardization requires finite means");
-  require(
-      std::all_of(
-          deviation.begin(), deviation.end(), [](double one) { return kAboveZero.contains(one); }),
-      "standardization requires positive standard deviations");
+  require(std::all_of(deviation.begin(),
+                      deviation.end(),
+                      [](double value) { return kAboveZero.contains(value); }),
+          "standardization requires positive standard deviations");
 }
 
 void check_number_of(const std::vector<BlobRef>& shards, const std::string& kind) {
@@ -198,11 +198,11 @@ void check_rule(const ml::TrainingConfig& rule) {
 }
 
 void check_server_rule(const ml::ServerRule& rule) {
-  for (const ml::ServerHyperparameter& one : ml::kServerHyperparameters) {
-    require(one.range.contains(rule.*one.field),
-            std::string(one.name) + " must be " + one.range.description());
-    require(one.default_for(rule.optimizer) || rule.*one.field == 0,
-            std::string(one.name) + " cannot be used with server-optimizer " +
+  for (const ml::ServerHyperparameter& parameter : ml::kServerHyperparameters) {
+    require(parameter.range.contains(rule.*parameter.field),
+            std::string(parameter.name) + " must be " + parameter.range.description());
+    require(parameter.default_for(rule.optimizer) || rule.*parameter.field == 0,
+            std::string(parameter.name) + " cannot be used with server-optimizer " +
                 std::string(name_of(rule.optimizer)));
   }
 }

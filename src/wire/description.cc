@@ -89,17 +89,17 @@ std::string comment_in(const json& part) {
 Description read_description() {
   Description all;
   const json text = parse_json(kDescriptionText);
-  for (const json& one : text.at("enums")) {
-    all.enumerations.emplace(one.at("name"), enumerator_names_in(one));
+  for (const json& definition : text.at("enums")) {
+    all.enumerations.emplace(definition.at("name"), enumerator_names_in(definition));
   }
-  for (const json& one : text.at("structs")) {
-    StructDescription& structure = all.structs[one.at("name")];
+  for (const json& definition : text.at("structs")) {
+    StructDescription& structure = all.structs[definition.at("name")];
     if (!structure.name.empty()) {
       continue;  // The compiler repeats a struct each time its file is included.
     }
-    structure.name = one.at("name");
-    structure.comment = comment_in(one);
-    for (const json& field : one.at("fields")) {
+    structure.name = definition.at("name");
+    structure.comment = comment_in(definition);
+    for (const json& field : definition.at("fields")) {
       json annotations = field.value("annotations", json::object());
       annotations["type"] =
           text.at("types").value(structure.name + '.' + field.at("name").get<std::string>(), "");
@@ -111,8 +111,8 @@ Description read_description() {
            comment_in(field)});
     }
   }
-  for (const json& one : text.at("services").at(0).at("functions")) {
-    all.calls.push_back(one.at("name"));
+  for (const json& definition : text.at("services").at(0).at("functions")) {
+    all.calls.push_back(definition.at("name"));
   }
   return all;
 }
@@ -131,8 +131,10 @@ const FieldDescription* StructDescription::find(std::int16_t id) const {
 }
 
 const FieldDescription* StructDescription::find(std::string_view field) const {
-  const auto found = std::find_if(
-      fields.begin(), fields.end(), [&](const FieldDescription& one) { return one.name == field; });
+  const auto found =
+      std::find_if(fields.begin(), fields.end(), [&](const FieldDescription& candidate) {
+        return candidate.name == field;
+      });
   return found == fields.end() ? nullptr : &*found;
 }
 

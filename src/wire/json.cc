@@ -26,8 +26,8 @@ constexpr std::string_view kDigits = "0123456789abcdef";
 std::string hex_of(const std::string& bytes) {
   std::string text;
   text.reserve(2 * bytes.size());
-  for (const char one : bytes) {
-    const auto byte = static_cast<unsigned char>(one);
+  for (const char character : bytes) {
+    const auto byte = static_cast<unsigned char>(character);
     text += kDigits[byte >> 4U];
     text += kDigits[byte & 15U];
   }

@@ -5,9 +5,9 @@ namespace {
 
 std::vector<ValueCount> counts_of(const std::vector<table::ValueFrequency>& values) {
   std::vector<ValueCount> counts;
-  for (const table::ValueFrequency& one : values) {
-    counts.emplace_back().value = one.value;
-    counts.back().rows = static_cast<std::int64_t>(one.rows);
+  for (const table::ValueFrequency& frequency : values) {
+    counts.emplace_back().value = frequency.value;
+    counts.back().rows = static_cast<std::int64_t>(frequency.rows);
   }
   return counts;
 }
@@ -24,15 +24,15 @@ TableSchema to_wire(const table::Schema& schema) {
   }
   report.classes = counts_of(schema.classes);
   for (const table::ColumnSummary& column : schema.columns) {
-    ColumnReport& one = report.columns.emplace_back();
-    one.name = column.name;
-    one.type = table::kColumnTypeNames[static_cast<std::size_t>(column.type)];
-    one.used = column.is_used;
-    one.gaps = static_cast<std::int64_t>(column.missing);
-    one.values = static_cast<std::int64_t>(column.values);
-    one.least = column.minimum;
-    one.largest = column.maximum;
-    one.commonest = counts_of(column.most_frequent);
+    ColumnReport& entry = report.columns.emplace_back();
+    entry.name = column.name;
+    entry.type = table::kColumnTypeNames[static_cast<std::size_t>(column.type)];
+    entry.used = column.is_used;
+    entry.gaps = static_cast<std::int64_t>(column.missing);
+    entry.values = static_cast<std::int64_t>(column.values);
+    entry.least = column.minimum;
+    entry.largest = column.maximum;
+    entry.commonest = counts_of(column.most_frequent);
   }
   report.notes = schema.notes;
   report.warnings = schema.warnings;

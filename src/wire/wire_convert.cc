@@ -53,9 +53,9 @@ constexpr EnumTable<ml::Schedule, Schedule::type, 3> kSchedules = {{
 std::map<std::string, double> numbers_to_wire(const ml::TrainingConfig& rule) {
   static const ml::TrainingConfig untouched;
   std::map<std::string, double> to;
-  for (const ml::Hyperparameter& one : ml::hyperparameters()) {
-    if (one.get(rule) != one.get(untouched)) {
-      to.emplace(one.name, one.get(rule));
+  for (const ml::Hyperparameter& parameter : ml::hyperparameters()) {
+    if (parameter.get(rule) != parameter.get(untouched)) {
+      to.emplace(parameter.name, parameter.get(rule));
     }
   }
   return to;
@@ -210,8 +210,9 @@ Address address_from(const std::string& host, std::int32_t port) {
 
 const std::string& call_from(const std::string& call_id) {
   constexpr std::size_t kBytesMax = 64;
-  const bool is_plain = std::all_of(
-      call_id.begin(), call_id.end(), [](char one) { return one > ' ' && one < '\x7f'; });
+  const bool is_plain = std::all_of(call_id.begin(), call_id.end(), [](char character) {
+    return character > ' ' && character < '\x7f';
+  });
   if (call_id.size() > kBytesMax || !is_plain) {
     throw invalid_input("the call id must be at most 64 ASCII characters, without spaces");
   }

@@ -182,9 +182,9 @@ const std::string& Arguments::choice(const std::string& name,
     return value;
   }
   std::string expected;
-  for (const std::string_view one : choices) {
-    const char* const separator = one == choices.back() ? " or " : ", ";
-    expected += (expected.empty() ? "" : separator) + std::string(one);
+  for (const std::string_view choice : choices) {
+    const char* const separator = choice == choices.back() ? " or " : ", ";
+    expected += (expected.empty() ? "" : separator) + std::string(choice);
   }
   throw_invalid_value(name, value, expected);
 }
@@ -422,30 +422,30 @@ std::string CommandLine::help() const {
     width = std::max(width, positionals_[n].name.size());
   }
   text << (required_ < positionals_.size() ? "]" : "");
-  const auto left = [](const Option& one) {
-    return one.value.empty() ? one.name : one.name + ' ' + one.value;
+  const auto left = [](const Option& option) {
+    return option.value.empty() ? option.name : option.name + ' ' + option.value;
   };
-  for (const Option& one : options_) {
-    width = std::max(width, left(one).size());
+  for (const Option& option : options_) {
+    width = std::max(width, left(option).size());
   }
   text << " [options]\n\n" << purpose_ << "\n\n" << (prologue_.empty() ? "" : prologue_ + "\n");
   const auto line = [&](const std::string& what, const std::string& help) {
     text << "  " << what << std::string(width + 2 - what.size(), ' ') << help << '\n';
   };
-  for (const Option& one : positionals_) {
-    line(one.name, one.help);
+  for (const Option& option : positionals_) {
+    line(option.name, option.help);
   }
   text << (positionals_.empty() ? "" : "\n");
   std::string group;
-  for (const Option& one : options_) {
-    if (one.group != group) {
-      group = one.group;
+  for (const Option& option : options_) {
+    if (option.group != group) {
+      group = option.group;
       text << '\n' << group << ":\n";
     }
-    line(left(one),
-         one.help + (one.default_value.value_or("").empty()
-                         ? ""
-                         : " (default: " + *one.default_value + ")"));
+    line(left(option),
+         option.help + (option.default_value.value_or("").empty()
+                            ? ""
+                            : " (default: " + *option.default_value + ")"));
   }
   text << (epilogue_.empty() ? "" : "\n" + epilogue_);
   return text.str();

@@ -30,8 +30,8 @@ void append_environment(std::vector<std::string>& variables) {
   for (char** variable = environ; *variable != nullptr; ++variable) {
     const std::string_view entry = *variable;
     const std::string_view prefix = entry.substr(0, entry.find('=') + 1);
-    if (std::none_of(variables.begin(), variables.end(), [&](const std::string& one) {
-          return one.starts_with(prefix);
+    if (std::none_of(variables.begin(), variables.end(), [&](const std::string& assignment) {
+          return assignment.starts_with(prefix);
         })) {
       variables.emplace_back(entry);
     }

@@ -51,16 +51,17 @@ struct CommandLine::PartialParse {
 const CommandLine::Option* CommandLine::find_option(const std::string& name) const {
   const auto aliased = aliases_.find(name);
   const std::string& primary = aliased == aliases_.end() ? name : aliased->second;
-  const auto at = std::find_if(
-      options_.begin(), options_.end(), [&](const Option& one) { return one.name == primary; });
+  const auto at = std::find_if(options_.begin(), options_.end(), [&](const Option& option) {
+    return option.name == primary;
+  });
   return at == options_.end() ? nullptr : &*at;
 }
 
 CommandLine::PartialParse CommandLine::read(const std::vector<std::string>& words) const {
   PartialParse before;
-  for (const Option& one : options_) {
-    if (!one.value.empty()) {
-      before.arguments.values_[one.name] = one.default_value.value_or("");
+  for (const Option& option : options_) {
+    if (!option.value.empty()) {
+      before.arguments.values_[option.name] = option.default_value.value_or("");
     }
   }
   for (const std::string& word : words) {
@@ -104,9 +105,9 @@ Completion CommandLine::completion(const std::vector<std::string>& words,
              before.positionals < positionals_.size()) {
     argument = &positionals_[before.positionals];
   } else if (argument == nullptr) {
-    for (const Option& one : options_) {
-      if (!before.arguments.given(one.name)) {
-        request.values.push_back(one.name);
+    for (const Option& option : options_) {
+      if (!before.arguments.given(option.name)) {
+        request.values.push_back(option.name);
       }
     }
   }

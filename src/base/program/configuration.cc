@@ -119,9 +119,9 @@ void CommandLine::add_configured(std::map<std::string, std::vector<std::string>>
   std::map<std::string, const Option*> by_key;
   std::vector<std::string_view> keys;
   for (const std::vector<Option>* const list : {&positionals_, &options_}) {
-    for (const Option& one : *list) {
-      if (one.name != "--help" && one.name != "--version") {
-        keys.emplace_back(by_key.emplace(setting_key(one.name), &one).first->first);
+    for (const Option& option : *list) {
+      if (option.name != "--help" && option.name != "--version") {
+        keys.emplace_back(by_key.emplace(setting_key(option.name), &option).first->first);
       }
     }
   }

@@ -17,8 +17,8 @@ int PlainOutput::overflow(int c) {
   if (traits_type::eq_int_type(c, traits_type::eof())) {
     return traits_type::not_eof(c);
   }
-  const char one = traits_type::to_char_type(c);
-  return xsputn(&one, 1) == 1 ? c : traits_type::eof();
+  const char character = traits_type::to_char_type(c);
+  return xsputn(&character, 1) == 1 ? c : traits_type::eof();
 }
 
 std::streamsize PlainOutput::xsputn(const char* text, std::streamsize bytes) {

@@ -71,7 +71,7 @@ std::vector<CommandGroup> command_groups() {
   std::vector<CommandGroup> all;
   const auto add = [&](std::string_view name, const Command& command) {
     auto group = std::find_if(
-        all.begin(), all.end(), [&](const CommandGroup& one) { return one.name == name; });
+        all.begin(), all.end(), [&](const CommandGroup& group) { return group.name == name; });
     if (group == all.end()) {
       group = all.insert(group, {name, {}});
     }
@@ -282,21 +282,22 @@ std::vector<std::string*> input_paths(Request& request) {
         });
     return paths;
   };
-  return std::visit(Overload{[&](TrainRequest& one) {
-                               return all(one.tables, {&one.validation, &one.init_from});
-                             },
-                             [&](PredictRequest& one) { return all(one.tables, {&one.model}); },
-                             [&](EmbedRequest& one) { return all(one.paths, {&one.model}); },
-                             [&](ExplainRequest& one) { return all(one.tables, {&one.model}); },
-                             [&](DescribeRequest& one) { return all(one.tables, {}); },
-                             [](PredictFileRequest& one) { return Paths{&one.file}; },
-                             [](ExportModelRequest& one) { return Paths{&one.model}; },
-                             [](ImportModelRequest& one) {
-                               return Paths{&one.file, &one.labels};
-                             },
-                             [](PromoteModelRequest& one) { return Paths{&one.validation}; },
-                             [](CommonRequest&) { return Paths(); }},
-                    request);
+  return std::visit(
+      Overload{[&](TrainRequest& train) {
+                 return all(train.tables, {&train.validation, &train.init_from});
+               },
+               [&](PredictRequest& predict) { return all(predict.tables, {&predict.model}); },
+               [&](EmbedRequest& embed) { return all(embed.paths, {&embed.model}); },
+               [&](ExplainRequest& explain) { return all(explain.tables, {&explain.model}); },
+               [&](DescribeRequest& describe) { return all(describe.tables, {}); },
+               [](PredictFileRequest& predict) { return Paths{&predict.file}; },
+               [](ExportModelRequest& exported) { return Paths{&exported.model}; },
+               [](ImportModelRequest& imported) {
+                 return Paths{&imported.file, &imported.labels};
+               },
+               [](PromoteModelRequest& promote) { return Paths{&promote.validation}; },
+               [](CommonRequest&) { return Paths(); }},
+      request);
 }
 
 }  // namespace
@@ -311,9 +312,9 @@ std::optional<Request> parse_request(const Words& given, InvokedAs invoked_as) {
   const std::string& name = words[group];
   Words rest = words;
   rest.erase(rest.begin() + static_cast<std::ptrdiff_t>(group));
-  for (const CommandGroup& one : command_groups()) {
-    if (one.name == name && !has_port(words, group)) {
-      return parse_subcommand(name, one.commands, rest);
+  for (const CommandGroup& candidate : command_groups()) {
+    if (candidate.name == name && !has_port(words, group)) {
+      return parse_subcommand(name, candidate.commands, rest);
     }
   }
   for (const Command& command : top_level_commands()) {
@@ -334,7 +335,7 @@ int run(const Request& request, CoordinatorClient& link, const Console& console)
     if (auto* const training = std::get_if<TrainRequest>(&staged)) {
       training->stored_inputs = inputs;
     }
-    code = std::visit([&](const auto& one) { return run(one, link, labelled); }, staged);
+    code = std::visit([&](const auto& command) { return run(command, link, labelled); }, staged);
   };
   with_staged_inputs(input_paths(staged), link, console, execute);
   return code;

@@ -47,8 +47,8 @@ Values aliases(const program::Completion& completion, CoordinatorClient& link) {
   Values names;
   if (completion.arguments.has("<model>")) {
     const std::string& model = completion.arguments.text("<model>");
-    for (const wire::ModelSummary& one : find_models(link, model.substr(0, model.find('@')))) {
-      names.insert(names.end(), one.aliases.begin(), one.aliases.end());
+    for (const wire::ModelSummary& summary : find_models(link, model.substr(0, model.find('@')))) {
+      names.insert(names.end(), summary.aliases.begin(), summary.aliases.end());
     }
   }
   return names;

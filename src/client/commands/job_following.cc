@@ -185,7 +185,7 @@ int show_result(const FollowedJob& job, Format format, const Console& console) {
   std::copy_if(job.candidates.begin(),
                job.candidates.end(),
                std::back_inserter(chosen),
-               [](const auto& one) { return one.at("chosen") == true; });
+               [](const auto& candidate) { return candidate.at("chosen") == true; });
   if (!chosen.empty()) {
     write_candidates(console.err, chosen);
   }

@@ -49,8 +49,8 @@ void record_fit(std::vector<wire::FitStatus>& fits,
                 std::uint32_t index,
                 const ml::FitProgress& progress) {
   const auto number = static_cast<std::int32_t>(index) + 1;
-  auto fit =
-      std::find_if(fits.begin(), fits.end(), [&](const auto& one) { return one.fit >= number; });
+  auto fit = std::find_if(
+      fits.begin(), fits.end(), [&](const auto& record) { return record.fit >= number; });
   if (fit == fits.end() || fit->fit != number) {
     fit = fits.emplace(fit);
     fit->fit = number;

@@ -151,8 +151,8 @@ Query show_node_statistics(const Arguments& given) {
     if (address.empty()) {
       return write_stats(console.out, nodes, format);
     }
-    const auto node = std::find_if(nodes.begin(), nodes.end(), [&](const wire::NodeStatus& one) {
-      return one.node == address;
+    const auto node = std::find_if(nodes.begin(), nodes.end(), [&](const wire::NodeStatus& status) {
+      return status.node == address;
     });
     if (node == nodes.end()) {
       throw Error(ErrorCode::kNotFound,

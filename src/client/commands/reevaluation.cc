@@ -176,15 +176,15 @@ bool is_permanent(const Error& error) {
 }
 
 /// For two versions with the same validation set, loads it from whichever job can still supply it.
-SharedRows rows_of_either_job(const LoadedVersion& one,
+SharedRows rows_of_either_job(const LoadedVersion& version,
                               const LoadedVersion& other,
                               CoordinatorClient& link) try {
-  return rows_of_job(one, other, link);
+  return rows_of_job(version, other, link);
 } catch (const Error& error) {
   if (!is_permanent(error)) {
     throw;
   }
-  SharedRows rows = rows_of_job(other, one, link);
+  SharedRows rows = rows_of_job(other, version, link);
   std::swap(rows.of_newer, rows.of_older);
   return rows;
 }

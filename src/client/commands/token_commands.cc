@@ -52,13 +52,13 @@ void print_credentials(CoordinatorClient& link, const Console& console, Format f
   }
   Table table = {{"NAME"}, {"ROLE"}, {"EXPIRES"}, {"FROM TOKEN"}, {"NODE"}, {"DESCRIPTION"}};
   for (const auto* const list : {&all.tokens, &all.logins, &all.nodes}) {
-    for (const wire::Credential& one : *list) {
-      table.add({one.name,
-                 wire::enum_name(one.role),
-                 local_time_text(one.expires),
-                 one.token,
-                 one.node,
-                 one.description});
+    for (const wire::Credential& credential : *list) {
+      table.add({credential.name,
+                 wire::enum_name(credential.role),
+                 local_time_text(credential.expires),
+                 credential.token,
+                 credential.node,
+                 credential.description});
     }
   }
   table.write(console.out);

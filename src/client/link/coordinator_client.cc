@@ -296,8 +296,9 @@ void CoordinatorClient::interrupt() {
 CoordinatorClient::BlobSource blob_source_of(const std::vector<Blob>& blobs) {
   return [&blobs](const std::string& bytes) -> const Blob& {
     const Digest digest = wire::digest_from(bytes, "a missing blob");
-    const auto blob = std::find_if(
-        blobs.begin(), blobs.end(), [&](const Blob& one) { return one.ref.digest == digest; });
+    const auto blob = std::find_if(blobs.begin(), blobs.end(), [&](const Blob& candidate) {
+      return candidate.ref.digest == digest;
+    });
     if (blob == blobs.end()) {
       throw Error(ErrorCode::kUnreachable,
                   "the coordinator requested a blob that is not in the job");

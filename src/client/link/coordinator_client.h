@@ -182,7 +182,7 @@ class CoordinatorClient {
       std::copy_if(std::move_iterator((part.*list).begin()),
                    std::move_iterator((part.*list).end()),
                    std::back_inserter(all.*list),
-                   [&](const Element& one) { return names.insert(name(one)).second; });
+                   [&](const Element& element) { return names.insert(name(element)).second; });
     }
     return all;
   }

@@ -41,7 +41,7 @@ std::vector<wire::ModelSummary> find_models(CoordinatorClient& link, const std::
       .call_paginated(
           &Service::listModels,
           &wire::ListModelsResponse::models,
-          [](const auto& one) { return one.model + '@' + std::to_string(one.version); },
+          [](const auto& summary) { return summary.model + '@' + std::to_string(summary.version); },
           [&](auto& rpc_request) { rpc_request.model = model; })
       .models;
 }

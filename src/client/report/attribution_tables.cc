@@ -32,11 +32,11 @@ std::vector<ColumnContribution> by_contribution(std::vector<ColumnContribution> 
 nlohmann::ordered_json contributions_json(const ShapleyResult& result, const NamedOutput& output) {
   const std::size_t k = output.index;
   auto columns = nlohmann::ordered_json::array();
-  for (const ColumnContribution& one : by_contribution(result.columns, k)) {
-    columns.push_back({{"column", one.column},
-                       {"value", one.value},
-                       {"contribution", one.contributions[k]},
-                       {"standard_error", one.standard_errors[k]}});
+  for (const ColumnContribution& column : by_contribution(result.columns, k)) {
+    columns.push_back({{"column", column.column},
+                       {"value", column.value},
+                       {"contribution", column.contributions[k]},
+                       {"standard_error", column.standard_errors[k]}});
   }
   return {{"output", output.name},
           {"prediction", result.prediction[k]},
@@ -57,11 +57,12 @@ void write_contributions(std::ostream& to, const ShapleyResult& result, const Na
                  {"VALUE"},
                  {"CONTRIBUTION", Table::Align::kRight},
                  {"STD ERROR", Table::Align::kRight}};
-  for (const ColumnContribution& one : columns) {
-    table.add({one.column,
-               one.value.size() > kValueBytesMax ? formats::in_quotes(one.value) : one.value,
-               fmt::format("{:+.{}f}", one.contributions[k], decimals),
-               result.is_exact ? "" : fmt::format("{:.{}f}", one.standard_errors[k], decimals)});
+  for (const ColumnContribution& column : columns) {
+    table.add(
+        {column.column,
+         column.value.size() > kValueBytesMax ? formats::in_quotes(column.value) : column.value,
+         fmt::format("{:+.{}f}", column.contributions[k], decimals),
+         result.is_exact ? "" : fmt::format("{:.{}f}", column.standard_errors[k], decimals)});
   }
   table.write(to << '\n');
 }
@@ -74,10 +75,10 @@ void write_importance(std::ostream& to,
                       Format format) {
   if (format == Format::kJson) {
     auto columns = nlohmann::ordered_json::array();
-    for (const ColumnImportance& one : result.columns) {
-      columns.push_back({{"column", one.column},
-                         {"importance", one.mean},
-                         {"standard_deviation", one.standard_deviation}});
+    for (const ColumnImportance& column : result.columns) {
+      columns.push_back({{"column", column.column},
+                         {"importance", column.mean},
+                         {"standard_deviation", column.standard_deviation}});
     }
     write_json(to,
                {{"metric", result.metric},
@@ -96,10 +97,10 @@ void write_importance(std::ostream& to,
                     result.rows);
   Table table = {
       {"COLUMN"}, {"IMPORTANCE", Table::Align::kRight}, {"STD DEV", Table::Align::kRight}};
-  for (const ColumnImportance& one : result.columns) {
-    table.add({one.column,
-               fmt::format("{:.{}f}", one.mean, decimals),
-               fmt::format("{:.{}f}", one.standard_deviation, decimals)});
+  for (const ColumnImportance& column : result.columns) {
+    table.add({column.column,
+               fmt::format("{:.{}f}", column.mean, decimals),
+               fmt::format("{:.{}f}", column.standard_deviation, decimals)});
   }
   table.write(to);
 }

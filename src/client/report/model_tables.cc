@@ -57,8 +57,8 @@ ordered_json as_json(const wire::ModelDetails& model) {
   json["seed"] = static_cast<std::uint64_t>(model.seed);
   json["metrics"] = metrics_to_json(model.metrics);
   json["rule"] = ordered_json::object();
-  for (const wire::NamedValue& one : model.rule) {
-    json["rule"][one.name] = one.value;
+  for (const wire::NamedValue& setting : model.rule) {
+    json["rule"][setting.name] = setting.value;
   }
   if (model.__isset.confusion) {
     json["confusion"] = as_json(model.confusion);
@@ -138,9 +138,9 @@ Properties properties_of(const wire::ModelDetails& model) {
     all.emplace_back("warning", warning);
   }
   if (model.version == 0) {
-    std::erase_if(all, [](const auto& one) {
-      return one.first == "aliases" || one.first == "created" || one.first == "job" ||
-             one.first == "data sha256";
+    std::erase_if(all, [](const auto& entry) {
+      return entry.first == "aliases" || entry.first == "created" || entry.first == "job" ||
+             entry.first == "data sha256";
     });
   }
   return all;

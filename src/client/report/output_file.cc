@@ -60,8 +60,8 @@ std::ostringstream make_file_buffer() {
   return text;
 }
 
-bool is_same_file(const std::string& one, const std::string& other) {
-  if (one.empty() || other.empty()) {
+bool is_same_file(const std::string& file, const std::string& other) {
+  if (file.empty() || other.empty()) {
     return false;
   }
   std::error_code none;
@@ -71,7 +71,7 @@ bool is_same_file(const std::string& one, const std::string& other) {
     return std::filesystem::weakly_canonical(std::filesystem::absolute(without_links(path), none),
                                              none);
   };
-  return std::filesystem::equivalent(one, other, none) || place_of(one) == place_of(other);
+  return std::filesystem::equivalent(file, other, none) || place_of(file) == place_of(other);
 }
 
 void check_distinct_file(const std::string& option,

@@ -20,7 +20,7 @@ void check_writable(const std::string& option, const std::string& path);
 [[nodiscard]] std::ostringstream make_file_buffer();
 
 /// Returns whether two paths refer to the same file, following links. False if either is empty.
-[[nodiscard]] bool is_same_file(const std::string& one, const std::string& other);
+[[nodiscard]] bool is_same_file(const std::string& file, const std::string& other);
 
 /// Throws Error(kInvalidInput) if the output `path`, given by `option`, is the same file as
 /// `other`. `what` describes `other` in the message. Empty paths are accepted.

@@ -104,8 +104,8 @@ double speed_imbalance(const JobProfile& profile) {
 std::string explain_idle_nodes(const wire::GetJobResponse& job) {
   const std::vector<wire::NodeReport>& nodes = job.status.nodes;
   const auto most = [&](std::int64_t wire::NodeReport::*count) {
-    return *std::max_element(nodes.begin(), nodes.end(), [&](const auto& one, const auto& other) {
-      return one.*count < other.*count;
+    return *std::max_element(nodes.begin(), nodes.end(), [&](const auto& node, const auto& other) {
+      return node.*count < other.*count;
     });
   };
   std::uint64_t refused = 0;

@@ -198,9 +198,10 @@ std::string Progress::round_line(const FollowedJob& job) const {
                      (job.is_ensemble() || status.shards == 0
                           ? ""
                           : fmt::format(" {}/{} shards", shards_done, status.shards));
-  const auto validated = std::find_if(job.rounds.rbegin(), job.rounds.rend(), [](const auto& one) {
-    return one.__isset.validation_error;
-  });
+  const auto validated =
+      std::find_if(job.rounds.rbegin(), job.rounds.rend(), [](const auto& round) {
+        return round.__isset.validation_error;
+      });
   if (validated != job.rounds.rend()) {
     line += fmt::format(", error {:.4f}", validated->validation_error);
   }

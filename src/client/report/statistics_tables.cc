@@ -40,14 +40,14 @@ bool is_active_state(wire::JobState::type state) {
          state != wire::JobState::CANCELLED;
 }
 
-std::string count_text(std::int64_t count, const std::string& one, const std::string& many) {
-  return std::to_string(count) + ' ' + (count == 1 ? one : many);
+std::string count_text(std::int64_t count, const std::string& singular, const std::string& plural) {
+  return std::to_string(count) + ' ' + (count == 1 ? singular : plural);
 }
 
 /// The singular and plural name of what is counted, such as "task" and "tasks".
 struct Unit {
-  std::string one;
-  std::string many;
+  std::string singular;
+  std::string plural;
 };
 
 void write_text(std::ostream& to,
@@ -60,9 +60,9 @@ void write_text(std::ostream& to,
     to << (is_active ? "none so far\n" : "none\n");
     return;
   }
-  to << count_text(queries.queries, unit.one, unit.many) << ", "
+  to << count_text(queries.queries, unit.singular, unit.plural) << ", "
      << count_text(queries.rows, "row", "rows") << " in " << duration_text(queries.seconds)
-     << fmt::format("; {:.1f} {} per second overall", all, unit.many);
+     << fmt::format("; {:.1f} {} per second overall", all, unit.plural);
   if (is_active) {
     to << fmt::format(", {:.1f} over the last 10 s ({:.1f} rows/s)",
                       queries.queries_per_second,

@@ -102,9 +102,10 @@ std::optional<Request> parse_subcommand(const std::string& group,
     return parse_without_subcommand(group, commands, words);
   }
   const std::string& name = words[at];
-  const auto command = std::find_if(commands.begin(), commands.end(), [&](const Command& one) {
-    return one.name == name || (!one.alias.empty() && one.alias == name);
-  });
+  const auto command =
+      std::find_if(commands.begin(), commands.end(), [&](const Command& candidate) {
+        return candidate.name == name || (!candidate.alias.empty() && candidate.alias == name);
+      });
   if (command == commands.end()) {
     throw_unknown_command(group, name, names_of(commands));
   }

@@ -148,8 +148,8 @@ std::uint32_t read_job_weight(const program::Arguments& arguments) {
   return static_cast<std::uint32_t>(arguments.integer("--weight", 1, kWeightMax));
 }
 
-void throw_conflict(const std::string& one, const std::string& other) {
-  throw invalid_input(one + " cannot be used with " + other);
+void throw_conflict(const std::string& option, const std::string& other) {
+  throw invalid_input(option + " cannot be used with " + other);
 }
 
 }  // namespace gradmill::client

@@ -70,6 +70,6 @@ inline constexpr const char* kJobWeightHelp = "fair-share weight of the job, 1 t
 [[nodiscard]] std::uint32_t read_job_weight(const program::Arguments& arguments);
 
 /// Throws Error(kInvalidInput) stating that two options cannot be used together.
-[[noreturn]] void throw_conflict(const std::string& one, const std::string& other);
+[[noreturn]] void throw_conflict(const std::string& option, const std::string& other);
 
 }  // namespace gradmill::client

@@ -29,11 +29,12 @@ std::string join_with_or(std::span<const std::string_view> names) {
 
 /// Returns a help suffix naming the optimisers that support the hyperparameter, or those that do
 /// not, whichever list is shorter. Returns "" if all optimisers support it.
-std::string optimizers_of(const ml::Hyperparameter& one) {
+std::string optimizers_of(const ml::Hyperparameter& parameter) {
   std::vector<std::string_view> with;
   std::vector<std::string_view> without;
   for (const std::string_view name : kOptimizerNames) {
-    (one.applies_to(named<ml::Optimizer>(name, kOptimizerNames)) ? with : without).push_back(name);
+    (parameter.applies_to(named<ml::Optimizer>(name, kOptimizerNames)) ? with : without)
+        .push_back(name);
   }
   if (without.empty()) {
     return "";
@@ -59,19 +60,19 @@ void add_option_for_key(program::CommandLine& line,
   }
 }
 
-void add_hyperparameter(program::CommandLine& line, const ml::Hyperparameter& one) {
+void add_hyperparameter(program::CommandLine& line, const ml::Hyperparameter& parameter) {
   std::ostringstream help;
-  help << one.help << optimizers_of(one);
-  if (one.default_value) {
-    help << " (manual default: " << *one.default_value << ')';
+  help << parameter.help << optimizers_of(parameter);
+  if (parameter.default_value) {
+    help << " (manual default: " << *parameter.default_value << ')';
   }
-  add_option_for_key(line, one.name, one.range.whole ? "N" : "X", help.str());
+  add_option_for_key(line, parameter.name, parameter.range.whole ? "N" : "X", help.str());
 }
 
 void add_table_options(program::CommandLine& line) {
   std::vector<std::string_view> metrics(kMetrics.size());
-  std::transform(kMetrics.begin(), kMetrics.end(), metrics.begin(), [](const Metric& one) {
-    return one.name;
+  std::transform(kMetrics.begin(), kMetrics.end(), metrics.begin(), [](const Metric& metric) {
+    return metric.name;
   });
   add_schema_options(line.group("Data"));
   line.option(
@@ -99,9 +100,9 @@ void add_recipe_options(program::CommandLine& line) {
       .option(
           "--budget", "TIME", std::nullopt, "time budget for a hyperparameter search, e.g. 10min")
       .option("--hidden", "LIST", std::nullopt, "hidden layer sizes, e.g. 24 or 256,128");
-  for (const ml::Hyperparameter& one : ml::hyperparameters()) {
-    if (!one.default_value) {
-      add_hyperparameter(line, one);
+  for (const ml::Hyperparameter& parameter : ml::hyperparameters()) {
+    if (!parameter.default_value) {
+      add_hyperparameter(line, parameter);
     }
   }
 }
@@ -149,9 +150,9 @@ void add_shard_options(program::CommandLine& line) {
               "learning rate schedule: " + join_with_or(kScheduleNames) +
                   "; not for gd (default: one-cycle; manual default: constant)")
       .values(kScheduleNames);
-  for (const ml::Hyperparameter& one : ml::hyperparameters()) {
-    if (one.default_value) {
-      add_hyperparameter(line, one);
+  for (const ml::Hyperparameter& parameter : ml::hyperparameters()) {
+    if (parameter.default_value) {
+      add_hyperparameter(line, parameter);
     }
   }
 }
@@ -164,16 +165,17 @@ void add_averaging_options(program::CommandLine& line) {
               "applies each round's averaged update: " + join_with_or(kServerOptimizerNames) +
                   " (manual default: average)")
       .values(kServerOptimizerNames);
-  for (const ml::ServerHyperparameter& one : ml::kServerHyperparameters) {
+  for (const ml::ServerHyperparameter& parameter : ml::kServerHyperparameters) {
     std::ostringstream help;
-    help << one.help;
+    help << parameter.help;
     const char* before = " (manual default: ";
-    for (std::size_t n = 0; n < one.defaults.size(); ++n) {
-      if (one.defaults[n]) {
-        help << std::exchange(before, ", ") << kServerOptimizerNames[n] << ' ' << *one.defaults[n];
+    for (std::size_t n = 0; n < parameter.defaults.size(); ++n) {
+      if (parameter.defaults[n]) {
+        help << std::exchange(before, ", ") << kServerOptimizerNames[n] << ' '
+             << *parameter.defaults[n];
       }
     }
-    add_option_for_key(line, one.name, "X", help.str() + ')');
+    add_option_for_key(line, parameter.name, "X", help.str() + ')');
   }
   line.option("--validate-every", "N", std::nullopt, "validate every N rounds (manual default: 1)")
       .option("--early-stop",

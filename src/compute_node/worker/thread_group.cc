@@ -36,8 +36,8 @@ std::vector<std::thread> start_together(const std::vector<ThreadPlan>& plans) {
         }
       });
     }
-    for (std::future<void>& one : prepared) {
-      one.get();
+    for (std::future<void>& preparation : prepared) {
+      preparation.get();
     }
   } catch (const std::system_error& error) {
     give_up();

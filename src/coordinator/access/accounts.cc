@@ -25,8 +25,9 @@ constexpr std::size_t kNameOfUserBytesMax = 64;
 constexpr std::int64_t kDaySeconds = 86'400;
 
 void check_user_name(const std::string& name) {
-  const auto is_plain = [](unsigned char one) {
-    return std::isalnum(one) != 0 || one == '-' || one == '_' || one == '.' || one == '@';
+  const auto is_plain = [](unsigned char character) {
+    return std::isalnum(character) != 0 || character == '-' || character == '_' ||
+           character == '.' || character == '@';
   };
   if (name.empty() || name.size() > kNameOfUserBytesMax || name.front() == '.' ||
       name.front() == '-' || !std::all_of(name.begin(), name.end(), is_plain)) {
@@ -52,8 +53,8 @@ wire::StoredUser& user_in(wire::StoredAccounts& accounts, const std::string& nam
 }
 
 bool has_admin(const wire::StoredAccounts& accounts) {
-  return std::any_of(accounts.users.begin(), accounts.users.end(), [](const auto& one) {
-    return one.second.user.role == Role::ADMIN;
+  return std::any_of(accounts.users.begin(), accounts.users.end(), [](const auto& entry) {
+    return entry.second.user.role == Role::ADMIN;
   });
 }
 
@@ -63,9 +64,9 @@ bool is_still_valid(const Principal& who, const wire::StoredAccounts& accounts) 
   if (found == accounts.users.end() || found->second.user.role < who.role) {
     return false;
   }
-  const wire::StoredUser& one = found->second;
-  const std::vector<wire::Token>& tokens = who.by_api_token ? one.tokens : one.sessions;
-  return who.token_id.empty() ? who.password_hash == one.password_hash
+  const wire::StoredUser& account = found->second;
+  const std::vector<wire::Token>& tokens = who.by_api_token ? account.tokens : account.sessions;
+  return who.token_id.empty() ? who.password_hash == account.password_hash
                               : std::any_of(tokens.begin(), tokens.end(), [&](const auto& token) {
                                   return token.token_id == who.token_id;
                                 });
@@ -160,10 +161,10 @@ wire::User Accounts::commit_once(const RequestKey& asked,
   change.password_hash = asked.hash;
   commit(by, [&](wire::StoredAccounts& accounts) {
     auto& changes = accounts.changes;
-    const auto earlier = std::ranges::find_if(changes, [&](const wire::StoredUserChange& one) {
-      return one.call_id == asked.call_id &&
-             (asked.hash.empty() ? one.password_hash.empty()
-                                 : matches_hash(asked.password, one.password_hash));
+    const auto earlier = std::ranges::find_if(changes, [&](const wire::StoredUserChange& change) {
+      return change.call_id == asked.call_id &&
+             (asked.hash.empty() ? change.password_hash.empty()
+                                 : matches_hash(asked.password, change.password_hash));
     });
     if (earlier != changes.end()) {
       change = *earlier;
@@ -183,8 +184,8 @@ wire::User Accounts::commit_once(const RequestKey& asked,
 std::vector<wire::User> Accounts::users() const {
   const auto accounts = state();
   std::vector<wire::User> all;
-  for (const auto& [name, one] : accounts->users) {
-    all.push_back(one.user);
+  for (const auto& [name, account] : accounts->users) {
+    all.push_back(account.user);
   }
   return all;
 }
@@ -215,12 +216,12 @@ wire::User Accounts::change(const wire::ChangeUserRequest& request, const Princi
   const std::string hash = request.__isset.password ? hash_password(request.password) : "";
   return commit_once(
       {request.call_id, request.password, hash}, by, [&](wire::StoredAccounts& accounts) {
-        wire::StoredUser& one = user_in(accounts, request.name);
-        one.user.role = role_or(request.role, one.user.role);
+        wire::StoredUser& account = user_in(accounts, request.name);
+        account.user.role = role_or(request.role, account.user.role);
         if (!hash.empty()) {
-          set_password(one, hash);
+          set_password(account, hash);
         }
-        return one.user;
+        return account.user;
       });
 }
 
@@ -310,11 +311,12 @@ wire::NewToken Accounts::with_secret(const wire::Token& token) const {
 wire::NewToken Accounts::open_session(const Principal& owner) {
   wire::Token session;
   commit(owner, [&](wire::StoredAccounts& accounts) {
-    wire::StoredUser& one = user_in(accounts, owner.user);
-    if (one.sessions.size() >= kTokensOfUserMax) {
-      one.sessions.erase(one.sessions.begin());
+    wire::StoredUser& account = user_in(accounts, owner.user);
+    if (account.sessions.size() >= kTokensOfUserMax) {
+      account.sessions.erase(account.sessions.begin());
     }
-    session = one.sessions.emplace_back(new_token(owner.user, one.user.role, 7 * kDaySeconds));
+    session =
+        account.sessions.emplace_back(new_token(owner.user, account.user.role, 7 * kDaySeconds));
   });
   return with_secret(session);
 }
@@ -352,9 +354,9 @@ wire::NewToken Accounts::add_token(const Principal& owner, const wire::AddTokenR
 std::vector<wire::Token> Accounts::tokens(const Principal& caller) const {
   const auto accounts = state();
   std::vector<wire::Token> all;
-  for (const auto& [name, one] : accounts->users) {
+  for (const auto& [name, account] : accounts->users) {
     if (name == caller.user || caller.role == Role::ADMIN) {
-      all.insert(all.end(), one.tokens.begin(), one.tokens.end());
+      all.insert(all.end(), account.tokens.begin(), account.tokens.end());
     }
   }
   return all;
@@ -364,13 +366,14 @@ void Accounts::revoke(const Principal& caller, const std::string& token_id) {
   commit(caller, [&](wire::StoredAccounts& accounts) {
     std::size_t revoked = 0;
     for (auto& entry : accounts.users) {
-      wire::StoredUser& one = entry.second;
+      wire::StoredUser& account = entry.second;
       const auto is_it = [&](const wire::Token& token) {
         return token.token_id == token_id &&
                (caller.role == Role::ADMIN ||
-                (token.user == caller.user && std::min(token.role, one.user.role) <= caller.role));
+                (token.user == caller.user &&
+                 std::min(token.role, account.user.role) <= caller.role));
       };
-      revoked += std::erase_if(one.tokens, is_it) + std::erase_if(one.sessions, is_it);
+      revoked += std::erase_if(account.tokens, is_it) + std::erase_if(account.sessions, is_it);
     }
     if (revoked == 0) {
       throw Error(ErrorCode::kNotFound,

@@ -104,8 +104,9 @@ class InferenceReader final : public JsonListener {
   void begin(const std::string& key, json::value_t type) override {
     const Place outer = places_[depth_];
     const auto* const found =
-        std::find_if(kNestings.begin(), kNestings.end(), [&](const auto& one) {
-          return one.outer == outer && one.type == type && (one.key.empty() || one.key == key);
+        std::find_if(kNestings.begin(), kNestings.end(), [&](const auto& entry) {
+          return entry.outer == outer && entry.type == type &&
+                 (entry.key.empty() || entry.key == key);
         });
     if (found == kNestings.end()) {
       scalar(key, json(type));  // Fails if a scalar is required here.

@@ -130,9 +130,9 @@ std::vector<std::uint32_t> replace_invalid_rows(json& rows, const table::Encoder
   std::vector<std::uint32_t> invalid_rows;
   for (std::uint32_t n = 0; n < rows.size(); ++n) {
     try {
-      table::CellRows one;
-      add_cells(rows[n], n, encoder, one);
-      static_cast<void>(encoder.encode(one, 0, 1));
+      table::CellRows single_row;
+      add_cells(rows[n], n, encoder, single_row);
+      static_cast<void>(encoder.encode(single_row, 0, 1));
     } catch (const Error&) {
       invalid_rows.push_back(n);
     }

@@ -101,9 +101,9 @@ Json response_schema(const wire::StructDescription& structure, Json& schemas) {
 
 Json content_of(const std::vector<Content>& contents) {
   Json all = Json::object();
-  for (const Content& one : contents) {
-    all[std::string(one.type)]["schema"] =
-        one.schema.empty() ? Json{{"type", "string"}} : reference_to(one.schema);
+  for (const Content& content : contents) {
+    all[std::string(content.type)]["schema"] =
+        content.schema.empty() ? Json{{"type", "string"}} : reference_to(content.schema);
   }
   return all;
 }

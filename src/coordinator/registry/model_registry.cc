@@ -48,16 +48,17 @@ std::optional<double> recorded(const ModelVersion& of, const ModelVersion& judge
 }
 
 /// Returns whether callers could switch between two models. Their backbones may differ.
-bool has_same_interface(const ServedModel& one, const ServedModel& other) {
+bool has_same_interface(const ServedModel& served, const ServedModel& other) {
   const auto input_of = [](const ServedModel& model) {
     return model.backbone ? std::optional(model.backbone->input) : std::nullopt;
   };
-  const bool takes_tables = (one.has_encoder || other.has_encoder) &&
-                            input_of(one) != InputKind::kImage &&
+  const bool takes_tables = (served.has_encoder || other.has_encoder) &&
+                            input_of(served) != InputKind::kImage &&
                             input_of(other) != InputKind::kImage;
-  return (takes_tables || (one.features == other.features && input_of(one) == input_of(other))) &&
-         one.labels == other.labels && one.layout.target_count == other.layout.target_count &&
-         one.layout.embedding == other.layout.embedding;
+  return (takes_tables ||
+          (served.features == other.features && input_of(served) == input_of(other))) &&
+         served.labels == other.labels && served.layout.target_count == other.layout.target_count &&
+         served.layout.embedding == other.layout.embedding;
 }
 
 /// Throws unless `version` is compatible with the alias's holder, is better by its own metric, and
@@ -216,8 +217,8 @@ const ModelRegistry::Model& ModelRegistry::at(const std::string& name) const {
     throw not_found(
         fmt::format("no such model {}{}",
                     quoted_name(name),
-                    list_available(models_, "no model is registered yet", [](const auto& one) {
-                      return quoted_name(one->name);
+                    list_available(models_, "no model is registered yet", [](const auto& entry) {
+                      return quoted_name(entry->name);
                     })));
   }
   return *found;
@@ -228,12 +229,13 @@ const std::shared_ptr<const ModelVersion>& ModelRegistry::version_at(const Model
                                                                      std::uint32_t version) {
   const auto found = model.versions.find(version);
   if (found == model.versions.end()) {
-    throw not_found(fmt::format("the model {} has no version {}{}",
-                                quoted_name(name),
-                                version,
-                                list_available(model.versions, "it has none", [](const auto& one) {
-                                  return std::to_string(one.first);
-                                })));
+    throw not_found(
+        fmt::format("the model {} has no version {}{}",
+                    quoted_name(name),
+                    version,
+                    list_available(model.versions, "it has none", [](const auto& entry) {
+                      return std::to_string(entry.first);
+                    })));
   }
   return found->second;
 }
@@ -244,11 +246,12 @@ std::uint32_t ModelRegistry::alias_at(const Model& model,
   check_model_alias(alias);
   const auto found = model.aliases.find(alias);
   if (found == model.aliases.end()) {
-    throw not_found(fmt::format(
-        "the model {} has no alias {}{}",
-        quoted_name(name),
-        quoted_name(alias),
-        list_available(model.aliases, "it has none", [](const auto& one) { return one.first; })));
+    throw not_found(fmt::format("the model {} has no alias {}{}",
+                                quoted_name(name),
+                                quoted_name(alias),
+                                list_available(model.aliases, "it has none", [](const auto& entry) {
+                                  return entry.first;
+                                })));
   }
   return found->second.back();
 }
@@ -292,8 +295,9 @@ const ModelVersion* ModelRegistry::with_file(const std::string& name, const Blob
     return nullptr;
   }
   const auto& versions = model->versions;
-  const auto found = std::find_if(
-      versions.begin(), versions.end(), [&](const auto& one) { return one.second->file == file; });
+  const auto found = std::find_if(versions.begin(), versions.end(), [&](const auto& entry) {
+    return entry.second->file == file;
+  });
   return found == versions.end() ? nullptr : found->second.get();
 }
 

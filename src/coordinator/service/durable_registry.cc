@@ -15,8 +15,8 @@ void DurableRegistry::restore(std::vector<ModelVersion> versions,
   for (ModelVersion& version : versions) {
     staged_->restore(std::move(version));
   }
-  for (ModelAliases& one : aliases) {
-    staged_->restore(std::move(one));
+  for (ModelAliases& entry : aliases) {
+    staged_->restore(std::move(entry));
   }
   publish();
 }

@@ -43,7 +43,7 @@ wire::ModelSummary summary_of(const Model& model, const ModelVersion& version) {
   }
   const auto optimizer = std::find_if(lineage.rule.begin(),
                                       lineage.rule.end(),
-                                      [](const auto& one) { return one.first == "optimizer"; });
+                                      [](const auto& entry) { return entry.first == "optimizer"; });
   report.optimizer = optimizer == lineage.rule.end() ? "" : optimizer->second;
   report.job_id = lineage.job;
   report.created = version.created_ms;
@@ -54,10 +54,10 @@ wire::Confusion report_confusion(const Confusion& confusion) {
   wire::Confusion report;
   report.classes = static_cast<std::int32_t>(confusion.classes);
   for (const ConfusionCount& count : confusion.counts) {
-    wire::ConfusionCount& one = report.counts.emplace_back();
-    one.label = static_cast<std::int32_t>(count.label);
-    one.predicted = static_cast<std::int32_t>(count.predicted);
-    one.rows = static_cast<std::int64_t>(count.rows);
+    wire::ConfusionCount& cell = report.counts.emplace_back();
+    cell.label = static_cast<std::int32_t>(count.label);
+    cell.predicted = static_cast<std::int32_t>(count.predicted);
+    cell.rows = static_cast<std::int64_t>(count.rows);
   }
   return report;
 }
@@ -82,14 +82,14 @@ void fill(wire::ModelDetails& report, const ModelLineage& lineage) {
   report.round = static_cast<std::int32_t>(lineage.round);
   report.seed = std::bit_cast<std::int64_t>(lineage.seed);
   for (const auto& [name, value] : lineage.rule) {
-    wire::NamedValue& one = report.rule.emplace_back();
-    one.name = name;
-    one.value = value;
+    wire::NamedValue& setting = report.rule.emplace_back();
+    setting.name = name;
+    setting.value = value;
   }
   for (const RoundError& error : lineage.errors) {
-    wire::RoundError& one = report.errors.emplace_back();
-    one.round = static_cast<std::int32_t>(error.round);
-    one.validation_error = error.error;
+    wire::RoundError& point = report.errors.emplace_back();
+    point.round = static_cast<std::int32_t>(error.round);
+    point.validation_error = error.error;
   }
   if (lineage.validation_error) {
     report.__set_validation_error(*lineage.validation_error);
@@ -107,7 +107,7 @@ std::vector<wire::ModelSummary> report_models(const ModelRegistry& registry,
   std::vector<wire::ModelSummary> all;
   const ModelRegistry::Models& models = registry.models();
   auto next = std::partition_point(
-      models.begin(), models.end(), [&](const auto& one) { return one->name <= after; });
+      models.begin(), models.end(), [&](const auto& model) { return model->name <= after; });
   for (; next != models.end() && all.size() < limit; ++next) {
     const Model& model = **next;
     const auto champion = model.aliases.find(std::string(kChampion));

@@ -48,7 +48,7 @@ void NodeSessions::watch_again(TimePoint now) {
 }
 
 void NodeSessions::unwatch(const UnwatchNode& action) {
-  std::erase_if(unwatched_, [&](const WatchNode& one) { return one.node == action.node; });
+  std::erase_if(unwatched_, [&](const WatchNode& watch) { return watch.node == action.node; });
   if (sessions_[action.node] != nullptr) {
     retired_.push_back(std::move(sessions_[action.node]));
     scheduler_.wake_clock();

@@ -28,8 +28,8 @@ std::vector<const table::Column*> embedded_columns_in(const table::Table& table,
 void ColumnEmbeddings::prepare(const std::vector<const table::Table*>& tables,
                                const std::vector<std::string>& columns) {
   std::set<std::string> unknown;
-  for (const table::Table* const one : tables) {
-    for (const table::Column* const column : embedded_columns_in(*one, columns)) {
+  for (const table::Table* const source : tables) {
+    for (const table::Column* const column : embedded_columns_in(*source, columns)) {
       for (const table::Cell cell : column->cells) {
         if (std::string value = column->format_cell(cell); !known.contains(value)) {
           unknown.insert(std::move(value));

@@ -313,7 +313,7 @@ class TrainingJobBuilder {
     const std::vector<std::string> names = used_columns(signature_);
     const std::set<std::string> used(names.begin(), names.end());
     std::erase_if(table.columns,
-                  [&](const table::Column& one) { return !used.contains(one.name); });
+                  [&](const table::Column& column) { return !used.contains(column.name); });
     for (table::Table& part : table::split_table(std::move(table), std::move(shards))) {
       release_freed_memory();
       const model::Rows rows = model::rows_from(0, part.rows());

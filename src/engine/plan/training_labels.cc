@@ -52,12 +52,12 @@ const std::string& label_column_warning(const std::vector<std::string>& warnings
 /// row uses. Returns 0 if the labels are not such integers.
 std::uint32_t numbered_classes(const table::Schema& schema, const TrainingOptions& options) {
   std::uint32_t count = 0;
-  for (const table::ValueFrequency& one : schema.classes) {
-    const std::optional<std::uint32_t> number = parse_integer<std::uint32_t>(one.value);
+  for (const table::ValueFrequency& frequency : schema.classes) {
+    const std::optional<std::uint32_t> number = parse_integer<std::uint32_t>(frequency.value);
     if (number && *number < options.classes.value_or(formats::kClassesMax)) {
       count = std::max(count, *number + 1);
     } else if (options.classes) {
-      throw invalid_input("the label " + formats::in_quotes(one.value) +
+      throw invalid_input("the label " + formats::in_quotes(frequency.value) +
                           " is not an integer below --classes " + std::to_string(*options.classes));
     } else {
       return 0;
@@ -107,9 +107,9 @@ std::vector<std::string> class_labels(const table::Schema& schema,
     labels = formats::numbered_labels(numbered_classes(schema, options));
   }
   const std::set<std::string> known(labels.begin(), labels.end());
-  for (const table::ValueFrequency& one : schema.classes) {
-    if (!known.contains(one.value)) {
-      labels.push_back(one.value);
+  for (const table::ValueFrequency& frequency : schema.classes) {
+    if (!known.contains(frequency.value)) {
+      labels.push_back(frequency.value);
     }
   }
   if (labels.size() > formats::kClassesMax) {

@@ -144,8 +144,8 @@ class PilotResults {
     std::vector<std::uint32_t> pilots = survivors(0, first + base_.search);
     std::erase_if(pilots, [&](std::uint32_t n) { return n >= portfolio_.listed() && n < first; });
     std::vector<CandidateResult> ranked = history_.compare(pilots, folds_).candidates;
-    std::erase_if(ranked,
-                  [&](const auto& one) { return one.candidate < first || one.weight == 0; });
+    std::erase_if(
+        ranked, [&](const auto& member) { return member.candidate < first || member.weight == 0; });
     std::stable_sort(ranked.begin(), ranked.end(), [](const auto& a, const auto& b) {
       return a.weight > b.weight;
     });

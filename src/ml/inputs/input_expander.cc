@@ -62,24 +62,25 @@ void InputExpander<T>::expand(const CompactRows<T>& from,
 }
 
 template <class T>
-void InputExpander<T>::expand_field(const Field& one,
+void InputExpander<T>::expand_field(const Field& placed,
                                     const CompactRows<T>& from,
                                     std::span<const std::uint32_t> rows) {
-  const InputField& field = one.field;
+  const InputField& field = placed.field;
   const auto values = [&](std::size_t k) {
-    return from.values + rows[k] * row_width_ + one.at.value;
+    return from.values + rows[k] * row_width_ + placed.at.value;
   };
-  T* const to = strip_.data() + one.at.input;
+  T* const to = strip_.data() + placed.at.input;
   if (field.encoding == InputEncoding::kNumber) {
     alignas(kLaneBytes) std::array<T, kLanes<T>> numbers{};
     for (std::size_t k = 0; k < rows.size(); ++k) {
       numbers[k] = *values(k);
     }
-    table_.expand_numbers(to,
-                          stride_,
-                          numbers.data(),
-                          rows.size(),
-                          {inverse_clip_, one.edges.data(), one.slopes.data(), one.edges.size()});
+    table_.expand_numbers(
+        to,
+        stride_,
+        numbers.data(),
+        rows.size(),
+        {inverse_clip_, placed.edges.data(), placed.slopes.data(), placed.edges.size()});
   } else if (field.encoding == InputEncoding::kOneHot) {
     for (std::size_t k = 0; k < rows.size(); ++k) {
       if (const std::uint32_t id = field.id_of(*values(k)); id != 0) {
@@ -89,10 +90,10 @@ void InputExpander<T>::expand_field(const Field& one,
   } else if (field.has_statistics()) {
     for (std::size_t k = 0; k < rows.size(); ++k) {
       if (from.row_statistics != nullptr) {
-        const std::size_t at = rows[k] * row_statistics_ + one.statistic;
+        const std::size_t at = rows[k] * row_statistics_ + placed.statistic;
         std::copy_n(from.row_statistics + at, field_statistics_, to + k * stride_);
       } else {
-        const std::size_t at = one.at.table + field.id_of(*values(k)) * field_statistics_;
+        const std::size_t at = placed.at.table + field.id_of(*values(k)) * field_statistics_;
         std::copy_n(from.tables + at, field_statistics_, to + k * stride_);
       }
     }

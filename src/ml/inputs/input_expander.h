@@ -43,7 +43,7 @@ class InputExpander {
     AlignedArray<T> slopes{};
   };
 
-  void expand_field(const Field& one,
+  void expand_field(const Field& placed,
                     const CompactRows<T>& from,
                     std::span<const std::uint32_t> rows);
 

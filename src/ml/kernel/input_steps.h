@@ -19,12 +19,12 @@ template <class T>
 void expand_numbers(
     T* to, std::size_t ld, const T* numbers, std::size_t rows, const NumberEncoding<T>& encoding) {
   using V = Lanes<T>;
-  const V one = V::splat(1);
+  const V ones = V::splat(1);
   // The curve is flat beyond these bounds, and the square cannot overflow within them.
   const V z = clamped(V::load(numbers), V::splat(T(-1e12)), V::splat(T(1e12)));
   const V ratio = z * V::splat(encoding.inverse_clip);
   alignas(kLaneBytes) T clipped[V::kCount];
-  (z * reciprocal_root(fma(ratio, ratio, one))).store(clipped);
+  (z * reciprocal_root(fma(ratio, ratio, ones))).store(clipped);
   for (std::size_t row = 0; row < rows; ++row) {
     to[row * ld] = clipped[row];
   }
@@ -33,7 +33,7 @@ void expand_numbers(
     const V slope = V::load(encoding.slopes + bin);
     const V centre = where_greater(slope, V::zero(), V::splat(T(0.5)), V::zero());
     for (std::size_t row = 0; row < rows; ++row) {
-      const V filled = clamped((V::splat(numbers[row]) - edge) * slope, V::zero(), one);
+      const V filled = clamped((V::splat(numbers[row]) - edge) * slope, V::zero(), ones);
       (filled - centre).store_unaligned(to + row * ld + 1 + bin);
     }
   }

@@ -151,8 +151,8 @@ template <class T>
   const Lanes<T> minus = Lanes<T>::zero() - x;
   const Lanes<T> size = max(x, minus);
   const Lanes<T> e = exp_not_positive(Lanes<T>::splat(T(-2)) * size);
-  const Lanes<T> one = Lanes<T>::splat(1);
-  const Lanes<T> value = (one - e) / (one + e);
+  const Lanes<T> ones = Lanes<T>::splat(1);
+  const Lanes<T> value = (ones - e) / (ones + e);
   return where_greater(Lanes<T>::zero(), x, Lanes<T>::zero() - value, value);
 }
 
@@ -161,8 +161,8 @@ template <class T>
 [[gnu::always_inline]] inline Lanes<T> sigmoid_of(Lanes<T> x) {
   const Lanes<T> minus = Lanes<T>::zero() - x;
   const Lanes<T> e = exp_not_positive(Lanes<T>::zero() - max(x, minus));
-  const Lanes<T> one = Lanes<T>::splat(1);
-  const Lanes<T> scale = one / (one + e);
+  const Lanes<T> ones = Lanes<T>::splat(1);
+  const Lanes<T> scale = ones / (ones + e);
   return where_greater(Lanes<T>::zero(), x, e * scale, scale);
 }
 

@@ -29,7 +29,7 @@ struct Mean {
 };
 
 Metrics finite_metrics(Metrics metrics) {
-  std::erase_if(metrics, [](const auto& one) { return !std::isfinite(one.second); });
+  std::erase_if(metrics, [](const auto& metric) { return !std::isfinite(metric.second); });
   return metrics;
 }
 
@@ -129,19 +129,19 @@ Metrics Scores::classification_metrics() const {
   Mean f1;
   Mean auc;
   for (std::size_t k = 0; k < classes_.size(); ++k) {
-    const ClassCounts& one = classes_[k];
-    correct += one.correct;
-    if (one.rows > 0) {
-      recall.add(one.correct / one.rows);
+    const ClassCounts& counts = classes_[k];
+    correct += counts.correct;
+    if (counts.rows > 0) {
+      recall.add(counts.correct / counts.rows);
     }
-    if (one.rows + one.predictions > 0) {
-      const double own_f1 = 2 * one.correct / (one.rows + one.predictions);
+    if (counts.rows + counts.predictions > 0) {
+      const double own_f1 = 2 * counts.correct / (counts.rows + counts.predictions);
       f1.add(own_f1);
       if (classes_.size() <= kClassesNamed) {
         all[std::string(kF1Of) + labels_[k]] = own_f1;
       }
     }
-    if (const std::optional<double> area = one.roc.value()) {
+    if (const std::optional<double> area = counts.roc.value()) {
       auc.add(*area);
     }
   }
@@ -160,10 +160,10 @@ Metrics Scores::regression_metrics() const {
   long double squares = 0;
   long double absolute_errors = 0;
   Mean r2;
-  for (const TargetSums& one : targets_) {
-    squares += one.squares;
-    absolute_errors += one.absolute_errors;
-    r2.add(one.spread > 0 ? static_cast<double>(1 - one.squares / one.spread) : 0);
+  for (const TargetSums& sums : targets_) {
+    squares += sums.squares;
+    absolute_errors += sums.absolute_errors;
+    r2.add(sums.spread > 0 ? static_cast<double>(1 - sums.squares / sums.spread) : 0);
   }
   Metrics all = {{"rmse", static_cast<double>(std::sqrt(squares / count))},
                  {"mae", static_cast<double>(absolute_errors / count)},
@@ -178,8 +178,8 @@ Metrics Scores::regression_metrics() const {
 
 double Scores::auc_null_standard_error() const {
   Mean mean;
-  for (const ClassCounts& one : classes_) {
-    if (const std::optional<double> error = one.roc.null_standard_error()) {
+  for (const ClassCounts& counts : classes_) {
+    if (const std::optional<double> error = counts.roc.null_standard_error()) {
       mean.add(*error);
     }
   }
@@ -191,19 +191,19 @@ Metrics Scores::baseline(std::span<const double> means) const {
   if (!targets_.empty()) {
     long double spread = 0;
     for (std::size_t k = 0; k < targets_.size(); ++k) {
-      const TargetSums& one = targets_[k];
-      const long double bias = k < means.size() ? one.mean - means[k] : 0.0L;
-      spread += (one.spread + rows * bias * bias) / static_cast<long double>(targets_.size());
+      const TargetSums& sums = targets_[k];
+      const long double bias = k < means.size() ? sums.mean - means[k] : 0.0L;
+      spread += (sums.spread + rows * bias * bias) / static_cast<long double>(targets_.size());
     }
     return finite_metrics({{"rmse", static_cast<double>(std::sqrt(spread / rows))}, {"r2", 0}});
   }
   double majority = 0;
   double entropy = 0;
   double classes = 0;
-  for (const ClassCounts& one : classes_) {
-    if (one.rows > 0) {
-      majority = std::max(majority, one.rows / rows);
-      entropy -= one.rows / rows * ml::exact_log(one.rows / rows);
+  for (const ClassCounts& counts : classes_) {
+    if (counts.rows > 0) {
+      majority = std::max(majority, counts.rows / rows);
+      entropy -= counts.rows / rows * ml::exact_log(counts.rows / rows);
       ++classes;
     }
   }

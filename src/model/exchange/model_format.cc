@@ -56,8 +56,8 @@ SharedBytes map_model_file(const std::string& path) {
 }  // namespace
 
 bool has_model_extension(const std::string& path) {
-  return std::any_of(kExtensions.begin(), kExtensions.end(), [&](const auto& one) {
-    return path.ends_with(one.first);
+  return std::any_of(kExtensions.begin(), kExtensions.end(), [&](const auto& entry) {
+    return path.ends_with(entry.first);
   });
 }
 

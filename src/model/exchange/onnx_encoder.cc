@@ -54,7 +54,7 @@ std::string input_name(std::string name, const std::vector<table::EncodedColumn>
     do {
       name += '_';
     } while (std::any_of(
-        columns.begin(), columns.end(), [&](const auto& one) { return one.name == name; }));
+        columns.begin(), columns.end(), [&](const auto& column) { return column.name == name; }));
   }
   return name;
 }
@@ -281,8 +281,8 @@ bool is_plain_numeric(const table::EncodedColumn& column) {
 std::vector<GraphInput> graph_inputs(const table::Encoder& encoder) {
   const std::vector<table::EncodedColumn>& columns = encoder.columns();
   if (std::all_of(columns.begin(), columns.end(), is_plain_numeric)) {
-    const bool is_double = std::any_of(columns.begin(), columns.end(), [](const auto& one) {
-      return element_of(one) == Element::kDouble;
+    const bool is_double = std::any_of(columns.begin(), columns.end(), [](const auto& column) {
+      return element_of(column) == Element::kDouble;
     });
     return {{kFeatures, is_double ? Element::kDouble : Element::kFloat, columns.size()}};
   }

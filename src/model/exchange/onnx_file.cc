@@ -79,9 +79,9 @@ ml::Standardization part_of(const ml::Standardization& all, std::size_t first, s
 }
 
 std::string deviations_as_floats(const std::vector<double>& deviations) {
-  for (const double one : deviations) {
+  for (const double deviation : deviations) {
     // Smaller values become subnormal or zero as floats.
-    if (one < std::numeric_limits<float>::min()) {
+    if (deviation < std::numeric_limits<float>::min()) {
       throw invalid_input("a standard deviation of the model is too small for ONNX in float");
     }
   }
@@ -112,10 +112,10 @@ std::string add_standardization(OnnxGraph& graph,
   // Rounding a large mean to float can cause an error comparable to the standard deviation, so the
   // rounding residual is subtracted in a second step.
   std::vector<double> rest(mean.size());
-  std::transform(mean.begin(), mean.end(), rest.begin(), [](double one) {
-    return one - static_cast<double>(static_cast<float>(one));
+  std::transform(mean.begin(), mean.end(), rest.begin(), [](double value) {
+    return value - static_cast<double>(static_cast<float>(value));
   });
-  if (std::any_of(rest.begin(), rest.end(), [](double one) { return one != 0; })) {
+  if (std::any_of(rest.begin(), rest.end(), [](double value) { return value != 0; })) {
     const std::string rests = graph.tensor("mean_rest", {features}, as_floats(rest, "a mean"));
     centered = graph.node("Sub", "centered_exactly", {centered, rests});
   }
@@ -302,9 +302,9 @@ void add_targets(OnnxGraph& graph,
 void add_classes(OnnxGraph& graph,
                  const formats::ModelFile& model,
                  std::vector<std::string> members) {
-  for (std::string& one : members) {
-    const std::string name = members.size() == 1 ? kProbabilities : one + ".softmax";
-    one = graph.node("Softmax", name, {one}, {{"axis", 1}});
+  for (std::string& member : members) {
+    const std::string name = members.size() == 1 ? kProbabilities : member + ".softmax";
+    member = graph.node("Softmax", name, {member}, {{"axis", 1}});
   }
   if (members.size() > 1 && model.specs.empty()) {
     graph.node("Mean", kProbabilities, members);

@@ -72,8 +72,8 @@ std::string OnnxGraph::node(const char* type,
   added.set_name(unique_name(name));
   added.mutable_input()->Add(inputs.begin(), inputs.end());
   added.add_output(added.name());
-  for (const Attribute& one : attributes) {
-    attribute(one.name, onnx::AttributeProto::INT).set_i(one.value);
+  for (const Attribute& integer : attributes) {
+    attribute(integer.name, onnx::AttributeProto::INT).set_i(integer.value);
   }
   return added.name();
 }

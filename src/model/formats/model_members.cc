@@ -39,7 +39,7 @@ std::vector<TensorInfo> member_tensors(const ml::MemberSpec& spec,
 /// Returns the topology of the first network in `tensors`, and removes that network's tensors.
 ml::Topology take_topology(std::span<const TensorInfo>& tensors, const std::string& name) {
   const auto end = std::ranges::find_if(
-      tensors, [&](const TensorInfo& one) { return one.member != tensors.front().member; });
+      tensors, [&](const TensorInfo& tensor) { return tensor.member != tensors.front().member; });
   const auto tables = std::ranges::find_if(tensors.begin(), end, &TensorInfo::is_lookup_table);
   ml::Topology topology = topology_of({tensors.begin(), tables}, name);
   tensors = {end, tensors.end()};

@@ -157,7 +157,7 @@ ml::Objective objective_of(const std::map<std::string, std::string>& metadata,
 }
 
 void check_deviation(std::span<const double> deviation, const std::string& name) {
-  if (!std::all_of(deviation.begin(), deviation.end(), [](double one) { return one > 0; })) {
+  if (!std::all_of(deviation.begin(), deviation.end(), [](double value) { return value > 0; })) {
     throw not_a_model(name, "its standard deviations must all be positive");
   }
 }

@@ -113,11 +113,11 @@ std::vector<double> read_vector(const NpyArray& array, const std::string& what) 
 /// Decodes the ASCII string stored in a scalar or single-element array.
 std::string read_text(const NpyArray& array, const std::string& what) {
   const bool wide = array.dtype.starts_with("<U");
-  const bool one = array.shape.empty() || array.shape == std::vector<std::uint64_t>{1};
+  const bool is_scalar = array.shape.empty() || array.shape == std::vector<std::uint64_t>{1};
   const std::size_t step = wide ? kCharacterBytes : 1;
   const std::string_view data = array.data();
   const std::string dtype = (wide ? "<U" : "|S") + std::to_string(data.size() / step);
-  if (!one || array.dtype != dtype || data.size() % step != 0) {
+  if (!is_scalar || array.dtype != dtype || data.size() % step != 0) {
     throw invalid_input(what +
                         " is not a single string: expected dtype <U or |S, shape () or (1,)");
   }

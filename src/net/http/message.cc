@@ -64,10 +64,10 @@ std::string percent_decode(std::string_view text) {
 std::string percent_encode(std::string_view text) {
   constexpr std::string_view kDigits = "0123456789ABCDEF";
   std::string plain;
-  for (const char one : text) {
-    const auto byte = static_cast<unsigned char>(one);
-    if (std::isalnum(byte) != 0 || one == '-' || one == '.' || one == '_') {
-      plain += one;
+  for (const char character : text) {
+    const auto byte = static_cast<unsigned char>(character);
+    if (std::isalnum(byte) != 0 || character == '-' || character == '.' || character == '_') {
+      plain += character;
     } else {
       plain += {'%', kDigits[byte >> 4U], kDigits[byte & 15U]};
     }

@@ -20,9 +20,9 @@ Interrupt::Interrupt() : fd_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
 void Interrupt::trigger() noexcept {
   const int saved_errno = errno;
   triggered_.store(true);
-  const std::uint64_t one = 1;
+  const std::uint64_t increment = 1;
   // Cannot fail: the counter would have to reach 2^64 - 1 first.
-  [[maybe_unused]] const auto written = ::write(fd_.get(), &one, sizeof one);
+  [[maybe_unused]] const auto written = ::write(fd_.get(), &increment, sizeof increment);
   errno = saved_errno;
 }
 

@@ -27,8 +27,8 @@ Descriptor listen_on(const addrinfo& candidate) {
     return fd;
   }
   // Allows a restart while the previous server's connections are in TIME_WAIT.
-  const int one = 1;
-  ::setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
+  const int enabled = 1;
+  ::setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &enabled, sizeof enabled);
   if (::bind(fd.get(), candidate.ai_addr, candidate.ai_addrlen) != 0 ||
       ::listen(fd.get(), kListenBacklog) != 0) {
     const int error = errno;

@@ -52,9 +52,12 @@ Resolver::Result system_lookup(const std::string& name) {
   return result;
 }
 
-void await_either(const Interrupt& one, const Interrupt& other, Socket::Clock::time_point until) {
-  while (!one.triggered() && !other.triggered() && Socket::Clock::now() < until) {
-    std::array<pollfd, 2> waits = {pollfd{one.fd(), POLLIN, 0}, pollfd{other.fd(), POLLIN, 0}};
+void await_either(const Interrupt& interrupt,
+                  const Interrupt& other,
+                  Socket::Clock::time_point until) {
+  while (!interrupt.triggered() && !other.triggered() && Socket::Clock::now() < until) {
+    std::array<pollfd, 2> waits = {pollfd{interrupt.fd(), POLLIN, 0},
+                                   pollfd{other.fd(), POLLIN, 0}};
     ::poll(waits.data(), waits.size(), poll_timeout_ms(until));
   }
 }

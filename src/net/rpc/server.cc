@@ -338,11 +338,11 @@ std::optional<IdleSession> Server::State::eviction_candidate(const std::string& 
   const int fair = by_host[new_host] + kPerHostSlack;
   const auto now = IdleTracker::Clock::now();
   std::optional<IdleSession> longest;
-  for (const IdleSession& one : all) {
+  for (const IdleSession& session : all) {
     const bool is_due =
-        one.since <= now || (!new_host.empty() && by_host[one.session->host()] > fair);
-    if (is_due && (!longest || one.since < longest->since)) {
-      longest = one;
+        session.since <= now || (!new_host.empty() && by_host[session.session->host()] > fair);
+    if (is_due && (!longest || session.since < longest->since)) {
+      longest = session;
     }
   }
   return longest;

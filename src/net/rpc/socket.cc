@@ -240,8 +240,8 @@ void Socket::fail(int error) {
 }
 
 bool Socket::has_hung_up() const noexcept {
-  pollfd one = {stream_->fd(), POLLRDHUP, 0};
-  return ::poll(&one, 1, 0) > 0;
+  pollfd descriptor = {stream_->fd(), POLLRDHUP, 0};
+  return ::poll(&descriptor, 1, 0) > 0;
 }
 
 }  // namespace gradmill::rpc

@@ -23,13 +23,13 @@ std::string source_address(const Address& peer, bool allows_ipv6) {
     throw Error(ErrorCode::kUnreachable, peer.text() + ": " + ::gai_strerror(status));
   }
   const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owner(found, ::freeaddrinfo);
-  for (const addrinfo* one = found; one != nullptr; one = one->ai_next) {
-    const Descriptor probe(::socket(one->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  for (const addrinfo* entry = found; entry != nullptr; entry = entry->ai_next) {
+    const Descriptor probe(::socket(entry->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0));
     sockaddr_storage storage{};
     auto* const local = reinterpret_cast<sockaddr*>(&storage);
     socklen_t size = sizeof storage;
     std::array<char, NI_MAXHOST> text{};
-    if (::connect(probe.get(), one->ai_addr, one->ai_addrlen) == 0 &&
+    if (::connect(probe.get(), entry->ai_addr, entry->ai_addrlen) == 0 &&
         ::getsockname(probe.get(), local, &size) == 0 &&
         ::getnameinfo(local, size, text.data(), NI_MAXHOST, nullptr, 0, NI_NUMERICHOST) == 0) {
       return text.data();

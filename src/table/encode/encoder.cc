@@ -230,7 +230,7 @@ bool NumericInput::treats_as_missing(std::string_view word) const {
 }
 
 std::size_t EncodedColumn::features() const {
-  return std::visit([](const auto& one) { return features_of(one); }, input);
+  return std::visit([](const auto& typed) { return features_of(typed); }, input);
 }
 
 Encoder::Encoder(Header header, std::vector<EncodedColumn> columns, bool is_compact)

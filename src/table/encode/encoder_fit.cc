@@ -61,9 +61,9 @@ std::vector<double> spread_bin_edges(Counts counts, std::uint64_t rows, std::siz
   }
   const std::uint64_t cap = counts.size() <= bins + 1 ? 1 : 1 + rows / (4 * bins);
   std::uint64_t capped_rows = 0;
-  for (auto& one : counts) {
-    one.second = std::min(one.second, cap);
-    capped_rows += one.second;
+  for (auto& entry : counts) {
+    entry.second = std::min(entry.second, cap);
+    capped_rows += entry.second;
   }
   return bin_edges(counts, capped_rows, bins);
 }
@@ -106,8 +106,8 @@ std::pair<double, double> typical_range(const Counts& counts, std::uint64_t rows
 Counts winsorized(Counts counts, std::uint64_t rows) {
   const auto [low, high] = typical_range(counts, rows);
   const double reach = 10 * (high - low);
-  for (auto& one : counts) {
-    one.first = reach > 0 ? std::clamp(one.first, low - reach, high + reach) : one.first;
+  for (auto& entry : counts) {
+    entry.first = reach > 0 ? std::clamp(entry.first, low - reach, high + reach) : entry.first;
   }
   return counts;
 }
@@ -140,8 +140,8 @@ NumericInput number_input(const Counts& counts,
   NumericInput input;
   input.has_missing_indicator = missing > 0;
   std::uint64_t rows = 0;
-  for (const auto& one : counts) {
-    rows += one.second;
+  for (const auto& entry : counts) {
+    rows += entry.second;
   }
   if (rows > 0) {
     fit_scale(winsorized(counts, rows), static_cast<double>(rows), input);
@@ -162,8 +162,8 @@ std::vector<double> periods_of(const Counts& seconds) {
   constexpr double kDay = 86'400;
   std::vector<double> periods;
   for (const double period : {kDay, 7 * kDay, 365.2425 * kDay}) {
-    const auto is_elsewhere = [&](const auto& one) {
-      return std::fmod(one.first - seconds.front().first, period) != 0;
+    const auto is_elsewhere = [&](const auto& entry) {
+      return std::fmod(entry.first - seconds.front().first, period) != 0;
     };
     if (std::any_of(seconds.begin(), seconds.end(), is_elsewhere) &&
         seconds.back().first - seconds.front().first > period) {
@@ -180,9 +180,9 @@ NumericInput date_input(const Column& column,
   const std::string_view format = summary.date_format;
   std::map<double, std::uint64_t> rows_by_time;
   std::uint64_t words = 0;
-  for (const ValueCount& one : counts.values) {
-    const std::optional<double> time = parse_date_seconds(column.format_cell(one.value), format);
-    (time ? rows_by_time[*time] : words) += one.rows;
+  for (const ValueCount& entry : counts.values) {
+    const std::optional<double> time = parse_date_seconds(column.format_cell(entry.value), format);
+    (time ? rows_by_time[*time] : words) += entry.rows;
   }
   const Counts seconds(rows_by_time.begin(), rows_by_time.end());
   NumericInput input = number_input(seconds, counts.missing + words, options);
@@ -191,8 +191,8 @@ NumericInput date_input(const Column& column,
   input.periods = periods_of(seconds);
   if (options.is_compact) {
     Counts days = seconds;
-    for (auto& one : days) {
-      one.first = day_number(one.first);
+    for (auto& entry : days) {
+      entry.first = day_number(entry.first);
     }
     input.codes = possible_codes(days);
   }
@@ -204,20 +204,20 @@ CategoricalInput category_input(const Column& column,
                                 const EncoderOptions& options,
                                 std::size_t bytes_left) {
   std::vector<ValueFrequency> all;
-  for (const ValueCount& one : counts.values) {
-    all.push_back({column.format_cell(one.value), one.rows});
+  for (const ValueCount& entry : counts.values) {
+    all.push_back({column.format_cell(entry.value), entry.rows});
   }
   std::sort(all.begin(), all.end(), [](const ValueFrequency& a, const ValueFrequency& b) {
     return a.rows != b.rows ? a.rows > b.rows : a.value < b.value;
   });
   CategoricalInput input;
   input.has_others = counts.missing > 0;
-  for (ValueFrequency& one : all) {
-    const std::size_t bytes = one.value.size() + kBytesPerCategory;
-    if (input.values.size() < options.max_categories && one.rows >= options.min_category_rows &&
-        bytes <= bytes_left) {
+  for (ValueFrequency& frequency : all) {
+    const std::size_t bytes = frequency.value.size() + kBytesPerCategory;
+    if (input.values.size() < options.max_categories &&
+        frequency.rows >= options.min_category_rows && bytes <= bytes_left) {
       bytes_left -= bytes;
-      input.values.push_back(std::move(one.value));
+      input.values.push_back(std::move(frequency.value));
     } else {
       input.has_others = true;
     }
@@ -230,9 +230,9 @@ CategoricalInput category_input(const Column& column,
 void leave_unscaled(const Counts& counts, NumericInput& input) {
   // At this mean/deviation ratio a float keeps three useful digits.
   constexpr double kFarOff = 1e4;
-  const bool is_rounded = std::any_of(counts.begin(), counts.end(), [](const auto& one) {
-    return std::abs(one.first) <= std::numeric_limits<float>::max() &&
-           static_cast<float>(one.first) != one.first;
+  const bool is_rounded = std::any_of(counts.begin(), counts.end(), [](const auto& entry) {
+    return std::abs(entry.first) <= std::numeric_limits<float>::max() &&
+           static_cast<float>(entry.first) != entry.first;
   });
   const bool loses_digits =
       is_rounded && counts.size() > 1 && std::abs(input.mean) > kFarOff * input.deviation;
@@ -247,11 +247,11 @@ NumericInput numeric_column_input(const Column& whole,
   Counts numbers;
   numbers.reserve(counts.numbers);
   std::uint64_t missing = counts.missing;
-  for (const ValueCount& one : counts.values) {
-    if (one.value.is_number()) {
-      numbers.emplace_back(one.value.number(), one.rows);
+  for (const ValueCount& entry : counts.values) {
+    if (entry.value.is_number()) {
+      numbers.emplace_back(entry.value.number(), entry.rows);
     } else {
-      missing += one.rows;
+      missing += entry.rows;
     }
   }
   NumericInput input = number_input(numbers, missing, options);

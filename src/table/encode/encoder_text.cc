@@ -85,8 +85,9 @@ bool is_usable(const NumericInput& input) {
   const auto is_finite = [](double value) { return std::isfinite(value); };
   return is_finite(input.mean) && is_finite(input.deviation) && input.deviation > 0 &&
          is_finite(*input.median) &&
-         std::all_of(
-             input.periods.begin(), input.periods.end(), [](double one) { return one >= 1; }) &&
+         std::all_of(input.periods.begin(),
+                     input.periods.end(),
+                     [](double period) { return period >= 1; }) &&
          std::all_of(input.edges.begin(), input.edges.end(), is_finite) &&
          input.edges.size() != 1 && std::ranges::is_sorted(input.codes) &&
          std::adjacent_find(input.edges.begin(), input.edges.end(), std::greater_equal<>()) ==
@@ -101,7 +102,8 @@ bool is_usable(const CategoricalInput& input) {
 bool is_usable(const NgramInput& input) {
   return input.slots >= 1 && input.slots <= NgramInput::kSlotsMax &&
          input.idf.size() == input.terms.size() && std::ranges::is_sorted(input.terms) &&
-         std::ranges::all_of(input.idf, [](float one) { return one > 0 && std::isfinite(one); });
+         std::ranges::all_of(input.idf,
+                             [](float weight) { return weight > 0 && std::isfinite(weight); });
 }
 
 decltype(EncodedColumn::input) input_from(const nlohmann::json& json) {

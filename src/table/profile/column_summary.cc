@@ -53,17 +53,17 @@ bool looks_like_free_text(const std::vector<std::string_view>& texts) {
 std::vector<ValueFrequency> most_frequent_values(const Column& column, const ValueCounts& counts) {
   constexpr std::size_t kShown = 10;
   std::vector<ValueCount> most;
-  for (const ValueCount& one : counts.values) {
+  for (const ValueCount& entry : counts.values) {
     most.insert(std::find_if(most.begin(),
                              most.end(),
-                             [&](const ValueCount& other) { return other.rows < one.rows; }),
-                one);
+                             [&](const ValueCount& other) { return other.rows < entry.rows; }),
+                entry);
     most.resize(std::min(most.size(), kShown));
   }
   std::vector<ValueFrequency> most_frequent;
   most_frequent.reserve(most.size());
-  for (const ValueCount& one : most) {
-    most_frequent.push_back({column.format_cell(one.value), one.rows});
+  for (const ValueCount& entry : most) {
+    most_frequent.push_back({column.format_cell(entry.value), entry.rows});
   }
   return most_frequent;
 }
@@ -79,10 +79,10 @@ bool has_dates(const Column& column, const ValueCounts& counts) {
   }
   std::uint64_t invalid_values = 0;
   std::uint64_t rows = 0;
-  for (const ValueCount& one : counts.values) {
-    if (!parse_date_seconds(column.format_cell(one.value), *format)) {
+  for (const ValueCount& entry : counts.values) {
+    if (!parse_date_seconds(column.format_cell(entry.value), *format)) {
       ++invalid_values;
-      rows += one.rows;
+      rows += entry.rows;
     }
   }
   return (invalid_values == 1 && counts.values.size() >= 20) || 10 * rows <= column.cells.size();
@@ -90,8 +90,8 @@ bool has_dates(const Column& column, const ValueCounts& counts) {
 
 /// Returns whether all values are numbers such as 20220917.
 bool has_basic_dates(const ValueCounts& counts) {
-  return std::ranges::all_of(counts.values, [](const ValueCount& one) {
-    return one.value.is_number() && is_basic_date(one.value.number());
+  return std::ranges::all_of(counts.values, [](const ValueCount& entry) {
+    return entry.value.is_number() && is_basic_date(entry.value.number());
   });
 }
 
@@ -102,11 +102,11 @@ void add_dates(const Column& column, const ValueCounts& counts, ColumnSummary& s
           ? kBasicDateFormat
           : detect_date_format(distinct_text_prefixes(column, counts)).value_or("");
   std::optional<std::pair<double, double>> range;
-  for (const ValueCount& one : counts.values) {
-    const std::string text = column.format_cell(one.value);
+  for (const ValueCount& entry : counts.values) {
+    const std::string text = column.format_cell(entry.value);
     const std::optional<double> seconds = parse_date_seconds(text, summary.date_format);
     if (!seconds) {
-      summary.missing += one.rows;
+      summary.missing += entry.rows;
       --summary.values;
       summary.invalid_example = text;
       continue;
@@ -180,8 +180,8 @@ bool is_identifier_name(const std::string& name) {
 
 bool has_only_integers(const ValueCounts& counts) {
   const auto end = counts.values.begin() + static_cast<std::ptrdiff_t>(counts.numbers);
-  return counts.numbers > 0 && std::all_of(counts.values.begin(), end, [](const ValueCount& one) {
-           return one.value.number() == std::floor(one.value.number());
+  return counts.numbers > 0 && std::all_of(counts.values.begin(), end, [](const ValueCount& entry) {
+           return entry.value.number() == std::floor(entry.value.number());
          });
 }
 

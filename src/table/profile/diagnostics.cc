@@ -45,9 +45,9 @@ void warn_about_classes(const Column& label, const ValueCounts& counts, Schema& 
   }
   std::uint64_t rare = 0;
   const ValueFrequency* first = nullptr;
-  for (const ValueFrequency& one : schema.classes) {
-    if (one.rows < kMinClassRows) {
-      first = first == nullptr ? &one : first;
+  for (const ValueFrequency& frequency : schema.classes) {
+    if (frequency.rows < kMinClassRows) {
+      first = first == nullptr ? &frequency : first;
       ++rare;
     }
   }
@@ -106,8 +106,9 @@ bool separates_classes(const Column& column, const Column& label, const Schema& 
       continue;
     }
     const double x = column.cells[row].number();
-    const auto known = std::find_if(
-        ranges.begin(), ranges.end(), [&](const Range& one) { return one.label == kind; });
+    const auto known = std::find_if(ranges.begin(), ranges.end(), [&](const Range& candidate) {
+      return candidate.label == kind;
+    });
     Range& range = known == ranges.end() ? ranges.emplace_back(Range{kind, x, x}) : *known;
     range = {kind, std::min(range.minimum, x), std::max(range.maximum, x), range.rows + 1};
     for (const Range& other : ranges) {
@@ -116,8 +117,8 @@ bool separates_classes(const Column& column, const Column& label, const Schema& 
       }
     }
   }
-  return std::count_if(ranges.begin(), ranges.end(), [](const Range& one) {
-           return one.rows >= kMinRowsPerRange;
+  return std::count_if(ranges.begin(), ranges.end(), [](const Range& candidate) {
+           return candidate.rows >= kMinRowsPerRange;
          }) > 1;
 }
 
@@ -303,13 +304,14 @@ void add_data_warnings(const Table& table,
 
 void warn_about_label_spellings(Schema& schema) {
   std::map<std::string, std::string_view> spellings;
-  for (const ValueFrequency& one : schema.classes) {
-    const auto [other, is_new] = spellings.emplace(folded_spelling(one.value), one.value);
+  for (const ValueFrequency& frequency : schema.classes) {
+    const auto [other, is_new] =
+        spellings.emplace(folded_spelling(frequency.value), frequency.value);
     if (!is_new) {
       schema.warnings.push_back(fmt::format(
           "the labels {} and {} are separate classes; if they mean the same, use one spelling",
           formats::in_quotes(other->second),
-          formats::in_quotes(one.value)));
+          formats::in_quotes(frequency.value)));
       return;
     }
   }

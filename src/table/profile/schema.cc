@@ -216,8 +216,8 @@ class SchemaInference {
           "--label: multi-label classification requires exactly two values in each label column; "
           "train a model per column instead");
     }
-    for (const ValueCount& one : label_counts_.values) {
-      schema_.classes.push_back({table_.columns[target].format_cell(one.value), one.rows});
+    for (const ValueCount& entry : label_counts_.values) {
+      schema_.classes.push_back({table_.columns[target].format_cell(entry.value), entry.rows});
     }
   }
 

@@ -117,12 +117,12 @@ ValueCounts count_values(const Column& column) {
             counts.values.end(),
             [&](const ValueCount& a, const ValueCount& b) {
               const TextPool& texts = column.texts;
-              const std::uint32_t one = a.value.text();
+              const std::uint32_t text = a.value.text();
               const std::uint32_t other = b.value.text();
               constexpr std::size_t kFew = 1000;
               return counts.values.size() <= kFew
-                         ? texts.compare(one, other) < 0
-                         : std::pair(texts.prefix(one), texts.key(one)) <
+                         ? texts.compare(text, other) < 0
+                         : std::pair(texts.prefix(text), texts.key(text)) <
                                std::pair(texts.prefix(other), texts.key(other));
             });
   return counts;

@@ -118,7 +118,7 @@ void ClusterMetrics::recorded(const Record& record, std::string_view kind) {
 void ClusterMetrics::request_started(const ServedModel& model) {
   const std::lock_guard lock(mutex_);
   if (models_.size() >= kSeriesMax) {
-    std::erase_if(models_, [](const auto& one) { return one.second.in_flight == 0; });
+    std::erase_if(models_, [](const auto& entry) { return entry.second.in_flight == 0; });
   }
   ++models_[model.model].in_flight;
 }
@@ -131,7 +131,7 @@ ClusterMetrics::ModelMetrics& ClusterMetrics::end_request(const ServedModel& mod
   requests = {requests.count + 1, ++counters.ended};
   if (counters.requests.size() > kSeriesPerModelMax) {
     counters.requests.erase(std::ranges::min_element(
-        counters.requests, {}, [](const auto& one) { return one.second.last; }));
+        counters.requests, {}, [](const auto& entry) { return entry.second.last; }));
   }
   return counters;
 }
@@ -294,9 +294,9 @@ std::string ClusterMetrics::make_text(Coordinator& coordinator) {
   }
   {
     const std::lock_guard lock(mutex_);
-    std::erase_if(rejected_, [&](const auto& one) { return !nodes.contains(one.first.first); });
-    std::erase_if(models_, [&](const auto& one) {
-      return one.second.in_flight == 0 && !models.contains(one.first);
+    std::erase_if(rejected_, [&](const auto& entry) { return !nodes.contains(entry.first.first); });
+    std::erase_if(models_, [&](const auto& entry) {
+      return entry.second.in_flight == 0 && !models.contains(entry.first);
     });
     add_counts(all);
   }

@@ -42,8 +42,8 @@ void Timeline::attempt_started(const StartAttempt& attempt, const Address& node)
   const std::lock_guard lock(mutex_);
   if (jobs_.size() >= kJobsKept && !jobs_.contains(task.job)) {
     // Evict idle jobs first, so that a stream of short jobs cannot hide a long task.
-    jobs_.erase(std::ranges::min_element(jobs_, {}, [](const auto& one) {
-      const std::deque<Entry>& attempts = one.second.attempts;
+    jobs_.erase(std::ranges::min_element(jobs_, {}, [](const auto& entry) {
+      const std::deque<Entry>& attempts = entry.second.attempts;
       const bool is_running = std::ranges::any_of(attempts, [](const Entry& entry) {
         return entry.span.outcome == wire::OfferOutcome::RUNNING;
       });
@@ -76,9 +76,9 @@ void Timeline::attempt_ended(const TaskId& task,
     return;
   }
   std::deque<Entry>& attempts = job->second.attempts;
-  const auto entry = std::find_if(attempts.rbegin(), attempts.rend(), [&](const Entry& one) {
-    return one.number == task.attempt && std::cmp_equal(one.span.round, task.round) &&
-           std::cmp_equal(one.span.shard, task.shard + 1);
+  const auto entry = std::find_if(attempts.rbegin(), attempts.rend(), [&](const Entry& candidate) {
+    return candidate.number == task.attempt && std::cmp_equal(candidate.span.round, task.round) &&
+           std::cmp_equal(candidate.span.shard, task.shard + 1);
   });
   if (entry == attempts.rend()) {
     return;
@@ -107,9 +107,9 @@ void Timeline::recorded(const Record& record, std::string_view /*kind*/) {
 wire::Timeline Timeline::recent(const std::string& job, std::size_t limit) const {
   std::multimap<double, const wire::TaskSpan*> newest;
   const std::lock_guard lock(mutex_);
-  for (const auto& [id, one] : jobs_) {
-    for (auto entry = one.attempts.rbegin();
-         entry != one.attempts.rend() && (job.empty() || id == job);
+  for (const auto& [id, history] : jobs_) {
+    for (auto entry = history.attempts.rbegin();
+         entry != history.attempts.rend() && (job.empty() || id == job);
          ++entry) {
       if (newest.size() == limit) {
         if (entry->span.start <= newest.begin()->first) {

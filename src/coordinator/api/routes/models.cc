@@ -20,7 +20,7 @@ wire::ModelPage list_versions(Call& call, const wire::VersionPageRequest& reques
   return page_of(&wire::ModelPage::models,
                  call.backend.coordinator.models().versions(request.model),
                  request,
-                 [](const wire::ModelSummary& one) { return descending(one.version); });
+                 [](const wire::ModelSummary& summary) { return descending(summary.version); });
 }
 
 wire::ModelDetails model_details(Call& call, const wire::ServedModelRequest& request) {

@@ -94,8 +94,9 @@ std::vector<OutputTensor> outputs_wanted(const InferenceRequest& request,
   }
   std::vector<OutputTensor> wanted;
   for (const RequestedOutput& output : request.outputs) {
-    const auto found = std::find_if(
-        all.begin(), all.end(), [&](const OutputTensor& one) { return one.name == output.name; });
+    const auto found = std::find_if(all.begin(), all.end(), [&](const OutputTensor& tensor) {
+      return tensor.name == output.name;
+    });
     if (found == all.end()) {
       throw invalid_input("the model has no output " + formats::in_quotes(output.name) +
                           ", or the output was requested twice");
@@ -127,24 +128,24 @@ void visit_elements(const OutputTensor& output,
                     const Text& text,
                     const Number& number) {
   for (std::size_t row = 0; row < predictions.rows(); ++row) {
-    const std::optional<RowPrediction> one = predictions.at(row);
+    const std::optional<RowPrediction> prediction = predictions.at(row);
     if (output.name == kErrorOutput.name) {
-      text(one ? "" : engine::prediction_error_message(predictions, row));
+      text(prediction ? "" : engine::prediction_error_message(predictions, row));
     } else if (output.name == "label") {
-      one ? label(one->index) : text("");
-    } else if (!one) {
+      prediction ? label(prediction->index) : text("");
+    } else if (!prediction) {
       for (std::size_t n = 0; n < std::max<std::size_t>(output.columns, 1); ++n) {
         number(std::numeric_limits<float>::quiet_NaN());
       }
     } else if (output.name == "probability") {
-      number(one->probability);
+      number(prediction->probability);
     } else if (output.name == "embedding") {
-      for (const double value : one->values) {
+      for (const double value : prediction->values) {
         number(static_cast<float>(value));
       }
     } else {
-      std::for_each(one->probabilities.begin(), one->probabilities.end(), number);
-      std::for_each(one->values.begin(), one->values.end(), number);
+      std::for_each(prediction->probabilities.begin(), prediction->probabilities.end(), number);
+      std::for_each(prediction->values.begin(), prediction->values.end(), number);
     }
   }
 }
@@ -360,8 +361,9 @@ wire::InferenceStatistics model_statistics(Call& call, const Path& /*path*/) {
 
 wire::InferenceStatistics all_statistics(Call& call, const wire::Nothing& /*request*/) {
   wire::InferenceStatistics all;
-  for (const wire::ModelSummary& one : call.backend.coordinator.models().champions()) {
-    all.model_stats.push_back(counts_of(call, one.model, static_cast<std::uint32_t>(one.version)));
+  for (const wire::ModelSummary& champion : call.backend.coordinator.models().champions()) {
+    all.model_stats.push_back(
+        counts_of(call, champion.model, static_cast<std::uint32_t>(champion.version)));
   }
   return all;
 }

@@ -30,10 +30,10 @@ double RateWindow::per_second(TimePoint now, TimePoint begun) const {
   const std::int64_t oldest = second - kAll + 1;
   double sum = 0;
   const std::int64_t first = std::max({oldest, newest_ - kAll + 1, std::int64_t{0}});
-  for (std::int64_t one = first; one <= std::min(second, newest_); ++one) {
+  for (std::int64_t tick = first; tick <= std::min(second, newest_); ++tick) {
     const double passed = Seconds(now.time_since_epoch() - std::chrono::seconds(second)).count();
-    sum += static_cast<double>(counts_[static_cast<std::size_t>(one % kAll)]) *
-           (one == oldest ? 1 - passed : 1);
+    sum += static_cast<double>(counts_[static_cast<std::size_t>(tick % kAll)]) *
+           (tick == oldest ? 1 - passed : 1);
   }
   const double length = Seconds(kLength).count();
   return sum / std::clamp(Seconds(now - begun).count(), 1.0, length);

@@ -15,10 +15,10 @@ struct Lines {
 Lines lines_of(std::string_view text, std::size_t columns, char delimiter) {
   Lines lines;
   while (!text.empty()) {
-    const std::string_view one = text.substr(0, text.find_first_of("\r\n"));
-    text.remove_prefix(std::min(text.size(), one.size() + 1));
-    lines.all += one.empty() ? 0 : 1;
-    lines.like_rows += count_fields(one, delimiter) == columns ? 1 : 0;
+    const std::string_view line = text.substr(0, text.find_first_of("\r\n"));
+    text.remove_prefix(std::min(text.size(), line.size() + 1));
+    lines.all += line.empty() ? 0 : 1;
+    lines.like_rows += count_fields(line, delimiter) == columns ? 1 : 0;
   }
   return lines;
 }
