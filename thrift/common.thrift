@@ -35,9 +35,26 @@ enum Optimizer {
 /** The learning rate schedule, which spans the whole job. */
 enum Schedule { UNKNOWN = 0, CONSTANT = 1, COSINE = 2, ONE_CYCLE = 3 }
 
+/** An option that resolves a diagnostic. */
+struct Remedy {
+  1: string option,          // The option's name, which is also its field in a request.
+  2: optional string value,  // The text of its value; null if the user has to choose.
+  3: string advice           // A clause in which {} stands for the option and its value.
+}
+
+/** A note, a warning or the cause of an error. */
+struct Diagnostic {
+  1: string code,    // A stable identifier, such as target_leakage; empty if unclassified.
+  2: string option,  // The option that is at fault, or empty.
+  3: string column,  // The column that the message is about, or empty.
+  4: string message,
+  5: optional Remedy remedy
+}
+
 /** The request is invalid. Retrying it will not help. */
 exception InvalidRequest {
-  1: string message  // A one-line, human-readable explanation.
+  1: string message,  // A one-line, human-readable explanation.
+  2: optional Diagnostic diagnostic
 }
 
 /** The server is temporarily unable to handle the request. A retry may succeed. */

@@ -6,6 +6,7 @@
 #include <stdexcept>
 #include <string>
 
+#include "base/diagnostic.h"
 #include "gradmill/error.h"
 
 namespace gradmill {
@@ -48,6 +49,24 @@ class PeerOutOfMemory final : public Error {
 /// Shorthand for the most common error.
 [[nodiscard]] inline Error invalid_input(const std::string& message) {
   return {ErrorCode::kInvalidInput, message};
+}
+[[nodiscard]] inline Error invalid_input(const Diagnostic& cause) {
+  return {ErrorCode::kInvalidInput, cause};
+}
+
+/// Returns the kInvalidInput for an unusable value of `option`, whose name has underscores.
+[[nodiscard]] inline Error invalid_option(const std::string& option,
+                                          const std::string& message,
+                                          const Remedy& remedy = {}) {
+  return invalid_input(
+      Diagnostic{.code = "invalid_option", .option = option, .message = message, .remedy = remedy});
+}
+
+/// Returns `error` with "CONTEXT: " in front of its message.
+[[nodiscard]] inline Error with_context(const std::string& context, const Error& error) {
+  Diagnostic cause = error.diagnostic();
+  cause.message.insert(0, context + ": ");
+  return {error.code(), cause};
 }
 
 }  // namespace gradmill

@@ -14,6 +14,7 @@
 #include "protocol/model_name.h"
 #include "protocol/rule_names.h"
 #include "protocol/specification_check.h"
+#include "wire/diagnostic_convert.h"
 
 namespace gradmill::wire {
 namespace {
@@ -217,6 +218,24 @@ const std::string& call_from(const std::string& call_id) {
     throw invalid_input("the call id must be at most 64 ASCII characters, without spaces");
   }
   return call_id;
+}
+
+InvalidRequest invalid_request(const Error& error) {
+  auto exception = with_message<InvalidRequest>(error.what());
+  if (const gradmill::Diagnostic cause = error.diagnostic(); !cause.code.empty()) {
+    exception.__set_diagnostic(to_wire(cause));
+  }
+  return exception;
+}
+
+Error error_from(const std::string& peer, const InvalidRequest& invalid) {
+  if (!invalid.__isset.diagnostic) {
+    return invalid_input(peer + message_from(invalid.message));
+  }
+  // The round trip truncates and escapes what the peer sent.
+  gradmill::Diagnostic cause = decode_diagnostic(encode_diagnostic(from_wire(invalid.diagnostic)));
+  cause.message.insert(0, peer);
+  return invalid_input(cause);
 }
 
 std::string message_from(const std::string& message) {

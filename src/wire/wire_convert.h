@@ -124,6 +124,11 @@ template <class Exception>
   return exception;
 }
 
+/// Convert between an Error and an InvalidRequest, keeping the diagnostic. `peer` is a prefix for
+/// the message.
+[[nodiscard]] InvalidRequest invalid_request(const Error& error);
+[[nodiscard]] Error error_from(const std::string& peer, const InvalidRequest& invalid);
+
 /// Runs a request handler, converting Error and std::bad_alloc to IDL exceptions.
 template <class Work>
 auto translate(const Work& work) {
@@ -143,7 +148,7 @@ auto translate(const Work& work) {
       case ErrorCode::kNotAllowed:
         throw with_message<NotAllowed>(error.what());
       default:
-        throw with_message<InvalidRequest>(error.what());
+        throw invalid_request(error);
     }
   } catch (const std::bad_alloc&) {
     throw out_of_memory();
@@ -159,7 +164,7 @@ auto untranslate(const std::string& peer, const Call& call) {
   try {
     return call();
   } catch (const InvalidRequest& invalid) {
-    throw Error(ErrorCode::kInvalidInput, peer + message_from(invalid.message));
+    throw error_from(peer, invalid);
   } catch (const Unavailable& unavailable) {
     if (unavailable.__isset.leader) {
       throw NotLeader(peer + message_from(unavailable.message), message_from(unavailable.leader));
