@@ -206,8 +206,8 @@ struct TrainingConfig {
   20: optional string link,        // The link function: identity (the default), log or logit.
   21: optional double lowest,      // The lower bound of predicted values.
   22: optional double highest,     // The upper bound of predicted values.
-  17: map<string, double> numbers  // Numeric hyperparameters by key, such as eta (the learning
-                                   // rate). Omitted keys take their defaults; unknown keys are
+  17: map<string, double> numbers  // Numeric hyperparameters by name, such as learning_rate.
+                                   // Omitted names take their defaults; unknown names are
                                    // rejected.
 }
 

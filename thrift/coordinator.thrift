@@ -11,7 +11,7 @@ enum ServerOptimizer { UNKNOWN = 0, AVERAGE = 1, MOMENTUM = 2, ADAM = 3 }
 /** Configures the coordinator's weight update at the end of each round. */
 struct ServerRule {
   1: ServerOptimizer optimizer,  // The optimiser. Its state persists across rounds.
-  2: double eta,                 // The server learning rate, above 0.
+  2: double learning_rate,       // The server learning rate, above 0.
   3: double momentum             // Momentum in [0, 1). It is beta1 for ADAM and 0 for AVERAGE.
 }
 
@@ -26,7 +26,7 @@ struct PredictionPlan {
   7: bool labelled,        // If true, each row carries its actual class as an index into `labels`;
                            // indices past the end are the markers of src/protocol/row_mark.h. If
                            // false, all row labels are 0.
-  8: i32 amounts,          // Number of regression targets; 0 for a classifier.
+  8: i32 target_count,     // Number of regression targets; 0 for a classifier.
   9: i32 probabilities,    // Number of class probabilities returned per row, or 0 if only the
                            // probability of the predicted class is returned.
   10: optional common.BackboneInfo backbone,  // Set if the model has a pretrained network.
@@ -71,7 +71,7 @@ struct TrainingPlan {
                                                // used.
   14: optional common.Digest validation_rows,  // Fingerprint of the validation rows and targets,
                                                // independent of their encoding.
-  15: optional bool lacks_far_rows,            // True if validation rows far outside the training
+  15: optional bool outliers_removed,          // True if validation rows far outside the training
                                                // range were excluded.
   16: optional common.BlobRef backbone,  // The model file whose embeddings are the last features of
                                          // each row.
@@ -159,7 +159,7 @@ struct TaskReport {
   6: i32 epochs,       // Number of complete passes over the shard.
   7: double loss,      // Training loss summed over the last epoch, or the mean over all steps
                        // scaled to one epoch.
-  8: i32 offers,       // Number of attempts at this task, across all nodes.
+  8: i32 attempts,     // Number of attempts at this task, across all nodes.
   9: list<common.EpochMetrics> curve,  // The learning curve, if the task is a fit.
   10: optional i32 candidate,  // The configuration of an ensemble's fit, starting at 1.
   11: optional i32 fold        // Its cross-validation fold, starting at 1.
@@ -200,7 +200,7 @@ struct PredictionStatus {
   1: i64 rows,                  // Total number of rows in the job.
   2: i64 rows_done,             // Number of leading rows whose predictions are durable and
                                 // available from jobPredictions.
-  3: optional i64 wrong,        // Misclassified rows so far. Unset for unlabelled data.
+  3: optional i64 misclassified,  // Misclassified rows so far. Unset for unlabelled data.
   4: optional double accuracy,  // Accuracy on the labelled rows predicted so far.
   5: i32 batch_size,            // Rows per batch for the remaining batches.
   6: string model,              // The model name.
@@ -214,7 +214,7 @@ struct JobStatus {
                                                  // network or prediction.
   3: i64 revision,                               // Increases whenever the status changes.
   4: JobState state,
-  5: string asked,                               // The command in progress, if any: cancel, pause
+  5: string pending_command,                     // The command in progress, if any: cancel, pause
                                                  // or resume.
   6: string reason,                              // Why the job ended, as a code such as succeeded,
                                                  // cancelled, no_capacity or shard_failed.
@@ -242,7 +242,7 @@ struct JobStatus {
   20: i64 champion,                              // The champion version of the registered model, or
                                                  // 0 if it has no champion.
   27: map<string, double> metrics,               // Validation metrics of the registered version.
-  28: string doubt,                              // A warning that explains why the version was not
+  28: string quality_warning,                    // A warning that explains why the version was not
                                                  // promoted to champion automatically.
   21: i64 submitted (format = "time"),
   22: i64 ended (format = "time"),
@@ -274,7 +274,7 @@ struct ControlJobRequest {
 struct ControlJobResponse {
   1: string job_id,   // Copied from the request.
   2: JobState state,  // The job's state after the call.
-  3: string asked     // The command in progress, if any: cancel, pause or resume.
+  3: string pending_command  // The command in progress, if any: cancel, pause or resume.
 }
 
 /**
@@ -347,7 +347,7 @@ struct ExplainJobRequest {
 /** Explains what a node is doing for a job, or why it runs none of the job's tasks. */
 struct NodeExplanation {
   1: string node,                  // The node's address, as host:port.
-  2: i32 offers,                   // The job's task attempts in flight on this node.
+  2: i32 attempts,                 // The job's task attempts in flight on this node.
   3: i32 queued,                   // The job's tasks waiting for a slot on this node.
   4: i64 tasks,                    // Number of accepted task results.
   5: string reason,                // Why no attempt is in flight: failed, suspect, left,
@@ -418,8 +418,8 @@ struct JobPredictionsRequest {
   2: i64 first_row,  // Zero-based index of the first row to return.
   3: i32 rows_max,   // Maximum number of rows, at least 1. Values above 65536 are clamped.
   4: i32 wait_ms,    // Maximum wait for output, at most 1000 ms. Ignored once the job has ended.
-  5: bool has_all    // With `first_row` at the end of the output, acknowledges that the caller has
-                     // saved every row. The job may then be garbage-collected early.
+  5: bool acknowledge  // With `first_row` at the end of the output, acknowledges that the caller
+                       // has saved every row. The job may then be garbage-collected early.
 }
 
 struct JobPredictionsResponse {
@@ -511,7 +511,7 @@ struct CollectGarbageResponse {
   4: i64 more_jobs,       // Number of removed jobs that did not fit in `jobs`.
   5: i64 more_files,      // Number of removed files that did not fit in `files`.
   6: bool dry_run,        // True if this was a dry run and nothing was removed.
-  7: i64 folder_bytes,    // Total size of the stored blobs before the collection.
+  7: i64 stored_bytes,    // Total size of the stored blobs before the collection.
   8: bool unfinished      // True if the collection timed out or a removal failed. Call again.
 }
 
@@ -577,7 +577,7 @@ struct ModelDetails {
                                                // unset if unknown.
   17: i32 round,                               // The round that produced the weights; 0 if unknown.
   18: i64 seed,                                // The 64-bit random seed, as a signed integer.
-  19: list<NamedValue> rule,                   // The training hyperparameters.
+  19: list<NamedValue> hyperparameters,        // The training hyperparameters.
   20: list<RoundError> errors,                 // The error of each validated round, in order.
   21: optional Confusion confusion,            // The confusion matrix at `round`.
   24: i32 members,                             // Number of ensemble members, whose predictions are
@@ -589,7 +589,7 @@ struct ModelDetails {
   27: string metric,                           // Name of the model selection metric.
   28: optional common.Digest validation_rows,  // Fingerprint of the validation rows and targets,
                                                // independent of their encoding.
-  29: string doubt,                            // A warning that explains why the version was not
+  29: string quality_warning,                  // A warning that explains why the version was not
                                                // promoted to champion automatically.
   32: list<string> warnings,                   // Likely problems with the training data.
   33: string split,                            // Either group COLUMN or time COLUMN; empty for a
@@ -724,7 +724,7 @@ struct NodeTask {
   2: string kind,    // The job type: training, ensemble, search, network or prediction.
   3: i32 round,      // Round number, starting at 1.
   4: i32 shard,      // Shard number starting at 1, or the batch number for a prediction job.
-  5: bool begun,     // True once the node has confirmed that the task started.
+  5: bool started,   // True once the node has confirmed that the task started.
   6: double seconds  // Time since the task was dispatched.
 }
 
@@ -733,17 +733,17 @@ struct NodeStatus {
   2: NodeState state,
   3: NodeSource source,                        // Whether the node came from the node list, joined
                                                // by itself or was added by a client.
-  4: string trouble,                           // Why the node cannot run tasks or serve
+  4: string status_message,                    // Why the node cannot run tasks or serve
                                                // predictions; empty if it can.
   5: string incarnation,                       // The random ID of the node's last known process.
   6: i32 slots,
   7: i32 running,                              // Number of task attempts in flight.
-  8: optional double heard_seconds_ago,        // Time since the last contact; unset if none.
+  8: optional double last_contact_seconds_ago,  // Time since the last contact; unset if none.
   9: double uptime_seconds,                    // Uptime of the node process.
   10: i64 tasks,                               // Number of accepted task results.
   11: i64 refused,                             // Task attempts refused because of simulated load.
   12: i64 failed,                              // Task attempts that failed because of the node.
-  13: i64 copies,                              // Speculative attempts that duplicated a straggler's
+  13: i64 speculative_attempts,                // Speculative attempts that duplicated a straggler's
                                                // task.
   14: i64 heartbeats_missed,
   15: i64 false_suspicions,                    // How often the node was marked suspect or failed
@@ -758,7 +758,7 @@ struct NodeStatus {
                                                // prediction.
   21: double load_probability,                 // Probability that simulated load affects a task
                                                // attempt.
-  20: list<NodeTask> doing,                    // The tasks currently assigned to the node.
+  20: list<NodeTask> active_tasks,             // The tasks currently assigned to the node.
   22: string name,                             // The node's --name, which may be empty.
   23: double cpu_percent,                      // Recent CPU use of the process; 100 is one core.
   24: i64 memory_bytes,                        // Resident set size of the process.
@@ -880,7 +880,7 @@ struct CoordinatorStatus {
   2: double uptime_seconds,
   3: string policy,          // Name of the scheduling policy.
   4: i64 epoch,              // How often a coordinator has become the leader of this cluster.
-  5: i64 folder_bytes,       // Total size of the stored blobs.
+  5: i64 stored_bytes,       // Total size of the stored blobs.
   6: map<string, i32> jobs,  // Number of jobs in each state.
   7: map<string, i32> nodes  // Number of nodes in each state.
 }
@@ -940,12 +940,12 @@ struct ServedModelResponse {
   3: i32 features,         // Number of features per row.
   4: list<string> labels,  // The class labels, ordered by class index.
   5: common.BlobRef file,  // The model file, in safetensors format.
-  6: i32 amounts,          // Number of regression targets; 0 for a classifier.
+  6: i32 target_count,     // Number of regression targets; 0 for a classifier.
   7: i32 probabilities,    // Number of class probabilities returned per row, or 0 if only the
                            // probability of the predicted class is returned.
   8: bool has_encoder,     // True if the model file includes an encoder that converts table rows to
                            // features.
-  9: bool stand_in,        // True if the newest version was chosen because the request gave only a
+  9: bool is_fallback,     // True if the newest version was chosen because the request gave only a
                            // name and the model has no champion.
   10: optional common.BackboneInfo backbone,  // Set if the model has a pretrained network.
   11: i32 embedding        // If positive, a prediction is this many 32-bit floats, without a class.

@@ -9,7 +9,7 @@ struct TaskId {
   1: string job_id,  // The job's ID at the coordinator.
   2: i32 round,      // Round number, starting at 1.
   3: i32 shard,      // Zero-based index into the job's shard list.
-  4: i64 offer       // Attempt ID, starting at 1. It changes each time the task is sent to a node.
+  4: i64 attempt     // Attempt ID, starting at 1. It changes each time the task is sent to a node.
 }
 
 /** How the node's simulated load, with load probability p, affects a task attempt. */

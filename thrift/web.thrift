@@ -109,11 +109,12 @@ struct ColumnReport {
   1: string name,
   2: string type,                // One of number, category, date, text, identifier or constant.
   3: bool used,                  // True if the column is used as a feature or a label.
-  4: i64 gaps,                   // Number of missing values.
+  4: i64 missing,                // Number of missing values.
   5: i64 values,                 // Number of distinct values.
-  6: string least,               // The minimum of a numeric or date column.
-  7: string largest,             // The maximum of a numeric or date column.
-  8: list<ValueCount> commonest  // For other columns, the most frequent values in descending order.
+  6: string minimum,             // The minimum of a numeric or date column.
+  7: string maximum,             // The maximum of a numeric or date column.
+  8: list<ValueCount> most_frequent  // For other columns, the most frequent values in descending
+                                     // order.
 }
 
 /** The inferred schema of a table. */
@@ -131,7 +132,7 @@ struct DataDescription {
   1: DataFile file,
   2: list<string> names,           // Names of all columns.
   3: optional TableSchema schema,  // Null if the table cannot be trained on with these options.
-  4: string obstacle,              // The error message if `schema` is null.
+  4: string error_message,         // The error message if `schema` is null.
   5: list<list<string>> preview    // The first 10 rows as parsed, in the order of `names`. Missing
                                    // values are empty, and long texts are truncated.
 }
@@ -219,7 +220,7 @@ struct Preparation {
 
 /** Whether the cluster has the software to train on images. */
 struct ImageTrainingCheck {
-  1: string obstacle  // What is missing, and how to install it; empty if nothing is.
+  1: string error_message  // What is missing, and how to install it; empty if nothing is.
 }
 
 struct PreparationRequest {
@@ -274,7 +275,7 @@ struct JobOutputRequest {
   1: string job_id,
   2: i64 first_row,        // Zero-based index of the first row to return.
   3: i32 rows_max = 1000,  // Maximum number of rows, from 1 to 65536.
-  4: bool has_all          // With `first_row` at the end of the output, acknowledges that the
+  4: bool acknowledge      // With `first_row` at the end of the output, acknowledges that the
                            // caller has saved every row. The job may then be garbage-collected
                            // early.
 }
@@ -335,7 +336,7 @@ struct ExampleRow {
 }
 
 /** The outcome of a task attempt. A fit that has yielded continues from its checkpoint. */
-enum OfferOutcome {
+enum TaskSpanOutcome {
   UNKNOWN = 0, RUNNING = 1, DONE = 2, REFUSED = 3, FAILED = 4, CANCELLED = 5, YIELDED = 6
 }
 
@@ -350,7 +351,7 @@ struct TaskSpan {
   7: double queued,   // Time that the task spent queued before dispatch.
   8: double compute,  // Computation time on the node.
   9: double delay,    // Delay on the node caused by simulated load.
-  10: OfferOutcome outcome,
+  10: TaskSpanOutcome outcome,
   11: string reason,  // Why the attempt failed, such as connection_lost or invalid_result.
   12: bool repeated   // True if this is a retry after a failed attempt.
 }

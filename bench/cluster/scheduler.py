@@ -70,7 +70,7 @@ def epochs_of_latest_job(cluster):
 def rounds(data, count, hidden=24):
     """The arguments of a round-based job. All options here and in ensemble() also exist in version 0.1."""
     return ["job", "submit", "train", "--data", data, "--rounds", count, "--epochs", 1, "--hidden", hidden,
-            "--eta", 0.0001]
+            "--learning-rate", 0.0001]
 
 
 def ensemble(members, width):

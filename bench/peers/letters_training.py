@@ -77,7 +77,7 @@ def parser(description: str) -> argparse.ArgumentParser:
     options.add_argument("--hidden", default="256,128")
     options.add_argument("--optimizer", choices=("sgd", "nesterov", "adam"), default="nesterov")
     options.add_argument("--momentum", type=float, default=0.9, help="for adam, its beta 1")
-    options.add_argument("--eta", type=float, default=0.1)
+    options.add_argument("--learning-rate", type=float, default=0.1)
     options.add_argument("--schedule", choices=SCHEDULES, default="one-cycle")
     options.add_argument("--batch", type=int, default=128)
     options.add_argument("--label-smoothing", type=float, default=0.1)

@@ -49,8 +49,8 @@ def rows_trainer(task: Task) -> rate.Trainer:
         np.multiply(dz, np.greater(z, 0, out=mask), out=dz)
         np.dot(h.T, p, out=dv)
         np.dot(x.T, dz, out=dw)
-        np.subtract(v, np.multiply(dv, task.eta, out=dv), out=v)
-        np.subtract(w, np.multiply(dw, task.eta, out=dw), out=w)
+        np.subtract(v, np.multiply(dv, task.learning_rate, out=dv), out=v)
+        np.subtract(w, np.multiply(dw, task.learning_rate, out=dw), out=w)
         return samples
 
     return step
@@ -85,8 +85,8 @@ def columns_trainer(task: Task) -> rate.Trainer:
         np.multiply(dz, np.greater(z, 0, out=mask), out=dz)
         np.dot(p, h.T, out=dv)
         np.dot(dz, x.T, out=dw)
-        np.subtract(v, np.multiply(dv, task.eta, out=dv), out=v)
-        np.subtract(w, np.multiply(dw, task.eta, out=dw), out=w)
+        np.subtract(v, np.multiply(dv, task.learning_rate, out=dv), out=v)
+        np.subtract(w, np.multiply(dw, task.learning_rate, out=dw), out=w)
         return samples
 
     return step

@@ -10,7 +10,7 @@ class Task(NamedTuple):
     layers: tuple[int, ...]
     batch: int  # 0: all rows in one batch
     optimizer: str
-    eta: float  # of the summed gradient for full batches, of the mean otherwise
+    learning_rate: float  # of the summed gradient for full batches, of the mean otherwise
     rows: Callable[[], data.Rows]
 
 

@@ -87,15 +87,15 @@ def forward(m: Memory, x: Tensor, labels: Tensor, smoothing: float) -> None:
     delta.scatter_add_(0, labels, m.minus_target)
 
 
-def sgd_step(m: Memory, x: Tensor, labels: Tensor, eta: float, smoothing: float) -> None:
+def sgd_step(m: Memory, x: Tensor, labels: Tensor, learning_rate: float, smoothing: float) -> None:
     """The products of the gradient add straight into the weights."""
     forward(m, x, labels, smoothing)
     for i in range(len(m.w) - 1):
         k = len(m.w) - 1 - i
         torch.mm(m.wt[k], m.d[k], out=m.d[k - 1])
-        m.w[k].addmm_(m.d[k], m.h[k].t(), alpha=-eta)
+        m.w[k].addmm_(m.d[k], m.h[k].t(), alpha=-learning_rate)
         m.d[k - 1].mul_(m.a[k - 1].sign_())
-    m.w[0].addmm_(m.d[0], x.t(), alpha=-eta)
+    m.w[0].addmm_(m.d[0], x.t(), alpha=-learning_rate)
 
 
 def fill_gradient(m: Memory, x: Tensor, labels: Tensor, smoothing: float) -> None:
@@ -109,24 +109,24 @@ def fill_gradient(m: Memory, x: Tensor, labels: Tensor, smoothing: float) -> Non
     torch.mm(m.d[0], x.t(), out=m.g[0])
 
 
-def nesterov(m: Memory, batch: int, eta: float, momentum: float) -> None:
+def nesterov(m: Memory, batch: int, learning_rate: float, momentum: float) -> None:
     m.moment1.mul_(momentum).add_(m.gradient)
-    m.flat.add_(m.gradient, alpha=-eta / batch).add_(m.moment1, alpha=-eta / batch * momentum)
+    m.flat.add_(m.gradient, alpha=-learning_rate / batch).add_(m.moment1, alpha=-learning_rate / batch * momentum)
 
 
-def adam(m: Memory, batch: int, eta: float, momentum: float, step: int) -> None:
+def adam(m: Memory, batch: int, learning_rate: float, momentum: float, step: int) -> None:
     """The summed gradient only scales the moments, and so epsilon."""
     correction2 = (1 - 0.999 ** step) ** 0.5
     m.moment1.lerp_(m.gradient, 1 - momentum)
     m.moment2.mul_(0.999).addcmul_(m.gradient, m.gradient, value=1 - 0.999)
     torch.sqrt(m.moment2, out=m.scratch).add_(1e-8 * batch * correction2)
-    m.flat.addcdiv_(m.moment1, m.scratch, value=-eta * correction2 / (1 - momentum ** step))
+    m.flat.addcdiv_(m.moment1, m.scratch, value=-learning_rate * correction2 / (1 - momentum ** step))
 
 
 def steps(m: Memory, x: Tensor, labels: Tensor, order: Tensor, batch: int, rows: bool, rule: Rule,
-          etas: List[float], first: int) -> None:
-    """A step for each eta, on the next `batch` of the order; `first` is the step's number from 1."""
-    for i in range(len(etas)):
+          learning_rates: List[float], first: int) -> None:
+    """A step for each learning_rate, on the next `batch` of the order; `first` is the step's number from 1."""
+    for i in range(len(learning_rates)):
         index = order[i * batch:(i + 1) * batch]
         torch.index_select(labels, 1, index, out=m.labels)
         if rows:
@@ -134,13 +134,13 @@ def steps(m: Memory, x: Tensor, labels: Tensor, order: Tensor, batch: int, rows:
         else:
             torch.index_select(x, 1, index, out=m.h[0])
         if rule.name == "sgd":
-            sgd_step(m, m.h[0], m.labels, etas[i] / batch, rule.smoothing)
+            sgd_step(m, m.h[0], m.labels, learning_rates[i] / batch, rule.smoothing)
         else:
             fill_gradient(m, m.h[0], m.labels, rule.smoothing)
             if rule.name == "adam":
-                adam(m, batch, etas[i], rule.momentum, first + i)
+                adam(m, batch, learning_rates[i], rule.momentum, first + i)
             else:
-                nesterov(m, batch, etas[i], rule.momentum)
+                nesterov(m, batch, learning_rates[i], rule.momentum)
 
 
 def with_one(x: Tensor, rows: bool) -> Tensor:
@@ -155,20 +155,20 @@ def trainer(task: Task, rows: bool = False) -> Trainer:
     x, labels = with_one(torch.from_numpy(data.x), rows), torch.from_numpy(data.labels).view(1, -1)
     torch.manual_seed(1)
     m = memory(task.layers, task.batch or samples, rows)
-    etas = [task.eta] * (samples // (task.batch or samples))
+    learning_rates = [task.learning_rate] * (samples // (task.batch or samples))
     rule = Rule(task.optimizer)
     first = 1
 
     @torch.inference_mode()
     def full() -> int:
-        sgd_step(m, x, labels, task.eta, 0.0)
+        sgd_step(m, x, labels, task.learning_rate, 0.0)
         return samples
 
     @torch.inference_mode()
     def epoch() -> int:
         nonlocal first
-        steps(m, x, labels, torch.randperm(samples), task.batch, rows, rule, etas, first)
-        first += len(etas)
-        return len(etas) * task.batch
+        steps(m, x, labels, torch.randperm(samples), task.batch, rows, rule, learning_rates, first)
+        first += len(learning_rates)
+        return len(learning_rates) * task.batch
 
     return epoch if task.batch else full

@@ -11,8 +11,8 @@ import torch_modules
 
 
 class Engine(Protocol):
-    def train(self, order: Tensor, etas: list[float]) -> None:
-        """A step for each eta, on the next batch of the order."""
+    def train(self, order: Tensor, learning_rates: list[float]) -> None:
+        """A step for each learning_rate, on the next batch of the order."""
 
     def errors(self, x: Tensor, labels: Tensor) -> int:
         """Counts the rows that the current weights misclassify."""
@@ -43,9 +43,9 @@ class Modules:
             self.optimizer = torch.optim.SGD(self.net.parameters(), 1.0, momentum,
                                              nesterov=momentum > 0, fused=True)
 
-    def train(self, order: Tensor, etas: list[float]) -> None:
-        for eta, index in zip(etas, order.split(self.batch)):
-            self.optimizer.param_groups[0]["lr"] = eta
+    def train(self, order: Tensor, learning_rates: list[float]) -> None:
+        for learning_rate, index in zip(learning_rates, order.split(self.batch)):
+            self.optimizer.param_groups[0]["lr"] = learning_rate
             self.optimizer.zero_grad(set_to_none=True)
             output = self.net(self.x.index_select(0, index))
             self.loss_of(output, self.labels.index_select(0, index)).backward()
@@ -72,10 +72,10 @@ class ByHand:
         self.first = 1
 
     @torch.inference_mode()
-    def train(self, order: Tensor, etas: list[float]) -> None:
+    def train(self, order: Tensor, learning_rates: list[float]) -> None:
         torch_by_hand.steps(self.memory, self.x, self.labels, order, self.batch, True, self.rule,
-                            etas, self.first)
-        self.first += len(etas)
+                            learning_rates, self.first)
+        self.first += len(learning_rates)
 
     @torch.inference_mode()
     def errors(self, x: Tensor, labels: Tensor) -> int:

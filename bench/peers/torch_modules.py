@@ -22,9 +22,9 @@ def trainer(task: Task, fused: bool = True) -> Trainer:
     x, labels = torch.from_numpy(rows.x), torch.from_numpy(rows.labels)
     net = model(task.layers)
     if task.optimizer == "adam":
-        optimizer = torch.optim.Adam(net.parameters(), task.eta, fused=fused)
+        optimizer = torch.optim.Adam(net.parameters(), task.learning_rate, fused=fused)
     else:
-        optimizer = torch.optim.SGD(net.parameters(), task.eta, fused=fused)
+        optimizer = torch.optim.SGD(net.parameters(), task.learning_rate, fused=fused)
     loss_of = nn.CrossEntropyLoss(reduction="mean" if task.batch else "sum")
 
     def step(batch_x: torch.Tensor, batch_labels: torch.Tensor) -> None:

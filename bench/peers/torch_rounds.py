@@ -35,7 +35,7 @@ class Orders:
 def server_step(weights: Tensor, mean: Tensor, velocity: Tensor, o: argparse.Namespace) -> None:
     """Momentum on the mean delta; with a momentum of 0 and a rate of 1 it is plain averaging."""
     velocity.mul_(o.server_momentum).add_(mean)
-    weights.add_(velocity, alpha=o.server_eta)
+    weights.add_(velocity, alpha=o.server_learning_rate)
 
 
 def train(o: argparse.Namespace, letters: Letters) -> None:
@@ -45,11 +45,11 @@ def train(o: argparse.Namespace, letters: Letters) -> None:
     weights = live.clone()
     mean, velocity = torch.zeros_like(weights), torch.zeros_like(weights)
     orders = [Orders(rows, o.batch) for rows in letters.shards]
-    etas = SCHEDULES[o.schedule](o.eta, o.steps_per_round * o.rounds)
+    learning_rates = SCHEDULES[o.schedule](o.learning_rate, o.steps_per_round * o.rounds)
 
     @torch.inference_mode()
     def one_round(position: int) -> None:
-        part = etas[position * o.steps_per_round:(position + 1) * o.steps_per_round]
+        part = learning_rates[position * o.steps_per_round:(position + 1) * o.steps_per_round]
         mean.zero_()
         for order in orders:
             live.copy_(weights)
@@ -70,6 +70,6 @@ if __name__ == "__main__":
     options = parser(__doc__.splitlines()[0])
     options.add_argument("--rounds", type=int, default=20)
     options.add_argument("--steps-per-round", type=int, default=93)
-    options.add_argument("--server-eta", type=float, default=0.7)
+    options.add_argument("--server-learning-rate", type=float, default=0.7)
     options.add_argument("--server-momentum", type=float, default=0.7)
     serve(options, train)

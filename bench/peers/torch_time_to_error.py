@@ -19,7 +19,7 @@ def train(o: argparse.Namespace, letters: Letters) -> None:
     course = Course(engine, letters)
     rows = len(letters.labels)
     steps = rows // o.batch
-    etas = SCHEDULES[o.schedule](o.eta, steps * o.epochs)
+    learning_rates = SCHEDULES[o.schedule](o.learning_rate, steps * o.epochs)
     bounds = [steps * k // o.validations for k in range(o.validations + 1)]
     for epoch in range(o.epochs):
         order = torch.arange(0)
@@ -29,7 +29,7 @@ def train(o: argparse.Namespace, letters: Letters) -> None:
             order = torch.randperm(rows)
         course.run(permute)
         for start, stop in zip(bounds, bounds[1:]):
-            part = etas[epoch * steps + start:epoch * steps + stop]
+            part = learning_rates[epoch * steps + start:epoch * steps + stop]
             course.run(lambda: engine.train(order[start * o.batch:], part))
             course.validate(epoch + stop / steps)
     course.report("epochs")

@@ -47,7 +47,7 @@ def main():
         peaks = peak_anonymous_mb(
             [*cluster.coordinators, *cluster.nodes],
             lambda: subprocess.run(command, cwd=cluster.directory, stdout=subprocess.DEVNULL, check=True))
-        stored = cluster.client("coordinator", "show")["folder_bytes"] / 1e6
+        stored = cluster.client("coordinator", "show")["stored_bytes"] / 1e6
         print(f"Peak anonymous memory with {stored:.0f} MB of shards (two rounds, {time.monotonic() - start:.0f} s)")
         for server, peak in peaks.items():
             print(f"  {server.name:20}{peak:.0f} MB")

@@ -12,15 +12,15 @@ class Recipe(NamedTuple):
     options: str
 
 
-def nesterov(hidden: str, batch: int, eta: float, epochs: int) -> Recipe:
-    return Recipe(f"Nesterov, {hidden}, batch {batch}, one cycle of {epochs} epochs, learning rate {eta}",
-                  ALL_ROWS, f"--optimizer nesterov --hidden {hidden} --batch {batch} --eta {eta} "
+def nesterov(hidden: str, batch: int, learning_rate: float, epochs: int) -> Recipe:
+    return Recipe(f"Nesterov, {hidden}, batch {batch}, one cycle of {epochs} epochs, learning rate {learning_rate}",
+                  ALL_ROWS, f"--optimizer nesterov --hidden {hidden} --batch {batch} --learning-rate {learning_rate} "
                             f"--epochs {epochs}")
 
 
-def adam(epochs: int, eta: float) -> Recipe:
-    return Recipe(f"Adam, 256,128, batch 128, one cycle of {epochs} epochs, learning rate {eta}",
-                  ALL_ROWS, f"--optimizer adam --batch 128 --eta {eta} --epochs {epochs}")
+def adam(epochs: int, learning_rate: float) -> Recipe:
+    return Recipe(f"Adam, 256,128, batch 128, one cycle of {epochs} epochs, learning rate {learning_rate}",
+                  ALL_ROWS, f"--optimizer adam --batch 128 --learning-rate {learning_rate} --epochs {epochs}")
 
 
 # An untuned recipe, which is also reported separately.
@@ -37,9 +37,9 @@ RECIPES = [
     adam(9, 0.01),
     adam(5, 0.02),
     Recipe("11 shards, averaged after each epoch", ROUNDS,
-           "--batch 16 --eta 0.1 --steps-per-round 93 --rounds 24 --server-eta 0.7 "
+           "--batch 16 --learning-rate 0.1 --steps-per-round 93 --rounds 24 --server-learning-rate 0.7 "
            "--server-momentum 0.7"),
     Recipe("gradmill's fast preset: 11 shards, averaged every 9 steps", ROUNDS,
-           "--batch 32 --eta 0.6 --momentum 0.8 --label-smoothing 0.05 --steps-per-round 9 "
-           "--rounds 62 --server-eta 1 --server-momentum 0.7"),
+           "--batch 32 --learning-rate 0.6 --momentum 0.8 --label-smoothing 0.05 --steps-per-round 9 "
+           "--rounds 62 --server-learning-rate 1 --server-momentum 0.7"),
 ]

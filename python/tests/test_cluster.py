@@ -87,7 +87,7 @@ def on(cluster, estimator):
 
 
 def running_tasks(client):
-    return [task for node in client.nodes() for task in node["doing"] if task["begun"]]
+    return [task for node in client.nodes() for task in node["active_tasks"] if task["started"]]
 
 
 def assert_same_network(actual, expected):

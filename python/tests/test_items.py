@@ -278,7 +278,7 @@ def test_a_cluster_trains_the_same_model_and_reuses_embeddings(files, client, cl
 
 def test_ctrl_c_cancels_an_embedding_job(colours, request):
     def interrupt():
-        wait_until(lambda: client.nodes()[0]["doing"], "the job to start")
+        wait_until(lambda: client.nodes()[0]["active_tasks"], "the job to start")
         signal.pthread_kill(threading.main_thread().ident, signal.SIGINT)
 
     previous = signal.signal(signal.SIGINT, signal.default_int_handler)

@@ -21,6 +21,8 @@ gradmill_sources(gradmill_coordinator_store
 gradmill_sources(gradmill_coordinator_program
   SOURCES auto_tls.cc autoscaling.cc composition.cc protection.cc adapter/checking_processor.cc
           adapter/coordinator_handler.cc adapter/enrollment_handler.cc adapter/file_handler.cc
+          adapter/blob_handler.cc adapter/client_session.cc adapter/cluster_handler.cc adapter/job_handler.cc
+          adapter/model_handler.cc adapter/user_handler.cc
           adapter/thrift_node_link.cc autoscale/autoscaler.cc autoscale/kubernetes.cc autoscale/scaling_policy.cc
           autoscale/slurm.cc command_line/auto_tls_options.cc command_line/autoscale_options.cc
           command_line/backup_command.cc command_line/command_line.cc command_line/store_location.cc

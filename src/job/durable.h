@@ -49,7 +49,7 @@ struct Summary {
   bool exact = true;                         ///< Whether every round included every shard.
   std::uint64_t rows = 0;                    ///< The input rows of a batch job.
   std::uint64_t rows_done = 0;               ///< The leading rows that have an output.
-  std::uint64_t wrong = 0;                   ///< Among `rows_done`.
+  std::uint64_t misclassified = 0;           ///< Among `rows_done`.
   std::uint64_t unlabelled = 0;              ///< Among `rows_done`.
   std::uint32_t batch_rows = 0;
   /// The digest of a complete ensemble's parameters, which are only a part of its output.

@@ -189,6 +189,12 @@ std::string option_name(std::string_view key) {
   return "--" + std::string(key);
 }
 
+std::string api_name(std::string_view key) {
+  std::string name = option_name(key).substr(2);
+  std::ranges::replace(name, '-', '_');
+  return name;
+}
+
 bool Hyperparameter::applies_to(Optimizer optimizer) const {
   return std::find(optimizers.begin(), optimizers.end(), optimizer) != optimizers.end();
 }
@@ -209,7 +215,7 @@ void Hyperparameter::set(TrainingConfig& rule, double value) const {
 
 void Hyperparameter::check(double value) const {
   if (!range.contains(value)) {
-    throw invalid_input(std::string(name) + " must be " + range.description());
+    throw invalid_input(option_name(name).substr(2) + " must be " + range.description());
   }
 }
 

@@ -60,6 +60,10 @@ struct Hyperparameter {
 /// "dropout" or "--learning-rate" for "eta".
 [[nodiscard]] std::string option_name(std::string_view key);
 
+/// Returns a hyperparameter's name in JSON and RPC messages, such as "learning_rate". The keys
+/// themselves cannot change, because job digests, stores and model files contain them.
+[[nodiscard]] std::string api_name(std::string_view key);
+
 /// Describes one numeric hyperparameter of the server optimiser, with which the coordinator applies
 /// the averaged update of each round.
 struct ServerHyperparameter {

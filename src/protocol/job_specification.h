@@ -30,8 +30,8 @@ struct PredictionPlan {
 struct TableOrigin {
   std::string encoder;  ///< From table::Encoder::text(); empty for raw numeric features.
   std::vector<std::string> labels;  ///< Class names; if empty, the indices are the names.
-  Digest validation_rows;       ///< Identifies the rows regardless of encoding; zero if unknown.
-  bool lacks_far_rows = false;  ///< Whether outliers were removed from the validation rows.
+  Digest validation_rows;         ///< Identifies the rows regardless of encoding; zero if unknown.
+  bool outliers_removed = false;  ///< Whether outliers were removed from the validation rows.
   /// The model file whose embeddings follow the encoded features of each row.
   std::optional<BlobRef> backbone{};
   std::vector<std::string> text_columns{};  ///< In feature order; empty for images.

@@ -157,7 +157,7 @@ struct ServedModel {
   std::vector<std::string> labels;  ///< By class index; empty for regression.
   PredictionLayout layout{};
   bool has_encoder = false;  ///< Whether the file has a feature encoder.
-  bool is_stand_in = false;  ///< Whether it substitutes for a missing champion.
+  bool is_fallback = false;  ///< Whether it substitutes for a missing champion.
   /// If set, rows are items and `features` is 1.
   std::optional<BackboneInfo> backbone{};
 };

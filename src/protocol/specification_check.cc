@@ -199,8 +199,9 @@ void check_rule(const ml::TrainingConfig& rule) {
 
 void check_server_rule(const ml::ServerRule& rule) {
   for (const ml::ServerHyperparameter& parameter : ml::kServerHyperparameters) {
-    require(parameter.range.contains(rule.*parameter.field),
-            std::string(parameter.name) + " must be " + parameter.range.description());
+    require(
+        parameter.range.contains(rule.*parameter.field),
+        ml::option_name(parameter.name).substr(2) + " must be " + parameter.range.description());
     require(parameter.default_for(rule.optimizer) || rule.*parameter.field == 0,
             std::string(parameter.name) + " cannot be used with server-optimizer " +
                 std::string(name_of(rule.optimizer)));

@@ -35,7 +35,7 @@ constexpr EnumTable<ml::ServerOptimizer, ServerOptimizer::type, 3> kServerOptimi
 ServerRule server_rule_to_wire(const ml::ServerRule& rule) {
   ServerRule to;
   to.optimizer = to_wire(rule.optimizer, kServerOptimizers);
-  to.eta = rule.learning_rate;
+  to.learning_rate = rule.learning_rate;
   to.momentum = rule.momentum;
   return to;
 }
@@ -43,7 +43,7 @@ ServerRule server_rule_to_wire(const ml::ServerRule& rule) {
 ml::ServerRule server_rule_from(const ServerRule& rule) {
   ml::ServerRule to;
   to.optimizer = enum_from(rule.optimizer, kServerOptimizers, "the server optimizer");
-  to.learning_rate = rule.eta;
+  to.learning_rate = rule.learning_rate;
   to.momentum = rule.momentum;
   check_server_rule(to);
   return to;
@@ -88,8 +88,8 @@ TrainingPlan training_to_wire(const gradmill::TrainingPlan& plan) {
   if (plan.table.validation_rows != gradmill::Digest{}) {
     to.__set_validation_rows(to_wire(plan.table.validation_rows));
   }
-  if (plan.table.lacks_far_rows) {
-    to.__set_lacks_far_rows(true);
+  if (plan.table.outliers_removed) {
+    to.__set_outliers_removed(true);
   }
   if (plan.table.backbone) {
     to.__set_backbone(to_wire(*plan.table.backbone));
@@ -122,7 +122,7 @@ gradmill::TrainingPlan training_from(const TrainingPlan& plan) {
   to.metric = plan.metric;
   to.table.encoder = plan.encoder;
   to.table.labels = plan.labels;
-  to.table.lacks_far_rows = plan.lacks_far_rows;
+  to.table.outliers_removed = plan.outliers_removed;
   if (plan.__isset.validation_rows) {
     to.table.validation_rows = digest_from(plan.validation_rows, "the validation rows");
   }

@@ -38,7 +38,7 @@ Message model_fields_to_wire(const ServedModel& model) {
   to.file = to_wire(model.file);
   to.features = static_cast<std::int32_t>(model.features);
   to.labels = model.labels;
-  to.amounts = static_cast<std::int32_t>(model.layout.target_count);
+  to.target_count = static_cast<std::int32_t>(model.layout.target_count);
   to.probabilities = static_cast<std::int32_t>(model.layout.probabilities);
   to.embedding = static_cast<std::int32_t>(model.layout.embedding);
   if (model.backbone) {
@@ -55,9 +55,10 @@ ServedModel model_fields_from(const Message& message) {
   to.file = blob_from(message.file, "the model file");
   to.features = unsigned_from<std::uint32_t>(message.features, "the number of features");
   to.labels = message.labels;
-  to.layout = {unsigned_from<std::uint32_t>(message.amounts, "the number of regression targets"),
-               unsigned_from<std::uint32_t>(message.probabilities, "the number of probabilities"),
-               unsigned_from<std::uint32_t>(message.embedding, "the embedding width")};
+  to.layout = {
+      unsigned_from<std::uint32_t>(message.target_count, "the number of regression targets"),
+      unsigned_from<std::uint32_t>(message.probabilities, "the number of probabilities"),
+      unsigned_from<std::uint32_t>(message.embedding, "the embedding width")};
   if (message.__isset.backbone) {
     to.backbone = backbone_from(message.backbone);
   }
@@ -150,14 +151,14 @@ gradmill::BackboneInfo backbone_from(const BackboneInfo& backbone) {
 ServedModelResponse to_wire(const ServedModel& model) {
   auto to = model_fields_to_wire<ServedModelResponse>(model);
   to.has_encoder = model.has_encoder;
-  to.stand_in = model.is_stand_in;
+  to.is_fallback = model.is_fallback;
   return to;
 }
 
 ServedModel served_model_from(ServedModelResponse&& response) {
   ServedModel to = model_fields_from(response);
   to.has_encoder = response.has_encoder;
-  to.is_stand_in = response.stand_in;
+  to.is_fallback = response.is_fallback;
   check_served_model(to);
   return to;
 }

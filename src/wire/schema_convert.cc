@@ -28,11 +28,11 @@ TableSchema to_wire(const table::Schema& schema) {
     entry.name = column.name;
     entry.type = table::kColumnTypeNames[static_cast<std::size_t>(column.type)];
     entry.used = column.is_used;
-    entry.gaps = static_cast<std::int64_t>(column.missing);
+    entry.missing = static_cast<std::int64_t>(column.missing);
     entry.values = static_cast<std::int64_t>(column.values);
-    entry.least = column.minimum;
-    entry.largest = column.maximum;
-    entry.commonest = counts_of(column.most_frequent);
+    entry.minimum = column.minimum;
+    entry.maximum = column.maximum;
+    entry.most_frequent = counts_of(column.most_frequent);
   }
   report.notes = schema.notes;
   report.warnings = schema.warnings;

@@ -84,7 +84,7 @@ TaskId to_wire(const gradmill::TaskId& task) {
   to.job_id = task.job;
   to.round = static_cast<std::int32_t>(task.round);
   to.shard = static_cast<std::int32_t>(task.shard);
-  to.offer = static_cast<std::int64_t>(task.attempt);
+  to.attempt = static_cast<std::int64_t>(task.attempt);
   return to;
 }
 
@@ -95,7 +95,7 @@ gradmill::TaskId task_from(const TaskId& task) {
   return {.job = task.job_id,
           .round = unsigned_from<std::uint32_t>(task.round, "the round"),
           .shard = unsigned_from<std::uint32_t>(task.shard, "the shard"),
-          .attempt = unsigned_from<std::uint64_t>(task.offer, "the task attempt")};
+          .attempt = unsigned_from<std::uint64_t>(task.attempt, "the task attempt")};
 }
 
 EpochMetrics to_wire(const ml::EpochMetrics& point) {

@@ -56,19 +56,26 @@ std::map<std::string, double> numbers_to_wire(const ml::TrainingConfig& rule) {
   std::map<std::string, double> to;
   for (const ml::Hyperparameter& parameter : ml::hyperparameters()) {
     if (parameter.get(rule) != parameter.get(untouched)) {
-      to.emplace(parameter.name, parameter.get(rule));
+      to.emplace(ml::api_name(parameter.name), parameter.get(rule));
     }
   }
   return to;
 }
 
 const ml::Hyperparameter& hyperparameter_from(const std::string& name) {
-  const ml::Hyperparameter* const found = ml::find_hyperparameter(name);
-  if (found == nullptr) {
+  static const auto by_name = [] {
+    std::map<std::string, const ml::Hyperparameter*> all;
+    for (const ml::Hyperparameter& parameter : ml::hyperparameters()) {
+      all.emplace(ml::api_name(parameter.name), &parameter);
+    }
+    return all;
+  }();
+  const auto found = by_name.find(name);
+  if (found == by_name.end()) {
     throw invalid_input(fmt::format("unknown hyperparameter {}; use the same release on both sides",
                                     quoted_name(name)));
   }
-  return *found;
+  return *found->second;
 }
 
 ml::OutputTransform output_transform_from(const TrainingConfig& rule) {

@@ -172,7 +172,7 @@ class FakeCoordinator final : public wire::CoordinatorServiceNull, public CallCh
 
   void jobPredictions(wire::JobPredictionsResponse& response,
                       const wire::JobPredictionsRequest& request) override {
-    if (request.has_all) {
+    if (request.acknowledge) {
       ++receipts;
       return;
     }

@@ -39,7 +39,7 @@ wire::JobSummary summary(const std::string& id) {
 wire::ControlJobResponse control_response(wire::JobState::type state, const std::string& asked) {
   wire::ControlJobResponse job;
   job.state = state;
-  job.asked = asked;
+  job.pending_command = asked;
   return job;
 }
 
@@ -157,7 +157,7 @@ TEST_F(JobCommandsTest, ExplainPrintsEveryNode) {
   link_.explanation.kind = "training";
   link_.explanation.nodes.resize(2);
   link_.explanation.nodes[0].node = "a:1";
-  link_.explanation.nodes[0].offers = 1;
+  link_.explanation.nodes[0].attempts = 1;
   link_.explanation.nodes[0].queued = 3;
   link_.explanation.nodes[0].tasks = 7;
   link_.explanation.nodes[0].__set_recent_share(0.75);
@@ -189,7 +189,7 @@ TEST_F(JobCommandsTest, LatestIsTheNewestJob) {
 TEST_F(JobCommandsTest, ShowPrintsStatusAndSpecification) {
   link_.details.status.job_id = "j";
   link_.details.status.state = wire::JobState::PAUSED;
-  link_.details.status.asked = "pause";
+  link_.details.status.pending_command = "pause";
   link_.details.status.rounds = 9;
   link_.details.status.submitted = kSubmitted;
   link_.details.status.nodes.resize(1);
@@ -214,9 +214,9 @@ TEST_F(JobCommandsTest, ShowPrintsStatusAndSpecification) {
   }
   EXPECT_EQ(run({"job", "show", "j", "--format", "json"}), 0);
   EXPECT_EQ(json().at("state"), "paused");
-  EXPECT_EQ(json().at("asked"), "pause");
+  EXPECT_EQ(json().at("pending_command"), "pause");
   EXPECT_TRUE(json().at("parameters_sha256").is_null());
-  EXPECT_EQ(json().at("specification").at("eta"), 0.5);
+  EXPECT_EQ(json().at("specification").at("learning_rate"), 0.5);
   EXPECT_EQ(json().at("specification").at("optimizer"), "gd");
   EXPECT_EQ(json().at("specification").at("quorum"), 3);
   EXPECT_EQ(json().at("specification").at("round_deadline_ms"), 1500);
@@ -237,7 +237,8 @@ TEST_F(JobCommandsTest, CancelAndPauseWaitForAcknowledgement) {
   pause.format = Format::kJson;
   EXPECT_EQ(run(pause), 0);
   EXPECT_EQ(link_.calls.size(), 2U);
-  EXPECT_EQ(json(), (nlohmann::json{{"job_id", "j"}, {"state", "paused"}, {"asked", ""}}));
+  EXPECT_EQ(json(),
+            (nlohmann::json{{"job_id", "j"}, {"state", "paused"}, {"pending_command", ""}}));
 }
 
 TEST_F(JobCommandsTest, ResumeIsOneCall) {
@@ -318,7 +319,7 @@ TEST_F(JobCommandsTest, GcListsDeletedItemsAndTotals) {
   link_.garbage.jobs = {"a", "b"};
   link_.garbage.files = {"f"};
   link_.garbage.bytes = 1234;
-  link_.garbage.folder_bytes = 5'600'000;
+  link_.garbage.stored_bytes = 5'600'000;
   CollectGarbageRequest request;
   EXPECT_EQ(run(request), 0);
   EXPECT_EQ(out_.str(), "job a\njob b\nfile f\ndeleted 2 jobs and 1 files, 1.2 kB of 5.6 MB\n");
@@ -337,7 +338,7 @@ TEST_F(JobCommandsTest, GcListsDeletedItemsAndTotals) {
                             {"bytes", 1234},
                             {"more_jobs", 0},
                             {"more_files", 0},
-                            {"folder_bytes", 5'600'000},
+                            {"stored_bytes", 5'600'000},
                             {"unfinished", false}}));
 }
 

@@ -29,7 +29,7 @@ const std::set<std::string>& may_be_null() {
                                                "validation_rows",
                                                "ended",
                                                "fits_sha256",
-                                               "heard_seconds_ago",
+                                               "last_contact_seconds_ago",
                                                "initial_weights_sha256",
                                                "job_digest",
                                                "last_query_seconds_ago",
@@ -40,7 +40,7 @@ const std::set<std::string>& may_be_null() {
                                                "submitted",
                                                "tasks",
                                                "validation_error",
-                                               "wrong",
+                                               "misclassified",
                                                // Latency statistics are null without queries.
                                                "mean",
                                                "sd",

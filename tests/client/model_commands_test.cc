@@ -24,9 +24,9 @@ class ModelCommandsTest : public testing::Test {
     model.aliases = {"champion"};
     model.job_id = "j";
     model.seed = -1;
-    model.rule.resize(1);
-    model.rule[0].name = "optimizer";
-    model.rule[0].value = "adam";
+    model.hyperparameters.resize(1);
+    model.hyperparameters[0].name = "optimizer";
+    model.hyperparameters[0].value = "adam";
     model.__set_validation_error(0.25);
     model.errors.resize(12);
     model.__isset.confusion = true;
@@ -84,7 +84,7 @@ TEST_F(ModelCommandsTest, JsonContainsFullConfusionMatrix) {
   EXPECT_EQ(shown.at("errors").size(), 12U);
   EXPECT_EQ(shown.at("aliases"), nlohmann::json::array({"champion"}));
   EXPECT_TRUE(shown.at("data_sha256").is_null());
-  EXPECT_EQ(shown.at("rule"), (nlohmann::json{{"optimizer", "adam"}}));
+  EXPECT_EQ(shown.at("hyperparameters"), (nlohmann::json{{"optimizer", "adam"}}));
   EXPECT_EQ(shown.at("seed"), UINT64_MAX);
   EXPECT_EQ(shown.at("history")[0].at("from"), 1);
   EXPECT_EQ(shown.at("history")[0].at("alias"), "champion");

@@ -23,7 +23,7 @@ wire::NodeStatus healthy() {
   node.incarnation = "abc";
   node.slots = 2;
   node.running = 1;
-  node.__set_heard_seconds_ago(0.23);
+  node.__set_last_contact_seconds_ago(0.23);
   node.uptime_seconds = 5400;
   node.tasks = 17;
   node.name = "ada";
@@ -33,25 +33,25 @@ wire::NodeStatus healthy() {
   node.models = {"a@1", "b@2"};
   node.refused = 3;
   node.failed = 2;
-  node.copies = 1;
+  node.speculative_attempts = 1;
   node.heartbeats_missed = 4;
   node.false_suspicions = 5;
   node.bytes_sent = 1'500'000;
   node.bytes_received = 999;
   node.member_since = 1'700'000'000'000;
   node.__set_last_query_seconds_ago(1.5);
-  node.doing.resize(2);
-  node.doing[0].job_id = "t";
-  node.doing[0].kind = "training";
-  node.doing[0].round = 3;
-  node.doing[0].shard = 5;
-  node.doing[0].begun = true;
-  node.doing[0].seconds = 0.25;
-  node.doing[1].job_id = "p";
-  node.doing[1].kind = "prediction";
-  node.doing[1].round = 1;
-  node.doing[1].shard = 1;
-  node.doing[1].seconds = 0.001;
+  node.active_tasks.resize(2);
+  node.active_tasks[0].job_id = "t";
+  node.active_tasks[0].kind = "training";
+  node.active_tasks[0].round = 3;
+  node.active_tasks[0].shard = 5;
+  node.active_tasks[0].started = true;
+  node.active_tasks[0].seconds = 0.25;
+  node.active_tasks[1].job_id = "p";
+  node.active_tasks[1].kind = "prediction";
+  node.active_tasks[1].round = 1;
+  node.active_tasks[1].shard = 1;
+  node.active_tasks[1].seconds = 0.001;
   return node;
 }
 
@@ -61,7 +61,7 @@ wire::NodeStatus lost() {
   node.state = wire::NodeState::FAILED;
   node.source = wire::NodeSource::LISTED;
   node.slots = 1;
-  node.trouble = "connection refused";
+  node.status_message = "connection refused";
   return node;
 }
 
@@ -105,10 +105,10 @@ TEST_F(NodeCommandsTest, ListsNodeStates) {
                              {"source", "joined"},
                              {"slots", 2},
                              {"running", 1},
-                             {"heard_seconds_ago", 0.23},
-                             {"trouble", ""},
+                             {"last_contact_seconds_ago", 0.23},
+                             {"status_message", ""},
                              {"incarnation", "abc"}}));
-  EXPECT_TRUE(json()[1].at("heard_seconds_ago").is_null());
+  EXPECT_TRUE(json()[1].at("last_contact_seconds_ago").is_null());
 }
 
 TEST_F(NodeCommandsTest, ListsRunningTasks) {
@@ -136,13 +136,13 @@ TEST_F(NodeCommandsTest, ListsRunningTasks) {
                                 {"kind", "training"},
                                 {"round", 3},
                                 {"shard", 5},
-                                {"begun", true},
+                                {"started", true},
                                 {"seconds", 0.25}},
                                {{"job_id", "p"},
                                 {"kind", "prediction"},
                                 {"round", 1},
                                 {"shard", 1},
-                                {"begun", false},
+                                {"started", false},
                                 {"seconds", 0.001}}}}}));
   EXPECT_TRUE(json()[1].at("last_query_seconds_ago").is_null());
   EXPECT_EQ(json()[1].at("tasks"), nlohmann::json::array());
@@ -163,7 +163,7 @@ TEST_F(NodeCommandsTest, ShowsStatsForAllNodesOrOneNode) {
                              {"tasks", 17},
                              {"refused", 3},
                              {"failed", 2},
-                             {"copies", 1},
+                             {"speculative_attempts", 1},
                              {"heartbeats_missed", 4},
                              {"false_suspicions", 5},
                              {"bytes_sent", 1'500'000},

@@ -70,7 +70,7 @@ class PredictionJobTest : public testing::Test {
     wire::PredictionStatus rows;
     rows.rows = 3;
     rows.rows_done = done;
-    rows.__set_wrong(1);
+    rows.__set_misclassified(1);
     rows.__set_accuracy(2.0 / 3);
     rows.batch_size = 10;
     rows.model = "letters";
@@ -340,7 +340,7 @@ TEST_F(PredictionJobTest, ListShowAndFollowReportRowCounts) {
     EXPECT_EQ(one.at("kind"), "prediction");
     EXPECT_EQ(one.at("rows"), 3);
     EXPECT_EQ(one.at("rows_done"), 3);
-    EXPECT_EQ(one.at("wrong"), 1);
+    EXPECT_EQ(one.at("misclassified"), 1);
     EXPECT_EQ(one.at("accuracy"), 2.0 / 3);
     EXPECT_EQ(one.at("batch_size"), 10);
     EXPECT_EQ(one.at("model"), "letters");
@@ -357,7 +357,7 @@ TEST_F(PredictionJobTest, ListShowAndFollowReportRowCounts) {
   link_.details.status.prediction.__isset = {};
   EXPECT_EQ(run({"job", "show", "j", "--format", "json"}), 0);
   EXPECT_TRUE(json().at("accuracy").is_null());
-  EXPECT_TRUE(json().at("wrong").is_null());
+  EXPECT_TRUE(json().at("misclassified").is_null());
   EXPECT_EQ(failure([&] {
               return run({"job", "show", "j", "--profile"});
             }).first,

@@ -35,7 +35,7 @@ FollowedJob reported_job(wire::JobState::type state) {
   task.wait = 3;
   task.epochs = 4;
   task.loss = 5;
-  task.offers = 6;
+  task.attempts = 6;
   return job;
 }
 
@@ -115,7 +115,7 @@ TEST(Report, ReportsLastRoundByDefault) {
 TEST(Report, TimingCsvHasRowPerRoundAndTask) {
   EXPECT_EQ(
       timing_csv(reported_job(wire::JobState::SUCCEEDED).rounds),
-      "row,round,shard,node,seconds,transfer,compute,wait,aggregate,validate,epochs,loss,offers\n"
+      "row,round,shard,node,seconds,transfer,compute,wait,aggregate,validate,epochs,loss,attempts\n"
       "round,1,,,0.250000,1.000000,2.000000,3.000000,0.100000,0.200000,,,\n"
       "task,1,1,h:1,6.000000,1.000000,2.000000,3.000000,,,4,5.000000,6\n");
 }

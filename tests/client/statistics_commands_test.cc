@@ -118,7 +118,7 @@ TEST_F(StatisticsCommands, CoordinatorStatusOmitsZeroCounts) {
   link_.coordinator_status.uptime_seconds = 7200;
   link_.coordinator_status.policy = "random";
   link_.coordinator_status.epoch = 3;
-  link_.coordinator_status.folder_bytes = 1'500'000;
+  link_.coordinator_status.stored_bytes = 1'500'000;
   link_.coordinator_status.jobs = {{"failed", 0}, {"running", 2}, {"succeeded", 5}};
   link_.coordinator_status.nodes = {{"alive", 0}};
   EXPECT_EQ(run({"coordinator", "show"}), 0);

@@ -305,7 +305,7 @@ void write_node_calls() {
   wire::TaskId task;
   task.job_id = "new";
   task.round = 1;
-  task.offer = 1;
+  task.attempt = 1;
   wire::PutBlobRequest put = put_blob(shard());
   put.fence = fence;
   wire::RunTaskRequest run;

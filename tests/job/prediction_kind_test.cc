@@ -105,7 +105,7 @@ TEST_F(BatchPrediction, CommitsPeriodicallyAndResumesAfterTheDurableRows) {
   EXPECT_THAT(batch_sizes(), testing::ElementsAre(3, 2));
   predict_rest_backwards();
   EXPECT_EQ(predicted(), "01010101");
-  EXPECT_EQ(durable.summary.wrong, 4U);
+  EXPECT_EQ(durable.summary.misclassified, 4U);
 }
 
 TEST_F(BatchPrediction, ANewBatchSizeAppliesAfterTheLastFinishedBatch) {

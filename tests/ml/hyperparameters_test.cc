@@ -36,7 +36,8 @@ TEST(Hyperparameters, StayInRange) {
         one.set(rule, wrong);
         ADD_FAILURE() << one.name << " took " << wrong;
       } catch (const Error& error) {
-        EXPECT_EQ(error.what(), std::string(one.name) + " must be " + one.range.description());
+        EXPECT_EQ(error.what(),
+                  option_name(one.name).substr(2) + " must be " + one.range.description());
       }
     }
   }

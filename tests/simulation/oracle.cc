@@ -31,7 +31,7 @@ void Oracle::check(const job::Commit& commit) {
   const job::Summary& summary = commit.summary;
   require(summary.round == expected_.round && summary.best_round == expected_.best_round &&
               summary.exact == expected_.exact && summary.rows_done == expected_.rows_done &&
-              summary.wrong == expected_.wrong,
+              summary.misclassified == expected_.misclassified,
           "correct_summary",
           job_.id);
 }
@@ -55,7 +55,7 @@ void Oracle::check_range(std::uint64_t first_row, const Blob& output) {
   require(*output.bytes == prediction_output(rows), "identical_predictions", job_.id);
   expected_.rows_done += rows.size();
   for (const char feature : rows) {
-    expected_.wrong += static_cast<std::uint64_t>(feature % 2);
+    expected_.misclassified += static_cast<std::uint64_t>(feature % 2);
   }
 }
 

@@ -239,7 +239,7 @@ TEST(NodeJoin, DetectsADuplicateAddress) {
   const json joined = cluster.ask({"node", "join", name});
   EXPECT_EQ(joined.at("state"), "left");
   EXPECT_EQ(
-      joined.at("trouble"),
+      joined.at("status_message"),
       "is the same node as " + cluster.node_address(0) + " and receives its tasks at that address");
   const Ended result = cluster.train(short_job());
   EXPECT_EQ(json::parse(result.out).at("nodes").size(), 1U) << result.out;

@@ -51,7 +51,7 @@ TEST_F(Models, TrainingRegistersVersionsWithTheirLineage) {
   EXPECT_EQ(shown.at("parameters_sha256"), job.at("parameters_sha256"));
   EXPECT_EQ(shown.at("topology"), json::array({16, 12, 26}));
   EXPECT_EQ(shown.at("labels").size(), 26U);
-  EXPECT_EQ(shown.at("rule").at("rounds"), "4");
+  EXPECT_EQ(shown.at("hyperparameters").at("rounds"), "4");
   ASSERT_EQ(shown.at("errors").size(), 4U);
   EXPECT_EQ(shown.at("errors")[3].at("validation_error"), shown.at("validation_error"));
   double rows = 0;
@@ -99,7 +99,7 @@ TEST_F(Models, ExportAndImportKeepEveryBit) {
   const json copy = cluster_.ask({"model", "show", "copy"});
   EXPECT_EQ(copy.at("job_id"), "");
   EXPECT_TRUE(copy.at("validation_error").is_null());
-  EXPECT_EQ(copy.at("rule").at("optimizer"), "gd");
+  EXPECT_EQ(copy.at("hyperparameters").at("optimizer"), "gd");
   const std::string again = directory_.path("again.safetensors");
   ASSERT_EQ(cluster_.client({"model", "export", "copy@champion", "--output", again}).code, 0);
   EXPECT_EQ(bytes_in(again), bytes_in(exported));

@@ -152,7 +152,7 @@ TEST_F(PredictionJobs, AreListedAndShownByTheirRows) {
     EXPECT_EQ(job.at("model"), "letters");
     EXPECT_EQ(job.at("version"), 1);
     EXPECT_EQ(job.at("accuracy").get<double>(),
-              static_cast<double>(rows - job.at("wrong").get<std::uint64_t>()) /
+              static_cast<double>(rows - job.at("misclassified").get<std::uint64_t>()) /
                   static_cast<double>(rows));
   }
   EXPECT_EQ(cluster_.ask({"job", "list"})[1].at("kind"), "training");
@@ -199,7 +199,7 @@ TEST_F(PredictionJobs, ReportOverflowPerRow) {
   EXPECT_TRUE(asked.out == expected);
   EXPECT_NE(asked.err.find("rows without a prediction: 1 of "), std::string::npos) << asked.err;
   ASSERT_EQ(cluster_.client(words("j", "odd.csv", {})).code, 0);
-  const std::uint64_t wrong = show("j").at("wrong");
+  const std::uint64_t wrong = show("j").at("misclassified");
   EXPECT_EQ(wrong % 2, 1U) << "the rows around it are there twice";
   cluster_.kill_coordinator();
   cluster_.restart_coordinator();

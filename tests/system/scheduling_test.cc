@@ -237,7 +237,7 @@ TEST(SchedulingExplanation, CoversEveryNode) {
   const nlohmann::json shown = explanation(cluster, "one");
   for (const nlohmann::json& node : shown.at("nodes")) {
     EXPECT_NE(node.at("message"), "");
-    EXPECT_EQ(node.at("reason") == "", node.at("offers") > 0);
+    EXPECT_EQ(node.at("reason") == "", node.at("attempts") > 0);
   }
   EXPECT_EQ(shown.at("nodes")[2].at("reason"), "failed");
   EXPECT_EQ(shown.at("nodes")[0].at("recent_share"), 1);

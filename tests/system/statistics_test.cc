@@ -149,7 +149,7 @@ TEST_F(Statistics, ReportTheCoordinatorStatus) {
   EXPECT_EQ(before.at("policy"), "load-balancing");
   EXPECT_EQ(before.at("epoch"), 1);
   EXPECT_GT(before.at("uptime_seconds"), 0);
-  EXPECT_GT(before.at("folder_bytes"), std::filesystem::file_size(kValidation));
+  EXPECT_GT(before.at("stored_bytes"), std::filesystem::file_size(kValidation));
   EXPECT_EQ(before.at("jobs"),
             (json{{"pending", 0},
                   {"running", 1},

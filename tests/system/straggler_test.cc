@@ -32,7 +32,7 @@ TEST(Stragglers, GetSpeculativeCopiesWithoutChangingTheResult) {
   EXPECT_LT(Clock::now() - start, seconds(9)) << "without copies a round takes 10 s";
   std::uint64_t copies = 0;
   for (const nlohmann::json& node : cluster.ask({"node", "stats"})) {
-    copies += node.at("copies").get<std::uint64_t>();
+    copies += node.at("speculative_attempts").get<std::uint64_t>();
   }
   EXPECT_GT(copies, 0U);
 }

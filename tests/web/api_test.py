@@ -65,7 +65,7 @@ class Description(Case):
                            for path, methods in document["paths"].items() for method, about in methods.items()}
         self.assertEqual(len(self.operations), sum(map(len, document["paths"].values())), "names are unique")
         self.headers = self.add_user("admin")
-        self.known = dict(job_id="amounts", model="fruit", reference="fruit@1", version="1", node=self.node.address, name="eve")
+        self.known = dict(job_id="regression", model="fruit", reference="fruit@1", version="1", node=self.node.address, name="eve")
         for step in (self.make, self.use_images, self.read, self.break_each, self.try_each_role, self.fill_the_disk,
                      self.lose_the_node, self.remove, self.guess, self.use_join_tokens):
             step()
@@ -77,7 +77,7 @@ class Description(Case):
         self.call("uploadData.sample")
         self.call("commitFiles", body=b"content", headers=BYTES)
         self.call("describeData", body={"columns": {"label": "price"}})
-        for job, more in {"classes": {}, "amounts": {"model": "price", "columns": {"label": "price"}}}.items():
+        for job, more in {"classes": {}, "regression": {"model": "price", "columns": {"label": "price"}}}.items():
             self.call("submitJob", body={"job_id": job, "data_id": data, "preset": "fast", **more})
             self.call("followEvents", job_id=job)
         self.call("submitJob.prediction", body={"job_id": "rows", "data_id": data, "model": "fruit", "labelled": True})
@@ -105,7 +105,7 @@ class Description(Case):
         self.finish(self.ok("POST jobs:predict", {"job_id": "photos", "data_id": "store:photos/", "model": "image"})["job_id"])
         self.call("jobItems", job_id="photos")
         self.call("jobItems.image", job_id="photos")
-        self.assertEqual(self.call("getPreparation.check")["obstacle"], "")
+        self.assertEqual(self.call("getPreparation.check")["error_message"], "")
         self.prepared(self.call("submitJob.head", body={"training": {"data_id": "store:no/"}}), "failed")
 
     def predict(self, status):

@@ -153,7 +153,7 @@ class OpenInference(Case):
         (self.folder / "close").mkdir()
         for name in ("train_1.txt", "validate.txt"):
             (self.folder / "close" / name).write_text("0.001,0.002,0\n0.002,0.001,1\n" * 20)
-        for model, more in (("classes", ""), ("amounts", "--objective squared-error")):
+        for model, more in (("classes", ""), ("regression", "--objective squared-error")):
             self.client("job", "submit", "train", "--data", "close", "--model", model,
                         *f"--rounds 1 --epochs 1 --hidden 32 --eta 0.001 --standardize {more}".split())
 
@@ -166,14 +166,14 @@ class OpenInference(Case):
 
         good, odd, why = [0.001, 0.002], [-3.4028235e38] * 2, "the values of the row are too large for the model"
         gap = "the row has a missing or invalid numeric value"
-        for model, names, empty in (("classes", ["label", "probability"], [[""], [None]]), ("amounts", ["amounts"], [[None]])):
+        for model, names, empty in (("classes", ["label", "probability"], [[""], [None]]), ("regression", ["predictions"], [[None]])):
             line = f"POST /v2/models/{model}/infer"
             self.refused(400, f"row 2: {why}; request the 'error' output", line, request([good, odd, good], names))
             alone = data(self.ok(line, request([good], names)))
             for row, reason in ((odd, why), ([None, 1], gap), ([1, "abc"], gap), ([1, "1,234"], gap), ([1e39, 1], gap)):
                 self.assertEqual(data(self.ok(line, request([good, row, good], names + ["error"]))),
                                  [one + none + one for one, none in zip(alone, empty)] + [["", reason, ""]])
-        answer = self.ask(line, request([good, odd], ["amounts", "error"], parameters={"binary_data_output": True}))
+        answer = self.ask(line, request([good, odd], ["predictions", "error"], parameters={"binary_data_output": True}))
         self.assertEqual(answer.body[int(answer.headers["Inference-Header-Content-Length"]):],
                          struct.pack("<2d2I", alone[0][0], float("nan"), 0, len(why)) + why.encode())
 

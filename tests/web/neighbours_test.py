@@ -240,7 +240,7 @@ class Submissions(Case):
         self.ok("GET jobs/seen/predictions?first_row=50")
         with open("/dev/full", "w") as full:
             subprocess.run([BIN / "gradmill", "job", "output", "lost", "--coordinator", self.address], stdout=full, stderr=full, timeout=60)
-        self.ok("GET jobs/by-http/predictions?first_row=60&has_all")
+        self.ok("GET jobs/by-http/predictions?first_row=60&acknowledge")
         self.client("job", "output", "by-client")
         self.client("gc", "--keep-jobs", "3")
         self.assertCountEqual([job["job_id"] for job in self.ok("GET jobs")["jobs"]], ["unread", "seen", "lost"])

@@ -86,16 +86,16 @@ class Pretrained(Case):
         capable = self.launch([BIN / "compute_node", "0", "0", "--slots", "1"])
         os.environ["GRADMILL_PYTHON"] = "/bin/false"
         self.start()
-        self.assertIn("the coordinator lacks", self.ok("GET preparations:check")["obstacle"])
+        self.assertIn("the coordinator lacks", self.ok("GET preparations:check")["error_message"])
         self.register("image")
-        self.assertIn("no node can run", self.ok("GET preparations:check")["obstacle"])
+        self.assertIn("no node can run", self.ok("GET preparations:check")["error_message"])
         self.refused(500, "scripts/install", "POST predictions?model=image", self.images[0], PNG)
         self.refused(503, "scripts/install", "GET /v2/models/image/ready")
         failed = self.prepared(self.ok("POST preparations:import", {"source": "hf:tiny/text"}), "failed")
         self.assertIn("scripts/install", failed["message"])
         self.client("node", "join", capable.address)
         eventually(lambda: self.ask("GET /v2/models/image/ready").status == 200)
-        self.assertEqual(self.ok("GET preparations:check")["obstacle"], "")
+        self.assertEqual(self.ok("GET preparations:check")["error_message"], "")
         self.assertEqual(labels(self.ok("POST predictions?model=image", self.images[0], PNG)), ["red"])
 
         self.ok("PUT files/p%2Fa.png", self.images[0])
@@ -114,12 +114,12 @@ class Pretrained(Case):
         first, retry = [self.train_head("hf:tiny/image-backbone", data_id="store:colours/", call_id="once") for _ in range(2)]
         self.assertEqual((first["items_done"], retry["items_done"]), (30, 0), "the features are cached")
         self.assertEqual(first["job"]["job_id"], retry["job"]["job_id"])
-        self.assertIn({"name": "epochs", "value": "60"}, self.ok("GET models/colours")["rule"])
+        self.assertIn({"name": "epochs", "value": "60"}, self.ok("GET models/colours")["hyperparameters"])
 
         self.ok("PUT files/colours%2Fgreen%2F0.png", self.images[0])
         self.ok("PUT files/colours%2Fred%2F0.png", b"corrupt")
         job = self.run_job(job_id="j", model="colours", data_id="store:colours/", labelled=True, limit=25, batch_size=4)
-        self.assertEqual([job["prediction"][key] for key in ("rows", "wrong", "batch_size")], [25, 2, 4])
+        self.assertEqual([job["prediction"][key] for key in ("rows", "misclassified", "batch_size")], [25, 2, 4])
         page = self.ok("GET jobs/j/items?misclassified=true&limit=1")
         self.assertEqual([(one["row"], one["name"], one["label"], one["actual"]) for one in page["items"]],
                          [(10, "colours/green/0.png", "red", "green")])

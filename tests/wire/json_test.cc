@@ -38,7 +38,7 @@ TEST(WireJson, HasTheMembersInTheirOrderAndNullForWhatIsAbsent) {
   node.node = "h:1";
   node.tasks = 3;
   EXPECT_EQ(to_json(node).dump(),
-            R"({"node":"h:1","offers":0,"queued":0,"tasks":3,"reason":"","message":"",)"
+            R"({"node":"h:1","attempts":0,"queued":0,"tasks":3,"reason":"","message":"",)"
             R"("recent_share":null})");
   node.__set_recent_share(0.5);
   EXPECT_EQ(to_json(node).at("recent_share"), 0.5);
@@ -50,7 +50,7 @@ TEST(WireJson, RoundTripsEveryStruct) {
   request.weight = 7;
   TrainingPlan plan;
   plan.rule.units = {2, 3};
-  plan.rule.numbers = {{"eta", 0.1}, {"momentum", 0.9}};
+  plan.rule.numbers = {{"learning_rate", 0.1}, {"momentum", 0.9}};
   request.specification.__set_training(plan);
   request.specification.shards.resize(2);
   request.specification.shards[1].digest = std::string("\x00\xff\x10", 3);
@@ -105,9 +105,10 @@ TEST(WireJson, NamesThePathOfAnInvalidValue) {
             "9223372036854775807");
   EXPECT_EQ(refusal<SubmitJobRequest>(R"({"specification": {"shards": [{"digest": "0G"}]}})"),
             "'specification.shards[0].digest' must be pairs of hexadecimal digits (0-9, a-f)");
-  EXPECT_EQ(refusal<SubmitJobRequest>(
-                R"({"specification": {"training": {"rule": {"numbers": {"eta": "x"}}}}})"),
-            "'specification.training.rule.numbers.eta' must be a number");
+  EXPECT_EQ(
+      refusal<SubmitJobRequest>(
+          R"({"specification": {"training": {"rule": {"numbers": {"learning_rate": "x"}}}}})"),
+      "'specification.training.rule.numbers.learning_rate' must be a number");
   EXPECT_EQ(refusal<SubmitJobRequest>("[]"), "the request must be an object");
 }
 

@@ -130,9 +130,9 @@ TEST(ResponseBudget, AListOfNodesGoesInParts) {
   std::vector<NodeStatus> nodes(kMembers);
   for (std::size_t n = 0; n < nodes.size(); ++n) {
     nodes[n].node = long_address(n + 1);
-    nodes[n].trouble.assign(2000, 't');
-    nodes[n].doing.resize(64);
-    for (NodeTask& task : nodes[n].doing) {
+    nodes[n].status_message.assign(2000, 't');
+    nodes[n].active_tasks.resize(64);
+    for (NodeTask& task : nodes[n].active_tasks) {
       task.job_id.assign(64, 'j');
     }
   }

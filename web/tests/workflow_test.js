@@ -61,7 +61,7 @@ describe("the work around a model", () => {
     await expand("More options");
     const { metric, rule } = await trainWith({ Epochs: "12", "Batch size": "16", "Learning rate": "0.004" });
     assert.deepEqual(
-      [metric, rule.numbers.epochs, rule.numbers["batch-size"], rule.numbers.eta],
+      [metric, rule.numbers.epochs, rule.numbers.batch_size, rule.numbers.learning_rate],
       ["log_loss", 12, 16, 0.004],
     );
     await chart(/^training loss by epoch: 12 points/);

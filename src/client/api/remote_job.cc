@@ -62,7 +62,9 @@ void apply_job_command(CoordinatorClient& link,
     request.command = command;
     request.call_id = key;
   };
-  const auto is_applied = [](const wire::ControlJobResponse& job) { return job.asked.empty(); };
+  const auto is_applied = [](const wire::ControlJobResponse& job) {
+    return job.pending_command.empty();
+  };
   while (!is_applied(link.long_poll(&Service::controlJob, fill, is_applied))) {
   }
 }

@@ -45,7 +45,7 @@ int run(const CollectGarbageRequest& request, CoordinatorClient& link, const Con
   text += std::to_string(std::ssize(garbage.jobs) + garbage.more_jobs) + " jobs and " +
           std::to_string(std::ssize(garbage.files) + garbage.more_files) + " files, " +
           bytes_text(static_cast<std::uint64_t>(garbage.bytes)) + " of " +
-          bytes_text(static_cast<std::uint64_t>(garbage.folder_bytes)) + '\n';
+          bytes_text(static_cast<std::uint64_t>(garbage.stored_bytes)) + '\n';
   console.out << text << std::flush;
   return program::kSucceeded;
 }

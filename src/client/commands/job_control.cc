@@ -31,7 +31,7 @@ bool is_done(JobCommand command, const wire::ControlJobResponse& job) {
       command == JobCommand::kResume
           ? !is_paused
           : has_ended(job.state) || (command == JobCommand::kPause && is_paused);
-  return is_applied && job.asked.empty();
+  return is_applied && job.pending_command.empty();
 }
 
 /// Lists the nodes that are running tasks, which may belong to other jobs.
@@ -61,7 +61,7 @@ std::optional<wire::ControlJobResponse> control(const std::string& job,
             rpc_request.command = wire::to_wire(command);
             rpc_request.call_id = id;
           },
-          [](const auto& now) { return now.asked.empty(); });
+          [](const auto& now) { return now.pending_command.empty(); });
     } catch (const Error& error) {
       if (console.interrupted) {
         break;
@@ -75,7 +75,7 @@ std::optional<wire::ControlJobResponse> control(const std::string& job,
     if (is_done(command, response)) {
       return response;
     }
-    if (response.asked.empty()) {
+    if (response.pending_command.empty()) {
       throw Error(ErrorCode::kFailed,
                   "job " + job + " is " + wire::enum_name(response.state) +
                       ": a later command superseded this one");

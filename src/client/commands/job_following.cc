@@ -35,7 +35,7 @@ constexpr std::int32_t kGatherMs = 20;
 /// trained, or an empty string if no hint is needed.
 std::string champion_notice(const wire::JobStatus& job) {
   const std::string name = job.registered.substr(0, job.registered.rfind('@'));
-  if (job.champion == 0 || !job.doubt.empty() ||
+  if (job.champion == 0 || !job.quality_warning.empty() ||
       job.registered == name + '@' + std::to_string(job.champion)) {
     return "";
   }
@@ -210,8 +210,8 @@ int show_result(const FollowedJob& job, Format format, const Console& console) {
                    job.status.message);
   }
   write_result(console.out, job, format);
-  if (!job.status.doubt.empty()) {
-    console.err << "warning: " << plain_line(job.status.doubt)
+  if (!job.status.quality_warning.empty()) {
+    console.err << "warning: " << plain_line(job.status.quality_warning)
                 << (job.status.registered.empty() ? "\n"
                                                   : " (not promoted to champion automatically)\n")
                 << std::flush;

@@ -82,7 +82,7 @@ void record_result(wire::JobStatus& status,
   status.__set_parameters_sha256(wire::to_wire(result.parameters));
   status.parameters_bytes = static_cast<std::int64_t>(result.weights.ref.bytes);
   status.metrics = result.outcome.metrics;
-  status.doubt = result.warning;
+  status.quality_warning = result.warning;
 }
 
 }  // namespace

@@ -27,6 +27,7 @@
 #include "client/report/model_tables.h"
 #include "client/report/output_file.h"
 #include "ml/activation_name.h"
+#include "ml/hyperparameters.h"
 #include "model/evaluation/trained_model.h"
 #include "model/exchange/model_format.h"
 #include "model/formats/model_file.h"
@@ -209,10 +210,10 @@ int run(const PromoteModelRequest& request, CoordinatorClient& link, const Conso
       rpc_request.__set_measured(*measured);
     }
   });
-  if (!candidate.doubt.empty()) {
+  if (!candidate.quality_warning.empty()) {
     console.print_line(
         "warning: ",
-        version_reference(candidate.model, candidate.version) + ": " + candidate.doubt);
+        version_reference(candidate.model, candidate.version) + ": " + candidate.quality_warning);
   }
   write_alias_move(
       console.out, parse_model_reference(request.model).model, response.move, request.format);
@@ -283,14 +284,14 @@ void show_model_file(const std::string& path, Format format, const Console& cons
   model.row_width = file.has_mlp() ? static_cast<std::int32_t>(file.row_width()) : 0;
   model.warnings = evaluation::stored_warnings(file);
   model.split = evaluation::stored_split(file);
-  model.doubt = evaluation::leak_warning(file);
-  model.suspects_leak = !model.doubt.empty();
+  model.quality_warning = evaluation::leak_warning(file);
+  model.suspects_leak = !model.quality_warning.empty();
   model.metrics = evaluation::stored_metrics(file);
   model.metric =
       metric_by_name(evaluation::stored_selection_metric(file, objective), objective).name;
   for (const auto& [name, value] : evaluation::stored_hyperparameters(file)) {
-    model.rule.emplace_back().name = name;
-    model.rule.back().value = value;
+    model.hyperparameters.emplace_back().name = ml::api_name(name);
+    model.hyperparameters.back().value = value;
   }
   write_model_details(console.out, model, format, signature.encoder, signature.text_columns);
 }

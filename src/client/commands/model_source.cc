@@ -90,7 +90,7 @@ ServedModel resolve_served_model(CoordinatorClient& link,
                                  const std::string& reference,
                                  const Console& console) {
   ServedModel model = find_served_model(link, reference);
-  if (model.is_stand_in) {
+  if (model.is_fallback) {
     report_missing_champion(model.model, model.version, console);
   }
   return model;

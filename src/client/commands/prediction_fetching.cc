@@ -223,7 +223,7 @@ void acknowledge_predictions(CoordinatorClient& link,
     rpc_request.job_id = job;
     rpc_request.first_row = static_cast<std::int64_t>(rows);
     rpc_request.rows_max = 1;
-    rpc_request.has_all = true;
+    rpc_request.acknowledge = true;
   });
 } catch (const Error&) {
   return;

@@ -192,7 +192,7 @@ Query show_coordinator(const Arguments& /*given*/) {
          {"uptime", time_text(status.uptime_seconds)},
          {"policy", status.policy},
          {"epoch", std::to_string(status.epoch)},
-         {"blob store size", bytes_text(static_cast<std::uint64_t>(status.folder_bytes))},
+         {"blob store size", bytes_text(static_cast<std::uint64_t>(status.stored_bytes))},
          {"jobs", counts_text(status.jobs)},
          {"nodes", counts_text(status.nodes)}});
   };

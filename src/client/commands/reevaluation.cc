@@ -40,7 +40,7 @@ table::Table validation_rows_of(const wire::ModelDetails& version,
     throw Error(ErrorCode::kNotFound, "the job id was reused");
   }
   const JobSpecification specification = wire::specification_from(job.specification);
-  if (specification.training().table.lacks_far_rows) {
+  if (specification.training().table.outliers_removed) {
     throw invalid_input("its validation set omits outliers far outside the training range");
   }
   std::vector<ml::Shard> shards;
@@ -377,7 +377,7 @@ std::optional<wire::Remeasurement> reevaluate(const wire::ModelDetails& candidat
   };
   report(candidate.metric);
   console.err << found->notes << std::flush;
-  if (incumbent.metric != candidate.metric && incumbent.doubt.empty() &&
+  if (incumbent.metric != candidate.metric && incumbent.quality_warning.empty() &&
       found->of_newer.contains(incumbent.metric) && found->of_older.contains(incumbent.metric)) {
     report(incumbent.metric);
     const ml::Objective objective =

@@ -111,7 +111,7 @@ ServedModel register_as_champion(CoordinatorClient& link,
     rpc_request.file = wire::to_wire(file.ref);
   });
   ServedModel served = find_served_model(link, name);
-  if (served.is_stand_in) {  // The registry does not promote a model with a quality warning.
+  if (served.is_fallback) {  // The registry does not promote a model with a quality warning.
     link.call(&Service::promoteModel, [&](auto& rpc_request) {
       rpc_request.reference = version_reference(name, served.version);
       rpc_request.alias_name = kChampion;

@@ -41,7 +41,7 @@ void write_explanation(std::ostream& to, const wire::ExplainJobResponse& job, Fo
                  {"STATUS"}};
   for (const wire::NodeExplanation& node : job.nodes) {
     table.add({node.node,
-               std::to_string(node.offers),
+               std::to_string(node.attempts),
                std::to_string(node.queued),
                std::to_string(node.tasks),
                node.__isset.recent_share ? fmt::format("{:.0f} %", 100 * node.recent_share) : "",

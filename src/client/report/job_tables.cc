@@ -117,7 +117,7 @@ Properties properties_of(const wire::JobStatus& job) {
   if (job.state == wire::JobState::PENDING) {
     add("jobs ahead", std::to_string(job.ahead));
   }
-  add("requested", job.asked);
+  add("requested", job.pending_command);
   add("reason", job.reason);
   add("message", job.message);
   add("notice", job.notice);
@@ -145,7 +145,7 @@ Properties properties_of(const wire::JobStatus& job) {
       add("weights", wire::digest_from(job.parameters_sha256, "the weights").hex());
     }
     add("registered as", job.registered);
-    add("warning", job.doubt);
+    add("warning", job.quality_warning);
   }
   for (const wire::NodeReport& node : job.nodes) {
     add("node",
@@ -177,11 +177,10 @@ ordered_json as_json(const JobSpecification& job) {
   json["seed"] = job.training().rule.seed;
   json["standardized"] = is_standardized(job.training().rule);
   json["validate_every"] = job.training().validate_every;
-  for (auto [name, value] : hyperparameters(job.training())) {
-    std::replace(name.begin(), name.end(), '-', '_');
+  for (const auto& [key, value] : hyperparameters(job.training())) {
     // Hyperparameter values are strings; emit the numeric ones as JSON numbers.
     const ordered_json number = parse_ordered_json(value, OnMalformed::kDiscard);
-    json[name] = number.is_number() ? number : ordered_json(value);
+    json[ml::api_name(key)] = number.is_number() ? number : ordered_json(value);
   }
   json["training_sha256"] = digests(job.shards);
   json["validation_sha256"] = digests(job.training().validation);

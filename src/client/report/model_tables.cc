@@ -17,7 +17,6 @@
 #include "client/report/json_output.h"
 #include "client/report/metric_output.h"
 #include "client/report/table.h"
-#include "ml/hyperparameters.h"
 #include "protocol/file_name.h"
 #include "protocol/model_metadata.h"
 #include "protocol/model_name.h"
@@ -56,9 +55,9 @@ ordered_json as_json(const wire::ModelDetails& model) {
   ordered_json json = wire::to_json(model);
   json["seed"] = static_cast<std::uint64_t>(model.seed);
   json["metrics"] = metrics_to_json(model.metrics);
-  json["rule"] = ordered_json::object();
-  for (const wire::NamedValue& setting : model.rule) {
-    json["rule"][setting.name] = setting.value;
+  json["hyperparameters"] = ordered_json::object();
+  for (const wire::NamedValue& setting : model.hyperparameters) {
+    json["hyperparameters"][setting.name] = setting.value;
   }
   if (model.__isset.confusion) {
     json["confusion"] = as_json(model.confusion);
@@ -105,8 +104,8 @@ Properties mlp_properties(const wire::ModelDetails& model) {
   if (!model.split.empty()) {
     all.emplace_back("validation split", model.split);
   }
-  for (const wire::NamedValue& setting : model.rule) {
-    all.emplace_back(ml::option_name(setting.name).substr(2), setting.value);
+  for (const wire::NamedValue& setting : model.hyperparameters) {
+    std::ranges::replace(all.emplace_back(setting.name, setting.value).first, '_', '-');
   }
   for (const wire::FileRef& input : model.inputs) {
     all.emplace_back("input",
@@ -131,8 +130,8 @@ Properties properties_of(const wire::ModelDetails& model) {
   all.emplace_back(
       "file",
       hex(model.file_sha256) + ", " + bytes_text(static_cast<std::uint64_t>(model.file_bytes)));
-  if (!model.doubt.empty()) {
-    all.emplace_back("warning", model.doubt);
+  if (!model.quality_warning.empty()) {
+    all.emplace_back("warning", model.quality_warning);
   }
   for (const std::string& warning : model.warnings) {
     all.emplace_back("warning", warning);

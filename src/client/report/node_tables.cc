@@ -70,10 +70,10 @@ void write_nodes(std::ostream& to, const std::vector<wire::NodeStatus>& nodes, F
                is_alive ? fmt::format("{:.0f} %", node.cpu_percent) : "",
                is_alive ? bytes_text(static_cast<std::uint64_t>(node.memory_bytes)) : "",
                is_alive ? bytes_text(static_cast<std::uint64_t>(node.bytes_per_second)) + "/s" : "",
-               ago_text(node.__isset.heard_seconds_ago, node.heard_seconds_ago),
+               ago_text(node.__isset.last_contact_seconds_ago, node.last_contact_seconds_ago),
                node.runtime.substr(0, node.runtime.find(',')),  // JSON has all of it.
                fmt::format("{}", fmt::join(node.models, ",")),
-               node.trouble});
+               node.status_message});
   }
   table.write(to);
 }
@@ -84,8 +84,8 @@ void write_tasks(std::ostream& to, const std::vector<wire::NodeStatus>& nodes, F
     auto list = nlohmann::ordered_json::array();
     for (const wire::NodeStatus& node : nodes) {
       list.push_back(wire::to_json(node));
-      list.back()["tasks"] = list.back().at("doing");
-      list.back().erase("doing");
+      list.back()["tasks"] = list.back().at("active_tasks");
+      list.back().erase("active_tasks");
     }
     write_json(to, list);
     return;
@@ -103,11 +103,11 @@ void write_tasks(std::ostream& to, const std::vector<wire::NodeStatus>& nodes, F
         wire::enum_name(node.state),
         local_time_text(node.member_since),
         ago_text(node.__isset.last_query_seconds_ago, node.last_query_seconds_ago)};
-    if (node.doing.empty()) {
+    if (node.active_tasks.empty()) {
       cells.insert(cells.end(), 3, "");
       table.add(cells);
     }
-    for (const wire::NodeTask& task : node.doing) {
+    for (const wire::NodeTask& task : node.active_tasks) {
       std::vector<std::string> row = cells;
       row.push_back(task.job_id);
       row.push_back(task_text(task));
@@ -139,7 +139,7 @@ void write_stats(std::ostream& to, const std::vector<wire::NodeStatus>& nodes, F
                std::to_string(node.tasks),
                std::to_string(node.refused),
                std::to_string(node.failed),
-               std::to_string(node.copies),
+               std::to_string(node.speculative_attempts),
                std::to_string(node.heartbeats_missed),
                std::to_string(node.false_suspicions),
                bytes_text(static_cast<std::uint64_t>(node.bytes_sent)),

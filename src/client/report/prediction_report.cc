@@ -37,7 +37,7 @@ ordered_json job_to_json(ordered_json job) {
                                              "registered",
                                              "champion",
                                              "metrics",
-                                             "doubt"}) {
+                                             "quality_warning"}) {
       job.erase(training_field);
     }
     job.update(prediction);

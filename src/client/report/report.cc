@@ -197,7 +197,8 @@ void write_nodes(std::ostream& to, const FollowedJob& job) {
 std::string timing_csv(const std::vector<wire::RoundReport>& rounds) {
   // A round's transfer, compute and wait are the sums over its tasks.
   std::string csv =
-      "row,round,shard,node,seconds,transfer,compute,wait,aggregate,validate,epochs,loss,offers\n";
+      "row,round,shard,node,seconds,transfer,compute,wait,aggregate,validate,epochs,loss,"
+      "attempts\n";
   for (const wire::RoundReport& round : rounds) {
     wire::TaskReport sum;
     for (const wire::TaskReport& task : round.tasks) {
@@ -223,7 +224,7 @@ std::string timing_csv(const std::vector<wire::RoundReport>& rounds) {
                          task.wait,
                          task.epochs,
                          task.loss,
-                         task.offers);
+                         task.attempts);
     }
   }
   return csv;

@@ -27,9 +27,6 @@ class EnrollmentHandler : public virtual wire::CoordinatorServiceIf {
   void revokeCredential(wire::Credential& response,
                         const wire::RevokeCredentialRequest& request) final;
 
- protected:
-  [[nodiscard]] Enrollments* enrollments() const { return enrollments_; }
-
  private:
   /// Adds a successful change to the audit log.
   virtual void record_change(const char* action, const std::string& subject) const = 0;

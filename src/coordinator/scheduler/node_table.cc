@@ -103,7 +103,7 @@ void NodeTable::remove(const Member& node, TimePoint now) {
 
 void NodeTable::heartbeat(Member& node, const Heartbeat& beat, TimePoint now) {
   const bool restarted = node.hello.incarnation != beat.hello.incarnation;
-  const bool is_first = !node.heard_at;
+  const bool is_first = !node.last_contact;
   const bool was_suspected = node.state == NodeState::kSuspect || node.state == NodeState::kFailed;
   if (was_suspected && !restarted && !is_first && node.hello.kernel_id == ml::kernel_id()) {
     ++node.false_suspicions;
@@ -111,7 +111,7 @@ void NodeTable::heartbeat(Member& node, const Heartbeat& beat, TimePoint now) {
   node.hello = beat.hello;
   node.usage = beat.usage;
   node.uptime = beat.uptime;
-  node.heard_at = now;
+  node.last_contact = now;
   node.foreign = node.gone = node.silence_counted = false;
   if (node.state == NodeState::kAlive && !restarted && !beat.leaving) {
     return;
@@ -170,8 +170,8 @@ void NodeTable::mark_gone(Member& node, const std::string& why, bool foreign) {
 
 void NodeTable::extend_timeouts(Duration gap, TimePoint now) {
   for (Member* const node : members_) {
-    if (node->heard_at && node->state != NodeState::kFailed && !node->gone) {
-      node->heard_at = std::min(now, *node->heard_at + gap);
+    if (node->last_contact && node->state != NodeState::kFailed && !node->gone) {
+      node->last_contact = std::min(now, *node->last_contact + gap);
     }
   }
 }
@@ -295,7 +295,7 @@ void NodeTable::readmit(Member& node, NodeSource source, TimePoint now) {
   // It becomes alive with its next heartbeat, and may finish its attempts meanwhile.
   node.state = node.attempts.empty() ? NodeState::kFailed : NodeState::kLeft;
   node.state_reason = Node().state_reason;
-  node.heard_at.reset();
+  node.last_contact.reset();
   node.member_since = now;
   next_detection_ = now;
   outbox_.save(
@@ -370,7 +370,7 @@ void NodeTable::classify(Member& node, bool leaving) const {
 }
 
 bool NodeTable::is_silent_for(const Member& node, Duration timeout, TimePoint now) {
-  const TimePoint due = deadline_after(node.heard_at.value_or(node.member_since), timeout);
+  const TimePoint due = deadline_after(node.last_contact.value_or(node.member_since), timeout);
   if (due > now) {
     next_detection_ = std::min(next_detection_, due);
   }

@@ -188,7 +188,7 @@ void start_copy(ClusterState& state, Run& run, ScheduledTask& task) {
   const Member& slow = state.nodes.at(task.attempts.front().node);
   Member& node = state.nodes.at(*picked);
   start_attempt(state, run, task, node);
-  ++node.copies;
+  ++node.speculative_attempts;
   log_attempt(
       state,
       run,

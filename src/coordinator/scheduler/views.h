@@ -104,10 +104,10 @@ struct Node {
 
   std::map<TaskId, Attempt> attempts;
   TimePoint member_since{};
-  std::optional<TimePoint> heard_at;
+  std::optional<TimePoint> last_contact;
   std::optional<TimePoint> last_result_at;
   NodeTally tally;
-  std::uint64_t copies = 0;  ///< Speculative attempts.
+  std::uint64_t speculative_attempts = 0;
   std::uint64_t heartbeats_missed = 0;
   std::uint64_t false_suspicions = 0;
 };

@@ -196,7 +196,7 @@ std::uint64_t Coordinator::store_bytes() {
 wire::CoordinatorStatus Coordinator::status() {
   wire::CoordinatorStatus status;
   status.version = GRADMILL_VERSION;
-  status.folder_bytes = static_cast<std::int64_t>(store_bytes());
+  status.stored_bytes = static_cast<std::int64_t>(store_bytes());
   for (const auto& [value, word] : wire::enumerator_names("JobState")) {
     status.jobs[word] = 0;
   }

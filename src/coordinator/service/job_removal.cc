@@ -50,7 +50,7 @@ wire::CollectGarbageResponse JobRemoval::collect_garbage(bool dry_run,
   }
   wire::CollectGarbageResponse response;
   response.dry_run = dry_run;
-  response.folder_bytes = static_cast<std::int64_t>(store_.bytes());
+  response.stored_bytes = static_cast<std::int64_t>(store_.bytes());
   Garbage garbage;
   if (dry_run) {
     garbage = store_.list_garbage(expired);
@@ -73,7 +73,7 @@ wire::CollectGarbageResponse JobRemoval::collect_garbage(bool dry_run,
   response.files = std::move(garbage.files);
   response.bytes = static_cast<std::int64_t>(garbage.bytes);
   // The store's size does not include orphaned objects.
-  response.folder_bytes = std::max(response.folder_bytes, response.bytes);
+  response.stored_bytes = std::max(response.stored_bytes, response.bytes);
   return response;
 }
 

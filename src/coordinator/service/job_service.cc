@@ -97,7 +97,7 @@ wire::JobStatus JobService::status_of(const Job& job,
     status.champion = models_.champion_of(job.options.model);
     if (const std::shared_ptr<const ModelVersion> made = models_.find(version)) {
       status.metrics = made->lineage.metrics;
-      status.doubt = made->lineage.warning;
+      status.quality_warning = made->lineage.warning;
     }
   }
   return status;
@@ -130,7 +130,7 @@ wire::ControlJobResponse JobService::control(const std::string& id,
   wire::ControlJobResponse response;
   response.job_id = id;
   response.state = wire::to_wire(job.state);
-  response.asked = pending_command(job);
+  response.pending_command = pending_command(job);
   return response;
 }
 

@@ -119,7 +119,7 @@ wire::NodeStatus Membership::add_node(const Address& address, const std::string&
   const NodeId node = node_at(address);
   // The returned status should reflect the session's first heartbeat.
   scheduler_.await(
-      lock, kFirstBeatWait, [&] { return scheduler_->node(node).heard_at.has_value(); });
+      lock, kFirstBeatWait, [&] { return scheduler_->node(node).last_contact.has_value(); });
   return status_of(node);
 }
 

@@ -4,6 +4,7 @@
 #include <bit>
 #include <cstdint>
 
+#include "ml/hyperparameters.h"
 #include "protocol/model_metadata.h"
 #include "protocol/model_name.h"
 #include "protocol/rule_names.h"
@@ -72,7 +73,7 @@ void fill(wire::ModelDetails& report, const ModelLineage& lineage) {
   }
   report.metrics = lineage.metrics;
   report.inputs = wire::to_wire(lineage.inputs);
-  report.doubt = lineage.warning;
+  report.quality_warning = lineage.warning;
   report.warnings = lineage.warnings;
   report.suspects_leak = lineage.suspects_leak;
   report.split = lineage.split;
@@ -82,8 +83,8 @@ void fill(wire::ModelDetails& report, const ModelLineage& lineage) {
   report.round = static_cast<std::int32_t>(lineage.round);
   report.seed = std::bit_cast<std::int64_t>(lineage.seed);
   for (const auto& [name, value] : lineage.rule) {
-    wire::NamedValue& setting = report.rule.emplace_back();
-    setting.name = name;
+    wire::NamedValue& setting = report.hyperparameters.emplace_back();
+    setting.name = ml::api_name(name);
     setting.value = value;
   }
   for (const RoundError& error : lineage.errors) {

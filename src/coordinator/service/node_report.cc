@@ -15,7 +15,7 @@ wire::NodeTask report_attempt(const Scheduler& scheduler,
   report.shard = static_cast<std::int32_t>(task.shard) + 1;
   const Job* const job = scheduler.find(task.job);
   report.kind = job != nullptr ? job->durable.summary.kind : "training";
-  report.begun = attempt.running;
+  report.started = attempt.running;
   report.seconds = to_seconds(now - attempt.started_at);
   return report;
 }
@@ -31,13 +31,13 @@ wire::NodeStatus report_node(const Scheduler& scheduler, NodeId id, TimePoint no
   report.runtime = node.hello.runtime;
   report.state = wire::to_wire(node.state);
   report.source = wire::to_wire(node.source);
-  report.trouble = node.state == NodeState::kAlive ? fault : node.state_reason;
+  report.status_message = node.state == NodeState::kAlive ? fault : node.state_reason;
   report.incarnation = node.hello.incarnation;
   report.load_probability = node.hello.load_probability;
   report.slots = static_cast<std::int32_t>(node.hello.slots);
   report.running = static_cast<std::int32_t>(node.attempts.size());
-  if (node.heard_at) {
-    report.__set_heard_seconds_ago(to_seconds(now - *node.heard_at));
+  if (node.last_contact) {
+    report.__set_last_contact_seconds_ago(to_seconds(now - *node.last_contact));
   }
   report.uptime_seconds = to_seconds(node.uptime);
   if (node.state != NodeState::kFailed) {
@@ -47,7 +47,7 @@ wire::NodeStatus report_node(const Scheduler& scheduler, NodeId id, TimePoint no
   report.tasks = static_cast<std::int64_t>(node.tally.tasks);
   report.refused = static_cast<std::int64_t>(node.tally.refused);
   report.failed = static_cast<std::int64_t>(node.tally.failed);
-  report.copies = static_cast<std::int64_t>(node.copies);
+  report.speculative_attempts = static_cast<std::int64_t>(node.speculative_attempts);
   report.heartbeats_missed = static_cast<std::int64_t>(node.heartbeats_missed);
   report.false_suspicions = static_cast<std::int64_t>(node.false_suspicions);
   report.member_since = scheduler.wall_ms(node.member_since);
@@ -55,7 +55,7 @@ wire::NodeStatus report_node(const Scheduler& scheduler, NodeId id, TimePoint no
     report.__set_last_query_seconds_ago(to_seconds(now - *node.last_result_at));
   }
   for (const auto& [task, attempt] : node.attempts) {
-    report.doing.push_back(report_attempt(scheduler, task, attempt, now));
+    report.active_tasks.push_back(report_attempt(scheduler, task, attempt, now));
   }
   return report;
 }

@@ -21,16 +21,17 @@ constexpr std::size_t kRoundsMaxPerResponse = 10'000;
 
 wire::PredictionStatus report_prediction(const PredictionPlan& plan, const job::Summary& summary) {
   const auto done = static_cast<std::int64_t>(summary.rows_done);
-  const auto wrong = static_cast<std::int64_t>(summary.wrong);
+  const auto misclassified = static_cast<std::int64_t>(summary.misclassified);
   wire::PredictionStatus report;
   report.rows = static_cast<std::int64_t>(summary.rows);
   report.rows_done = done;
   if (plan.labelled) {
-    report.__set_wrong(wrong);
+    report.__set_misclassified(misclassified);
   }
   const auto labelled = done - static_cast<std::int64_t>(summary.unlabelled);
   if (plan.labelled && labelled > 0) {
-    report.__set_accuracy(static_cast<double>(labelled - wrong) / static_cast<double>(labelled));
+    report.__set_accuracy(static_cast<double>(labelled - misclassified) /
+                          static_cast<double>(labelled));
   }
   report.batch_size = static_cast<std::int32_t>(summary.batch_rows);
   report.model = plan.model.model;
@@ -101,7 +102,7 @@ wire::TaskReport report_task_of_round(const TaskReport& task) {
   report.wait = task.wait;
   report.epochs = static_cast<std::int32_t>(task.epochs);
   report.loss = task.loss;
-  report.offers = static_cast<std::int32_t>(task.attempts);
+  report.attempts = static_cast<std::int32_t>(task.attempts);
   report.curve = report_curve(task.curve);
   if (task.candidate) {
     report.__set_candidate(static_cast<std::int32_t>(*task.candidate) + 1);
@@ -181,7 +182,7 @@ wire::JobStatus report_status(const Job& job,
   auto report = report_job<wire::JobStatus>(job);
   report.revision = static_cast<std::int64_t>(job.revision);
   report.job_digest = wire::to_wire(job.digest);
-  report.asked = pending_command(job);
+  report.pending_command = pending_command(job);
   report.ahead = static_cast<std::int32_t>(activity.ahead);
   report.progress = job_progress(job, activity);
   if (activity.progress) {
@@ -251,7 +252,7 @@ wire::ExplainJobResponse report_explanation(const Scheduler& scheduler,
   for (const NodeExplanation& explanation : scheduler.explain(job, now)) {
     wire::NodeExplanation& node = report.nodes.emplace_back();
     node.node = explanation.node;
-    node.offers = static_cast<std::int32_t>(explanation.attempts);
+    node.attempts = static_cast<std::int32_t>(explanation.attempts);
     node.queued = static_cast<std::int32_t>(explanation.queued);
     node.tasks = static_cast<std::int64_t>(explanation.tasks);
     node.reason = explanation.reason;

@@ -117,7 +117,7 @@ void visit_fields(MaybeConst<TrainingPlan> auto& plan, const auto& field) {
   field("encoder", plan.table.encoder);
   field("labels", plan.table.labels);
   field("validation_rows", plan.table.validation_rows);
-  field("lacks_far_rows", plan.table.lacks_far_rows);
+  field("lacks_far_rows", plan.table.outliers_removed);
   field("backbone", plan.table.backbone);
   field("text_columns", plan.table.text_columns);
   field("warnings", plan.table.warnings);
@@ -181,7 +181,7 @@ void visit_fields(MaybeConst<job::Summary> auto& summary, const auto& field) {
   field("exact", summary.exact);
   field("rows", summary.rows);
   field("rows_done", summary.rows_done);
-  field("wrong", summary.wrong);
+  field("wrong", summary.misclassified);
   field("unlabelled", summary.unlabelled);
   field("batch_rows", summary.batch_rows);
   field("parameters", summary.parameters);

@@ -105,7 +105,7 @@ model::Rows select_validation_rows(DataSet& data,
     add_schema_warning(
         job.schema,
         exclude_validation_outliers(data.training, training, table, rows, signature.encoder, plan));
-    plan.table.lacks_far_rows = rows.size() < all;
+    plan.table.outliers_removed = rows.size() < all;
   }
   if (plan.table.encoder.empty() && needs_imputation(table, rows, signature)) {
     // Store the medians, or the model could not predict rows that its validation error includes.

@@ -68,7 +68,7 @@ void merge_row(const PredictionPlan& plan,
     ++merged.unlabelled;
   } else if (plan.labelled) {
     const std::optional<RowPrediction> prediction = all.view(plan.model.layout).at(row);
-    merged.wrong += prediction && prediction->index == label ? 0U : 1U;
+    merged.misclassified += prediction && prediction->index == label ? 0U : 1U;
   }
 }
 

@@ -44,7 +44,7 @@ class BatchCutter {
 struct MergedBatches {
   Blob predictions;  ///< In the format of packed(), with a digest.
   std::uint64_t rows = 0;
-  std::uint64_t wrong = 0;  ///< 0 unless the job has labels.
+  std::uint64_t misclassified = 0;  ///< 0 unless the job has labels.
   std::uint64_t unlabelled = 0;
 };
 

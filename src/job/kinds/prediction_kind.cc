@@ -35,7 +35,7 @@ Outcome prediction_outcome(const PredictionPlan& plan, const Summary& summary) {
   if (plan.labelled && labelled == 0) {
     message += "; no row has a label";
   } else if (plan.labelled) {
-    const auto correct = static_cast<double>(labelled - summary.wrong);
+    const auto correct = static_cast<double>(labelled - summary.misclassified);
     message +=
         fmt::format("; {:.2f} % match their labels", 100 * correct / static_cast<double>(labelled));
   }
@@ -165,7 +165,7 @@ class PredictionKind final : public Kind {
     const std::uint64_t first_row =
         planted("range-overlaps") ? summary_.rows_done / 2 : summary_.rows_done;
     summary_.rows_done += merged.rows;
-    summary_.wrong += merged.wrong;
+    summary_.misclassified += merged.misclassified;
     summary_.unlabelled += merged.unlabelled;
     commit({.summary = summary_, .outputs = {{first_row, merged.predictions}}}, effects);
     merging_ = false;

@@ -128,7 +128,7 @@ class FeatureNodes {
     }
     if (!missing_.indices.empty()) {
       keep(graph_.node(
-               "Not", "gaps", {graph_.gather_columns("gaps.known", known, missing_.sources)}),
+               "Not", "missing", {graph_.gather_columns("missing.known", known, missing_.sources)}),
            missing_.indices);
     }
     if (!bins_.indices.empty()) {

@@ -94,9 +94,9 @@ void add_regression_output(OnnxGraph& graph,
                            const std::string& sums) {
   const auto& [mean, deviation] = standardization;
   const auto target_count = static_cast<std::int64_t>(mean.size());
-  const std::string means = graph.tensor("amount_mean", {target_count}, as_floats(mean, "a mean"));
+  const std::string means = graph.tensor("target_mean", {target_count}, as_floats(mean, "a mean"));
   const std::string deviations =
-      graph.tensor("amount_std", {target_count}, deviations_as_floats(deviation));
+      graph.tensor("target_std", {target_count}, deviations_as_floats(deviation));
   const std::string scaled = graph.node("Mul", "scaled", {sums, deviations});
   graph.node("Add", kRegressionOutput, {scaled, means});
 }

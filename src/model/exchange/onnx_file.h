@@ -1,7 +1,7 @@
 // ONNX export: opset 13, IR version 7, and ai.onnx.ml 2 for categorical columns.
 //
 // The graph contains the encoder, the standardization, and the average of the ensemble members. Its
-// output is "probabilities" (classification) or "amounts" (regression), float [N, outputs]. A
+// output is "probabilities" (classification) or "predictions" (regression), float [N, outputs]. A
 // classifier with an encoder also outputs "label", string [N]. Metadata becomes metadata_props.
 //
 // A purely numeric model has one input, "features" [N, used columns]. A model with categories or

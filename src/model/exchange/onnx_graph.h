@@ -14,7 +14,7 @@ namespace gradmill::exchange {
 
 inline constexpr const char* kFeatures = "features";
 inline constexpr const char* kProbabilities = "probabilities";
-inline constexpr const char* kRegressionOutput = "amounts";
+inline constexpr const char* kRegressionOutput = "predictions";
 inline constexpr const char* kLabel = "label";
 inline constexpr const char* kMlDomain = "ai.onnx.ml";
 

@@ -119,11 +119,12 @@ TEST_F(DurabilityTest, APausedJobStaysPausedUntilItIsResumed) {
   const wire::ControlJobResponse paused =
       coordinator_->jobs().control("job", JobCommand::kPause, seconds(5));
   EXPECT_EQ(paused.state, wire::JobState::PAUSED);
-  EXPECT_EQ(paused.asked, "");
+  EXPECT_EQ(paused.pending_command, "");
   EXPECT_EQ(finish("next").state, wire::JobState::SUCCEEDED) << "others run meanwhile";
   start_coordinator("load-balancing", both_);
   EXPECT_EQ(coordinator_->jobs().details("job").status.state, wire::JobState::PAUSED);
-  EXPECT_EQ(coordinator_->jobs().control("job", JobCommand::kResume, seconds(5)).asked, "");
+  EXPECT_EQ(coordinator_->jobs().control("job", JobCommand::kResume, seconds(5)).pending_command,
+            "");
   const wire::JobStatus status = finish("job");
   EXPECT_EQ(status.state, wire::JobState::SUCCEEDED) << status.message;
   EXPECT_EQ(result_of(status), expected);

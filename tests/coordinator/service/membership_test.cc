@@ -49,7 +49,7 @@ class MembershipTest : public ServiceTest {
       await_change();
       status = status_of(address);
     }
-    EXPECT_EQ(status.state, state) << status.trouble;
+    EXPECT_EQ(status.state, state) << status.status_message;
     return status;
   }
 
@@ -176,7 +176,7 @@ TEST_F(MembershipTest, ARefusedConnectionFailsTheNodeImmediately) {
   const Address address{"node", 1};
   await(address, wire::NodeState::ALIVE);
   nodes_[0]->fault = Fault::kGone;
-  EXPECT_EQ(await(address, wire::NodeState::FAILED).trouble, "connection refused");
+  EXPECT_EQ(await(address, wire::NodeState::FAILED).status_message, "connection refused");
 }
 
 TEST_F(MembershipTest, ANodeThatLeavesHasNotFailed) {

@@ -152,13 +152,13 @@ TEST_F(PredictionJobs, UpdateTheNodeStatus) {
   EXPECT_TRUE(coordinator_->jobs().statistics("p").__isset.tasks);
   EXPECT_EQ(coordinator_->jobs().statistics("p").tasks.queries, 0) << "none so far";
   wire::NodeStatus node = coordinator_->membership().nodes().front();
-  EXPECT_TRUE(node.doing.empty());
+  EXPECT_TRUE(node.active_tasks.empty());
   EXPECT_FALSE(node.__isset.last_query_seconds_ago);
   EXPECT_GT(node.member_since, 0);
   nodes_.front()->fault = Fault::kNone;
   EXPECT_EQ(finish("p").state, wire::JobState::SUCCEEDED);
   node = coordinator_->membership().nodes().front();
-  EXPECT_TRUE(node.doing.empty());
+  EXPECT_TRUE(node.active_tasks.empty());
   EXPECT_TRUE(node.__isset.last_query_seconds_ago);
 }
 

@@ -217,14 +217,14 @@ TEST_F(RepeatedCalls, RememberSupersededCommandsAcrossARestart) {
     return coordinator_->jobs().control("job", command, milliseconds(0), call);
   };
   control(JobCommand::kPause, "first");
-  ASSERT_EQ(control(JobCommand::kPause, "second").asked, "pause");
+  ASSERT_EQ(control(JobCommand::kPause, "second").pending_command, "pause");
   coordinator_->set_scheduling(SchedulingMode::kLocal);  // Waits for all earlier records.
   control(JobCommand::kResume, "resume");
   coordinator_->set_scheduling(SchedulingMode::kGlobal);
   restart();
   const wire::ControlJobResponse job = control(JobCommand::kPause, "second");
   EXPECT_NE(job.state, wire::JobState::PAUSED);
-  EXPECT_EQ(job.asked, "");
+  EXPECT_EQ(job.pending_command, "");
 }
 
 TEST_F(RepeatedCalls, DoNotUndoLaterCommands) {

@@ -45,9 +45,9 @@ class StoreOutage : public ServiceTest {
 
 TEST_F(StoreOutage, RefusesChangesAsRetryableAndStillReportsTheStatus) {
   train();
-  const std::int64_t bytes = coordinator_->status().folder_bytes;
+  const std::int64_t bytes = coordinator_->status().stored_bytes;
   store_->unavailable = true;
-  EXPECT_EQ(coordinator_->status().folder_bytes, bytes);
+  EXPECT_EQ(coordinator_->status().stored_bytes, bytes);
   EXPECT_THROW(coordinator_->removal().remove("job"), NotDurableYet);
   const auto is_retryable =
       testing::Throws<Error>(testing::Property(&Error::code, ErrorCode::kUnavailable));

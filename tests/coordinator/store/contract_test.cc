@@ -113,7 +113,7 @@ TEST_P(StoreContract, KeepsPredictionsAndTheirDeletedModel) {
             job_digest(*predicting("p").definition.specification));
   EXPECT_TRUE(leader_->has(make_blob("file 3 of letters")));
   const job::Summary& summary = job.durable.summary;
-  EXPECT_THAT(std::tie(summary.rows, summary.rows_done, summary.wrong, summary.unlabelled),
+  EXPECT_THAT(std::tie(summary.rows, summary.rows_done, summary.misclassified, summary.unlabelled),
               testing::FieldsAre(30U, 12U, 1U, 2U));
   EXPECT_EQ(summary.batch_rows, 4U);
   const Blob output = predicted("p", 8, 4).commit.outputs.at(8);

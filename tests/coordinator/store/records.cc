@@ -140,7 +140,7 @@ JobCommitted predicted(const std::string& job, std::uint64_t first_row, std::uin
   record.commit.summary = {.kind = "prediction",
                            .rows = 30,
                            .rows_done = first_row + rows,
-                           .wrong = 1,
+                           .misclassified = 1,
                            .unlabelled = 2,
                            .batch_rows = static_cast<std::uint32_t>(rows)};
   record.commit.outputs[first_row] =

@@ -231,7 +231,7 @@ TEST(OnnxRuntime, RestoresTheScaleOfMultipleTargets) {
   for (const std::uint32_t members : {1U, 3U}) {
     Trial trial{.members = members, .standardizes = true};
     trial.schema_options.label = "a,b";
-    compare(synthetic_table("aag", "a,b,amounts"), trial);
+    compare(synthetic_table("aag", "a,b,predictions"), trial);
   }
 }
 

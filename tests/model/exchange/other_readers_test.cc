@@ -142,7 +142,7 @@ TEST(OpenCv, PredictsTheSameRegressionValues) {
   cv::dnn::Net network = cv::dnn::readNetFromONNX(file.data(), file.size());
   const ml::Shard shard = letters().front();
   network.setInput(rows_of(shard), "features");
-  const cv::Mat theirs = network.forward("amounts");
+  const cv::Mat theirs = network.forward("predictions");
   ml::Predictor predictor(std::make_shared<const ml::PreparedNetwork>(
       ml::Network{.topology = model.topology,
                   .objective = rule.objective,

@@ -11,7 +11,7 @@ async function check(model, {rows, inputs, outputs, labels}) {
     feeds[name] = new ort.Tensor(type, cells.map(cell => cell ?? NaN), [rows, cells.length / rows]);
   }
   const result = await session.run(feeds);
-  const actual = labels.length ? result.probabilities : result.amounts;
+  const actual = labels.length ? result.probabilities : result.predictions;
   assert.deepStrictEqual(actual.dims, [rows, outputs.length / rows]);
   outputs.forEach((ours, n) => assert(
       Math.abs(actual.data[n] - ours) <= 2e-5 * Math.max(1, Math.abs(ours)),

@@ -17,7 +17,7 @@ const keysOf = (records: object[]) => [...new Set(records.flatMap(Object.keys))]
 /** Returns the hyperparameters of the model or, if there is none, of the job's first candidate. */
 function parametersOf({ job, plan, model, columns }: Run): Record<string, string> {
   const rule = model
-    ? model.rule.map(({ name, value }) => [name, value] as const)
+    ? model.hyperparameters.map(({ name, value }) => [name, value] as const)
     : Object.entries({ optimizer: plan?.rule.optimizer, schedule: plan?.rule.schedule, ...plan?.rule.numbers });
   const all = {
     "job type": job?.kind,
@@ -33,9 +33,7 @@ function parametersOf({ job, plan, model, columns }: Run): Record<string, string
     layers: (model?.topology ?? plan?.rule.units)?.join("-"),
     activation: (model ?? plan?.rule)?.activation,
     seed: (model ?? plan?.rule)?.seed,
-    ...Object.fromEntries(
-      rule.map(([name, value]) => [name === "eta" ? "learning rate" : name.replace(/[-_]/g, " "), value]),
-    ),
+    ...Object.fromEntries(rule.map(([name, value]) => [name.replace(/_/g, " "), value])),
     ...Object.fromEntries(columns?.columns.map(({ name, type }) => [`feature ${name}`, type]) ?? []),
   };
   return Object.fromEntries(

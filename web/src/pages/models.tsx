@@ -181,7 +181,7 @@ function Lineage({ model }: { model: Api["ModelDetails"] }) {
           File: bytes(model.file_bytes),
         }}
       />
-      <p class="hint">{model.rule.map(({ name, value }) => `${name} ${value}`).join(" · ")}</p>
+      <p class="hint">{model.hyperparameters.map(({ name, value }) => `${name} ${value}`).join(" · ")}</p>
       <Table
         name="Input files"
         rows={inputs.some}

@@ -86,8 +86,8 @@ function JoinCommand() {
 }
 
 function currentTasks(node: Node) {
-  if (!node.doing.length) return <span class="hint">{node.trouble || "idle"}</span>;
-  return node.doing.slice(0, 4).map((task) => (
+  if (!node.active_tasks.length) return <span class="hint">{node.status_message || "idle"}</span>;
+  return node.active_tasks.slice(0, 4).map((task) => (
     <div>
       <a href={link("jobs", task.job_id)}>{task.job_id}</a>, task {task.shard}
     </div>
@@ -160,7 +160,7 @@ export function NodesPage() {
             "#Simulated load": (one) => percent(one.load_probability),
             "#Heartbeat": (one) => (
               <>
-                {one.heard_seconds_ago == null ? "never" : `${one.heard_seconds_ago.toFixed(1)} s ago`}
+                {one.last_contact_seconds_ago == null ? "never" : `${one.last_contact_seconds_ago.toFixed(1)} s ago`}
                 {one.heartbeats_missed > 0 && <small>{one.heartbeats_missed} missed</small>}
               </>
             ),

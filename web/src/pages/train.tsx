@@ -28,10 +28,10 @@ function Label({ schema }: { schema: Api["TableSchema"] }) {
   if (schema.task === "regression")
     return (
       <p>
-        Target values range from <b>{column.least}</b> to <b>{column.largest}</b> in {number(schema.rows)} rows.
+        Target values range from <b>{column.minimum}</b> to <b>{column.maximum}</b> in {number(schema.rows)} rows.
       </p>
     );
-  const commonest = [...schema.classes].sort((a, b) => b.rows - a.rows).slice(0, 6);
+  const mostFrequent = [...schema.classes].sort((a, b) => b.rows - a.rows).slice(0, 6);
   return (
     <>
       <p>
@@ -39,9 +39,9 @@ function Label({ schema }: { schema: Api["TableSchema"] }) {
         {schema.classes.length > 6 && "; the most frequent"}:
       </p>
       <Bars
-        rows={commonest.map((one) => ({
+        rows={mostFrequent.map((one) => ({
           name: one.value,
-          share: one.rows / commonest[0].rows,
+          share: one.rows / mostFrequent[0].rows,
           text: number(one.rows),
         }))}
       />
@@ -150,13 +150,13 @@ function Columns({
             </label>
           ),
           Type: typeOf,
-          "#Missing": (one) => number(one.gaps),
+          "#Missing": (one) => number(one.missing),
           "#Distinct": (one) => number(one.values),
           Values: (one) => (
             <span class="cut">
-              {one.least
-                ? `${one.least} … ${one.largest}`
-                : one.commonest
+              {one.minimum
+                ? `${one.minimum} … ${one.maximum}`
+                : one.most_frequent
                     .slice(0, 4)
                     .map(({ value }) => value)
                     .join(", ")}
@@ -246,7 +246,7 @@ export function TrainPage({ id }: { id: string }) {
       </>
     );
 
-  const { file, names, obstacle } = data;
+  const { file, names, error_message } = data;
   const { schema } = lastGood.current;
   const model = modelName(baseName(file.name), schema?.labels.join() ?? "");
   const hasClasses = schema?.task === "classification";
@@ -323,8 +323,8 @@ export function TrainPage({ id }: { id: string }) {
           </button>
         </div>
         <PreparationProgress of={preparation.running} />
-        <ErrorMessage error={obstacle ? { message: obstacle } : action.error} />
-        {obstacle && Object.keys(overrides).length > 0 && (
+        <ErrorMessage error={error_message ? { message: error_message } : action.error} />
+        {error_message && Object.keys(overrides).length > 0 && (
           <button onClick={() => setOverrides(lastGood.current.overrides)}>Undo change</button>
         )}
         {!schema && (

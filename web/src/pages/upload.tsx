@@ -94,8 +94,8 @@ export function UploadPage() {
   const uploadImages = (files: ChosenFile[] | Promise<ChosenFile[]>) =>
     act(async () => {
       setShare(0);
-      const { obstacle } = await unwrap(api.GET("/api/v1/preparations:check"));
-      if (obstacle) throw new Error(`no images were uploaded, because ${obstacle}`);
+      const { error_message } = await unwrap(api.GET("/api/v1/preparations:check"));
+      if (error_message) throw new Error(`no images were uploaded, because ${error_message}`);
       location.hash = link("train", `store:${await uploadImageSet(await files, setShare)}`);
     });
   const accept = ({ items, files }: DataTransfer) => {

@@ -100,7 +100,7 @@ function Review({ id }: { id: string }) {
     <>
       <div class="row">
         <Progress job={job} />
-        <b>{number(job.prediction?.wrong ?? 0)} misclassified</b>
+        <b>{number(job.prediction?.misclassified ?? 0)} misclassified</b>
         <a href={link("jobs", id)}>All predictions</a>
       </div>
       <Warning text={job.notice} />

@@ -128,7 +128,7 @@ export function Quality({ model }: Props) {
       title="Evaluation"
       hint={accuracy == null && mae == null ? "This model has no evaluation metrics." : splitText(model.split)}
     >
-      {[model.doubt, ...model.warnings].map((text) => (
+      {[model.quality_warning, ...model.warnings].map((text) => (
         <Warning text={text} />
       ))}
       {accuracy != null && (

@@ -39,7 +39,7 @@ bool has_changed(const Item& before, const Item& now) {
 bool has_changed(const wire::NodeStatus& before, const wire::NodeStatus& now) {
   const auto stable_fields = [](const wire::NodeStatus& node) {
     return std::tie(node.state,
-                    node.trouble,
+                    node.status_message,
                     node.models,
                     node.incarnation,
                     node.running,

@@ -255,7 +255,7 @@ std::string ClusterMetrics::make_text(Coordinator& coordinator) {
   all.add("store_bytes",
           "Total size of the stored blobs in bytes.",
           {{"node", "coordinator"}},
-          static_cast<double>(status.folder_bytes));
+          static_cast<double>(status.stored_bytes));
   for (const auto& [state, count] : status.jobs) {
     all.add("jobs", "Number of jobs, by state.", {{"state", state}}, count);
   }

@@ -5,19 +5,19 @@
 namespace gradmill::coordinator::web {
 namespace {
 
-wire::OfferOutcome::type outcome_of(const AttemptOutcome& outcome) {
+wire::TaskSpanOutcome::type outcome_of(const AttemptOutcome& outcome) {
   switch (outcome.status) {
     case AttemptStatus::kDone:
-      return wire::OfferOutcome::DONE;
+      return wire::TaskSpanOutcome::DONE;
     case AttemptStatus::kYielded:
-      return wire::OfferOutcome::YIELDED;
+      return wire::TaskSpanOutcome::YIELDED;
     case AttemptStatus::kRefused:
     case AttemptStatus::kBusy:
-      return wire::OfferOutcome::REFUSED;
+      return wire::TaskSpanOutcome::REFUSED;
     case AttemptStatus::kCancelled:
-      return wire::OfferOutcome::CANCELLED;
+      return wire::TaskSpanOutcome::CANCELLED;
     default:
-      return wire::OfferOutcome::FAILED;
+      return wire::TaskSpanOutcome::FAILED;
   }
 }
 
@@ -45,7 +45,7 @@ void Timeline::attempt_started(const StartAttempt& attempt, const Address& node)
     jobs_.erase(std::ranges::min_element(jobs_, {}, [](const auto& entry) {
       const std::deque<Entry>& attempts = entry.second.attempts;
       const bool is_running = std::ranges::any_of(attempts, [](const Entry& entry) {
-        return entry.span.outcome == wire::OfferOutcome::RUNNING;
+        return entry.span.outcome == wire::TaskSpanOutcome::RUNNING;
       });
       return std::pair(is_running, attempts.back().span.start);
     }));
@@ -63,7 +63,7 @@ void Timeline::attempt_started(const StartAttempt& attempt, const Address& node)
   span.shard = static_cast<std::int32_t>(task.shard) + 1;
   span.start = seconds_at(TimePoint::clock::now());
   span.queued = span.start - seconds_at(attempt.ready_at);
-  span.outcome = wire::OfferOutcome::RUNNING;
+  span.outcome = wire::TaskSpanOutcome::RUNNING;
   span.repeated = job.failed.contains({task.round, task.shard});
 }
 
@@ -92,7 +92,7 @@ void Timeline::attempt_ended(const TaskId& task,
     span.compute = std::min(span.seconds, std::max(0.0, outcome.result.compute_seconds));
     span.delay = std::min(span.seconds - span.compute, std::max(0.0, outcome.result.delay_seconds));
     job->second.failed.erase({task.round, task.shard});
-  } else if (span.outcome == wire::OfferOutcome::FAILED) {
+  } else if (span.outcome == wire::TaskSpanOutcome::FAILED) {
     job->second.failed.emplace(task.round, task.shard);
   }
 }
@@ -124,7 +124,7 @@ wire::Timeline Timeline::recent(const std::string& job, std::size_t limit) const
   timeline.spans.reserve(newest.size());
   for (const auto& [start, span] : newest) {
     timeline.spans.push_back(*span);
-    if (span->outcome == wire::OfferOutcome::RUNNING) {
+    if (span->outcome == wire::TaskSpanOutcome::RUNNING) {
       timeline.spans.back().seconds = seconds_at(TimePoint::clock::now()) - start;
     }
   }

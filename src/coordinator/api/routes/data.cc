@@ -96,7 +96,7 @@ wire::DataDescription describe_data(Call& call, const wire::DescribeDataRequest&
     description.__set_schema(
         wire::to_wire(trainable_schema(table, wire::schema_options_from(request.columns))));
   } catch (const Error& error) {
-    description.obstacle = error.what();  // The caller can still choose another label by name.
+    description.error_message = error.what();  // The caller can still choose another label by name.
   }
   return description;
 }

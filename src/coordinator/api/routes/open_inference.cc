@@ -69,7 +69,7 @@ std::vector<OutputTensor> outputs_of(const PredictionLayout& layout) {
     return {{"embedding", "FP32", layout.embedding}};
   }
   if (layout.target_count > 0) {
-    return {{"amounts", "FP64", layout.target_count}};
+    return {{"predictions", "FP64", layout.target_count}};
   }
   return {
       {"label", "BYTES"},

@@ -242,7 +242,7 @@ http::Response job_output(Call& call, const wire::JobOutputRequest& request) {
                         job.status,
                         wire::unsigned_from<std::uint64_t>(request.first_row, "the first row"),
                         rows);
-  if (request.has_all && known.ended && call.principal.role >= Role::OPERATOR) {
+  if (request.acknowledge && known.ended && call.principal.role >= Role::OPERATOR) {
     call.backend.coordinator.results().note_taken(request.job_id);
   }
   http::Response response = predictions_response(model, known.predictions);

@@ -101,7 +101,7 @@ wire::ImageTrainingCheck check_images(Call& call, const wire::Nothing& /*request
     if (error.code() != ErrorCode::kFailed) {
       throw;
     }
-    check.obstacle = error.what();
+    check.error_message = error.what();
   }
   return check;
 }

@@ -23,7 +23,7 @@ void RateWindow::add(TimePoint now, std::uint64_t count) {
   }
 }
 
-double RateWindow::per_second(TimePoint now, TimePoint begun) const {
+double RateWindow::per_second(TimePoint now, TimePoint started) const {
   using Seconds = std::chrono::duration<double>;
   constexpr auto kAll = static_cast<std::int64_t>(kSeconds);
   const std::int64_t second = second_of(now);
@@ -36,7 +36,7 @@ double RateWindow::per_second(TimePoint now, TimePoint begun) const {
            (tick == oldest ? 1 - passed : 1);
   }
   const double length = Seconds(kLength).count();
-  return sum / std::clamp(Seconds(now - begun).count(), 1.0, length);
+  return sum / std::clamp(Seconds(now - started).count(), 1.0, length);
 }
 
 }  // namespace gradmill::coordinator

@@ -18,8 +18,8 @@ class RateWindow {
   /// Adds `count` events. `now` may be slightly earlier than in the previous call.
   void add(TimePoint now, std::uint64_t count);
   /// Returns the rate over the last 10 s, prorating the oldest bucket. The window starts no earlier
-  /// than `begun`, but is at least one second long.
-  [[nodiscard]] double per_second(TimePoint now, TimePoint begun) const;
+  /// than `started`, but is at least one second long.
+  [[nodiscard]] double per_second(TimePoint now, TimePoint started) const;
 
  private:
   // Includes the current, incomplete second.

@@ -1,0 +1,110 @@
+#include "coordinator/adapter/model_handler.h"
+
+#include <utility>
+
+#include "wire/prediction_convert.h"
+#include "wire/response_budget.h"
+#include "wire/wire_convert.h"
+
+namespace gradmill::coordinator {
+
+void ModelHandler::listModels(wire::ListModelsResponse& response,
+                              const wire::ListModelsRequest& request) {
+  wire::translate([&] {
+    wire::ResponseBudget budget;
+    response.more =
+        !wire::fill(response.models,
+                    budget,
+                    request.model.empty() ? coordinator_.models().champions()
+                                          : coordinator_.models().versions(request.model),
+                    skip_of(request));
+  });
+}
+
+void ModelHandler::getModel(wire::GetModelResponse& response,
+                            const wire::GetModelRequest& request) {
+  response.model =
+      wire::translate([&] { return coordinator_.models().details(request.reference); });
+}
+
+void ModelHandler::modelStatistics(wire::ModelStatisticsResponse& response,
+                                   const wire::ModelStatisticsRequest& request) {
+  response = wire::translate([&] { return coordinator_.models().statistics(request.reference); });
+}
+
+void ModelHandler::importModel(wire::ImportModelResponse& response,
+                               const wire::ImportModelRequest& request) {
+  response.model = request.model;
+  response.version = wire::translate([&] {
+    const BlobRef file = wire::blob_from(request.file, "the model file");
+    const BlobPin pin = std::exchange(session_.uploads().latest, nullptr);
+    return coordinator_.models()
+        .import_version(request.model, file, wire::call_from(request.call_id))
+        .version;
+  });
+  session_.audit("importModel", request);
+}
+
+void ModelHandler::promoteModel(wire::PromoteModelResponse& response,
+                                const wire::PromoteModelRequest& request) {
+  response.reference = request.reference;
+  response.move = wire::translate([&] {
+    std::optional<Remeasurement> measured;
+    if (request.__isset.measured) {
+      measured =
+          Remeasurement{wire::unsigned_from<std::uint32_t>(request.measured.against, "the version"),
+                        request.measured.ours,
+                        request.measured.theirs};
+    }
+    return coordinator_.models().promote(request.reference,
+                                         request.alias_name,
+                                         request.force,
+                                         wire::call_from(request.call_id),
+                                         measured);
+  });
+  session_.audit("promoteModel", request);
+}
+
+void ModelHandler::rollbackModel(wire::RollbackModelResponse& response,
+                                 const wire::RollbackModelRequest& request) {
+  response.model = request.model;
+  response.move = wire::translate([&] {
+    return coordinator_.models().roll_back(
+        request.model,
+        request.alias_name,
+        wire::unsigned_from<std::uint32_t>(request.from_version, "the version"),
+        wire::call_from(request.call_id));
+  });
+  session_.audit("rollbackModel", request);
+}
+
+void ModelHandler::deleteModel(wire::DeleteModelResponse& response,
+                               const wire::DeleteModelRequest& request) {
+  response.model = request.model;
+  wire::translate([&] {
+    const auto version = wire::unsigned_from<std::uint32_t>(request.version, "the version");
+    if (version > 0) {
+      coordinator_.models().delete_version(
+          request.model, version, wire::call_from(request.call_id));
+    } else {
+      coordinator_.models().delete_model(request.model, wire::call_from(request.call_id));
+    }
+  });
+  session_.audit("deleteModel", request);
+}
+
+void ModelHandler::servedModel(wire::ServedModelResponse& response,
+                               const wire::ServedModelRequest& request) {
+  response = wire::translate([&] { return wire::to_wire(*predictor_.served(request.model)); });
+  response.is_fallback =
+      request.model == response.model && coordinator_.models().champion_of(response.model) == 0;
+}
+
+void ModelHandler::predict(wire::PredictResponse& response, const wire::PredictRequest& request) {
+  response = wire::translate([&] {
+    return wire::to_wire(predictor_.predict(
+        request.model, wire::rows_from(request.rows), {request.nodes, session_.caller().has_left}));
+  });
+}
+
+}  // namespace gradmill::coordinator
