@@ -64,4 +64,5 @@ gradmill_sources(gradmill_ml_fits
           ensemble/fold_metrics.cc ensemble/member.cc ensemble/portfolio.cc ensemble/portfolio_model.cc
           ensemble/resumable_fit.cc ensemble/search.cc gradient/gradient_reference.cc network/array_source.cc
           network/checks.cc network/codec.cc network/fit.cc network/packed_network.cc network/solver.cc
-          network/task.cc network/validation_score.cc training/server_optimizer.cc)
+          network/task.cc network/validation_score.cc training/server_optimizer.cc
+          metrics/class_curves.cc metrics/metric.cc metrics/roc_auc.cc metrics/scores.cc)

@@ -1,7 +1,6 @@
 #include "ml/evaluator.h"
 
 #include <algorithm>
-#include <cmath>
 #include <cstddef>
 #include <numeric>
 #include <span>
@@ -20,7 +19,7 @@ std::vector<EvaluatedRow> compare_with_labels(const std::int32_t* labels,
                                               const std::vector<std::int32_t>& classes) {
   std::vector<EvaluatedRow> rows(classes.size());
   for (std::size_t row = 0; row < rows.size(); ++row) {
-    rows[row] = {labels[row], classes[row], row_error(labels[row], classes[row])};
+    rows[row] = {labels[row], classes[row], zero_one_loss(labels[row], classes[row])};
   }
   return rows;
 }
@@ -33,18 +32,12 @@ EvaluatedRow evaluate_outputs(const OutputTransform& output,
                               std::span<const T> outputs) {
   if (samples.target_count() == 0) {
     const std::int32_t label = samples.labels()[row];
-    const bool is_finite =
-        std::all_of(outputs.begin(), outputs.end(), [](T z) { return std::isfinite(z); });
-    const auto best = std::max_element(outputs.begin(), outputs.end()) - outputs.begin();
-    const std::int32_t predicted = is_finite ? static_cast<std::int32_t>(best) : -1;
-    return {label, predicted, row_error(label, predicted)};
+    const std::int32_t predicted = most_probable_class(outputs);
+    return {label, predicted, zero_one_loss(label, predicted)};
   }
-  double sum = 0;
-  for (std::size_t k = 0; k < outputs.size(); ++k) {
-    const double residual = samples.prediction(output, outputs[k], k) - samples.raw_targets(row)[k];
-    sum += residual * residual;
-  }
-  return {.error = sum / static_cast<double>(outputs.size())};
+  return {.error = mean_squared_error(outputs.size(), [&](std::size_t k) {
+            return samples.prediction(output, outputs[k], k) - samples.raw_targets(row)[k];
+          })};
 }
 
 }  // namespace
@@ -110,9 +103,14 @@ class Evaluator::BatchNetwork final : public Network {
       for (std::size_t row = 0; row < rows; ++row) {
         const std::span targets(samples.targets(first + row), samples.target_count());
         const std::span<const T> outputs(&predicted[row * targets.size()], targets.size());
+        const auto residual = [&](std::size_t k) {
+          const std::size_t column = samples.features() + k;
+          return unstandardized(outputs[k], standardization_, column) -
+                 unstandardized(targets[k], standardization_, column);
+        };
         evaluated[first + row].error =
             output_ == OutputTransform()
-                ? row_error(targets, outputs.data(), standardization_, samples.features())
+                ? mean_squared_error(targets.size(), residual)
                 : evaluate_outputs(output_, samples, first + row, outputs).error;
       }
     }

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "ml/metrics/losses.h"
 #include "ml/samples.h"
 #include "ml/training_config.h"
 

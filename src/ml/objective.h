@@ -1,4 +1,4 @@
-// Training objectives and their validation metrics. Each kernel implements the losses in its own
+// Training objectives. Each kernel implements the losses in its own
 // memory layout: see kernel/sample_softmax.h, squared_error.h, eigen_gradient.cc and
 // gradient_reference.cc.
 #pragma once
@@ -45,34 +45,6 @@ inline constexpr std::array<std::string_view, 2> kObjectiveNames = {"cross-entro
                                             const Topology& topology,
                                             std::uint32_t row_width) {
   return std::size_t{row_width} + regression_target_count(objective, topology);
-}
-
-/// Returns the zero-one loss of a row: 0 if the predicted class is correct, otherwise 1.
-[[nodiscard]] constexpr double row_error(std::int32_t label, std::int32_t predicted) {
-  return label == predicted ? 0 : 1;
-}
-
-/// Returns the mean squared error of one regression row in the targets' original units. `targets`
-/// and `predicted` are standardised. `features` is the feature count: target k has its mean and
-/// deviation at index features + k of `stats`.
-template <class T>
-[[nodiscard]] double row_error(std::span<const T> targets,
-                               const T* predicted,
-                               const Standardization& stats,
-                               std::size_t features) {
-  double sum = 0;
-  for (std::size_t k = 0; k < targets.size(); ++k) {
-    const double off = unstandardized(predicted[k], stats, features + k) -
-                       unstandardized(targets[k], stats, features + k);
-    sum += off * off;
-  }
-  return sum / static_cast<double>(targets.size());
-}
-
-/// Converts the summed error of `rows` rows to the validation metric: error rate or RMSE.
-[[nodiscard]] inline double metric_of(Objective objective, double errors, std::uint64_t rows) {
-  const double mean = errors / static_cast<double>(rows);
-  return objective == Objective::kSquaredError ? std::sqrt(mean) : mean;
 }
 
 }  // namespace gradmill::ml

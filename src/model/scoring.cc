@@ -8,7 +8,7 @@
 
 namespace gradmill::model {
 
-evaluation::Scores make_scores(const Signature& signature, std::uint64_t rows) {
+ml::Scores make_scores(const Signature& signature, std::uint64_t rows) {
   return {signature.labels, rows, !signature.encoder.header().target_classes.empty()};
 }
 
@@ -19,7 +19,7 @@ Metrics measure(const Model& model,
   const Rows rows = model.signature().labelled_rows(table);
   const ml::Shard truth = model.signature().ground_truth(table, rows);
   const Predictions predicted = model.predict(TableRows{&table, rows, incomplete}, options);
-  evaluation::Scores scores = make_scores(model.signature(), rows.size());
+  ml::Scores scores = make_scores(model.signature(), rows.size());
   for (std::size_t row = 0; row < rows.size(); ++row) {
     add_score(scores, truth, row, predicted.view(model.layout()).at(row));
   }
@@ -45,7 +45,7 @@ std::vector<double> absolute_errors(const Model& model,
   return all;
 }
 
-void add_score(evaluation::Scores& scores,
+void add_score(ml::Scores& scores,
                const ml::Shard& truth,
                std::size_t row,
                const std::optional<RowPrediction>& predicted) {

@@ -6,13 +6,13 @@
 #include <optional>
 #include <vector>
 
-#include "model/evaluation/scores.h"
+#include "ml/metrics/scores.h"
 #include "model/model.h"
 
 namespace gradmill::model {
 
 /// Creates an accumulator for the metrics of about `rows` predictions of a model.
-[[nodiscard]] evaluation::Scores make_scores(const Signature& signature, std::uint64_t rows);
+[[nodiscard]] ml::Scores make_scores(const Signature& signature, std::uint64_t rows);
 
 /// Computes metrics over the labelled rows of a table checked by Signature::prepare_table(). Rows
 /// listed in `incomplete` are scored as having no prediction.
@@ -30,7 +30,7 @@ namespace gradmill::model {
 
 /// Adds one prediction to `scores`, comparing it with row `row` of `truth`. An absent prediction
 /// counts as an error in classification and is skipped in regression.
-void add_score(evaluation::Scores& scores,
+void add_score(ml::Scores& scores,
                const ml::Shard& truth,
                std::size_t row,
                const std::optional<RowPrediction>& predicted);

@@ -57,7 +57,7 @@ struct TrainingPlan {
   std::vector<BlobRef> validation;         ///< Shards. If empty, an ensemble is cross-validated.
   std::optional<BlobRef> initial_weights;  ///< Replaces the seeded initialisation.
   bool keep_best = false;  ///< Return the best validated round. Implied by `early_stop`.
-  std::string metric{};    ///< Selects the best round (protocol/metric.h); by default the error.
+  std::string metric{};    ///< Selects the best round (ml/metrics/metric.h); by default the error.
   TableOrigin table{};
   ml::Portfolio portfolio{};
   /// Whether the job's weights are fit records (ml/ensemble/fit_record.h). Every new ensemble must

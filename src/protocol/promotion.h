@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "protocol/metric.h"
+#include "ml/metrics/metric.h"
 
 namespace gradmill {
 

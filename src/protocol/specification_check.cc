@@ -14,7 +14,7 @@
 #include "base/number_range.h"
 #include "base/plain_text.h"
 #include "ml/hyperparameters.h"
-#include "protocol/metric.h"
+#include "ml/metrics/metric.h"
 #include "protocol/model_name.h"
 #include "protocol/rule_names.h"
 

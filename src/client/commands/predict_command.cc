@@ -197,7 +197,7 @@ class LabelScorer {
  private:
   const model::Rows rows_;  // The rows that have a label.
   const ml::Shard truth_;
-  evaluation::Scores scores_;
+  ml::Scores scores_;
   std::size_t next_ = 0;
 };
 
@@ -261,7 +261,7 @@ void show_saved_predictions(const PredictRequest& request,
   }
 }
 
-void score_items(evaluation::Scores& scores,
+void score_items(ml::Scores& scores,
                  std::span<const engine::Item> items,
                  const PredictionsView& predictions,
                  const std::vector<std::string>& labels) {
@@ -289,7 +289,7 @@ int predict_item_input(const PredictRequest& request,
       read_items(runner.signature(), request.tables, request.items, request.output, console);
   const bool is_scored =
       should_score(items, model, request.labelled || !request.items.label.empty());
-  evaluation::Scores scores(model.labels, items.size());
+  ml::Scores scores(model.labels, items.size());
   std::ostringstream file = make_file_buffer();
   const ItemFormat format = request.output.empty() || request.output.ends_with(".npy")
                                 ? item_format(request.output, request.format)

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "client/request/request.h"
-#include "protocol/metric.h"
+#include "ml/metrics/metric.h"
 #include "protocol/prediction.h"
 
 namespace gradmill::client {

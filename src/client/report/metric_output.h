@@ -5,7 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "protocol/metric.h"
+#include "ml/metrics/metric.h"
 
 namespace gradmill::client {
 

@@ -12,7 +12,7 @@
 #include "client/request/read_options.h"
 #include "client/request/schema_options.h"
 #include "ml/hyperparameters.h"
-#include "protocol/metric.h"
+#include "ml/metrics/metric.h"
 #include "protocol/rule_names.h"
 
 namespace gradmill::client {

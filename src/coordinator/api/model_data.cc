@@ -83,9 +83,7 @@ wire::GetJobResponse training_job_of(const Call& call, const ModelVersion& versi
   throw Error(ErrorCode::kNotFound, "the model's data was deleted with job '" + lineage.job + "'");
 }
 
-evaluation::Scores evaluate_job(const Call& call,
-                                const wire::GetJobResponse& job,
-                                std::uint64_t rows_max) {
+ml::Scores evaluate_job(const Call& call, const wire::GetJobResponse& job, std::uint64_t rows_max) {
   Coordinator& coordinator = call.backend.coordinator;
   const auto specification =
       std::make_shared<const JobSpecification>(wire::specification_from(job.specification));

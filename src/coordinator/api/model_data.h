@@ -5,7 +5,7 @@
 #include <string>
 
 #include "coordinator/api/route.h"
-#include "model/evaluation/scores.h"
+#include "ml/metrics/scores.h"
 
 namespace gradmill::coordinator::web {
 
@@ -15,9 +15,9 @@ namespace gradmill::coordinator::web {
 
 /// Evaluates a succeeded training job again, on up to about `rows_max` validation or out-of-fold
 /// rows. Throws Error(kNotFound) if its data is gone, and Error(kUnavailable) at capacity.
-[[nodiscard]] evaluation::Scores evaluate_job(const Call& call,
-                                              const wire::GetJobResponse& job,
-                                              std::uint64_t rows_max);
+[[nodiscard]] ml::Scores evaluate_job(const Call& call,
+                                      const wire::GetJobResponse& job,
+                                      std::uint64_t rows_max);
 
 /// Labelled rows that are ready for prediction, and the memory reserved for them.
 struct ModelRows {

@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "base/blob.h"
+#include "ml/metrics/metric.h"
 #include "ml/topology.h"
 #include "ml/training_config.h"
 #include "protocol/file_name.h"
-#include "protocol/metric.h"
 #include "protocol/prediction.h"
 
 namespace gradmill::coordinator {

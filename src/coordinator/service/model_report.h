@@ -8,7 +8,7 @@
 #include <wire/coordinator_types.h>
 
 #include "coordinator/registry/model_registry.h"
-#include "protocol/metric.h"
+#include "ml/metrics/metric.h"
 
 namespace gradmill::coordinator {
 

@@ -7,7 +7,7 @@
 #include <span>
 #include <utility>
 
-#include "protocol/metric.h"
+#include "ml/metrics/metric.h"
 #include "wire/scheduling_convert.h"
 #include "wire/status_convert.h"
 #include "wire/task_convert.h"

@@ -31,9 +31,9 @@
 #include "engine/plan/validation_set.h"
 #include "engine/plan/warm_start.h"
 #include "ml/ensemble/portfolio.h"
+#include "ml/metrics/metric.h"
 #include "model/evaluation/trained_model.h"
 #include "model/formats/shard_blob.h"
-#include "protocol/metric.h"
 #include "protocol/specification_check.h"
 #include "table/profile/row_order.h"
 

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <functional>
 
+#include "ml/metrics/losses.h"
 #include "ml/numerics/exact_math.h"
 
 namespace gradmill::ml {
@@ -66,20 +67,16 @@ std::vector<double> loss_terms(const HeldOut& model, Objective objective) {
 
 /// Returns the loss on the rows of `model` if its loss_terms() are term(0), term(1) and so on.
 double loss_of_terms(const HeldOut& model, Objective objective, const auto& term) {
-  constexpr double kProbabilityMin = 1e-15;
   const std::size_t per_row = has_classes(objective) ? 1 : held_out_width(model);
-  double loss = 0;
-  double total = 0;
+  WeightedMean loss;
   for (std::size_t row = 0; row < model.rows.size(); ++row) {
     const double weight = held_out_weight(model, row);
     for (std::size_t k = 0; k < per_row; ++k) {
       const double value = term(row * per_row + k);
-      loss += weight * (has_classes(objective) ? -exact_log(std::max(value, kProbabilityMin))
-                                               : value * value);
-      total += weight;
+      loss.add(has_classes(objective) ? log_loss(value) : value * value, weight);
     }
   }
-  return total > 0 ? loss / total : 0;
+  return loss.total_weight > 0 ? loss.value() : 0;
 }
 
 }  // namespace

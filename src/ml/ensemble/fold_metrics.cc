@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "ml/metrics/losses.h"
 #include "ml/numerics/exact_math.h"
 
 namespace gradmill::ml {
@@ -16,19 +17,18 @@ namespace {
 FoldMetrics class_row_metrics(std::int32_t label, double smoothing, std::span<double> logits) {
   constexpr double kLeast = 1e-6;
   constexpr double kOverflow = std::numeric_limits<double>::infinity();
-  const auto predicted =
-      static_cast<std::int32_t>(std::max_element(logits.begin(), logits.end()) - logits.begin());
+  const std::int32_t predicted = most_probable_class(logits);
   if (!exact_softmax(logits)) {
     return {kOverflow, kOverflow, kOverflow, kOverflow};
   }
-  FoldMetrics metrics = {.error = row_error(label, predicted)};
+  FoldMetrics metrics = {.squares = brier_score(label, logits),
+                         .error = zero_one_loss(label, predicted)};
   const double off_target = smoothing / static_cast<double>(logits.size());
   for (std::size_t k = 0; k < logits.size(); ++k) {
     const double truth = std::cmp_equal(k, label) ? 1 : 0;
     if (const double target = off_target + truth * (1 - smoothing); target > 0) {
       metrics.loss -= target * exact_log(logits[k] + kLeast);
     }
-    metrics.squares += (logits[k] - truth) * (logits[k] - truth);
   }
   return metrics;
 }
@@ -80,24 +80,24 @@ FoldMetrics evaluate_fold(const TrainingConfig& rule,
                           std::span<const std::uint32_t> rows,
                           GradientKernel<T>& kernel,
                           const T* parameters) {
-  FoldMetrics sums;
-  double weights = 0;
+  WeightedMean loss;
+  WeightedMean squares;
+  double errors = 0;
   const auto add = [&](std::uint32_t row, std::span<double> outputs) {
     const FoldMetrics metrics =
         has_classes(rule.objective)
             ? class_row_metrics(samples.labels()[row], rule.label_smoothing, outputs)
             : regression_row_metrics(rule.output, samples, row, outputs);
     const double weight = samples.weights().empty() ? 1 : samples.weights()[row];
-    sums.loss += weight * metrics.loss;
-    sums.squares += weight * metrics.squares;
-    sums.error += metrics.error;
-    weights += weight;
+    loss.add(metrics.loss, weight);
+    squares.add(metrics.squares, weight);
+    errors += metrics.error;
   };
   for_each_output_row(samples, rows, kernel, parameters, rule.topology.outputs(), add);
-  return {.loss = sums.loss,
-          .squares = sums.squares / weights,
-          .score = (rule.output.link == Link::kLog ? sums.loss : sums.squares) / weights,
-          .error = metric_of(rule.objective, sums.error, rows.size())};
+  return {.loss = loss.sum,
+          .squares = squares.value(),
+          .score = (rule.output.link == Link::kLog ? loss : squares).value(),
+          .error = metric_of(rule.objective, errors, rows.size())};
 }
 
 template <class T>

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <limits>
 
+#include "ml/metrics/losses.h"
 #include "ml/network/array_source.h"
 
 namespace gradmill::ml {
@@ -14,14 +15,11 @@ template <class T, class F>
 double mean_over_rows(const NetworkData<T>& data,
                       std::span<const std::uint32_t> rows,
                       const F& value) {
-  double sum = 0;
-  double total = 0;
+  WeightedMean mean;
   for (std::size_t k = 0; k < rows.size(); ++k) {
-    const double weight = sample_weight(data, rows[k]);
-    sum += weight * static_cast<double>(value(k));
-    total += weight;
+    mean.add(static_cast<double>(value(k)), sample_weight(data, rows[k]));
   }
-  return sum / total;
+  return mean.value();
 }
 
 template <class T>
@@ -30,7 +28,7 @@ double mean_r_squared(const NetworkData<T>& data,
                       std::span<const T> predictions) {
   const std::size_t outputs = predictions.size() / rows.size();
   const auto square = [](double value) { return value * value; };
-  double sum = 0;
+  WeightedMean r2;
   for (std::size_t unit = 0; unit < outputs; ++unit) {
     const auto target = [&](std::size_t k) { return data.targets[rows[k] * outputs + unit]; };
     const double mean = mean_over_rows(data, rows, target);
@@ -39,10 +37,9 @@ double mean_r_squared(const NetworkData<T>& data,
     const double error = mean_over_rows(data, rows, [&](std::size_t k) {
       return square(target(k) - predictions[k * outputs + unit]);
     });
-    // A constant target scores 1 if it is predicted exactly, and 0 otherwise.
-    sum += variance > 0 ? 1 - error / variance : static_cast<double>(error == 0);
+    r2.add(r2_score(error, variance));
   }
-  return sum / static_cast<double>(outputs);
+  return r2.value();
 }
 
 }  // namespace
@@ -65,7 +62,7 @@ double network_score(OutputActivation activation,
   return mean_over_rows(data, rows, [&](std::size_t k) {
     const T* const row = &predictions[k * outputs];
     return activation == OutputActivation::kSoftmax
-               ? std::max_element(row, row + outputs) - row == data.labels[rows[k]]
+               ? most_probable_class(std::span(row, outputs)) == data.labels[rows[k]]
                : std::equal(row, row + outputs, &data.targets[rows[k] * outputs], agrees);
   });
 }

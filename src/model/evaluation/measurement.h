@@ -11,8 +11,8 @@
 
 #include "base/blob_loader.h"
 #include "ml/ensemble/fit_record.h"
+#include "ml/metrics/scores.h"
 #include "ml/predictor.h"
-#include "model/evaluation/scores.h"
 #include "protocol/job_specification.h"
 
 namespace gradmill::evaluation {
@@ -40,7 +40,7 @@ class Measurement {
 
   /// Returns the model's evaluation scores. Call only after advance() has returned false, which
   /// means that evaluation is complete.
-  [[nodiscard]] const Scores& scores() const { return *scores_; }
+  [[nodiscard]] const ml::Scores& scores() const { return *scores_; }
   /// Returns the number of regression rows skipped because a target or prediction overflowed.
   [[nodiscard]] std::uint64_t rows_left_out() const { return rows_left_out_; }
   /// Returns the residual_quantiles() of the evaluated rows, or an empty string unless
@@ -75,7 +75,7 @@ class Measurement {
   std::optional<ml::Predictor> predictor_;
   ml::HeldOut out_of_fold_;
   std::size_t out_of_fold_row_ = 0;
-  std::optional<Scores> scores_;
+  std::optional<ml::Scores> scores_;
   std::uint64_t rows_left_out_ = 0;
   ml::HeldOut residual_rows_;          // Evenly subsampled. Only its truth and outputs are set.
   std::uint64_t residual_stride_ = 0;  // 0 if no residuals are needed.

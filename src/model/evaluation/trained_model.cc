@@ -79,7 +79,9 @@ double out_of_fold_margin(const Metric& metric, double baseline_value, std::uint
 /// Returns whether the classes are imbalanced and the AUC is clearly above chance. A calibrated
 /// model may never predict a rare class, so its error rate can equal the baseline's even though its
 /// probabilities are useful.
-bool ranks_rare_classes_well(const Scores& scores, const Metrics& metrics, double baseline_error) {
+bool ranks_rare_classes_well(const ml::Scores& scores,
+                             const Metrics& metrics,
+                             double baseline_error) {
   constexpr double kMinorityShareMax = 1.0 / 3;
   constexpr double kAucGainMin = 0.1;
   constexpr double kStandardErrors = 4;  // Allows for selecting the best epoch on the same rows.
@@ -315,7 +317,7 @@ std::string stored_selection_metric(const formats::ModelFile& model, ml::Objecti
 }
 
 std::string quality_warning(const TrainingPlan& plan,
-                            const Scores& scores,
+                            const ml::Scores& scores,
                             const Metrics& metrics,
                             std::span<const double> errors) {
   const bool has_classes = ml::has_classes(plan.rule.objective);

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "model/evaluation/scores.h"
+#include "ml/metrics/scores.h"
 #include "model/formats/model_file.h"
 #include "protocol/job_specification.h"
 
@@ -72,7 +72,7 @@ void check_model_fits_file(const JobSpecification& specification);
 /// With imbalanced classes, an AUC clearly above chance counts as beating the baseline. `metrics`
 /// is scores.metrics(); `errors` holds the error of each validated round, in order.
 [[nodiscard]] std::string quality_warning(const TrainingPlan& plan,
-                                          const Scores& scores,
+                                          const ml::Scores& scores,
                                           const Metrics& metrics,
                                           std::span<const double> errors);
 

@@ -30,7 +30,7 @@ double score_sample(const Signature& signature,
                     const Metric& metric,
                     const ml::Shard& truth,
                     const RowPredictions& predictions) {
-  evaluation::Scores scores = make_scores(signature, predictions.size());
+  ml::Scores scores = make_scores(signature, predictions.size());
   for (std::size_t row = 0; row < predictions.size(); ++row) {
     add_score(scores, truth, row, predictions[row]);
   }

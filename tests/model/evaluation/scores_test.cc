@@ -1,4 +1,4 @@
-#include "model/evaluation/scores.h"
+#include "ml/metrics/scores.h"
 
 #include <cmath>
 #include <cstddef>
@@ -28,7 +28,7 @@ TEST(Scores, ClassificationMetricsMatchScikitLearn) {
                                                         {.125, .125, .75},
                                                         {.25, .25, .5},
                                                         {.25, .125, .625}};
-  Scores scores({"a", "b", "c"}, labels.size());
+  ml::Scores scores({"a", "b", "c"}, labels.size());
   for (std::size_t n = 0; n < labels.size(); ++n) {
     scores.add(labels[n], predictions[n], row_outputs[n]);
   }
@@ -43,7 +43,7 @@ TEST(Scores, ClassificationMetricsMatchScikitLearn) {
 }
 
 TEST(Scores, RegressionMetricsMatchScikitLearn) {
-  Scores scores({}, 3);
+  ml::Scores scores({}, 3);
   scores.add(std::vector{1.0, 10.0}, std::vector{1.5, 12.0});
   scores.add(std::vector{2.0, 30.0}, std::vector{2.0, 25.0});
   scores.add(std::vector{4.0, 20.0}, std::vector{3.0, 20.0});
@@ -53,7 +53,7 @@ TEST(Scores, RegressionMetricsMatchScikitLearn) {
 }
 
 TEST(Scores, OmitUndefinedMetrics) {
-  Scores scores({"a", "b"}, 2);
+  ml::Scores scores({"a", "b"}, 2);
   EXPECT_TRUE(scores.metrics().empty());
   scores.add(0, 0, {});
   scores.add(2, 0, {});
@@ -63,7 +63,7 @@ TEST(Scores, OmitUndefinedMetrics) {
 
 /// Returns the warning for 100 rows with 10 positives, perfect recall and `alarms` false positives.
 std::string warning_with(int alarms, const std::string& metric, const std::vector<double>& errors) {
-  Scores scores({"common", "rare"}, 100);
+  ml::Scores scores({"common", "rare"}, 100);
   for (int n = 0; n < 100; ++n) {
     scores.add(n < 10 ? 1 : 0, n < 10 + alarms ? 1 : 0, {});
   }
@@ -87,7 +87,7 @@ TEST(QualityWarning, ReportsDeteriorationButNotNoise) {
 /// Returns the warning for a model that predicts the class `constant` for all of 1000 rows, but
 /// whose probabilities rank the `positives` rows with the given AUC.
 std::string warning_for_auc(int positives, double auc, std::uint32_t constant = 0) {
-  Scores scores({"no", "yes"}, 1000);
+  ml::Scores scores({"no", "yes"}, 1000);
   const int negatives = 1000 - positives;
   for (int n = 0; n < 1000; ++n) {
     const double quantile = n < negatives ? (n + 0.5) / negatives : auc;
@@ -115,7 +115,7 @@ TEST(QualityWarning, IsNotSuppressedByAnUnconvincingAuc) {
 }
 
 TEST(MultiLabelScores, CountWrongLabelsAndExactMatches) {
-  Scores scores({}, 2, true);
+  ml::Scores scores({}, 2, true);
   scores.add(std::vector{1.0, 0.0}, std::vector{0.8, 0.4});
   scores.add(std::vector{1.0, 1.0}, std::vector{0.9, 0.25});
   const Metrics metrics = scores.metrics();

@@ -19,7 +19,7 @@ wire::Residuals residuals(Call& call, const wire::GetJobRequest& request) {
     throw invalid_input("job '" + request.job_id +
                         "' is not a successfully completed regression job");
   }
-  const evaluation::Scores scores = evaluate_job(call, job, kSampleRows);
+  const ml::Scores scores = evaluate_job(call, job, kSampleRows);
   wire::Residuals all;
   for (const auto& [actual, predicted] : scores.examples()) {
     all.actual.push_back(actual);
@@ -28,7 +28,7 @@ wire::Residuals residuals(Call& call, const wire::GetJobRequest& request) {
   return all;
 }
 
-std::vector<wire::CurvePoint> report_points(std::span<const evaluation::CurvePoint> curve) {
+std::vector<wire::CurvePoint> report_points(std::span<const ml::CurvePoint> curve) {
   std::vector<wire::CurvePoint> points(curve.size());
   for (std::size_t n = 0; n < curve.size(); ++n) {
     points[n].x = curve[n].x;
@@ -48,9 +48,8 @@ wire::ClassCurves model_curves(Call& call, const wire::ClassCurvesRequest& reque
   const std::size_t positive = request.__isset.label
                                    ? model::find_class_index(labels, request.label, "'label'")
                                    : labels.size() - 1;
-  const evaluation::Scores scores =
-      evaluate_job(call, training_job_of(call, *version), kSampleRows);
-  const evaluation::ClassCurves curves = scores.curves(positive);
+  const ml::Scores scores = evaluate_job(call, training_job_of(call, *version), kSampleRows);
+  const ml::ClassCurves curves = scores.curves(positive);
   wire::ClassCurves report;
   report.label = labels[positive];
   report.rows = static_cast<std::int64_t>(scores.rows());

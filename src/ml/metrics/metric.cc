@@ -1,9 +1,9 @@
-#include "protocol/metric.h"
+#include "ml/metrics/metric.h"
 
 #include <fmt/core.h>
 
 #include "base/error.h"
-#include "protocol/model_name.h"
+#include "base/plain_text.h"
 
 namespace gradmill {
 
@@ -20,7 +20,7 @@ const Metric& metric_by_name(std::string_view name, ml::Objective objective) {
   }
   throw invalid_input(fmt::format(
       "the metric {} is not available for {}; choose one of: {}",
-      quoted_name(name),
+      quoted_value(name, 64),
       ml::has_classes(objective) ? "classification" : "multi-label classification or regression",
       known));
 }

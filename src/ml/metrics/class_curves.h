@@ -5,7 +5,7 @@
 #include <span>
 #include <vector>
 
-namespace gradmill::evaluation {
+namespace gradmill::ml {
 
 struct CurvePoint {
   double x = 0;
@@ -33,4 +33,4 @@ struct ClassCurves {
                                        std::span<const float> negatives,
                                        double negative_weight);
 
-}  // namespace gradmill::evaluation
+}  // namespace gradmill::ml

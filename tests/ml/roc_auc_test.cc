@@ -1,4 +1,4 @@
-#include "model/evaluation/roc_auc.h"
+#include "ml/metrics/roc_auc.h"
 
 #include <cstddef>
 #include <random>
@@ -7,7 +7,7 @@
 
 #include <gtest/gtest.h>
 
-namespace gradmill::evaluation {
+namespace gradmill::ml {
 namespace {
 
 /// Generates random scores with many ties.
@@ -46,4 +46,4 @@ TEST(RocAuc, MatchesBruteForcePairCountingAtEveryStep) {
 }
 
 }  // namespace
-}  // namespace gradmill::evaluation
+}  // namespace gradmill::ml

@@ -1,10 +1,10 @@
-#include "model/evaluation/roc_auc.h"
+#include "ml/metrics/roc_auc.h"
 
 #include <algorithm>
 #include <cmath>
 #include <span>
 
-namespace gradmill::evaluation {
+namespace gradmill::ml {
 namespace {
 
 constexpr std::size_t kComparedAtOnce = 16'384;
@@ -78,4 +78,4 @@ std::optional<double> RocAuc::null_standard_error() const {
   return std::sqrt((positives + negatives + 1) / (12 * positives * negatives));
 }
 
-}  // namespace gradmill::evaluation
+}  // namespace gradmill::ml

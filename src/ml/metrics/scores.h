@@ -9,11 +9,12 @@
 #include <utility>
 #include <vector>
 
-#include "model/evaluation/class_curves.h"
-#include "model/evaluation/roc_auc.h"
-#include "protocol/metric.h"
+#include "ml/metrics/class_curves.h"
+#include "ml/metrics/losses.h"
+#include "ml/metrics/metric.h"
+#include "ml/metrics/roc_auc.h"
 
-namespace gradmill::evaluation {
+namespace gradmill::ml {
 
 /// Accumulates a model's predictions row by row and computes metrics from them. Results are
 /// reproducible across machines. Not thread-safe.
@@ -86,7 +87,7 @@ class Scores {
   std::uint64_t example_every_;
   std::uint64_t rows_ = 0;
   std::uint64_t rows_with_probabilities_ = 0;
-  double log_loss_ = 0;
+  WeightedMean log_loss_;
   std::vector<ClassCounts> classes_;
   std::size_t ranked_ = 0;  // Number of classes whose AUC is complete.
   std::vector<TargetSums> targets_;
@@ -94,4 +95,4 @@ class Scores {
   std::vector<std::pair<double, double>> examples_;
 };
 
-}  // namespace gradmill::evaluation
+}  // namespace gradmill::ml

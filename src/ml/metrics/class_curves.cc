@@ -1,4 +1,4 @@
-#include "model/evaluation/class_curves.h"
+#include "ml/metrics/class_curves.h"
 
 #include <algorithm>
 #include <array>
@@ -7,7 +7,7 @@
 
 #include "base/error.h"
 
-namespace gradmill::evaluation {
+namespace gradmill::ml {
 namespace {
 
 struct RankedRow {
@@ -92,4 +92,4 @@ ClassCurves class_curves(std::span<const float> positives,
   return curves;
 }
 
-}  // namespace gradmill::evaluation
+}  // namespace gradmill::ml

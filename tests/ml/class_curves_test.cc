@@ -1,4 +1,4 @@
-#include "model/evaluation/class_curves.h"
+#include "ml/metrics/class_curves.h"
 
 #include <vector>
 
@@ -6,7 +6,7 @@
 
 #include "base/error.h"
 
-namespace gradmill::evaluation {
+namespace gradmill::ml {
 namespace {
 
 TEST(ClassCurves, TiedRowsShareAThreshold) {
@@ -29,4 +29,4 @@ TEST(ClassCurves, NeedBothKindsOfRow) {
 }
 
 }  // namespace
-}  // namespace gradmill::evaluation
+}  // namespace gradmill::ml

@@ -1,32 +1,16 @@
-#include "model/evaluation/scores.h"
+#include "ml/metrics/scores.h"
 
 #include <algorithm>
 #include <cmath>
 #include <cstddef>
-#include <limits>
 
 #include "ml/numerics/exact_math.h"
 
-namespace gradmill::evaluation {
+namespace gradmill::ml {
 namespace {
 
 constexpr std::uint64_t kProbabilitiesKept = 1U << 20U;
 constexpr std::uint64_t kExamplesKept = 1000;
-constexpr double kProbabilityMin = 1e-15;  // Keeps the log loss finite.
-
-/// A running mean, which is NaN until a value is added.
-struct Mean {
-  double sum = 0;
-  double count = 0;
-
-  void add(double value) {
-    sum += value;
-    ++count;
-  }
-  [[nodiscard]] double value() const {
-    return count > 0 ? sum / count : std::numeric_limits<double>::quiet_NaN();
-  }
-};
 
 Metrics finite_metrics(Metrics metrics) {
   std::erase_if(metrics, [](const auto& metric) { return !std::isfinite(metric.second); });
@@ -61,8 +45,7 @@ void Scores::add(std::uint32_t label,
     return;
   }
   const bool is_sampled = rows_with_probabilities_++ % sampled_every_ == 0;
-  log_loss_ -=
-      ml::exact_log(is_known ? std::max(probabilities[label], kProbabilityMin) : kProbabilityMin);
+  log_loss_.add(log_loss(is_known ? probabilities[label] : 0));
   for (std::size_t k = 0; k < classes_.size(); ++k) {
     if (k == label) {
       classes_[k].roc.add_positive(static_cast<float>(probabilities[k]));
@@ -96,8 +79,7 @@ void Scores::add_labels(std::span<const double> targets, std::span<const double>
   for (std::size_t k = 0; k < targets.size(); ++k) {
     const bool is_positive = targets[k] > 0.5;
     wrong += is_positive == (probabilities[k] > 0.5) ? 0U : 1U;
-    log_loss_ -= ml::exact_log(
-        std::max(is_positive ? probabilities[k] : 1 - probabilities[k], kProbabilityMin));
+    log_loss_.add(log_loss(is_positive ? probabilities[k] : 1 - probabilities[k]));
   }
   wrong_labels_ += wrong;
   exact_matches_ += wrong == 0 ? 1U : 0U;
@@ -125,9 +107,9 @@ Metrics Scores::metrics() const {
 Metrics Scores::classification_metrics() const {
   Metrics all;
   double correct = 0;
-  Mean recall;
-  Mean f1;
-  Mean auc;
+  WeightedMean recall;
+  WeightedMean f1;
+  WeightedMean auc;
   for (std::size_t k = 0; k < classes_.size(); ++k) {
     const ClassCounts& counts = classes_[k];
     correct += counts.correct;
@@ -151,7 +133,7 @@ Metrics Scores::classification_metrics() const {
   all["balanced_accuracy"] = recall.value();
   all["f1"] = f1.value();
   all["auc"] = auc.value();
-  all["log_loss"] = Mean{log_loss_, static_cast<double>(rows_with_probabilities_)}.value();
+  all["log_loss"] = log_loss_.value();
   return all;
 }
 
@@ -159,11 +141,11 @@ Metrics Scores::regression_metrics() const {
   const auto count = static_cast<long double>(rows_ * targets_.size());
   long double squares = 0;
   long double absolute_errors = 0;
-  Mean r2;
+  WeightedMean r2;
   for (const TargetSums& sums : targets_) {
     squares += sums.squares;
     absolute_errors += sums.absolute_errors;
-    r2.add(sums.spread > 0 ? static_cast<double>(1 - sums.squares / sums.spread) : 0);
+    r2.add(r2_score(sums.squares, sums.spread));
   }
   Metrics all = {{"rmse", static_cast<double>(std::sqrt(squares / count))},
                  {"mae", static_cast<double>(absolute_errors / count)},
@@ -171,13 +153,13 @@ Metrics Scores::regression_metrics() const {
   if (is_multi_label_) {
     all["hamming_loss"] = static_cast<double>(wrong_labels_) / static_cast<double>(count);
     all["subset_accuracy"] = static_cast<double>(exact_matches_) / static_cast<double>(rows_);
-    all["log_loss"] = log_loss_ / static_cast<double>(count);
+    all["log_loss"] = log_loss_.value();
   }
   return all;
 }
 
 double Scores::auc_null_standard_error() const {
-  Mean mean;
+  WeightedMean mean;
   for (const ClassCounts& counts : classes_) {
     if (const std::optional<double> error = counts.roc.null_standard_error()) {
       mean.add(*error);
@@ -203,7 +185,7 @@ Metrics Scores::baseline(std::span<const double> means) const {
   for (const ClassCounts& counts : classes_) {
     if (counts.rows > 0) {
       majority = std::max(majority, counts.rows / rows);
-      entropy -= counts.rows / rows * ml::exact_log(counts.rows / rows);
+      entropy -= counts.rows / rows * exact_log(counts.rows / rows);
       ++classes;
     }
   }
@@ -218,4 +200,4 @@ Metrics Scores::baseline(std::span<const double> means) const {
           {"log_loss", entropy}};
 }
 
-}  // namespace gradmill::evaluation
+}  // namespace gradmill::ml

@@ -6,7 +6,7 @@
 #include <span>
 #include <vector>
 
-namespace gradmill::evaluation {
+namespace gradmill::ml {
 
 /// Computes AUC as the normalised Mann-Whitney U statistic: the fraction of positive-negative pairs
 /// in which the positive scores higher, with ties counting half. Pairs are counted exactly, so the
@@ -43,4 +43,4 @@ class RocAuc {
   double won_by_fewer_ = 0;  // Pairs in which the example of the smaller class scores higher.
 };
 
-}  // namespace gradmill::evaluation
+}  // namespace gradmill::ml
