@@ -31,7 +31,8 @@ section() {
 cat <<'END'
 # Command-line options
 
-`docs/options.sh` generates this page from the programs' `--help`.
+`docs/options.sh` generates this page from the programs' `--help` and `--help-all`. The training options have the same
+names, with underscores, in [the HTTP API, C++ and Python](training.md#options-in-each-interface).
 
 A duration is a number followed by `ms`, `s`, `min`, `h` or `d`. An IPv6 address needs brackets wherever a port may
 follow, as in `[::1]:9000`. The job ID `latest` refers to the most recent job. JSON output uses UTC and text output uses local time.
@@ -42,7 +43,7 @@ for name in gradmill client coordinator compute_node; do
   # shellcheck source=docs/man/helps.sh
   . "$(dirname "$0")/man/helps.sh"
   printf '\n## %s\n' "$name"
-  run_program --help | section ""
+  full_help | section ""
   if [ $name = gradmill ]; then
     commands=$(helps)
     common=$(common_options <<<"$commands")

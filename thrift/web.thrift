@@ -14,7 +14,8 @@ struct Nothing {
 struct Problem {
   1: string title,  // The reason phrase of the HTTP status.
   2: i32 status,
-  3: string detail  // A one-line explanation, the same as on the command line.
+  3: string detail,  // A one-line explanation.
+  4: optional common.Diagnostic diagnostic  // The structure of `detail`, if it is classified.
 }
 
 /**
@@ -80,23 +81,9 @@ struct DataRequest {
 
 enum LearningTask { UNKNOWN = 0, CLASSIFICATION = 1, REGRESSION = 2 }
 
-/** A column type that overrides the inferred type. */
-enum ColumnTypeOverride { UNKNOWN = 0, NUMBER = 1, CATEGORY = 2, TEXT = 3 }
-
-/** Overrides for schema inference. Columns are identified by name or by position, starting at 1. */
-struct ColumnOptions {
-  1: string label,                   // The column to predict (--label).
-  2: list<string> ignore,            // Columns to exclude (--ignore).
-  3: map<string, ColumnTypeOverride> types,  // Column type overrides (--as).
-  4: LearningTask task,              // Classification or regression (--task).
-  5: string weight,                  // The column that holds sample weights (--weight).
-  6: string group,                   // Keep rows with equal values in one fold (--group).
-  7: string time                     // Validate on the latest rows by this column (--time).
-}
-
 struct DescribeDataRequest {
   1: string data_id,
-  2: ColumnOptions columns
+  2: map<string, string> options  // The column and file format options; see TrainDataRequest.
 }
 
 struct ValueCount {
@@ -137,35 +124,21 @@ struct DataDescription {
                                    // values are empty, and long texts are truncated.
 }
 
-/** Selects the trade-off between training time and accuracy. */
-enum Preset { UNKNOWN = 0, AUTO = 1, FAST = 2, ACCURATE = 3 }
-
 /** Trains a model on an uploaded table. The result is bit-identical to that of `gradmill train`. */
 struct TrainDataRequest {
   1: string job_id,         // Chosen by the client, or random if empty. Resubmitting an ID refers
                             // to the existing job.
   2: string data_id,        // The table, as store:NAME or store:NAME@VERSION.
-  3: ColumnOptions columns,
+  3: map<string, string> options,  // In JSON, each training option is a field of its own.
   4: string validation_id,  // Another stored table to use as the validation set.
   5: string model,          // The name under which to register the model. Defaults to the name of
                             // the table.
-  6: Preset preset,
-  7: i32 search,            // Number of hyperparameter search candidates; 0 disables the search.
-  8: bool balanced,         // Give all classes equal total weight (--class-weight balanced).
-  9: string metric,         // The model selection metric, such as auc. Defaults to the validation
-                            // error.
-  10: i64 seed = 1,         // The random seed, from 0 to 4294967295.
   11: i32 priority,         // From -100 to 100. Jobs with a higher priority are scheduled first.
   12: i32 weight = 1,       // Fair-share weight, from 1 to 1000. Slot time is divided in proportion
                             // to it.
   13: string call_id,       // Idempotency key. A retry does not rerun the job, even if the job has
                             // since been deleted.
-  14: optional list<string> nodes,  // Run only on these nodes, given by name or host:port.
-  15: i32 epochs,            // 0 selects the default.
-  16: i32 batch_size,        // 0 selects the default.
-  17: double learning_rate,  // 0 selects the default.
-  18: i32 budget_seconds     // Sizes a hyperparameter search to this time on one core (--budget).
-                             // It excludes `search`; 0 sets no budget.
+  14: optional list<string> nodes  // Run only on these nodes, given by name or host:port.
 }
 
 /** Starts a batch prediction job on an uploaded table. */

@@ -3,12 +3,15 @@
 # Runs the program in an empty environment, because variables change the defaults in its help.
 run_program() { env -i "$program" "$@"; }
 
+# Prints the help of a command, with its advanced options if it has any.
+full_help() { run_program "$@" --help-all 2>/dev/null || run_program "$@" --help; }
+
 # Prints the help of every command under the given command group, recursively.
 helps() {
   local word text
   for word in $(run_program --complete= "$@" | tail -n +2); do
     [ "$word" != help ] || continue
-    text=$(run_program "$@" "$word" --help)
+    text=$(full_help "$@" "$word")
     case $text in
       "usage: "*" <command> [options]"*) helps "$@" "$word" ;;
       *) printf '%s\n' "$text" ;;

@@ -63,8 +63,8 @@ grep -q '^@COMMANDS@$' "$template" && commands=$(helps) || commands=
 common=$(common_options <<<"$commands")
 while IFS= read -r line; do
   case $line in
-    @ARGUMENTS@) run_program --help | roff arguments "" ;;
-    @OPTIONS@) run_program --help | roff options "" ;;
+    @ARGUMENTS@) full_help | roff arguments "" ;;
+    @OPTIONS@) full_help | roff options "" ;;
     @COMMON_OPTIONS@) printf 'usage:\n\n\n%s\n' "$common" | roff options "" ;;
     @COMMANDS@) roff commands "$common" <<<"$commands" ;;
     *)

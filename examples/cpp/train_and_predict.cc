@@ -8,7 +8,8 @@ int main(int argc, char** argv) try {
     std::cerr << "usage: train_and_predict TRAIN.csv NEW.csv MODEL.safetensors\n";
     return 2;
   }
-  const gradmill::TrainOptions options = {.task = "classification", .preset = "fast"};
+  const gradmill::TrainOptions options = {
+      .values = {{"task", "classification"}, {"preset", "fast"}}};
   const gradmill::Model model = gradmill::train(gradmill::Dataset::read(argv[1]), options).model;
   std::cerr << "validation accuracy: " << model.metrics().at("accuracy") << '\n';
   model.save(argv[3]);

@@ -2,32 +2,30 @@
 
 from __future__ import annotations
 
-import os
-from collections.abc import Mapping, Sequence
-from typing import Any, ClassVar
+from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
 from sklearn.base import ClassifierMixin, MultiOutputMixin, RegressorMixin
 from sklearn.utils import Tags, check_array
-from sklearn.utils._param_validation import StrOptions
 
 from gradmill import _core
 from gradmill._auto_base import AutoEstimator
-from gradmill._cluster import BaseClient
 from gradmill._columns import add_column
 from gradmill._labels import (
     are_exact_doubles,
     check_label_columns,
     check_labels,
-    configure_classes,
+    class_options,
     match_classes,
     match_targets,
     predicted_targets,
     target_probabilities,
 )
+from gradmill._recipe import with_training_options
 
 
+@with_training_options()
 class AutoClassifier(ClassifierMixin, AutoEstimator):
     """An ensemble of neural networks that classifies tables without preprocessing or tuning.
 
@@ -35,6 +33,7 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
     and missing values, compares several configurations by cross-validation, and combines the useful
     ones. A very large table gets a single network. Hyperparameters that are left at None are chosen
     from the data. Setting `n_estimators`, `hidden_layer_sizes` or `epochs` skips the comparison.
+    The other options of `gradmill train`, such as `budget` and `strategy`, are parameters too.
 
     Parameters
     ----------
@@ -105,62 +104,6 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
         Their names, if they had any.
     """
 
-    _parameter_constraints: ClassVar[dict[str, Any]] = {
-        **AutoEstimator._parameter_constraints,
-        "class_weight": [Mapping, StrOptions({"balanced"}), None],
-    }
-
-    def __init__(
-        self,
-        preset: str = "auto",
-        *,
-        backbone: str | os.PathLike[str] | None = None,
-        search: int | None = None,
-        n_estimators: int | None = None,
-        hidden_layer_sizes: Sequence[int] | int | None = None,
-        activation: str | None = None,
-        epochs: int | None = None,
-        learning_rate: float | None = None,
-        batch_size: int | None = None,
-        dropout: float | None = None,
-        weight_decay: float | None = None,
-        categorical_features: Sequence[str | int] | None = None,
-        numeric_features: Sequence[str | int] | None = None,
-        text_features: Sequence[str | int] | None = None,
-        group_column: str | int | None = None,
-        time_column: str | int | None = None,
-        class_weight: Mapping[Any, float] | str | None = None,
-        metric: str | None = None,
-        random_state: int | np.random.RandomState | None = 1,
-        n_jobs: int | None = None,
-        cluster: str | BaseClient | None = None,
-        verbose: bool | None = None,
-    ) -> None:
-        super().__init__(
-            preset=preset,
-            backbone=backbone,
-            search=search,
-            n_estimators=n_estimators,
-            hidden_layer_sizes=hidden_layer_sizes,
-            activation=activation,
-            epochs=epochs,
-            learning_rate=learning_rate,
-            batch_size=batch_size,
-            dropout=dropout,
-            weight_decay=weight_decay,
-            categorical_features=categorical_features,
-            numeric_features=numeric_features,
-            text_features=text_features,
-            group_column=group_column,
-            time_column=time_column,
-            metric=metric,
-            random_state=random_state,
-            n_jobs=n_jobs,
-            cluster=cluster,
-            verbose=verbose,
-        )
-        self.class_weight = class_weight
-
     def predict(self, X: Any) -> NDArray[Any]:
         """Predict the most probable class of each row.
 
@@ -220,8 +163,8 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
         else:
             data.add_labels(name, [str(label) for label in values.tolist()])
 
-    def _configure_task(self, options: _core.TrainOptions, targets: NDArray[Any]) -> None:
-        configure_classes(options, targets, self.class_weight)
+    def _task_options(self, targets: NDArray[Any]) -> dict[str, str]:
+        return class_options(targets, self.class_weight)
 
     def _set_model(self, model: _core.Model, targets: NDArray[Any] | None) -> None:
         super()._set_model(model, targets)
@@ -231,10 +174,11 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
             self.classes_, self._class_of_output = match_classes(model.labels, targets)
 
 
+@with_training_options(without="classification")
 class AutoRegressor(MultiOutputMixin, RegressorMixin, AutoEstimator):
     """An ensemble of neural networks for regression on tables without preprocessing or tuning.
 
-    It has the parameters of `AutoClassifier`, except for `class_weight`. It estimates the mean of
+    It has the parameters of `AutoClassifier`, except those for classes. It estimates the mean of
     one or several targets, which need no scaling or transformation. If no target is negative,
     neither is a prediction.
 
@@ -306,5 +250,5 @@ class AutoRegressor(MultiOutputMixin, RegressorMixin, AutoEstimator):
     def _add_target(self, data: _core.Dataset, name: str, values: NDArray[Any]) -> None:
         add_column(data, name, values)
 
-    def _configure_task(self, options: _core.TrainOptions, targets: NDArray[Any]) -> None:
-        options.task = "regression"
+    def _task_options(self, targets: NDArray[Any]) -> dict[str, str]:
+        return {"task": "regression"}

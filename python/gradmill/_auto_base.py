@@ -19,7 +19,7 @@ from gradmill._cluster import BaseClient
 from gradmill._diagnostics import errors_in_python_terms, in_python_terms, raise_row_error, warn_all
 from gradmill._items import is_item_list, read_items
 from gradmill._progress import progress_bar
-from gradmill._recipe import RECIPE_CONSTRAINTS, recipe_options
+from gradmill._recipe import RECIPE_CONSTRAINTS, option_text, option_values
 from gradmill._tables import Table
 from gradmill._threads import thread_count
 
@@ -40,48 +40,24 @@ class AutoEstimator(BaseEstimator, ABC):
         self,
         preset: str = "auto",
         *,
-        backbone: str | os.PathLike[str] | None = None,
-        search: int | None = None,
-        n_estimators: int | None = None,
-        hidden_layer_sizes: Sequence[int] | int | None = None,
-        activation: str | None = None,
-        epochs: int | None = None,
-        learning_rate: float | None = None,
-        batch_size: int | None = None,
-        dropout: float | None = None,
-        weight_decay: float | None = None,
         categorical_features: Sequence[str | int] | None = None,
         numeric_features: Sequence[str | int] | None = None,
         text_features: Sequence[str | int] | None = None,
-        group_column: str | int | None = None,
-        time_column: str | int | None = None,
-        metric: str | None = None,
         random_state: int | np.random.RandomState | None = 1,
         n_jobs: int | None = None,
         cluster: str | BaseClient | None = None,
         verbose: bool | None = None,
+        **options: Any,
     ) -> None:
         self.preset = preset
-        self.backbone = backbone
-        self.search = search
-        self.n_estimators = n_estimators
-        self.hidden_layer_sizes = hidden_layer_sizes
-        self.activation = activation
-        self.epochs = epochs
-        self.learning_rate = learning_rate
-        self.batch_size = batch_size
-        self.dropout = dropout
-        self.weight_decay = weight_decay
         self.categorical_features = categorical_features
         self.numeric_features = numeric_features
         self.text_features = text_features
-        self.group_column = group_column
-        self.time_column = time_column
-        self.metric = metric
         self.random_state = random_state
         self.n_jobs = n_jobs
         self.cluster = cluster
         self.verbose = verbose
+        vars(self).update(options)
 
     def fit(
         self,
@@ -132,8 +108,9 @@ class AutoEstimator(BaseEstimator, ABC):
         names = _target_names(y, targets.shape[1], table)
         data = self._labelled_dataset(table, targets, names)
 
-        options = self._options(table)
-        options.label = ",".join(data.column_names[table.shape[1] :])
+        options = _core.TrainOptions()
+        label = _core.join_list(data.column_names[table.shape[1] :])
+        options.values = self._option_values(table) | self._task_options(targets) | {"label": label}
         if sample_weight is not None:
             options.sample_weights = _check_weights(sample_weight, len(targets))
         if X_val is not None:
@@ -141,7 +118,6 @@ class AutoEstimator(BaseEstimator, ABC):
             options.validation = self._labelled_dataset(
                 validation, self._check_targets(y_val), names
             )
-        self._configure_task(options, targets)
 
         with errors_in_python_terms(), progress_bar(type(self).__name__, self.verbose) as advance:
             if self.cluster is None:
@@ -265,8 +241,8 @@ class AutoEstimator(BaseEstimator, ABC):
         """Append one column of the targets."""
 
     @abstractmethod
-    def _configure_task(self, options: _core.TrainOptions, targets: NDArray[Any]) -> None:
-        """Set the options that are specific to classification or regression."""
+    def _task_options(self, targets: NDArray[Any]) -> dict[str, str]:
+        """Return the options that are specific to classification or regression."""
 
     @abstractmethod
     def _arrange_outputs(self, outputs: NDArray[np.float64]) -> NDArray[Any]:
@@ -282,18 +258,24 @@ class AutoEstimator(BaseEstimator, ABC):
             self._add_target(data, name if table.names else "", values)
         return data
 
-    def _options(self, table: Table) -> _core.TrainOptions:
-        options = recipe_options(self.get_params(deep=False))
-        options.categorical = _select_columns(table.categorical, table)
-        options.categorical += _select_columns(self.categorical_features, table)
-        options.numeric = _select_columns(self.numeric_features, table)
+    def _option_values(self, table: Table) -> dict[str, str]:
+        parameters = self.get_params(deep=False)
+        parameters["ignored_features"] = _select_columns(self.ignored_features, table) or None
+        for name in ("group_column", "time_column"):
+            if parameters.get(name) is not None:
+                [parameters[name]] = _select_columns([parameters[name]], table)
+        values = option_values(parameters)
         is_one_text = self.backbone is not None and table.shape[1] == 1
-        options.text = _select_columns([0] if is_one_text else self.text_features, table)
-        if self.group_column is not None:
-            [options.group] = _select_columns([self.group_column], table)
-        if self.time_column is not None:
-            [options.time] = _select_columns([self.time_column], table)
-        return options
+        types = dict.fromkeys(_select_columns(table.categorical, table), "category")
+        for kind, selection in (
+            ("category", self.categorical_features),
+            ("number", self.numeric_features),
+            ("text", [0] if is_one_text else self.text_features),
+        ):
+            types |= dict.fromkeys(_select_columns(selection, table), kind)
+        if types:
+            values["as"] = option_text(_core.OptionType.mapping, types)
+        return values
 
     def _set_model(self, model: _core.Model, targets: NDArray[Any] | None) -> None:
         """Set the fitted attributes. `targets` is None for a model from a file."""

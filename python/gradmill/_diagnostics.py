@@ -26,6 +26,23 @@ _REMEDIES = {
 }
 
 
+# The options whose parameters follow scikit-learn's conventions instead of the engine's names.
+_PARAMETERS = {
+    "members": "n_estimators",
+    "hidden": "hidden_layer_sizes",
+    "seed": "random_state",
+    "classes": "n_classes",
+    "group": "group_column",
+    "time": "time_column",
+    "ignore": "ignored_features",
+}
+
+
+def parameter_name(option: str) -> str:
+    """Return the estimator parameter that sets one of the engine's options."""
+    return _PARAMETERS.get(option, option)
+
+
 class DiagnosticWarning(UserWarning):
     """A likely problem with the data or the model, such as target leakage or unseen categories."""
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any, ClassVar, Self
 
@@ -11,19 +10,19 @@ import numpy as np
 from numpy.typing import NDArray
 from sklearn.base import BaseEstimator, ClassifierMixin
 from sklearn.utils import Tags
-from sklearn.utils._param_validation import StrOptions
 
 from gradmill import _cluster, _core
 from gradmill._cluster import BaseClient
 from gradmill._diagnostics import errors_in_python_terms, in_python_terms, warn_all
 from gradmill._item_model import ItemModel
 from gradmill._items import read_items
-from gradmill._labels import check_labels, configure_classes, parse_labels
+from gradmill._labels import check_labels, class_options, parse_labels
 from gradmill._progress import progress_bar
-from gradmill._recipe import RECIPE_CONSTRAINTS, recipe_options
+from gradmill._recipe import RECIPE_CONSTRAINTS, option_values, with_training_options
 from gradmill._threads import thread_count
 
 
+@with_training_options(without="tables")
 class ImageClassifier(ItemModel, ClassifierMixin, BaseEstimator):
     """A classifier on the embeddings of a frozen pretrained network.
 
@@ -49,43 +48,26 @@ class ImageClassifier(ItemModel, ClassifierMixin, BaseEstimator):
         The SHA-256 of the head's weights.
     """
 
-    _parameter_constraints: ClassVar[dict[str, Any]] = {
-        **RECIPE_CONSTRAINTS,
-        "class_weight": [Mapping, StrOptions({"balanced"}), None],
-    }
+    _parameter_constraints: ClassVar[dict[str, Any]] = RECIPE_CONSTRAINTS
 
     def __init__(
         self,
         backbone: str | os.PathLike[str] | None = None,
         *,
         preset: str = "auto",
-        n_estimators: int | None = None,
-        hidden_layer_sizes: Sequence[int] | int | None = None,
-        epochs: int | None = None,
-        learning_rate: float | None = None,
-        batch_size: int | None = None,
-        dropout: float | None = None,
-        weight_decay: float | None = None,
-        class_weight: Mapping[Any, float] | str | None = None,
         random_state: int | np.random.RandomState | None = 1,
         n_jobs: int | None = None,
         cluster: str | BaseClient | None = None,
         verbose: bool | None = None,
+        **options: Any,
     ) -> None:
         self.backbone = backbone
         self.preset = preset
-        self.n_estimators = n_estimators
-        self.hidden_layer_sizes = hidden_layer_sizes
-        self.epochs = epochs
-        self.learning_rate = learning_rate
-        self.batch_size = batch_size
-        self.dropout = dropout
-        self.weight_decay = weight_decay
-        self.class_weight = class_weight
         self.random_state = random_state
         self.n_jobs = n_jobs
         self.cluster = cluster
         self.verbose = verbose
+        vars(self).update(options)
 
     def fit(self, X: Any, y: Any = None, *, X_val: Any = None, y_val: Any = None) -> Self:
         """Embed the images and train the head. Unreadable images are skipped with a warning.
@@ -108,11 +90,12 @@ class ImageClassifier(ItemModel, ClassifierMixin, BaseEstimator):
             The fitted estimator.
         """
         self._validate_params()
-        options = recipe_options(self.get_params(deep=False))
+        options = _core.TrainOptions()
         if isinstance(X, (str, os.PathLike)):
             X, options.validation_images = _split_directory(Path(X))
         images, labels = _labelled_images(X, y)
-        configure_classes(options, labels, self.class_weight)
+        values = option_values(self.get_params(deep=False))
+        options.values = values | class_options(labels, self.class_weight)
         if X_val is not None:
             options.validation_images = _labelled_images(X_val, y_val)[0]
         elif y_val is not None:

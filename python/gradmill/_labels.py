@@ -10,6 +10,7 @@ from sklearn.utils import assert_all_finite, column_or_1d
 from sklearn.utils.multiclass import check_classification_targets
 
 from gradmill import _core
+from gradmill._recipe import option_text
 
 
 def check_labels(y: Any) -> NDArray[Any]:
@@ -33,20 +34,23 @@ def check_label_columns(matrix: NDArray[Any]) -> NDArray[Any]:
     return matrix
 
 
-def configure_classes(
-    options: _core.TrainOptions, targets: NDArray[Any], weights: Mapping[Any, float] | str | None
-) -> None:
-    """Select classification, with the `class_weight` parameter `weights`."""
-    options.task = "classification"
+def class_options(
+    targets: NDArray[Any], weights: Mapping[Any, float] | str | None
+) -> dict[str, str]:
+    """Return the options that select classification and key `class_weight` by the labels' text."""
+    values = {"task": "classification"}
     classes = {label: str(label) for label in set(targets.ravel().tolist())}
     if len(classes) == 1:
         raise ValueError("y has only one class; a classifier needs at least two")
-    options.balanced = weights == "balanced"
     if isinstance(weights, Mapping):
         # A cross-validation fold may lack a class, so surplus labels alone are not an error.
         if (unknown := weights.keys() - classes) and classes.keys() - weights:
             raise ValueError(f"class_weight has labels that are not in y: {unknown}")
-        options.class_weights = {text: weights.get(label, 1) for label, text in classes.items()}
+        by_text = {text: float(weights.get(label, 1)) for label, text in classes.items()}
+        values["class_weight"] = option_text(
+            _core.OptionType.mapping, dict(sorted(by_text.items()))
+        )
+    return values
 
 
 def match_classes(
@@ -54,6 +58,8 @@ def match_classes(
 ) -> tuple[NDArray[Any], NDArray[np.intp]]:
     """Return the sorted classes, and the position among them of each of a model's `labels`."""
     classes = np.unique(parse_labels(labels) if targets is None else targets)
+    if len(classes) < len(labels):  # `n_classes` or `init_from` has added some.
+        classes = np.unique(parse_labels(labels))
     key = float if are_exact_doubles(classes) else str
     positions = {key(label): n for n, label in enumerate(classes.tolist())}
     return classes, np.array([positions[key(label)] for label in labels], dtype=np.intp)

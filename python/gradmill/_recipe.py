@@ -1,43 +1,45 @@
-"""The estimator parameters that configure the default training recipe."""
+"""Estimator parameters that are derived from the engine's table of training options."""
 
+import inspect
 import os
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping
+from datetime import timedelta
 from numbers import Integral, Real
-from typing import Any
+from typing import Any, TypeVar
 
 import numpy as np
+from sklearn.base import BaseEstimator
 from sklearn.utils import check_random_state
-from sklearn.utils._param_validation import Interval, StrOptions
 
 from gradmill import _core
 from gradmill._cluster import BaseClient
+from gradmill._diagnostics import parameter_name
 
-_UINT32_LIMIT = 2**32
+_Estimator = TypeVar("_Estimator", bound=BaseEstimator)
 
-# The engine's name for each numeric parameter.
-_HYPERPARAMETERS = {
-    "search": "search",
-    "n_estimators": "members",
-    "epochs": "epochs",
-    "learning_rate": "learning_rate",
-    "batch_size": "batch_size",
-    "dropout": "dropout",
-    "weight_decay": "weight_decay",
+# The estimator's class, the arguments of `fit` and the *_features parameters set these options.
+_IMPLIED = {"label", "targets", "task", "objective", "sample_weight", "as"}
+_OPTIONS = {
+    parameter_name(option.name): option
+    for option in _core.list_training_options()
+    if option.name not in _IMPLIED
+}
+
+# The description and the constraints of each type. The engine checks ranges and choices.
+_TYPES: dict[_core.OptionType, tuple[str, list[Any]]] = {
+    _core.OptionType.flag: ("bool", ["boolean"]),
+    _core.OptionType.integer: ("int", [Integral]),
+    _core.OptionType.number: ("float", [Real]),
+    _core.OptionType.duration: ("str, timedelta or float (seconds)", [str, timedelta, Real]),
+    _core.OptionType.choice: ("str", [str]),
+    _core.OptionType.text: ("str", [str, os.PathLike]),
+    _core.OptionType.text_list: ("sequence of str", ["array-like"]),
+    _core.OptionType.integer_list: ("sequence of int", ["array-like", Integral]),
+    _core.OptionType.mapping: ("dict or str", [Mapping, str]),
 }
 
 RECIPE_CONSTRAINTS: dict[str, Any] = {
-    "backbone": [str, os.PathLike, None],
-    "preset": [StrOptions({"auto", "fast", "accurate"})],
-    "search": [Integral, None],
-    "n_estimators": [Interval(Integral, 2, 64, closed="both"), None],
-    "hidden_layer_sizes": ["array-like", Integral, None],
-    "activation": [StrOptions({"relu", "tanh", "sigmoid"}), None],
-    "epochs": [Integral, None],
-    "learning_rate": [Real, None],
-    "batch_size": [Integral, None],
-    "dropout": [Real, None],
-    "weight_decay": [Real, None],
-    "metric": [str, None],
+    **{name: [*_TYPES[option.type][1], None] for name, option in _OPTIONS.items()},
     "random_state": ["random_state"],
     "n_jobs": [Integral, None],
     "cluster": [str, BaseClient, None],
@@ -45,21 +47,69 @@ RECIPE_CONSTRAINTS: dict[str, Any] = {
 }
 
 
-def recipe_options(parameters: Mapping[str, Any]) -> _core.TrainOptions:
-    """Translate the result of an estimator's `get_params`, which may lack optional parameters."""
-    options = _core.TrainOptions()
-    options.preset = parameters["preset"]
-    options.backbone = os.fspath(parameters.get("backbone") or "")
-    options.activation = parameters.get("activation") or ""
-    options.metric = parameters.get("metric") or ""
-    options.hidden = _check_layers(parameters.get("hidden_layer_sizes"))
-    options.hyperparameters = {
-        name: float(value)
-        for parameter, name in _HYPERPARAMETERS.items()
-        if (value := parameters.get(parameter)) is not None
+def with_training_options(*, without: str = "") -> Callable[[type[_Estimator]], type[_Estimator]]:
+    """Replace `**options` in an estimator's constructor with a parameter per training option.
+
+    scikit-learn finds parameters in the signature, so they can be cloned, set and searched.
+    Options that are restricted to the scope `without`, such as "tables", are left out.
+    """
+
+    def decorate(estimator: type[_Estimator]) -> type[_Estimator]:
+        original = estimator.__init__
+        *declared, _ = inspect.signature(original).parameters.values()
+        added = {
+            name: option
+            for name, option in _OPTIONS.items()
+            if without not in option.scopes and all(name != known.name for known in declared)
+        }
+        keyword = inspect.Parameter.KEYWORD_ONLY
+        signature = inspect.Signature(
+            declared + [inspect.Parameter(name, keyword, default=None) for name in added]
+        )
+
+        def initialize(self: _Estimator, *args: Any, **kwargs: Any) -> None:
+            signature.bind(self, *args, **kwargs)  # Raises TypeError for an unknown parameter.
+            original(self, *args, **dict.fromkeys(added) | kwargs)
+
+        initialize.__signature__ = signature  # type: ignore[attr-defined]
+        estimator.__init__ = initialize
+        text = inspect.cleandoc(estimator.__doc__ or "")
+        estimator.__doc__ = f"{text}\n\nOther Parameters\n----------------\n" + "".join(
+            f"{name} : {_TYPES[option.type][0]}, default=None\n    {option.help}\n"
+            for name, option in added.items()
+            if f"\n{name} : " not in text
+        )
+        return estimator
+
+    return decorate
+
+
+def option_values(parameters: Mapping[str, Any]) -> dict[str, str]:
+    """Convert the result of an estimator's `get_params` to the engine's options."""
+    given = {**parameters, "random_state": engine_seed(parameters["random_state"])}
+    if given["preset"] == "auto":
+        del given["preset"]  # Naming a preset would change manually configured rounds.
+    return {
+        option.name: option_text(option.type, given[name])
+        for name, option in _OPTIONS.items()
+        if given.get(name) is not None
     }
-    options.seed = engine_seed(parameters["random_state"])
-    return options
+
+
+def option_text(kind: _core.OptionType, value: Any) -> str:
+    """Write a value in the engine's syntax."""
+    if isinstance(value, (str, os.PathLike)):
+        return os.fsdecode(value)
+    match kind:
+        case _core.OptionType.flag:
+            return "true" if value else "false"
+        case _core.OptionType.duration:
+            return f"{value.total_seconds() if isinstance(value, timedelta) else value}s"
+        case _core.OptionType.mapping:
+            return _core.join_list([f"{key}={entry}" for key, entry in value.items()])
+        case _core.OptionType.text_list | _core.OptionType.integer_list:
+            return _core.join_list([str(element) for element in np.ravel(value)])
+    return str(int(value) if isinstance(value, Integral) else float(value))
 
 
 def engine_seed(random_state: int | np.random.RandomState | None) -> int:
@@ -67,13 +117,4 @@ def engine_seed(random_state: int | np.random.RandomState | None) -> int:
     generator = check_random_state(random_state)
     if isinstance(random_state, (int, np.integer)):
         return int(random_state)
-    return int(generator.randint(_UINT32_LIMIT))
-
-
-def _check_layers(sizes: Sequence[int] | int | None) -> list[int]:
-    if sizes is None:
-        return []
-    units = np.ravel(sizes)
-    if units.dtype.kind not in "iu" or units.min() < 1 or units.max() >= _UINT32_LIMIT:
-        raise ValueError(f"hidden_layer_sizes must be one or more positive integers, not {sizes!r}")
-    return [int(size) for size in units]
+    return int(generator.randint(2**32))

@@ -157,28 +157,34 @@ TrainResult train_on_images(const std::vector<InputItem>& images,
   });
 }
 
+void bind_option_table(nb::module_& module) {
+  nb::enum_<OptionType>(module, "OptionType")
+      .value("flag", OptionType::kFlag)
+      .value("integer", OptionType::kInteger)
+      .value("number", OptionType::kNumber)
+      .value("duration", OptionType::kDuration)
+      .value("choice", OptionType::kChoice)
+      .value("text", OptionType::kText)
+      .value("text_list", OptionType::kTextList)
+      .value("integer_list", OptionType::kIntegerList)
+      .value("mapping", OptionType::kMapping);
+  nb::class_<OptionInfo>(module, "OptionInfo")
+      .def_ro("name", &OptionInfo::name)
+      .def_ro("type", &OptionInfo::type)
+      .def_ro("help", &OptionInfo::help)
+      .def_ro("scopes", &OptionInfo::scopes);
+  module.def("list_training_options", &list_training_options);
+  module.def("join_list", &join_list);
+  module.def("split_list", &split_list);
+}
+
 void bind_table_training(nb::module_& module) {
   nb::class_<TrainOptions>(module, "TrainOptions")
       .def(nb::init<>())
-      .def_rw("label", &TrainOptions::label)
-      .def_rw("task", &TrainOptions::task)
-      .def_rw("categorical", &TrainOptions::categorical)
-      .def_rw("numeric", &TrainOptions::numeric)
-      .def_rw("text", &TrainOptions::text)
+      .def_rw("values", &TrainOptions::values)
       .def_rw("sample_weights", &TrainOptions::sample_weights)
-      .def_rw("balanced", &TrainOptions::balanced)
-      .def_rw("class_weights", &TrainOptions::class_weights)
       .def_rw("validation", &TrainOptions::validation)
-      .def_rw("validation_images", &TrainOptions::validation_images)
-      .def_rw("backbone", &TrainOptions::backbone)
-      .def_rw("metric", &TrainOptions::metric)
-      .def_rw("group", &TrainOptions::group)
-      .def_rw("time", &TrainOptions::time)
-      .def_rw("preset", &TrainOptions::preset)
-      .def_rw("hidden", &TrainOptions::hidden)
-      .def_rw("activation", &TrainOptions::activation)
-      .def_rw("hyperparameters", &TrainOptions::hyperparameters)
-      .def_rw("seed", &TrainOptions::seed);
+      .def_rw("validation_images", &TrainOptions::validation_images);
 
   nb::class_<TrainResult>(module, "TrainResult")
       .def_ro("model", &TrainResult::model)
@@ -205,6 +211,7 @@ void bind_table_training(nb::module_& module) {
 void bind_tables(nb::module_& module) {
   bind_dataset(module);
   bind_model(module);
+  bind_option_table(module);
   bind_table_training(module);
 }
 

@@ -148,7 +148,7 @@ def test_a_time_column_exposes_a_change_in_the_latest_rows():
         optimistic = AutoRegressor(**SMALL).fit(frame, sold)
     honest = AutoRegressor(time_column=0, **SMALL).fit(frame, sold)
     assert honest.metrics_["rmse"] > 3 * optimistic.metrics_["rmse"]
-    with pytest.raises(ValueError, match="group_column cannot be used with time_column"):
+    with pytest.raises(ValueError, match="group_column: conflicts .* or time_column"):
         honest.set_params(group_column="day").fit(frame, sold)
 
 

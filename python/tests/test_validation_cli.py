@@ -137,7 +137,7 @@ def test_splits_do_not_depend_on_row_order_or_cluster(tables, make, split):
         ("--time site", "earlier and later rows"),
         ("--time ring", "dates or numbers"),
         ("--time pitch0", "invalid in row 8"),
-        ("--group ring --time pitch1", "cannot be used with --time"),
+        ("--group ring --time pitch1", "omit it or --time"),
         ("--label sex,ring", "two values in each label column"),
     ],
 )

@@ -22,9 +22,9 @@ gradmill_sources(gradmill_client_support
           report/progress.cc report/report.cc report/schema_table.cc report/statistics_tables.cc report/table.cc
           report/transfer_bar.cc request/command.cc request/common_options.cc request/describe_request.cc
           request/explain_request.cc request/fault_request.cc request/item_options.cc request/job_request.cc
-          request/model_request.cc request/node_request.cc request/predict_request.cc request/preset.cc
-          request/program_name.cc request/read_options.cc request/row_options.cc request/schema_options.cc
-          request/submit_request.cc request/train_request.cc request/training_options.cc request/training_reader.cc)
+          request/model_request.cc request/node_request.cc request/predict_request.cc
+          request/program_name.cc request/row_options.cc request/table_options.cc
+          request/submit_request.cc request/train_request.cc request/training_options.cc)
 gradmill_sources(gradmill_client_rows
   SOURCES report/output_file.cc report/prediction_output.cc report/prediction_table.cc report/row_details.cc)
 gradmill_program(client gradmill_client)

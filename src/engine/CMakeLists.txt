@@ -10,4 +10,6 @@ gradmill_sources(gradmill_engine_training
           plan/warm_start.cc
           predict/prediction_job.cc predict/prediction_json.cc
           read/data_set.cc read/item_set.cc)
+gradmill_sources(gradmill_engine_exchange
+  SOURCES options/option_table.cc options/option_value.cc options/preset.cc options/training_options.cc)
 add_subdirectory(api)

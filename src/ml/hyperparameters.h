@@ -74,7 +74,6 @@ struct ServerHyperparameter {
   /// The default values, indexed by ServerOptimizer. std::nullopt means that the optimiser does not
   /// use the hyperparameter, whose value must then be 0.
   std::array<std::optional<double>, 3> defaults;
-  std::string_view help;
 
   [[nodiscard]] std::optional<double> default_for(ServerOptimizer optimizer) const {
     return defaults[static_cast<std::size_t>(optimizer)];
@@ -84,12 +83,8 @@ struct ServerHyperparameter {
 /// All hyperparameters of the federated-averaging server optimiser, in the order in which they are
 /// hashed to identify a job.
 inline constexpr std::array<ServerHyperparameter, 2> kServerHyperparameters = {{
-    {"server-eta", &ServerRule::learning_rate, kAboveZero, {1, 1, 0.01}, "server learning rate"},
-    {"server-momentum",
-     &ServerRule::momentum,
-     kFraction,
-     {std::nullopt, 0.9, 0.9},
-     "server momentum coefficient"},
+    {"server-eta", &ServerRule::learning_rate, kAboveZero, {1, 1, 0.01}},
+    {"server-momentum", &ServerRule::momentum, kFraction, {std::nullopt, 0.9, 0.9}},
 }};
 
 }  // namespace gradmill::ml

@@ -24,6 +24,7 @@ Column Column::part(std::span<const std::uint32_t> rows) const {
 }
 
 ReadOptions options_like(const Table& table, ReadOptions given) {
+  given.explicit_options.clear();  // The further rows may have another file format.
   given.format = given.format.with_defaults(table.format);
   given.expected.clear();
   for (const Column& column : table.columns) {

@@ -39,25 +39,4 @@ TableSchema to_wire(const table::Schema& schema) {
   return report;
 }
 
-table::SchemaOptions schema_options_from(const ColumnOptions& columns) {
-  table::SchemaOptions options;
-  options.label = columns.label;
-  options.ignored = columns.ignore;
-  options.weight = columns.weight;
-  options.group = columns.group;
-  options.time = columns.time;
-  for (const auto& [name, type] : columns.types) {
-    if (type != ColumnTypeOverride::UNKNOWN) {
-      options.types[name] = type == ColumnTypeOverride::NUMBER ? table::ColumnType::kNumber
-                            : type == ColumnTypeOverride::TEXT ? table::ColumnType::kText
-                                                               : table::ColumnType::kCategory;
-    }
-  }
-  if (columns.task != LearningTask::UNKNOWN) {
-    options.task = columns.task == LearningTask::REGRESSION ? table::Task::kRegression
-                                                            : table::Task::kClassification;
-  }
-  return options;
-}
-
 }  // namespace gradmill::wire

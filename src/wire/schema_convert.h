@@ -8,6 +8,5 @@
 namespace gradmill::wire {
 
 [[nodiscard]] TableSchema to_wire(const table::Schema& schema);
-[[nodiscard]] table::SchemaOptions schema_options_from(const ColumnOptions& columns);
 
 }  // namespace gradmill::wire

@@ -10,12 +10,15 @@
 #include "base/program/arguments.h"
 #include "base/program/scoped_variable.h"
 #include "client/parse_error.h"
-#include "client/request/preset.h"
+#include "engine/options/preset.h"
 #include "ml/other_value.h"
 #include "protocol/rule_names.h"
 
 namespace gradmill::client {
 namespace {
+
+using engine::Preset;
+using engine::presets;
 
 Words positional_args(const Words& more = {}) {
   Words words = {"host", "9000", "data", "3", "75", "24", "0.0001"};
@@ -178,16 +181,12 @@ TEST(Request, UsesTheDefaultRecipeWithoutRoundOptions) {
   EXPECT_TRUE(read(submit_args()).uses_default_recipe());
   EXPECT_TRUE(read({"host", "9000", "data", "--preset", "fast"}).uses_default_recipe());
   EXPECT_FALSE(read(submit_args({"--preset", "auto", "--rounds", "2"})).uses_default_recipe());
-  EXPECT_FALSE(
+  EXPECT_TRUE(
       read({"host", "9000", "data", "--preset", "fast", "--epochs=2"}).uses_default_recipe());
   const TrainRequest changed = read({"train", "--search", "a.csv", "b.csv", "--dropout", "0"});
   EXPECT_EQ(changed.rule.search, 32U);
   EXPECT_EQ(changed.tables, (Words{"a.csv", "b.csv"}));
   EXPECT_EQ(changed.given, (decltype(changed.given){"dropout", "search"}));
-  EXPECT_EQ(parse_error({"train", "a.csv", "--search", "8", "--budget", "1min"}),
-            "--budget cannot be used with --search; both set the size of the search");
-  EXPECT_EQ(parse_error(fast({"--search", "8"})),
-            "--search cannot be used with round-based training");
 }
 
 TEST(Request, ASingleHyperparameterAdjustsTheDefaultRecipe) {
@@ -203,7 +202,7 @@ TEST(Request, ASingleHyperparameterAdjustsTheDefaultRecipe) {
 
 TEST(Request, ASingleRoundOptionAdjustsTheFastPreset) {
   Preset preset = presets().front();
-  expect_preset(read(submit_args({"--early-stop", "5"})), preset);
+  expect_preset(read(submit_args({"--strategy=rounds", "--early-stop", "5"})), preset);
   preset.rounds = 100;
   expect_preset(read(submit_args({"--rounds", "100"})), preset);
 }
@@ -218,23 +217,6 @@ TEST(Request, APresetSuppliesAllHyperparameters) {
   }
   EXPECT_EQ(read(fast()).standardize, engine::Standardize::kByPreset);
   EXPECT_EQ(read(fast({"--standardize"})).standardize, engine::Standardize::kRequested);
-}
-
-TEST(Request, HasAnOptionForEachHyperparameter) {
-  for (const ml::Hyperparameter& one : ml::hyperparameters()) {
-    if (!one.default_value) {
-      continue;  // The tests below cover those without a default.
-    }
-    const std::string option = ml::option_name(one.name);
-    const std::string optimizer(name_of(one.optimizers.back()));
-    const TrainRequest request =
-        read(positional_args({"--optimizer", optimizer, option, one.range.whole ? "3" : "0.25"}));
-    EXPECT_EQ(one.get(request.rule), ml::other_value(one)) << option;
-    EXPECT_EQ(one.get(read(positional_args({"--optimizer", optimizer})).rule), *one.default_value)
-        << option;
-    EXPECT_EQ(parse_error(positional_args({"--optimizer", optimizer, option, "-1"})),
-              option + ": '-1' is not " + one.range.description());
-  }
 }
 
 TEST(Request, ExplicitOptionsOverrideThePreset) {
@@ -266,8 +248,8 @@ TEST(Request, ExplicitOptionsOverrideThePreset) {
 
 TEST(Request, ChangingTheOptimizerDropsInapplicablePresetValues) {
   EXPECT_EQ(parse_error(fast({"--optimizer", "adam"})),
-            "--optimizer adam requires --learning-rate: the preset's learning rate is tuned for "
-            "momentum");
+            "--learning-rate: is required with the optimiser adam, because the default is tuned "
+            "for momentum");
   EXPECT_EQ(read(fast({"--optimizer", "adam", "--learning-rate", "0.01"})).rule.batch_size,
             presets().front().rule.batch_size);
   const ml::TrainingConfig gd =
@@ -285,8 +267,8 @@ TEST(Request, ErrorsNameTheInvalidArgument) {
       {{"host", "9000"}, "<dir> is required; see client --help"},
       {{"host", "9000", "data", "3", "75", "24"}, "<eta> is required; see client --help"},
       {{"host", "9000", "data"}, "<rounds> is required; see client --help"},
-      {submit_args({"--optimizer", "gd"}), "--rounds is required; see gradmill train --help"},
-      {fast({"--optimizer", "gd"}), "--epochs is required; see client --help"},
+      {submit_args({"--optimizer", "gd"}), "--rounds: is required"},
+      {fast({"--optimizer", "gd"}), "--epochs: is required"},
       {positional_args({"--optimizer", "lion"}),
        "--optimizer: 'lion' is not gd, sgd, momentum or adam"},
       {positional_args({"--preset", "best"}), "--preset: 'best' is not auto, fast or accurate"},
@@ -296,7 +278,7 @@ TEST(Request, ErrorsNameTheInvalidArgument) {
       {positional_args({"--early-stop", "0"}), "--early-stop: '0'"},
       {positional_args({"--validate-every", "0"}), "--validate-every: '0'"},
       {positional_args({"--validate-every", "2", "--early-stop", "3"}),
-       "--validate-every cannot be used with --early-stop"},
+       "--validate-every: conflicts with another option; omit it or --early-stop"},
       {batches({"--schedule", "linear"}), "--schedule: 'linear'"},
       {batches({"--batch-size", "0"}), "--batch-size: '0'"},
       {batches({"--batch-size", "1e3"}), "--batch-size: '1e3'"},
@@ -315,26 +297,13 @@ TEST(Request, ErrorsNameTheInvalidArgument) {
 }
 
 TEST(Request, ErrorsNameBothConflictingOptions) {
-  const std::string gd = " cannot be used with --optimizer gd (the default)";
   const std::vector<std::pair<Words, std::string>> wrong = {
-      {positional_args({"--batch-size", "16"}), "--batch-size" + gd},
-      {positional_args({"--steps-per-round", "5"}), "--steps-per-round" + gd},
-      {positional_args({"--schedule", "cosine"}), "--schedule" + gd},
-      {positional_args({"--momentum", "0.5"}), "--momentum" + gd},
-      {positional_args({"--weight-decay", "0.1"}), "--weight-decay" + gd},
-      {positional_args({"--label-smoothing", "0.1"}), "--label-smoothing" + gd},
-      {fast({"--optimizer", "gd", "--batch-size", "1"}),
-       "--batch-size cannot be used with --optimizer gd"},
-      {batches({"--min-loss-change", "0.2"}),
-       "--min-loss-change cannot be used with --optimizer momentum"},
-      {fast({"--min-loss-change", "0.2"}),
-       "--min-loss-change cannot be used with --optimizer momentum (from the preset)"},
-      {positional_args({"--optimizer", "adam", "--momentum", "0.9"}),
-       "--momentum cannot be used with --optimizer adam"},
-      {positional_args({"--server-momentum", "0.9"}),
-       "--server-momentum cannot be used with --server-optimizer average (the default)"},
-      {fast({"--epochs", "2", "--steps-per-round", "5"}),
-       "--steps-per-round cannot be used with --epochs"},
+      {positional_args({"--batch-size", "16"}),
+       "--batch-size: applies only to mini-batch optimisers; omit it, or use --optimizer adam"},
+      {positional_args({"--strategy", "ensemble"}),
+       "<rounds>: applies only to training in rounds; omit it, or use --strategy rounds"},
+      {submit_args({"--share=2", "--weight=3"}),
+       "--share and --weight set the same value; use only one"},
       {positional_args({"--rounds", "3"}),
        "--rounds and <rounds> set the same value; use only one"},
       {positional_args({"--learning-rate", "3"}),
@@ -373,15 +342,16 @@ TEST(Request, AQuorumIsAShardCountOrAFraction) {
   EXPECT_EQ(count.quorum->shards, 9U);
   EXPECT_EQ(count.round_deadline.count(), 250);
   const TrainRequest share =
-      read(submit_args({"--preset=fast", "--quorum=0.8", "--round-deadline=2s"}));
+      read(submit_args({"--strategy=rounds", "--quorum=0.8", "--round-deadline=2s"}));
   EXPECT_EQ(share.quorum->shards, 0U);
   EXPECT_EQ(share.quorum->share, 0.8);
   EXPECT_EQ(read(positional_args({"--quorum", "1.0", "--round-deadline", "1s"})).quorum->share,
             1.0);
   EXPECT_FALSE(read(positional_args()).quorum.has_value());
-  EXPECT_EQ(parse_error(positional_args({"--quorum", "9"})), "--quorum requires --round-deadline");
+  EXPECT_EQ(parse_error(positional_args({"--quorum", "9"})),
+            "--quorum: has no effect alone; add --round-deadline");
   EXPECT_EQ(parse_error(positional_args({"--round-deadline", "9s"})),
-            "--round-deadline requires --quorum");
+            "--round-deadline: has no effect alone; add --quorum");
   for (const char* const wrong : {"0", "-1", "0.0", "1.5", "nan", "x", "50001", "80%"}) {
     EXPECT_EQ(
         parse_error(positional_args({"--quorum", wrong, "--round-deadline", "1s"})),
@@ -407,12 +377,18 @@ TEST(Request, ReconnectTimeoutDefaultsToOneMinute) {
 TEST(Request, ParsesPriorityAndWeight) {
   EXPECT_EQ(read(submit_args({"--preset=fast"})).priority, JobPriority{});
   const JobPriority asked =
-      read(submit_args({"--preset=fast", "--priority=-5", "--weight=7"})).priority;
+      read(submit_args({"--preset=fast", "--priority=-5", "--share=7"})).priority;
   EXPECT_EQ(asked, (JobPriority{.level = -5, .weight = 7}));
   EXPECT_EQ(parse_error(submit_args({"--preset=fast", "--priority=101"})),
             "--priority: '101' is not an integer from -100 to 100");
   EXPECT_EQ(parse_error(submit_args({"--preset=fast", "--weight=0"})),
             "--weight: '0' is not an integer from 1 to 1000");
+}
+
+TEST(Request, WeightKeepsItsFormerMeanings) {
+  EXPECT_EQ(read(submit_args({"--weight=2"})).priority.weight, 2U);
+  EXPECT_EQ(read(submit_args({"--weight=visits"})).columns.weight, "visits");
+  EXPECT_EQ(read({"train", "a.csv", "--weight=2"}).columns.weight, "2");
 }
 
 TEST(Request, AcceptsAliasesOfRenamedOptions) {
@@ -432,7 +408,7 @@ TEST(Request, AcceptsAliasesOfRenamedOptions) {
 TEST(Request, TargetIsAnAliasOfLabel) {
   EXPECT_EQ(read({"train", "a.csv", "--target", "price"}).columns.label, "price");
   EXPECT_EQ(parse_error({"train", "a.csv", "--task=regression", "--targets=2", "--target=price"}),
-            "--targets cannot be used with --label");
+            "--targets: conflicts with another option; omit it or --label");
   EXPECT_EQ(parse_error({"train", "a.csv", "--targets", "price"}),
             "--targets: 'price' is not a number of columns; did you mean '--target'?");
 }

@@ -38,7 +38,7 @@ class PublicApi : public testing::Test {
   Dataset data_;
   std::string csv_ = "size,colour,kind\n";
   TrainOptions options_ = {
-      .hidden = {16}, .hyperparameters = {{"members", 3}, {"epochs", 40}, {"learning_rate", 0.01}}};
+      .values = {{"hidden", "16"}, {"members", "3"}, {"epochs", "40"}, {"learning_rate", "0.01"}}};
 };
 
 TEST_F(PublicApi, TrainsTheSameModelFromMemoryAndFromAFile) {
@@ -50,7 +50,7 @@ TEST_F(PublicApi, TrainsTheSameModelFromMemoryAndFromAFile) {
   EXPECT_THAT(trained.input_names(), ElementsAre("size", "colour"));
   EXPECT_THAT(trained.target_names(), ElementsAre("kind"));
   EXPECT_GT(trained.evaluate(data_).at("accuracy"), 0.9);
-  options_.seed = 2;
+  options_.values["seed"] = "2";
   EXPECT_NE(train(data_, options_).model.parameters_sha256(), trained.parameters_sha256());
 }
 
@@ -128,15 +128,11 @@ TEST_F(PublicApi, ReportsProgressAndStopsOnRequest) {
 
 TEST_F(PublicApi, RejectsInvalidOptions) {
   const std::vector<std::pair<std::string, TrainOptions>> cases = {
-      {"nonesuch", {.label = "nonesuch"}},
-      {"unknown task", {.task = "ranking"}},
-      {"must be positive", {.class_weights = {{"plum", -1}}}},
+      {"nonesuch", {.values = {{"label", "nonesuch"}}}},
       {"validation data has no rows", {.validation = Dataset()}},
-      {"auto, fast, accurate", {.preset = "best"}},
-      {"hidden must", {.hidden = {8, 0}}},
-      {"learning_rate, epochs", {.hyperparameters = {{"lr", 1}}}},
-      {"dropout must", {.hyperparameters = {{"dropout", std::nan("")}}}},
-      {"epochs must", {.hyperparameters = {{"epochs", 0}}}}};
+      {"'lr' is not a training option", {.values = {{"lr", "1"}}}},
+      {"read from files", {.values = {{"delimiter", ";"}}}},
+      {"on a cluster", {.values = {{"rounds", "2"}, {"quorum", "1"}, {"round_deadline", "1s"}}}}};
   for (const auto& invalid : cases) {
     EXPECT_THAT([&] { return train(data_, invalid.second); }, throws_error(invalid.first));
   }

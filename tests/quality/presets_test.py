@@ -72,7 +72,7 @@ def test_accurate_is_as_good_on_the_letters_as_in_version_0_1(scores):
 
 
 def test_every_preset_has_bounds_on_every_data_set(tmp_path):
-    listed = re.search(r"--preset NAME\s+([^;]+);", gradmill(tmp_path, "train", "--help"))[1]
+    listed = re.search(r"--preset NAME.*?: (.+) \(", gradmill(tmp_path, "train", "--help"))[1]
     presets = set(re.split(r",\s+|\s+or\s+", listed))
     for name in {name for name, *_ in MEASURED}:
         covered = {setting for other, _, _, scores in MEASURED if other == name for setting in scores}

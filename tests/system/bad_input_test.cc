@@ -105,17 +105,13 @@ TEST(BadInput, ClientRecipes) {
   expect_refused("client", with_sgd({"--schedule", "linear"}), "--schedule: 'linear'");
   expect_refused("client", with_sgd({"--label-smoothing", "1"}), "--label-smoothing: '1'");
   expect_refused("client", with_sgd({"--weight-decay", "-1"}), "--weight-decay: '-1'");
+  expect_refused("client", with_sgd({"--momentum", "0.9"}), "--momentum: applies only to");
   expect_refused(
-      "client", with_sgd({"--momentum", "0.9"}), "--momentum cannot be used with --optimizer sgd");
-  expect_refused("client",
-                 with_sgd({"--min-loss-change", "0"}),
-                 "--min-loss-change cannot be used with --optimizer sgd");
-  expect_refused("client",
-                 with("24", {"--batch-size", "16"}),
-                 "--batch-size cannot be used with --optimizer gd");
+      "client", with_sgd({"--min-loss-change", "0"}), "--min-loss-change: applies only to");
+  expect_refused("client", with("24", {"--batch-size", "16"}), "--batch-size: applies only to");
   expect_refused("client",
                  with("24", {"--server-momentum", "0.9"}),
-                 "--server-momentum cannot be used with --server-optimizer average");
+                 "--server-momentum: applies only to server optimisers with momentum");
   std::string deep = "1";
   for (int layer = 1; layer < 64; ++layer) {
     deep += ",1";

@@ -158,7 +158,8 @@ TEST_F(Regression, RejectsClassificationOptions) {
                      "squared-error",
                      "--label-smoothing",
                      "0.1"}),
-            "gradmill: --label-smoothing cannot be used with --objective squared-error\n");
+            "gradmill: --label-smoothing: applies only to classification; omit it, or use --task "
+            "classification\n");
 }
 
 }  // namespace

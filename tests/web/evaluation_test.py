@@ -95,6 +95,6 @@ class Evaluation(Case):
         self.ok(f"DELETE nodes/{self.node.address}")
         job = {"data_id": self.upload()}
         self.assertIn("the budget allows", " ".join(self.ok("POST jobs", {**job, "budget_seconds": 36_000})["notes"]))
-        self.refused(400, "give only one", "POST jobs", {**job, "budget_seconds": 60, "search": 4})
-        for field in ("epochs", "batch_size", "learning_rate", "budget_seconds"):
+        self.refused(400, "omit it or 'search'", "POST jobs", {**job, "budget_seconds": 60, "search": 4})
+        for field in ("epochs", "batch_size", "learning_rate", "budget"):
             self.refused(400, f"'{field}'", "POST jobs", {**job, field: -1})

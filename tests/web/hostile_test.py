@@ -142,7 +142,7 @@ class BadInput(Case):
                             ([{**ROW, "picked": "soon"}], "dates in the format %Y-%m-%d"), ([{**ROW, "price": {}}], "a cell must be"),
                             ([{**ROW, "picked": 20240517}], "expects dates in the format"), ([{**ROW, "price": "1,250"}], "decimal separator is ambiguous")]:
             self.refused(400, words, "POST predictions", {"model": "fruit", "rows": rows})
-        self.refused(400, "'columns.ignore[0]' must be a string", "POST jobs", {"columns": {"ignore": [1]}})
+        self.refused(400, "'ignore': unexpected array", "POST jobs", {"ignore": [[]]})
         self.refused(400, "'data_id' is missing", "POST jobs", {})
         self.refused(415, "Content-Encoding", "POST /v2/models/fruit/infer", gzip.compress(b"{}"), {"Content-Encoding": "gzip"})
         self.refused(412, "If-Match", "DELETE models/fruit", None, {"If-Match": '"1"'})

@@ -1,7 +1,6 @@
 #include "base/program/arguments.h"
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <cmath>
 #include <iostream>
@@ -11,6 +10,7 @@
 #include <boost/program_options.hpp>
 #include <fmt/core.h>
 
+#include "base/duration_text.h"
 #include "base/error.h"
 #include "base/number.h"
 #include "base/plain_text.h"
@@ -112,38 +112,6 @@ std::int64_t Arguments::signed_integer(const std::string& name,
   return parse_bounded_integer(name, values_.at(name), min, max);
 }
 
-std::vector<std::uint64_t> Arguments::integers(const std::string& name,
-                                               std::uint64_t min,
-                                               std::uint64_t max,
-                                               std::size_t max_count) const {
-  const std::string& value = values_.at(name);
-  const auto commas = static_cast<std::size_t>(std::count(value.begin(), value.end(), ','));
-  const auto throw_invalid_list = [&] {
-    throw_invalid_value(
-        name,
-        value,
-        fmt::format("an integer from {} to {}, or a comma-separated list of up to {} of them",
-                    min,
-                    max,
-                    max_count));
-  };
-  if (commas >= max_count) {
-    throw_invalid_list();
-  }
-  std::vector<std::uint64_t> numbers;
-  for (std::size_t begin = 0; begin <= value.size();) {
-    const std::size_t end = std::min(value.find(',', begin), value.size());
-    const auto number =
-        parse_integer<std::uint64_t>(std::string_view(value).substr(begin, end - begin));
-    if (!number || *number < min || *number > max) {
-      throw_invalid_list();
-    }
-    numbers.push_back(*number);
-    begin = end + 1;
-  }
-  return numbers;
-}
-
 double Arguments::number(const std::string& name, const NumberRange& range) const {
   const std::string& value = values_.at(name);
   const std::optional<double> number = range.parse(value);
@@ -154,25 +122,16 @@ double Arguments::number(const std::string& name, const NumberRange& range) cons
 }
 
 std::chrono::milliseconds Arguments::duration(const std::string& name) const {
-  static constexpr std::array<std::pair<std::string_view, double>, 5> kUnits = {
-      {{"ms", 1.0}, {"s", 1000.0}, {"min", 60'000.0}, {"h", 3'600'000.0}, {"d", 86'400'000.0}}};
-  constexpr double kMaxMilliseconds = 1e12;  // About 30 years, in milliseconds.
   const std::string& value = values_.at(name);
-  for (const auto& [unit, factor] : kUnits) {
-    if (!value.ends_with(unit)) {
-      continue;
-    }
-    const std::string_view digits = std::string_view(value).substr(0, value.size() - unit.size());
-    const std::optional<double> number = parse_real<double>(digits);
-    if (number && *number * factor > kMaxMilliseconds) {
-      throw invalid_input(name + ": " + in_quotes(value) +
-                          " is too long; the maximum is 16666666min");
-    }
-    if (number && *number >= 0) {
-      return std::chrono::milliseconds(std::llround(*number * factor));
-    }
+  const std::optional<double> milliseconds = parse_milliseconds(value);
+  if (!milliseconds) {
+    throw_invalid_value(name, value, "a duration such as 50ms, 3s or 2min");
   }
-  throw_invalid_value(name, value, "a duration such as 50ms, 3s or 2min");
+  if (*milliseconds > kMillisecondsMax) {
+    throw invalid_input(name + ": " + in_quotes(value) +
+                        " is too long; the maximum is 16666666min");
+  }
+  return std::chrono::milliseconds(std::llround(*milliseconds));
 }
 
 const std::string& Arguments::choice(const std::string& name,
@@ -277,13 +236,18 @@ CommandLine& CommandLine::option(const std::string& name,
                                  const std::string& value,
                                  std::optional<std::string> default_value,
                                  const std::string& help) {
-  options_.push_back({name, value, std::move(default_value), help, group_, {}});
+  options_.push_back({name, value, std::move(default_value), help, group_, {}, visibility_});
   option_is_last_ = true;
   return *this;
 }
 
-CommandLine& CommandLine::alias(const std::string& name) {
-  aliases_[name] = options_.back().name;
+CommandLine& CommandLine::visibility(Visibility level) {
+  visibility_ = level;
+  return *this;
+}
+
+CommandLine& CommandLine::alias(const std::string& name, const std::string& primary) {
+  aliases_[name] = primary.empty() ? options_.back().name : primary;
   return *this;
 }
 
@@ -294,7 +258,7 @@ CommandLine& CommandLine::values(std::span<const std::string_view> names) {
 }
 
 CommandLine& CommandLine::flag(const std::string& name, const std::string& help) {
-  options_.push_back({name, "", std::nullopt, help, group_, {}});
+  options_.push_back({name, "", std::nullopt, help, group_, {}, visibility_});
   option_is_last_ = true;
   return *this;
 }
@@ -369,8 +333,9 @@ std::map<std::string, std::vector<std::string>> CommandLine::tokenize(
 std::optional<Arguments> CommandLine::parse(const std::vector<std::string>& words) const {
   throw_if_completing(words);
   std::map<std::string, std::vector<std::string>> parsed = tokenize(words);
-  if (parsed.contains("--help")) {
-    std::cout << help();
+  if (const bool shows_all = parsed.contains("--help-all");
+      shows_all || parsed.contains("--help")) {
+    std::cout << help(shows_all ? Visibility::kAdvanced : Visibility::kCommon);
     return std::nullopt;
   }
   if (parsed.contains("--version")) {
@@ -413,7 +378,9 @@ std::optional<Arguments> CommandLine::parse(const std::vector<std::string>& word
   return arguments;
 }
 
-std::string CommandLine::help() const {
+std::string CommandLine::help(Visibility level) const {
+  std::vector<Option> shown = options_;
+  std::erase_if(shown, [&](const Option& option) { return option.visibility > level; });
   std::ostringstream text;
   text << "usage: " << program_;
   std::size_t width = 0;
@@ -425,7 +392,7 @@ std::string CommandLine::help() const {
   const auto left = [](const Option& option) {
     return option.value.empty() ? option.name : option.name + ' ' + option.value;
   };
-  for (const Option& option : options_) {
+  for (const Option& option : shown) {
     width = std::max(width, left(option).size());
   }
   text << " [options]\n\n" << purpose_ << "\n\n" << (prologue_.empty() ? "" : prologue_ + "\n");
@@ -437,7 +404,7 @@ std::string CommandLine::help() const {
   }
   text << (positionals_.empty() ? "" : "\n");
   std::string group;
-  for (const Option& option : options_) {
+  for (const Option& option : shown) {
     if (option.group != group) {
       group = option.group;
       text << '\n' << group << ":\n";

@@ -39,6 +39,8 @@ class Arguments {
   /// Returns a command-line argument's value or its default. An explicitly specified empty string
   /// is invalid.
   [[nodiscard]] const std::string& text(const std::string& name) const;
+  /// Like text(), but accepts an empty value.
+  [[nodiscard]] const std::string& raw(const std::string& name) const { return values_.at(name); }
   /// Parses an integer in the inclusive range from `min` to `max`.
   [[nodiscard]] std::uint64_t integer(const std::string& name,
                                       std::uint64_t min,
@@ -46,11 +48,6 @@ class Arguments {
   [[nodiscard]] std::int64_t signed_integer(const std::string& name,
                                             std::int64_t min,
                                             std::int64_t max) const;
-  /// Parses a comma-separated list of at most `max_count` integers.
-  [[nodiscard]] std::vector<std::uint64_t> integers(const std::string& name,
-                                                    std::uint64_t min,
-                                                    std::uint64_t max,
-                                                    std::size_t max_count) const;
   [[nodiscard]] double number(const std::string& name, const NumberRange& range) const;
   /// Parses a non-negative number followed by the unit ms, s, min, h or d.
   [[nodiscard]] std::chrono::milliseconds duration(const std::string& name) const;
@@ -77,6 +74,13 @@ class Arguments {
 
 struct Completion;
 
+/// Where an option is listed.
+enum class Visibility {
+  kCommon,    ///< In every help.
+  kAdvanced,  ///< Only by the flag --help-all, which the command must declare, and by completion.
+  kHidden,    ///< Nowhere.
+};
+
 /// Declares the arguments of a program or command, and derives its parser, help text and shell
 /// completion from them. Not thread-safe.
 class CommandLine {
@@ -91,15 +95,17 @@ class CommandLine {
   CommandLine& optional_positional(const std::string& name, const std::string& help);
   /// Starts a section of the help. Options added after this call are listed under `heading`.
   CommandLine& group(const std::string& heading);
+  /// Sets the visibility of the options that are added after this call.
+  CommandLine& visibility(Visibility level);
   /// Adds an option that takes a value. `name` includes the dashes, and `value` is the placeholder
   /// shown in the help, such as "FILE".
   CommandLine& option(const std::string& name,
                       const std::string& value,
                       std::optional<std::string> default_value,
                       const std::string& help);
-  /// Accepts `name` as another spelling of the most recently added option. Arguments and messages
-  /// use the primary name; the help and shell completion do not list aliases.
-  CommandLine& alias(const std::string& name);
+  /// Accepts `name` as another spelling of `primary`, by default the latest option. Arguments and
+  /// messages use the primary name; the help and shell completion do not list aliases.
+  CommandLine& alias(const std::string& name, const std::string& primary = "");
   /// Sets the shell completion candidates of the most recently added argument. They are not
   /// enforced.
   CommandLine& values(std::span<const std::string_view> names);
@@ -119,7 +125,8 @@ class CommandLine {
   /// for missing, unknown or repeated arguments. If a word is --complete=PREFIX, throws Completion
   /// and treats the other words as the text before the shell's cursor.
   [[nodiscard]] std::optional<Arguments> parse(const std::vector<std::string>& words) const;
-  [[nodiscard]] std::string help() const;
+  /// Returns the help with the options up to `level`.
+  [[nodiscard]] std::string help(Visibility level = Visibility::kCommon) const;
 
  private:
   struct Option {
@@ -129,6 +136,7 @@ class CommandLine {
     std::string help;
     std::string group;
     std::vector<std::string> values;  // Candidates for shell completion.
+    Visibility visibility = Visibility::kCommon;
   };
   struct PartialParse;
 
@@ -157,6 +165,7 @@ class CommandLine {
   std::map<std::string, std::string> aliases_;  // Maps an alias to the option's primary name.
   bool option_is_last_ = false;  // True if the most recently added argument is an option.
   std::string group_;
+  Visibility visibility_ = Visibility::kCommon;
   std::string prologue_;
   std::string epilogue_;
   std::string variable_prefix_;  // Empty unless configurable() was called.

@@ -51,7 +51,6 @@
 #include "client/request/program_name.h"
 #include "client/request/train_request.h"
 #include "client/request/training_options.h"
-#include "client/request/training_reader.h"
 
 namespace gradmill::client {
 namespace {
@@ -217,7 +216,6 @@ std::optional<Request> parse_positional(const Words& words) {
       Address{arguments->host("<coordinator_ip>"),
               static_cast<std::uint16_t>(arguments->integer("<coordinator_port>", 1, 65'535))}};
   request.tables = {arguments->text("<dir>")};
-  read_weight_option(*arguments, request);
   return request;
 }
 
@@ -225,7 +223,8 @@ std::optional<Request> parse_positional(const Words& words) {
 /// nothing follows it, or if a word stands in place of the port and few arguments follow.
 bool is_unknown_command(const Words& words, std::size_t group) {
   for (const std::string& word : words) {
-    if (word == "--help" || word == "--version" || word.starts_with(program::kCompleteOption)) {
+    if (word.starts_with("--help") || word == "--version" ||
+        word.starts_with(program::kCompleteOption)) {
       return false;
     }
   }

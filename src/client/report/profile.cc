@@ -126,7 +126,7 @@ std::string explain_idle_nodes(const wire::GetJobResponse& job) {
            std::to_string(node.failed) + " of them at " + node.node +
            "; consider removing that node (for details: " + program_name() + " job logs).";
   }
-  return ": no task was refused or lost, so either other jobs occupied the slots (raise --weight)"
+  return ": no task was refused or lost, so either other jobs occupied the slots (raise --share)"
          " or the tasks of a round finished at different times (use more, smaller shards).";
 }
 

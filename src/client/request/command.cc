@@ -8,6 +8,7 @@
 #include "base/program/completion.h"
 #include "base/program/suggestion.h"
 #include "client/request/program_name.h"
+#include "engine/options/option_table.h"
 
 namespace gradmill::client {
 namespace {
@@ -18,7 +19,7 @@ constexpr std::array<std::string_view, 15> kFlags = {"--help",
                                                      "--no-wait",
                                                      "--no-open",
                                                      "--insecure",
-                                                     "--standardize",
+                                                     "--help-all",
                                                      "--dry-run",
                                                      "--follow",
                                                      "--force",
@@ -28,6 +29,13 @@ constexpr std::array<std::string_view, 15> kFlags = {"--help",
                                                      "--profile",
                                                      "--explain",
                                                      "--tasks"};
+
+bool is_flag(const std::string& word) {
+  return std::ranges::count(kFlags, word) > 0 ||
+         std::ranges::any_of(engine::option_table(), [&](const engine::Option& option) {
+           return option.type == OptionType::kFlag && command_line_spelling(option.name) == word;
+         });
+}
 
 std::string comma_separated(std::span<const std::string_view> names) {
   std::string text;
@@ -64,8 +72,7 @@ std::vector<std::string_view> names_of(std::span<const Command> commands) {
 std::size_t find_positional(const std::vector<std::string>& words, std::size_t from) {
   while (from < words.size() && words[from].starts_with("--")) {
     const std::string& option = words[from];
-    const bool alone = option.find('=') != std::string::npos ||
-                       std::find(kFlags.begin(), kFlags.end(), option) != kFlags.end();
+    const bool alone = option.find('=') != std::string::npos || is_flag(option);
     from += alone ? 1 : 2;
   }
   return std::min(from, words.size());

@@ -131,7 +131,8 @@ NodeFilter read_node_filter(const program::Arguments& arguments) {
 
 void add_job_options(program::CommandLine& line) {
   line.option("--id", "ID", std::nullopt, "job ID (default: random)")
-      .option("--priority", "N", "0", "job priority, -100 to 100; higher is scheduled first");
+      .option("--priority", "N", "0", "job priority, -100 to 100; higher is scheduled first")
+      .option("--share", "N", "1", "fair-share weight of the job, 1 to 1000");
   add_node_option(line);
 }
 
@@ -144,8 +145,8 @@ std::int32_t read_priority(const program::Arguments& arguments) {
       arguments.signed_integer("--priority", -kPriorityMax, kPriorityMax));
 }
 
-std::uint32_t read_job_weight(const program::Arguments& arguments) {
-  return static_cast<std::uint32_t>(arguments.integer("--weight", 1, kWeightMax));
+std::uint32_t read_job_weight(const program::Arguments& arguments, const std::string& option) {
+  return static_cast<std::uint32_t>(arguments.integer(option, 1, kWeightMax));
 }
 
 void throw_conflict(const std::string& option, const std::string& other) {

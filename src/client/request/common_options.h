@@ -60,14 +60,13 @@ void add_node_option(program::CommandLine& line);
 /// Returns the entries of --node, or an empty filter if the option is absent.
 [[nodiscard]] NodeFilter read_node_filter(const program::Arguments& arguments);
 
-/// Adds --id, --priority and --node, which apply to both training and prediction jobs.
+/// Adds --id, --priority, --share and --node, which apply to both training and prediction jobs.
 void add_job_options(program::CommandLine& line);
-/// The help text of `--weight N`, which sets a job's share of the cluster's compute time.
-inline constexpr const char* kJobWeightHelp = "fair-share weight of the job, 1 to 1000";
 /// Returns the value of --id, or a new random job ID if the option is absent.
 [[nodiscard]] std::string read_job_id(const program::Arguments& arguments);
 [[nodiscard]] std::int32_t read_priority(const program::Arguments& arguments);
-[[nodiscard]] std::uint32_t read_job_weight(const program::Arguments& arguments);
+[[nodiscard]] std::uint32_t read_job_weight(const program::Arguments& arguments,
+                                            const std::string& option = "--share");
 
 /// Throws Error(kInvalidInput) stating that two options cannot be used together.
 [[noreturn]] void throw_conflict(const std::string& option, const std::string& other);

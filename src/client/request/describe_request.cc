@@ -4,8 +4,7 @@
 #include "client/request/command.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
-#include "client/request/read_options.h"
-#include "client/request/schema_options.h"
+#include "client/request/table_options.h"
 
 namespace gradmill::client {
 
@@ -13,10 +12,12 @@ std::optional<Request> parse_describe(const std::vector<std::string>& words) {
   program::CommandLine line(program_name() + " describe",
                             "Summarise the columns of a table and report likely data problems.");
   line.positional("<file>", kTablesHelp);
-  add_schema_options(line);
-  line.option("--weight", "COLUMN", "", kRowWeightHelp);
-  add_read_options(line);
-  add_bad_rows_option(line);
+  for (const engine::Option& option : engine::option_table()) {
+    if (option.group == engine::kColumnOptions || option.group == engine::kFileOptions) {
+      add_table_option(line, option);
+    }
+  }
+  line.alias("--weight", "--sample-weight");
 
   line.epilogue("This command runs locally. It needs a coordinator only for store:NAME.\n");
   DescribeRequest request;
@@ -28,9 +29,9 @@ std::optional<Request> parse_describe(const std::vector<std::string>& words) {
   }
 
   request.tables.insert(request.tables.begin(), arguments->text("<file>"));
-  request.reading = parse_read_options(*arguments);
-  request.columns = read_schema_options(*arguments);
-  request.columns.weight = arguments->text("--weight");
+  const engine::TrainingOptions options = engine::parse_training_options(given_options(*arguments));
+  request.reading = options.reading;
+  request.columns = options.columns;
   return request;
 }
 

@@ -9,7 +9,7 @@
 #include "client/request/command.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
-#include "client/request/read_options.h"
+#include "client/request/table_options.h"
 
 namespace gradmill::client {
 namespace {

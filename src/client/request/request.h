@@ -49,9 +49,7 @@ struct CommonRequest {
 ///   - `client <coordinator_ip> <coordinator_port> <dir> ...`
 struct TrainRequest : CommonRequest, engine::TrainingOptions {
   std::vector<std::string> tables;  ///< One or more files or directories; "-" is stdin.
-  table::ReadOptions reading;
   std::string validation;  ///< The path of the validation set; chosen automatically if empty.
-  std::string backbone;    ///< The pretrained model to build on; images have a default.
   std::string job;         ///< The job ID, which is random by default.
   std::string timing;      ///< The path of the timing CSV file; empty writes no file.
   std::string output;      ///< The path of the model file; empty writes no file.

@@ -2,7 +2,7 @@
 
 #include "base/error.h"
 #include "base/number.h"
-#include "client/request/read_options.h"
+#include "client/request/table_options.h"
 
 namespace gradmill::client {
 

@@ -12,7 +12,6 @@
 #include "client/request/program_name.h"
 #include "client/request/row_options.h"
 #include "client/request/training_options.h"
-#include "client/request/training_reader.h"
 #include "protocol/job_specification.h"
 
 namespace gradmill::client {
@@ -52,7 +51,6 @@ std::optional<Request> parse_train_job(const Words& words) {
   TrainRequest request = read_training_options(*arguments);
   request.coordinators = read_coordinators(*arguments);
   request.tables = {arguments->text("--data")};
-  read_weight_option(*arguments, request);
   request.wait = !arguments->flag("--no-wait");
   check_waiting(*arguments, std::array{"--output", "--timing"});
   return request;
@@ -79,7 +77,7 @@ std::optional<Request> parse_predict_file(const Words& words) {
   add_item_options(line);
   add_text_label_option(line);
   add_job_options(line);
-  line.option("--weight", "N", "1", kJobWeightHelp);
+  line.alias("--weight", "--share");
   const std::optional<Arguments> arguments = parse_common(line, words, request);
   if (!arguments) {
     return std::nullopt;

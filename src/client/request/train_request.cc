@@ -7,10 +7,9 @@
 #include "client/request/command.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
-#include "client/request/schema_options.h"
 #include "client/request/store_path.h"
+#include "client/request/table_options.h"
 #include "client/request/training_options.h"
-#include "client/request/training_reader.h"
 #include "engine/read/data_set.h"
 
 namespace gradmill::client {
@@ -19,22 +18,21 @@ std::optional<Request> parse_train(const std::vector<std::string>& words) {
   program::CommandLine line(
       program_name() + " train",
       "Train a model on a table or on folders of images, locally or on a cluster.");
-  line.positional("<file>", kTablesHelp)
-      .option("--weight", "COLUMN", "", kRowWeightHelp)
+  line.positional("<file>", kTablesHelp);
+  add_coordinator_option(line);
+  add_training_options(line);
+  line.alias("--weight", "--sample-weight")
       .option("--threads",
               "N",
               std::nullopt,
               "threads for local training (default: OMP_NUM_THREADS, or all cores)");
-  add_coordinator_option(line);
-  add_training_options(line);
   line.epilogue(
       "No option is required. Options such as --epochs, --learning-rate and --hidden adjust the\n"
       "default recipe, which chooses the remaining values from the data.\n"
       "\n"
-      "--rounds, --steps-per-round, --optimizer gd and the round-based options select round-based\n"
-      "training, whose defaults come from --preset fast. If such a job sets --learning-rate,\n"
-      "--optimizer or --min-loss-change without --preset, it must specify all of --rounds,\n"
-      "--epochs, --hidden and --learning-rate.\n"
+      "An ensemble consists of independently trained networks. Rounds train one network on all\n"
+      "shards in parallel and average the updates. The strategy auto chooses an ensemble, unless\n"
+      "the table is too large. An option that does not apply is an error.\n"
       "\n"
       "A directory with a folder of images per class trains a classifier on the embeddings of a\n"
       "frozen pretrained network. For a table, --backbone embeds its text columns.\n"
@@ -45,7 +43,7 @@ std::optional<Request> parse_train(const std::vector<std::string>& words) {
       "\n"
       "Examples:\n"
       "  gradmill train houses.csv --target price\n"
-      "  gradmill train houses.csv --target price --epochs 50 --lr 0.003\n"
+      "  gradmill train houses.csv --target price --epochs 50 --learning-rate 0.003\n"
       "  gradmill train flowers/train --model flowers\n"
       "  gradmill train tickets.csv --label team --backbone hf:Xenova/all-MiniLM-L6-v2\n"
       "  gradmill train data/letters --preset accurate --coordinator 127.0.0.1:9000\n");
@@ -58,17 +56,21 @@ std::optional<Request> parse_train(const std::vector<std::string>& words) {
   TrainRequest request = read_training_options(*arguments);
   request.is_local = is_local(*arguments);
   request.coordinators = request.is_local ? std::vector<Address>() : read_coordinators(*arguments);
-  for (const char* const option : {"--timing", "--quorum", "--id", "--priority", "--node"}) {
+  for (const char* const option :
+       {"--timing", "--quorum", "--id", "--priority", "--share", "--node"}) {
     if (request.is_local && arguments->given(option)) {
       throw invalid_input(std::string(option) + " requires --coordinator");
     }
+  }
+  if (!request.is_local && arguments->given("--threads")) {
+    throw invalid_option(
+        "threads", "applies only to local training; each node of a cluster has its own setting");
   }
   if (request.is_local && is_store_path(request.output)) {
     throw invalid_input("--output " + request.output + " requires --coordinator");
   }
   request.tables = extra_files;
   request.tables.insert(request.tables.begin(), arguments->text("<file>"));
-  request.columns.weight = arguments->text("--weight");
   request.output_is_guarded = true;
   request.output_is_default = request.output.empty();
   if (request.output_is_default) {

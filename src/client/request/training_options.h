@@ -2,14 +2,20 @@
 #pragma once
 
 #include "base/program/arguments.h"
+#include "client/request/request.h"
 
 namespace gradmill::client {
 
 /// Adds the training options. The caller adds the arguments for the coordinator and the input data.
 void add_training_options(program::CommandLine& line);
 
-/// Adds --weight for `job submit train` and the `client` program's positional command line. A
-/// number is the job's fair-share weight; any other value names the sample weight column.
+/// Adds the former --weight of `job submit train` and of the positional form, as a hidden option. A
+/// number means --share, and any other value means --sample-weight.
 void add_weight_option(program::CommandLine& line);
+
+/// Builds a training request, except for the coordinator and the input tables. The positional
+/// arguments <rounds>, <epochs>, <h> and <eta> are equivalent to their named options. Throws
+/// Error(kInvalidInput).
+[[nodiscard]] TrainRequest read_training_options(const program::Arguments& arguments);
 
 }  // namespace gradmill::client

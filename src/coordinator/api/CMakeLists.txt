@@ -21,4 +21,5 @@ gradmill_sources(gradmill_coordinator_api
           table_models.cc uploads.cc live/event_feed.cc live/metrics.cc live/timeline.cc routes/credentials.cc
           routes/data.cc routes/evaluation.cc routes/files.cc routes/job_items.cc routes/job_table.cc routes/jobs.cc
           routes/models.cc routes/monitoring.cc routes/nodes.cc routes/page.cc routes/pretrained.cc routes/users.cc
+          option_fields.cc
   LINK gradmill_page PkgConfig::Prometheus)

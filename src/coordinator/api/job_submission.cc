@@ -4,7 +4,6 @@
 #include <filesystem>
 #include <utility>
 
-#include "ml/hyperparameters.h"
 #include "protocol/model_name.h"
 #include "protocol/not_durable.h"
 #include "table/read/formats/file_format.h"
@@ -56,37 +55,11 @@ wire::JobAccepted submit_training(Coordinator& coordinator,
 }
 
 engine::TrainingOptions training_options_in(const wire::TrainDataRequest& request) {
-  engine::TrainingOptions settings;
-  settings.columns = wire::schema_options_from(request.columns);
-  settings.class_weights.balanced = request.balanced;
-  settings.feature_bytes_max = kEncodedBytesMax;
-  settings.metric = request.metric;
-  settings.effort = request.preset == wire::Preset::FAST       ? engine::Effort::kFast
-                    : request.preset == wire::Preset::ACCURATE ? engine::Effort::kAccurate
-                                                               : engine::Effort::kAuto;
-  settings.rule = engine::default_recipe_rule();
-  settings.rule.seed = wire::unsigned_from<std::uint32_t>(request.seed, "'seed'");
-  const auto set = [&](const std::string& field, std::string_view key, double value) {
-    if (value == 0) {
-      return;
-    }
-    const ml::Hyperparameter& hyperparameter = *ml::find_hyperparameter(key);
-    if (!hyperparameter.range.contains(value)) {
-      throw invalid_input("'" + field + "' must be " + hyperparameter.range.description());
-    }
-    hyperparameter.set(settings.rule, value);
-    settings.given.emplace(key);
-  };
-  set("search", "search", request.search);
-  set("epochs", "epochs", request.epochs);
-  set("batch_size", "batch-size", request.batch_size);
-  set("learning_rate", "eta", request.learning_rate);
-  if (request.budget_seconds != 0 && request.search != 0) {
-    throw invalid_input(
-        "'budget_seconds' and 'search' both set the size of the search; give only one");
+  engine::TrainingOptions settings = engine::parse_training_options(request.options);
+  if (!settings.init_from.empty() || !settings.backbone.empty()) {  // Never open a caller's path.
+    throw invalid_input("this route supports neither 'init_from' nor 'backbone'");
   }
-  settings.budget = std::chrono::seconds(
-      wire::unsigned_from<std::uint32_t>(request.budget_seconds, "'budget_seconds'"));
+  settings.feature_bytes_max = kEncodedBytesMax;
   return settings;
 }
 
@@ -124,13 +97,13 @@ StoredTables::StoredTables(Uploads& uploads,
                    caller,
                    uploads.bytes_to_reserve(training_) + uploads.bytes_to_reserve(validation_)) {}
 
-engine::DataSet StoredTables::read() const {
+engine::DataSet StoredTables::read(const table::ReadOptions& options) const {
   engine::DataSet data;
   data.files.training = {training_.info.name};
-  data.training = uploads_.read(training_);
+  data.training = uploads_.read(training_, options);
   if (!validation_.info.name.empty()) {
     data.files.validation = {validation_.info.name};
-    data.validation = uploads_.read(validation_, table::options_like(data.training));
+    data.validation = uploads_.read(validation_, table::options_like(data.training, options));
   }
   return data;
 }

@@ -74,7 +74,7 @@ class StoredTables {
   /// Waits for capacity. `uploads` must outlive this object. Throws as Uploads does.
   StoredTables(Uploads& uploads, const std::string& caller, const wire::TrainDataRequest& request);
 
-  [[nodiscard]] engine::DataSet read() const;
+  [[nodiscard]] engine::DataSet read(const table::ReadOptions& options) const;
   /// Returns the file versions, for the model's lineage.
   [[nodiscard]] std::vector<FileRef> inputs() const;
   [[nodiscard]] Uploads::Reservation& reservation() { return reservation_; }

@@ -4,6 +4,7 @@
 
 #include "base/json_text.h"
 #include "coordinator/api/embedded.h"
+#include "coordinator/api/option_fields.h"
 #include "coordinator/api/routes/routes.h"
 
 namespace gradmill::coordinator::web {
@@ -78,6 +79,7 @@ Json request_schema(const wire::StructDescription& structure) {
     schema["properties"][field.name] =
         described(schema_of(field.type, request_schema), field.comment);
   }
+  expand_option_schemas(structure, schema["properties"]);
   return described(schema, structure.comment);
 }
 
@@ -113,6 +115,9 @@ void add_request(Json& operation, const Route& route) {
   Json body = request_schema(*route.request);
   const bool has_body = !has_query(route.method) && route.takes.empty();
   for (const wire::FieldDescription& field : route.request->fields) {
+    if (!body["properties"].contains(field.name)) {
+      continue;  // The training options have replaced it.
+    }
     Json& schema = body["properties"][field.name];
     if (const Json& value = route.defaults.at(field.name);
         value.is_number() ? value != 0 : value.is_string() && !value.get<std::string>().empty()) {

@@ -5,6 +5,7 @@
 #include "base/number.h"
 #include "base/plain_text.h"
 #include "coordinator/api/json_body.h"
+#include "coordinator/api/option_fields.h"
 
 namespace gradmill::coordinator::web {
 namespace {
@@ -138,6 +139,10 @@ nlohmann::ordered_json fields_of(Call& call, const wire::StructDescription& stru
       throw invalid_input(quoted_value(name, 100) + " is already given in the path");
     }
     fields[name] = value;
+  }
+  gather_option_fields(structure, fields);
+  if (structure.name == "TrainHeadRequest" && fields.contains("training")) {
+    gather_option_fields(wire::describe<wire::TrainDataRequest>(), fields["training"]);
   }
   return fields;
 }

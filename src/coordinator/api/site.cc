@@ -5,9 +5,11 @@
 #include <thrift/transport/TTransportException.h>
 
 #include "base/plain_text.h"
+#include "coordinator/api/option_fields.h"
 #include "coordinator/api/routes/routes.h"
 #include "coordinator/api/status.h"
 #include "net/rpc/process_setup.h"
+#include "wire/diagnostic_convert.h"
 
 namespace gradmill::coordinator::web {
 namespace {
@@ -87,7 +89,9 @@ http::HttpError current_http_error() {
   } catch (const http::HttpError& refusal) {
     return refusal;
   } catch (const Error& error) {
-    return {status_of(error.code()), error.what()};
+    http::HttpError refusal(status_of(error.code()), error.diagnostic().text(field_spelling));
+    refusal.cause = error.diagnostic();
+    return refusal;
   } catch (const std::bad_alloc&) {
     return {503, "out of memory; try again later"};
   } catch (const apache::thrift::transport::TTransportException&) {
@@ -234,6 +238,9 @@ http::Response problem_response(const http::Request& request, const http::HttpEr
   problem.title = http::reason_phrase(error.status);
   problem.status = error.status;
   problem.detail = plain_line(error.what());
+  if (!error.cause.code.empty()) {
+    problem.__set_diagnostic(wire::to_wire(error.cause));
+  }
   const bool is_inference = is_open_inference(request.path);
   http::Response response = json_response(
       is_inference ? nlohmann::ordered_json{{"error", problem.detail}} : wire::to_json(problem));

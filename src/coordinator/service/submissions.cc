@@ -158,7 +158,7 @@ bool Submissions::has_job(const std::string& id,
   if (job != nullptr && !has_options(*job, options)) {
     throw invalid_input(
         fmt::format("job '{}' already exists with a different --model, --node, --priority or "
-                    "--weight; use another --id",
+                    "--share; use another --id",
                     id));
   }
   return job != nullptr;

@@ -46,7 +46,7 @@ struct ApiAccess {
 
 /// What train() or train_images() receives.
 using TrainingInput = std::variant<Dataset, std::span<const InputItem>>;
-/// Resolves TrainOptions::backbone, in this process or on a cluster.
+/// Resolves the option "backbone", in this process or on a cluster.
 using BackboneOpener = std::function<FeatureExtractor(const std::string& source)>;
 
 /// Validates the arguments of train() and builds a job that either executor can run. Throws

@@ -7,6 +7,7 @@
 #include "engine/api/api_access.h"
 #include "engine/embed/backbone_source.h"
 #include "engine/local/local_training.h"
+#include "engine/options/option_scope.h"
 
 namespace gradmill {
 namespace {
@@ -62,6 +63,7 @@ class ProgressTracker {
 TrainResult train_in_process(engine::TrainingInput input,
                              const TrainOptions& options,
                              const RunOptions& run) {
+  engine::check_scope(options.values, engine::scope::kCluster, false);
   engine::LocalOptions local;
   local.threads = engine::thread_count(run);
   local.stop = run.stop;

@@ -10,6 +10,7 @@
 
 #include "base/error.h"
 #include "engine/embed/feature_extraction.h"
+#include "engine/options/option_scope.h"
 
 namespace gradmill::engine {
 namespace {
@@ -53,14 +54,7 @@ struct ExtractionLog {
   }
 };
 
-void check_head_options(const TrainingOptions& options,
-                        const BackboneInfo& backbone,
-                        InputKind data) {
-  if (!options.init_from.empty()) {
-    throw invalid_input(
-        "--init-from cannot be used with a backbone; train again on all data, which reuses the "
-        "cached embeddings");
-  }
+void check_backbone_input(const BackboneInfo& backbone, InputKind data) {
   const bool takes_images = backbone.input == InputKind::kImage;
   if (takes_images != (data == InputKind::kImage)) {
     throw invalid_input(
@@ -72,11 +66,10 @@ void check_head_options(const TrainingOptions& options,
 
 /// Runs before the feature extraction, which can take a long time.
 void check_image_classes(const ItemSet& images, const TrainingOptions& options) {
-  const table::SchemaOptions& columns = options.columns;
-  if (!columns.label.empty() || !columns.weight.empty() || !columns.ignored.empty() ||
-      !columns.types.empty() || columns.task == table::Task::kRegression) {
-    throw invalid_input(
-        "images are classified by their folders; omit the options for columns and regression");
+  check_scope(options.values, scope::kTables, false);
+  if (options.columns.task == table::Task::kRegression) {
+    throw invalid_option("task",
+                         "images are classified by their folders; omit the options for regression");
   }
   std::set<std::string> classes;
   for (const Item& image : images) {
@@ -177,7 +170,7 @@ TrainingJob make_image_training_job(const ItemSet& training,
                                     const ItemSet& validation,
                                     TrainingOptions options,
                                     const FeatureExtractor& extractor) {
-  check_head_options(options, extractor.backbone, InputKind::kImage);
+  check_backbone_input(extractor.backbone, InputKind::kImage);
   check_image_classes(training, options);
   const auto has_class = [](const Item& image) { return !image.label.empty(); };
   ItemSet images;
@@ -220,7 +213,7 @@ TrainingJob make_image_training_job(const ItemSet& training,
 TrainingJob make_text_training_job(DataSet data,
                                    TrainingOptions options,
                                    const FeatureExtractor& extractor) {
-  check_head_options(options, extractor.backbone, InputKind::kText);
+  check_backbone_input(extractor.backbone, InputKind::kText);
   ExtractionLog log;
   const auto compute = [&](std::vector<std::string> texts) {
     return embed_cell_texts(std::move(texts), extractor, log);

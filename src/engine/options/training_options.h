@@ -11,15 +11,22 @@
 #include <string_view>
 #include <vector>
 
+#include "gradmill/options.h"
 #include "ml/training/server_optimizer.h"
 #include "ml/training_config.h"
 #include "table/profile/schema.h"
+#include "table/read/read_options.h"
 
 namespace gradmill::engine {
 
 /// The trade-off between training time and accuracy, as selected by --preset.
 enum class Effort { kAuto, kFast, kAccurate };
 inline constexpr std::array<std::string_view, 3> kEffortNames = {"auto", "fast", "accurate"};
+
+/// How the work is divided: into the independent fits of an ensemble, or into rounds that average
+/// the updates of one network. kAuto chooses an ensemble unless the table is too large.
+enum class Strategy { kAuto, kEnsemble, kRounds };
+inline constexpr std::array<std::string_view, 3> kStrategyNames = {"auto", "ensemble", "rounds"};
 
 /// Whether a federated-averaging job scales features to zero mean and unit variance.
 enum class Standardize {
@@ -58,6 +65,8 @@ struct ClassWeights {
 
 /// The options from which make_training_job() builds a job.
 struct TrainingOptions {
+  OptionValues values;  ///< What parse_training_options() received.
+  table::ReadOptions reading;
   table::SchemaOptions columns;
   /// The number of classes, if declared by the user. Labels are then integers in [0, classes).
   std::optional<std::uint32_t> classes;
@@ -69,10 +78,12 @@ struct TrainingOptions {
   bool has_appended_weights = false;
   ClassWeights class_weights;
   std::string metric;     ///< Metric for model selection; empty selects the default.
-  std::string init_from;  ///< Model file for a warm start; empty for random initial weights.
+  std::string init_from;  ///< The user's name for the model of a warm start, or empty.
+  std::string backbone;   ///< The user's name for the pretrained model; images have a default.
 
   std::uint64_t feature_bytes_max = UINT64_MAX;  ///< Limit on the size of the encoded features.
   Effort effort = Effort::kAuto;
+  Strategy strategy = Strategy::kAuto;
   /// The single-core time budget that determines how many hyperparameter candidates to try. If 0,
   /// the configured candidate count, `rule.search`, is used.
   std::chrono::milliseconds budget{0};
@@ -100,11 +111,18 @@ struct TrainingOptions {
   bool uses_preset_learning_rate = false;
 
   [[nodiscard]] bool uses_default_recipe() const { return rounds == 0; }
+  /// Returns whether the job stays an ensemble however large the table is.
+  [[nodiscard]] bool requires_ensemble() const;
   /// Returns whether each input file becomes one shard with its row order preserved, as it does for
   /// full-batch gradient descent.
   [[nodiscard]] bool shards_by_file() const {
     return !uses_default_recipe() && rule.optimizer == ml::Optimizer::kGd;
   }
 };
+
+/// Validates `values` against the option table, and completes them from the strategy and the
+/// preset. A pure function. Throws Error(kInvalidInput) for an option that is unknown, invalid,
+/// missing or, as far as is known without the data, inapplicable.
+[[nodiscard]] TrainingOptions parse_training_options(const OptionValues& values);
 
 }  // namespace gradmill::engine

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "engine/options/option_scope.h"
 #include "engine/plan/candidates.h"
 #include "engine/plan/large_table.h"
 #include "engine/plan/row_split.h"
@@ -181,6 +182,25 @@ table::EncoderOptions encoder_options(const table::Schema& schema,
           .finds_codes = bins > 0 && schema.rows < kEnsembleRowsMax};
 }
 
+void check_data_scopes(const DataShape& data,
+                       const TrainingOptions& options,
+                       bool is_ensemble,
+                       bool has_validation_data) {
+  const OptionValues& values = options.values;
+  const auto has = [&](ml::InputEncoding encoding) {
+    return count_fields(data.inputs, encoding) > 0;
+  };
+  check_scope(values, scope::kSplit, is_ensemble || !has_validation_data);
+  check_scope(values, scope::kSingleLabel, ml::has_classes(data.objective) || data.outputs == 1);
+  check_scope(values, scope::kClassification, ml::has_classes(data.objective));
+  check_scope(
+      values, scope::kDropout, values.contains("dropout") ? options.rule.dropout > 0 : is_ensemble);
+  check_scope(values, scope::kCompactRows, !data.inputs.empty());
+  check_scope(values, scope::kEmbeddings, data.inputs.embedding_rows() > 0);
+  check_scope(values, scope::kCategoryEmbeddings, has(ml::InputEncoding::kEmbedding));
+  check_scope(values, scope::kTextEmbeddings, has(ml::InputEncoding::kBag));
+}
+
 void apply_overrides(const TrainingOptions& options, ml::TrainingConfig& rule) {
   for (const ml::Hyperparameter& parameter : ml::hyperparameters()) {
     if (options.given.contains(parameter.name)) {
@@ -195,8 +215,7 @@ TrainingPlan plan_for(const DataShape& data, const TrainingOptions& options) {
   }
   ml::TrainingConfig single = make_candidate(
       has_only_text(data) ? CandidateKind::kShallow : CandidateKind::kBinned, data, options);
-  if (options.given.contains("members") || single.search > 0 ||
-      !is_too_large_for_ensemble(data, single)) {
+  if (options.requires_ensemble() || !is_too_large_for_ensemble(data, single)) {
     return ensemble_plan(data, options);
   }
   single.schedule = options.rule.schedule;  // Server momentum already provides a warm-up.

@@ -41,6 +41,12 @@ struct DataShape {
                                                     const TrainingOptions& options,
                                                     bool is_head);
 
+/// Throws Error(kInvalidInput) for an option that would have no effect on this data and plan.
+void check_data_scopes(const DataShape& data,
+                       const TrainingOptions& options,
+                       bool is_ensemble,
+                       bool has_validation_data);
+
 /// Copies the hyperparameters that the user set to `rule`.
 void apply_overrides(const TrainingOptions& options, ml::TrainingConfig& rule);
 

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "base/error.h"
-
 namespace gradmill::engine {
 namespace {
 
@@ -20,15 +18,6 @@ void apply_class_weights(const table::Table& table,
                          const model::Rows& rows,
                          const ClassWeights& by_class,
                          std::vector<double>& weights) {
-  if (!signature.encoder.header().target_classes.empty()) {
-    throw invalid_input(
-        "--class-weight cannot be used with several label columns; use --weight COLUMN");
-  }
-  if (signature.labels.empty()) {
-    throw invalid_input(
-        "--class-weight cannot be used with regression; use --task classification to treat the "
-        "label values as classes");
-  }
   const std::vector<std::uint16_t> labels = signature.ground_truth(table, rows).labels;
   std::vector<double> sums(signature.labels.size());
   for (std::size_t n = 0; n < rows.size(); ++n) {
@@ -52,10 +41,6 @@ std::vector<double> sample_weights(const table::Table& table,
                                    const TrainingOptions& options) {
   if (!schema.weight && options.class_weights.empty()) {
     return {};
-  }
-  if (options.shards_by_file()) {
-    throw invalid_input(
-        "sample and class weights cannot be used with optimizer gd; choose another --optimizer");
   }
   std::vector<double> weights(table.rows());
   for (const std::uint32_t row : rows) {

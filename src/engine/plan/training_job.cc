@@ -217,6 +217,7 @@ class TrainingJobBuilder {
       shape.folds_max = fold_count(data_.training, job_.schema, rows_, ml::kMembersMax);
     }
     plan() = plan_for(shape, is_head() ? with_head_recipe(shape, options_) : options_);
+    check_data_scopes(shape, options_, plan().is_ensemble(), data_.validation.has_value());
     if (warm_start_) {
       warm_start_->adopt(plan().rule);
       if (plan().rule.output.link == ml::Link::kLog && !shape.targets.is_non_negative) {

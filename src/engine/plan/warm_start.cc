@@ -97,9 +97,6 @@ WarmStart::WarmStart(TrainingOptions& options)
   }
   inherit_targets(options);
   inherit_architecture(options);
-  if (options.rule.smooth_start > 0) {
-    throw_conflict("trained weights, so --smooth-start cannot be used");
-  }
   if (options.standardize == Standardize::kRequested && model_.spec(0).inputs.empty() &&
       !ml::changes_features(model_.standardization, model_.row_width())) {
     throw invalid_input("--standardize cannot be used with --init-from " + path_ +
@@ -124,9 +121,7 @@ void WarmStart::inherit_targets(TrainingOptions& options) const {
   }
   options.columns.task = task;
   if (options.columns.label.empty() && options.target_count == 0) {
-    for (const std::string& target : signature_.encoder.header().targets) {
-      options.columns.label += (options.columns.label.empty() ? "" : ",") + target;
-    }
+    options.columns.label = join_list(signature_.encoder.header().targets);
   }
 }
 

@@ -11,6 +11,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/diagnostic.h"
+
 namespace gradmill::http {
 
 /// An ordered list of name-value pairs, used for headers and query parameters.
@@ -77,6 +79,7 @@ class HttpError : public std::runtime_error {
 
   int status;
   Fields headers;
+  Diagnostic cause;  ///< The structure of the message, if it has a code.
 };
 
 /// Decodes %XX escapes. Throws HttpError(400) if a "%" is not followed by two hexadecimal digits.

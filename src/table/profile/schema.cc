@@ -11,6 +11,7 @@
 #include "base/formats/text.h"
 #include "base/number.h"
 #include "base/plain_text.h"
+#include "gradmill/options.h"
 #include "table/date_text.h"
 #include "table/profile/diagnostics.h"
 #include "table/read/csv/text_input.h"
@@ -43,16 +44,6 @@ std::size_t find_column(const Table& table, const std::string& name, const char*
                                   option,
                                   formats::in_quotes(name),
                                   format_column_names(table)));
-}
-
-std::vector<std::string> split_at_commas(const std::string& list) {
-  std::vector<std::string> parts;
-  std::size_t begin = 0;
-  for (std::size_t comma = 0; comma != std::string::npos; begin = comma + 1) {
-    comma = list.find(',', begin);
-    parts.push_back(list.substr(begin, comma - begin));
-  }
-  return parts;
 }
 
 /// Holds the state shared by the steps of schema inference.
@@ -135,7 +126,7 @@ class SchemaInference {
         return;
       }
     }
-    for (const std::string& part : split_at_commas(options_.label)) {
+    for (const std::string& part : split_list(options_.label)) {
       const std::size_t target = part == "first"  ? 0
                                  : part == "last" ? table_.columns.size() - 1
                                                   : find_column(table_, part, "--label");
@@ -237,17 +228,17 @@ class SchemaInference {
     if (options_.weight.empty()) {
       return;
     }
-    const std::size_t n = find_column(table_, options_.weight, "--weight");
+    const std::size_t n = find_column(table_, options_.weight, "--sample-weight");
     const Cells& cells = table_.columns[n].cells;
     const auto wrong = std::find_if(cells.begin(), cells.end(), [](Cell cell) {
       return !cell.is_number() || cell.number() < 0;
     });
     if (wrong != cells.end()) {
-      throw invalid_input(
-          fmt::format("--weight: column {} has {} in row {}; weights must be non-negative numbers",
-                      formats::in_quotes(options_.weight),
-                      formats::in_quotes(table_.columns[n].format_cell(*wrong)),
-                      wrong.row() + 1));
+      throw invalid_input(fmt::format(
+          "--sample-weight: column {} has {} in row {}; weights must be non-negative numbers",
+          formats::in_quotes(options_.weight),
+          formats::in_quotes(table_.columns[n].format_cell(*wrong)),
+          wrong.row() + 1));
     }
     schema_.weight = n;
     schema_.notes.push_back("rows are weighted by column " +
@@ -266,11 +257,6 @@ class SchemaInference {
   }
 
   void find_split() {
-    if (!options_.group.empty() && !options_.time.empty()) {
-      throw invalid_input(
-          "--group cannot be used with --time; use --validation FILE to supply a split that "
-          "respects both");
-    }
     if (!options_.group.empty()) {
       schema_.group = find_split_column(options_.group, "--group");
       schema_.notes.push_back("rows with the same " +

@@ -38,4 +38,15 @@ void TextFormat::check() const {
   }
 }
 
+void ReadOptions::reject_explicit(std::initializer_list<std::string_view> unused,
+                                  const std::string& file) const {
+  if (const auto option = std::ranges::find_first_of(explicit_options, unused);
+      option != explicit_options.end()) {
+    throw invalid_input(
+        Diagnostic{.code = "inapplicable_option",
+                   .option = *option,
+                   .message = "does not apply to the format of " + file + "; omit it"});
+  }
+}
+
 }  // namespace gradmill::table

@@ -2,8 +2,10 @@
 #pragma once
 
 #include <cstdint>
+#include <initializer_list>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace gradmill::table {
@@ -45,6 +47,12 @@ struct ReadOptions {
   /// a name in `expected` or a 1-based position. Unknown names are ignored.
   std::vector<std::string> verbatim{};
   std::string sheet{};  ///< The worksheet to read from a workbook.
+  /// The names of the options that the user set for these files, rather than a model or a default.
+  std::vector<std::string> explicit_options{};
+
+  /// Throws Error(kInvalidInput) if the user set any of `unused`, which the format of `file` lacks.
+  void reject_explicit(std::initializer_list<std::string_view> unused,
+                       const std::string& file) const;
 };
 
 }  // namespace gradmill::table

@@ -64,6 +64,7 @@ FileTable read_file_table(ByteInput input,
   if (!is_array_file(input.start())) {
     return read_any_format(input, options, raw);
   }
+  options.reject_explicit({"delimiter", "decimal", "header", "encoding", "sheet"}, input.name());
   FileTable file;
   file.name = input.name();
   file.table = read_array_table(input, path, options.expected.empty());

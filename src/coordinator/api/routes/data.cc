@@ -84,17 +84,17 @@ std::vector<std::vector<std::string>> preview_of(const table::Table& table) {
 }
 
 wire::DataDescription describe_data(Call& call, const wire::DescribeDataRequest& request) {
+  const engine::TrainingOptions options = engine::parse_training_options(request.options);
   const FileManifest file = call.backend.uploads.open(request.data_id);
   const Uploads::Reservation reservation(
       call.backend.uploads, call.caller(), call.backend.uploads.bytes_to_reserve(file));
   wire::DataDescription description;
   description.file = report_table(report_file(file.info));
-  const table::Table table = call.backend.uploads.read(file);
+  const table::Table table = call.backend.uploads.read(file, options.reading);
   description.names = names_in(table);
   description.preview = preview_of(table);
   try {
-    description.__set_schema(
-        wire::to_wire(trainable_schema(table, wire::schema_options_from(request.columns))));
+    description.__set_schema(wire::to_wire(trainable_schema(table, options.columns)));
   } catch (const Error& error) {
     description.error_message = error.what();  // The caller can still choose another label by name.
   }
@@ -119,7 +119,7 @@ wire::JobAccepted train_data(Call& call, const wire::TrainDataRequest& request) 
   submission.reservation = &tables.reservation();
   return submit_training(call.backend.coordinator,
                          submission,
-                         engine::make_training_job(tables.read(), std::move(settings)));
+                         engine::make_training_job(tables.read(settings.reading), settings));
 }
 
 /// Returns the model reference or, for a resubmission, the version that it first resolved to.

@@ -76,7 +76,7 @@ class HeadPreparation {
     const engine::FeatureExtractor features = extractor(context);
     const StoredTables tables(backend_.uploads, caller_, data_);
     submission_.options.inputs = tables.inputs();
-    return engine::make_text_training_job(tables.read(), options_, features);
+    return engine::make_text_training_job(tables.read(options_.reading), options_, features);
   }
 
   Backend& backend_;

@@ -37,10 +37,12 @@ RawRows raw_rows_of(const Table& table) {
 }
 
 FileTable read_unzipped(ByteInput& input, const ReadOptions& options, RawRows* raw) {
+  options.reject_explicit({"sheet"}, input.name());
   const FileFormat format = detect_file_format(input.start());
   if (format != FileFormat::kArrow && format != FileFormat::kJsonLines) {
     return read_text_table(input, options, raw);
   }
+  options.reject_explicit({"delimiter", "decimal", "header", "encoding"}, input.name());
   FileTable file;
   file.name = input.name();
   file.table = format == FileFormat::kArrow ? read_arrow_table(input, options, raw != nullptr)
@@ -96,6 +98,7 @@ FileTable read_any_format(ByteInput& input, const ReadOptions& options, RawRows*
   if (!zipped.is_worksheet) {
     return read_unzipped(zipped.bytes, options, raw);
   }
+  options.reject_explicit({"delimiter", "decimal", "encoding"}, input.name());
   ReadOptions of_worksheet = options;
   of_worksheet.format.delimiter = ',';
   of_worksheet.format.decimal = '.';

@@ -10,7 +10,7 @@
 #include "ml/training/server_optimizer.h"
 #include "ml/training_config.h"
 
-namespace gradmill::client {
+namespace gradmill::engine {
 
 /// A complete set of hyperparameters for round-based training. Explicit options override each
 /// field. The values were cross-validated on data/letters and suit data sets of a similar size.
@@ -28,4 +28,4 @@ struct Preset {
 /// Returns all hyperparameter presets. Their names are unique, and the first preset is the default.
 [[nodiscard]] std::span<const Preset> presets();
 
-}  // namespace gradmill::client
+}  // namespace gradmill::engine

@@ -1,8 +1,8 @@
-#include "client/request/preset.h"
+#include "engine/options/preset.h"
 
 #include <array>
 
-namespace gradmill::client {
+namespace gradmill::engine {
 
 std::span<const Preset> presets() {
   static const std::array<Preset, 2> all = {{
@@ -37,4 +37,4 @@ std::span<const Preset> presets() {
   return all;
 }
 
-}  // namespace gradmill::client
+}  // namespace gradmill::engine

@@ -1,4 +1,4 @@
-#include "client/request/preset.h"
+#include "engine/options/preset.h"
 
 #include <set>
 #include <string_view>
@@ -7,7 +7,7 @@
 
 #include "protocol/specification_check.h"
 
-namespace gradmill::client {
+namespace gradmill::engine {
 namespace {
 
 TEST(Preset, PassesJobValidation) {
@@ -35,4 +35,4 @@ TEST(Preset, NamesAreUnique) {
 }
 
 }  // namespace
-}  // namespace gradmill::client
+}  // namespace gradmill::engine

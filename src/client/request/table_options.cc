@@ -1,0 +1,61 @@
+#include "client/request/table_options.h"
+
+#include "base/diagnostic.h"
+
+namespace gradmill::client {
+namespace {
+
+std::string_view default_placeholder(OptionType type) {
+  switch (type) {
+    case OptionType::kFlag:
+      return "";
+    case OptionType::kInteger:
+      return "N";
+    case OptionType::kNumber:
+      return "X";
+    case OptionType::kDuration:
+      return "TIME";
+    case OptionType::kChoice:
+    case OptionType::kText:
+      return "NAME";
+    default:
+      return "LIST";
+  }
+}
+
+}  // namespace
+
+void add_table_option(program::CommandLine& line, const engine::Option& option) {
+  const std::string placeholder(option.placeholder.empty() ? default_placeholder(option.type)
+                                                           : option.placeholder);
+  line.option(command_line_spelling(option.name), placeholder, std::nullopt, option.description())
+      .values(option.choices);
+  for (const std::string& alias : option.aliases) {
+    line.alias(command_line_spelling(alias));
+  }
+}
+
+OptionValues given_options(const program::Arguments& arguments, std::string_view group) {
+  OptionValues values;
+  for (const engine::Option& option : engine::option_table()) {
+    const std::string name = command_line_spelling(option.name);
+    if (arguments.given(name) && (group.empty() || option.group == group)) {
+      values[option.name] = option.type == OptionType::kFlag ? "true" : arguments.raw(name);
+    }
+  }
+  return values;
+}
+
+void add_read_options(program::CommandLine& line) {
+  for (const engine::Option& option : engine::option_table()) {
+    if (option.group == engine::kFileOptions && option.name != "on_bad_rows") {
+      add_table_option(line, option);
+    }
+  }
+}
+
+table::ReadOptions parse_read_options(const program::Arguments& arguments) {
+  return engine::parse_training_options(given_options(arguments, engine::kFileOptions)).reading;
+}
+
+}  // namespace gradmill::client
