@@ -54,7 +54,7 @@ declare -A allowed=(
                   compute_node/membership compute_node/worker"
   [client/login]="net/pki"
   [client/request]="$models base/program engine client/login"
-  [client/link]="model net/rpc protocol wire"
+  [client/link]="engine model net/rpc protocol wire"
   [client/files]="$models engine wire client/link"
   [client/report]="$models base/program engine model/exchange wire client/request"
   [client/commands]="$models base/program engine model/exchange net/pki net/rpc wire client/adapter client/files

@@ -50,7 +50,8 @@ struct PredictionsWritten {
   2: i64 version,
   3: string output,               // Path of the output file.
   4: i64 rows,
-  5: map<string, double> metrics  // Evaluation metrics by name; empty for unlabelled rows.
+  5: map<string, double> metrics,  // Evaluation metrics by name; empty for unlabelled rows.
+  6: list<common.Diagnostic> warnings
 }
 
 /** Reports that a model version was exported to a file. */

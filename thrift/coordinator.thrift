@@ -664,12 +664,12 @@ struct ImportModelResponse {
 
 /**
  * Compares a promotion candidate with the version that it would replace. Both are evaluated on the
- * same rows, using the candidate's selection metric.
+ * same rows, using the selection metrics of both.
  */
 struct Remeasurement {
-  1: i64 against,   // The version that the alias currently points to.
-  2: double ours,   // The candidate's metric value.
-  3: double theirs  // The metric value of version `against`.
+  1: i64 incumbent_version,  // The version that the alias currently points to.
+  2: map<string, double> candidate_metrics,
+  3: map<string, double> incumbent_metrics
 }
 
 /** Points an alias at a version. */
@@ -680,8 +680,7 @@ struct PromoteModelRequest {
                                       // version.
   4: common.CallId call_id,           // Optional idempotency key.
   5: optional Remeasurement measured  // Required unless both versions were validated on the same
-                                      // rows. The caller must also check that the candidate is no
-                                      // worse on the current version's metric.
+                                      // rows.
 }
 
 struct PromoteModelResponse {

@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "gradmill/diagnostic.h"
+
 namespace gradmill {
 
 struct ImportanceOptions {
@@ -29,7 +31,7 @@ struct ImportanceResult {
   double baseline = 0;   ///< The metric without shuffling, averaged over the repeats.
   std::size_t rows = 0;  ///< The number of rows per repeat.
   std::vector<ColumnImportance> columns{};  ///< The columns that the model uses, by falling mean.
-  std::vector<std::string> warnings{};      ///< About the table; only Model sets them.
+  std::vector<Diagnostic> warnings{};       ///< About the table; only Model sets them.
 };
 
 struct ShapleyOptions {
@@ -56,7 +58,7 @@ struct ShapleyResult {
   std::size_t background_rows = 0;
   bool is_exact = false;                      ///< Whether every subset of columns was evaluated.
   std::vector<ColumnContribution> columns{};  ///< The columns that the model uses.
-  std::vector<std::string> warnings{};        ///< About the table; only Model sets them.
+  std::vector<Diagnostic> warnings{};         ///< About the table; only Model sets them.
 };
 
 }  // namespace gradmill

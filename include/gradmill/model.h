@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "gradmill/dataset.h"
+#include "gradmill/diagnostic.h"
 #include "gradmill/explanation.h"
 #include "gradmill/items.h"
 
@@ -34,7 +35,7 @@ struct PredictionResult {
   /// Each row's index into Model::labels(), or -1 if it has an error. Empty without labels.
   std::vector<std::int32_t> classes;
   std::map<std::size_t, std::string> errors;  ///< Why a row has no prediction, by row index.
-  std::vector<std::string> warnings;          ///< Such as categories that were unseen in training.
+  std::vector<Diagnostic> warnings;           ///< Such as categories that were unseen in training.
 };
 
 /// The bounds of prediction intervals, each with the layout of PredictionResult::values.
@@ -91,7 +92,7 @@ class Model {
   /// decimal separator. This is reliable even for a single row.
   [[nodiscard]] Dataset read(const std::string& path, const std::string& sheet = "") const;
 
-  /// Predicts every row. A few unusable rows get an error each; if there are many, it throws. Move
+  /// Predicts every row. Unusable rows get an error each; if no row is usable, it throws. Move
   /// `data` in to avoid a copy.
   [[nodiscard]] PredictionResult predict(Dataset data, const RunOptions& options = {}) const;
   /// Predicts a matrix with the columns of input_names(). This is faster than building a Dataset,
@@ -112,7 +113,8 @@ class Model {
   [[nodiscard]] PredictionResult embed(std::span<const InputItem> items,
                                        const RunOptions& options = {}) const;
 
-  /// Computes metrics on the labelled rows of a table that includes the target columns.
+  /// Computes metrics on the labelled rows of a table that includes the target columns. Throws if
+  /// over a quarter of the rows are unusable.
   [[nodiscard]] std::map<std::string, double> evaluate(Dataset data,
                                                        const RunOptions& options = {}) const;
 

@@ -113,6 +113,24 @@ class Client(BaseClient):
 
         return from_model(self._handle().load_model(reference))
 
+    def promote_model(
+        self,
+        reference: str,
+        alias: str = "champion",
+        *,
+        validation: StrPath | None = None,
+        force: bool = False,
+    ) -> Record:
+        """Point an alias at a better model version. Unless forced, others raise ValueError.
+
+        Both versions are compared on the table file `validation`, or by default on the validation
+        rows of the new version. The result has the alias's `move`, and the scores in `notes`.
+        """
+        path = "" if validation is None else os.fspath(validation)
+        result: Record = json.loads(self._handle().promote_model(reference, alias, path, force))
+        warn_all(warning["message"] for warning in result["warnings"])
+        return result
+
     def set_model_alias(self, reference: str, alias: str = "champion") -> None:
         """Point an alias at a model version, without comparing metrics."""
         self._handle().set_model_alias(reference, alias)

@@ -123,6 +123,20 @@ def test_single_text_column_takes_sentences(place, options):
     assert labels(place, "tickets", "--text", "we hate it") == ["m-1"]
 
 
+def test_output_columns_do_not_depend_on_the_input_format(place):
+    train_tickets(place, "mood", "size,team,score")
+    (place.directory / "new.txt").write_text("we love it\nwe hate it\n")
+    (place.directory / "new.csv").write_text("text\nwe love it\nwe hate it\n")
+    for options in [], ["--format", "json"], ["--output", "-"]:
+        lines, table = (
+            place.run("gradmill", "predict", "tickets", name, *options).stdout
+            for name in ("new.txt", "new.csv")
+        )
+        assert "we love it" in lines
+        assert lines == table
+    assert table.startswith("name,mood,probability,probability of m-1,")
+
+
 def test_text_joins_the_other_features(place):
     (place.directory / "new.csv").write_text("size,text\n9,we love it\n1,we hate it\n2,\n")
     assert train_tickets(place, "team", "mood,score")["validation_error"] == 0
@@ -182,7 +196,7 @@ def test_cluster_trains_the_same_heads(place):
     train_tickets(place, "team", "mood,score", "--seed", 2)
     promotion = ["model", "promote", "tickets@2", "--validation", "tickets.csv"]
     done = place.run("gradmill", *promotion, "--coordinator", place.addresses)
-    assert "error 0.000000 for tickets@2, 0.000000 for tickets@1" in done.stderr
+    assert "error 0.00000 for tickets@2, 0.00000 for tickets@1" in done.stderr
 
 
 @pytest.mark.slow

@@ -159,7 +159,7 @@ def test_bad_images_fail_individually(cluster):
     assert len(bad) == len(tiny_networks.bad_images()) + 1
     assert all(row["error"] and not row["label"] for row in bad)
     assert (good["label"], good["error"]) == ("red", "")
-    assert f"warning: {len(bad)} of" in cluster.text("predict colours mixed").stderr
+    assert f"without a prediction: {len(bad)} of" in cluster.text("predict colours mixed").stderr
 
 
 def test_embeddings_are_identical_locally_and_on_the_cluster(cluster):

@@ -2,21 +2,21 @@ gradmill_sources(gradmill_client_commands
   SOURCES composition.cc commands/backup_commands.cc commands/cluster_bootstrap.cc commands/commands.cc
           commands/completion.cc commands/describe_command.cc commands/enrollment_commands.cc
           commands/explain_command.cc commands/fault_commands.cc commands/file_commands.cc
-          commands/garbage_command.cc commands/head_preparation.cc commands/item_input.cc commands/job_commands.cc
+          commands/garbage_command.cc commands/head_preparation.cc commands/job_commands.cc
           commands/job_control.cc commands/job_following.cc commands/job_logs.cc commands/job_profile.cc
           commands/job_reference.cc commands/job_scheduling.cc commands/local_job.cc commands/log_pipe.cc
           commands/model_commands.cc commands/model_source.cc commands/node_commands.cc commands/predict_command.cc
           commands/prediction_fetching.cc commands/prediction_input.cc commands/prediction_job.cc
-          commands/prediction_submission.cc commands/query_commands.cc commands/reevaluation.cc
+          commands/prediction_output.cc commands/query_commands.cc
           commands/serve_command.cc commands/staging.cc commands/submission.cc commands/token_commands.cc
           commands/training_command.cc commands/up_command.cc commands/user_commands.cc)
 gradmill_sources(gradmill_client_support
   SOURCES adapter/thrift_channel.cc api/client.cc api/client_training.cc api/remote_job.cc api/session.cc
           files/catalog.cc files/chunk_plan.cc files/cluster_extractor.cc files/download.cc files/local_file.cc
           files/upload.cc link/cluster_model.cc link/coordinator_client.cc link/failover_channel.cc link/lookups.cc
-          link/retry_timer.cc login/login.cc report/attribution_tables.cc report/candidate_table.cc
+          link/promotion.cc link/retry_timer.cc login/login.cc report/attribution_tables.cc report/candidate_table.cc
           report/ensemble_profile.cc report/explanation_table.cc report/fault_table.cc report/file_tables.cc
-          report/formatting.cc report/item_output.cc report/job_tables.cc report/json_output.cc
+          report/formatting.cc report/job_tables.cc report/json_output.cc report/output_file.cc
           report/metric_output.cc report/model_output.cc report/model_tables.cc report/node_tables.cc
           report/prediction_report.cc report/profile.cc report/profile_plot.cc report/profile_table.cc
           report/progress.cc report/report.cc report/schema_table.cc report/statistics_tables.cc report/table.cc
@@ -25,8 +25,6 @@ gradmill_sources(gradmill_client_support
           request/model_request.cc request/node_request.cc request/predict_request.cc
           request/program_name.cc request/row_options.cc request/table_options.cc
           request/submit_request.cc request/train_request.cc request/training_options.cc)
-gradmill_sources(gradmill_client_rows
-  SOURCES report/output_file.cc report/prediction_output.cc report/prediction_table.cc report/row_details.cc)
 gradmill_program(client gradmill_client)
 # `gradmill` is the user-facing name of the client.
 add_custom_command(TARGET client POST_BUILD VERBATIM

@@ -2,14 +2,16 @@ gradmill_sources(gradmill_engine_training
   SOURCES embed/backbone_source.cc embed/column_embeddings.cc embed/feature_cache.cc embed/feature_extraction.cc
           embed/head_training.cc
           encode/item_sharder.cc encode/stored_shards.cc
-          evaluate/validation_reuse.cc
           local/local_executor.cc local/local_training.cc
           plan/budget.cc plan/candidates.cc plan/folds.cc plan/head_recipe.cc plan/large_table.cc plan/outliers.cc
           plan/plan_notes.cc plan/recipe.cc plan/row_split.cc plan/sample_weights.cc plan/split_suggestions.cc
           plan/split_warnings.cc plan/training_job.cc plan/training_labels.cc plan/validation_set.cc
           plan/warm_start.cc
-          predict/prediction_job.cc predict/prediction_json.cc
           read/data_set.cc read/item_set.cc)
 gradmill_sources(gradmill_engine_exchange
   SOURCES options/option_table.cc options/option_value.cc options/preset.cc options/training_options.cc)
+gradmill_sources(gradmill_engine_prediction
+  SOURCES evaluate/evaluation.cc evaluate/promotion.cc evaluate/validation_reuse.cc
+          predict/class_decision.cc predict/output_columns.cc predict/prediction_input.cc predict/prediction_job.cc
+          predict/prediction_json.cc predict/prediction_writer.cc predict/row_details.cc)
 add_subdirectory(api)

@@ -9,9 +9,7 @@
 
 #include <fmt/core.h>
 
-#include "base/error.h"
 #include "base/formats/text.h"
-#include "model/signature.h"
 #include "table/date_text.h"
 
 namespace gradmill::model {
@@ -84,8 +82,7 @@ void fill_bad_rows(table::Column& column,
   column.cells = table::Cells(cells);
 }
 
-void Signature::find_bad_rows(table::Table& table, const std::string& name) const try {
-  name_columns(table);
+void find_bad_rows(table::Table& table, const table::Encoder& encoder) {
   std::map<std::string_view, const table::Column*> by_name;
   for (const table::Column& column : table.columns) {
     by_name.emplace(column.name, &column);
@@ -104,8 +101,6 @@ void Signature::find_bad_rows(table::Table& table, const std::string& name) cons
   for (auto& [row, message] : errors) {
     table.bad_rows.push_back({row, std::move(message)});
   }
-} catch (const Error& error) {
-  throw invalid_input(name + ": " + error.what());
 }
 
 }  // namespace gradmill::model

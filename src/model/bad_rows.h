@@ -17,6 +17,10 @@ namespace gradmill::model {
                                       const table::Column& column,
                                       const table::NumericInput& input);
 
+/// Adds the rows with a value that can be neither used nor imputed to `table.bad_rows`. The columns
+/// must have the encoder's names, and dates must be text.
+void find_bad_rows(table::Table& table, const table::Encoder& encoder);
+
 /// Replaces the cells of `bad_rows` with a value that can be encoded without a warning.
 void fill_bad_rows(table::Column& column,
                    const table::EncodedColumn& known,

@@ -21,6 +21,17 @@
 namespace gradmill::model {
 namespace {
 
+constexpr std::size_t kDriftWarningsMax = 5;
+
+/// A column of table::CellRows, with the members of table::Column that the drift checks use.
+struct RecordColumn {
+  const std::string& name;
+  std::span<const table::Cell> cells;
+  const table::TextPool& texts;
+
+  [[nodiscard]] std::string format_cell(table::Cell cell) const { return texts.format_cell(cell); }
+};
+
 /// Looks up the target columns by name. Throws Error(kInvalidInput) if one is absent.
 std::vector<const table::Column*> targets_in(const table::Table& table,
                                              const std::vector<std::string>& names) {
@@ -47,12 +58,13 @@ std::string normalized_label(const std::string& label) {
 }
 
 /// Returns a warning if at least 10% of the values are categories, or missing values, that did not
-/// occur in training. Otherwise returns an empty string.
-std::string unseen_values_warning(const table::Column& column, const table::EncodedColumn& known) {
+/// occur in training.
+std::optional<Diagnostic> unseen_values_warning(const auto& column,
+                                                const table::EncodedColumn& known) {
   const auto* const categorical = std::get_if<table::CategoricalInput>(&known.input);
   const auto* const number = std::get_if<table::NumericInput>(&known.input);
   if (categorical == nullptr && (number == nullptr || number->has_missing_indicator)) {
-    return "";
+    return std::nullopt;
   }
   const auto is_new = [&](table::Cell cell) {
     return categorical == nullptr || cell.is_missing()
@@ -68,26 +80,31 @@ std::string unseen_values_warning(const table::Column& column, const table::Enco
           ? 8
           : 1;
   if (count == 0 || 10 * count < tenths * column.cells.size()) {
-    return "";
+    return std::nullopt;
   }
-  return fmt::format(
-      "column {}: {} of {} values were not seen in training, e.g. {}, so the model cannot use "
-      "them{}",
-      formats::in_quotes(column.name),
-      count,
-      column.cells.size(),
-      (*first).is_missing() ? "a missing value" : formats::in_quotes(column.format_cell(*first)),
-      categorical == nullptr || categorical->values.empty()
-          ? ""
-          : "; known categories include " + formats::in_quotes(categorical->values.front()));
+  return Diagnostic{
+      .code = "unseen_values",
+      .column = column.name,
+      .message = fmt::format(
+          "column {}: {} of {} values were not seen in training, e.g. {}, so the model cannot use "
+          "them{}",
+          formats::in_quotes(column.name),
+          count,
+          column.cells.size(),
+          (*first).is_missing() ? "a missing value"
+                                : formats::in_quotes(column.format_cell(*first)),
+          categorical == nullptr || categorical->values.empty()
+              ? ""
+              : "; known categories include " + formats::in_quotes(categorical->values.front()))};
 }
 
-/// Returns a warning if at least 90% of the values are far outside the training range, or "".
-std::string range_shift_warning(const table::Column& column, const table::EncodedColumn& known) {
+/// Returns a warning if at least 90% of the values are far outside the training range.
+std::optional<Diagnostic> range_shift_warning(const auto& column,
+                                              const table::EncodedColumn& known) {
   constexpr std::size_t kMinRows = 10;
   const auto* const input = std::get_if<table::NumericInput>(&known.input);
   if (input == nullptr || input->edges.empty() || !input->date_format.empty()) {
-    return "";
+    return std::nullopt;
   }
   const double least = input->edges.front();
   const double span = input->edges.back() - least;
@@ -98,17 +115,19 @@ std::string range_shift_warning(const table::Column& column, const table::Encode
   const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_beyond);
   const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_beyond));
   if (count < kMinRows || 10 * count < 9 * column.cells.size()) {
-    return "";
+    return std::nullopt;
   }
-  return fmt::format(
-      "column {}: {} of {} values, e.g. {}, are far outside the training range of {} to {}; check "
-      "the unit and the decimal separator",
-      formats::in_quotes(column.name),
-      count,
-      column.cells.size(),
-      column.format_cell(*first),
-      number_text(input->edges.front()),
-      number_text(input->edges.back()));
+  return Diagnostic{.code = "out_of_range",
+                    .column = column.name,
+                    .message = fmt::format("column {}: {} of {} values, e.g. {}, are far outside "
+                                           "the training range of {} to {}; check "
+                                           "the unit and the decimal separator",
+                                           formats::in_quotes(column.name),
+                                           count,
+                                           column.cells.size(),
+                                           column.format_cell(*first),
+                                           number_text(input->edges.front()),
+                                           number_text(input->edges.back()))};
 }
 
 /// Returns the values of the labels that parse as numbers.
@@ -123,15 +142,15 @@ std::set<double> numeric_labels(const std::vector<std::string>& labels) {
   return numbers;
 }
 
-/// Returns a warning if a feature column matched by position seems to hold class labels, or "".
-std::string misplaced_label_warning(const table::Column& column,
-                                    const table::EncodedColumn& known,
-                                    const std::set<double>& labels) {
+/// Returns a warning if a feature column matched by position seems to hold class labels.
+std::optional<Diagnostic> misplaced_label_warning(const auto& column,
+                                                  const table::EncodedColumn& known,
+                                                  const std::set<double>& labels) {
   constexpr std::size_t kMinRows = 20;
   const auto* const input = std::get_if<table::NumericInput>(&known.input);
   if (input == nullptr || !input->median || labels.contains(*input->median) ||
       column.cells.size() < kMinRows) {
-    return "";
+    return std::nullopt;
   }
   const auto is_label = [&](table::Cell cell) {
     return cell.is_number() && labels.contains(cell.number());
@@ -142,64 +161,34 @@ std::string misplaced_label_warning(const table::Column& column,
   if (2 * edges_of_labels >= input->edges.size() ||
       !std::all_of(column.cells.begin(), column.cells.end(), is_label) ||
       std::all_of(column.cells.begin(), column.cells.end(), is_as_first)) {
-    return "";
+    return std::nullopt;
   }
-  return "column " + formats::in_quotes(column.name) +
-         " contains only class labels, but its training median was " + number_text(*input->median) +
-         "; columns are matched by position, so check their number and order";
+  return Diagnostic{
+      .code = "misplaced_label",
+      .column = column.name,
+      .message = "column " + formats::in_quotes(column.name) +
+                 " contains only class labels, but its training median was " +
+                 number_text(*input->median) +
+                 "; columns are matched by position, so check their number and order"};
 }
 
-/// Returns the most specific warning about how a column differs from the training data, or "".
+/// Returns the most specific warning about how a column differs from the training data.
 /// `labels` are the numeric class labels used to recognise a misplaced label column.
-std::string column_drift_warning(const table::Column& column,
-                                 const table::EncodedColumn& known,
-                                 const std::set<double>& labels) {
-  std::string line = misplaced_label_warning(column, known, labels);
-  line = line.empty() ? range_shift_warning(column, known) : line;
-  return line.empty() ? unseen_values_warning(column, known) : line;
-}
-
-/// Replaces a few unusable cells with zero and adds their rows to `rows`. A cell is unusable if it
-/// is too large, or is not a number and cannot be imputed. Returns a warning, or "" if unchanged.
-std::string zero_unusable_cells(table::Column& column,
-                                const table::EncodedColumn& known,
-                                std::set<std::uint32_t>& rows) {
-  const auto* const number = std::get_if<table::NumericInput>(&known.input);
-  if (number == nullptr || !number->date_format.empty()) {
-    return "";
-  }
-  const auto is_unusable = [&](table::Cell cell) {
-    return cell.is_number() ? !number->can_encode(cell.number()) : !number->median;
-  };
-  const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_unusable);
-  const auto count =
-      static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_unusable));
-  if (!has_few_invalid_cells(count, column)) {
-    return "";
-  }
-  std::string line = fmt::format(
-      "column {}: {} of {} values are missing, non-numeric or too large, e.g. in row {}",
-      formats::in_quotes(column.name),
-      count,
-      column.cells.size(),
-      first.row() + 1);
-  std::vector<table::Cell> cells(column.cells.begin(), column.cells.end());
-  for (std::uint32_t row = 0; row < cells.size(); ++row) {
-    if (is_unusable(cells[row])) {
-      cells[row] = table::Cell::of_number(0);
-      rows.insert(row);
-    }
-  }
-  column.cells = table::Cells(cells);
-  return line;
+std::optional<Diagnostic> column_drift_warning(const auto& column,
+                                               const table::EncodedColumn& known,
+                                               const std::set<double>& labels) {
+  auto warning = misplaced_label_warning(column, known, labels);
+  warning = warning ? warning : range_shift_warning(column, known);
+  return warning ? warning : unseen_values_warning(column, known);
 }
 
 /// Treats a few unparsable or oversized values in a numeric or date column as missing, so that they
-/// do not fail the whole table. Returns a warning, or "" if there are none or too many to replace.
-std::string mark_invalid_cells_missing(table::Column& column, const table::EncodedColumn& known) {
+/// do not fail the whole table. Returns a warning, unless there are none or too many to replace.
+std::optional<Diagnostic> mark_invalid_cells_missing(table::Column& column,
+                                                     const table::EncodedColumn& known) {
   const auto* const number = std::get_if<table::NumericInput>(&known.input);
   if (number == nullptr || !number->median) {
-    return "";
+    return std::nullopt;
   }
   const auto is_invalid = [&](table::Cell cell) {
     return cell.is_number() ? !number->can_encode(cell.number())
@@ -208,20 +197,22 @@ std::string mark_invalid_cells_missing(table::Column& column, const table::Encod
   const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_invalid);
   const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_invalid));
   if (!has_few_invalid_cells(count, column)) {
-    return "";
+    return std::nullopt;
   }
-  std::string line = fmt::format(
-      "column {}: {} of {} values are not valid {}, e.g. {} in row {}; they are treated as missing",
-      formats::in_quotes(column.name),
-      count,
-      column.cells.size(),
-      number->date_format.empty() ? "numbers" : "dates",
-      formats::in_quotes(column.format_cell(*first)),
-      first.row() + 1);
+  Diagnostic warning = {.code = "invalid_values",
+                        .column = column.name,
+                        .message = fmt::format("column {}: {} of {} values are not valid {}, e.g. "
+                                               "{} in row {}; they are treated as missing",
+                                               formats::in_quotes(column.name),
+                                               count,
+                                               column.cells.size(),
+                                               number->date_format.empty() ? "numbers" : "dates",
+                                               formats::in_quotes(column.format_cell(*first)),
+                                               first.row() + 1)};
   std::vector<table::Cell> cells(column.cells.begin(), column.cells.end());
   std::replace_if(cells.begin(), cells.end(), is_invalid, table::Cell());
   column.cells = table::Cells(cells);
-  return line;
+  return warning;
 }
 
 /// Converts numbers in a date column to text, so that they are parsed as dates. Otherwise
@@ -332,13 +323,17 @@ Signature Signature::of(const formats::ModelFile& model, const std::string& name
   throw formats::not_a_model(name, error.what());
 }
 
-void Signature::prepare_table(table::Table& table, const std::string& name, Rows* incomplete) const
-    try {
+Diagnostics Signature::prepare_table(table::Table& table,
+                                     const std::string& name,
+                                     Rows* incomplete) const try {
   constexpr std::size_t kFeaturesPerChunk = 1U << 18U;
-  constexpr std::size_t kNotesMax = 5;
+  Diagnostics warnings;
   if (table.has_header && !encoder.header().has_header) {
-    table.notes.push_back(
-        name + ": the first row is treated as a header; this model matches columns by position");
+    warnings.push_back(
+        {.code = "unexpected_header",
+         .message =
+             name +
+             ": the first row is treated as a header; this model matches columns by position"});
   }
   name_columns(table);
   if (!table.format.na_values) {  // The table was built in memory, or read without the model.
@@ -350,11 +345,12 @@ void Signature::prepare_table(table::Table& table, const std::string& name, Rows
   }
   const bool is_by_name = table.has_header && encoder.header().has_header;
   const std::set<double> misplaced = is_by_name ? std::set<double>() : numeric_labels(labels);
-  std::set<std::uint32_t> filled;
-  for (const table::BadRow& bad : table.bad_rows) {
-    filled.insert(bad.row);
+  if (incomplete != nullptr) {
+    find_bad_rows(table, encoder);
+    incomplete->resize(table.bad_rows.size());
+    std::ranges::transform(table.bad_rows, incomplete->begin(), &table::BadRow::row);
   }
-  if (!filled.empty() && filled.size() == table.rows()) {
+  if (!table.bad_rows.empty() && table.bad_rows.size() == table.rows()) {
     throw invalid_input("no row is usable: " + table.bad_rows.front().message);
   }
   for (const table::EncodedColumn& known : encoder.columns()) {
@@ -366,18 +362,13 @@ void Signature::prepare_table(table::Table& table, const std::string& name, Rows
       convert_numeric_dates_to_text(*column->second, known);
     }
     fill_bad_rows(*column->second, known, table.bad_rows);
-    const std::string unusable =
-        incomplete == nullptr ? "" : zero_unusable_cells(*column->second, known, filled);
-    std::string line = mark_invalid_cells_missing(*column->second, known);
-    if (line.empty() && table.notes.size() < kNotesMax) {
-      line = unusable.empty() ? column_drift_warning(*column->second, known, misplaced) : unusable;
+    std::optional<Diagnostic> warning = mark_invalid_cells_missing(*column->second, known);
+    if (!warning && warnings.size() < kDriftWarningsMax) {
+      warning = column_drift_warning(*column->second, known, misplaced);
     }
-    if (!line.empty()) {
-      table.notes.push_back(std::move(line));
+    if (warning) {
+      warnings.push_back(*std::move(warning));
     }
-  }
-  if (incomplete != nullptr) {
-    incomplete->assign(filled.begin(), filled.end());
   }
   // Encode everything once so that invalid cells fail before anything is sent or printed. The loop
   // also runs for a table without rows, in order to report missing columns.
@@ -387,8 +378,29 @@ void Signature::prepare_table(table::Table& table, const std::string& name, Rows
     static_cast<void>(
         encoder.encode(table, rows_from(first, std::min(chunk_rows, table.rows() - first))));
   }
+  return warnings;
 } catch (const Error& error) {
-  throw invalid_input(name + ": " + error.what());
+  throw invalid_input(with_context(name, error).diagnostic());
+}
+
+Diagnostics Signature::drift_warnings(const table::CellRows& rows,
+                                      std::span<const std::uint32_t> skipped) const {
+  const std::vector<table::EncodedColumn>& columns = encoder.columns();
+  Diagnostics warnings;
+  std::vector<table::Cell> cells;
+  for (std::size_t k = 0; k < columns.size() && warnings.size() < kDriftWarningsMax; ++k) {
+    cells.clear();
+    for (std::size_t row = 0; row * columns.size() < rows.cells.size(); ++row) {
+      if (skipped.empty() || !std::ranges::binary_search(skipped, row)) {
+        cells.push_back(rows.cells[row * columns.size() + k]);
+      }
+    }
+    const RecordColumn column = {columns[k].name, cells, rows.texts};
+    if (auto warning = column_drift_warning(column, columns[k], {})) {
+      warnings.push_back(*std::move(warning));
+    }
+  }
+  return warnings;
 }
 
 void Signature::check_encoded_size(std::size_t rows, std::uint64_t bytes_max) const {

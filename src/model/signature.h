@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/diagnostic.h"
 #include "ml/shard.h"
 #include "model/formats/model_file.h"
 #include "protocol/items.h"
@@ -50,21 +51,23 @@ struct Signature {
   /// Like Encoder::name_columns(), but counts text columns as feature columns and requires them.
   void name_columns(table::Table& table) const;
 
-  /// Names the columns of a table file, and adds the rows with a value that can be neither used nor
-  /// imputed to `table.bad_rows`. prepare_table() then fails for them only if no other row remains.
-  void find_bad_rows(table::Table& table, const std::string& name) const;
-
   /// Validates `table` as model input and renames its columns to the names used in training.
   ///
   /// Occasional invalid numbers become missing values. Warnings about these, and about data unlike
-  /// the training data, are appended to `table.notes`. `name` identifies the table in messages.
+  /// the training data, are returned. `name` identifies the table in messages.
   ///
-  /// If `incomplete` is not null, a few rows may have values that can be neither used nor imputed.
-  /// These values become zero and the sorted row indices are stored in `incomplete`; the caller
-  /// must discard the predictions for those rows. They include `table.bad_rows`.
-  void prepare_table(table::Table& table,
-                     const std::string& name,
-                     Rows* incomplete = nullptr) const;
+  /// If `incomplete` is not null, rows may have values that can be neither used nor imputed, as
+  /// long
+  /// as a usable row remains. Such rows get placeholders, and are listed in `table.bad_rows` and in
+  /// `incomplete`. The caller must discard their predictions.
+  Diagnostics prepare_table(table::Table& table,
+                            const std::string& name,
+                            Rows* incomplete = nullptr) const;
+
+  /// Returns the warnings of prepare_table() about data unlike the training data, for rows that are
+  /// not in a table. `skipped` lists the rows with placeholders, in ascending order.
+  [[nodiscard]] Diagnostics drift_warnings(const table::CellRows& rows,
+                                           std::span<const std::uint32_t> skipped) const;
 
   /// Throws Error(kInvalidInput) if `rows` encoded rows would occupy more than `bytes_max` bytes.
   void check_encoded_size(std::size_t rows, std::uint64_t bytes_max) const;

@@ -154,10 +154,6 @@ std::optional<RowPrediction> PredictionsView::at(std::size_t row) const {
   return prediction;
 }
 
-bool PredictionsView::is_incomplete(std::size_t row) const {
-  return error_at(row) == RowError::kIncomplete;
-}
-
 std::optional<RowError> PredictionsView::error_at(std::size_t row) const {
   const std::string_view own = part(row, 1).values;
   const auto bits = element_at<std::uint32_t>(own, 0);

@@ -54,6 +54,10 @@ struct PredictionLayout {
   /// If positive, a row is an embedding of this many floats, and the other counts are 0.
   std::uint32_t embedding = 0;
 
+  /// Returns the number of probabilities, targets or embedding dimensions.
+  [[nodiscard]] constexpr std::uint32_t outputs() const {
+    return target_count + probabilities + embedding;
+  }
   [[nodiscard]] constexpr std::uint64_t class_bytes() const {
     return target_count == 0 && embedding == 0 ? sizeof(std::uint16_t) : 0;
   }
@@ -90,8 +94,6 @@ struct PredictionsView {
   [[nodiscard]] std::size_t rows() const { return values.size() / layout.value_bytes(); }
   /// Returns a row's prediction, or nullopt if the row has an error.
   [[nodiscard]] std::optional<RowPrediction> at(std::size_t row) const;
-  /// Returns whether the row's error was set by mark_incomplete().
-  [[nodiscard]] bool is_incomplete(std::size_t row) const;
   /// Returns a row's error, or nullopt if it has a prediction.
   [[nodiscard]] std::optional<RowError> error_at(std::size_t row) const;
   /// Returns `rows` consecutive rows, starting at `first`.

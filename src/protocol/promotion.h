@@ -1,24 +1,45 @@
-// The rule for moving an alias to a better version, shared by the coordinator and the client.
+// The inputs and the result of comparing a candidate version with the incumbent of an alias.
 #pragma once
 
+#include <cstdint>
 #include <string>
+#include <vector>
 
+#include "base/blob.h"
+#include "base/error.h"
 #include "ml/metrics/metric.h"
 
 namespace gradmill {
 
-/// A model version and its value of a metric.
-struct VersionScore {
-  std::string version;  ///< NAME@VERSION
-  double value = 0;
+/// What a comparison needs to know about a registered version.
+struct VersionSummary {
+  std::string model;
+  std::uint32_t version = 0;
+  BlobRef file;
+  std::vector<std::string> labels;
+  bool has_backbone = false;
+  std::string job;         ///< Empty if the version was imported.
+  std::string job_digest;  ///< Distinguishes jobs that reuse an ID.
+  std::string metric;      ///< The name of the selection metric.
+  /// Equal for versions that were validated on the same rows with the same split; empty if unknown.
+  std::string validation_key;
+  std::string quality_warning;
+  bool suspects_leak = false;
 };
 
-/// Throws Error(kInvalidInput) if `challenger` is worse than `holder`, the target of `alias`, by
-/// the holder's metric. Otherwise two versions with different metrics could each replace the other.
-/// Skip this check if the holder has a quality warning, because its score may be due to guessing.
-void check_is_no_worse(const Metric& of_holder,
-                       const VersionScore& challenger,
-                       const VersionScore& holder,
-                       const std::string& alias);
+/// The selection metrics of both versions, measured on the same rows.
+struct Remeasurement {
+  std::uint32_t incumbent_version = 0;
+  Metrics candidate_metrics{};
+  Metrics incumbent_metrics{};
+};
+
+/// Returns the Error(kInvalidInput) for a promotion that succeeds only if it is forced.
+[[nodiscard]] inline Error promotion_refused(const std::string& reason) {
+  return invalid_input(
+      Diagnostic{.code = "promotion_refused",
+                 .message = reason,
+                 .remedy = {.option = "force", .advice = "use {} to promote it anyway"}});
+}
 
 }  // namespace gradmill

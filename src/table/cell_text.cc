@@ -255,4 +255,15 @@ std::string escape_for_spreadsheet(std::string_view text) {
   return is_formula ? '\'' + line : line;
 }
 
+std::string csv_field(const std::string& text, char delimiter) {
+  if (text.find_first_of(std::string{delimiter, '"', '\r', '\n'}) == std::string::npos) {
+    return text;
+  }
+  std::string field = "\"";
+  for (const char byte : text) {
+    field.append(byte == '"' ? 2 : 1, byte);
+  }
+  return field + '"';
+}
+
 }  // namespace gradmill::table

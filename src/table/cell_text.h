@@ -44,4 +44,7 @@ void apply_na_values(Table& table, const TextFormat& format);
 /// formula.
 [[nodiscard]] std::string escape_for_spreadsheet(std::string_view text);
 
+/// Quotes `text` as RFC 4180 requires, if it contains the delimiter, a quote or a line break.
+[[nodiscard]] std::string csv_field(const std::string& text, char delimiter = ',');
+
 }  // namespace gradmill::table

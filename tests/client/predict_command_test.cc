@@ -16,7 +16,7 @@
 #include "base/durable_file.h"
 #include "client/commands/commands.h"
 #include "client/fake_coordinator.h"
-#include "client/report/prediction_output.h"
+#include "engine/predict/prediction_writer.h"
 
 namespace gradmill::client {
 namespace {
@@ -91,7 +91,7 @@ TEST_F(PredictCommandTest, JsonIsOneObject) {
   EXPECT_EQ(nlohmann::json::parse(out_.str()), nlohmann::json::parse(R"({
     "model": "letters", "version": 3, "predictions": [
       {"class": 25, "label": "Z", "probability": 1.0},
-      {"class": 0, "label": "A", "probability": 1.0}]})"));
+      {"class": 0, "label": "A", "probability": 1.0}], "warnings": []})"));
 }
 
 TEST_F(PredictCommandTest, EscapesControlCharactersInLabels) {
@@ -140,7 +140,7 @@ TEST_F(PredictCommandTest, ComparesNumericLabelsByValue) {
 TEST_F(PredictCommandTest, ReportsUnknownLabels) {
   EXPECT_EQ(run({"--labelled", "--file", file_of("1,0,B\n2,0,!\n3,0,D\n4,0,e\n")}), 0);
   EXPECT_EQ(err_.str(),
-            "gradmill: rows with a label unknown to letters@3: 2 of 4, e.g. row 2 with '!'; they "
+            "warning: rows with a label unknown to letters@3: 2 of 4, e.g. row 2 with '!'; they "
             "count as errors\n2 of 4 rows correct: accuracy 0.5\n");
 }
 
@@ -154,16 +154,23 @@ TEST_F(PredictCommandTest, PrintsErrorInPlaceOfFailedRow) {
             "3 D 1\n"
             "error: the values of the row are too large for the model\n");
   EXPECT_EQ(err_.str(),
-            "gradmill: rows without a prediction: 2 of 4, first at row 2: the values of the row "
+            "warning: rows without a prediction: 2 of 4, first at row 2: the values of the row "
             "are too large for the model\n"
             "2 of 4 rows correct: accuracy 0.5\n");
   EXPECT_EQ(run({"--file", path, "--format", "json"}), 0);
-  EXPECT_EQ(nlohmann::json::parse(out_.str()), nlohmann::json::parse(R"({
-    "model": "letters", "version": 3, "predictions": [
+  const nlohmann::json shown = nlohmann::json::parse(out_.str());
+  EXPECT_EQ(shown.at("warnings").at(0).at("code"), "unusable_rows");
+  EXPECT_EQ(shown.at("predictions"), nlohmann::json::parse(R"([
       {"class": 1, "label": "B", "probability": 1.0},
       {"error": "the values of the row are too large for the model"},
       {"class": 3, "label": "D", "probability": 1.0},
-      {"error": "the values of the row are too large for the model"}]})"));
+      {"error": "the values of the row are too large for the model"}])"));
+}
+
+engine::PredictionWriter writer_to(std::ostream& to,
+                                   const engine::OutputNames& names,
+                                   engine::OutputFormat format) {
+  return {names, {format}, [&to](std::string_view bytes) { to << bytes; }};
 }
 
 // Targets such as nanosecond timestamps differ only in their last digits.
@@ -177,8 +184,10 @@ TEST(PredictionOutput, PredictedValuesRoundTripExactly) {
                           .features = 1,
                           .labels = {},
                           .layout = {.target_count = 3}};
+  const engine::OutputNames names(model,
+                                  table::Encoder::plain(1, model.layout.target_count).header());
   std::ostringstream text;
-  PredictionOutput(text, model, PredictionFormat::kText).write({"", values, model.layout}, 1);
+  writer_to(text, names, engine::OutputFormat::kText).write({"", values, model.layout});
   std::istringstream words(text.str());
   std::string header;
   std::getline(words, header);
@@ -186,9 +195,9 @@ TEST(PredictionOutput, PredictedValuesRoundTripExactly) {
   std::array<std::string, 3> read;
   words >> read[0] >> read[1] >> read[2];
   std::ostringstream object;
-  PredictionOutput output(object, model, PredictionFormat::kJson);
-  output.write({"", values, model.layout}, 1);
-  output.end({});
+  auto output = writer_to(object, names, engine::OutputFormat::kJson);
+  output.write({"", values, model.layout});
+  output.finish();
   const nlohmann::json reported =
       nlohmann::json::parse(object.str()).at("predictions")[0].at("values");
   for (std::size_t n = 0; n < predicted_values.size(); ++n) {
@@ -202,12 +211,14 @@ TEST(PredictionOutput, WritesHeaderOnceWithTheFirstRow) {
   const std::string_view bytes(reinterpret_cast<const char*>(&value), sizeof value);
   ServedModel model;
   model.layout.target_count = 1;
+  const engine::OutputNames names(model,
+                                  table::Encoder::plain(1, model.layout.target_count).header());
   std::ostringstream text;
-  PredictionOutput output(text, model, PredictionFormat::kText);
-  output.write({"", "", model.layout}, 0);
+  auto output = writer_to(text, names, engine::OutputFormat::kText);
+  output.write({"", "", model.layout});
   EXPECT_EQ(text.str(), "");
-  output.write({"", bytes, model.layout}, 1);
-  output.write({"", bytes, model.layout}, 1);
+  output.write({"", bytes, model.layout});
+  output.write({"", bytes, model.layout});
   EXPECT_EQ(text.str(), "value\n2.5\n2.5\n");
 }
 

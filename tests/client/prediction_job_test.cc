@@ -124,7 +124,7 @@ TEST_F(PredictionJobTest, SubmitsRowsWithTheirLabelsAndShowsTheAccuracy) {
   EXPECT_EQ(submit({"--labelled", "--batch-size", "2", "--priority", "4"}), 0);
   EXPECT_EQ(link_.calls, (std::vector<std::string>{"job j", "served model letters"}));
   EXPECT_EQ(out_.str(), "3 rows predicted in 2.50 s, accuracy 0.666667\n");
-  EXPECT_TRUE(err_.str().starts_with("gradmill: rows with a label unknown to letters@3: 1 of 3"))
+  EXPECT_TRUE(err_.str().starts_with("warning: rows with a label unknown to letters@3: 1 of 3"))
       << err_.str();
   EXPECT_EQ(link_.submitted_id, "j");
   EXPECT_EQ(link_.submit_options.priority.level, 4);
@@ -239,7 +239,7 @@ TEST_F(PredictionJobTest, PrintsErrorInPlaceOfFailedRow) {
   std::memcpy(update.predictions.values.data() + sizeof none, &none, sizeof none);
   link_.predicted = {update};
   const std::string notice =
-      "gradmill: rows without a prediction: 1 of 3, first at row 2: the values of the row are too "
+      "warning: rows without a prediction: 1 of 3, first at row 2: the values of the row are too "
       "large for the model\n";
   EXPECT_EQ(run({"job", "output", "j"}), 0);
   EXPECT_EQ(out_.str(),

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "engine/evaluate/evaluation.h"
 #include "engine/local/local_training.h"
-#include "model/scoring.h"
 #include "table/table_file.h"
 
 namespace gradmill::engine {
@@ -80,8 +80,7 @@ inline formats::ModelFile model_of(const TrainingJob& job, const LocalOptions& o
 inline Metrics metrics_on(const formats::ModelFile& file, const std::string& text) {
   const auto loaded = model::load_model(file, "model", model::Probabilities::kAll);
   table::Table table = table::table_of(text);
-  loaded->signature().prepare_table(table, "table");
-  return model::measure(*loaded, table, {});
+  return evaluate(*loaded, table_input(loaded->signature(), std::move(table), "table"), {});
 }
 
 }  // namespace gradmill::engine

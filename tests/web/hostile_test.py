@@ -158,17 +158,17 @@ class BadInput(Case):
         self.start()
         self.train()
         [sound] = self.ok("POST predictions", {"model": "fruit", "rows": [ROW]})["predictions"]
-        for odd in ({"weight": "oops"}, {"picked": 20240517}, {"price": "1,250"}):
+        for odd in ({"weight": [1]}, {"picked": 20240517}, {"price": "1,250"}):
             answer = self.ok("POST predictions", {"model": "fruit", "rows": [{**ROW, **odd}] + [ROW] * 9})
             self.assertEqual((list(answer["predictions"][0]), answer["predictions"][1:]), (["error"], [sound] * 9))
-            self.assertIn(*odd, answer["notes"][0])
+            self.assertIn(*odd, answer["warnings"][0]["message"])
         self.assertEqual(self.ok("POST predictions", {"model": "fruit", "rows": [{}] + [ROW] * 9})["predictions"][1:], [sound] * 9)
         self.refused(400, "row 10 has 1 columns", "POST predictions", {"model": "fruit", "rows": [ROW] * 9 + [[1]]})
         line, names, csv = "POST predictions?model=fruit", b"weight,colour,picked,price\n", {"Content-Type": "text/csv"}
         self.refused(400, "dates in the format", line, names + b"1,red,20240517,2\n", csv)
         grouped, plain = (self.ok(line, names + b"1,red,2024-05-17,%s\n" % price, csv) for price in (b'"1,250"', b"1250"))
         self.assertEqual(grouped["predictions"], plain["predictions"])
-        self.assertIn("1,234 is read as 1234", grouped["notes"][0])
+        self.assertIn("1,234 is read as 1234", grouped["warnings"][0]["message"])
         self.assertIn(b'version="1",code="400"} 2', self.ok("GET /metrics"))
 
     def test_concurrent_wide_tables_use_bounded_memory(self):

@@ -97,7 +97,7 @@ class Submissions(Case):
                         "--preset", "fast")
         for rows in (), ("--validation", "t.csv"):
             self.assertIn("t@2 predicts column 'kg', but t@1 predicts column 'price'", self.client("model", "promote", "t@2", *rows, code=2))
-        self.refused(400, "not validated on the same rows", "POST models/t@2:promote", {})
+        self.refused(400, "t@2 predicts column 'kg'", "POST models/t@2:promote", {})
 
     def test_the_version_that_is_promoted_is_the_one_that_was_measured(self):
         self.start()
@@ -185,10 +185,10 @@ class Submissions(Case):
     def test_missing_champion_is_reported(self):
         self.start()
         self.assertEqual(self.train(data_id=self.upload(b"weight,y\n" + b"1,a\n1,b\n2,a\n2,b\n" * 50))["champion"], 0)
-        self.assertIn("no champion", self.ok("POST predictions", {"model": "fruit", "rows": [ROW]})["notes"][0])
-        self.assertIn("no champion", self.ok("POST jobs:predict", {"model": "fruit", "data_id": self.upload()})["notes"][0])
+        self.assertIn("no champion", self.ok("POST predictions", {"model": "fruit", "rows": [ROW]})["warnings"][0]["message"])
+        self.assertIn("no champion", self.ok("POST jobs:predict", {"model": "fruit", "data_id": self.upload()})["warnings"][0])
         tensors = {"inputs": [{"name": "features", "shape": [1, 1], "datatype": "FP32", "data": [1]}]}
-        self.assertIn("no champion", self.ok("POST /v2/models/fruit/infer", tensors)["parameters"]["note"])
+        self.assertIn("no champion", self.ok("POST /v2/models/fruit/infer", tensors)["parameters"]["warnings"])
         self.assertNotIn("parameters", self.ok("POST /v2/models/fruit/versions/1/infer", tensors))
 
     def test_the_statistics_of_all_models_are_there_while_some_are_deleted(self):
@@ -230,7 +230,7 @@ class Submissions(Case):
             answer = self.ask("POST predictions?model=fruit", table.encode(), {"Content-Type": "text/csv", "Accept": "text/csv"})
             rows = csv.DictReader(answer.body.decode("utf-8-sig").splitlines())
             self.assertEqual([row["weight"] + row["predicted y"] for row in rows if row["weight"]], ["1a", "2b", "1a", "2b", "1a"])
-        self.assertIn("comment lines, first at line 4", answer.headers.get_all("Gradmill-Note")[-1])
+        self.assertIn("comment lines, first at line 4", answer.headers.get_all("Gradmill-Warning")[-1])
 
     def test_only_acknowledged_predictions_expire_early(self):
         self.start()

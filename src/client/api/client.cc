@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <nlohmann/json.hpp>
+#include <wire/web_types.h>
 
 #include "client/api/remote_job.h"
 #include "client/api/session.h"
@@ -12,9 +13,11 @@
 #include "client/files/upload.h"
 #include "client/link/cluster_model.h"
 #include "client/link/lookups.h"
+#include "client/link/promotion.h"
 #include "client/login/login.h"
 #include "engine/api/api_access.h"
 #include "protocol/model_name.h"
+#include "wire/diagnostic_convert.h"
 #include "wire/json.h"
 #include "wire/wire_convert.h"
 
@@ -177,6 +180,26 @@ std::string Client::register_model(const std::string& name, const Model& trained
           request.file = wire::to_wire(file.ref);
         });
     return version_reference(name, response.version);
+  });
+}
+
+std::string Client::promote_model(const std::string& reference,
+                                  const std::string& alias,
+                                  const std::string& validation,
+                                  bool force) const {
+  return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
+    const engine::PromotionOptions options = {.reference = reference,
+                                              .alias = alias,
+                                              .force = force,
+                                              .validation = validation,
+                                              .run = {engine::thread_count({}), stop_}};
+    wire::PromotionResult result;
+    result.reference = reference;
+    result.move = client::promote(link, options, [&](const engine::Promotion& promotion) {
+      result.notes = promotion.notes;
+      result.warnings = wire::to_wire(promotion.warnings);
+    });
+    return json_text_of(result);
   });
 }
 

@@ -9,7 +9,7 @@
 #include "client/commands/model_source.h"
 #include "client/commands/prediction_input.h"
 #include "client/report/attribution_tables.h"
-#include "engine/predict/prediction_job.h"
+#include "engine/evaluate/evaluation.h"
 #include "model/exchange/model_format.h"
 #include "model/explanation/importance.h"
 #include "model/explanation/shapley.h"
@@ -60,8 +60,10 @@ std::vector<NamedOutput> outputs_to_show(const model::Signature& signature,
   return outputs;
 }
 
-model::Rows rows_for_importance(const model::Signature& signature, const table::Table& table) try {
-  return signature.labelled_rows(table);
+engine::GroundTruth truth_for_importance(const engine::PredictionInput& input,
+                                         const model::Signature& signature,
+                                         const std::string& name) try {
+  return engine::ground_truth(input, signature, name);
 } catch (const Error& error) {
   throw invalid_input(std::string(error.what()) +
                       "; add it, or use --row N to explain one prediction without labels");
@@ -78,30 +80,22 @@ int run(const ExplainRequest& request, CoordinatorClient& link, const Console& c
                         " takes images or texts; only models trained on tables can be explained");
   }
   const std::optional<std::size_t> chosen = class_to_explain(request, signature);
-  const auto [table, incomplete, details] =
-      read_prediction_input(signature, request.tables, {request.reading});
-  for (const std::string& note : table.notes) {
-    console.notify(note);
-  }
-  if (!incomplete.empty()) {
-    console.notify("unusable rows are skipped: ", incomplete.size(), " of ", table.rows());
-  }
-
+  const engine::PredictionInput input = engine::table_input(
+      signature,
+      read_tables(request.tables, engine::input_read_options(signature, request.reading)),
+      request.tables.front() == "-" ? "stdin" : request.tables.front());
+  console.warn(input.all_warnings());
   const model::PredictOptions options{request.threads.value_or(usable_processors()), console.stop};
   if (request.row) {
-    const ShapleyResult result =
-        model::shapley_values(*loaded, table, incomplete, *request.row, request.shapley, options);
+    const ShapleyResult result = model::shapley_values(
+        *loaded, input.table, input.incomplete, *request.row, request.shapley, options);
     write_shapley_values(
         console.out, result, outputs_to_show(signature, result.prediction, chosen), request.format);
     return program::kSucceeded;
   }
-  const model::Rows labelled = rows_for_importance(signature, table);
-  for (const std::string& line :
-       engine::label_warnings(request.model, signature, table, labelled)) {
-    console.notify(line);
-  }
-  const ImportanceResult result =
-      model::permutation_importance(*loaded, table, incomplete, request.importance, options);
+  console.warn(truth_for_importance(input, signature, request.model).warnings);
+  const ImportanceResult result = model::permutation_importance(
+      *loaded, input.table, input.incomplete, request.importance, options);
   write_importance(console.out, result, request.importance.repeats, request.format);
   return program::kSucceeded;
 }

@@ -16,12 +16,13 @@
 #include "base/mapped_file.h"
 #include "base/number.h"
 #include "base/plain_text.h"
+#include "base/processors.h"
 #include "base/program/exit_code.h"
 #include "client/commands/model_source.h"
-#include "client/commands/reevaluation.h"
 #include "client/commands/staging.h"
 #include "client/files/local_file.h"
 #include "client/link/lookups.h"
+#include "client/link/promotion.h"
 #include "client/report/json_output.h"
 #include "client/report/model_output.h"
 #include "client/report/model_tables.h"
@@ -198,25 +199,18 @@ int run(const ImportModelRequest& request, CoordinatorClient& link, const Consol
 }
 
 int run(const PromoteModelRequest& request, CoordinatorClient& link, const Console& console) {
-  // Pin the version number, because an alias could move during the evaluation.
-  const wire::ModelDetails candidate = find_model(link, request.model);
-  const std::optional<wire::Remeasurement> measured =
-      request.force ? std::nullopt : reevaluate(candidate, request, link, console);
-  const auto response = link.call(&Service::promoteModel, [&](auto& rpc_request) {
-    rpc_request.reference = version_reference(candidate.model, candidate.version);
-    rpc_request.alias_name = request.alias;
-    rpc_request.force = request.force;
-    if (measured) {
-      rpc_request.__set_measured(*measured);
+  const engine::PromotionOptions options = {.reference = request.model,
+                                            .alias = request.alias,
+                                            .force = request.force,
+                                            .validation = request.validation,
+                                            .run = {usable_processors(), console.stop}};
+  const wire::AliasMove move = promote(link, options, [&](const engine::Promotion& promotion) {
+    for (const std::string& note : promotion.notes) {
+      console.print_line(note);
     }
+    console.warn(promotion.warnings);
   });
-  if (!candidate.quality_warning.empty()) {
-    console.print_line(
-        "warning: ",
-        version_reference(candidate.model, candidate.version) + ": " + candidate.quality_warning);
-  }
-  write_alias_move(
-      console.out, parse_model_reference(request.model).model, response.move, request.format);
+  write_alias_move(console.out, parse_model_reference(request.model).model, move, request.format);
   return program::kSucceeded;
 }
 

@@ -111,13 +111,4 @@ std::string fetch_residuals(CoordinatorClient& link,
       .metadata_value(evaluation::kResidualQuantilesKey);
 }
 
-std::string label_notice(const model::Signature& signature, const table::Table& table) {
-  const table::Header& header = signature.encoder.header();
-  if ((table.has_header && header.has_header) || table.columns.size() != header.names.size()) {
-    return "";
-  }
-  return "column " + quoted_name(header.targets.front()) +
-         " is assumed to be the label and ignored; use --labelled to score against it";
-}
-
 }  // namespace gradmill::client

@@ -45,12 +45,4 @@ namespace gradmill::client {
                                           const TrainingPlan& plan,
                                           const wire::JobStatus& job);
 
-/// Returns a notice that a column of the prediction input `table` is assumed to be the label and
-/// ignored, or an empty string if none is. Call it only if --labelled was not given.
-///
-/// The assumed label has the same column index as the label of the training table. The assumption
-/// is made when both tables have the same column count and at least one has no header.
-[[nodiscard]] std::string label_notice(const model::Signature& signature,
-                                       const table::Table& table);
-
 }  // namespace gradmill::client

@@ -1,96 +1,188 @@
 #include "client/commands/prediction_input.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <iterator>
-#include <set>
-#include <utility>
 
 #include <fmt/core.h>
 
 #include "base/error.h"
-#include "base/formats/text.h"
-#include "table/read/formats/parquet_writer.h"
+#include "base/plain_text.h"
+#include "client/link/cluster_model.h"
+#include "client/report/output_file.h"
+#include "protocol/model_name.h"
 #include "table/read/read_table.h"
 
 namespace gradmill::client {
 namespace {
 
-table::ReadOptions prediction_read_options(const table::Header& header, const RowOptions& options) {
-  table::ReadOptions reading = header.read_options(options.reading);
-  reading.on_bad_rows = table::OnBadRows::kKeep;
-  reading.verbatim = header.identifiers;
-  reading.verbatim.insert(reading.verbatim.end(), options.keep.begin(), options.keep.end());
-  return reading;
+engine::ItemSet read_image_items(const std::vector<std::string>& paths,
+                                 const ItemOptions& options,
+                                 const std::string& output,
+                                 const Console& console) {
+  if (!options.text.empty() || !options.text_column.empty() || !options.label.empty() ||
+      paths.front() == "-" || std::ranges::any_of(paths, engine::is_text_table_name)) {
+    throw invalid_input(
+        "the model takes images, not texts or tables; give image files or directories");
+  }
+  engine::ItemSet items = engine::list_images(paths);
+  std::error_code failure;
+  const bool overwrites = std::filesystem::exists(output, failure);
+  for (engine::Item& item : items) {
+    if (overwrites && std::filesystem::equivalent(output, item.name, failure)) {
+      throw invalid_input("--output: '" + output + "' is an input file; write to another file");
+    }
+    item.name = console.label_paths(item.name);
+  }
+  return items;
 }
 
-/// Returns the columns to pass through. Absent identifiers are ignored, as no model needs them.
-std::vector<const table::Column*> passed_columns(const table::Table& table,
-                                                 const std::vector<std::string>& identifiers,
-                                                 const std::vector<std::string>& keep) {
-  std::set<std::string> absent(keep.begin(), keep.end());
-  std::vector<const table::Column*> columns;
-  for (const table::Column& column : table.columns) {
-    if (absent.erase(column.name) > 0 || std::ranges::count(identifiers, column.name) > 0) {
-      columns.push_back(&column);
+engine::ItemSet read_text_items(const model::Signature& signature,
+                                const std::vector<std::string>& paths,
+                                const ItemOptions& options,
+                                const std::string& output) {
+  if (!options.text.empty()) {
+    return {engine::text_item(options.text)};
+  }
+  engine::ItemSet items;
+  for (const std::string& path : paths) {
+    if (engine::is_image_name(std::filesystem::path(path).filename().native())) {
+      throw invalid_input("the model takes texts, not images; give a text file or a table");
+    }
+    if (std::error_code failure; path != "-" && !std::filesystem::exists(path, failure) &&
+                                 failure != std::errc::permission_denied) {
+      throw invalid_input(path +
+                          ": no such file; to predict a text itself, use: predict MODEL --text " +
+                          as_argument(path));
+    }
+    check_not_input_file("--output", output, path);
+    for (const std::string& file : table::list_table_files(path)) {
+      std::ranges::move(engine::read_texts(file, signature, {options.text_column, options.label}),
+                        std::back_inserter(items));
     }
   }
-  if (!absent.empty()) {
-    throw invalid_input(
-        fmt::format("--keep: the table has no column {}; its columns range from {} to {}",
-                    formats::in_quotes(*absent.begin()),
-                    formats::in_quotes(table.columns.front().name),
-                    formats::in_quotes(table.columns.back().name)));
-  }
-  return columns;
+  return items;
 }
 
-PredictionInput checked_prediction_input(table::Table table,
-                                         const std::string& name,
-                                         const model::Signature& signature,
-                                         const RowOptions& options) {
-  PredictionInput input = {std::move(table)};
-  signature.find_bad_rows(input.table, name);
-  // The fields are copied before prepare_table() replaces invalid values.
-  input.details = RowDetails::of(
-      input.table,
-      passed_columns(input.table, signature.encoder.header().identifiers, options.keep));
-  signature.prepare_table(input.table, name, &input.incomplete);
+engine::ItemSet read_items(const InputArguments& arguments,
+                           const model::Signature& signature,
+                           const Console& console) {
+  const auto& [paths, options, rows, output, labelled, row] = arguments;
+  if (row) {
+    throw invalid_input("--row applies only to tables; give files or --text");
+  }
+  if (!rows.keep.empty() || rows.reading.format != table::TextFormat() ||
+      !rows.reading.sheet.empty()) {
+    throw invalid_input(
+        "the input is read as images or texts; --keep and parsing options such as --delimiter "
+        "apply only to table rows");
+  }
+  const bool is_image = signature.backbone.value().input == InputKind::kImage;
+  engine::ItemSet items = is_image ? read_image_items(paths, options, output, console)
+                                   : read_text_items(signature, paths, options, output);
+  if (items.empty()) {
+    throw invalid_input(
+        paths.front() + ": contains no " +
+        (is_image ? "images; expected JPEG, PNG, WebP, GIF, BMP or TIFF files" : "texts"));
+  }
+  if (options.limit > 0 && options.limit < items.size()) {
+    items.resize(options.limit);
+  }
+  return items;
+}
+
+engine::PredictionInput read_table_rows(const InputArguments& arguments,
+                                        const model::Signature& signature,
+                                        const Console& console) {
+  const auto& [paths, options, rows, output, labelled, row] = arguments;
+  for (const std::string& path : paths) {
+    check_not_input_file("--output", output, path);
+  }
+  table::ReadOptions reading = engine::input_read_options(signature, rows.reading, rows.keep);
+  if (row) {  // A typed row does not have the layout of the training file.
+    reading.format = rows.reading.format.with_defaults(
+        {.has_header = false, .na_values = reading.format.na_values});
+  }
+  const std::string name = row ? "--row" : paths.front() == "-" ? "stdin" : paths.front();
+  engine::PredictionInput input = engine::identified_table_input(
+      signature,
+      row ? table::parse_table(*row, name, reading) : read_tables(paths, reading),
+      name,
+      rows.keep);
+
+  const table::Header& header = signature.encoder.header();
+  const bool is_by_position = !input.table.has_header || !header.has_header;
+  if (!labelled && is_by_position && input.table.columns.size() == header.names.size()) {
+    if (row) {
+      throw invalid_input(fmt::format(
+          "--row: has {} columns; the model takes {}; use --labelled if the row includes the label",
+          header.names.size(),
+          header.names.size() - header.targets.size()));
+    }
+    console.notify("column ",
+                   quoted_name(header.targets.front()),
+                   " is assumed to be the label and ignored; use --labelled to score against it");
+  }
   return input;
+}
+
+bool has_item_options(const ItemOptions& options, const std::string& output) {
+  return options != ItemOptions() || output.ends_with(".npy");
 }
 
 }  // namespace
 
-PredictionInput read_prediction_input(const model::Signature& signature,
-                                      const std::vector<std::string>& paths,
-                                      const RowOptions& options) {
+model::Signature fetch_signature(CoordinatorClient& link,
+                                 const ServedModel& model,
+                                 const InputArguments& arguments) {
+  const auto has_table = [](const std::string& path) {
+    return path == "-" ||
+           std::ranges::any_of(table::list_table_files(path), engine::is_text_table_name);
+  };
+  const bool names_targets = model.layout.target_count > 1 ||
+                             (!arguments.output.empty() && !arguments.output.ends_with(".npy"));
+  const bool needs_file =
+      model.has_encoder &&
+      (!engine::takes_items(model) || names_targets ||
+       (arguments.items.text.empty() && std::ranges::any_of(arguments.paths, has_table)));
+  return needs_file ? signature_of(link, model) : model::Signature::plain(model);
+}
+
+table::Table read_tables(const std::vector<std::string>& paths, const table::ReadOptions& options) {
   std::vector<std::string> files;
   for (const std::string& path : paths) {
     std::ranges::move(table::list_table_files(path), std::back_inserter(files));
   }
-  return checked_prediction_input(
-      table::read_table(files, prediction_read_options(signature.encoder.header(), options)),
-      paths.front() == "-" ? "stdin" : paths.front(),
-      signature,
-      options);
+  return table::read_table(files, options);
 }
 
-PredictionInput parse_prediction_row(const model::Signature& signature,
-                                     const std::string& row,
-                                     const RowOptions& options) {
-  table::ReadOptions reading = prediction_read_options(signature.encoder.header(), options);
-  // A typed row does not have the layout of the training file.
-  reading.format = options.reading.format.with_defaults(
-      {.has_header = false, .na_values = reading.format.na_values});
-  return checked_prediction_input(
-      table::parse_table(row, "--row", reading), "--row", signature, options);
+engine::PredictionInput read_input(const InputArguments& arguments,
+                                   const ServedModel& model,
+                                   const model::Signature& signature,
+                                   const Console& console) {
+  reject_item_options(arguments.items, arguments.output, model);
+  const bool takes_images = model.backbone && model.backbone->input == InputKind::kImage;
+  if (takes_images || has_item_options(arguments.items, arguments.output) ||
+      !engine::reads_table_rows(model, table::list_table_files(arguments.paths.front()).front())) {
+    return {.items = read_items(arguments, signature, console)};
+  }
+  return read_table_rows(arguments, signature, console);
 }
 
-void reject_row_options(const RowOptions& options, const std::string& output) {
-  if (!options.keep.empty() || options.interval || table::is_parquet_path(output) ||
-      options.reading.format != table::TextFormat() || !options.reading.sheet.empty()) {
-    throw invalid_input(
-        "the input is read as images or texts; --keep, --interval, Parquet output and parsing "
-        "options such as --delimiter apply only to table rows");
+bool should_score(const InputArguments& arguments,
+                  const engine::PredictionInput& input,
+                  const ServedModel& model) {
+  return arguments.labelled || !arguments.items.label.empty() ||
+         engine::has_known_labels(input.items, model.labels);
+}
+
+void reject_item_options(const ItemOptions& options,
+                         const std::string& output,
+                         const ServedModel& model) {
+  if (!engine::takes_items(model) && has_item_options(options, output)) {
+    throw invalid_input(reference_of(model) +
+                        " takes table rows; --text, --text-column, --label, --limit, --top and "
+                        ".npy output apply only to images and texts");
   }
 }
 

@@ -1,33 +1,53 @@
-// Reading the table rows to predict.
+// Reading the rows, images or texts that a command line names.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
-#include "client/report/row_details.h"
+#include "client/link/coordinator_client.h"
+#include "client/report/console.h"
 #include "client/request/request.h"
-#include "model/signature.h"
+#include "engine/predict/prediction_input.h"
 
 namespace gradmill::client {
 
-struct PredictionInput {
-  table::Table table{};      ///< Checked by Signature::prepare_table().
-  model::Rows incomplete{};  ///< The rows that get an error instead of a prediction.
-  RowDetails details{};  ///< The model's identifier columns and those of --keep, in table order.
+/// The arguments that `predict`, `embed` and `job submit predict` have in common.
+struct InputArguments {
+  std::vector<std::string> paths;  ///< One or more files or directories; "-" is stdin.
+  ItemOptions items{};
+  RowOptions rows{};
+  std::string output{};
+  bool labelled = false;
+  std::optional<std::string> row{};  ///< The value of --row, which replaces `paths`.
 };
 
-/// Reads the files or directories in `paths`. Throws Error(kInvalidInput) if the table does not fit
-/// the model, has no usable row, or lacks a column of --keep.
-[[nodiscard]] PredictionInput read_prediction_input(const model::Signature& signature,
-                                                    const std::vector<std::string>& paths,
-                                                    const RowOptions& options);
+/// Returns the signature of a registered model. Pretrained networks are large, so their file is
+/// downloaded only if the input or the output needs its column names.
+[[nodiscard]] model::Signature fetch_signature(CoordinatorClient& link,
+                                               const ServedModel& model,
+                                               const InputArguments& arguments);
 
-/// Likewise for the value of --row.
-[[nodiscard]] PredictionInput parse_prediction_row(const model::Signature& signature,
-                                                   const std::string& row,
-                                                   const RowOptions& options);
+/// Parses the tables in `paths`, which are files or directories. Throws Error(kInvalidInput).
+[[nodiscard]] table::Table read_tables(const std::vector<std::string>& paths,
+                                       const table::ReadOptions& options);
 
-/// Throws Error(kInvalidInput) if the options or the `output` format need a table as the input.
-void reject_row_options(const RowOptions& options, const std::string& output);
+/// Reads the input of `model`. Throws Error(kInvalidInput) if the input is empty, does not fit the
+/// model or would be overwritten, or if an option does not apply to it.
+[[nodiscard]] engine::PredictionInput read_input(const InputArguments& arguments,
+                                                 const ServedModel& model,
+                                                 const model::Signature& signature,
+                                                 const Console& console);
+
+/// Returns whether to report metrics: on request, or if items are labelled with the model's
+/// classes.
+[[nodiscard]] bool should_score(const InputArguments& arguments,
+                                const engine::PredictionInput& input,
+                                const ServedModel& model);
+
+/// Throws Error(kInvalidInput) if `options`, or an .npy `output`, were given for a model on tables.
+void reject_item_options(const ItemOptions& options,
+                         const std::string& output,
+                         const ServedModel& model);
 
 }  // namespace gradmill::client

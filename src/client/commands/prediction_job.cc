@@ -10,12 +10,13 @@
 
 #include "base/error.h"
 #include "base/program/exit_code.h"
-#include "client/commands/item_input.h"
 #include "client/commands/job_following.h"
 #include "client/commands/job_reference.h"
 #include "client/commands/model_source.h"
 #include "client/commands/prediction_fetching.h"
-#include "client/commands/prediction_submission.h"
+#include "client/commands/prediction_input.h"
+#include "client/commands/prediction_output.h"
+#include "client/commands/submission.h"
 #include "client/link/lookups.h"
 #include "client/report/json_output.h"
 #include "client/report/output_file.h"
@@ -30,6 +31,26 @@
 
 namespace gradmill::client {
 namespace {
+
+/// Reads and shards the input of a job, and prints the warnings about it.
+Submission prepare_prediction(const PredictFileRequest& request,
+                              const std::vector<std::string>& paths,
+                              const ServedModel& model,
+                              bool embeds,
+                              CoordinatorClient& link,
+                              const Console& console) {
+  const InputArguments arguments = {
+      paths, request.items, request.rows, request.output, request.labelled};
+  PredictionPlan plan = {embeds ? as_embedder(model) : model, request.batch_rows.value_or(0)};
+  const model::Signature signature = fetch_signature(link, model, arguments);
+  const engine::PredictionInput input = read_input(arguments, plan.model, signature, console);
+  plan.labelled = should_score(arguments, input, plan.model);
+  engine::PredictionJob job = engine::make_prediction_job(input, signature, std::move(plan));
+  console.warn(job.warnings);
+  return {std::move(job.specification),
+          std::move(job.blobs),
+          {.model = request.model, .priority = request.priority, .nodes = request.nodes}};
+}
 
 /// Writes the predictions of the job that has ended. Returns the exit code.
 int save(const PredictFileRequest& request, CoordinatorClient& link, const Console& console) {
@@ -129,15 +150,8 @@ int run(const PredictFileRequest& request, CoordinatorClient& link, const Consol
     static_cast<void>(
         evaluation::PredictionIntervals(fetch_model(link, model.file), *request.rows.interval));
   }
-  const std::vector<std::string> paths = {request.file};
   const Submission submission =
-      takes_items(model)
-          ? prepare_items(
-                request, paths, model, item_signature(link, model, paths, request.items), console)
-          : prepare(request, model, signature_of(link, model));
-  if (!submission.notice.empty()) {
-    console.notify(submission.notice);
-  }
+      prepare_prediction(request, {request.file}, model, /*embeds=*/false, link, console);
   submit(link, request.job, submission);
   if (earlier && earlier != request.model) {
     console.notify("job ",
@@ -151,7 +165,7 @@ int run(const PredictFileRequest& request, CoordinatorClient& link, const Consol
     return program::kSucceeded;
   }
   const int code = follow_and_save(request, submission, link, console);
-  if (code == program::kSucceeded && request.output.empty() && takes_items(model)) {
+  if (code == program::kSucceeded && request.output.empty() && engine::takes_items(model)) {
     console.print_line("job " + request.job + " succeeded; fetch the predictions with: " +
                        program_name() + " job output " + request.job);
   }
@@ -172,13 +186,8 @@ int run_embedding_job(const EmbedRequest& request,
   job.nodes = request.nodes;
   job.items = request.items;
   const ServedModel model = resolve_served_model(link, request.model, console);
-  const ServedModel embedder = engine::embedding_plan(model).model;
   const Submission submission =
-      prepare_items(job,
-                    request.paths,
-                    embedder,
-                    item_signature(link, model, request.paths, request.items),
-                    console);
+      prepare_prediction(job, request.paths, model, /*embeds=*/true, link, console);
   submit(link, job.job, submission);
   return follow_and_save(job, submission, link, console);
 }

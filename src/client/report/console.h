@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/diagnostic.h"
 #include "base/plain_text.h"
 #include "client/request/program_name.h"
 
@@ -50,6 +51,13 @@ struct Console {
   template <class... Parts>
   void notify(const Parts&... parts) const {
     print_line(program_name(), ": ", parts...);
+  }
+
+  /// Writes each warning to stderr as one line.
+  void warn(const Diagnostics& warnings) const {
+    for (const Diagnostic& warning : warnings) {
+      print_line("warning: ", warning.text());
+    }
   }
 };
 

@@ -70,15 +70,4 @@ std::string local_time_text(std::int64_t ms) {
   return {text.data(), std::strftime(text.data(), text.size(), "%Y-%m-%d %H:%M:%S", &parts)};
 }
 
-std::string csv_field(const std::string& text) {
-  if (text.find_first_of(",\"\r\n") == std::string::npos) {
-    return text;
-  }
-  std::string field = "\"";
-  for (const char byte : text) {
-    field.append(byte == '"' ? 2 : 1, byte);
-  }
-  return field + '"';
-}
-
 }  // namespace gradmill::client

@@ -22,7 +22,4 @@ namespace gradmill::client {
 /// Formats a Unix time in milliseconds as YYYY-MM-DD HH:MM:SS in the local time zone.
 [[nodiscard]] std::string local_time_text(std::int64_t ms);
 
-/// Returns `text` as a CSV field, quoted if RFC 4180 requires it.
-[[nodiscard]] std::string csv_field(const std::string& text);
-
 }  // namespace gradmill::client

@@ -54,12 +54,6 @@ void check_writable(const std::string& option, const std::string& path) {
   }
 }
 
-std::ostringstream make_file_buffer() {
-  std::ostringstream text;
-  text.exceptions(std::ios::badbit);
-  return text;
-}
-
 bool is_same_file(const std::string& file, const std::string& other) {
   if (file.empty() || other.empty()) {
     return false;

@@ -1,7 +1,6 @@
 // Validating and buffering output files.
 #pragma once
 
-#include <sstream>
 #include <string>
 
 namespace gradmill::client {
@@ -14,10 +13,6 @@ void check_writable(const std::string& option, const std::string& path);
 [[nodiscard]] inline bool names_file(const std::string& output) {
   return !output.empty() && output != "-";
 }
-
-/// Creates a stream that buffers a file's contents. It throws std::bad_alloc when memory runs out,
-/// whereas a default std::ostringstream would silently truncate the output.
-[[nodiscard]] std::ostringstream make_file_buffer();
 
 /// Returns whether two paths refer to the same file, following links. False if either is empty.
 [[nodiscard]] bool is_same_file(const std::string& file, const std::string& other);

@@ -13,6 +13,7 @@
 #include "client/report/json_output.h"
 #include "client/report/prediction_report.h"
 #include "client/report/schema_table.h"
+#include "table/cell_text.h"
 #include "wire/json.h"
 
 namespace gradmill::client {
@@ -216,7 +217,7 @@ std::string timing_csv(const std::vector<wire::RoundReport>& rounds) {
                        round.validate);
     for (const wire::TaskReport& task : round.tasks) {
       csv += fmt::format("task,{},{},", round.round, task.shard) +
-             csv_field(plain_value(task.node)) +
+             table::csv_field(plain_value(task.node)) +
              fmt::format(",{:.6f},{:.6f},{:.6f},{:.6f},,,{},{:.6f},{}\n",
                          task.wait + task.transfer + task.compute,
                          task.transfer,

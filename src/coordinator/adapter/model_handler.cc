@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "wire/prediction_convert.h"
+#include "wire/promotion_convert.h"
 #include "wire/response_budget.h"
 #include "wire/wire_convert.h"
 
@@ -51,10 +52,7 @@ void ModelHandler::promoteModel(wire::PromoteModelResponse& response,
   response.move = wire::translate([&] {
     std::optional<Remeasurement> measured;
     if (request.__isset.measured) {
-      measured =
-          Remeasurement{wire::unsigned_from<std::uint32_t>(request.measured.against, "the version"),
-                        request.measured.ours,
-                        request.measured.theirs};
+      measured = wire::remeasurement_from(request.measured);
     }
     return coordinator_.models().promote(request.reference,
                                          request.alias_name,

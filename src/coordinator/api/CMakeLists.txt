@@ -14,7 +14,7 @@ add_library(gradmill_page STATIC "${CMAKE_CURRENT_BINARY_DIR}/embedded.cc")
 target_link_libraries(gradmill_page PRIVATE gradmill_options)
 
 gradmill_sources(gradmill_coordinator_serving
-  SOURCES gate.cc inference_request.cc json_body.cc json_rows.cc prediction_csv.cc route.cc site.cc tensor_rows.cc
+  SOURCES gate.cc inference_request.cc json_body.cc json_rows.cc route.cc site.cc tensor_rows.cc
           routes/open_inference.cc routes/predictions.cc)
 gradmill_sources(gradmill_coordinator_api
   SOURCES backbones.cc item_rows.cc job_submission.cc model_data.cc openapi.cc preparations.cc stored_items.cc

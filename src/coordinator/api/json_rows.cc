@@ -1,6 +1,7 @@
 #include "coordinator/api/json_rows.h"
 
 #include <algorithm>
+#include <map>
 
 #include <fmt/core.h>
 
@@ -72,6 +73,22 @@ void add_cells(const json& row,
   }
 }
 
+std::vector<table::BadRow> undecodable_rows(const json& rows, const table::Encoder& encoder) {
+  std::vector<table::BadRow> bad_rows;
+  for (std::uint32_t n = 0; n < rows.size(); ++n) {
+    try {
+      table::CellRows cells;
+      add_cells(rows[n], n, encoder, cells);
+    } catch (const Error& error) {
+      bad_rows.push_back({n, error.what()});
+    }
+    if (4 * bad_rows.size() > rows.size()) {  // Otherwise a small body could fill a large table.
+      throw invalid_input(bad_rows.front().message);
+    }
+  }
+  return bad_rows;
+}
+
 table::Cell cell_of_json(const json& value,
                          const table::EncodedColumn& column,
                          const table::TextFormat& format,
@@ -125,29 +142,40 @@ json placeholder_value(const table::EncodedColumn& column) {
   return number == nullptr || number->median ? json() : json(0);
 }
 
-std::vector<std::uint32_t> replace_invalid_rows(json& rows, const table::Encoder& encoder) {
+table::Table table_in(const json& rows,
+                      const model::Signature& signature,
+                      std::span<const std::string> texts) {
+  const table::Encoder& encoder = signature.encoder;
+  const table::Header& header = encoder.header();
   check_shape(rows, encoder.columns());
-  std::vector<std::uint32_t> invalid_rows;
-  for (std::uint32_t n = 0; n < rows.size(); ++n) {
-    try {
-      table::CellRows single_row;
-      add_cells(rows[n], n, encoder, single_row);
-      static_cast<void>(encoder.encode(single_row, 0, 1));
-    } catch (const Error&) {
-      invalid_rows.push_back(n);
+  table::Table table = {.columns = {},
+                        .has_header = header.has_header,
+                        .format = header.format,
+                        .bad_rows = undecodable_rows(rows, encoder)};
+  std::map<std::string_view, table::Column> columns;
+  for (std::size_t k = 0; k < encoder.columns().size(); ++k) {
+    const table::EncodedColumn& known = encoder.columns()[k];
+    table::Column& column = columns[known.name];
+    for (std::uint32_t n = 0; n < rows.size(); ++n) {
+      const json& row = rows[n];
+      column.cells.push_back(std::ranges::binary_search(table.bad_rows, n, {}, &table::BadRow::row)
+                                 ? table::Cell()
+                                 : cell_in(row.is_object() ? row[known.name] : row[k],
+                                           known,
+                                           header.format,
+                                           column.texts));
     }
-    if (4 * invalid_rows.size() > rows.size()) {
-      return {};
+  }
+  for (std::size_t n = 0; n < texts.size(); ++n) {
+    table::Column& column = columns[signature.text_columns[n % signature.text_columns.size()]];
+    column.cells.push_back(table::Cell::of_text(column.texts.intern(texts[n])));
+  }
+  for (const std::string& name : header.names) {  // A model without a header needs this order.
+    if (auto entry = columns.extract(name)) {
+      table.columns.emplace_back(std::move(entry.mapped())).name = name;
     }
   }
-  json row = json::array();
-  for (const table::EncodedColumn& column : encoder.columns()) {
-    row.push_back(placeholder_value(column));
-  }
-  for (const std::uint32_t n : invalid_rows) {
-    rows[n] = row;
-  }
-  return invalid_rows;
+  return table;
 }
 
 }  // namespace gradmill::coordinator::web

@@ -2,11 +2,13 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
+#include <string>
 #include <vector>
 
 #include <nlohmann/json.hpp>
 
-#include "table/encode/encoder.h"
+#include "model/signature.h"
 
 namespace gradmill::coordinator::web {
 
@@ -27,9 +29,10 @@ inline constexpr std::uint64_t kParsedFactor = 20;
 /// Returns a value that the column always accepts: missing if it can be imputed, otherwise 0.
 [[nodiscard]] nlohmann::json placeholder_value(const table::EncodedColumn& column);
 
-/// Replaces the rows that cannot be encoded with placeholders and returns their indices. Does
-/// nothing if more than a quarter are invalid, which suggests the wrong table.
-[[nodiscard]] std::vector<std::uint32_t> replace_invalid_rows(nlohmann::json& rows,
-                                                              const table::Encoder& encoder);
+/// Like rows_in(), but builds a table, in which the rows that cannot be decoded are bad rows.
+/// Throws if these are more than a quarter. `texts` is [rows, the signature's text columns].
+[[nodiscard]] table::Table table_in(const nlohmann::json& rows,
+                                    const model::Signature& signature,
+                                    std::span<const std::string> texts);
 
 }  // namespace gradmill::coordinator::web

@@ -11,14 +11,6 @@ namespace {
 /// Small files share chunks, and the store verifies a whole chunk on every read.
 using ChunkCache = LruCache<Digest, std::string_view>;
 
-void check_item_count(std::size_t items) {
-  constexpr std::size_t kStoredItemsMax = 1'000'000;
-  if (items > kStoredItemsMax) {
-    throw invalid_input(
-        "the data has more than a million items; submit the job from the command line");
-  }
-}
-
 std::string read_stored_image(FileStore& store, const FileRef& ref, ChunkCache& chunks) {
   const FileManifest file = store.open(ref);
   std::string bytes;
@@ -45,6 +37,14 @@ std::size_t count_lines(table::ByteInput input) {
 }
 
 }  // namespace
+
+void check_item_count(std::size_t items) {
+  constexpr std::size_t kStoredItemsMax = 1'000'000;
+  if (items > kStoredItemsMax) {
+    throw invalid_input(
+        "the data has more than a million items; submit the job from the command line");
+  }
+}
 
 engine::ItemSet stored_images(FileStore& store, const std::string& folder, std::size_t limit) {
   if (!folder.ends_with('/')) {

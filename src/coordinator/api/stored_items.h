@@ -24,4 +24,8 @@ namespace gradmill::coordinator::web {
                                            const model::Signature& signature,
                                            std::size_t limit);
 
+/// Throws Error(kInvalidInput) if a list of `count` items would take too much of the coordinator's
+/// memory.
+void check_item_count(std::size_t count);
+
 }  // namespace gradmill::coordinator::web

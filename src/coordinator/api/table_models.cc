@@ -2,22 +2,20 @@
 
 #include <fmt/core.h>
 
-#include "coordinator/api/json_body.h"
-#include "engine/predict/prediction_json.h"
 #include "net/http/message.h"
 
 namespace gradmill::coordinator::web {
 
 TableModel describe_outputs(std::shared_ptr<const ServedModel> served,
-                            std::vector<std::string> labels) {
+                            const table::Header& header) {
   constexpr std::uint64_t kNumberBytesMax = 26;
   TableModel model;
-  model.name_in_json = json_line(served->model);
+  model.outputs = {*served, header};
   model.json_row_bytes =
       (3 + served->layout.target_count + served->layout.embedding) * kNumberBytesMax;
   std::size_t longest = 0;
-  for (const std::string& label : labels) {
-    const std::size_t bytes = model.labels_in_json.emplace_back(json_line(label)).size();
+  for (const std::string& label : model.outputs.labels_in_json) {
+    const std::size_t bytes = label.size();
     model.json_row_bytes += served->layout.probabilities > 0 ? bytes + kNumberBytesMax : 0;
     longest = std::max(longest, bytes);
   }
@@ -29,7 +27,6 @@ TableModel describe_outputs(std::shared_ptr<const ServedModel> served,
                                                 3 * kNumberBytesMax + label_bytes +
                                                     served->layout.target_count * kNumberBytesMax +
                                                     served->layout.value_bytes());
-  model.labels = std::move(labels);
   model.served = std::move(served);
   return model;
 }
@@ -51,8 +48,7 @@ std::shared_ptr<const TableModel> TableModels::find(const std::string& reference
     return cached;
   }
   const std::shared_ptr<const model::Signature> signature = predictor_.signature(*served);
-  auto model =
-      std::make_shared<TableModel>(describe_outputs(served, engine::output_labels(*signature)));
+  auto model = std::make_shared<TableModel>(describe_outputs(served, signature->encoder.header()));
   model->signature = signature;
   if (!model->signature->encoder.columns().empty()) {
     model->inputs = exchange::graph_inputs(model->signature->encoder);
@@ -68,12 +64,12 @@ std::shared_ptr<const TableModel> TableModels::find(const std::string& reference
   return model;
 }
 
-std::vector<std::string> TableModels::notes_on(const std::string& reference,
-                                               const TableModel& model) const {
+Diagnostics TableModels::warnings_on(const std::string& reference, const TableModel& model) const {
   if (reference != model.served->model || coordinator_.models().champion_of(reference) > 0) {
     return {};
   }
-  return {reference + " has no champion; using its newest version"};
+  return {
+      {.code = "no_champion", .message = reference + " has no champion; using its newest version"}};
 }
 
 }  // namespace gradmill::coordinator::web

@@ -6,10 +6,12 @@
 #include <string>
 #include <vector>
 
+#include "base/diagnostic.h"
 #include "base/lru_cache.h"
 #include "coordinator/api/item_rows.h"
 #include "coordinator/service/coordinator.h"
 #include "coordinator/serving/remote_predictor.h"
+#include "engine/predict/output_columns.h"
 #include "model/exchange/onnx_file.h"
 
 namespace gradmill::coordinator::web {
@@ -23,16 +25,14 @@ struct TableModel {
   std::shared_ptr<const model::Signature> signature;
   std::vector<exchange::GraphInput> inputs;  ///< The encoder's inputs, as in an ONNX export.
   ItemColumns item_columns;
-  std::string name_in_json;
-  std::vector<std::string> labels;  ///< See engine::output_labels().
-  std::vector<std::string> labels_in_json;
+  engine::OutputNames outputs;
   std::uint64_t json_row_bytes = 0;  ///< An upper bound for one prediction in JSON.
   std::uint64_t csv_row_bytes = 0;   ///< The same for CSV, which has only the top class.
 };
 
 /// Returns what is needed to write predictions: everything except the description of the inputs.
 [[nodiscard]] TableModel describe_outputs(std::shared_ptr<const ServedModel> served,
-                                          std::vector<std::string> labels);
+                                          const table::Header& header);
 
 /// Throws http::HttpError(413) if `rows` predictions could exceed kResponseBytesMax.
 void check_response_size(std::uint64_t row_bytes, std::size_t rows);
@@ -46,9 +46,9 @@ class TableModels {
 
   /// Resolves a model reference. Throws as ModelSource::resolve() does.
   [[nodiscard]] std::shared_ptr<const TableModel> find(const std::string& reference);
-  /// Returns a note if `reference` fell back to the newest version for lack of a champion.
-  [[nodiscard]] std::vector<std::string> notes_on(const std::string& reference,
-                                                  const TableModel& model) const;
+  /// Returns a warning if `reference` fell back to the newest version for lack of a champion.
+  [[nodiscard]] Diagnostics warnings_on(const std::string& reference,
+                                        const TableModel& model) const;
 
  private:
   Coordinator& coordinator_;

@@ -16,6 +16,7 @@
 #include "ml/training_config.h"
 #include "protocol/file_name.h"
 #include "protocol/prediction.h"
+#include "protocol/promotion.h"
 
 namespace gradmill::coordinator {
 
@@ -102,13 +103,6 @@ struct ModelVersion {
 
 /// Returns the inputs and outputs of a version as nodes serve it.
 [[nodiscard]] ServedModel served_model_of(const ModelVersion& version);
-
-/// Two versions measured on the same rows, by the metric of the candidate for promotion.
-struct Remeasurement {
-  std::uint32_t against = 0;  ///< The version that the alias points to.
-  double ours = 0;
-  double theirs = 0;
-};
 
 /// Why an alias moved.
 enum class AliasChange {

@@ -1,6 +1,7 @@
 #include "coordinator/registry/model_registry.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include <fmt/format.h>
@@ -69,47 +70,59 @@ void check_is_better(const ModelVersion& version,
                      const std::optional<Remeasurement>& measured) {
   const std::string name = version_reference(version.model, version.version);
   const std::string other = version_reference(version.model, before.version);
-  const std::string ending = ", which is " + alias + "; use --force to promote it anyway";
+  const std::string ending = ", which is " + alias;
   if (version.objective != before.objective ||
       !has_same_interface(served_model_of(version), served_model_of(before))) {
-    throw invalid_input(
+    throw promotion_refused(
         fmt::format("{} differs in its features or outputs from {}{}", name, other, ending));
   }
   if (before.lineage.suspects_leak && !version.lineage.suspects_leak) {
     return;
   }
   if (version.lineage.suspects_leak && !before.lineage.suspects_leak) {
-    throw invalid_input(
+    throw promotion_refused(
         fmt::format("{} has a suspected target leak, unlike {}{}", name, other, ending));
   }
-  const bool is_by_error = version.lineage.metric.empty();
-  const Metric& metric = metric_by_name(version.lineage.metric, version.objective);
-  std::optional<double> ours = recorded(version, version);
-  std::optional<double> theirs = recorded(before, version);
-  const bool is_measured = measured && measured->against == before.version;
-  if (is_measured) {
-    ours = measured->ours;
-    theirs = measured->theirs;
-  } else if (ours && theirs && version.lineage.validation_rows != before.lineage.validation_rows) {
-    throw invalid_input(
+  const bool is_measured = measured && measured->incumbent_version == before.version;
+  // Returns the selection metric of `judge`, and its values for the candidate and the incumbent.
+  const auto scores_by = [&](const ModelVersion& judge) {
+    const Metric& metric = metric_by_name(judge.lineage.metric, judge.objective);
+    return is_measured ? std::tuple(metric,
+                                    value_of(metric, measured->candidate_metrics),
+                                    value_of(metric, measured->incumbent_metrics))
+                       : std::tuple(metric, recorded(version, judge), recorded(before, judge));
+  };
+  auto [metric, candidate, incumbent] = scores_by(version);
+  if (!is_measured && candidate && incumbent &&
+      version.lineage.validation_rows != before.lineage.validation_rows) {
+    throw promotion_refused(
         fmt::format("{} was not validated on the same rows as {}{}", name, other, ending));
   }
-  if (!ours || !theirs || !(metric.cost(*ours) < metric.cost(*theirs))) {
-    throw invalid_input(fmt::format("the {} of {} ({}) is not {} than that of {} ({}){}",
-                                    is_by_error ? "validation error" : version.lineage.metric,
-                                    name,
-                                    error_text(ours),
-                                    metric.higher_is_better ? "higher" : "lower",
-                                    other,
-                                    error_text(theirs),
-                                    ending));
+  if (!candidate || !incumbent || !(metric.cost(*candidate) < metric.cost(*incumbent))) {
+    throw promotion_refused(
+        fmt::format("the {} of {} ({}) is not {} than that of {} ({}){}",
+                    version.lineage.metric.empty() ? "validation error" : metric.name,
+                    name,
+                    error_text(candidate),
+                    metric.higher_is_better ? "higher" : "lower",
+                    other,
+                    error_text(incumbent),
+                    ending));
   }
-  ours = recorded(version, before);
-  theirs = recorded(before, before);
-  // A remeasurement has only one metric; the client has already compared the holder's.
-  if (!is_measured && ours && theirs && before.lineage.warning.empty()) {
-    const Metric& of_holder = metric_by_name(before.lineage.metric, before.objective);
-    check_is_no_worse(of_holder, {name, *ours}, {other, *theirs}, alias);
+  // Without this check, two versions with different metrics could each replace the other. The score
+  // of an incumbent with a quality warning may be due to guessing.
+  std::tie(metric, candidate, incumbent) = scores_by(before);
+  if (candidate && incumbent && before.lineage.warning.empty() &&
+      metric.cost(*candidate) > metric.cost(*incumbent)) {
+    throw promotion_refused(
+        fmt::format("{}, which is {}, is ranked by {} ({}), and the value for {} is {} ({})",
+                    other,
+                    alias,
+                    metric.name,
+                    error_text(incumbent),
+                    name,
+                    metric.higher_is_better ? "lower" : "higher",
+                    error_text(candidate)));
   }
 }
 

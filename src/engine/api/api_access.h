@@ -13,6 +13,7 @@
 #include "engine/embed/head_training.h"
 #include "engine/local/local_training.h"
 #include "engine/plan/training_job.h"
+#include "engine/predict/row_details.h"
 #include "gradmill/gradmill.h"
 #include "model/formats/model_file.h"
 #include "model/model.h"
@@ -71,7 +72,8 @@ using BackboneOpener = std::function<FeatureExtractor(const std::string& source)
                                                    std::span<const InputItem> items,
                                                    const RunOptions& options);
 
-[[nodiscard]] PredictionResult to_prediction_result(const PredictionsView& view);
+[[nodiscard]] PredictionResult to_prediction_result(const PredictionsView& view,
+                                                    const RowDetails& details = {});
 
 /// Resolves RunOptions::threads. Throws Error(kInvalidInput) if it is out of range.
 [[nodiscard]] int thread_count(const RunOptions& options);

@@ -1,6 +1,7 @@
 #include "gradmill/model.h"
 
 #include <algorithm>
+#include <iterator>
 #include <limits>
 #include <utility>
 
@@ -9,15 +10,13 @@
 #include "base/error.h"
 #include "base/processors.h"
 #include "engine/api/api_access.h"
-#include "engine/predict/prediction_job.h"
-#include "engine/predict/prediction_json.h"
+#include "engine/evaluate/evaluation.h"
 #include "model/evaluation/prediction_intervals.h"
 #include "model/evaluation/trained_model.h"
 #include "model/exchange/model_format.h"
 #include "model/explanation/importance.h"
 #include "model/explanation/shapley.h"
 #include "model/pretrained/runtime.h"
-#include "model/scoring.h"
 #include "table/read/read_table.h"
 
 namespace gradmill {
@@ -30,14 +29,6 @@ struct Model::Impl {
 };
 
 namespace {
-
-PredictionResult predict_to_arrays(const model::Model& loaded,
-                                   const model::Batch& batch,
-                                   const RunOptions& options) {
-  const Predictions predictions =
-      loaded.predict(batch, {engine::thread_count(options), options.stop});
-  return engine::to_prediction_result(predictions.view(loaded.layout()));
-}
 
 bool accepts_tables(const model::Signature& signature) {
   return !signature.backbone || !signature.text_columns.empty();
@@ -53,41 +44,41 @@ const model::Signature& table_signature(const model::Model& loaded) {
   return signature;
 }
 
-/// Matches a table to the model's columns, and returns its incomplete rows.
-model::Rows prepare_source(const model::Model& loaded, engine::SourceTable& source) {
-  model::Rows incomplete;
-  table_signature(loaded).prepare_table(source.table, source.files.front(), &incomplete);
-  return incomplete;
+engine::PredictionInput dataset_input(const model::Model& loaded, Dataset& data) {
+  engine::SourceTable& source = engine::ApiAccess::contents(data);
+  return engine::table_input(
+      table_signature(loaded), std::move(source.table), source.files.front());
 }
 
 ImportanceResult importance_with_warnings(const model::Model& loaded,
-                                          const table::Table& table,
-                                          const model::Rows& incomplete,
+                                          const engine::PredictionInput& input,
                                           const ImportanceOptions& importance,
                                           const RunOptions& options) {
-  ImportanceResult result = model::permutation_importance(
-      loaded, table, incomplete, importance, {engine::thread_count(options), options.stop});
-  const model::Signature& signature = loaded.signature();
-  result.warnings =
-      engine::label_warnings("the model", signature, table, signature.labelled_rows(table));
-  result.warnings.insert(result.warnings.end(), table.notes.begin(), table.notes.end());
+  ImportanceResult result =
+      model::permutation_importance(loaded,
+                                    input.table,
+                                    input.incomplete,
+                                    importance,
+                                    {engine::thread_count(options), options.stop});
+  result.warnings = engine::ground_truth(input, loaded.signature()).warnings;
+  std::ranges::move(input.all_warnings(), std::back_inserter(result.warnings));
   return result;
 }
 
 }  // namespace
 
-PredictionResult engine::to_prediction_result(const PredictionsView& view) {
+PredictionResult engine::to_prediction_result(const PredictionsView& view,
+                                              const RowDetails& details) {
   const bool is_classifier = view.layout.class_bytes() > 0;
   PredictionResult result;
   result.rows = view.rows();
-  result.outputs =
-      std::max({view.layout.probabilities, view.layout.target_count, view.layout.embedding});
+  result.outputs = view.layout.outputs();
   result.values.assign(result.rows * result.outputs, std::numeric_limits<double>::quiet_NaN());
   result.classes.assign(is_classifier ? result.rows : 0, -1);
   for (std::size_t row = 0; row < result.rows; ++row) {
     double* const values = result.values.data() + row * result.outputs;
     if (const std::optional<RowPrediction> predicted = view.at(row); !predicted) {
-      result.errors[row] = engine::prediction_error_message(view, row);
+      result.errors[row] = details.error(row, view.error_at(row).value());
     } else if (is_classifier) {
       result.classes[row] = predicted->index;
       std::ranges::copy(predicted->probabilities, values);
@@ -202,19 +193,18 @@ Dataset Model::read(const std::string& path, const std::string& sheet) const {
   const std::vector<std::string> files = table::list_table_files(path);
   return engine::ApiAccess::make_dataset(
       {table::read_table(
-           files, table_signature(*impl_->loaded).encoder.header().read_options({.sheet = sheet})),
+           files, engine::input_read_options(table_signature(*impl_->loaded), {.sheet = sheet})),
        files});
 }
 
 PredictionResult engine::predict_table(const model::Model& loaded,
                                        Dataset data,
                                        const RunOptions& options) {
-  engine::SourceTable& source = engine::ApiAccess::contents(data);
-  const model::Rows incomplete = prepare_source(loaded, source);
-  const model::Rows rows = model::rows_from(0, source.table.rows());
-  PredictionResult result =
-      predict_to_arrays(loaded, model::TableRows{&source.table, rows, incomplete}, options);
-  result.warnings = std::move(source.table.notes);
+  PredictionInput input = dataset_input(loaded, data);
+  const Predictions predictions =
+      predict_range(loaded, input, 0, input.rows(), {thread_count(options), options.stop});
+  PredictionResult result = to_prediction_result(predictions.view(loaded.layout()), input.details);
+  result.warnings = std::move(input.warnings);
   return result;
 }
 
@@ -243,7 +233,9 @@ PredictionResult Model::predict(const MatrixView& matrix, const RunOptions& opti
         }
       },
       matrix.values);
-  return predict_to_arrays(*impl_->loaded, model::RecordRows{&records, rows}, options);
+  const Predictions predictions = impl_->loaded->predict(
+      model::RecordRows{&records, rows}, {engine::thread_count(options), options.stop});
+  return engine::to_prediction_result(predictions.view(impl_->loaded->layout()));
 }
 
 IntervalResult Model::intervals(const PredictionResult& predictions, double coverage) const {
@@ -290,56 +282,56 @@ PredictionResult Model::embed(std::span<const InputItem> items, const RunOptions
 }
 
 std::map<std::string, double> Model::evaluate(Dataset data, const RunOptions& options) const {
-  engine::SourceTable& source = engine::ApiAccess::contents(data);
-  const model::Rows incomplete = prepare_source(*impl_->loaded, source);
-  return model::measure(
-      *impl_->loaded, source.table, {engine::thread_count(options), options.stop}, incomplete);
+  const engine::PredictionInput input = dataset_input(*impl_->loaded, data);
+  // The result cannot carry a warning, and the metrics of the remaining rows would mislead.
+  if (4 * input.incomplete.size() > input.rows()) {
+    throw invalid_input("over a quarter of the rows are unusable: " +
+                        input.table.bad_rows.front().message);
+  }
+  return engine::evaluate(*impl_->loaded, input, {engine::thread_count(options), options.stop});
 }
 
 ImportanceResult Model::permutation_importance(Dataset data,
                                                const ImportanceOptions& importance,
                                                const RunOptions& options) const {
-  engine::SourceTable& source = engine::ApiAccess::contents(data);
-  const model::Rows incomplete = prepare_source(*impl_->loaded, source);
-  return importance_with_warnings(*impl_->loaded, source.table, incomplete, importance, options);
+  const engine::PredictionInput input = dataset_input(*impl_->loaded, data);
+  return importance_with_warnings(*impl_->loaded, input, importance, options);
 }
 
 ImportanceResult Model::permutation_importance(Dataset features,
                                                Dataset targets,
                                                const ImportanceOptions& importance,
                                                const RunOptions& options) const {
-  engine::SourceTable& source = engine::ApiAccess::contents(features);
-  const model::Rows incomplete = prepare_source(*impl_->loaded, source);
+  engine::PredictionInput input = dataset_input(*impl_->loaded, features);
   table::Table& truth = engine::ApiAccess::contents(targets).table;
   const std::vector<std::string>& names = target_names();
-  if (truth.rows() != source.table.rows() || truth.columns.size() != names.size()) {
+  if (truth.rows() != input.table.rows() || truth.columns.size() != names.size()) {
     throw invalid_input(fmt::format("the targets have the shape ({}, {}); expected ({}, {})",
                                     truth.rows(),
                                     truth.columns.size(),
-                                    source.table.rows(),
+                                    input.table.rows(),
                                     names.size()));
   }
   for (std::size_t k = 0; k < names.size(); ++k) {
-    std::erase_if(source.table.columns,
+    std::erase_if(input.table.columns,
                   [&](const table::Column& column) { return column.name == names[k]; });
-    source.table.columns.emplace_back(std::move(truth.columns[k])).name = names[k];
+    input.table.columns.emplace_back(std::move(truth.columns[k])).name = names[k];
   }
-  return importance_with_warnings(*impl_->loaded, source.table, incomplete, importance, options);
+  return importance_with_warnings(*impl_->loaded, input, importance, options);
 }
 
 ShapleyResult Model::shapley_values(Dataset data,
                                     std::size_t row,
                                     const ShapleyOptions& shapley,
                                     const RunOptions& options) const {
-  engine::SourceTable& source = engine::ApiAccess::contents(data);
-  const model::Rows incomplete = prepare_source(*impl_->loaded, source);
+  const engine::PredictionInput input = dataset_input(*impl_->loaded, data);
   ShapleyResult result = model::shapley_values(*impl_->loaded,
-                                               source.table,
-                                               incomplete,
+                                               input.table,
+                                               input.incomplete,
                                                row,
                                                shapley,
                                                {engine::thread_count(options), options.stop});
-  result.warnings = std::move(source.table.notes);
+  result.warnings = input.all_warnings();
   return result;
 }
 

@@ -84,7 +84,10 @@ class TrainingJobBuilder {
     if (!options_.init_from.empty()) {
       warm_start_.emplace(options_);
       signature_ = warm_start_->signature();
-      signature_.prepare_table(data_.training, data_.files.training.front());
+      for (const Diagnostic& warning :
+           signature_.prepare_table(data_.training, data_.files.training.front())) {
+        data_.training.notes.push_back(warning.text());
+      }
     }
     analyze_table();
     choose_embedded_columns();

@@ -43,7 +43,9 @@ model::Rows labelled_validation_rows(DataSet& data,
                                      const model::Signature& signature,
                                      table::Schema& schema) {
   const std::string& name = data.files.validation.front();
-  signature.prepare_table(*data.validation, name);
+  for (const Diagnostic& warning : signature.prepare_table(*data.validation, name)) {
+    data.validation->notes.push_back(warning.text());
+  }
   for (const std::string& line : data.validation->notes) {
     schema.notes.push_back("validation data: " + line);
   }

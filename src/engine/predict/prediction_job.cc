@@ -11,8 +11,8 @@
 #include <fmt/core.h>
 
 #include "base/error.h"
-#include "base/plain_text.h"
 #include "engine/encode/item_sharder.h"
+#include "engine/evaluate/evaluation.h"
 #include "model/formats/shard_blob.h"
 #include "protocol/model_name.h"
 #include "protocol/row_mark.h"
@@ -72,26 +72,23 @@ std::uint16_t label_for(RowMark mark, std::size_t row, const ServedModel& model)
   return static_cast<std::uint16_t>(label);
 }
 
-/// Returns the class index or RowMark of each row, and appends warnings to `notes`.
-std::vector<std::uint16_t> job_labels(const table::Table& table,
+/// Returns the class index or RowMark of each of `rows` rows, and appends the label warnings to
+/// `job`. Calls truth_of(model name) only if the plan is labelled.
+std::vector<std::uint16_t> job_labels(std::size_t rows,
                                       const model::Rows& incomplete,
-                                      const model::Signature& signature,
                                       const PredictionPlan& plan,
-                                      std::vector<std::string>& notes) {
+                                      const auto& truth_of,
+                                      PredictionJob& job) {
   const ServedModel& model = plan.model;
-  std::vector<std::uint16_t> labels(table.rows());
+  std::vector<std::uint16_t> labels(rows);
   if (plan.labelled) {
-    const model::Rows places = model::rows_from(0, table.rows());
-    const model::Rows labelled = signature.labelled_rows(table);
-    labels = signature.ground_truth(table, places).labels;
-    for (const std::uint32_t row : places) {
-      if (!std::binary_search(labelled.begin(), labelled.end(), row)) {
-        labels[row] = label_for(RowMark::kNoLabel, row, model);
-      }
+    const GroundTruth truth = truth_of(version_reference(model.model, model.version));
+    for (std::size_t row = 0, n = 0; row < rows; ++row) {
+      labels[row] = n < truth.rows.size() && truth.rows[n] == row
+                        ? truth.values.labels.at(n++)
+                        : label_for(RowMark::kNoLabel, row, model);
     }
-    const std::vector<std::string> warnings =
-        label_warnings(version_reference(model.model, model.version), signature, table, labelled);
-    notes.insert(notes.end(), warnings.begin(), warnings.end());
+    job.warnings.insert(job.warnings.end(), truth.warnings.begin(), truth.warnings.end());
   }
   for (const std::uint32_t row : incomplete) {
     const bool counts = labels[row] != label_of(RowMark::kNoLabel, model.labels.size());
@@ -134,34 +131,6 @@ std::vector<Blob> text_row_shards(const table::Table& table,
   return sharder.finish();
 }
 
-std::string unlabelled_warning(std::size_t unlabelled, std::size_t rows) {
-  return fmt::format(
-      "rows without a label: {} of {}; they are excluded from the metrics", unlabelled, rows);
-}
-
-std::vector<std::string> item_job_warnings(std::span<const Item> items,
-                                           const std::vector<std::uint16_t>& labels,
-                                           const ServedModel& model) {
-  std::vector<std::string> lines;
-  const std::size_t classes = model.labels.size();
-  if (const auto count = std::ranges::count(labels, label_of(RowMark::kNoLabel, classes));
-      count > 0) {
-    lines.push_back(unlabelled_warning(static_cast<std::size_t>(count), items.size()));
-  }
-  const auto unknown = std::ranges::find(labels, label_of(RowMark::kUnknownLabel, classes));
-  if (unknown != labels.end()) {
-    constexpr std::size_t kQuotedBytesMax = 60;
-    const Item& example = items[static_cast<std::size_t>(unknown - labels.begin())];
-    lines.push_back(
-        fmt::format("rows with a label unknown to {}: {} of {}, such as {}; they count as wrong",
-                    version_reference(model.model, model.version),
-                    std::ranges::count(labels, *unknown),
-                    items.size(),
-                    quoted_value(example.label, kQuotedBytesMax)));
-  }
-  return lines;
-}
-
 JobSpecification prediction_specification(PredictionPlan plan, const std::vector<Blob>& shards) {
   JobSpecification specification = {std::move(plan), std::vector<BlobRef>(shards.size())};
   std::ranges::transform(shards, specification.shards.begin(), &Blob::ref);
@@ -171,42 +140,37 @@ JobSpecification prediction_specification(PredictionPlan plan, const std::vector
 
 }  // namespace
 
-std::vector<std::string> label_warnings(const std::string& model,
-                                        const model::Signature& signature,
-                                        const table::Table& table,
-                                        const model::Rows& labelled) {
-  std::vector<std::string> lines;
-  if (labelled.size() < table.rows()) {
-    lines.push_back(unlabelled_warning(table.rows() - labelled.size(), table.rows()));
-  }
-  if (const std::string unknown = signature.unknown_labels(table, labelled); !unknown.empty()) {
-    lines.push_back("rows with a label unknown to " + model + ": " + unknown);
-  }
-  return lines;
-}
-
-PredictionJob make_prediction_job(const table::Table& table,
-                                  const model::Rows& incomplete,
+PredictionJob make_prediction_job(const PredictionInput& input,
                                   const model::Signature& signature,
                                   PredictionPlan plan) {
+  if (!input.is_table()) {
+    return make_item_job(input.items, std::move(plan));
+  }
   PredictionJob job;
-  if (!signature.text_columns.empty()) {
+  job.warnings = input.warnings;
+  const auto truth_of = [&](const std::string& name) {
+    return ground_truth(input, signature, name);
+  };
+  const auto labels = [&] {
+    return job_labels(input.rows(), input.incomplete, plan, truth_of, job);
+  };
+  if (signature.backbone) {
     complete_plan(plan, ElementType::kItem);
-    job.blobs = text_row_shards(table,
-                                signature,
-                                job_labels(table, incomplete, signature, plan, job.notes),
-                                plan.batch_rows);
-  } else if (plan.model.backbone) {
-    throw invalid_input(
-        fmt::format("model '{}' takes images or texts, not table rows", plan.model.model));
+    job.blobs = text_row_shards(input.table, signature, labels(), plan.batch_rows);
   } else {
-    ml::Shard all = signature.features(table, model::rows_from(0, table.rows()));
+    ml::Shard all = signature.features(input.table, model::rows_from(0, input.rows()));
     complete_plan(plan, model::raw_rows(all).elements);
-    all.labels = job_labels(table, incomplete, signature, plan, job.notes);
+    all.labels = labels();
     job.blobs = feature_shards(all, plan.batch_rows);
   }
-  job.notes.insert(job.notes.end(), table.notes.begin(), table.notes.end());
-  job.specification = prediction_specification(std::move(plan), job.blobs);
+  const SharedBytes& details = input.details.bytes();
+  if (details) {
+    plan.row_details = BlobRef{sha256(*details), details->size()};
+  }
+  job.specification = prediction_specification(plan, job.blobs);
+  if (plan.row_details) {
+    job.blobs.push_back({*plan.row_details, details});
+  }
   return job;
 }
 
@@ -221,12 +185,10 @@ PredictionJob make_item_job(std::span<const Item> items, PredictionPlan plan) {
   }
   complete_plan(plan, ElementType::kItem);
   PredictionJob job;
-  std::vector<std::uint16_t> labels(items.size());
-  if (plan.labelled) {
-    std::ranges::transform(
-        items, labels.begin(), [&](const Item& item) { return item_label(item, model.labels); });
-    job.notes = item_job_warnings(items, labels, model);
-  }
+  const auto truth_of = [&](const std::string& name) {
+    return ground_truth(items, model.labels, name);
+  };
+  const std::vector<std::uint16_t> labels = job_labels(items.size(), {}, plan, truth_of, job);
   ItemSharder sharder(plan.batch_rows);
   for (std::size_t row = 0; row < items.size(); ++row) {
     const std::string content = items[row].read();

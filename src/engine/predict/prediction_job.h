@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "engine/read/item_set.h"
-#include "model/signature.h"
+#include "base/diagnostic.h"
+#include "engine/predict/prediction_input.h"
 #include "protocol/job_specification.h"
 
 namespace gradmill::engine {
@@ -14,15 +14,14 @@ struct PredictionJob {
   JobSpecification specification;
   /// The serialised input shards, which the job specification refers to by digest.
   std::vector<Blob> blobs;
-  std::vector<std::string> notes;  ///< One-line warnings about the input data.
+  Diagnostics warnings;  ///< One-line warnings about the input data.
 };
 
-/// Encodes and shards `table` into a job that predicts every row.
+/// Encodes and shards `input` into a job that predicts every row, and that stores the row details.
 ///
-/// `table` and `incomplete` must come from Signature::prepare_table(). If `plan.batch_rows` is 0, a
-/// default batch size is chosen. Throws Error(kInvalidInput) if the job exceeds a limit.
-[[nodiscard]] PredictionJob make_prediction_job(const table::Table& table,
-                                                const model::Rows& incomplete,
+/// If `plan.batch_rows` is 0, a default batch size is chosen. Throws Error(kInvalidInput) if the
+/// job exceeds a limit, and like ground_truth() if the plan is labelled.
+[[nodiscard]] PredictionJob make_prediction_job(const PredictionInput& input,
                                                 const model::Signature& signature,
                                                 PredictionPlan plan);
 
@@ -32,12 +31,5 @@ struct PredictionJob {
 /// Returns the plan of a job that embeds items with the backbone of `model`. Throws
 /// Error(kInvalidInput) if the model has no embeddings.
 [[nodiscard]] PredictionPlan embedding_plan(ServedModel model);
-
-/// Returns warnings about rows whose label is missing or unknown to the model. `labelled` lists the
-/// rows that have a label; `model` is the model name to use in the messages.
-[[nodiscard]] std::vector<std::string> label_warnings(const std::string& model,
-                                                      const model::Signature& signature,
-                                                      const table::Table& table,
-                                                      const model::Rows& labelled);
 
 }  // namespace gradmill::engine

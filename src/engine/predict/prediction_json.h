@@ -1,36 +1,27 @@
-// JSON serialisation of predictions, shared by the command line and the HTTP API.
+// The JSON form of a prediction.
 #pragma once
 
-#include <optional>
 #include <string>
-#include <vector>
 
-#include "model/signature.h"
-#include "protocol/prediction.h"
+#include "base/diagnostic.h"
+#include "engine/predict/output_columns.h"
 
 namespace gradmill::engine {
 
-/// Returns a human-readable explanation of why `row` has no prediction.
-[[nodiscard]] std::string prediction_error_message(const PredictionsView& predictions,
-                                                   std::size_t row);
+/// Quotes `text` as a JSON string that is safe to print. Invalid UTF-8 is replaced.
+[[nodiscard]] std::string json_string(const std::string& text);
 
-/// Returns a classifier's labels. A multi-label classifier has two per target, the negative first.
-[[nodiscard]] std::vector<std::string> output_labels(const model::Signature& signature);
+/// Returns a warning as a JSON object, in the form of the IDL type Diagnostic.
+[[nodiscard]] std::string diagnostic_json(const Diagnostic& warning);
 
-/// Returns the index in output_labels() of a multi-label classifier's prediction for `target`.
-[[nodiscard]] inline std::size_t target_label_index(std::size_t target, double probability) {
-  return 2 * target + (probability > 0.5 ? 1 : 0);
-}
-
-/// Appends the prediction for `row` to `to` as a JSON object.
+/// Appends a prediction to `to` as the members of a JSON object, without its braces.
 ///
-/// The keys are `class`, `label`, `probability` and optionally `probabilities` for classification,
-/// `value` or `values` for regression, `values` and `labels` for multi-label classification,
-/// `embedding`, and `error` if there is no prediction. `labels` are the output_labels(), quoted and
-/// escaped as JSON strings.
-void append_json(std::string& to,
-                 const PredictionsView& predictions,
-                 std::size_t row,
-                 const std::vector<std::string>& labels);
+/// A classifier has `class`, `label` and `probability`, and may have `top` and `probabilities`. A
+/// regressor has `value` or `values`, and may have `lower` and `upper`. A multi-label classifier
+/// has `values` and `labels`. Other models have `embedding`.
+void append_json_members(std::string& to,
+                         const RowPrediction& prediction,
+                         const OutputNames& names,
+                         const OutputOptions& options);
 
 }  // namespace gradmill::engine

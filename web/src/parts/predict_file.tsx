@@ -74,8 +74,8 @@ function AsRequest({ version }: Props) {
         </span>
       </div>
       <ErrorMessage error={error} />
-      {response?.notes?.map((note) => (
-        <Warning text={note} />
+      {response?.warnings.map((warning) => (
+        <Warning text={warning.message} />
       ))}
     </>
   );

@@ -130,17 +130,20 @@ std::string reference_for(const Call& call, const wire::PredictDataRequest& requ
   return request.model;
 }
 
-engine::PredictionJob table_job(const Uploads& uploads,
-                                const FileManifest& file,
-                                const model::Signature& signature,
-                                const PredictionPlan& plan) {
-  const table::Encoder& encoder = signature.encoder;
-  table::Table table =
-      uploads.read(file, encoder.header().read_options({.on_bad_rows = table::OnBadRows::kKeep}));
+engine::PredictionInput stored_input(const Uploads& uploads,
+                                     const FileManifest& file,
+                                     const TableModel& model,
+                                     std::uint32_t limit) {
+  const model::Signature& signature = *model.signature;
+  if (limit > 0 || !engine::reads_table_rows(*model.served, file.info.name)) {
+    return {.items = stored_texts(uploads, file, signature, limit)};
+  }
+  table::Table table = uploads.read(file, engine::input_read_options(signature));
   signature.check_encoded_size(table.rows(), kEncodedBytesMax);
-  model::Rows incomplete;
-  signature.prepare_table(table, file.info.name, &incomplete);
-  return engine::make_prediction_job(table, incomplete, signature, plan);
+  if (signature.takes_items()) {
+    check_item_count(table.rows());
+  }
+  return engine::identified_table_input(signature, std::move(table), file.info.name);
 }
 
 wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& request) {
@@ -168,15 +171,18 @@ wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& reque
     job = engine::make_item_job(stored_images(call.backend.files, request.data_id, limit), plan);
   } else {
     submission.options.inputs = {file.info.ref()};
-    job = signature.takes_items()
-              ? engine::make_item_job(stored_texts(uploads, file, signature, limit), plan)
-              : table_job(uploads, file, signature, plan);
+    engine::PredictionInput input = stored_input(uploads, file, *model, limit);
+    input.warnings = input.all_warnings();
+    job = engine::make_prediction_job(input, signature, plan);
   }
   submit_job(call.backend.coordinator, submission, job.specification, job.blobs);
   wire::JobAccepted accepted;
   accepted.job_id = submission.id;
-  accepted.notes = call.backend.models.notes_on(reference, *model);
-  accepted.warnings = job.notes;
+  Diagnostics warnings = call.backend.models.warnings_on(reference, *model);
+  warnings.insert(warnings.end(), job.warnings.begin(), job.warnings.end());
+  for (const Diagnostic& warning : warnings) {
+    accepted.warnings.push_back(warning.text());
+  }
   return accepted;
 }
 

@@ -2,7 +2,6 @@
 #include <fmt/core.h>
 
 #include "coordinator/api/routes/routes.h"
-#include "engine/predict/prediction_json.h"
 #include "model/formats/item_shard.h"
 #include "model/pretrained/runtime.h"
 #include "protocol/row_mark.h"
@@ -91,7 +90,7 @@ wire::JobItem report_item(const PredictionPlan& plan,
     item.__set_actual(labels[input.label]);
   }
   if (const std::optional<RowPrediction> predicted = output.at(position); !predicted) {
-    item.__set_error(engine::prediction_error_message(output, position));
+    item.__set_error(std::string(row_error_text(output.error_at(position).value())));
   } else if (!labels.empty()) {
     item.__set_label(labels.at(predicted->index));
     item.__set_probability(static_cast<double>(predicted->probability));

@@ -2,8 +2,9 @@
 #include <filesystem>
 #include <utility>
 
-#include "coordinator/api/prediction_csv.h"
 #include "coordinator/api/routes/routes.h"
+#include "engine/predict/prediction_input.h"
+#include "engine/predict/prediction_writer.h"
 #include "protocol/model_name.h"
 #include "table/read/read_table.h"
 #include "wire/prediction_convert.h"
@@ -21,8 +22,7 @@ SharedBytes predicted_table(const Call& call,
   Uploads& uploads = call.backend.uploads;
   const Uploads::Reservation reservation(uploads, call.caller(), uploads.bytes_to_reserve(file));
   table::RawRows input;
-  const table::ReadOptions options =
-      model.signature->encoder.header().read_options({.on_bad_rows = table::OnBadRows::kKeep});
+  const table::ReadOptions options = engine::input_read_options(*model.signature);
   const std::size_t rows = table::read_untrusted_table(uploads.stream(file), options, input).rows();
   const auto check_unchanged = [&](bool is_unchanged) {
     if (!is_unchanged) {
@@ -32,12 +32,16 @@ SharedBytes predicted_table(const Call& call,
   check_unchanged(std::cmp_equal(rows, job.prediction.rows));
   BlobBuffer csv =
       coordinator.blobs().cache().allocate(input.text.size() + rows * model.csv_row_bytes);
-  for (std::size_t row = 0; row < rows;) {
-    const JobPredictions part = coordinator.jobs().predictions(job.job_id, row, kRowsAtOnce, {});
+  engine::PredictionWriter writer(model.outputs,
+                                  {.format = engine::OutputFormat::kAppendedCsv, .input = &input},
+                                  [&](std::string_view bytes) { csv.append(bytes); });
+  while (writer.rows() < rows) {
+    const JobPredictions part =
+        coordinator.jobs().predictions(job.job_id, writer.rows(), kRowsAtOnce, {});
     check_unchanged(part.submitted_ms == job.submitted && part.rows > 0);
-    csv.append(prediction_csv(input, model, part.predictions.view(model.served->layout), row));
-    row += part.rows;
+    writer.write(part.predictions.view(model.served->layout));
   }
+  writer.finish();
   return coordinator.blobs().cache().hold(csv.finish());
 }
 
@@ -49,7 +53,7 @@ http::Response download_job_table(Call& call, const wire::GetJobRequest& request
   }
   const ServedModel served = wire::plan_from(job.specification.prediction).model;
   const std::vector<FileRef> inputs = call.backend.coordinator.jobs().inputs(request.job_id);
-  if (inputs.size() != 1 || (served.backbone && served.backbone->input != InputKind::kTextTable)) {
+  if (inputs.size() != 1 || engine::takes_items(served)) {
     throw invalid_input(
         "job '" + request.job_id +
         "' was not submitted with an uploaded table; request its /predictions instead");

@@ -1,9 +1,12 @@
 #include "base/number.h"
 #include "coordinator/api/model_data.h"
 #include "coordinator/api/routes/routes.h"
+#include "engine/evaluate/promotion.h"
 #include "model/exchange/onnx_file.h"
 #include "model/formats/npz_file.h"
+#include "wire/diagnostic_convert.h"
 #include "wire/prediction_convert.h"
+#include "wire/promotion_convert.h"
 
 namespace gradmill::coordinator::web {
 namespace {
@@ -120,6 +123,51 @@ http::Response import_model(Call& call) {
   return json_response(wire::to_json(call.invoke(&Service::importModel, request)));
 }
 
+engine::Promotion compare_for_promotion(const Call& call, const wire::PromotionRequest& request) {
+  Coordinator& coordinator = call.backend.coordinator;
+  Uploads& uploads = call.backend.uploads;
+  std::optional<Uploads::Reservation> reservation;
+  const engine::PromotionSource source = {
+      [&](const std::string& name) {
+        return wire::version_summary_from(coordinator.models().details(name));
+      },
+      [&](const VersionSummary& version) {
+        return wire::training_job_from(coordinator.jobs().details(version.job), version);
+      },
+      [&](const BlobRef& blob) {
+        if (!reservation) {  // Only an evaluation loads blobs, and its size is not known yet.
+          reservation.emplace(uploads, call.caller(), uploads.bytes_max());
+        }
+        return coordinator.results().get_blob(blob);
+      }};
+  const auto read = [&](const table::ReadOptions& options) {
+    return uploads.read(uploads.open(request.validation_id), options);
+  };
+  return engine::prepare_promotion(
+      source, {request.reference, request.alias_name, request.force, request.validation_id, read});
+}
+
+wire::PromotionResult promote_model(Call& call, const wire::PromotionRequest& request) {
+  // A retry gets its first result, even if the versions can no longer be compared.
+  const bool is_retry = call.backend.coordinator.submissions().has_taken("", request.call_id);
+  const engine::Promotion promotion =
+      is_retry ? engine::Promotion{request.reference} : compare_for_promotion(call, request);
+  wire::PromoteModelRequest change;
+  change.reference = promotion.reference;
+  change.alias_name = request.alias_name;
+  change.force = request.force;
+  change.call_id = request.call_id;
+  if (promotion.measured) {
+    change.__set_measured(wire::to_wire(*promotion.measured));
+  }
+  wire::PromotionResult result;
+  result.move = call.invoke(&Service::promoteModel, change).move;
+  result.reference = request.reference;
+  result.notes = promotion.notes;
+  result.warnings = wire::to_wire(promotion.warnings);
+  return result;
+}
+
 /// Rejects an explicit version 0, which would delete all versions.
 wire::DeleteModelResponse delete_model(Call& call, const wire::DeleteModelRequest& request) {
   if (request.version == 0 &&
@@ -169,7 +217,7 @@ Routes model_routes() {
       route("POST /api/v1/models/{reference}:promote",
             "promoteModel",
             "Promote a version to champion or to another alias.",
-            &Service::promoteModel),
+            promote_model),
       route("POST /api/v1/models/{model}:rollback",
             "rollbackModel",
             "Roll an alias back to its previous version.",

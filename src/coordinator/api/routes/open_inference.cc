@@ -12,7 +12,6 @@
 #include "coordinator/api/json_rows.h"
 #include "coordinator/api/routes/routes.h"
 #include "coordinator/api/tensor_rows.h"
-#include "engine/predict/prediction_json.h"
 #include "protocol/model_name.h"
 
 namespace gradmill::coordinator::web {
@@ -114,7 +113,7 @@ void require_all_rows(const PredictionsView& predictions) {
       throw invalid_input(fmt::format(
           "row {}: {}; request the 'error' output to get predictions for the other rows",
           row + 1,
-          engine::prediction_error_message(predictions, row)));
+          std::string(row_error_text(predictions.error_at(row).value()))));
     }
   }
 }
@@ -130,7 +129,7 @@ void visit_elements(const OutputTensor& output,
   for (std::size_t row = 0; row < predictions.rows(); ++row) {
     const std::optional<RowPrediction> prediction = predictions.at(row);
     if (output.name == kErrorOutput.name) {
-      text(prediction ? "" : engine::prediction_error_message(predictions, row));
+      text(prediction ? "" : std::string(row_error_text(predictions.error_at(row).value())));
     } else if (output.name == "label") {
       prediction ? label(prediction->index) : text("");
     } else if (!prediction) {
@@ -158,7 +157,7 @@ void append_data(std::string& to,
   visit_elements(
       output,
       predictions,
-      [&](std::size_t label) { to.append(model.labels_in_json.at(label)) += ','; },
+      [&](std::size_t label) { to.append(model.outputs.labels_in_json.at(label)) += ','; },
       [&](const std::string& text) { to.append(json_line(text)) += ','; },
       [&](auto number) { (std::isnan(number) ? to += "null" : to += number_text(number)) += ','; });
   to.back() = ']';
@@ -188,20 +187,26 @@ std::string binary_data(const OutputTensor& output,
 }
 
 http::Response inference_response(const std::optional<std::string>& id,
-                                  std::span<const std::string> notes,
+                                  std::span<const Diagnostic> warnings,
                                   std::span<const OutputTensor> outputs,
                                   const TableModel& model,
                                   const PredictionsView& predictions) {
   const std::string rows = std::to_string(predictions.rows());
   std::string text;
   text.reserve(512);
-  text.append(R"({"model_name":)").append(model.name_in_json).append(R"(,"model_version":")");
+  text.append(R"({"model_name":)")
+      .append(model.outputs.model_in_json)
+      .append(R"(,"model_version":")");
   text.append(std::to_string(model.served->version)) += '"';
   if (id) {
     text += R"(,"id":)" + json_line(*id);
   }
-  if (!notes.empty()) {
-    text += R"(,"parameters":{"note":)" + json_line(notes.front()) + '}';
+  if (!warnings.empty()) {  // The protocol allows only scalar parameters.
+    std::string lines;
+    for (const Diagnostic& warning : warnings) {
+      lines.append(lines.empty() ? "" : "\n").append(warning.message);
+    }
+    text += R"(,"parameters":{"warnings":)" + json_line(lines) + '}';
   }
   std::string behind;
   for (const OutputTensor& output : outputs) {
@@ -265,11 +270,11 @@ http::Response infer(Call& call) {
   if (!takes_errors) {
     require_all_rows(predictions.view(model->served->layout));
   }
-  return inference_response(request.id,
-                            call.backend.models.notes_on(reference_in(call), *model),
-                            outputs,
-                            *model,
-                            predictions.view(model->served->layout));
+  auto warnings = call.backend.models.warnings_on(reference_in(call), *model);
+  std::ranges::move(model->signature->drift_warnings(rows, invalid_rows),
+                    std::back_inserter(warnings));
+  return inference_response(
+      request.id, warnings, outputs, *model, predictions.view(model->served->layout));
 }
 
 wire::InferenceServer server_metadata(Call& /*call*/, const wire::Nothing& /*request*/) {

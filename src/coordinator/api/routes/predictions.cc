@@ -1,9 +1,9 @@
 #include "base/plain_text.h"
 #include "coordinator/api/json_body.h"
 #include "coordinator/api/json_rows.h"
-#include "coordinator/api/prediction_csv.h"
 #include "coordinator/api/routes/routes.h"
-#include "engine/predict/prediction_json.h"
+#include "engine/predict/prediction_input.h"
+#include "engine/predict/prediction_writer.h"
 #include "model/tabular_model.h"
 #include "table/read/read_table.h"
 #include "wire/job_convert.h"
@@ -12,43 +12,75 @@
 namespace gradmill::coordinator::web {
 namespace {
 
-/// Formats predictions like `predict --format json`.
+/// Returns the first few warnings as headers. CSV cannot carry them, and proxies limit header
+/// sizes.
+http::Fields as_headers(std::span<const Diagnostic> warnings) {
+  http::Fields headers;
+  for (const Diagnostic& warning : warnings.first(std::min<std::size_t>(warnings.size(), 7))) {
+    headers.emplace_back("Gradmill-Warning", plain_line(warning.message));
+  }
+  return headers;
+}
+
 http::Response predictions_response(const TableModel& model,
                                     const Predictions& predictions,
-                                    const std::vector<std::string>& notes = {}) {
-  const PredictionLayout& layout = model.served->layout;
-  const std::size_t rows = predictions.values.size() / layout.value_bytes();
-  std::string text;
-  text.reserve(128 + rows * model.json_row_bytes);
-  text.append("{\"model\": ")
-      .append(model.name_in_json)
-      .append(", \"version\": ")
-      .append(std::to_string(model.served->version))
-      .append(", \"predictions\": [");
-  for (std::size_t row = 0; row < rows; ++row) {
-    text += row == 0 ? "" : ",\n";
-    engine::append_json(text, predictions.view(layout), row, model.labels_in_json);
-  }
-  text += notes.empty() ? "]}\n" : "], \"notes\": " + json_line(notes) + "}\n";
-  return {.type = kJson, .body = std::move(text)};
+                                    Diagnostics warnings,
+                                    engine::OutputOptions options = {}) {
+  const PredictionsView view = predictions.view(model.served->layout);
+  const bool is_json = options.format == engine::OutputFormat::kJson;
+  std::string body;
+  body.reserve(128 + view.rows() * (is_json ? model.json_row_bytes : model.csv_row_bytes));
+  engine::PredictionWriter writer(
+      model.outputs, std::move(options), [&](std::string_view bytes) { body += bytes; });
+  writer.write(view);
+  warnings = writer.warnings(std::move(warnings));
+  writer.finish(warnings);
+  return {.type = is_json ? kJson : "text/csv; charset=utf-8",
+          .body = std::move(body),
+          .headers = is_json ? http::Fields() : as_headers(warnings)};
+}
+
+/// Predicts a checked table. If `appended_to` is set, responds with these rows as CSV.
+http::Response predict_table(Call& call,
+                             const TableModel& model,
+                             engine::PredictionInput input,
+                             std::size_t body_bytes,
+                             Diagnostics warnings,
+                             const table::RawRows* appended_to = nullptr) {
+  const model::Rows rows = model::rows_from(0, input.rows());
+  const std::size_t error_bytes = input.details.bytes() ? input.details.bytes()->size() : 0;
+  const bool is_json = appended_to == nullptr;
+  const Predictions predictions =
+      predict_batch(call,
+                    model,
+                    model::TableRows{&input.table, rows, input.incomplete},
+                    body_bytes + error_bytes,
+                    is_json ? model.json_row_bytes : model.csv_row_bytes);
+  warnings.insert(warnings.end(), input.warnings.begin(), input.warnings.end());
+  return predictions_response(
+      model,
+      predictions,
+      std::move(warnings),
+      {.format = is_json ? engine::OutputFormat::kJson : engine::OutputFormat::kAppendedCsv,
+       .details = std::move(input.details),
+       .input = appended_to});
 }
 
 /// Parses a CSV body and keeps only the model's columns. Parsing needs a reservation, because every
 /// byte may start a column, which takes far more memory than a cell.
-table::Table table_for(const Call& call,
-                       const model::Signature& signature,
-                       const std::string& body,
-                       table::RawRows& written,
-                       model::Rows& incomplete) {
+engine::PredictionInput csv_input(const Call& call,
+                                  const TableModel& model,
+                                  const std::string& body,
+                                  table::RawRows& written) {
+  const model::Signature& signature = *model.signature;
   constexpr std::size_t kSmallBodyBytes = 2048;
   std::optional<Uploads::Reservation> reservation;
   if (body.size() > kSmallBodyBytes) {
     reservation.emplace(call.backend.uploads, call.caller(), body.size());
   }
   table::Table whole = table::read_untrusted_table(
-      {body, "the file"},
-      signature.encoder.header().read_options({.on_bad_rows = table::OnBadRows::kKeep}),
-      written);
+      {body, "the file"}, engine::input_read_options(signature), written);
+  check_response_size(model.csv_row_bytes, whole.rows());  // Before rows get error messages.
   try {
     signature.name_columns(whole);
   } catch (const Error& error) {
@@ -61,42 +93,23 @@ table::Table table_for(const Call& call,
   std::erase_if(whole.columns,
                 [&](const table::Column& column) { return !names.contains(column.name); });
   whole.columns.shrink_to_fit();
-  reservation.reset();
-  signature.prepare_table(whole, "the file", &incomplete);
-  return whole;
+  return engine::table_input(signature, std::move(whole), "the file");
 }
 
-/// Returns the first few notes as headers. CSV cannot carry them, and proxies limit header sizes.
-http::Fields as_headers(std::span<const std::string> notes) {
-  http::Fields headers;
-  for (const std::string& note : notes.first(std::min<std::size_t>(notes.size(), 6))) {
-    headers.emplace_back("Gradmill-Note", plain_line(note));
-  }
-  return headers;
-}
-
-http::Response predict_table(Call& call,
-                             const TableModel& model,
-                             const std::string& body,
-                             std::vector<std::string> notes) {
+http::Response predict_csv(Call& call,
+                           const TableModel& model,
+                           const std::string& body,
+                           Diagnostics warnings) {
   if (model.served->backbone && !model.served->has_encoder) {
     throw wrong_type(call.request(), "application/json, because the model does not take a table");
   }
-  model::Rows incomplete;
   table::RawRows written;
-  const table::Table table = table_for(call, *model.signature, body, written, incomplete);
-  const model::Rows rows = model::rows_from(0, table.rows());
-  const bool wants_table = call.request().header("accept") == kCsv;
-  const std::uint64_t response_row_bytes = wants_table ? model.csv_row_bytes : model.json_row_bytes;
-  const Predictions predictions = predict_batch(
-      call, model, model::TableRows{&table, rows, incomplete}, body.size(), response_row_bytes);
-  notes.insert(notes.end(), table.notes.begin(), table.notes.end());
-  if (wants_table) {
-    return {.type = "text/csv; charset=utf-8",
-            .body = prediction_csv(written, model, predictions.view(model.served->layout)),
-            .headers = as_headers(notes)};
-  }
-  return predictions_response(model, predictions, notes);
+  return predict_table(call,
+                       model,
+                       csv_input(call, model, body, written),
+                       body.size(),
+                       std::move(warnings),
+                       call.request().header("accept") == kCsv ? &written : nullptr);
 }
 
 /// Decodes rows, and throws Error(kInvalidInput) if one cannot be encoded. A single row is checked
@@ -110,47 +123,49 @@ table::CellRows checked_rows(const nlohmann::json& rows, const table::Encoder& e
   return cells;
 }
 
-/// Predicts JSON rows. A few invalid rows get an error each, without failing the request.
+/// Predicts JSON rows. Only rows with invalid values take the slower path through a table.
 http::Response predict_json(Call& call,
                             const TableModel& model,
                             nlohmann::json rows,
                             std::size_t body_bytes,
-                            std::vector<std::string> notes) {
+                            Diagnostics warnings) {
   const table::Encoder& encoder = model.signature->encoder;
   check_response_size(model.json_row_bytes, rows.size());
   const std::vector<std::string> items =
       take_items(rows, model.item_columns, encoder.columns().size());
   table::CellRows cells;
-  model::Rows invalid_rows;
+  std::optional<engine::PredictionInput> input;
   try {
     cells = checked_rows(rows, encoder);
   } catch (const Error& error) {
-    invalid_rows = error.code() == ErrorCode::kInvalidInput ? replace_invalid_rows(rows, encoder)
-                                                            : invalid_rows;
-    if (invalid_rows.empty()) {
+    if (error.code() != ErrorCode::kInvalidInput) {
       throw;
     }
-    cells = rows_in(rows, encoder);
-    notes.emplace_back(error.what());
+    input =
+        engine::table_input(*model.signature, table_in(rows, *model.signature, items), "'rows'");
   }
   for (nlohmann::json& row : rows) {
     row.clear();  // The destructor would first move all cells to a stack of its own.
   }
   const std::size_t count = std::exchange(rows, nullptr).size();
+  if (input) {
+    return predict_table(call, model, *std::move(input), body_bytes, std::move(warnings));
+  }
   const Predictions predictions =
-      predict_records(call, model, {&cells, count, invalid_rows, items}, body_bytes);
-  return predictions_response(model, predictions, notes);
+      predict_records(call, model, {&cells, count, {}, items}, body_bytes);
+  std::ranges::move(model.signature->drift_warnings(cells, {}), std::back_inserter(warnings));
+  return predictions_response(model, predictions, warnings);
 }
 
 http::Response predict_image(Call& call,
                              const TableModel& model,
                              const std::string& body,
-                             const std::vector<std::string>& notes) {
+                             const Diagnostics& warnings) {
   if (!model.item_columns.holds_images) {
     throw wrong_type(call.request(), "application/json, because the model does not take images");
   }
   const model::RecordRows record = {.rows = 1, .texts = {&body, 1}};
-  return predictions_response(model, predict_records(call, model, record, body.size()), notes);
+  return predictions_response(model, predict_records(call, model, record, body.size()), warnings);
 }
 
 http::Response predict_rows(Call& call) {
@@ -178,14 +193,14 @@ http::Response predict_rows(Call& call) {
   }
   const std::shared_ptr<const TableModel> model = call.backend.models.find(reference);
   call.requested_model = model->served;
-  std::vector<std::string> notes = call.backend.models.notes_on(reference, *model);
+  Diagnostics warnings = call.backend.models.warnings_on(reference, *model);
   if (is_image) {
-    return predict_image(call, *model, body, notes);
+    return predict_image(call, *model, body, warnings);
   }
   if (type == kCsv) {
-    return predict_table(call, *model, body, std::move(notes));
+    return predict_csv(call, *model, body, std::move(warnings));
   }
-  return predict_json(call, *model, std::move(fields["rows"]), body.size(), std::move(notes));
+  return predict_json(call, *model, std::move(fields["rows"]), body.size(), std::move(warnings));
 }
 
 /// Collects up to `rows` finished predictions, which may span several output blobs.
@@ -212,18 +227,18 @@ JobPredictions known_predictions(const Call& call,
   return all;
 }
 
-/// Returns the labels for a job's output. Those of a multi-label model are only in its file.
-std::vector<std::string> job_output_labels(const Call& call, const ServedModel& version) {
+/// Returns the names for a job's output. The classes of a multi-label model are only in its file.
+table::Header job_output_header(const Call& call, const ServedModel& version) {
   try {
     if (version.layout.target_count > 1) {
-      return engine::output_labels(*call.backend.predictor.signature(version));
+      return call.backend.predictor.signature(version)->encoder.header();
     }
   } catch (const Error& error) {
     if (error.code() != ErrorCode::kNotFound) {  // The output outlives a deleted model.
       throw;
     }
   }
-  return version.labels;
+  return {};
 }
 
 http::Response job_output(Call& call, const wire::JobOutputRequest& request) {
@@ -233,7 +248,7 @@ http::Response job_output(Call& call, const wire::JobOutputRequest& request) {
   }
   const auto version =
       std::make_shared<ServedModel>(wire::plan_from(job.specification.prediction).model);
-  const TableModel model = describe_outputs(version, job_output_labels(call, *version));
+  const TableModel model = describe_outputs(version, job_output_header(call, *version));
   const auto rows = static_cast<std::uint32_t>(std::clamp<std::uint64_t>(
       kResponseBytesMax / model.json_row_bytes, 1, wire::rows_max_from(request.rows_max)));
   call.exchange.reserve_memory(rows * model.json_row_bytes);
@@ -245,13 +260,18 @@ http::Response job_output(Call& call, const wire::JobOutputRequest& request) {
   if (request.acknowledge && known.ended && call.principal.role >= Role::OPERATOR) {
     call.backend.coordinator.results().note_taken(request.job_id);
   }
-  http::Response response = predictions_response(model, known.predictions);
-  response.body.insert(
-      response.body.rfind('}'),
-      ", \"next_row\": " + (known.ended ? "null" : std::to_string(known.first_row + known.rows)));
-  if (!known.names.empty()) {
-    response.body.insert(response.body.rfind('}'), ", \"names\": " + json_line(known.names));
+  nlohmann::ordered_json page = {{"next_row", nullptr}};
+  if (!known.ended) {
+    page["next_row"] = known.first_row + known.rows;
   }
+  if (!known.names.empty()) {
+    page["names"] = known.names;
+  }
+  http::Response response = {.type = kJson};
+  engine::PredictionWriter writer(
+      model.outputs, {}, [&](std::string_view bytes) { response.body += bytes; });
+  writer.write(known.predictions.view(version->layout));
+  writer.finish({}, json_line(page));  // The submission returned the warnings.
   return response;
 }
 

@@ -1,10 +1,10 @@
-#include "client/report/row_details.h"
+#include "engine/predict/row_details.h"
 
 #include <utility>
 
 #include "base/error.h"
 
-namespace gradmill::client {
+namespace gradmill::engine {
 
 RowDetails::RowDetails(SharedBytes bytes, std::size_t rows)
     : bytes_(std::move(bytes)), records_(split_items(*bytes_)) {
@@ -16,20 +16,19 @@ RowDetails::RowDetails(SharedBytes bytes, std::size_t rows)
   }
 }
 
-RowDetails RowDetails::of(const table::Table& table,
-                          std::span<const table::Column* const> columns) {
+RowDetails RowDetails::of(const table::Table& table, std::span<const table::Column> columns) {
   if (columns.empty() && table.bad_rows.empty()) {
     return {};
   }
   ItemBatch batch;
-  for (const table::Column* const column : columns) {
-    batch.add({.bytes = column->name});
+  for (const table::Column& column : columns) {
+    batch.add({.bytes = column.name});
   }
   batch.add({});
   auto bad = table.bad_rows.begin();
   for (std::uint32_t row = 0; row < table.rows(); ++row) {
-    for (const table::Column* const column : columns) {
-      batch.add({.bytes = column->original_text(row)});
+    for (const table::Column& column : columns) {
+      batch.add({.bytes = column.original_text(row)});
     }
     const bool is_bad = bad != table.bad_rows.end() && bad->row == row;
     batch.add(is_bad ? ItemView{.bytes = (bad++)->message} : ItemView());
@@ -50,4 +49,4 @@ std::string RowDetails::error(std::size_t row, RowError reported) const {
   return message.empty() ? std::string(row_error_text(reported)) : message;
 }
 
-}  // namespace gradmill::client
+}  // namespace gradmill::engine

@@ -11,7 +11,7 @@
 #include "protocol/items.h"
 #include "table/table.h"
 
-namespace gradmill::client {
+namespace gradmill::engine {
 
 /// The passed-through fields of each input row, and the reason why a row is unusable. Immutable.
 ///
@@ -23,9 +23,9 @@ class RowDetails {
   RowDetails() = default;
   /// Parses the bytes() of `rows` rows. Throws Error(kInvalidInput) if they are malformed.
   RowDetails(SharedBytes bytes, std::size_t rows);
-  /// Copies the original text of `columns`, which belong to `table`, and the table's bad rows.
+  /// Copies the original text of `columns`, which come from `table`, and the table's bad rows.
   [[nodiscard]] static RowDetails of(const table::Table& table,
-                                     std::span<const table::Column* const> columns);
+                                     std::span<const table::Column> columns);
 
   /// Returns the serialisation, or null if there is nothing to store.
   [[nodiscard]] const SharedBytes& bytes() const { return bytes_; }
@@ -41,4 +41,4 @@ class RowDetails {
   std::size_t columns_ = 0;
 };
 
-}  // namespace gradmill::client
+}  // namespace gradmill::engine

@@ -1,0 +1,44 @@
+// Scores a model's predictions against the labels of its input.
+#pragma once
+
+#include <cstddef>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/diagnostic.h"
+#include "engine/predict/prediction_input.h"
+#include "ml/metrics/scores.h"
+
+namespace gradmill::engine {
+
+/// The true labels or values of an input.
+struct GroundTruth {
+  model::Rows rows;      ///< The rows that have a label, in ascending order.
+  ml::Shard values;      ///< For each of `rows`; see Signature::ground_truth().
+  Diagnostics warnings;  ///< About missing labels, and labels unknown to the model.
+};
+
+/// Reads the labels of `input`. `model` names the model in messages. Throws Error(kInvalidInput) if
+/// a table lacks a label column, or if no item is labelled with a class of the model.
+[[nodiscard]] GroundTruth ground_truth(const PredictionInput& input,
+                                       const model::Signature& signature,
+                                       const std::string& model = "the model");
+/// Likewise for images or texts, and a model with the classes `labels`.
+[[nodiscard]] GroundTruth ground_truth(std::span<const Item> items,
+                                       const std::vector<std::string>& labels,
+                                       const std::string& model);
+
+/// Adds the predictions for the rows from `first_row` on to `scores`. A row without a prediction
+/// counts as an error in classification, and is skipped in regression.
+void score_predictions(ml::Scores& scores,
+                       const GroundTruth& truth,
+                       std::size_t first_row,
+                       const PredictionsView& predictions);
+
+/// Predicts `input` and returns all metrics. Throws like ground_truth() and Model::predict().
+[[nodiscard]] Metrics evaluate(const model::Model& model,
+                               const PredictionInput& input,
+                               const model::PredictOptions& options);
+
+}  // namespace gradmill::engine

@@ -1,0 +1,20 @@
+// Conversions for promoting a model version.
+#pragma once
+
+#include <wire/coordinator_types.h>
+
+#include "protocol/job_specification.h"
+#include "protocol/promotion.h"
+
+namespace gradmill::wire {
+
+[[nodiscard]] VersionSummary version_summary_from(const ModelDetails& details);
+
+/// Returns the specification of `job`. Throws Error(kNotFound) unless the job trained `version`.
+[[nodiscard]] gradmill::JobSpecification training_job_from(const GetJobResponse& job,
+                                                           const VersionSummary& version);
+
+[[nodiscard]] Remeasurement to_wire(const gradmill::Remeasurement& measured);
+[[nodiscard]] gradmill::Remeasurement remeasurement_from(const Remeasurement& measured);
+
+}  // namespace gradmill::wire
