@@ -211,8 +211,8 @@ def serving(options):
             cluster.client(*rounds(LETTERS, 3))
             cluster.client("predict", "letters", "--row", ROW)
         runs = scaled(options, 5)
-        compare("median latency, 1 connection", "us", clusters, lambda one: load(one, 1)[0], runs)
-        compare("throughput, 64 connections", "/s", clusters, lambda one: load(one, 64)[1], runs)
+        compare("median latency, 1 connection", "us", clusters, lambda target: load(target, 1)[0], runs)
+        compare("throughput, 64 connections", "/s", clusters, lambda target: load(target, 64)[1], runs)
 
 
 def utilisation(options):

@@ -68,7 +68,7 @@ def measure(log: Callable[[str], None]) -> tuple[dict[str, float], dict[str, Cur
     log(f"fair share, {SETTLING + SECONDS:g} s")
     taken = samples()
     curves = {model: rates(taken, model) for model in MODELS}
-    apart = [abs(one - other) / max(one, other)
-             for (_, one), (_, other) in zip(*curves.values())]
+    apart = [abs(value - other) / max(value, other)
+             for (_, value), (_, other) in zip(*curves.values())]
     return {"fair_share_apart_max": max(apart),
             "fair_share_apart_mean": sum(apart) / len(apart)}, curves

@@ -34,16 +34,16 @@ def measure(log: Callable[[str], None]) -> dict[str, float]:
     with Cluster() as cluster:
         folder = Path(cluster.folder.name)
         train(cluster, folder)
-        many, one = folder / "many.csv", folder / "one.csv"
+        many, single = folder / "many.csv", folder / "one.csv"
         write_rows(many, ROWS)
-        write_rows(one, 1)
+        write_rows(single, 1)
         _predict(cluster, "holder", "costly", many, "--batch-size", str(BATCH_ROWS), "--no-wait")
         # The first batches wait for the model.
         while _tasks(cluster, "holder")["queries"] < WARM_UP:
             time.sleep(0.05)
         waits = []
         for number in range(JOBS):
-            _predict(cluster, f"new-{number}", "cheap", one)
+            _predict(cluster, f"new-{number}", "cheap", single)
             waits.append(1000 * _tasks(cluster, f"new-{number}")["queue_seconds"]["mean"])
         if json.loads(cluster.client("job", "show", "holder", "--format", "json"))["state"] != "running":
             raise Failed("the job that holds the slots ended before the measurement")

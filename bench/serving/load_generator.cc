@@ -103,8 +103,8 @@ LoadGenerator::LoadGenerator(std::uint16_t port, std::size_t connections, Call c
         ::connect(connection.fd, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0) {
       fail("connect");
     }
-    const int one = 1;
-    ::setsockopt(connection.fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
+    const int enabled = 1;
+    ::setsockopt(connection.fd, IPPROTO_TCP, TCP_NODELAY, &enabled, sizeof enabled);
     connection.unsent = call_.hello.size();
     connection.write(call_.hello);
     while (!call_.hello.empty() && !receive(connection)) {

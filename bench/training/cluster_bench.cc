@@ -142,9 +142,9 @@ double added_share(const Cluster& with,
   std::vector<double> ratios;
   for (int pair = 0; pair < pairs; ++pair) {
     const bool first = pair % 2 == 0;
-    const double one = train(first ? with : without, words);
+    const double first_seconds = train(first ? with : without, words);
     const double other = train(first ? without : with, words);
-    ratios.push_back(first ? one / other : other / one);
+    ratios.push_back(first ? first_seconds / other : other / first_seconds);
   }
   std::nth_element(ratios.begin(), ratios.begin() + pairs / 2, ratios.end());
   return ratios[static_cast<std::size_t>(pairs / 2)] - 1;

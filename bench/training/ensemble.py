@@ -13,7 +13,7 @@ def measure(log: Callable[[str], None]) -> dict[str, float]:
         with Cluster(nodes) as cluster:
             return cluster.train("--preset", preset, timeout=600)
 
-    one, two, accurate = train(1, "auto"), train(2, "auto"), train(2, "accurate")
-    return {"members_error": two.curve[-1][1], "members_s": two.seconds,
-            "members_nodes2": one.seconds / two.seconds,
+    one_node, two_nodes, accurate = train(1, "auto"), train(2, "auto"), train(2, "accurate")
+    return {"members_error": two_nodes.curve[-1][1], "members_s": two_nodes.seconds,
+            "members_nodes2": one_node.seconds / two_nodes.seconds,
             "accurate_members_error": accurate.curve[-1][1]}

@@ -16,10 +16,10 @@ namespace {
 
 TEST(Processors, RespectTheAffinityMask) {
   std::jthread([] {
-    cpu_set_t one;
-    CPU_ZERO(&one);
-    CPU_SET(static_cast<std::size_t>(::sched_getcpu()), &one);
-    ASSERT_EQ(::sched_setaffinity(0, sizeof one, &one), 0);
+    cpu_set_t single_cpu;
+    CPU_ZERO(&single_cpu);
+    CPU_SET(static_cast<std::size_t>(::sched_getcpu()), &single_cpu);
+    ASSERT_EQ(::sched_setaffinity(0, sizeof single_cpu, &single_cpu), 0);
     EXPECT_EQ(usable_processors(), 1);
   }).join();
 }

@@ -343,25 +343,25 @@ TEST_F(JobCommandsTest, GcListsDeletedItemsAndTotals) {
 }
 
 wire::JobEvent event(std::int64_t sequence) {
-  wire::JobEvent one;
-  one.sequence = sequence;
-  one.time = kSubmitted + 7;
-  one.level = "info";
-  one.event = "round_finished";
-  return one;
+  wire::JobEvent entry;
+  entry.sequence = sequence;
+  entry.time = kSubmitted + 7;
+  entry.level = "info";
+  entry.event = "round_finished";
+  return entry;
 }
 
 wire::JobEvent warning(std::int64_t sequence) {
-  wire::JobEvent one = event(sequence);
-  one.level = "warning";
-  one.event = "task_failed";
-  one.__set_round(2);
-  one.__set_shard(1);
-  one.__set_attempt(9);
-  one.__set_node("h:1");
-  one.__set_reason("connection_lost");
-  one.__set_message("no\nanswer");
-  return one;
+  wire::JobEvent entry = event(sequence);
+  entry.level = "warning";
+  entry.event = "task_failed";
+  entry.__set_round(2);
+  entry.__set_shard(1);
+  entry.__set_attempt(9);
+  entry.__set_node("h:1");
+  entry.__set_reason("connection_lost");
+  entry.__set_message("no\nanswer");
+  return entry;
 }
 
 wire::JobLogsResponse log_of(const std::vector<wire::JobEvent>& events, bool ended) {

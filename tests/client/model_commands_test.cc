@@ -91,12 +91,12 @@ TEST_F(ModelCommandsTest, JsonContainsFullConfusionMatrix) {
 }
 
 TEST_F(ModelCommandsTest, ListsModelsAndVersions) {
-  wire::ModelSummary one;
-  one.model = "letters";
-  one.version = 2;
-  one.versions = 3;
-  one.aliases = {"canary", "champion"};
-  link_.all_models = {one};
+  wire::ModelSummary entry;
+  entry.model = "letters";
+  entry.version = 2;
+  entry.versions = 3;
+  entry.aliases = {"canary", "champion"};
+  link_.all_models = {entry};
   EXPECT_NE(run({"model", "list"}).find("canary, champion"), std::string::npos);
   EXPECT_EQ(link_.calls, std::vector<std::string>{"models "});
   run({"model", "ls", "letters"});

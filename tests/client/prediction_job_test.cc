@@ -149,11 +149,11 @@ TEST_F(PredictionJobTest, ShardsLargeFileAtBatchBoundaries) {
   EXPECT_EQ(out_.str(), "j\n");
   std::size_t rows = 0;
   for (std::size_t n = 0; n < link_.specification.shards.size(); ++n) {
-    const ml::Shard one = shard(n);
-    EXPECT_EQ(one.rows % 1000, 0U);
-    EXPECT_LE(std::get<std::vector<float>>(one.values).size() * sizeof(float), 4U << 20U);
-    EXPECT_EQ(one.classes, 1U) << "no labels, all 0";
-    rows += one.rows;
+    const ml::Shard part = shard(n);
+    EXPECT_EQ(part.rows % 1000, 0U);
+    EXPECT_LE(std::get<std::vector<float>>(part.values).size() * sizeof(float), 4U << 20U);
+    EXPECT_EQ(part.classes, 1U) << "no labels, all 0";
+    rows += part.rows;
   }
   EXPECT_EQ(rows, kRows);
   EXPECT_EQ(link_.specification.shards.size(), 3U);
@@ -336,15 +336,15 @@ TEST_F(PredictionJobTest, ListShowAndFollowReportRowCounts) {
   const nlohmann::json shown = json();
   EXPECT_EQ(shown.at("specification").at("labels").size(), 3U);
   EXPECT_EQ(run({"job", "follow", "j", "--format", "json"}), 0);
-  for (const nlohmann::json& one : {listed, shown, json()}) {
-    EXPECT_EQ(one.at("kind"), "prediction");
-    EXPECT_EQ(one.at("rows"), 3);
-    EXPECT_EQ(one.at("rows_done"), 3);
-    EXPECT_EQ(one.at("misclassified"), 1);
-    EXPECT_EQ(one.at("accuracy"), 2.0 / 3);
-    EXPECT_EQ(one.at("batch_size"), 10);
-    EXPECT_EQ(one.at("model"), "letters");
-    EXPECT_EQ(one.at("version"), 3);
+  for (const nlohmann::json& output : {listed, shown, json()}) {
+    EXPECT_EQ(output.at("kind"), "prediction");
+    EXPECT_EQ(output.at("rows"), 3);
+    EXPECT_EQ(output.at("rows_done"), 3);
+    EXPECT_EQ(output.at("misclassified"), 1);
+    EXPECT_EQ(output.at("accuracy"), 2.0 / 3);
+    EXPECT_EQ(output.at("batch_size"), 10);
+    EXPECT_EQ(output.at("model"), "letters");
+    EXPECT_EQ(output.at("version"), 3);
   }
   EXPECT_EQ(run({"job", "show", "j"}), 0);
   for (const char* const line : {"kind:          prediction\n",

@@ -22,13 +22,13 @@ wire::TaskReport task(std::int32_t shard,
                       const std::string& node,
                       double compute,
                       double transfer) {
-  wire::TaskReport one;
-  one.shard = shard + 1;
-  one.node = node;
-  one.compute = compute;
-  one.transfer = transfer;
-  one.epochs = 2;
-  return one;
+  wire::TaskReport report;
+  report.shard = shard + 1;
+  report.node = node;
+  report.compute = compute;
+  report.transfer = transfer;
+  report.epochs = 2;
+  return report;
 }
 
 wire::RoundReport round_of(std::int32_t number,
@@ -42,11 +42,11 @@ wire::RoundReport round_of(std::int32_t number,
 }
 
 wire::NodeReport node(const std::string& name, std::int64_t refused, std::int64_t failed) {
-  wire::NodeReport one;
-  one.node = name;
-  one.refused = refused;
-  one.failed = failed;
-  return one;
+  wire::NodeReport report;
+  report.node = name;
+  report.refused = refused;
+  report.failed = failed;
+  return report;
 }
 
 wire::GetJobResponse job_of(std::vector<std::int64_t> shard_rows) {

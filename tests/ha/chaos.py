@@ -99,7 +99,7 @@ def run(cluster, database, pool, options):
         stop.set()
         concurrent.futures.wait(clients)
     versions = sorted(version for client in clients for version in client.result())
-    stored = sorted(f"chaos@{one['version']}" for one in cluster.client("model", "list", "chaos"))
+    stored = sorted(f"chaos@{version['version']}" for version in cluster.client("model", "list", "chaos"))
     assert versions == stored, f"clients registered {versions}, but the store has {stored}"
     for version in versions:  # Verifies the stored blob.
         cluster.client("model", "export", version, "--output", "export.safetensors")

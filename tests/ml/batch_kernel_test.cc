@@ -184,9 +184,10 @@ TYPED_TEST(BatchKernelTest, IsBitIdenticalForAnyThreadCount) {
                 BatchKernel<TypeParam>::kThreadedFlop);
       const auto parameters = scaled_parameters<TypeParam>(net.topology, 6);
       const Shard shard = random_shard(rows, net.topology, 5);
-      const auto one = batch_gradient<TypeParam>(net, shard, all_rows(shard), parameters, 1);
+      const auto serial = batch_gradient<TypeParam>(net, shard, all_rows(shard), parameters, 1);
       for (const int threads : {0, 2, 3}) {
-        EXPECT_EQ(batch_gradient<TypeParam>(net, shard, all_rows(shard), parameters, threads), one)
+        EXPECT_EQ(batch_gradient<TypeParam>(net, shard, all_rows(shard), parameters, threads),
+                  serial)
             << threads << " threads, " << name_of(net, rows);
       }
     }

@@ -28,9 +28,9 @@ TYPED_TEST(BlockKernelTest, IsBitIdenticalForAnyThreadCount) {
       const Net net{{units}, activation};
       const Shard shard = random_shard(1700, net.topology, 51);
       const auto parameters = scaled_parameters<TypeParam>(net.topology, 52);
-      const auto one = block_gradient<TypeParam>(net, shard, parameters, 1);
+      const auto serial = block_gradient<TypeParam>(net, shard, parameters, 1);
       for (const int threads : {0, 2, 3, 5}) {
-        EXPECT_EQ(block_gradient<TypeParam>(net, shard, parameters, threads), one)
+        EXPECT_EQ(block_gradient<TypeParam>(net, shard, parameters, threads), serial)
             << threads << " threads, " << name_of(net, shard.rows);
       }
     }
@@ -42,9 +42,9 @@ TYPED_TEST(BlockKernelTest, IsBitIdenticalForAnyThreadCountWithManyBlocks) {
   const Net net{{{3, 5, 2}}};
   const Shard shard = random_shard(40 * 384 + 1, net.topology, 53);
   const auto parameters = scaled_parameters<TypeParam>(net.topology, 54);
-  const auto one = block_gradient<TypeParam>(net, shard, parameters, 1);
-  EXPECT_EQ(block_gradient<TypeParam>(net, shard, parameters, 3), one);
-  EXPECT_EQ(block_gradient<TypeParam>(net, shard, parameters, 19), one);
+  const auto serial = block_gradient<TypeParam>(net, shard, parameters, 1);
+  EXPECT_EQ(block_gradient<TypeParam>(net, shard, parameters, 3), serial);
+  EXPECT_EQ(block_gradient<TypeParam>(net, shard, parameters, 19), serial);
 }
 
 TYPED_TEST(BlockKernelTest, IsBitIdenticalWhenReused) {

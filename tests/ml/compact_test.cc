@@ -85,11 +85,12 @@ TEST(CompactRows, PredictLikeTheReferenceInAnyBatchAndInstructionSet) {
     CompactKernel<float> kernel(member_spec(rule), rule.activation, *set);
     for (std::size_t row = 0; row < shard.rows; ++row) {
       const std::vector<double> expected = reference.outputs(shard, row);
-      std::vector<float> one(3);
-      kernel.raw_outputs(&floats_of(shard)[row * shard.features], 1, prepared.data(), one.data());
+      std::vector<float> single_row(3);
+      kernel.raw_outputs(
+          &floats_of(shard)[row * shard.features], 1, prepared.data(), single_row.data());
       for (std::size_t k = 0; k < 3; ++k) {
-        ASSERT_NEAR(one[k], expected[k], 1e-5) << row;
-        ASSERT_EQ(one[k], all[row * 3 + k]) << set->name;
+        ASSERT_NEAR(single_row[k], expected[k], 1e-5) << row;
+        ASSERT_EQ(single_row[k], all[row * 3 + k]) << set->name;
       }
     }
   }

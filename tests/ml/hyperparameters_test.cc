@@ -12,32 +12,35 @@ namespace gradmill::ml {
 namespace {
 
 TEST(Hyperparameters, AreFoundByTheirNames) {
-  for (const Hyperparameter& one : hyperparameters()) {
-    EXPECT_EQ(find_hyperparameter(one.name), &one) << "two are called " << one.name;
+  for (const Hyperparameter& parameter : hyperparameters()) {
+    EXPECT_EQ(find_hyperparameter(parameter.name), &parameter)
+        << "two are called " << parameter.name;
   }
   EXPECT_EQ(find_hyperparameter("eta "), nullptr);
 }
 
 TEST(Hyperparameters, HaveAFieldEach) {
   TrainingConfig rule;
-  for (const Hyperparameter& one : hyperparameters()) {
-    EXPECT_NE(one.get(rule), other_value(one)) << one.name << " shares a field";
-    one.set(rule, other_value(one));
-    EXPECT_EQ(one.get(rule), other_value(one)) << one.name;
+  for (const Hyperparameter& parameter : hyperparameters()) {
+    EXPECT_NE(parameter.get(rule), other_value(parameter)) << parameter.name << " shares a field";
+    parameter.set(rule, other_value(parameter));
+    EXPECT_EQ(parameter.get(rule), other_value(parameter)) << parameter.name;
   }
 }
 
 TEST(Hyperparameters, StayInRange) {
   TrainingConfig rule;
-  for (const Hyperparameter& one : hyperparameters()) {
-    EXPECT_TRUE(!one.default_value || one.range.contains(*one.default_value)) << one.name;
+  for (const Hyperparameter& parameter : hyperparameters()) {
+    EXPECT_TRUE(!parameter.default_value || parameter.range.contains(*parameter.default_value))
+        << parameter.name;
     for (const double wrong : {-1.0, std::nan(""), HUGE_VAL}) {
       try {
-        one.set(rule, wrong);
-        ADD_FAILURE() << one.name << " took " << wrong;
+        parameter.set(rule, wrong);
+        ADD_FAILURE() << parameter.name << " took " << wrong;
       } catch (const Error& error) {
-        EXPECT_EQ(error.what(),
-                  option_name(one.name).substr(2) + " must be " + one.range.description());
+        EXPECT_EQ(
+            error.what(),
+            option_name(parameter.name).substr(2) + " must be " + parameter.range.description());
       }
     }
   }
@@ -46,10 +49,10 @@ TEST(Hyperparameters, StayInRange) {
 
 // Jobs without it would change their digests, and nodes that lack it would refuse them.
 TEST(Hyperparameters, ThatCanBeLeftOutStartAtNone) {
-  for (const Hyperparameter& one : hyperparameters()) {
-    if (one.zero_disables) {
-      EXPECT_EQ(one.get(TrainingConfig{}), 0) << one.name;
-      EXPECT_EQ(one.default_value.value_or(0), 0) << one.name;
+  for (const Hyperparameter& parameter : hyperparameters()) {
+    if (parameter.zero_disables) {
+      EXPECT_EQ(parameter.get(TrainingConfig{}), 0) << parameter.name;
+      EXPECT_EQ(parameter.default_value.value_or(0), 0) << parameter.name;
     }
   }
 }

@@ -80,12 +80,12 @@ TYPED_TEST(LanesTest, MaxGivesItsSecondOperandForNan) {
 
 TYPED_TEST(LanesTest, ComparisonsAreFalseForNanAndEqualForBothZeros) {
   const auto nan = this->splat(this->kNan);
-  const auto one = this->splat(1);
-  EXPECT_EQ(this->first_of(where_not_negative(nan, one)), 0);
-  EXPECT_EQ(this->first_of(where_not_negative(this->splat(TypeParam(-0.0)), one)), 1);
-  EXPECT_EQ(this->first_of(where_sign_clear(this->splat(TypeParam(-0.0)), one)), 0);
-  EXPECT_EQ(this->first_of(where_sign_clear(this->splat(0), one)), 1);
-  EXPECT_EQ(this->first_of(where_greater(nan, one, one, this->splat(2))), 2);
+  const auto ones = this->splat(1);
+  EXPECT_EQ(this->first_of(where_not_negative(nan, ones)), 0);
+  EXPECT_EQ(this->first_of(where_not_negative(this->splat(TypeParam(-0.0)), ones)), 1);
+  EXPECT_EQ(this->first_of(where_sign_clear(this->splat(TypeParam(-0.0)), ones)), 0);
+  EXPECT_EQ(this->first_of(where_sign_clear(this->splat(0), ones)), 1);
+  EXPECT_EQ(this->first_of(where_greater(nan, ones, ones, this->splat(2))), 2);
 }
 
 TYPED_TEST(LanesTest, SplatKeepsTheSignOfZeroAndInfinity) {

@@ -6,20 +6,22 @@
 namespace gradmill::ml {
 
 /// Returns a valid value for the hyperparameter that differs from its default.
-inline double other_value(const Hyperparameter& one) { return one.range.whole ? 3 : 0.25; }
+inline double other_value(const Hyperparameter& parameter) {
+  return parameter.range.whole ? 3 : 0.25;
+}
 
 /// Sets the hyperparameter to a non-default value and adjusts dependent settings to stay valid.
-inline void set_other_value(const Hyperparameter& one, TrainingConfig& rule) {
-  if (one.name == "epochs" || one.name == "members" || one.name == "search") {
+inline void set_other_value(const Hyperparameter& parameter, TrainingConfig& rule) {
+  if (parameter.name == "epochs" || parameter.name == "members" || parameter.name == "search") {
     rule.steps_per_round = 0;
     rule.epochs = 1;
   }
-  if (one.name == "search") {
+  if (parameter.name == "search") {
     rule.members = 2;
     rule.activation = Activation::kRelu;
     rule.topology.units = {rule.topology.features(), 4, rule.topology.outputs()};
   }
-  one.set(rule, other_value(one));
+  parameter.set(rule, other_value(parameter));
 }
 
 }  // namespace gradmill::ml

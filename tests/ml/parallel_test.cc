@@ -216,10 +216,10 @@ class OneProcessor {
  public:
   OneProcessor() {
     ::sched_getaffinity(0, sizeof before_, &before_);
-    cpu_set_t one;
-    CPU_ZERO(&one);
-    CPU_SET(static_cast<std::size_t>(::sched_getcpu()), &one);
-    EXPECT_EQ(::sched_setaffinity(0, sizeof one, &one), 0);
+    cpu_set_t single_cpu;
+    CPU_ZERO(&single_cpu);
+    CPU_SET(static_cast<std::size_t>(::sched_getcpu()), &single_cpu);
+    EXPECT_EQ(::sched_setaffinity(0, sizeof single_cpu, &single_cpu), 0);
   }
   OneProcessor(const OneProcessor&) = delete;
   OneProcessor& operator=(const OneProcessor&) = delete;
@@ -231,7 +231,7 @@ class OneProcessor {
 
 TEST(ParallelFor, UsesFewPartsOnASingleCore) {
   std::jthread([] {
-    const OneProcessor one;
+    const OneProcessor pinned;
     with_team(16, [] {
       EXPECT_EQ(useful_parts(16), 16);
       for (int loop = 0; loop < 2 * ParallelismEstimate::kLoops; ++loop) {
@@ -283,10 +283,10 @@ TEST(ParallelismEstimate, OutlastsShortLoopsAndGrowsAgainAtOnce) {
 }
 
 void move_to(pid_t thread, std::size_t processor) {
-  cpu_set_t one;
-  CPU_ZERO(&one);
-  CPU_SET(processor, &one);
-  EXPECT_EQ(::sched_setaffinity(thread, sizeof one, &one), 0);
+  cpu_set_t single_cpu;
+  CPU_ZERO(&single_cpu);
+  CPU_SET(processor, &single_cpu);
+  EXPECT_EQ(::sched_setaffinity(thread, sizeof single_cpu, &single_cpu), 0);
 }
 
 TEST(ParallelFor, AWorkerOnTheCallersCoreWakesAnother) {

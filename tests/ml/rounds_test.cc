@@ -73,9 +73,9 @@ constexpr Schedule kSchedules[] = {Schedule::kConstant, Schedule::kCosine, Sched
 TYPED_TEST(RoundsTest, WholeEpochRoundsEqualASingleRound) {
   for (const Schedule schedule : kSchedules) {
     this->rule_.schedule = schedule;
-    const std::string one = this->run_epochs(1, 4);
-    EXPECT_EQ(this->run_epochs(2, 2), one) << static_cast<int>(schedule);
-    EXPECT_EQ(this->run_epochs(4, 1), one) << static_cast<int>(schedule);
+    const std::string single_round = this->run_epochs(1, 4);
+    EXPECT_EQ(this->run_epochs(2, 2), single_round) << static_cast<int>(schedule);
+    EXPECT_EQ(this->run_epochs(4, 1), single_round) << static_cast<int>(schedule);
   }
 }
 
@@ -83,25 +83,25 @@ TYPED_TEST(RoundsTest, WholeEpochRoundsEqualASingleRound) {
 TYPED_TEST(RoundsTest, PartialEpochRoundsEqualASingleRound) {
   for (const Schedule schedule : kSchedules) {
     this->rule_.schedule = schedule;
-    const std::string one = this->run_epochs(1, 4);
+    const std::string single_round = this->run_epochs(1, 4);
     for (const std::uint32_t steps : {1U, 2U, 4U, 8U, 16U, 32U}) {
-      EXPECT_EQ(this->run_steps(32 / steps, steps), one) << steps;
+      EXPECT_EQ(this->run_steps(32 / steps, steps), single_round) << steps;
     }
   }
 }
 
 TYPED_TEST(RoundsTest, MayEndInTheMiddleOfAnEpoch) {
-  const std::string one = this->run_steps(1, 30);
-  EXPECT_EQ(this->run_steps(10, 3), one);
-  EXPECT_EQ(this->run_steps(2, 15), one);
-  EXPECT_EQ(this->run_steps(3, 10), one);
+  const std::string single_round = this->run_steps(1, 30);
+  EXPECT_EQ(this->run_steps(10, 3), single_round);
+  EXPECT_EQ(this->run_steps(2, 15), single_round);
+  EXPECT_EQ(this->run_steps(3, 10), single_round);
 }
 
 TYPED_TEST(RoundsTest, ContinueAcrossAPartialLastBatch) {
   this->shard_ = random_shard(61, 5, 4, 3);
-  const std::string one = this->run_steps(1, 24);
-  EXPECT_EQ(this->run_steps(3, 8), one);
-  EXPECT_EQ(this->run_steps(8, 3), one);
+  const std::string single_round = this->run_steps(1, 24);
+  EXPECT_EQ(this->run_steps(3, 8), single_round);
+  EXPECT_EQ(this->run_steps(8, 3), single_round);
 }
 
 // Without this dependence, the tests above would pass trivially.

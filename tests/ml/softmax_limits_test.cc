@@ -30,8 +30,8 @@ class SoftmaxLimitsTest : public testing::Test {
       shard.labels.assign(classes, static_cast<std::uint16_t>(label));
       results.push_back(batch_gradient<T>(net, shard, {0}, parameters));
       if (smoothing == 0) {
-        Shard one = shard_of_rows(shard, {0});
-        results.push_back(block_gradient<T>(net, one, parameters));
+        Shard single_row = shard_of_rows(shard, {0});
+        results.push_back(block_gradient<T>(net, single_row, parameters));
       }
     }
     return results;

@@ -114,12 +114,12 @@ TYPED_TEST(SquaredError, LearnsTargetsOfAnyScale) {
   rule.standardization = standardization_of({&shard, 1});
   const Samples samples = prepare_samples(shard, rule);
   std::vector<TypeParam> parameters = parameters_from<TypeParam>(initial_parameter_bytes(rule));
-  const TrainingResult one =
+  const TrainingResult serial =
       train_shard(rule, samples, bytes_from<TypeParam>(parameters), {}, 1, {});
   const TrainingResult other =
       train_shard(rule, samples, bytes_from<TypeParam>(parameters), {}, 3, {});
-  EXPECT_EQ(one.delta, other.delta) << "the result must not depend on the thread count";
-  const std::vector<TypeParam> delta = parameters_from<TypeParam>(one.delta);
+  EXPECT_EQ(serial.delta, other.delta) << "the result must not depend on the thread count";
+  const std::vector<TypeParam> delta = parameters_from<TypeParam>(serial.delta);
   std::transform(
       parameters.begin(), parameters.end(), delta.begin(), parameters.begin(), std::plus<>{});
 

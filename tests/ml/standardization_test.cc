@@ -63,8 +63,8 @@ TEST(StandardizationOf, IsIndependentOfSharding) {
   for (const auto& [first, last] : {std::pair{0, 1}, {1, 40}, {40, 100}}) {
     parts.push_back(shard_of(3, {values.begin() + 3 * first, values.begin() + 3 * last}));
   }
-  const Standardization one = standardization_of(std::vector<Shard>{whole});
-  EXPECT_EQ(standardization_of(parts), one);
+  const Standardization unsharded = standardization_of(std::vector<Shard>{whole});
+  EXPECT_EQ(standardization_of(parts), unsharded);
 }
 
 TEST(StandardizationOf, ByteAndFloatInputsAgree) {

@@ -136,11 +136,11 @@ TYPED_TEST(TrainBatchesTest, IsBitIdenticalForAnyThreadCount) {
   this->shard_ = random_shard(2000, this->rule_.topology, 83);
   for (const Optimizer optimizer : kOptimizers) {
     this->rule_.optimizer = optimizer;
-    const TrainingResult one = this->train(1);
+    const TrainingResult serial = this->train(1);
     for (const int threads : {0, 1, 2, 3}) {
       const TrainingResult result = this->train(threads);
-      EXPECT_EQ(result.delta, one.delta);
-      EXPECT_EQ(result.loss, one.loss);
+      EXPECT_EQ(result.delta, serial.delta);
+      EXPECT_EQ(result.loss, serial.loss);
     }
   }
 }

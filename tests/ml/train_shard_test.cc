@@ -178,11 +178,11 @@ TYPED_TEST(TrainShardTest, StopsOnRequestBetweenEpochs) {
 
 TYPED_TEST(TrainShardTest, IsBitIdenticalForAnyThreadCount) {
   this->shard_ = random_shard(1700, 6, 4, 83);
-  const TrainingResult one = this->train(1);
+  const TrainingResult serial = this->train(1);
   for (const int threads : {0, 2, 3, 5}) {
     const TrainingResult result = this->train(threads);
-    EXPECT_EQ(result.delta, one.delta);
-    EXPECT_EQ(result.loss, one.loss);
+    EXPECT_EQ(result.delta, serial.delta);
+    EXPECT_EQ(result.loss, serial.loss);
   }
 }
 

@@ -162,15 +162,15 @@ TEST(JobDigest, ChangesWithEachMiniBatchSetting) {
 }
 
 TEST(JobDigest, ChangesWithEachHyperparameterThatItsOptimizerHas) {
-  for (const ml::Hyperparameter& one : ml::hyperparameters()) {
+  for (const ml::Hyperparameter& parameter : ml::hyperparameters()) {
     for (const ml::Optimizer optimizer : {ml::Optimizer::kGd, ml::Optimizer::kMomentum}) {
       JobSpecification job = letters_by_batches();
       job.training().rule.optimizer = optimizer;
       const Digest before = job_digest(job);
-      one.set(job.training().rule, ml::other_value(one));
+      parameter.set(job.training().rule, ml::other_value(parameter));
       EXPECT_EQ(job_digest(job) != before,
-                one.applies_to(optimizer) || job.training().is_ensemble())
-          << one.name;
+                parameter.applies_to(optimizer) || job.training().is_ensemble())
+          << parameter.name;
     }
   }
 }

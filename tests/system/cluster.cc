@@ -79,8 +79,8 @@ std::uint16_t announced_port(Process& server) {
 }
 
 ReservedPort::ReservedPort() : socket_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
-  const int one = 1;
-  ::setsockopt(socket_, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
+  const int enabled = 1;
+  ::setsockopt(socket_, SOL_SOCKET, SO_REUSEADDR, &enabled, sizeof enabled);
   sockaddr_in address{};
   address.sin_family = AF_INET;
   address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);

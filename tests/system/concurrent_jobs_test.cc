@@ -54,10 +54,12 @@ bool both_progress_using(const Cluster& cluster, std::size_t n) {
   };
   const auto of_node = [&] { return tasks_of(cluster, "one", n) + tasks_of(cluster, "two", n); };
   constexpr std::uint64_t kTasks = 22;  // Two rounds, which is more than can be in flight.
-  const std::uint64_t one = of_job("one") + kTasks;
-  const std::uint64_t two = of_job("two") + kTasks;
+  const std::uint64_t first_tasks = of_job("one") + kTasks;
+  const std::uint64_t second_tasks = of_job("two") + kTasks;
   const std::uint64_t node = of_node() + kTasks;
-  return eventually([&] { return of_job("one") > one && of_job("two") > two && of_node() > node; });
+  return eventually([&] {
+    return of_job("one") > first_tasks && of_job("two") > second_tasks && of_node() > node;
+  });
 }
 
 TEST(ConcurrentJobs, ShortJobFinishesBesideALongJobWithTheSameHash) {
@@ -147,12 +149,12 @@ TEST(ConcurrentJobs, ShareTheSlotsByWeight) {
   const auto all_of = [&](const char* job) {
     return tasks_of(cluster, job, 0) + tasks_of(cluster, job, 1);
   };
-  const std::uint64_t one = all_of("one");
-  const std::uint64_t two = all_of("two");
-  ASSERT_TRUE(eventually([&] { return all_of("two") > two + 1000; }, seconds(60)));
+  const std::uint64_t first_tasks = all_of("one");
+  const std::uint64_t second_tasks = all_of("two");
+  ASSERT_TRUE(eventually([&] { return all_of("two") > second_tasks + 1000; }, seconds(60)));
   // Less than four to one: a round's last tasks leave slots to the other job.
-  EXPECT_GT(static_cast<double>(all_of("two") - two),
-            1.5 * static_cast<double>(all_of("one") - one));
+  EXPECT_GT(static_cast<double>(all_of("two") - second_tasks),
+            1.5 * static_cast<double>(all_of("one") - first_tasks));
   EXPECT_EQ(cluster.ask({"job", "show", "two"}).at("weight"), 4);
   for (const char* id : {"one", "two"}) {
     EXPECT_EQ(cluster.client({"job", "cancel", id}).code, 0);
@@ -171,9 +173,9 @@ TEST(ConcurrentJobs, BothSurviveANodeCrashAndShareTheRestartedNode) {
   cluster.restart_node(1);
   EXPECT_TRUE(both_progress_using(cluster, 1));
   EXPECT_TRUE(eventually([&] {
-    const std::uint64_t one = tasks_of(cluster, "one", 0) + tasks_of(cluster, "one", 1);
-    const std::uint64_t two = tasks_of(cluster, "two", 0) + tasks_of(cluster, "two", 1);
-    return one > two / 3 && two > one / 3;
+    const std::uint64_t first_tasks = tasks_of(cluster, "one", 0) + tasks_of(cluster, "one", 1);
+    const std::uint64_t second_tasks = tasks_of(cluster, "two", 0) + tasks_of(cluster, "two", 1);
+    return first_tasks > second_tasks / 3 && second_tasks > first_tasks / 3;
   })) << "the shares are equal";
   for (const char* id : {"one", "two"}) {
     EXPECT_EQ(cluster.client({"job", "cancel", id}).code, 0);

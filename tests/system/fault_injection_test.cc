@@ -32,9 +32,9 @@ class FaultInjection : public testing::Test {
 
   /// Faults of the process in `gradmill fault list`.
   static json faults_of(const Cluster& cluster, const std::string& server) {
-    for (const json& one : cluster.ask({"fault", "list"})) {
-      if (one.at("server") == server) {
-        return one;
+    for (const json& report : cluster.ask({"fault", "list"})) {
+      if (report.at("server") == server) {
+        return report;
       }
     }
     return {};

@@ -175,9 +175,9 @@ TEST(Faults, NodeRespondsWithGarbage) {
 TEST(NoCapacity, NoNodeLeftFailsTheJobNamingTheNodes) {
   Cluster::Options options;
   options.load = {};
-  const ReservedPort one;
+  const ReservedPort first_port;
   const ReservedPort other;
-  options.other_ports = {one.number(), other.number()};
+  options.other_ports = {first_port.number(), other.number()};
   options.coordinator_options = {"--capacity-timeout", "2s"};
   const Cluster cluster(options);
   const Ended result = cluster.train(short_job());

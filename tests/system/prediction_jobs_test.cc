@@ -353,12 +353,12 @@ TEST_F(PredictionJobs, ReportInvalidInput) {
       {words("x", "letters.csv", {"--batch-size", "1000000"}), 2, "at most 262144"},
       {words("x", "letters.csv", {"--output", "m.safetensors"}), 2, "m.safetensors"},
       {{"job", "set", "latest", "--batch-size", "5"}, 2, "trains a model"}};
-  for (const Case& one : cases) {
-    const Ended result = cluster_.client(one.words);
-    EXPECT_EQ(result.code, one.code) << result.err;
+  for (const Case& test_case : cases) {
+    const Ended result = cluster_.client(test_case.words);
+    EXPECT_EQ(result.code, test_case.code) << result.err;
     EXPECT_EQ(result.out, "");
     EXPECT_EQ(lines_of(result.err), 1U) << result.err;
-    EXPECT_NE(result.err.find(one.message), std::string::npos) << result.err;
+    EXPECT_NE(result.err.find(test_case.message), std::string::npos) << result.err;
   }
 }
 

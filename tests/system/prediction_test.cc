@@ -52,12 +52,12 @@ TEST_F(Predictions, MatchValidation) {
   std::size_t row = 0;
   std::size_t wrong = 0;
   for (std::string line; std::getline(rows, line); ++row) {
-    const json& one = predictions.at(row);
+    const json& prediction = predictions.at(row);
     const std::string label = line.substr(line.rfind(',') + 1);
-    EXPECT_EQ(one.at("label"), std::to_string(one.at("class").get<int>()));
-    EXPECT_GT(one.at("probability").get<double>(), 1.0 / 27);
-    EXPECT_LE(one.at("probability").get<double>(), 1.0);
-    wrong += one.at("label") != label ? 1U : 0U;
+    EXPECT_EQ(prediction.at("label"), std::to_string(prediction.at("class").get<int>()));
+    EXPECT_GT(prediction.at("probability").get<double>(), 1.0 / 27);
+    EXPECT_LE(prediction.at("probability").get<double>(), 1.0);
+    wrong += prediction.at("label") != label ? 1U : 0U;
   }
   EXPECT_EQ(predictions.size(), row);
   EXPECT_EQ(static_cast<double>(wrong) / static_cast<double>(row), error_);
@@ -168,13 +168,13 @@ TEST_F(Predictions, ReportInvalidInput) {
       {{"letters", "--file", directory.path("none.csv")}, 2, "none.csv"},
       {{"digits", "--row", kRow}, 6, "no such model 'digits'"},
       {{"letters@9", "--row", kRow}, 6, "the model 'letters' has no version 9"}};
-  for (const Case& one : cases) {
+  for (const Case& test_case : cases) {
     std::vector<std::string> words = {"predict"};
-    words.insert(words.end(), one.words.begin(), one.words.end());
+    words.insert(words.end(), test_case.words.begin(), test_case.words.end());
     const Ended result = cluster_.client(words);
-    EXPECT_EQ(result.code, one.code) << result.err;
+    EXPECT_EQ(result.code, test_case.code) << result.err;
     EXPECT_EQ(result.out, "");
-    EXPECT_NE(result.err.find(one.message), std::string::npos) << result.err;
+    EXPECT_NE(result.err.find(test_case.message), std::string::npos) << result.err;
   }
 }
 

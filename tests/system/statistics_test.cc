@@ -27,12 +27,12 @@ std::uint64_t lines_in(const std::string& path) {
 /// Checks the invariants of non-empty query statistics.
 void expect_sound(const json& queries) {
   for (const char* const part : {"queue_seconds", "compute_seconds", "total_seconds"}) {
-    const json& one = queries.at(part);
-    EXPECT_GE(one.at("sd"), 0) << part;
-    EXPECT_GE(one.at("p50"), 0) << part;
-    EXPECT_LE(one.at("p50"), one.at("p90")) << part;
-    EXPECT_LE(one.at("p90"), one.at("p95")) << part;
-    EXPECT_LE(one.at("p95"), one.at("p99")) << part;
+    const json& latency = queries.at(part);
+    EXPECT_GE(latency.at("sd"), 0) << part;
+    EXPECT_GE(latency.at("p50"), 0) << part;
+    EXPECT_LE(latency.at("p50"), latency.at("p90")) << part;
+    EXPECT_LE(latency.at("p90"), latency.at("p95")) << part;
+    EXPECT_LE(latency.at("p95"), latency.at("p99")) << part;
   }
   const auto mean = [&](const char* part) { return queries.at(part).at("mean").get<double>(); };
   EXPECT_GT(mean("compute_seconds"), 0);
@@ -95,9 +95,9 @@ TEST_F(Statistics, CountEachBatchOfAJobAndOutliveTheCoordinator) {
 
 TEST_F(Statistics, CountEachRequestToAModel) {
   const json before = cluster_.ask({"model", "stats", "letters"}).at("requests");
-  const json one = cluster_.ask({"model", "stats", "letters@champion"});
-  EXPECT_EQ(one.at("model"), "letters");
-  EXPECT_EQ(one.at("version"), 1);
+  const json champion = cluster_.ask({"model", "stats", "letters@champion"});
+  EXPECT_EQ(champion.at("model"), "letters");
+  EXPECT_EQ(champion.at("version"), 1);
   for (int n = 0; n < 5; ++n) {
     EXPECT_EQ(
         cluster_.client({"predict", "letters", "--row", "2,8,3,5,1,8,13,0,6,6,10,8,0,8,0,8"}).code,

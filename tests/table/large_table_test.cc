@@ -157,8 +157,8 @@ TEST(ValueCounts, MatchAMapAtLowAndHighCardinality) {
     }
     const std::vector<ValueCount> found = count_values(column).values;
     EXPECT_TRUE(std::equal(
-        found.begin(), found.end(), expected.begin(), expected.end(), [](auto one, auto other) {
-          return one.value.number() == other.first && one.rows == other.second;
+        found.begin(), found.end(), expected.begin(), expected.end(), [](auto cell, auto other) {
+          return cell.value.number() == other.first && cell.rows == other.second;
         }));
   }
 }

@@ -62,9 +62,9 @@ TEST(DecimalSeparator, ParsesThreeDecimalPlacesExactly) {
 }
 
 TEST(DecimalSeparator, DoesNotSplitASingleColumnAtDecimalCommas) {
-  const Table one = parse_table("x\n5,25\n6\n8,5\n", "rows");
-  ASSERT_EQ(one.columns.size(), 1U);
-  EXPECT_EQ(one.columns[0].cells[0].number(), 5.25);
+  const Table single_column = parse_table("x\n5,25\n6\n8,5\n", "rows");
+  ASSERT_EQ(single_column.columns.size(), 1U);
+  EXPECT_EQ(single_column.columns[0].cells[0].number(), 5.25);
   for (const char* text : {"x\n5,250\n7,125\n",
                            "\"x\"\n5,25\n7,5\n",
                            "x\n5,25\n7,5\n<0,5\n8,75\n",

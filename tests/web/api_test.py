@@ -70,7 +70,7 @@ class Description(Case):
                      self.lose_the_node, self.remove, self.guess, self.use_join_tokens):
             step()
         promised = {(name, status) for name, (_, _, about) in self.operations.items() for status in about["responses"]}
-        self.assertEqual({one for one in promised if one[1] != "default"}, self.met)
+        self.assertEqual({response for response in promised if response[1] != "default"}, self.met)
 
     def make(self):
         data = self.known["data_id"] = self.call("uploadData", body=fruit(), name="fruit.csv")["data_id"]
@@ -342,7 +342,7 @@ class Lists(Case):
             while page["next_cursor"]:
                 page = self.ok(f"GET {kind}?limit=2&cursor={page['next_cursor']}")
                 seen += page[kind]
-            self.assertCountEqual([one[key] for one in seen], wanted)
+            self.assertCountEqual([response[key] for response in seen], wanted)
 
     def test_a_table_is_kept_whole_or_not_at_all_and_no_other_file_is_touched(self):
         self.start(nodes=0)

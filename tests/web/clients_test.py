@@ -96,15 +96,15 @@ class OpenInference(Case):
         self.train(model="numbers", columns={"ignore": ["colour", "picked"]})
 
         def inputs(model):
-            return [tuple(one.values()) for one in self.ok(f"GET /v2/models/{model}")["inputs"]]
+            return [tuple(tensor.values()) for tensor in self.ok(f"GET /v2/models/{model}")["inputs"]]
 
         def check(model, answer):
             said = self.ok("POST predictions", {"model": model, "rows": [ROW]})["predictions"][0]
-            self.assertEqual([(one["name"], one["shape"], one["data"]) for one in answer["outputs"]],
+            self.assertEqual([(tensor["name"], tensor["shape"], tensor["data"]) for tensor in answer["outputs"]],
                              [("label", [1], [said["label"]]), ("probabilities", [1, 2], list(said["probabilities"].values()))])
 
         self.assertEqual(inputs("numbers"), [("features", "FP32", [-1, 2])])
-        self.assertEqual([one[:2] for one in inputs("fruit")],
+        self.assertEqual([tensor[:2] for tensor in inputs("fruit")],
                          [("weight", "FP32"), ("colour", "BYTES"), ("picked", "FP64"), ("price", "FP32")])
         matrix = {"name": "features", "shape": [1, 2], "datatype": "FP32", "data": [[120, 2.5]]}
         for more in ({}, {"datatype": "FP64", "data": [120, 2.5]}, {"datatype": "BYTES", "data": ["120", "2.5"]}):
@@ -122,7 +122,7 @@ class OpenInference(Case):
         answer = self.ask("POST /v2/models/fruit/infer", body, length)
         cut = int(answer.headers["Inference-Header-Content-Length"])
         said = self.ok("POST predictions", {"model": "fruit", "rows": [ROW]})["predictions"][0]
-        self.assertEqual([(one["name"], one["shape"], one["parameters"]) for one in json.loads(answer.body[:cut])["outputs"]],
+        self.assertEqual([(tensor["name"], tensor["shape"], tensor["parameters"]) for tensor in json.loads(answer.body[:cut])["outputs"]],
                          [("label", [1], {"binary_data_size": 8}), ("probabilities", [1, 2], {"binary_data_size": 8})])
         self.assertEqual(answer.body[cut:], struct.pack("<I4s2f", 4, said["label"].encode(), *said["probabilities"].values()))
         check("fruit", self.ok("POST /v2/models/fruit/infer", body.replace(b": true", b":false"), length))
@@ -162,7 +162,7 @@ class OpenInference(Case):
                     "outputs": [{"name": name} for name in names], **more}
 
         def data(answer):
-            return [one["data"] for one in answer["outputs"]]
+            return [tensor["data"] for tensor in answer["outputs"]]
 
         good, odd, why = [0.001, 0.002], [-3.4028235e38] * 2, "the values of the row are too large for the model"
         gap = "the row has a missing or invalid numeric value"
@@ -172,7 +172,7 @@ class OpenInference(Case):
             alone = data(self.ok(line, request([good], names)))
             for row, reason in ((odd, why), ([None, 1], gap), ([1, "abc"], gap), ([1, "1,234"], gap), ([1e39, 1], gap)):
                 self.assertEqual(data(self.ok(line, request([good, row, good], names + ["error"]))),
-                                 [one + none + one for one, none in zip(alone, empty)] + [["", reason, ""]])
+                                 [valid + none + valid for valid, none in zip(alone, empty)] + [["", reason, ""]])
         answer = self.ask(line, request([good, odd], ["predictions", "error"], parameters={"binary_data_output": True}))
         self.assertEqual(answer.body[int(answer.headers["Inference-Header-Content-Length"]):],
                          struct.pack("<2d2I", alone[0][0], float("nan"), 0, len(why)) + why.encode())
@@ -185,7 +185,7 @@ class OpenInference(Case):
         self.assertEqual(self.ok(line, head + struct.pack("<f", 0.1), {"Inference-Header-Content-Length": len(head)}),
                          self.ok(line, {"inputs": [{**tensor, "data": [0.1]}]}))
         self.assertEqual(self.ok("GET /v2/"), self.ok("GET /v2"))
-        self.assertEqual([(one["name"], one["inference_count"]) for one in self.ok("GET /v2/models/stats")["model_stats"]], [("doses", 2)])
+        self.assertEqual([(stats["name"], stats["inference_count"]) for stats in self.ok("GET /v2/models/stats")["model_stats"]], [("doses", 2)])
 
 
 class Events(Case):

@@ -111,9 +111,9 @@ class Case(unittest.TestCase):
         """Starts a cluster, reusing any earlier ports and state directory."""
         if not self.port:  # Bound sockets keep others from getting these ports during a restart.
             held = [self.enterContext(socket.socket()) for _ in range(2)]
-            for one in held:
-                one.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-                one.bind(("127.0.0.1", 0))
+            for holder in held:
+                holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+                holder.bind(("127.0.0.1", 0))
             self.address, self.port = f":{held[0].getsockname()[1]}", held[1].getsockname()[1]
         self.coordinator = self.launch([BIN / "coordinator", self.address.split(":")[1], "load-balancing", "--http",
                                         f"{host}{self.port}", "--state-dir", "state", *options])

@@ -85,7 +85,7 @@ class Crowd(Case):
                     for path in ("/metrics", "timeline", "jobs", "audit"):
                         self.ok("GET " + path)
 
-            for one in [pool.submit(pester) for _ in range(3)]:
-                one.result()
+            for future in [pool.submit(pester) for _ in range(3)]:
+                future.result()
         self.assertEqual([job.result()["parameters_sha256"] for job in jobs], [alone] * 3)
         self.assertEqual(len(self.ok("GET jobs")["jobs"]), 3)

@@ -129,7 +129,7 @@ class Enrollment(Case):
         certificate = x509.load_pem_x509_certificate(issued.certificate.encode())
         self.assertRegex(certificate.subject.rfc4514_string(), "^CN=node-[0-9a-f]+$")
         self.assertFalse(certificate.extensions.get_extension_for_class(x509.BasicConstraints).value.ca)
-        self.assertNotIn(x509.SubjectAlternativeName, [type(one.value) for one in certificate.extensions])
+        self.assertNotIn(x509.SubjectAlternativeName, [type(extension.value) for extension in certificate.extensions])
         self.assertEqual(self.enroll(token, True, issued.key).credential.name, issued.credential.name)
         with self.denied("only for its own key"):
             self.rpc(issued).renewCertificate(idl.RenewCertificateRequest(signing_request(new_key())))

@@ -17,7 +17,7 @@ def encoded(image):
 
 
 def labels(response):
-    return [one.get("label") for one in response["predictions"]]
+    return [prediction.get("label") for prediction in response["predictions"]]
 
 
 def tensor(name, data, datatype="BYTES"):
@@ -65,7 +65,7 @@ class Pretrained(Case):
         padded = [image + bytes(size) for size in (0, 5 << 20, 0, 5 << 20) for image in self.images]
         with concurrent.futures.ThreadPoolExecutor(len(padded)) as pool:
             responses = pool.map(lambda image: self.ok("POST predictions?model=image", image, PNG), padded)
-            self.assertEqual([labels(one)[0] for one in responses], COLOURS * 4)
+            self.assertEqual([labels(response)[0] for response in responses], COLOURS * 4)
 
         client = self.enterContext(triton.InferenceServerClient(f"127.0.0.1:{self.port}"))
 
@@ -121,10 +121,10 @@ class Pretrained(Case):
         job = self.run_job(job_id="j", model="colours", data_id="store:colours/", labelled=True, limit=25, batch_size=4)
         self.assertEqual([job["prediction"][key] for key in ("rows", "misclassified", "batch_size")], [25, 2, 4])
         page = self.ok("GET jobs/j/items?misclassified=true&limit=1")
-        self.assertEqual([(one["row"], one["name"], one["label"], one["actual"]) for one in page["items"]],
+        self.assertEqual([(item["row"], item["name"], item["label"], item["actual"]) for item in page["items"]],
                          [(10, "colours/green/0.png", "red", "green")])
         page = self.ok(f"GET jobs/j/items?misclassified=true&first_row={page['next_row']}")
-        self.assertEqual(([(one["row"], bool(one["error"])) for one in page["items"]], page["next_row"]), ([(20, True)], None))
+        self.assertEqual(([(item["row"], bool(item["error"])) for item in page["items"]], page["next_row"]), ([(20, True)], None))
         self.assertEqual(self.ask("GET jobs/j/items/10/image").headers["Content-Type"], "image/jpeg")
         self.refused(404, "25 rows", "GET jobs/j/items/25/image")
 
@@ -143,7 +143,7 @@ class Pretrained(Case):
         for model, ignored in ("mixed", []), ("plain", ["age"]):
             self.train_head("text", data_id=data, model=model, columns={"ignore": ignored})
             expected = self.ok(f"POST predictions?model={model}", table, {"Content-Type": "text/csv"})["predictions"]
-            self.assertEqual([one["label"] for one in expected], authors)
+            self.assertEqual([prediction["label"] for prediction in expected], authors)
             self.assertEqual(self.predict(model, [{"review": row[1], "age": row[0]} for row in rows])["predictions"], expected)
             self.assertEqual(self.predict(model, [row[len(ignored):2] for row in rows])["predictions"], expected)
             inputs = [tensor("review", reviews), tensor("features", ages, "FP32")]

@@ -36,11 +36,11 @@ class Serve(Case):
         served = self.ok("POST predictions?model=fruit", fruit(), {"Content-Type": "text/csv"})["predictions"]
         self.assertEqual(served, expected)
 
-        one = self.ok("POST predictions", {"model": "fruit", "rows": [ROW]})["predictions"][0]
+        prediction = self.ok("POST predictions", {"model": "fruit", "rows": [ROW]})["predictions"][0]
         inputs = [{"name": name, "shape": [1], "datatype": "BYTES" if isinstance(value, str) else "FP64", "data": [value]}
                   for name, value in ROW.items()]
         outputs = self.ok("POST /v2/models/fruit/infer", {"inputs": inputs})["outputs"]
-        self.assertEqual([output["data"] for output in outputs], [[one["label"]], list(one["probabilities"].values())])
+        self.assertEqual([output["data"] for output in outputs], [[prediction["label"]], list(prediction["probabilities"].values())])
 
         children = children_of(server)
         self.end(server)

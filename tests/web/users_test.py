@@ -123,7 +123,7 @@ class Users(Case):
         self.crash_and_start()
         page = self.ok("GET audit?limit=2", None, self.admin)
         entries = page["entries"] + self.ok("GET audit?limit=3&cursor=" + page["next_cursor"], None, self.admin)["entries"]
-        self.assertEqual([(one["user"], one["address"][-1], one["action"], one["subject"], bool(one["failure"])) for one in entries], [
+        self.assertEqual([(entry["user"], entry["address"][-1], entry["action"], entry["subject"], bool(entry["failure"])) for entry in entries], [
             ("admin", "1", "setPolicy", "random", False), ("", "9", "signIn", "admin", True),
             ("viewer", "1", "deleteModel", "precious", True), ("viewer", "1", "signIn", "viewer", False),
             ("", "1", "addUser", "viewer viewer", False)])
@@ -132,8 +132,8 @@ class Users(Case):
         viewer = self.add_user("viewer")
         for _ in range(220):
             self.ask("DELETE tokens/" + "%01" * 300, None, viewer)
-        entries = [one for one in self.ok("GET audit?limit=1000", None, self.admin)["entries"] if one["user"] == "viewer"]
-        self.assertEqual([bool(one["failure"]) for one in entries], [True] * 200 + [False])  # The oldest entry is the sign-in.
+        entries = [entry for entry in self.ok("GET audit?limit=1000", None, self.admin)["entries"] if entry["user"] == "viewer"]
+        self.assertEqual([bool(entry["failure"]) for entry in entries], [True] * 200 + [False])  # The oldest entry is the sign-in.
         self.assertIn("left out", entries[0]["action"])
 
     def test_a_request_that_is_held_back_does_not_outlive_its_user(self):

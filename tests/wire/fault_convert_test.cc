@@ -30,18 +30,18 @@ TEST(FaultConvert, SettingsRoundTrip) { EXPECT_EQ(faults_from(to_wire(faults()))
 
 TEST(FaultConvert, NamesTheFieldThatIsWrong) {
   const InvalidCases<FaultState> invalid_cases = {
-      {"dropped requests", [](auto& one) { one.faults.drop_requests = 2; }},
-      {"dropped replies", [](auto& one) { one.faults.drop_replies = -1; }},
-      {"the request delay", [](auto& one) { one.faults.delay_ms = -1; }},
-      {"the request delay", [](auto& one) { one.faults.delay_ms = 60'001; }},
-      {"corrupted results", [](auto& one) { one.faults.corrupt = 2; }},
-      {"slowdown factor", [](auto& one) { one.faults.slow = 0; }},
-      {"before a crash", [](auto& one) { one.faults.crash_after = -1; }},
-      {"injected faults", [](auto& one) { one.injected.drop_requests = -1; }},
-      {"injected faults", [](auto& one) { one.injected.drop_replies = -1; }},
-      {"injected faults", [](auto& one) { one.injected.delay = -1; }},
-      {"injected faults", [](auto& one) { one.injected.corrupt = -1; }},
-      {"injected faults", [](auto& one) { one.injected.slow = -1; }},
+      {"dropped requests", [](auto& message) { message.faults.drop_requests = 2; }},
+      {"dropped replies", [](auto& message) { message.faults.drop_replies = -1; }},
+      {"the request delay", [](auto& message) { message.faults.delay_ms = -1; }},
+      {"the request delay", [](auto& message) { message.faults.delay_ms = 60'001; }},
+      {"corrupted results", [](auto& message) { message.faults.corrupt = 2; }},
+      {"slowdown factor", [](auto& message) { message.faults.slow = 0; }},
+      {"before a crash", [](auto& message) { message.faults.crash_after = -1; }},
+      {"injected faults", [](auto& message) { message.injected.drop_requests = -1; }},
+      {"injected faults", [](auto& message) { message.injected.drop_replies = -1; }},
+      {"injected faults", [](auto& message) { message.injected.delay = -1; }},
+      {"injected faults", [](auto& message) { message.injected.corrupt = -1; }},
+      {"injected faults", [](auto& message) { message.injected.slow = -1; }},
   };
   expect_refusals(state(), invalid_cases, check_fault_state);
 }
@@ -56,9 +56,9 @@ TEST(FaultConvert, TargetsRoundTrip) {
     EXPECT_EQ(faults_from(request.faults), faults());
   }
   const InvalidCases<SetFaultsRequest> invalid_cases = {
-      {"the fault scope", [](auto& one) { one.scope = FaultScope::UNKNOWN; }},
-      {"the node's host", [](auto& one) { one.host = ""; }},
-      {"the node's port", [](auto& one) { one.port = 0; }},
+      {"the fault scope", [](auto& message) { message.scope = FaultScope::UNKNOWN; }},
+      {"the node's host", [](auto& message) { message.host = ""; }},
+      {"the node's port", [](auto& message) { message.port = 0; }},
   };
   expect_refusals(
       to_wire({gradmill::FaultScope::kNode, {"h", 9}}, {}), invalid_cases, fault_target_from);

@@ -109,14 +109,14 @@ TEST(JobConvert, EveryChoiceRoundTrips) {
 }
 
 TEST(JobConvert, KeepsEveryHyperparameter) {
-  for (const ml::Hyperparameter& one : ml::hyperparameters()) {
+  for (const ml::Hyperparameter& parameter : ml::hyperparameters()) {
     ml::TrainingConfig rule = specification().training().rule;
-    rule.optimizer = one.optimizers.back();
+    rule.optimizer = parameter.optimizers.back();
     if (rule.optimizer == ml::Optimizer::kGd) {
       rule = {.topology = {{2, 3}}, .learning_rate = 1, .epochs = 1};
     }
-    ml::set_other_value(one, rule);
-    EXPECT_EQ(rule_from(to_wire(rule)), rule) << one.name;
+    ml::set_other_value(parameter, rule);
+    EXPECT_EQ(rule_from(to_wire(rule)), rule) << parameter.name;
   }
 }
 

@@ -8,7 +8,7 @@ export type Measure = "training_loss" | "validation_error";
 
 const mean = (values: number[]) => values.reduce((sum, value) => sum + value, 0) / values.length;
 
-export const byEpoch = (curve: Curve, measure: Measure) => curve.map((one): Point => [one.epoch, one[measure]]);
+export const byEpoch = (curve: Curve, measure: Measure) => curve.map((point): Point => [point.epoch, point[measure]]);
 
 export const errorByRound = (job: Job) =>
   job.finished.flatMap(({ round, validation_error }): Point[] =>
@@ -37,7 +37,7 @@ export function leadingCurve(job: Job): Curve {
   const candidates = new Map<number | null, Curve[]>();
   for (const { candidate, curve } of job.finished.flatMap(({ tasks }) => tasks))
     if (curve.length > 0) candidates.set(candidate, [...(candidates.get(candidate) ?? []), curve]);
-  const lowest = (curves: Curve[]) => Math.min(...meanCurve(curves).map((one) => one.validation_error));
+  const lowest = (curves: Curve[]) => Math.min(...meanCurve(curves).map((point) => point.validation_error));
   const [leader] = [...candidates.values()].sort((a, b) => b.length - a.length || lowest(a) - lowest(b));
   return leader ? meanCurve(leader) : (job.fits[0]?.curve ?? []);
 }

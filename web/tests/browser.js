@@ -10,13 +10,13 @@ export let page;
 let browser;
 
 export async function open(route = "") {
-  const one = await browser.newPage({ viewport: WIDE, ignoreHTTPSErrors: true });
-  one.on("pageerror", (error) => problems.push(error.stack));
-  one.on("console", (line) => /Content.Security/.test(line.text()) && problems.push(line.text()));
-  one.on("request", (request) => request.url().includes(cluster.url) || problems.push(request.url()));
-  one.on("dialog", (dialog) => dialog.accept());
-  await one.goto(`${cluster.url}/${route}`);
-  return one;
+  const tab = await browser.newPage({ viewport: WIDE, ignoreHTTPSErrors: true });
+  tab.on("pageerror", (error) => problems.push(error.stack));
+  tab.on("console", (line) => /Content.Security/.test(line.text()) && problems.push(line.text()));
+  tab.on("request", (request) => request.url().includes(cluster.url) || problems.push(request.url()));
+  tab.on("dialog", (dialog) => dialog.accept());
+  await tab.goto(`${cluster.url}/${route}`);
+  return tab;
 }
 
 export async function startBrowser() {

@@ -79,7 +79,7 @@ describe("the web UI", () => {
     const fresh = await open(); // A warm browser with an empty cache.
     await see("No users", fresh);
     const bytes = await fresh.evaluate(() =>
-      performance.getEntries().reduce((sum, one) => sum + (one.transferSize ?? 0), 0),
+      performance.getEntries().reduce((sum, entry) => sum + (entry.transferSize ?? 0), 0),
     );
     await fresh.close();
     assert.ok(bytes > 10_000 && bytes < 300_000, `${bytes} bytes`);
@@ -147,7 +147,7 @@ describe("the web UI", () => {
 
   it("trains a regression model on an uploaded table using only the keyboard", async () => {
     const tabTo = async (target) => {
-      for (let n = 0; !(await target.evaluate((one) => one === document.activeElement)); ++n) {
+      for (let n = 0; !(await target.evaluate((element) => element === document.activeElement)); ++n) {
         assert.ok(n < 20);
         await page.keyboard.press("Tab");
       }

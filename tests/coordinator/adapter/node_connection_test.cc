@@ -71,15 +71,15 @@ class NodeConnection : public testing::Test {
 };
 
 TEST_F(NodeConnection, AModelThatWasSentIsThereForTheCallThatNeedsIt) {
-  const Blob one = model(1);
+  const Blob first = model(1);
   const Blob other = model(2);
   const std::unique_ptr<NodeLink> to_one = link();
   const std::unique_ptr<NodeLink> to_other = link();
-  to_one->put_model(one);
+  to_one->put_model(first);
   to_other->put_model(other);
-  EXPECT_TRUE(to_one->predict(one.ref.digest, {&row_, 1}, seconds(5)));
+  EXPECT_TRUE(to_one->predict(first.ref.digest, {&row_, 1}, seconds(5)));
   EXPECT_TRUE(to_other->predict(other.ref.digest, {&row_, 1}, seconds(5)));
-  EXPECT_FALSE(to_one->predict(one.ref.digest, {&row_, 1}, seconds(5))) << "it was for one call";
+  EXPECT_FALSE(to_one->predict(first.ref.digest, {&row_, 1}, seconds(5))) << "it was for one call";
 }
 
 /// Resolves every reference to the same model.
@@ -120,13 +120,13 @@ TEST_F(NodeConnection, TheNextAttemptReleasesThePreviousResult) {
   const TaskId first{.job = "job", .round = 1, .shard = 0, .attempt = 1};
   const TaskId second{.job = "job", .round = 1, .shard = 1, .attempt = 1};
   const TaskId third{.job = "job", .round = 1, .shard = 2, .attempt = 1};
-  const std::unique_ptr<NodeLink> one = link();
+  const std::unique_ptr<NodeLink> original = link();
   const std::unique_ptr<NodeLink> other = link();
-  ASSERT_EQ(run(*one, model(1), first, row_).status, AttemptStatus::kDone);
+  ASSERT_EQ(run(*original, model(1), first, row_).status, AttemptStatus::kDone);
   ASSERT_EQ(run(*other, model(1), second, row_).status, AttemptStatus::kDone);
   EXPECT_EQ(other->poll_task(first, false, milliseconds(0)).state, TaskState::kDone)
       << "the response may have been lost";
-  ASSERT_EQ(run(*one, model(1), third, row_).status, AttemptStatus::kDone);
+  ASSERT_EQ(run(*original, model(1), third, row_).status, AttemptStatus::kDone);
   EXPECT_EQ(other->poll_task(first, false, milliseconds(0)).state, TaskState::kNotFound);
   EXPECT_EQ(other->poll_task(second, false, milliseconds(0)).state, TaskState::kDone);
 }

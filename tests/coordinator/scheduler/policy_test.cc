@@ -116,11 +116,11 @@ TEST(RandomPolicy, PicksBusyNodesToo) {
 }
 
 TEST(RandomPolicy, RepeatsWithItsSeed) {
-  RandomPolicy one(14);
-  RandomPolicy two(14);
+  RandomPolicy first(14);
+  RandomPolicy second(14);
   const std::vector<NodeView> nodes = idle_nodes({0, 1, 2, 3});
   for (int i = 0; i < 100; ++i) {
-    EXPECT_EQ(one.pick(nodes, 1), two.pick(nodes, 1));
+    EXPECT_EQ(first.pick(nodes, 1), second.pick(nodes, 1));
   }
 }
 

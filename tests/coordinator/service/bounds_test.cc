@@ -100,11 +100,13 @@ TEST_F(Bounds, RejectsAJobWhoseModelFileWouldBeTooLarge) {
     return job;
   };
   // With up to 1000 classes, the metrics repeat each label.
-  for (const auto& one : {std::pair(1000U, '\x01'), std::pair(3000U, '"')}) {
-    EXPECT_THAT(coordinator_->submissions().submit("job", job_with(one.first, 'x'), {}), SizeIs(1));
+  for (const auto& sample : {std::pair(1000U, '\x01'), std::pair(3000U, '"')}) {
+    EXPECT_THAT(coordinator_->submissions().submit("job", job_with(sample.first, 'x'), {}),
+                SizeIs(1));
     EXPECT_THAT(
         [&] {
-          return coordinator_->submissions().submit("job", job_with(one.first, one.second), {});
+          return coordinator_->submissions().submit(
+              "job", job_with(sample.first, sample.second), {});
         },
         testing::ThrowsMessage<Error>(HasSubstr("too long for a model file")));
   }

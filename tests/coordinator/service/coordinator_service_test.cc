@@ -89,7 +89,7 @@ TEST_F(ServiceTest, RateLimitsRoundsOnlyInTheProcessLog) {
   const std::vector<JobEvent> events = store_->events("job", 0, 100);
   EXPECT_EQ(std::count_if(events.begin(),
                           events.end(),
-                          [](const JobEvent& one) { return one.event == "round_finished"; }),
+                          [](const JobEvent& event) { return event.event == "round_finished"; }),
             20);
 }
 

@@ -136,10 +136,10 @@ TEST_F(FaultRelayTest, SetsOneNodeOrAll) {
   for (std::uint16_t port = 1; port <= 40; ++port) {
     nodes_[port] = {};
   }
-  const auto one = relay().set({FaultScope::kNode, {"h", 2}}, drops(0.5));
-  ASSERT_EQ(one.size(), 1U);
-  EXPECT_EQ(one[0].server, "h:2");
-  EXPECT_EQ(one[0].faults.drop_requests, 0.5);
+  const auto reports = relay().set({FaultScope::kNode, {"h", 2}}, drops(0.5));
+  ASSERT_EQ(reports.size(), 1U);
+  EXPECT_EQ(reports[0].server, "h:2");
+  EXPECT_EQ(reports[0].faults.drop_requests, 0.5);
   EXPECT_EQ(wire::faults_from(nodes_[1].state.faults), FaultSettings());
   const auto all = relay().set({FaultScope::kAllNodes}, drops(0.7));
   ASSERT_EQ(all.size(), 40U);

@@ -24,8 +24,8 @@ void fail_if_unavailable(bool is_unavailable) {
 
 template <class Kind>
 bool has_record(std::span<const Record> records) {
-  return std::ranges::any_of(records,
-                             [](const Record& one) { return std::holds_alternative<Kind>(one); });
+  return std::ranges::any_of(
+      records, [](const Record& entry) { return std::holds_alternative<Kind>(entry); });
 }
 
 }  // namespace
@@ -82,7 +82,7 @@ void MemoryStore::commit(std::span<const Record> records) {
   std::this_thread::sleep_for(slowness.load());
   std::unique_lock lock(mutex_);
   for (const Record& record : records) {
-    std::visit([this](const auto& one) { keep(one); }, record);
+    std::visit([this](const auto& entry) { keep(entry); }, record);
   }
   lock.unlock();
   if (committed) {
@@ -117,8 +117,8 @@ std::vector<Digest> MemoryStore::missing_blobs(std::span<const BlobRef> refs) {
 }
 
 StoredJob* MemoryStore::find(const std::string& job) {
-  const auto found =
-      std::find_if(jobs_.begin(), jobs_.end(), [&](const StoredJob& one) { return one.id == job; });
+  const auto found = std::find_if(
+      jobs_.begin(), jobs_.end(), [&](const StoredJob& entry) { return entry.id == job; });
   return found == jobs_.end() ? nullptr : &*found;
 }
 
@@ -162,7 +162,7 @@ void MemoryStore::keep(const ResultTaken& record) {
 }
 
 void MemoryStore::keep(const JobRemoved& record) {
-  std::erase_if(jobs_, [&](const StoredJob& one) { return one.id == record.job; });
+  std::erase_if(jobs_, [&](const StoredJob& entry) { return entry.id == record.job; });
   events_.erase(record.job);
   outputs_.erase(record.job);
   ++leftovers;
@@ -183,7 +183,7 @@ void MemoryStore::keep(const NodeTakenOut& record) {
 }
 
 void MemoryStore::keep(const NodeRemoved& record) {
-  std::erase_if(nodes_, [&](const StoredNode& one) { return one.address == record.address; });
+  std::erase_if(nodes_, [&](const StoredNode& entry) { return entry.address == record.address; });
 }
 
 void MemoryStore::keep(const ModelAdded& record) {
@@ -194,9 +194,9 @@ void MemoryStore::keep(const ModelAdded& record) {
 void MemoryStore::keep(const ModelAliases& record) { aliases_[record.model] = record; }
 
 void MemoryStore::keep(const ModelRemoved& record) {
-  std::erase_if(models_, [&](const ModelAdded& one) {
-    return one.version.model == record.model &&
-           (record.version == 0 || one.version.version == record.version);
+  std::erase_if(models_, [&](const ModelAdded& entry) {
+    return entry.version.model == record.model &&
+           (record.version == 0 || entry.version.version == record.version);
   });
   if (record.version == 0) {
     aliases_.erase(record.model);

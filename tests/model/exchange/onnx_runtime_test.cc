@@ -61,8 +61,8 @@ formats::ModelFile random_model(const table::Encoder& encoder,
     model.metadata["objective"] = "squared-error";
   } else {
     json labels;
-    for (const auto& one : schema.classes) {
-      labels.push_back(one.value);
+    for (const auto& frequency : schema.classes) {
+      labels.push_back(frequency.value);
     }
     model.metadata["labels"] = labels.dump();
   }
@@ -89,8 +89,8 @@ formats::ModelFile random_model(const table::Encoder& encoder,
 
 json raw_cell(const table::Table& data, const table::EncodedColumn& used, std::size_t row) {
   const table::Column& column =
-      *std::find_if(data.columns.begin(), data.columns.end(), [&](const auto& one) {
-        return one.name == used.name;
+      *std::find_if(data.columns.begin(), data.columns.end(), [&](const auto& candidate) {
+        return candidate.name == used.name;
       });
   const table::Cell cell = column.cells[row];
   const auto* const number = std::get_if<table::NumericInput>(&used.input);

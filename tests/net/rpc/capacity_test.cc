@@ -293,8 +293,8 @@ TEST_F(Capacity, KeepsSlowTransferIfOnlySameCallerWaits) {
     }));
   }
   int echoes = 0;
-  for (std::future<std::string>& one : responses) {
-    const std::size_t bytes = one.get().size();
+  for (std::future<std::string>& response : responses) {
+    const std::size_t bytes = response.get().size();
     EXPECT_GT(bytes, 0U);
     echoes += bytes > 1'000'000 ? 1 : 0;
   }
@@ -341,8 +341,8 @@ TEST_F(Capacity, BlockedCallsCannotExhaustMemoryBudget) {
   uploader.send(call);
   EXPECT_THAT(uploader.receive_frame(), HasSubstr("other"));
   service_.gate.open();
-  for (auto& one : calls) {
-    EXPECT_EQ(one.get().size(), 1'000'004U);
+  for (auto& pending : calls) {
+    EXPECT_EQ(pending.get().size(), 1'000'004U);
   }
 }
 

@@ -76,10 +76,10 @@ function Metrics({ part, runs }: Props) {
     job?.prediction?.accuracy != null ? { accuracy: job.prediction.accuracy } : (model ?? job!).metrics,
   );
   const rowOf = (metric: string) => {
-    const best = (higherIsBetter(metric) ? Math.max : Math.min)(...all.flatMap((one) => one[metric] ?? []));
+    const best = (higherIsBetter(metric) ? Math.max : Math.min)(...all.flatMap((values) => values[metric] ?? []));
     const cell = (value?: number) =>
       value === best ? <b>{metricValue(metric, value)}</b> : metricValue(metric, value);
-    return { name: metricName(metric), cells: all.map((one) => cell(one[metric])) };
+    return { name: metricName(metric), cells: all.map((values) => cell(values[metric])) };
   };
   const rows = [
     // Scores of single classes are named "METRIC of CLASS".
@@ -102,7 +102,7 @@ function Metrics({ part, runs }: Props) {
 
 function ParameterTable({ part, runs, onlyDifferences }: Props & { onlyDifferences: boolean }) {
   const all = runs.map(parametersOf);
-  const rows = keysOf(all).map((name) => ({ name, cells: all.map((one) => one[name]) }));
+  const rows = keysOf(all).map((name) => ({ name, cells: all.map((values) => values[name]) }));
   const shown = useSlice(
     rows.filter(({ cells }) => !onlyDifferences || new Set(cells).size > 1),
     50,

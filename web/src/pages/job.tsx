@@ -122,7 +122,7 @@ function Curves({ job }: Props) {
           kind="steps"
           x="round"
           y="time"
-          series={[{ name: "duration", points: job.finished.map((one) => [one.round, one.seconds]) }]}
+          series={[{ name: "duration", points: job.finished.map((round) => [round.round, round.seconds]) }]}
           format={duration}
         />
       </Card>
@@ -156,7 +156,7 @@ function Rows({ job }: Props) {
           Row: (_, n) => number(data!.first + n + 1),
           Input: !!data?.names && ((_, n) => <span class="cut">{data.names![n]}</span>),
           Prediction: predictionText,
-          "#Probability": (one) => percent(one.probability),
+          "#Probability": (prediction) => percent(prediction.probability),
         }}
       />
       <Pager
@@ -228,10 +228,10 @@ function Placement({ job }: Props) {
       rows={data?.nodes}
       empty="There are no nodes."
       columns={{
-        Node: (one) => one.node,
-        "#Tasks done": (one) => number(one.tasks),
-        "#Share of node time": (one) => percent(one.recent_share),
-        Status: (one) => one.message,
+        Node: (node) => node.node,
+        "#Tasks done": (node) => number(node.tasks),
+        "#Share of node time": (node) => percent(node.recent_share),
+        Status: (node) => node.message,
       }}
     />
   );
@@ -268,11 +268,11 @@ function Log({ job }: Props) {
         name="Log"
         rows={[...data].reverse()}
         columns={{
-          Time: (one) => timeOfDay(one.time),
-          Event: (one) => <span class={one.level}>{words(one.event)}</span>,
-          "#Round": (one) => one.round,
-          Node: (one) => one.node,
-          Details: (one) => one.message ?? one.reason,
+          Time: (event) => timeOfDay(event.time),
+          Event: (event) => <span class={event.level}>{words(event.event)}</span>,
+          "#Round": (event) => event.round,
+          Node: (event) => event.node,
+          Details: (event) => event.message ?? event.reason,
         }}
       />
     </div>

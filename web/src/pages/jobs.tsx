@@ -13,25 +13,25 @@ function RunningJobs({ jobs }: { jobs: string[] }) {
     { always: true, pause: 2000 },
   );
   const all = data.flatMap(({ job_id, tasks }) => (tasks ? [{ job_id, ...tasks }] : []));
-  const most = Math.max(1e-9, ...all.map((one) => one.queries_per_second));
+  const most = Math.max(1e-9, ...all.map((job) => job.queries_per_second));
   return (
     <Card title="Running jobs" hint="Throughput over the last ten seconds, and task latency.">
       <Bars
-        rows={all.map((one) => ({
-          name: one.job_id,
-          share: one.queries_per_second / most,
-          text: `${number(one.queries_per_second, 3)} tasks/s`,
+        rows={all.map((job) => ({
+          name: job.job_id,
+          share: job.queries_per_second / most,
+          text: `${number(job.queries_per_second, 3)} tasks/s`,
         }))}
       />
       <Table
         name="Throughput"
         rows={all}
         columns={{
-          Job: (one) => one.job_id,
-          "#Rows/s": (one) => number(one.rows_per_second, 3),
-          "#Median": (one) => duration(one.total_seconds.p50),
-          "#p95": (one) => duration(one.total_seconds.p95),
-          "#p99": (one) => duration(one.total_seconds.p99),
+          Job: (job) => job.job_id,
+          "#Rows/s": (job) => number(job.rows_per_second, 3),
+          "#Median": (job) => duration(job.total_seconds.p50),
+          "#p95": (job) => duration(job.total_seconds.p95),
+          "#p99": (job) => duration(job.total_seconds.p99),
         }}
       />
     </Card>

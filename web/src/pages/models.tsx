@@ -18,21 +18,21 @@ const origin = ({ job_id }: { job_id: string }) => (job_id ? <a href={link("jobs
 
 const taskOf = ({ metrics }: Summary) =>
   "accuracy" in metrics || "subset_accuracy" in metrics ? "classification" : "rmse" in metrics ? "regression" : "other";
-const summarizeVersion = (one: Summary): RunSummary => ({
-  id: nameOf(one),
-  name: nameOf(one),
-  created: one.created,
-  badges: one.aliases,
-  keywords: [one.job_id],
+const summarizeVersion = (summary: Summary): RunSummary => ({
+  id: nameOf(summary),
+  name: nameOf(summary),
+  created: summary.created,
+  badges: summary.aliases,
+  keywords: [summary.job_id],
   facets: {},
-  metric: one.metric,
-  metrics: one.metrics,
+  metric: summary.metric,
+  metrics: summary.metrics,
 });
-const summarizeModel = (one: Summary): RunSummary => ({
-  ...summarizeVersion(one),
-  name: one.model,
+const summarizeModel = (summary: Summary): RunSummary => ({
+  ...summarizeVersion(summary),
+  name: summary.model,
   badges: [],
-  facets: { Task: taskOf(one), Origin: one.job_id ? "trained" : "imported" },
+  facets: { Task: taskOf(summary), Origin: summary.job_id ? "trained" : "imported" },
 });
 
 export function ModelsPage() {
@@ -58,8 +58,8 @@ export function ModelsPage() {
           }
           columns={{
             "From job": origin,
-            "#Default": (one) => `version ${one.version}`,
-            "#Versions": (one) => one.versions,
+            "#Default": (summary) => `version ${summary.version}`,
+            "#Versions": (summary) => summary.versions,
           }}
         />
       </div>
@@ -88,11 +88,11 @@ function Versions({ model }: { model: string }) {
     change("", () =>
       unwrap(api.POST("/api/v1/models/{model}:rollback", { ...modelParams(model), body: { from_version } })),
     );
-  const actionOf = (one: Summary) =>
-    !one.aliases.includes("champion") ? (
-      <button onClick={() => promote(nameOf(one), false)}>Promote</button>
+  const actionOf = (summary: Summary) =>
+    !summary.aliases.includes("champion") ? (
+      <button onClick={() => promote(nameOf(summary), false)}>Promote</button>
     ) : (
-      one.versions > 1 && <button onClick={() => rollBack(one.version)}>Roll back</button>
+      summary.versions > 1 && <button onClick={() => rollBack(summary.version)}>Roll back</button>
     );
   return (
     <Card title="Versions" hint="The champion serves requests that do not specify a version.">
@@ -198,11 +198,11 @@ function Lineage({ model }: { model: Api["ModelDetails"] }) {
         name="History"
         rows={model.history.slice(-20).reverse()}
         columns={{
-          Time: (one) => date(one.time),
-          Change: (one) => words(one.change),
-          Alias: (one) => one.alias,
-          "#From": (one) => one.from,
-          "#To": (one) => one.to,
+          Time: (move) => date(move.time),
+          Change: (move) => words(move.change),
+          Alias: (move) => move.alias,
+          "#From": (move) => move.from,
+          "#To": (move) => move.to,
         }}
       />
     </>

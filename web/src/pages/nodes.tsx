@@ -15,7 +15,9 @@ function Experiments({ nodes, policy }: { nodes: string[]; policy?: string }) {
   const { data } = useQuery(() => unwrap(api.GET("/api/v1/faults")), nodes, { always: true, pause: 5000 });
   const [changed, setChanged] = useState<Api["FaultReport"][]>([]);
   const reports =
-    data?.reports.filter((one) => one.faults && nodes.includes(one.server) && (!node || one.server === node)) ?? [];
+    data?.reports.filter(
+      (report) => report.faults && nodes.includes(report.server) && (!node || report.server === node),
+    ) ?? [];
   const applyFaultPreset = (preset: string) =>
     act(async () => setChanged((await unwrap(api.POST("/api/v1/faults:preset", { body: { node, preset } }))).reports));
   return (
@@ -38,7 +40,7 @@ function Experiments({ nodes, policy }: { nodes: string[]; policy?: string }) {
         <b class="lead">Drop rate</b>
         {Object.entries(DROPS).map(([preset, share]) => (
           <button
-            aria-pressed={reports.length > 0 && reports.every((one) => one.faults!.drop_requests === share)}
+            aria-pressed={reports.length > 0 && reports.every((report) => report.faults!.drop_requests === share)}
             onClick={() => applyFaultPreset(preset)}
           >
             {preset}
@@ -55,9 +57,9 @@ function Experiments({ nodes, policy }: { nodes: string[]; policy?: string }) {
       </div>
       <ErrorMessage error={error} />
       {changed
-        .filter((one) => one.problem && nodes.includes(one.server))
-        .map((one) => (
-          <Warning text={`${one.server}: ${one.problem}`} />
+        .filter((report) => report.problem && nodes.includes(report.server))
+        .map((report) => (
+          <Warning text={`${report.server}: ${report.problem}`} />
         ))}
     </Card>
   );
@@ -117,7 +119,7 @@ export function NodesPage() {
   const { act, error } = useAction();
   const nodes = pages.data?.nodes;
   const join = (node: string) => act(() => unwrap(api.POST("/api/v1/nodes", { body: { node } })));
-  const isLast = (node: string) => nodes?.every((one) => (one.node === node) === (one.state === "alive"));
+  const isLast = (node: string) => nodes?.every((status) => (status.node === node) === (status.state === "alive"));
   const leave = (node: string) =>
     confirm(
       (isLast(node)
@@ -137,36 +139,36 @@ export function NodesPage() {
         <Table<Node>
           name="Nodes"
           rows={nodes}
-          id={(one) => one.node}
+          id={(node) => node.node}
           empty="No nodes have joined. Training and prediction require at least one node."
           columns={{
-            Node: (one) => (
+            Node: (node) => (
               <>
-                {one.name || one.node}
-                {one.name && <small>{one.node}</small>}
-                {one.runtime && <small title={one.runtime}>runs pretrained models</small>}
+                {node.name || node.node}
+                {node.name && <small>{node.node}</small>}
+                {node.runtime && <small title={node.runtime}>runs pretrained models</small>}
               </>
             ),
-            State: (one) => <Badge word={one.state} />,
-            "#Slots busy": (one) => `${one.running} of ${one.slots}`,
+            State: (node) => <Badge word={node.state} />,
+            "#Slots busy": (node) => `${node.running} of ${node.slots}`,
             "Current tasks": currentTasks,
             "#Usage": usage,
-            Models: (one) =>
-              one.models.map((model) => (
+            Models: (node) =>
+              node.models.map((model) => (
                 <div>
                   <a href={link("models", model)}>{model}</a>
                 </div>
               )),
-            "#Simulated load": (one) => percent(one.load_probability),
-            "#Heartbeat": (one) => (
+            "#Simulated load": (node) => percent(node.load_probability),
+            "#Heartbeat": (node) => (
               <>
-                {one.last_contact_seconds_ago == null ? "never" : `${one.last_contact_seconds_ago.toFixed(1)} s ago`}
-                {one.heartbeats_missed > 0 && <small>{one.heartbeats_missed} missed</small>}
+                {node.last_contact_seconds_ago == null ? "never" : `${node.last_contact_seconds_ago.toFixed(1)} s ago`}
+                {node.heartbeats_missed > 0 && <small>{node.heartbeats_missed} missed</small>}
               </>
             ),
-            "#Done": (one) => number(one.tasks),
-            "#Refused": (one) => number(one.refused),
-            "#Failed": (one) => number(one.failed),
+            "#Done": (node) => number(node.tasks),
+            "#Refused": (node) => number(node.refused),
+            "#Failed": (node) => number(node.failed),
             "#Action":
               mayOperate &&
               (({ node, state }) => (
@@ -191,11 +193,11 @@ export function NodesPage() {
       {role === "admin" && <JoinCommand />}
       {mayOperate && nodes && (
         <Experiments
-          nodes={nodes.filter((one) => one.state === "alive").map((one) => one.node)}
+          nodes={nodes.filter((node) => node.state === "alive").map((node) => node.node)}
           policy={status?.policy}
         />
       )}
-      <Timeline isLive={!!nodes?.some((one) => one.running > 0)} />
+      <Timeline isLive={!!nodes?.some((node) => node.running > 0)} />
     </>
   );
 }

@@ -24,7 +24,7 @@ function Label({ schema }: { schema: Api["TableSchema"] }) {
         {schema.labels.length} targets in {number(schema.rows)} rows.
       </p>
     );
-  const column = schema.columns.find((one) => one.name === schema.labels[0])!;
+  const column = schema.columns.find((candidate) => candidate.name === schema.labels[0])!;
   if (schema.task === "regression")
     return (
       <p>
@@ -39,10 +39,10 @@ function Label({ schema }: { schema: Api["TableSchema"] }) {
         {schema.classes.length > 6 && "; the most frequent"}:
       </p>
       <Bars
-        rows={mostFrequent.map((one) => ({
-          name: one.value,
-          share: one.rows / mostFrequent[0].rows,
-          text: number(one.rows),
+        rows={mostFrequent.map((count) => ({
+          name: count.value,
+          share: count.rows / mostFrequent[0].rows,
+          text: number(count.rows),
         }))}
       />
     </>
@@ -68,13 +68,15 @@ function MoreLabels({
   if (binary.length < 2 || !binary.includes(labels[0])) return null;
   // In a list of labels, commas, "first" and "last" are special, so such columns are given by position.
   const listEntry = (name: string) =>
-    /,|^(first|last)$/.test(name) ? columns.findIndex((one) => one.name === name) + 1 : name;
+    /,|^(first|last)$/.test(name) ? columns.findIndex((column) => column.name === name) + 1 : name;
   const toggle = (name: string) =>
     onChange({
       ...overrides,
       task: "classification",
-      ignore: overrides.ignore?.filter((one) => one !== name),
-      label: (labels.includes(name) ? labels.filter((one) => one !== name) : [...labels, name]).map(listEntry).join(),
+      ignore: overrides.ignore?.filter((other) => other !== name),
+      label: (labels.includes(name) ? labels.filter((other) => other !== name) : [...labels, name])
+        .map(listEntry)
+        .join(),
     });
   return (
     <Collapsible plain title="Predict several labels">
@@ -101,7 +103,7 @@ function Columns({
   onChange: (overrides: ColumnOptions) => void;
 }) {
   const shown = useSlice(
-    schema.columns.filter((one) => !schema.labels.includes(one.name)),
+    schema.columns.filter((column) => !schema.labels.includes(column.name)),
     50,
   );
   const { ignore = [], types = {} } = overrides;
@@ -109,22 +111,22 @@ function Columns({
   const toggle = ({ name }: Column) =>
     onChange({
       ...overrides,
-      ignore: ignore.includes(name) ? ignore.filter((one) => one !== name) : [...ignore, name],
+      ignore: ignore.includes(name) ? ignore.filter((other) => other !== name) : [...ignore, name],
     });
   const retype = ({ name }: Column, type: TypeOverride) => {
     const { [name]: _, ...others } = types;
     onChange({ ...overrides, types: type ? { ...others, [name]: type } : others });
   };
-  const typeOf = (one: Column) => {
-    const override = Object.hasOwn(types, one.name) ? types[one.name] : "";
-    const others = TYPE_OVERRIDES.filter((type) => override || type !== one.type);
+  const typeOf = (column: Column) => {
+    const override = Object.hasOwn(types, column.name) ? types[column.name] : "";
+    const others = TYPE_OVERRIDES.filter((type) => override || type !== column.type);
     return (
       <Select<TypeOverride>
         bare
-        name={`Type of ${one.name}`}
+        name={`Type of ${column.name}`}
         value={override}
-        options={[["", override ? "auto-detect" : one.type], ...others]}
-        onChange={(type) => retype(one, type)}
+        options={[["", override ? "auto-detect" : column.type], ...others]}
+        onChange={(type) => retype(column, type)}
       />
     );
   };
@@ -136,27 +138,27 @@ function Columns({
       <Table
         name="Columns"
         rows={shown.some}
-        id={(one) => one.name}
+        id={(column) => column.name}
         columns={{
-          Column: (one) => (
+          Column: (column) => (
             <label class="tick">
               <input
                 type="checkbox"
-                checked={isUsable(one) && !ignore.includes(one.name)}
-                disabled={!isUsable(one)}
-                onChange={() => toggle(one)}
+                checked={isUsable(column) && !ignore.includes(column.name)}
+                disabled={!isUsable(column)}
+                onChange={() => toggle(column)}
               />
-              {one.name}
+              {column.name}
             </label>
           ),
           Type: typeOf,
-          "#Missing": (one) => number(one.missing),
-          "#Distinct": (one) => number(one.values),
-          Values: (one) => (
+          "#Missing": (column) => number(column.missing),
+          "#Distinct": (column) => number(column.values),
+          Values: (column) => (
             <span class="cut">
-              {one.minimum
-                ? `${one.minimum} … ${one.maximum}`
-                : one.most_frequent
+              {column.minimum
+                ? `${column.minimum} … ${column.maximum}`
+                : column.most_frequent
                     .slice(0, 4)
                     .map(({ value }) => value)
                     .join(", ")}
@@ -303,7 +305,7 @@ export function TrainPage({ id }: { id: string }) {
               setOverrides({
                 ...overrides,
                 task: undefined,
-                ignore: overrides.ignore?.filter((one) => one !== label),
+                ignore: overrides.ignore?.filter((other) => other !== label),
                 label,
               })
             }

@@ -65,9 +65,9 @@ function Users() {
       <Table<Api["User"]>
         name="Users"
         rows={pages.data?.users}
-        id={(one) => one.name}
+        id={(user) => user.name}
         columns={{
-          User: (one) => one.name,
+          User: (user) => user.name,
           Role: ({ name, role }) => (
             <Select<Role>
               bare
@@ -77,7 +77,7 @@ function Users() {
               onChange={(role) => act(() => unwrap(api.PATCH("/api/v1/users/{name}", { ...of(name), body: { role } })))}
             />
           ),
-          Created: (one) => date(one.created),
+          Created: (user) => date(user.created),
           "#Action": ({ name }) =>
             name !== user && (
               <button
@@ -120,14 +120,14 @@ function Tokens() {
       <Table
         name="Tokens"
         rows={pages.data?.tokens}
-        id={(one) => one.token_id}
+        id={(token) => token.token_id}
         columns={{
-          Description: (one) => one.name,
-          User: (one) => one.user,
-          Role: (one) => one.role,
-          Expires: (one) => date(one.expires),
-          "#Action": (one) => (
-            <button onClick={() => confirm(`Revoke the token for ${one.name}?`) && act(() => revoke(one.token_id))}>
+          Description: (token) => token.name,
+          User: (token) => token.user,
+          Role: (token) => token.role,
+          Expires: (token) => date(token.expires),
+          "#Action": (token) => (
+            <button onClick={() => confirm(`Revoke the token for ${token.name}?`) && act(() => revoke(token.token_id))}>
               Revoke
             </button>
           ),
@@ -203,16 +203,16 @@ function Audit() {
         rows={pages.data?.entries}
         empty="No entries yet."
         columns={{
-          Time: (one) => date(one.time),
-          User: (one) => (
+          Time: (entry) => date(entry.time),
+          User: (entry) => (
             <>
-              {one.user || "–"}
-              <small>{one.address}</small>
+              {entry.user || "–"}
+              <small>{entry.address}</small>
             </>
           ),
-          Action: (one) => one.action,
-          Resource: (one) => <span class="cut">{one.subject}</span>,
-          Outcome: (one) => one.failure || "succeeded",
+          Action: (entry) => entry.action,
+          Resource: (entry) => <span class="cut">{entry.subject}</span>,
+          Outcome: (entry) => entry.failure || "succeeded",
         }}
       />
       <Pager {...pages} />

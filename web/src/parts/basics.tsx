@@ -140,8 +140,12 @@ export function Select<T extends string>(props: {
       value={props.value ?? ""}
       onChange={(event) => props.onChange(event.currentTarget.value as T)}
     >
-      {props.options.map((one) =>
-        Array.isArray(one) ? <option value={one[0]}>{one[1]}</option> : <option value={one}>{one}</option>,
+      {props.options.map((choice) =>
+        Array.isArray(choice) ? (
+          <option value={choice[0]}>{choice[1]}</option>
+        ) : (
+          <option value={choice}>{choice}</option>
+        ),
       )}
     </select>
   );

@@ -69,15 +69,15 @@ export function JobItems({ job, misclassified }: { job: string; misclassified: b
           name="Predictions"
           rows={items}
           columns={{
-            Row: (one) => number(one.row + 1),
-            Text: (one) => (
-              <span class="cut" title={one.name}>
-                {one.name}
+            Row: (item) => number(item.row + 1),
+            Text: (item) => (
+              <span class="cut" title={item.name}>
+                {item.name}
               </span>
             ),
-            Prediction: (one) => one.error ?? one.label,
-            Actual: items.some((one) => one.actual != null) && ((one) => one.actual),
-            "#Probability": (one) => percent(one.probability),
+            Prediction: (item) => item.error ?? item.label,
+            Actual: items.some((item) => item.actual != null) && ((item) => item.actual),
+            "#Probability": (item) => percent(item.probability),
           }}
         />
       )}

@@ -75,12 +75,12 @@ export function Percentiles({ of, what }: { of: Api["QueryStatistics"]; what: st
         name="Percentiles"
         rows={rows}
         columns={{
-          Latency: (one) => one.name,
-          "#Mean": (one) => duration(one.mean),
-          "#Median": (one) => duration(one.p50),
-          "#p90": (one) => duration(one.p90),
-          "#p95": (one) => duration(one.p95),
-          "#p99": (one) => duration(one.p99),
+          Latency: (latency) => latency.name,
+          "#Mean": (latency) => duration(latency.mean),
+          "#Median": (latency) => duration(latency.p50),
+          "#p90": (latency) => duration(latency.p90),
+          "#p95": (latency) => duration(latency.p95),
+          "#p99": (latency) => duration(latency.p99),
         }}
       />
     </>

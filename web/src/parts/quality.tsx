@@ -11,7 +11,7 @@ function ConfusionMatrix({ model: { labels, confusion } }: Props) {
   const counts = confusion!.counts;
   if (labels.length > 10) {
     const worst = counts
-      .filter((one) => one.label !== one.predicted)
+      .filter((cell) => cell.label !== cell.predicted)
       .sort((a, b) => b.rows - a.rows)
       .slice(0, 8);
     return (
@@ -22,18 +22,18 @@ function ConfusionMatrix({ model: { labels, confusion } }: Props) {
           rows={worst}
           empty="None."
           columns={{
-            Actual: (one) => labels[one.label],
-            Predicted: (one) => labels[one.predicted],
-            "#Rows": (one) => one.rows,
+            Actual: (cell) => labels[cell.label],
+            Predicted: (cell) => labels[cell.predicted],
+            "#Rows": (cell) => cell.rows,
           }}
         />
       </>
     );
   }
   const cell = (label: number, predicted: number) => {
-    const line = counts.filter((one) => one.label === label);
-    const rows = line.find((one) => one.predicted === predicted)?.rows ?? 0;
-    const share = rows && rows / line.reduce((sum, one) => sum + one.rows, 0);
+    const line = counts.filter((cell) => cell.label === label);
+    const rows = line.find((cell) => cell.predicted === predicted)?.rows ?? 0;
+    const share = rows && rows / line.reduce((sum, cell) => sum + cell.rows, 0);
     return (
       <td
         style={{
@@ -90,7 +90,7 @@ function Residuals({ model }: Props) {
 /** Shows the accuracy of the majority-class baseline, for comparison with the model. */
 function Baseline({ model: { labels, confusion } }: Props) {
   const rows = labels.map(() => 0);
-  for (const one of confusion!.counts) if (one.label < rows.length) rows[one.label] += one.rows;
+  for (const cell of confusion!.counts) if (cell.label < rows.length) rows[cell.label] += cell.rows;
   const most = rows.reduce((a, b) => Math.max(a, b));
   return (
     <p class="hint">

@@ -111,7 +111,11 @@ function Toolbar({
       <Select
         name="Sort by"
         value={sort}
-        options={[["created", "date"], "name", ...metrics.map((one): [string, string] => [one, metricName(one)])]}
+        options={[
+          ["created", "date"],
+          "name",
+          ...metrics.map((metric): [string, string] => [metric, metricName(metric)]),
+        ]}
         onChange={(sort) =>
           onChange({ sort, threshold: "", descending: isMetric(sort) ? higherIsBetter(sort) : sort === "created" })
         }
@@ -177,7 +181,7 @@ export function RunList<Row>({ noun, part, rows, summarize, columns, empty }: Pr
         aria-label={`Select ${name}`}
         checked={selected.includes(id)}
         disabled={selected.length >= SERIES_MAX && !selected.includes(id)}
-        onChange={() => select(selected.includes(id) ? selected.filter((one) => one !== id) : [...selected, id])}
+        onChange={() => select(selected.includes(id) ? selected.filter((other) => other !== id) : [...selected, id])}
       />
       <div>
         <a href={link(part, name)}>{name}</a>

@@ -57,7 +57,10 @@ export function TrainingOptions({
         <Select
           name="Metric"
           value={options.metric ?? ""}
-          options={[["", "auto"], ...metricsOf(hasClasses).map((one): [string, string] => [one, metricName(one)])]}
+          options={[
+            ["", "auto"],
+            ...metricsOf(hasClasses).map((metric): [string, string] => [metric, metricName(metric)]),
+          ]}
           onChange={(metric) => onChange({ ...options, metric })}
         />
         {NUMBER_FIELDS.map(([field, caption]) => (

@@ -58,8 +58,8 @@ TEST(DurationSketch, MeetsItsErrorBoundOnKnownDistributions) {
       expect_close(found.p99, exact(all, 0.99), what + ", p99");
       const double mean = sum / static_cast<double>(count);
       double squares = 0;
-      for (const std::int64_t one : all) {
-        squares += (seconds_of(one) - mean) * (seconds_of(one) - mean);
+      for (const std::int64_t value : all) {
+        squares += (seconds_of(value) - mean) * (seconds_of(value) - mean);
       }
       const double sd = count == 1 ? 0 : std::sqrt(squares / static_cast<double>(count - 1));
       EXPECT_NEAR(found.mean, mean, 1e-9 * mean) << what;
@@ -76,8 +76,8 @@ TEST(DurationSketch, IsExactForOneSample) {
   DurationSketch sketch;
   sketch.add(nanoseconds(1'234'567));
   const DurationStatistics found = sketch.statistics();
-  for (const double one : {found.mean, found.p50, found.p90, found.p95, found.p99}) {
-    EXPECT_DOUBLE_EQ(one, 1'234'567e-9);
+  for (const double value : {found.mean, found.p50, found.p90, found.p95, found.p99}) {
+    EXPECT_DOUBLE_EQ(value, 1'234'567e-9);
   }
   EXPECT_EQ(found.sd, 0);
 }

@@ -62,8 +62,8 @@ TEST(RateWindow, ApproximatesTheExactRate) {
       all.pop_front();
     }
     std::uint64_t sum = 0;
-    for (const auto& [when, one] : all) {
-      sum += one;
+    for (const auto& [when, query] : all) {
+      sum += query;
     }
     // The oldest second, about 300 of 3000 events, is prorated.
     ASSERT_NEAR(window.per_second(at(now), at(0)), static_cast<double>(sum) / 10, 12) << now;
