@@ -51,6 +51,7 @@ endif()
 
 gradmill_sources(gradmill_ml_training
   SOURCES evaluator.cc link.cc predictor.cc samples.cc topology.cc train_shard.cc gradient/batch_kernel.cc
+          gradient/backward_pass.cc gradient/forward_pass.cc gradient/panel_layout.cc
           gradient/block_kernel.cc gradient/compact_kernel.cc gradient/dropout.cc gradient/eigen_kernel.cc
           gradient/gradient_kernel.cc gradient/nonzeros.cc inputs/compact_inputs.cc inputs/embedding_optimizer.cc
           inputs/input_expander.cc inputs/input_relevance.cc inputs/label_variance.cc inputs/sample_blocks.cc

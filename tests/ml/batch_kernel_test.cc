@@ -118,7 +118,7 @@ TYPED_TEST(BatchKernelTest, ChunksSeparateWeightsFromBiases) {
 TYPED_TEST(BatchKernelTest, ChunksWorkWithoutAFullGradientBuffer) {
   const Net net{{{90, 260, 40, 4}}, Activation::kTanh, 0.1};
   const Shard shard = random_shard(1000, net.topology, 3);
-  ASSERT_GT(1000 * pass_flop(net.topology), BatchKernel<TypeParam>::kThreadedFlop);
+  ASSERT_GT(1000 * pass_flop(net.topology), kThreadedFlop);
   const auto start = scaled_parameters<TypeParam>(net.topology, 4);
   const auto expected = batch_gradient<TypeParam>(net, shard, all_rows(shard), start);
   for (const int threads : {1, 3}) {
@@ -145,7 +145,7 @@ TYPED_TEST(BatchKernelTest, ChunksWorkWithoutAFullGradientBuffer) {
 TYPED_TEST(BatchKernelTest, GradientUsesTheParametersBeforeTheUpdate) {
   for (const std::uint32_t rows : {40U, 1500U}) {
     const Net net{{{90, 250, 40, 4}}, Activation::kTanh, 0.1};
-    ASSERT_GT(1024 * pass_flop(net.topology), BatchKernel<TypeParam>::kThreadedFlop);
+    ASSERT_GT(1024 * pass_flop(net.topology), kThreadedFlop);
     const Shard shard = random_shard(rows, net.topology, 3);
     const auto start = scaled_parameters<TypeParam>(net.topology, 4);
     const auto expected = batch_gradient<TypeParam>(net, shard, all_rows(shard), start);
@@ -180,8 +180,7 @@ TYPED_TEST(BatchKernelTest, IsBitIdenticalForAnyThreadCount) {
                                              Case{{97, 240, 40}, 1100, Dropout(0.3, 1, 2, 3)}}) {
     for (const Activation activation : kActivations) {
       const Net net{{units}, activation, 0.1, dropout};
-      ASSERT_GT(std::min(rows, 1024U) * pass_flop(net.topology),
-                BatchKernel<TypeParam>::kThreadedFlop);
+      ASSERT_GT(std::min(rows, 1024U) * pass_flop(net.topology), kThreadedFlop);
       const auto parameters = scaled_parameters<TypeParam>(net.topology, 6);
       const Shard shard = random_shard(rows, net.topology, 5);
       const auto serial = batch_gradient<TypeParam>(net, shard, all_rows(shard), parameters, 1);

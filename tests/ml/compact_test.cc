@@ -103,7 +103,7 @@ TEST(CompactRows, TrainToAKnownChecksumWithAnyThreadCount) {
   rule.topology.units[1] = 700;
   rule.epochs = rule.members = 2;
   rule.dropout = rule.category_dropout = rule.text_dropout = 0.25;
-  ASSERT_TRUE(BatchKernel<float>::is_threaded(rule.topology, 600));
+  ASSERT_TRUE(is_threaded(rule.topology, 600));
   for (const int threads : {1, 3}) {
     const std::string record = fitted_record(rule, compact_shard(1200, rule), {}, threads);
     EXPECT_EQ(checksum(decode_fit_records(record).at(0).parameters), 3883888179807040423U);

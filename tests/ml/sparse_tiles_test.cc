@@ -124,7 +124,7 @@ TYPED_TEST(SparseTilesTest, ALargeFeatureDisablesSummationByParts) {
 TYPED_TEST(SparseTilesTest, AreTheSameForAllInstructionSetsAndThreads) {
   const Net net{{{170, 210, 150, 5}}, Activation::kRelu, 0.1, this->half_};
   const Shard shard = this->binned(500, net.topology);
-  ASSERT_GT(shard.rows * pass_flop(net.topology), BatchKernel<TypeParam>::kThreadedFlop);
+  ASSERT_GT(shard.rows * pass_flop(net.topology), kThreadedFlop);
   const auto parameters = scaled_parameters<TypeParam>(net.topology, 1);
   const auto expected = this->sparse(net, shard, parameters);
   for (const Kernels* const set : runnable_kernels()) {

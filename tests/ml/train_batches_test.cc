@@ -132,7 +132,7 @@ TYPED_TEST(TrainBatchesTest, IsBitIdenticalForAnyThreadCount) {
   this->rule_.topology.units = {16, 400, 64, 26};
   this->rule_.batch_size = 800;
   this->rule_.epochs = 1;
-  ASSERT_GT(800 * pass_flop(this->rule_.topology), BatchKernel<TypeParam>::kThreadedFlop);
+  ASSERT_GT(800 * pass_flop(this->rule_.topology), kThreadedFlop);
   this->shard_ = random_shard(2000, this->rule_.topology, 83);
   for (const Optimizer optimizer : kOptimizers) {
     this->rule_.optimizer = optimizer;

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "engine/api/api_access.h"
-#include "ml/gradient/batch_kernel.h"
+#include "ml/gradient/batch_threads.h"
 #include "ml/network/checks.h"
 #include "ml/network/codec.h"
 #include "ml/network/fit.h"
@@ -16,7 +16,7 @@ namespace {
 
 /// Returns the number of threads for passes over `rows` rows.
 int network_threads(const NetworkSpec& spec, std::size_t rows, const RunOptions& run) {
-  const bool benefits = ml::BatchKernel<float>::is_threaded({spec.units}, rows);
+  const bool benefits = ml::is_threaded({spec.units}, rows);
   // Counting the usable cores takes longer than a small prediction.
   const int threads = benefits || run.threads != 0 ? engine::thread_count(run) : 1;
   return benefits ? threads : 1;

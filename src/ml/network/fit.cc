@@ -170,8 +170,7 @@ void advance_network_fit(NetworkFit<T>& fit,
                          int threads,
                          const AfterNetworkStep& after_step) {
   check_network_fit(fit, data);
-  const int team =
-      BatchKernel<T>::is_threaded({fit.spec.units}, fit.options.batch_size) ? threads : 1;
+  const int team = is_threaded({fit.spec.units}, fit.options.batch_size) ? threads : 1;
   with_team(team, [&] { NetworkFitLoop<T>(fit, data, team).run(after_step); });
 }
 
