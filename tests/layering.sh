@@ -97,7 +97,7 @@ may_use_library() {
     # Boost is slow to compile, so it stays in a few source files.
     boost/program_options*) [[ $1 == base/program/*.cc ]] ;;
     boost/histogram/*) [[ $1 == $c/service/statistics/duration_sketch.cc ]] ;;
-    boost/*) [[ $1 == @(net/http/connection.cc|$c/service/job_computations.cc) ]] ;;
+    boost/*) [[ $1 == @(net/http/beast.h|$c/service/job_computations.cc) ]] ;;
   esac
 }
 

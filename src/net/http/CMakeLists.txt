@@ -1,2 +1,3 @@
 gradmill_sources(gradmill_http_server
-  SOURCES connection.cc message.cc outgoing_body.cc request_reservation.cc)
+  SOURCES connection.cc event_streams.cc exchange.cc message.cc outgoing_body.cc request_reservation.cc
+          response_writing.cc)

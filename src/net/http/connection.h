@@ -3,10 +3,8 @@
 
 #include <cstdint>
 #include <functional>
-#include <string>
-#include <string_view>
 
-#include "base/byte_budget.h"
+#include "net/http/exchange.h"
 #include "net/http/message.h"
 #include "net/rpc/server.h"
 
@@ -17,42 +15,6 @@ inline constexpr std::size_t kRequestHeaderBytesMax = 16 << 10;
 /// The memory budget for all requests of one HTTP server, in bytes. Half of it is enough for the
 /// largest request plus two requests that are waiting for compute nodes.
 inline constexpr std::uint64_t kRequestsBytesMax = std::uint64_t{384} << 20U;
-
-/// A handler's interface to a request whose headers have been received.
-///
-/// The body is read on demand and only once. Reading throws HttpError with status 400 if the body
-/// is malformed, 408 if it arrives too slowly, or 413 if it exceeds `bytes_max`.
-class Exchange {
- public:
-  virtual ~Exchange() = default;
-  [[nodiscard]] virtual const Request& request() const = 0;
-  /// Streams the request body to the callback in chunks of several kilobytes.
-  virtual void read(std::uint64_t bytes_max, const std::function<void(std::string_view)>& sink) = 0;
-  /// Sets the identity to which memory and disk use are charged. The default is the client's IP.
-  virtual void set_caller(std::string caller) = 0;
-  /// Reserves an additional `bytes` of the server's memory budget until the response is sent.
-  /// Blocks while the budget is exhausted, and throws HttpError(503) after the idle timeout.
-  virtual void reserve_memory(std::uint64_t bytes) = 0;
-  /// Shrinks or grows the memory reserved for this HTTP request to `bytes`. Growing blocks while
-  /// the server's memory budget is exhausted, and throws HttpError(503) after the idle timeout.
-  virtual void resize_reservation(std::uint64_t bytes) = 0;
-  /// Throws HttpError(503) if the client has disconnected and other requests are waiting for this
-  /// request's memory. Long-running handlers should call it periodically.
-  virtual void abort_if_abandoned() = 0;
-  /// Returns whether the client has closed its side of the connection. May be called from any
-  /// thread while the request is being served.
-  [[nodiscard]] virtual bool has_hung_up() const = 0;
-
-  /// Reads the entire body and then reserves `factor` times its size from the memory budget.
-  ///
-  /// A large body is spilled to disk while it arrives, so that a slow client does not tie up
-  /// memory. Data beyond the caller's disk quota is charged to the memory budget as it arrives.
-  [[nodiscard]] std::string read_all(std::uint64_t bytes_max, std::uint64_t factor = 2);
-
- private:
-  /// Returns the disk space reserved for spilling this HTTP request's data to temporary files.
-  [[nodiscard]] virtual ByteShare& disk() = 0;
-};
 
 /// The application's request handler. Must be thread-safe: each connection has its own thread.
 class Handler {
@@ -69,8 +31,5 @@ class Handler {
 /// Returns the callbacks that make an rpc::Server serve HTTP. `handler` is called once for each
 /// connection, and the Handler that it returns must outlive the server.
 [[nodiscard]] rpc::ApplicationProtocol make_protocol(const std::function<Handler&()>& handler);
-
-/// Returns the standard reason phrase for a status code, such as "Not Found" for 404.
-[[nodiscard]] std::string_view reason_phrase(int status);
 
 }  // namespace gradmill::http

@@ -4,6 +4,8 @@
 #include <cctype>
 #include <charconv>
 
+#include "net/http/beast.h"
+
 namespace gradmill::http {
 
 std::string_view Request::header(std::string_view name) const {
@@ -91,6 +93,10 @@ std::vector<std::string_view> split(std::string_view text, char separator) {
     parts.push_back(text.substr(first, text.find(separator, first) - first));
   }
   return parts;
+}
+
+std::string_view reason_phrase(int status) {
+  return beast::http::obsolete_reason(beast::http::int_to_status(static_cast<unsigned>(status)));
 }
 
 }  // namespace gradmill::http

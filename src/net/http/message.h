@@ -91,4 +91,7 @@ class HttpError : public std::runtime_error {
 /// Splits `text` at every `separator`. An empty string yields no parts.
 [[nodiscard]] std::vector<std::string_view> split(std::string_view text, char separator);
 
+/// Returns the standard reason phrase for a status code, such as "Not Found" for 404.
+[[nodiscard]] std::string_view reason_phrase(int status);
+
 }  // namespace gradmill::http
