@@ -1,0 +1,48 @@
+#include "table/read/csv/text_buffer.h"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+namespace gradmill::table {
+
+bool TextBuffer::read_more() {
+  const std::size_t before = text_.size();
+  while (input_.read(text_) && text_.size() <= std::min(2 * before, kRowBytesMax)) {
+  }
+  if (const std::size_t zero = text_.find('\0', before); zero != std::string::npos) {
+    skip(zero);
+    throw invalid_input(fmt::format(
+        "{}: line {} contains a NUL byte; remove it, or check whether the file is corrupt",
+        name_,
+        line_));
+  }
+  return text_.size() > before;
+}
+
+void TextBuffer::read_sample() {
+  constexpr std::uint64_t kLines = 32;
+  while (count_line_endings(text_, kLines) < kLines && text_.size() <= kRowBytesMax &&
+         read_more()) {
+  }
+  if (!text_.empty() && count_line_endings(text_, 1) == 0) {
+    throw unfinished_row();
+  }
+}
+
+void TextBuffer::skip(std::size_t bytes) {
+  line_ += count_line_endings(std::string_view(text_).substr(0, bytes));
+  text_.erase(0, bytes);
+}
+
+Error TextBuffer::unfinished_row() const {
+  const bool is_quoted = count_line_endings(text_) > 0 && text_.find('"') != std::string::npos;
+  return invalid_input(fmt::format("{}: line {}{}",
+                                   name_,
+                                   line_,
+                                   is_quoted
+                                       ? " has an unclosed quote"
+                                       : " is longer than 16 MiB; put each row on its own line"));
+}
+
+}  // namespace gradmill::table

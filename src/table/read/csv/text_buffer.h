@@ -1,0 +1,64 @@
+// The unparsed part of a text file, and its position in the file.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "base/error.h"
+#include "table/read/csv/text_input.h"
+#include "table/read/read_options.h"
+
+namespace gradmill::table {
+
+inline constexpr std::size_t kRowBytesMax = std::size_t{16} << 20U;
+
+/// Counts line endings (LF, CRLF or CR), stopping at `most`.
+inline std::uint64_t count_line_endings(std::string_view text, std::uint64_t most = UINT64_MAX) {
+  std::uint64_t count = 0;
+  char last = 0;
+  for (const char byte : text) {
+    count += byte == '\r' || (byte == '\n' && last != '\r') ? 1 : 0;
+    if (count == most) {
+      break;
+    }
+    last = byte;
+  }
+  return count;
+}
+
+/// Buffers decoded text for the row parser. Reading throws Error for a NUL byte, and invalidates
+/// views of text().
+class TextBuffer {
+ public:
+  /// `bytes` must outlive this object.
+  TextBuffer(ByteInput& bytes, const ReadOptions& options)
+      : input_(bytes, options.format.encoding), name_(bytes.name()) {}
+
+  [[nodiscard]] const std::string& text() const { return text_; }
+  /// Returns the line number of the next row, starting at 1.
+  [[nodiscard]] std::uint64_t line() const { return line_; }
+
+  /// Reads more input, at least doubling the buffer so that a long row is not reparsed per chunk.
+  /// Returns false at the end of the file.
+  bool read_more();
+  /// Reads enough lines to detect the dialect. Throws Error if the first line is too long.
+  void read_sample();
+  /// Removes the first `bytes` bytes, and counts their lines.
+  void skip(std::size_t bytes);
+  /// Counts the lines of a parsed row. Its text stays in the buffer until discard().
+  void advance_lines(std::uint64_t lines) { line_ += lines; }
+  /// Removes the first `bytes` bytes, whose lines have been counted.
+  void discard(std::size_t bytes) { text_.erase(0, bytes); }
+  /// Builds the error for a buffered row that has no terminator.
+  [[nodiscard]] Error unfinished_row() const;
+
+ private:
+  TextInput input_;
+  std::string name_;
+  std::string text_;
+  std::uint64_t line_ = 1;
+};
+
+}  // namespace gradmill::table
