@@ -70,7 +70,7 @@ std::vector<CommandGroup> command_groups() {
   std::vector<CommandGroup> all;
   const auto add = [&](std::string_view name, const Command& command) {
     auto group = std::find_if(
-        all.begin(), all.end(), [&](const CommandGroup& group) { return group.name == name; });
+        all.begin(), all.end(), [&](const CommandGroup& known) { return known.name == name; });
     if (group == all.end()) {
       group = all.insert(group, {name, {}});
     }
