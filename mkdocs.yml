@@ -69,6 +69,7 @@ nav:
       - reference/options.md
       - reference/configuration.md
       - reference/training.md
+      - reference/diagnostics.md
       - reference/input-data.md
       - reference/model-files.md
       - reference/pretrained.md

@@ -242,7 +242,7 @@ struct JobStatus {
   20: i64 champion,                              // The champion version of the registered model, or
                                                  // 0 if it has no champion.
   27: map<string, double> metrics,               // Validation metrics of the registered version.
-  28: string quality_warning,                    // A warning that explains why the version was not
+  28: optional common.Diagnostic quality_warning,                    // A warning that explains why the version was not
                                                  // promoted to champion automatically.
   21: i64 submitted (format = "time"),
   22: i64 ended (format = "time"),
@@ -589,9 +589,9 @@ struct ModelDetails {
   27: string metric,                           // Name of the model selection metric.
   28: optional common.Digest validation_rows,  // Fingerprint of the validation rows and targets,
                                                // independent of their encoding.
-  29: string quality_warning,                  // A warning that explains why the version was not
+  29: optional common.Diagnostic quality_warning,                  // A warning that explains why the version was not
                                                // promoted to champion automatically.
-  32: list<string> warnings,                   // Likely problems with the training data.
+  32: list<common.Diagnostic> warnings,                   // Likely problems with the training data.
   33: string split,                            // Either group COLUMN or time COLUMN; empty for a
                                                // random validation split.
   34: i32 row_width,                           // Number of values in an encoded row.

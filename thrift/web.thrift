@@ -111,15 +111,15 @@ struct TableSchema {
   3: list<string> labels,       // Names of the label columns.
   4: list<ValueCount> classes,  // The classes and their row counts; empty for regression.
   5: list<ColumnReport> columns,
-  6: list<string> notes,        // Describes the choices that were made automatically.
-  7: list<string> warnings      // Likely problems with the data, and suggested fixes.
+  6: list<common.Diagnostic> notes,        // Describes the choices that were made automatically.
+  7: list<common.Diagnostic> warnings      // Likely problems with the data, and suggested fixes.
 }
 
 struct DataDescription {
   1: DataFile file,
   2: list<string> names,           // Names of all columns.
   3: optional TableSchema schema,  // Null if the table cannot be trained on with these options.
-  4: string error_message,         // The error message if `schema` is null.
+  4: optional common.Diagnostic error,  // Why `schema` is null.
   5: list<list<string>> preview    // The first 10 rows as parsed, in the order of `names`. Missing
                                    // values are empty, and long texts are truncated.
 }
@@ -191,8 +191,8 @@ struct TrainHeadRequest {
 /** Confirms that a job was submitted and stored durably. */
 struct JobAccepted {
   1: string job_id,
-  2: list<string> notes,    // Describes the choices that were made automatically.
-  3: list<string> warnings  // Likely problems with the data, and suggested fixes.
+  2: list<common.Diagnostic> notes,    // Describes the choices that were made automatically.
+  3: list<common.Diagnostic> warnings  // Likely problems with the data, and suggested fixes.
 }
 
 enum PreparationState { UNKNOWN = 0, RUNNING = 1, SUCCEEDED = 2, FAILED = 3 }

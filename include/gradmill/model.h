@@ -84,7 +84,7 @@ class Model {
   /// Returns the validation metrics from training by name, such as "accuracy" or "rmse".
   [[nodiscard]] std::map<std::string, double> metrics() const;
   /// Returns the warnings about the training data, such as suspected target leakage.
-  [[nodiscard]] std::vector<std::string> warnings() const;
+  [[nodiscard]] std::vector<Diagnostic> warnings() const;
   /// Returns the SHA-256 of the trained weights, in hexadecimal.
   [[nodiscard]] std::string parameters_sha256() const;
 

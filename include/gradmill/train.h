@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "gradmill/dataset.h"
+#include "gradmill/diagnostic.h"
 #include "gradmill/model.h"
 #include "gradmill/options.h"
 
@@ -39,9 +40,9 @@ struct TrainOptions {
 
 struct TrainResult {
   Model model;
-  std::vector<std::string> notes;     ///< The choices that were made automatically.
-  std::vector<std::string> warnings;  ///< Likely problems with the data or the model.
-  bool interrupted = false;           ///< Whether a stop request cut training short.
+  std::vector<Diagnostic> notes;     ///< The choices that were made automatically.
+  std::vector<Diagnostic> warnings;  ///< Likely problems with the data or the model.
+  bool interrupted = false;          ///< Whether a stop request cut training short.
 };
 
 /// Trains a model in this process. The weights are bit-identical to those from `gradmill train`,

@@ -13,6 +13,7 @@ __all__ = [
     "AutoClassifier",
     "AutoRegressor",
     "Client",
+    "Diagnostic",
     "DiagnosticWarning",
     "ImageClassifier",
     "MLPClassifier",
@@ -30,6 +31,7 @@ _MODULES = {
     "AutoClassifier": "_auto",
     "AutoRegressor": "_auto",
     "Client": "_client",
+    "Diagnostic": "_diagnostics",
     "DiagnosticWarning": "_diagnostics",
     "ImageClassifier": "_image_classifier",
     "MLPClassifier": "_mlp",
@@ -42,7 +44,7 @@ _MODULES = {
 if TYPE_CHECKING:
     from gradmill._auto import AutoClassifier, AutoRegressor
     from gradmill._client import Client
-    from gradmill._diagnostics import DiagnosticWarning
+    from gradmill._diagnostics import Diagnostic, DiagnosticWarning
     from gradmill._image_classifier import ImageClassifier
     from gradmill._item_model import PretrainedModel
     from gradmill._loading import import_model, load

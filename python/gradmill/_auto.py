@@ -92,9 +92,9 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
         The sorted class labels, of each target if there are several.
     metrics_ : dict of str to float
         The validation metrics, such as "accuracy" and "log_loss".
-    notes_ : list of str
+    notes_ : list of Diagnostic
         The choices that `fit` made, such as which columns it ignored.
-    warnings_ : list of str
+    warnings_ : list of Diagnostic
         The warnings about the training data, which are saved with the model.
     parameters_sha256_ : str
         The SHA-256 of the weights.
@@ -186,9 +186,9 @@ class AutoRegressor(MultiOutputMixin, RegressorMixin, AutoEstimator):
     ----------
     metrics_ : dict of str to float
         The validation metrics "rmse", "mae" and "r2".
-    notes_ : list of str
+    notes_ : list of Diagnostic
         The choices that `fit` made, such as which columns it ignored.
-    warnings_ : list of str
+    warnings_ : list of Diagnostic
         The warnings about the training data, which are saved with the model.
     parameters_sha256_ : str
         The SHA-256 of the weights.

@@ -16,7 +16,7 @@ from sklearn.utils.validation import check_is_fitted
 
 from gradmill import _cluster, _core, _explanation
 from gradmill._cluster import BaseClient
-from gradmill._diagnostics import errors_in_python_terms, in_python_terms, raise_row_error, warn_all
+from gradmill._diagnostics import in_python_terms, raise_row_error, warn_all
 from gradmill._items import is_item_list, read_items
 from gradmill._progress import progress_bar
 from gradmill._recipe import RECIPE_CONSTRAINTS, option_text, option_values
@@ -119,7 +119,7 @@ class AutoEstimator(BaseEstimator, ABC):
                 validation, self._check_targets(y_val), names
             )
 
-        with errors_in_python_terms(), progress_bar(type(self).__name__, self.verbose) as advance:
+        with progress_bar(type(self).__name__, self.verbose) as advance:
             if self.cluster is None:
                 result = _core.train(data, options, thread_count(self.n_jobs), advance)
             else:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import warnings
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, cast
 
@@ -12,7 +13,13 @@ from numpy.typing import NDArray
 
 from gradmill import _core
 from gradmill._cluster import BaseClient, StrPath
-from gradmill._diagnostics import raise_row_error, warn_all, warn_row_errors
+from gradmill._diagnostics import (
+    Diagnostic,
+    DiagnosticWarning,
+    raise_row_error,
+    warn_all,
+    warn_row_errors,
+)
 from gradmill._items import is_item_list, read_items
 
 # Methods import the estimators on demand, because scikit-learn is slow to load.
@@ -128,7 +135,9 @@ class Client(BaseClient):
         """
         path = "" if validation is None else os.fspath(validation)
         result: Record = json.loads(self._handle().promote_model(reference, alias, path, force))
-        warn_all(warning["message"] for warning in result["warnings"])
+        for warning in result["warnings"]:
+            diagnostic = Diagnostic(warning["message"], warning["code"], warning["column"] or None)
+            warnings.warn(DiagnosticWarning(diagnostic), stacklevel=2)
         return result
 
     def set_model_alias(self, reference: str, alias: str = "champion") -> None:

@@ -1,30 +1,10 @@
-"""Reports the engine's diagnostics as Python warnings."""
+"""Reports the engine's diagnostics in Python's terms."""
 
-import re
 import warnings
-from collections.abc import Iterable, Iterator, Mapping
-from contextlib import contextmanager
+from collections.abc import Iterable, Mapping
+from typing import Any
 
-# The engine's remedies name command-line options. These are their equivalents in Python.
-_REMEDIES = {
-    r"--as '?(.+?)'?=category": r"categorical_features=['\1']",
-    r"--as '?(.+?)'?=number": r"numeric_features=['\1']",
-    r"--as '?(.+?)'?=text": r"text_features=['\1']",
-    r"use --ignore .*?to exclude (\w+)": r"drop \1 from X",
-    r"exclude it: --ignore .*": "drop it from X",
-    r"; use --label NAME.*": "",
-    r"use --(group|time) '?(.+?)'? to (keep|validate)": r"use \1_column='\2' to \3",
-    r"--(group|time)\b": r"\1_column",
-    r", or use --label NAME": "",
-    r"--validation FILE": "X_val and y_val",
-    r"--class-weight balanced": "class_weight='balanced'",
-    r"--members N": "n_estimators",
-    r"--learning-rate": "learning_rate",
-    r"^--(as|label): ": "",
-    r"--backbone": "backbone",
-    r"--metric": "metric",
-}
-
+from gradmill import _core
 
 # The options whose parameters follow scikit-learn's conventions instead of the engine's names.
 _PARAMETERS = {
@@ -36,6 +16,18 @@ _PARAMETERS = {
     "time": "time_column",
     "ignore": "ignored_features",
 }
+_TYPE_PARAMETERS = {
+    "category": "categorical_features",
+    "number": "numeric_features",
+    "text": "text_features",
+}
+_OPTION_TYPES = {option.name: option.type for option in _core.list_training_options()}
+# What stands for the options that are not parameters of an estimator.
+_EQUIVALENTS = {
+    ("task", "classification"): "AutoClassifier",
+    ("task", "regression"): "AutoRegressor",
+    ("validation", None): "X_val and y_val",
+}
 
 
 def parameter_name(option: str) -> str:
@@ -43,21 +35,78 @@ def parameter_name(option: str) -> str:
     return _PARAMETERS.get(option, option)
 
 
+class Diagnostic(str):
+    """The text of a note, a warning or an error, with its structure.
+
+    It is an element of `notes_` and `warnings_`, and `args[0]` of the engine's warnings and errors.
+
+    Attributes
+    ----------
+    code : str
+        A stable identifier, such as "target_leakage"; empty if unclassified.
+    column : str or None
+        The column that it is about.
+    remedy : dict
+        The arguments of `set_params` that resolve it; empty if the user has to choose.
+    """
+
+    code: str
+    column: str | None
+    remedy: dict[str, Any]
+
+    def __new__(cls, text: str, code: str = "", column: str | None = None) -> "Diagnostic":
+        """Create a diagnostic without a remedy."""
+        self = super().__new__(cls, text)
+        self.code, self.column, self.remedy = code, column, {}
+        return self
+
+
 class DiagnosticWarning(UserWarning):
     """A likely problem with the data or the model, such as target leakage or unseen categories."""
 
 
-def in_python_terms(message: str) -> str:
-    """Replace the command-line options in a message with estimator parameters."""
-    for pattern, replacement in _REMEDIES.items():
-        message = re.sub(pattern, replacement, message)
-    return message
+def in_python_terms(source: _core.Diagnostic) -> Diagnostic:
+    """Spell the options of a diagnostic as parameters, and omit those that Python lacks."""
+    text = source.message
+    if _is_parameter(source.option) and source.option != "as":
+        text = f"{parameter_name(source.option)}: {text}"
+    option, value = source.remedy_option, source.remedy_value
+    spelling = _EQUIVALENTS.get((option, value), "")
+    remedy = {}
+    if source.code == "promotion_refused":  # It names an argument of Client.promote_model.
+        spelling = "force=True" if option == "force" else option
+    elif _is_parameter(option) and value is None:
+        spelling = parameter_name(option)
+    elif _is_parameter(option) and value is not None:
+        name, argument = _as_argument(option, value)
+        spelling, remedy = f"{name}={argument!r}", {name: argument}
+    if spelling:
+        text += "; " + source.remedy_advice.replace("{}", spelling, 1)
+    diagnostic = Diagnostic(text, source.code, source.column or None)
+    diagnostic.remedy = remedy
+    return diagnostic
 
 
-def warn_all(messages: Iterable[str], stacklevel: int = 2) -> None:
-    """Issue a warning per message. `stacklevel` counts as if the caller used `warnings.warn`."""
-    for message in messages:
-        warnings.warn(in_python_terms(message), DiagnosticWarning, stacklevel=stacklevel + 1)
+def _is_parameter(option: str) -> bool:
+    return option in _OPTION_TYPES and option not in ("label", "task")
+
+
+def _as_argument(option: str, value: str) -> tuple[str, Any]:
+    if option == "as":
+        column, _, kind = value.rpartition("=")
+        return _TYPE_PARAMETERS.get(kind, option), _core.split_list(column)
+    parsers: dict[_core.OptionType, Any] = {
+        _core.OptionType.integer: int,
+        _core.OptionType.number: float,
+        _core.OptionType.text_list: _core.split_list,
+    }
+    return parameter_name(option), parsers.get(_OPTION_TYPES[option], str)(value)
+
+
+def warn_all(diagnostics: Iterable[_core.Diagnostic], stacklevel: int = 2) -> None:
+    """Issue each as a warning. `stacklevel` counts as if the caller used `warnings.warn`."""
+    for diagnostic in diagnostics:
+        warnings.warn(DiagnosticWarning(in_python_terms(diagnostic)), stacklevel=stacklevel + 1)
 
 
 def raise_row_error(errors: Mapping[int, str]) -> None:
@@ -74,14 +123,4 @@ def warn_row_errors(errors: Mapping[int, str]) -> None:
         message = (
             f"the result is NaN for {len(errors)} of the inputs, first at index {row}: {reason}"
         )
-        warn_all([message], stacklevel=3)
-
-
-@contextmanager
-def errors_in_python_terms() -> Iterator[None]:
-    """Apply `in_python_terms` to the message of a ValueError."""
-    try:
-        yield
-    except ValueError as error:
-        error.args = (in_python_terms(str(error)),)
-        raise
+        warnings.warn(DiagnosticWarning(Diagnostic(message, "unusable_rows")), stacklevel=3)

@@ -8,7 +8,9 @@ from typing import Literal
 class InvalidInputError(Exception):
     """An item or a model is at fault, so a retry cannot succeed."""
 
-    def __init__(self, message: str, reason: Literal["", "too_large", "not_finite"] = "") -> None:
+    def __init__(
+        self, message: str, reason: Literal["", "too_large", "not_finite", "several_sheets"] = ""
+    ) -> None:
         super().__init__(message)
         self.reason = reason
 

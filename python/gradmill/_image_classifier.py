@@ -13,7 +13,7 @@ from sklearn.utils import Tags
 
 from gradmill import _cluster, _core
 from gradmill._cluster import BaseClient
-from gradmill._diagnostics import errors_in_python_terms, in_python_terms, warn_all
+from gradmill._diagnostics import in_python_terms, warn_all
 from gradmill._item_model import ItemModel
 from gradmill._items import read_items
 from gradmill._labels import check_labels, class_options, parse_labels
@@ -42,7 +42,7 @@ class ImageClassifier(ItemModel, ClassifierMixin, BaseEstimator):
         The sorted class labels.
     metrics_ : dict of str to float
         The validation metrics, such as "accuracy" and "log_loss".
-    notes_ : list of str
+    notes_ : list of Diagnostic
         The choices that `fit` made.
     parameters_sha256_ : str
         The SHA-256 of the head's weights.
@@ -101,7 +101,7 @@ class ImageClassifier(ItemModel, ClassifierMixin, BaseEstimator):
         elif y_val is not None:
             raise ValueError("y_val requires X_val")
 
-        with errors_in_python_terms(), progress_bar(type(self).__name__, self.verbose) as advance:
+        with progress_bar(type(self).__name__, self.verbose) as advance:
             if self.cluster is None:
                 result = _core.train_images(images, options, thread_count(self.n_jobs), advance)
             else:

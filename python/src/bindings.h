@@ -1,24 +1,11 @@
 // The parts of the extension module gradmill._core.
 #pragma once
 
-#include <string>
-#include <vector>
-
 #include <nanobind/nanobind.h>
 
 namespace gradmill::python {
 
 namespace nb = nanobind;
-
-/// Returns a line of text for each warning of a prediction or an explanation.
-template <class Result>
-std::vector<std::string> warning_texts(const Result& result) {
-  std::vector<std::string> texts;
-  for (const auto& warning : result.warnings) {
-    texts.push_back(warning.text());
-  }
-  return texts;
-}
 
 /// Adds NeuralNetwork, which the MLP estimators use.
 void bind_network(nb::module_& module);

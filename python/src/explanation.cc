@@ -27,7 +27,7 @@ void bind_importance(nb::module_& module) {
       .def_ro("metric", &ImportanceResult::metric)
       .def_ro("baseline", &ImportanceResult::baseline)
       .def_ro("columns", &ImportanceResult::columns)
-      .def_prop_ro("warnings", &warning_texts<ImportanceResult>);
+      .def_ro("warnings", &ImportanceResult::warnings);
   module.def(
       "permutation_importance",
       [](const Model& model,
@@ -56,7 +56,7 @@ void bind_shapley(nb::module_& module) {
   nb::class_<ShapleyResult>(module, "ShapleyResult")
       .def_ro("base_values", &ShapleyResult::base_values)
       .def_ro("columns", &ShapleyResult::columns)
-      .def_prop_ro("warnings", &warning_texts<ShapleyResult>);
+      .def_ro("warnings", &ShapleyResult::warnings);
   module.def(
       "shapley_values",
       [](const Model& model,

@@ -1,6 +1,9 @@
 // The entry point of gradmill._core, and the translation of errors.
 #include <exception>
 
+#include <nanobind/stl/optional.h>
+#include <nanobind/stl/string.h>
+
 #include "bindings.h"
 #include "gradmill/error.h"
 
@@ -25,12 +28,35 @@ PyObject* exception_type(ErrorCode code) {
   return PyExc_RuntimeError;
 }
 
+/// Unlike nanobind's conversion, this accepts text that quotes invalid UTF-8 from the input.
+nb::str lenient_text(const std::string& text) {
+  return nb::steal<nb::str>(PyUnicode_DecodeUTF8(text.data(), std::ssize(text), "replace"));
+}
+
+void bind_diagnostic(nb::module_& module) {
+  nb::class_<Diagnostic>(module, "Diagnostic")
+      .def_ro("code", &Diagnostic::code)
+      .def_ro("option", &Diagnostic::option)
+      .def_prop_ro("column", [](const Diagnostic& self) { return lenient_text(self.column); })
+      .def_prop_ro("message", [](const Diagnostic& self) { return lenient_text(self.message); })
+      .def_prop_ro("remedy_option", [](const Diagnostic& self) { return self.remedy.option; })
+      .def_prop_ro("remedy_advice", [](const Diagnostic& self) { return self.remedy.advice; })
+      .def_prop_ro("remedy_value", [](const Diagnostic& self) {
+        return self.remedy.value ? std::optional(lenient_text(*self.remedy.value)) : std::nullopt;
+      });
+}
+
 void translate_error(const std::exception_ptr& exception, void* /*payload*/) {
   try {
     std::rethrow_exception(exception);
   } catch (const Error& error) {
-    // Unlike PyErr_SetString, this accepts a message that quotes invalid UTF-8 from the input.
-    PyErr_Format(exception_type(error.code()), "%s", error.what());
+    try {
+      const nb::object message =
+          nb::module_::import_("gradmill._diagnostics").attr("in_python_terms")(error.diagnostic());
+      PyErr_SetObject(exception_type(error.code()), message.ptr());
+    } catch (nb::python_error& failure) {  // Such as KeyboardInterrupt.
+      failure.restore();
+    }
   }
 }
 
@@ -43,6 +69,7 @@ NB_MODULE(_core, module) {  // NOLINT(performance-unnecessary-value-param): nano
   nb::set_leak_warnings(false);
   nb::register_exception_translator(translate_error);
   module.attr("VERSION") = GRADMILL_VERSION;
+  bind_diagnostic(module);
   bind_network(module);
   bind_items(module);
   bind_tables(module);

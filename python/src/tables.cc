@@ -99,7 +99,7 @@ void bind_model(nb::module_& module) {
                                                                  {result.classes.size()});
                    })
       .def_ro("errors", &PredictionResult::errors)
-      .def_prop_ro("warnings", &warning_texts<PredictionResult>);
+      .def_ro("warnings", &PredictionResult::warnings);
 
   nb::class_<IntervalResult>(module, "IntervalResult")
       .def_ro("lower", &IntervalResult::lower)

@@ -160,8 +160,11 @@ def test_a_leak_warning_is_saved_with_the_model(tmp_path):
 
 def test_diagnostics_are_warnings_in_python_terms():
     frame = pd.DataFrame({"row": range(len(y)), "leak": np.array(["a", "b", "c"])[y]})
-    with pytest.warns(DiagnosticWarning, match="'leak'.*drop it from X") as at_fit:
+    with pytest.warns(DiagnosticWarning, match="'leak'.*ignored_features") as at_fit:
         model = classifier().fit(frame, y)
+    leak = at_fit[0].message.args[0]
+    assert (leak.code, leak.column) == ("target_leakage", "leak")
+    assert leak.remedy == model.warnings_[0].remedy == {"ignored_features": ["leak"]}
     assert "numeric_features=['row']" in model.notes_[0]
     with pytest.warns(DiagnosticWarning, match="not seen in training") as at_predict:
         model.predict(frame.assign(leak="d"))

@@ -524,9 +524,10 @@ std::size_t find_class_index(const std::vector<std::string>& labels,
       return static_cast<std::size_t>(found - labels.begin());
     }
   }
-  throw invalid_input(option + ": unknown label " + formats::in_quotes(label) +
-                      "; labels range from " + formats::in_quotes(labels.front()) + " to " +
-                      formats::in_quotes(labels.back()));
+  throw invalid_option(option,
+                       "unknown label " + formats::in_quotes(label) + "; labels range from " +
+                           formats::in_quotes(labels.front()) + " to " +
+                           formats::in_quotes(labels.back()));
 }
 
 RawRows raw_rows(const ml::Shard& shard) {

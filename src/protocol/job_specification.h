@@ -35,7 +35,7 @@ struct TableOrigin {
   /// The model file whose embeddings follow the encoded features of each row.
   std::optional<BlobRef> backbone{};
   std::vector<std::string> text_columns{};  ///< In feature order; empty for images.
-  std::vector<std::string> warnings{};      ///< Likely problems with the data.
+  std::vector<std::string> warnings{};      ///< About the data; see encode_diagnostic().
   bool suspects_leak = false;               ///< Whether a feature seems to reveal the label.
   std::string split{};        ///< "group COLUMN" or "time COLUMN"; empty for a random split.
   std::string fingerprint{};  ///< From table::fingerprint(); not part of the job's digest.

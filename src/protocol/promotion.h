@@ -23,7 +23,7 @@ struct VersionSummary {
   std::string metric;      ///< The name of the selection metric.
   /// Equal for versions that were validated on the same rows with the same split; empty if unknown.
   std::string validation_key;
-  std::string quality_warning;
+  Diagnostic quality_warning;  ///< Has no message if there is none.
   bool suspects_leak = false;
 };
 

@@ -171,7 +171,7 @@ void check_table(const TrainingPlan& plan) {
   require(std::ranges::all_of(plan.table.warnings, is_utf8) && is_utf8(plan.table.split),
           "warnings and split must be UTF-8");
   require(plan.table.encoder.size() <= kEncoderBytesMax,
-          "too many columns to store in a model; exclude some with --ignore");
+          "too many columns to store in a model; exclude some");
 }
 
 bool is_id_character(char c) {

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/diagnostic.h"
 #include "table/cells.h"
 #include "table/read/read_options.h"
 #include "table/text_pool.h"
@@ -48,7 +49,7 @@ struct Table {
   /// For each input file, the index one past its last row in this table.
   std::vector<std::size_t> file_ends = {};
   /// One-line messages on what the reader skipped or assumed.
-  std::vector<std::string> notes = {};
+  Diagnostics notes = {};
   /// If this table is a subset of another, the original index of each row, for use in messages.
   std::vector<std::uint32_t> origins = {};
   /// Whether date columns hold seconds instead of text, as in the output of Encoder::decode().

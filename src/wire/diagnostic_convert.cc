@@ -25,6 +25,14 @@ std::vector<Diagnostic> to_wire(const Diagnostics& diagnostics) {
   return converted;
 }
 
+std::vector<Diagnostic> decode_to_wire(const std::vector<std::string>& encoded) {
+  std::vector<Diagnostic> converted;
+  for (const std::string& text : encoded) {
+    converted.push_back(to_wire(decode_diagnostic(text)));
+  }
+  return converted;
+}
+
 gradmill::Diagnostic from_wire(const Diagnostic& diagnostic) {
   gradmill::Diagnostic converted = {
       diagnostic.code, diagnostic.option, diagnostic.column, diagnostic.message};

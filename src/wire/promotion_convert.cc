@@ -1,6 +1,7 @@
 #include "wire/promotion_convert.h"
 
 #include "base/error.h"
+#include "wire/diagnostic_convert.h"
 #include "wire/job_convert.h"
 #include "wire/wire_convert.h"
 
@@ -18,7 +19,7 @@ VersionSummary version_summary_from(const ModelDetails& details) {
           .metric = details.metric,
           .validation_key =
               details.__isset.validation_rows ? details.validation_rows + details.split : "",
-          .quality_warning = details.quality_warning,
+          .quality_warning = from_wire(details.quality_warning),
           .suspects_leak = details.suspects_leak};
 }
 

@@ -1,5 +1,7 @@
 #include "wire/schema_convert.h"
 
+#include "wire/diagnostic_convert.h"
+
 namespace gradmill::wire {
 namespace {
 
@@ -34,8 +36,8 @@ TableSchema to_wire(const table::Schema& schema) {
     entry.maximum = column.maximum;
     entry.most_frequent = counts_of(column.most_frequent);
   }
-  report.notes = schema.notes;
-  report.warnings = schema.warnings;
+  report.notes = to_wire(schema.notes);
+  report.warnings = to_wire(schema.warnings);
   return report;
 }
 

@@ -258,8 +258,8 @@ TEST_F(TrainingCommandTest, WarmStartReusesStandardization) {
   link_.submits = 0;
   request_.standardize = engine::Standardize::kRequested;
   EXPECT_EQ(refusal(),
-            "--standardize cannot be used with --init-from " + path("without.safetensors") +
-                ": that model was trained without standardization");
+            "--standardize: " + path("without.safetensors") +
+                " was trained without standardization; omit it or --init-from");
 }
 
 TEST_F(TrainingCommandTest, EarlyStoppingSavesBestRound) {

@@ -12,6 +12,7 @@
 #include <gtest/gtest.h>
 
 #include "base/blob_loader.h"
+#include "base/diagnostic_texts.h"
 #include "base/error.h"
 #include "base/number_text.h"
 #include "engine/plan/budget.h"
@@ -331,8 +332,9 @@ TEST(LocalTraining, FloatOverflowAffectsOnlyItsOwnRow) {
   model::Rows incomplete;
   loaded->signature().prepare_table(table, "table", &incomplete);
   EXPECT_EQ(incomplete, model::Rows{7});
-  EXPECT_THAT(job_of({text_of(tree_rows(60))}, small_rounds(), text_of(rows)).schema.notes,
-              testing::Contains(HasSubstr("in row 8; they are treated as missing")));
+  EXPECT_THAT(
+      lines_for(job_of({text_of(tree_rows(60))}, small_rounds(), text_of(rows)).schema.notes),
+      testing::Contains(HasSubstr("in row 8; they are treated as missing")));
 }
 
 }  // namespace

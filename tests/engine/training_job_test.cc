@@ -8,6 +8,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/diagnostic_texts.h"
 #include "base/error.h"
 #include "engine/plan/recipe.h"
 #include "engine/plan/row_split.h"
@@ -70,17 +71,18 @@ TEST(TrainingJob, ChecksValidationRowsWithoutFittingToThem) {
   const TrainingJob job =
       job_of({text_of(rows)}, small_recipe(), text_of({rows[0], "1e9,green,3,oak", "1,red,3,"}));
   EXPECT_EQ(job.specification.shards, job_of({text_of(rows)}).specification.shards);
-  EXPECT_THAT(job.schema.warnings,
+  EXPECT_THAT(lines_for(job.schema.warnings),
               Contains(HasSubstr("1 of 2 validation rows also occur in the training data")));
-  EXPECT_THAT(job.schema.warnings,
+  EXPECT_THAT(lines_for(job.schema.warnings),
               Contains(HasSubstr("not seen in training: 1 of 2, e.g. row 2 with 'oak'")));
-  EXPECT_THAT(job.schema.warnings, Contains(HasSubstr("validation rows without a label: 1")));
+  EXPECT_THAT(lines_for(job.schema.warnings),
+              Contains(HasSubstr("validation rows without a label: 1")));
 }
 
 TEST(TrainingJob, WarnsAboutDifferentlySpelledValidationValues) {
   const TrainingJob job =
       job_of({text_of(tree_rows(60))}, small_recipe(), text_of({"1,Rot,0,Elm", "20,Blau,4,Fir"}));
-  EXPECT_THAT(job.schema.notes,
+  EXPECT_THAT(lines_for(job.schema.notes),
               Contains(HasSubstr("'colour': 2 of 2 values were not seen in training, e.g. 'Rot'")));
   EXPECT_THAT(train_locally(job, {}).warning,
               HasSubstr("no validation row has a label that the model knows"));
@@ -93,9 +95,9 @@ TEST(TrainingJob, DropsANonNumericTargetAndWarnsAboutAnOutlier) {
   options.columns.label = "3";
   const TrainingJob job = job_of({text_of(rows)}, options);
   EXPECT_EQ(formats::view_shard(*job.blobs.front().bytes).rows, 61U);
-  EXPECT_THAT(job.schema.warnings,
+  EXPECT_THAT(lines_for(job.schema.warnings),
               Contains(HasSubstr("1 of 62 rows with a missing or non-numeric")));
-  EXPECT_THAT(job.schema.warnings, Contains(HasSubstr("has 100, an extreme outlier")));
+  EXPECT_THAT(lines_for(job.schema.warnings), Contains(HasSubstr("has 100, an extreme outlier")));
 }
 
 TEST(TrainingJob, ShardsByFileForGdAndWarnsAboutClassSkew) {
@@ -110,7 +112,7 @@ TEST(TrainingJob, ShardsByFileForGdAndWarnsAboutClassSkew) {
   const TrainingJob job = job_of(files, options);
   EXPECT_EQ(job.specification.shards.size(), 3U);
   EXPECT_FALSE(job.specification.training().keep_best);
-  EXPECT_THAT(job.schema.warnings,
+  EXPECT_THAT(lines_for(job.schema.warnings),
               Contains(HasSubstr("class distribution differs between shards")));
 }
 
@@ -208,7 +210,8 @@ TEST(TrainingJob, DropsATotalsRowWithAWarning) {
   }
   const TrainingJob job = job_of({text + "120,840\n"});
   EXPECT_EQ(job.specification.shards, job_of({text}).specification.shards);
-  EXPECT_THAT(job.schema.warnings, testing::Contains(testing::HasSubstr("840, the sum")));
+  EXPECT_THAT(lines_for(job.schema.warnings),
+              testing::Contains(testing::HasSubstr("840, the sum")));
   EXPECT_NE(job_of({text + "120,850\n"}).specification.shards, job.specification.shards);
 }
 
@@ -229,11 +232,13 @@ TEST(TrainingJob, ExcludesOutliersFromRegressionValidation) {
   for (const std::string odd : {"1,1,-3.4028235e38\n", "1,1,-999\n", "9.96921e36,1,1\n"}) {
     const TrainingJob job = job_of({training}, small_rounds(), clean + odd);
     EXPECT_EQ(job.specification.blobs(), expected.specification.blobs()) << odd;
-    EXPECT_THAT(job.schema.warnings, Contains(HasSubstr("in row 21; these rows are excluded")));
+    EXPECT_THAT(lines_for(job.schema.warnings),
+                Contains(HasSubstr("in row 21; these rows are excluded")));
   }
-  EXPECT_THAT(job_of({training}, small_rounds(), linear_regression_csv(20, 1e6)).schema.warnings,
-              Contains(HasSubstr(
-                  "20 of 20, e.g. column 'x' has 1000000 in row 1; check that the units match")));
+  EXPECT_THAT(
+      lines_for(job_of({training}, small_rounds(), linear_regression_csv(20, 1e6)).schema.warnings),
+      Contains(
+          HasSubstr("20 of 20, e.g. column 'x' has 1000000 in row 1; check that the units match")));
 }
 
 TEST(TrainingJob, ExcludesAnOverflowingTargetUnlessValidationSkipsIt) {
@@ -246,7 +251,7 @@ TEST(TrainingJob, ExcludesAnOverflowingTargetUnlessValidationSkipsIt) {
     EXPECT_EQ(job_of({training}, options, clean + "1,1,1e60\n").specification.blobs(),
               job_of({training}, options, clean).specification.blobs());
   }
-  EXPECT_THAT(job_of({training}, small_rounds(), clean + "1,1,1e60\n").schema.warnings,
+  EXPECT_THAT(lines_for(job_of({training}, small_rounds(), clean + "1,1,1e60\n").schema.warnings),
               Contains(HasSubstr("in row 21; these rows are excluded")));
   // This target fits in a float after standardization.
   EXPECT_EQ(job_of({training}, small_rounds(), clean + "1,1,2e39\n").specification.blobs(),
@@ -265,7 +270,8 @@ TEST(TrainingJob, ReportsTheLocationOfAnOutlier) {
   TrainingOptions options = small_rounds();
   options.columns.weight = "w";
   const auto warnings = [&](const std::string& odd) {
-    return job_of({clean + odd}, options, linear_regression_csv(20, 0.25)).schema.warnings;
+    return lines_for(
+        job_of({clean + odd}, options, linear_regression_csv(20, 0.25)).schema.warnings);
   };
   EXPECT_THAT(warnings("300,30,1\n"), testing::IsEmpty());
   EXPECT_THAT(warnings("-1e30,1,1\n"),
@@ -284,7 +290,7 @@ TEST(TrainingJob, ReportsOutliersInLowCardinalityColumns) {
       text += std::to_string(n % 2) + ',' + std::to_string(1 + n % 5) + ',' +
               std::to_string(n % 7 * 0.5) + '\n';
     }
-    return job_of({text + odd}, small_rounds()).schema.warnings;
+    return lines_for(job_of({text + odd}, small_rounds()).schema.warnings);
   };
   const auto has_far_cell = Contains(HasSubstr("an extreme outlier"));
   EXPECT_THAT(warnings(60, "-9999,1,1\n"),
@@ -310,10 +316,11 @@ TEST(TrainingJob, ReportsOutliersInLowCardinalityColumns) {
 TEST(TrainingJob, WarnsAboutAValidationColumnInAnotherUnit) {
   const std::string training = linear_regression_csv(200, 1000.5);
   EXPECT_THAT(
-      job_of({training}, small_recipe(), linear_regression_csv(20, 1.25)).schema.notes,
+      lines_for(job_of({training}, small_recipe(), linear_regression_csv(20, 1.25)).schema.notes),
       Contains(HasSubstr("'x': 20 of 20 values, e.g. 1.25, are far outside the training range")));
-  EXPECT_THAT(job_of({training}, small_recipe(), linear_regression_csv(20, 1200.5)).schema.notes,
-              testing::Not(Contains(HasSubstr("outside"))));
+  EXPECT_THAT(
+      lines_for(job_of({training}, small_recipe(), linear_regression_csv(20, 1200.5)).schema.notes),
+      testing::Not(Contains(HasSubstr("outside"))));
 }
 
 TEST(TrainingJob, WarnsAboutAMisplacedLabelInAHeaderlessTable) {
@@ -324,9 +331,9 @@ TEST(TrainingJob, WarnsAboutAMisplacedLabelInAHeaderlessTable) {
     label_last += features + ',' + std::to_string(n % 2) + '\n';
     label_first += std::to_string(n % 2) + ',' + features + '\n';
   }
-  EXPECT_THAT(job_of({label_last}, small_recipe(), label_first).schema.notes,
+  EXPECT_THAT(lines_for(job_of({label_last}, small_recipe(), label_first).schema.notes),
               Contains(HasSubstr("column '1' contains only class labels")));
-  EXPECT_THAT(job_of({label_last}, small_recipe(), label_last).schema.notes,
+  EXPECT_THAT(lines_for(job_of({label_last}, small_recipe(), label_last).schema.notes),
               testing::Not(Contains(HasSubstr("only class labels"))));
 }
 

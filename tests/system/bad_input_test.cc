@@ -77,8 +77,7 @@ TEST(BadInput, ClientOptionsAndArguments) {
   expect_refused("client", with({"--seed", "-1"}), "--seed: '-1'");
   expect_refused("client", with({"--min-loss-change", "nan"}), "--min-loss-change: 'nan'");
   expect_refused("client", with({"--classes", "0"}), "--classes: '0'");
-  expect_refused(
-      "client", with({"--classes", "20"}), "the label '20' is not an integer below --classes 20");
+  expect_refused("client", with({"--classes", "20"}), "the label '20' is not an integer below 20");
   expect_refused("client", with({"--format", "xml"}), "--format: 'xml'");
   expect_refused("client", with({"--output", "/nonexistent/m"}), "/nonexistent/m");
   expect_refused(

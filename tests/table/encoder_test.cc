@@ -9,6 +9,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/diagnostic_texts.h"
 #include "base/number_text.h"
 #include "model/formats/error_of.h"
 #include "table/table_file.h"
@@ -163,7 +164,7 @@ TEST(Encoder, TreatsRareInvalidDatesAsMissing) {
     const Schema schema = infer_schema(table, {});
     ASSERT_EQ(schema.columns[0].type, ColumnType::kDate) << odd;
     EXPECT_EQ(schema.columns[0].maximum, "12/12/2024");
-    EXPECT_THAT(schema.warnings,
+    EXPECT_THAT(lines_for(schema.warnings),
                 testing::Contains(testing::HasSubstr("dates, such as '" + odd + "', in 1 of")));
     normalize_dates(table, schema);
     const Encoder encoder =

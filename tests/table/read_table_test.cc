@@ -17,6 +17,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/diagnostic_texts.h"
 #include "base/formats/npy_array.h"
 #include "base/formats/zip_archive.h"
 #include "base/number_text.h"
@@ -211,7 +212,8 @@ TEST(ReadTable, AllMissingFirstRowIsDataWithAnyDelimiter) {
   EXPECT_THAT(written.fields_of(0), ElementsAre("", ""));
   EXPECT_THAT(written.fields_of(2), ElementsAre("1", "2"));
   for (const char* const text : {"\n1\n2\n", "# 5\n1\n2\n", "# 7,1\n8,2\n9,3\n"}) {
-    EXPECT_THAT(table_of(text).notes, ElementsAre(EndsWith("comment lines, first at line 1")));
+    EXPECT_THAT(lines_for(table_of(text).notes),
+                ElementsAre(EndsWith("comment lines, first at line 1")));
   }
 }
 
@@ -329,21 +331,24 @@ TEST(ReadTable, ReportsRowsMergedByStrayQuotes) {
   EXPECT_THAT(error_of([] { return table_of("t,a\nx,1\n\"Best of,2\n\"sound\",3\nz,5\n"); }),
               HasSubstr(": line 3 opens a quote that closes mid-field on line 4; "));
   EXPECT_THAT(
-      table_of("t,a\r\nx,1\r\n\"Best of,2\r\ny,3\r\npipe 12\",4\r\nz,5\r\n").notes,
+      lines_for(table_of("t,a\r\nx,1\r\n\"Best of,2\r\ny,3\r\npipe 12\",4\r\nz,5\r\n").notes),
       ElementsAre(HasSubstr("3 lines that look like rows were merged by a quote on line 3")));
   const Table texts =
       table_of("t,a\n\"Dear all,\nsay \"\"no\"\"\nthanks\" ,1\n\"one\n\ntwo\",2\n\"12\" round,3\n");
   EXPECT_EQ(texts.rows(), 3U);
-  EXPECT_THAT(texts.notes, testing::IsEmpty());
-  EXPECT_THAT(table_of("t,a\n\"Hi Bob,\nthanks\",1\nx,2\ny,3\n").notes, testing::IsEmpty());
-  EXPECT_THAT(table_of("t,a\n\"a\nb\",1\n\"c\nd\",1\n\"Best,2\ny,3\n12\",4\nz,5\n").notes,
-              ElementsAre(HasSubstr("quote on line 6")));
-  EXPECT_THAT(table_of("a,t\n1,x\n2,\"\n3,\"\n4,\"\n5,\"\n6,\"\n7,\"\n8,y\n").notes,
+  EXPECT_THAT(lines_for(texts.notes), testing::IsEmpty());
+  EXPECT_THAT(lines_for(table_of("t,a\n\"Hi Bob,\nthanks\",1\nx,2\ny,3\n").notes),
+              testing::IsEmpty());
+  EXPECT_THAT(
+      lines_for(table_of("t,a\n\"a\nb\",1\n\"c\nd\",1\n\"Best,2\ny,3\n12\",4\nz,5\n").notes),
+      ElementsAre(HasSubstr("quote on line 6")));
+  EXPECT_THAT(lines_for(table_of("a,t\n1,x\n2,\"\n3,\"\n4,\"\n5,\"\n6,\"\n7,\"\n8,y\n").notes),
               ElementsAre(HasSubstr("6 lines that look like rows")));
-  EXPECT_THAT(table_of("a, t\n1, x\n2, \"\n3, \"\n4, \"\n5, \"\n6, \"\n7, \"\n8, y\n").notes,
-              ElementsAre(HasSubstr("6 lines that look like rows")));
+  EXPECT_THAT(
+      lines_for(table_of("a, t\n1, x\n2, \"\n3, \"\n4, \"\n5, \"\n6, \"\n7, \"\n8, y\n").notes),
+      ElementsAre(HasSubstr("6 lines that look like rows")));
   const std::string address = "3,\"12 Main St, Apt 4\nSpringfield, IL\",1\n";
-  EXPECT_THAT(table_of("a,t,x\n" + address + address + address + address).notes,
+  EXPECT_THAT(lines_for(table_of("a,t,x\n" + address + address + address + address).notes),
               testing::IsEmpty());
 }
 
@@ -359,7 +364,8 @@ TEST(ReadTable, QuotesInCommentsDoNotConsumeRows) {
   EXPECT_EQ(table_of(head + "# sizes, \"inches\n4,d,4\n# more\n5,pipe 12\",5\n").rows(), 5U);
   const Table commented_out = table_of("# of 1999\n" + head + "# 4,\"a text\nof, a row\",4\n");
   EXPECT_EQ(commented_out.rows(), 3U);
-  EXPECT_THAT(commented_out.notes, testing::Contains(HasSubstr("line 6 looks like a comment")));
+  EXPECT_THAT(lines_for(commented_out.notes),
+              testing::Contains(HasSubstr("line 6 looks like a comment")));
 }
 
 TEST(ReadTable, RejectsCommentsWhoseQuotesWouldTakeQuadraticTime) {
@@ -383,7 +389,7 @@ TEST(ReadTable, ErrorsNameTheCause) {
   EXPECT_THAT(error_for("1,2\n3\n4,5\n6,7,8\n9\n1\n"),
               EndsWith(": expected 2 columns as in the first row, but 4 rows differ: line 2 has 1, "
                        "line 4 has 3, line 5 has 1; include empty fields and quote fields that "
-                       "contain the delimiter, or train with --on-bad-rows skip"));
+                       "contain the delimiter; or train with --on-bad-rows skip"));
   EXPECT_THAT(error_for("1,2\n3,\"4\n5,6\n"), EndsWith(": line 2 has an unclosed quote"));
   EXPECT_THAT(error_for("a,b,a\n1,2,3\n"), EndsWith(": duplicate column name 'a'"));
   EXPECT_THAT(error_for("PK\x03\x04rest"),
@@ -601,10 +607,12 @@ TEST(ReadTable, WarnsIfFewCellsDecideTheDecimalSeparator) {
         std::tuple("7,492;3\n", "7,492;3.5\n", "7492", "1,234 is read as 1234")}) {
     const Table table = table_of(repeated(row, 100) + odd);
     EXPECT_EQ(column_strings(table, 0).front(), value) << odd;
-    EXPECT_THAT(table.notes, ElementsAre(HasSubstr(note))) << odd;
-    EXPECT_THAT(table_of(repeated(row, 100) + repeated(odd, 100)).notes, testing::IsEmpty());
+    EXPECT_THAT(lines_for(table.notes), ElementsAre(HasSubstr(note))) << odd;
+    EXPECT_THAT(lines_for(table_of(repeated(row, 100) + repeated(odd, 100)).notes),
+                testing::IsEmpty());
   }
-  EXPECT_THAT(table_of("1,234;1\n5,678;0\n").notes, ElementsAre(HasSubstr("is read as 1.234")));
+  EXPECT_THAT(lines_for(table_of("1,234;1\n5,678;0\n").notes),
+              ElementsAre(HasSubstr("is read as 1.234")));
 }
 
 TEST(ReadTable, TreatsASingleLineOfValuesAsData) {
@@ -636,9 +644,9 @@ TEST(ReadTable, DetectionDoesNotMaskMalformedInput) {
 
 TEST(ReadTable, WarnsIfOneRowDecidesTheDecimalSeparatorOfASmallFile) {
   const std::string text = repeated("7.492\t1.234\t5.678\n", 9) + "2,5\t2,5\t2,5\n";
-  EXPECT_THAT(table_of(text).notes, ElementsAre(HasSubstr("1.234 is read as 1234")));
-  EXPECT_THAT(table_of(repeated("7.492\t1.234\t5.678\n", 9) + "2,5\t1\t1\n").notes,
-              ElementsAre(HasSubstr("use --decimal '.'")));
+  EXPECT_THAT(lines_for(table_of(text).notes), ElementsAre(HasSubstr("1.234 is read as 1234")));
+  EXPECT_THAT(lines_for(table_of(repeated("7.492\t1.234\t5.678\n", 9) + "2,5\t1\t1\n").notes),
+              ElementsAre(HasSubstr("use --decimal . if")));
 }
 
 }  // namespace

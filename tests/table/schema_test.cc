@@ -6,6 +6,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/diagnostic_texts.h"
 #include "model/formats/error_of.h"
 #include "table/table_file.h"
 
@@ -93,10 +94,10 @@ TEST(Schema, HasOneClassForAllSpellingsOfANumber) {
 
 TEST(Schema, WarnsAboutLabelProblemsAndLeakage) {
   const auto warnings = [](int rows, const auto& row) {
-    return infer_schema(generate_table("a,b,label", rows, row), {}).warnings;
+    return lines_for(infer_schema(generate_table("a,b,label", rows, row), {}).warnings);
   };
   EXPECT_THAT(warnings(30, [](int n) { return cyclic_decimal(n) + ",2,0"; }),
-              ElementsAre("all 30 rows have the label '0'; use --label NAME if the label is in "
+              ElementsAre("all 30 rows have the label '0'; use --label if the label is in "
                           "another column"));
   EXPECT_THAT(warnings(30,
                        [](int n) {
@@ -142,7 +143,7 @@ TEST(Schema, ReportsIgnoredColumnsAndHowToKeepThem) {
   const Table table = generate_table("id,x,label", 30, [](int n) {
     return std::to_string(n + 1) + "," + cyclic_decimal(n) + "," + std::to_string(n % 2);
   });
-  EXPECT_THAT(infer_schema(table, {}).notes,
+  EXPECT_THAT(lines_for(infer_schema(table, {}).notes),
               Contains("column 'id' is ignored: it looks like a row number; use --as id=number to "
                        "keep it"));
   SchemaOptions options;
@@ -168,7 +169,8 @@ TEST(Schema, DetectsShuffledRowNumbersButKeepsYears) {
   EXPECT_EQ(schema.columns[0].type, ColumnType::kIdentifier);
   EXPECT_EQ(schema.columns[1].type, ColumnType::kIdentifier);
   EXPECT_EQ(schema.columns[2].type, ColumnType::kNumber);
-  EXPECT_THAT(schema.warnings, ElementsAre(HasSubstr("'sample' looks like an identifier")));
+  EXPECT_THAT(lines_for(schema.warnings),
+              ElementsAre(HasSubstr("'sample' looks like an identifier")));
 }
 
 TEST(Schema, OneInvalidValueDoesNotChangeAColumnType) {
@@ -205,7 +207,7 @@ TEST(Schema, WarnsAboutNonNumericValuesAndThresholdLeakage) {
                    {});
   EXPECT_EQ(schema.columns[0].type, ColumnType::kNumber);
   EXPECT_EQ(schema.columns[0].missing, 1U);
-  EXPECT_THAT(schema.warnings,
+  EXPECT_THAT(lines_for(schema.warnings),
               ElementsAre(HasSubstr("as 'ill'"), HasSubstr("--ignore 'test score'")));
 }
 

@@ -32,14 +32,8 @@ export const baseName = (name: string) => name.slice(name.lastIndexOf("/") + 1);
 
 export const words = (code: string) => code.replaceAll("_", " ");
 
-/** Formats a server message as a sentence, dropping hints about command-line options. */
-export function sentence(line: string): string {
-  const text = line
-    .replace(/^--[a-z]+: |: --ignore .*$/g, "")
-    .replace(/--(group|time) /g, "the $1 column ")
-    .split("; ")
-    .filter((clause, n) => n === 0 || !/--(label|ignore|as|task|class-weight|force|validation|metric)\b/.test(clause))
-    .join("; ");
+/** Formats a server message as a sentence. */
+export function sentence(text: string): string {
   return `${text.replace(/^[a-z]+ /, (word) => word[0].toUpperCase() + word.slice(1))}${/[.?]$/.test(text) ? "" : "."}`;
 }
 

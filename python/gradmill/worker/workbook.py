@@ -46,8 +46,8 @@ def _choose_sheet(workbook: CalamineWorkbook, name: str) -> CalamineSheet:
         raise InvalidInputError("is empty")
     if len(filled) > 1:
         raise InvalidInputError(
-            f"has {len(filled)} sheets ({_listed([sheet.name for sheet in filled])}); "
-            "choose one with --sheet NAME, or save it as a separate file"
+            f"has {len(filled)} sheets ({_listed([sheet.name for sheet in filled])})",
+            "several_sheets",
         )
     return filled[0]
 

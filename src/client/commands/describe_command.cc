@@ -14,7 +14,7 @@ int run(const DescribeRequest& request, CoordinatorClient& /*link*/, const Conso
   table::SchemaOptions options = request.columns;
   options.uses_text = true;  // As the default recipe does.
   table::Schema schema = table::infer_schema(table, options);
-  const std::vector<std::string> suggestions = engine::split_suggestions(table, schema);
+  const Diagnostics suggestions = engine::split_suggestions(table, schema);
   schema.warnings.insert(schema.warnings.end(), suggestions.begin(), suggestions.end());
   label_paths(schema, console);
   write_schema(console.out, schema, request.format);

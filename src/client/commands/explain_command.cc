@@ -35,7 +35,7 @@ std::optional<std::size_t> class_to_explain(const ExplainRequest& request,
     throw invalid_input(
         "--class requires a classifier, but this is a regression model or has several labels");
   }
-  return model::find_class_index(signature.labels, request.label, "--class");
+  return model::find_class_index(signature.labels, request.label, "class");
 }
 
 /// Selects the chosen or else the predicted class of a classifier, and all outputs of other models.

@@ -20,6 +20,7 @@
 #include "client/request/program_name.h"
 #include "protocol/model_name.h"
 #include "wire/description.h"
+#include "wire/diagnostic_convert.h"
 #include "wire/job_convert.h"
 #include "wire/json.h"
 #include "wire/status_convert.h"
@@ -35,7 +36,7 @@ constexpr std::int32_t kGatherMs = 20;
 /// trained, or an empty string if no hint is needed.
 std::string champion_notice(const wire::JobStatus& job) {
   const std::string name = job.registered.substr(0, job.registered.rfind('@'));
-  if (job.champion == 0 || !job.quality_warning.empty() ||
+  if (job.champion == 0 || job.__isset.quality_warning ||
       job.registered == name + '@' + std::to_string(job.champion)) {
     return "";
   }
@@ -210,8 +211,8 @@ int show_result(const FollowedJob& job, Format format, const Console& console) {
                    job.status.message);
   }
   write_result(console.out, job, format);
-  if (!job.status.quality_warning.empty()) {
-    console.err << "warning: " << plain_line(job.status.quality_warning)
+  if (job.status.__isset.quality_warning) {
+    console.err << "warning: " << plain_line(wire::from_wire(job.status.quality_warning).text())
                 << (job.status.registered.empty() ? "\n"
                                                   : " (not promoted to champion automatically)\n")
                 << std::flush;

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "client/report/progress.h"
+#include "wire/diagnostic_convert.h"
 #include "wire/task_convert.h"
 #include "wire/wire_convert.h"
 
@@ -82,7 +83,7 @@ void record_result(wire::JobStatus& status,
   status.__set_parameters_sha256(wire::to_wire(result.parameters));
   status.parameters_bytes = static_cast<std::int64_t>(result.weights.ref.bytes);
   status.metrics = result.outcome.metrics;
-  status.quality_warning = result.warning;
+  wire::set_quality_warning(status, result.warning);
 }
 
 }  // namespace

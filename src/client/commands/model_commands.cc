@@ -36,6 +36,7 @@
 #include "model/pretrained/runtime.h"
 #include "protocol/model_name.h"
 #include "protocol/rule_names.h"
+#include "wire/diagnostic_convert.h"
 #include "wire/json.h"
 #include "wire/prediction_convert.h"
 #include "wire/wire_convert.h"
@@ -276,10 +277,10 @@ void show_model_file(const std::string& path, Format format, const Console& cons
   model.round = parse_integer<std::int32_t>(file.metadata_value("round")).value_or(0);
   model.seed = parse_integer<std::int64_t>(file.metadata_value("seed")).value_or(0);
   model.row_width = file.has_mlp() ? static_cast<std::int32_t>(file.row_width()) : 0;
-  model.warnings = evaluation::stored_warnings(file);
+  model.warnings = wire::decode_to_wire(evaluation::stored_warnings(file));
   model.split = evaluation::stored_split(file);
-  model.quality_warning = evaluation::leak_warning(file);
-  model.suspects_leak = !model.quality_warning.empty();
+  wire::set_quality_warning(model, evaluation::leak_warning(file));
+  model.suspects_leak = model.__isset.quality_warning;
   model.metrics = evaluation::stored_metrics(file);
   model.metric =
       metric_by_name(evaluation::stored_selection_metric(file, objective), objective).name;

@@ -166,7 +166,7 @@ std::size_t class_of(const Threshold& threshold, const std::vector<std::string>&
         "--threshold: the model has {} classes; select one with LABEL=P", labels.size()));
   }
   return threshold.label.empty() ? 1
-                                 : model::find_class_index(labels, threshold.label, "--threshold");
+                                 : model::find_class_index(labels, threshold.label, "threshold");
 }
 
 void show_saved_predictions(const PredictRequest& request,

@@ -176,8 +176,10 @@ TrainRequest with_safe_output(TrainRequest request, engine::TrainingJob& job) {
       default_model_path(request.output, job.specification.training().table.fingerprint);
   if (path != request.output) {
     job.schema.warnings.push_back(
-        request.output + " is not a model of this table, so the new model is saved to " + path +
-        "; to replace it, use --output " + as_argument(request.output));
+        {.code = "output_renamed",
+         .message =
+             request.output + " is not a model of this table, so the new model is saved to " + path,
+         .remedy = {"output", request.output, "to replace it, use {}"}});
     request.output = path;
   }
   return request;
@@ -371,8 +373,9 @@ int run(const TrainRequest& given, CoordinatorClient& link, const Console& conso
   if (std::error_code failure;
       request.output_is_guarded && std::filesystem::exists(request.output, failure)) {
     job.schema.notes.push_back(
-        "the model in " + request.output +
-        " will be replaced when training completes; choose another --output to keep it");
+        {.code = "output_replaced",
+         .message = "the model in " + request.output + " will be replaced when training completes",
+         .remedy = {.option = "output", .advice = "choose another {} to keep it"}});
   }
   label_paths(job.schema, console);
   return request.is_local ? train_in_process(request, before, job, backbone, console)

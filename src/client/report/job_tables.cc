@@ -21,6 +21,7 @@
 #include "ml/hyperparameters.h"
 #include "protocol/model_metadata.h"
 #include "protocol/rule_names.h"
+#include "wire/diagnostic_convert.h"
 #include "wire/job_convert.h"
 #include "wire/json.h"
 #include "wire/status_convert.h"
@@ -145,7 +146,7 @@ Properties properties_of(const wire::JobStatus& job) {
       add("weights", wire::digest_from(job.parameters_sha256, "the weights").hex());
     }
     add("registered as", job.registered);
-    add("warning", job.quality_warning);
+    add("warning", wire::from_wire(job.quality_warning).text());
   }
   for (const wire::NodeReport& node : job.nodes) {
     add("node",

@@ -20,6 +20,7 @@
 #include "protocol/file_name.h"
 #include "protocol/model_metadata.h"
 #include "protocol/model_name.h"
+#include "wire/diagnostic_convert.h"
 #include "wire/json.h"
 #include "wire/wire_convert.h"
 
@@ -130,11 +131,11 @@ Properties properties_of(const wire::ModelDetails& model) {
   all.emplace_back(
       "file",
       hex(model.file_sha256) + ", " + bytes_text(static_cast<std::uint64_t>(model.file_bytes)));
-  if (!model.quality_warning.empty()) {
-    all.emplace_back("warning", model.quality_warning);
+  if (model.__isset.quality_warning) {
+    all.emplace_back("warning", wire::from_wire(model.quality_warning).text());
   }
-  for (const std::string& warning : model.warnings) {
-    all.emplace_back("warning", warning);
+  for (const wire::Diagnostic& warning : model.warnings) {
+    all.emplace_back("warning", wire::from_wire(warning).text());
   }
   if (model.version == 0) {
     std::erase_if(all, [](const auto& entry) {

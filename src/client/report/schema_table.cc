@@ -61,11 +61,11 @@ std::string label_text(const table::Schema& schema) {
 }
 
 void write_diagnostics(std::ostream& to, const table::Schema& schema) {
-  for (const std::string& note : schema.notes) {
-    to << plain_line(note) << '\n';
+  for (const Diagnostic& note : schema.notes) {
+    to << plain_line(note.text()) << '\n';
   }
-  for (const std::string& warning : schema.warnings) {
-    to << "warning: " << plain_line(warning) << '\n';
+  for (const Diagnostic& warning : schema.warnings) {
+    to << "warning: " << plain_line(warning.text()) << '\n';
   }
   to << std::flush;
 }
@@ -123,8 +123,8 @@ ordered_json schema_to_json(const table::Schema& schema) {
 
 void label_paths(table::Schema& schema, const Console& console) {
   for (auto* const lines : {&schema.notes, &schema.warnings}) {
-    for (std::string& line : *lines) {
-      line = console.label_paths(line);
+    for (Diagnostic& line : *lines) {
+      line.message = console.label_paths(line.message);
     }
   }
 }

@@ -7,6 +7,7 @@
 #include "protocol/model_name.h"
 #include "protocol/not_durable.h"
 #include "table/read/formats/file_format.h"
+#include "wire/diagnostic_convert.h"
 #include "wire/schema_convert.h"
 
 namespace gradmill::coordinator::web {
@@ -49,8 +50,8 @@ wire::JobAccepted submit_training(Coordinator& coordinator,
   submit_job(coordinator, submission, job.specification, job.blobs);
   wire::JobAccepted accepted;
   accepted.job_id = submission.id;
-  accepted.notes = job.schema.notes;
-  accepted.warnings = job.schema.warnings;
+  accepted.notes = wire::to_wire(job.schema.notes);
+  accepted.warnings = wire::to_wire(job.schema.warnings);
   return accepted;
 }
 

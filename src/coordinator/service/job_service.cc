@@ -10,6 +10,7 @@
 #include "coordinator/service/model_report.h"
 #include "coordinator/service/statistics_report.h"
 #include "coordinator/service/status_report.h"
+#include "wire/diagnostic_convert.h"
 #include "wire/job_convert.h"
 #include "wire/status_convert.h"
 
@@ -97,7 +98,7 @@ wire::JobStatus JobService::status_of(const Job& job,
     status.champion = models_.champion_of(job.options.model);
     if (const std::shared_ptr<const ModelVersion> made = models_.find(version)) {
       status.metrics = made->lineage.metrics;
-      status.quality_warning = made->lineage.warning;
+      wire::set_quality_warning(status, made->lineage.warning);
     }
   }
   return status;

@@ -8,6 +8,7 @@
 #include "protocol/model_metadata.h"
 #include "protocol/model_name.h"
 #include "protocol/rule_names.h"
+#include "wire/diagnostic_convert.h"
 #include "wire/file_convert.h"
 #include "wire/prediction_convert.h"
 #include "wire/wire_convert.h"
@@ -73,8 +74,8 @@ void fill(wire::ModelDetails& report, const ModelLineage& lineage) {
   }
   report.metrics = lineage.metrics;
   report.inputs = wire::to_wire(lineage.inputs);
-  report.quality_warning = lineage.warning;
-  report.warnings = lineage.warnings;
+  wire::set_quality_warning(report, lineage.warning);
+  report.warnings = wire::decode_to_wire(lineage.warnings);
   report.suspects_leak = lineage.suspects_leak;
   report.split = lineage.split;
   if (lineage.data_digest != Digest{}) {

@@ -183,8 +183,11 @@ std::map<std::string, double> Model::metrics() const {
   return evaluation::stored_metrics(impl_->file);
 }
 
-std::vector<std::string> Model::warnings() const {
-  return evaluation::stored_warnings(impl_->file);
+Diagnostics Model::warnings() const {
+  Diagnostics all;
+  std::ranges::transform(
+      evaluation::stored_warnings(impl_->file), std::back_inserter(all), decode_diagnostic);
+  return all;
 }
 
 std::string Model::parameters_sha256() const { return sha256(impl_->file.parameters).hex(); }

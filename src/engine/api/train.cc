@@ -98,7 +98,7 @@ TrainResult engine::make_train_result(TrainingJob job,
                                       const LocalResult& result,
                                       const SharedBytes& backbone) {
   if (!result.warning.empty()) {
-    job.schema.warnings.push_back(result.warning);
+    job.schema.warnings.push_back(decode_diagnostic(result.warning));
   }
   formats::ModelFile file =
       evaluation::trained_model(job.specification, result.outcome, *result.weights.bytes);

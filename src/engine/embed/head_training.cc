@@ -20,17 +20,19 @@ constexpr const char* kHeadLabelColumn = "label";
 
 /// Notes and warnings about the feature extraction, collected before the job's schema exists.
 struct ExtractionLog {
-  std::vector<std::string> notes;
-  std::vector<std::string> warnings;
+  Diagnostics notes;
+  Diagnostics warnings;
 
   /// `failed` describes the items without an embedding and what happens to them.
   void record(const ItemSet& items, const ExtractedFeatures& features, const char* failed) {
-    notes.push_back(fmt::format("embeddings: {} computed, {} from the cache",
-                                features.embeddings.size() - features.cached,
-                                features.cached));
+    notes.push_back({.code = "embeddings",
+                     .message = fmt::format("embeddings: {} computed, {} from the cache",
+                                            features.embeddings.size() - features.cached,
+                                            features.cached)});
     if (!features.cache_failure.empty()) {
-      warnings.push_back("the embeddings were not cached: " + features.cache_failure +
-                         "; set GRADMILL_CACHE to a writable directory");
+      warnings.push_back({.code = "cache_failure",
+                          .message = "the embeddings were not cached: " + features.cache_failure +
+                                     "; set GRADMILL_CACHE to a writable directory"});
     }
     const auto has_error = [&](const Digest& key) { return features.errors.contains(key); };
     const auto first = std::ranges::find_if(features.keys, has_error);
@@ -44,8 +46,10 @@ struct ExtractionLog {
     if (features.embeddings.empty()) {
       throw invalid_input("the backbone could not process any input, " + example);
     }
-    warnings.push_back(fmt::format(
-        "{}: {}, {}", failed, std::ranges::count_if(features.keys, has_error), example));
+    warnings.push_back(
+        {.code = "unreadable_items",
+         .message = fmt::format(
+             "{}: {}, {}", failed, std::ranges::count_if(features.keys, has_error), example)});
   }
 
   void prepend_to(table::Schema& schema) const {
@@ -179,7 +183,9 @@ TrainingJob make_image_training_job(const ItemSet& training,
   std::ranges::copy_if(validation, std::back_inserter(images), has_class);
   ExtractionLog log;
   if (const std::size_t loose = training.size() + validation.size() - images.size(); loose > 0) {
-    log.warnings.push_back(fmt::format("images skipped for lack of a class folder: {}", loose));
+    log.warnings.push_back(
+        {.code = "missing_labels",
+         .message = fmt::format("images skipped for lack of a class folder: {}", loose)});
   }
   ExtractedFeatures features = extract_features(images, extractor);
   log.record(images, features, "unreadable images skipped");

@@ -402,9 +402,8 @@ Promotion prepare_promotion(const PromotionSource& source, const PromotionOption
           version_reference(candidate.model, measured.incumbent_version)));
     }
   }
-  if (!candidate.quality_warning.empty()) {
-    promotion.warnings.push_back(
-        {.code = "poor_model", .message = name + ": " + candidate.quality_warning});
+  if (!candidate.quality_warning.message.empty()) {
+    promotion.warnings.emplace_back(candidate.quality_warning).message.insert(0, name + ": ");
   }
   return promotion;
 }

@@ -39,8 +39,12 @@ RowGroups find_row_groups(const table::Column& column, std::span<const std::uint
     groups.of_row.push_back(entry->second);
   }
   if (groups.sizes.size() < 2) {
-    throw invalid_input("--group: column " + formats::in_quotes(column.name) +
-                        " has only one value; validation requires at least two groups");
+    throw invalid_input(
+        Diagnostic{.code = "invalid_option",
+                   .option = "group",
+                   .column = column.name,
+                   .message = "column " + formats::in_quotes(column.name) +
+                              " has only one value; validation requires at least two groups"});
   }
   return groups;
 }
@@ -77,16 +81,24 @@ std::vector<double> read_row_times(const table::Column& column,
   for (const std::uint32_t row : rows) {
     const std::optional<double> time = time_of_cell(column, summary, column.cells[row]);
     if (!time) {
-      throw invalid_input(fmt::format(
-          "--time: column {} is missing or invalid in row {}; fill it in or remove the row",
-          formats::in_quotes(column.name),
-          row + 1));
+      throw invalid_input(Diagnostic{
+          .code = "invalid_option",
+          .option = "time",
+          .column = column.name,
+          .message =
+              fmt::format("column {} is missing or invalid in row {}; fill it in or remove the row",
+                          formats::in_quotes(column.name),
+                          row + 1)});
     }
     times.push_back(*time);
   }
   if (std::ranges::adjacent_find(times, std::not_equal_to()) == times.end()) {
-    throw invalid_input("--time: column " + formats::in_quotes(column.name) +
-                        " has only one value; validation requires earlier and later rows");
+    throw invalid_input(
+        Diagnostic{.code = "invalid_option",
+                   .option = "time",
+                   .column = column.name,
+                   .message = "column " + formats::in_quotes(column.name) +
+                              " has only one value; validation requires earlier and later rows"});
   }
   return times;
 }

@@ -45,7 +45,6 @@ namespace gradmill::engine {
 
 /// Returns warnings that suggest --group or --time with a column, which may be an ignored one.
 /// Examines a sample of `table`, whose rows must be in file order. Empty if either option is set.
-[[nodiscard]] std::vector<std::string> split_suggestions(const table::Table& table,
-                                                         const table::Schema& schema);
+[[nodiscard]] Diagnostics split_suggestions(const table::Table& table, const table::Schema& schema);
 
 }  // namespace gradmill::engine

@@ -35,35 +35,40 @@ std::string ensemble_note(const TrainingPlan& plan) {
 
 }  // namespace
 
-std::vector<std::string> merged_category_notes(const table::Encoder& encoder,
-                                               const table::Schema& schema) {
+Diagnostics merged_category_notes(const table::Encoder& encoder, const table::Schema& schema) {
   std::map<std::string_view, std::uint64_t> categories;
   for (const table::ColumnSummary& column : schema.columns) {
     categories[column.name] = column.values;
   }
-  std::vector<std::string> notes;
+  Diagnostics notes;
   for (const table::EncodedColumn& column : encoder.columns()) {
     const auto* const input = std::get_if<table::CategoricalInput>(&column.input);
     const std::uint64_t all = categories[column.name];
     if (input != nullptr && input->has_others &&
         all > std::max<std::uint64_t>(table::kOneHotCategoriesMax, input->values.size())) {
-      notes.push_back(fmt::format("column {}: the rarest {} of {} categories are merged into one",
+      notes.push_back(
+          {.code = "categories_merged",
+           .column = column.name,
+           .message = fmt::format("column {}: the rarest {} of {} categories are merged into one",
                                   formats::in_quotes(column.name),
                                   all - input->values.size(),
-                                  all));
+                                  all)});
     }
   }
   return notes;
 }
 
-std::string recipe_note(const TrainingPlan& plan, std::size_t shards) {
-  return plan.is_ensemble() ? ensemble_note(plan)
-                            : fmt::format(
-                                  "the table is large: training one network of {} in {} rounds "
-                                  "over {} shards; use --members N to train an ensemble instead",
-                                  topology_text(plan.rule.topology),
-                                  plan.rounds,
-                                  shards);
+Diagnostic recipe_note(const TrainingPlan& plan, std::size_t shards) {
+  if (plan.is_ensemble()) {
+    return {.code = "recipe", .message = ensemble_note(plan)};
+  }
+  return {.code = "large_table",
+          .message = fmt::format(
+              "the table is large: training one network of {} in {} rounds over {} shards",
+              topology_text(plan.rule.topology),
+              plan.rounds,
+              shards),
+          .remedy = {"strategy", "ensemble", "use {} to train an ensemble instead"}};
 }
 
 }  // namespace gradmill::engine

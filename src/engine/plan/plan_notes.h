@@ -10,10 +10,10 @@
 namespace gradmill::engine {
 
 /// Returns a line for each column whose rarest categories share one input.
-[[nodiscard]] std::vector<std::string> merged_category_notes(const table::Encoder& encoder,
-                                                             const table::Schema& schema);
+[[nodiscard]] Diagnostics merged_category_notes(const table::Encoder& encoder,
+                                                const table::Schema& schema);
 
 /// Returns a line on the networks that the default recipe trains on `shards` training shards.
-[[nodiscard]] std::string recipe_note(const TrainingPlan& plan, std::size_t shards);
+[[nodiscard]] Diagnostic recipe_note(const TrainingPlan& plan, std::size_t shards);
 
 }  // namespace gradmill::engine

@@ -121,9 +121,9 @@ TrainingPlan explicit_round_plan(const DataShape& data, const TrainingOptions& o
   }
   if (data.targets.is_multi_label) {
     if (options.shards_by_file()) {
-      throw invalid_input(
-          "multi-label classification cannot use optimizer gd; choose another --optimizer, or "
-          "--task regression");
+      throw invalid_option("optimizer",
+                           "multi-label classification cannot use optimizer gd",
+                           {"task", "regression", "choose another optimiser, or use {}"});
     }
     plan.rule.output.link = ml::Link::kLogit;
   }

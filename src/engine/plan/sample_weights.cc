@@ -25,7 +25,7 @@ void apply_class_weights(const table::Table& table,
   }
   std::vector<double> factors(sums.size(), 1);
   for (const auto& [label, factor] : by_class.by_label) {
-    factors[model::find_class_index(signature.labels, label, "--class-weight")] = factor;
+    factors[model::find_class_index(signature.labels, label, "class_weight")] = factor;
   }
   for (std::size_t n = 0; n < rows.size(); ++n) {
     weights[rows[n]] *= by_class.balanced ? 1 / sums[labels[n]] : factors[labels[n]];

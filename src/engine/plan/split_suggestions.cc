@@ -243,7 +243,7 @@ double time_evidence(const table::Table& table,
 
 }  // namespace
 
-std::vector<std::string> split_suggestions(const table::Table& table, const table::Schema& schema) {
+Diagnostics split_suggestions(const table::Table& table, const table::Schema& schema) {
   if (schema.group || schema.time) {
     return {};
   }
@@ -264,21 +264,24 @@ std::vector<std::string> split_suggestions(const table::Table& table, const tabl
     }
     return best;
   };
-  std::vector<std::string> warnings;
+  Diagnostics warnings;
   if (const std::optional<std::string> name = best_column(time_evidence)) {
-    warnings.push_back(
-        fmt::format("the data may change with the time in column {}, but is validated only "
-                    "within the training period; use --time {} to validate on later rows",
-                    formats::in_quotes(*name),
-                    as_argument(*name)));
+    warnings.push_back({.code = "time_split_suggested",
+                        .column = *name,
+                        .message = fmt::format("the data may change with the time in column {}, "
+                                               "but is validated only within the training period",
+                                               formats::in_quotes(*name)),
+                        .remedy = {"time", name, "use {} to validate on later rows"}});
   }
   std::shuffle(rows.begin(), rows.end(), random);
   if (const std::optional<std::string> name = best_column(subject_evidence)) {
-    warnings.push_back(fmt::format(
-        "rows with the same {} resemble each other, so the validation error is optimistic for new "
-        "values of that column; use --group {} to keep such rows in one fold",
-        formats::in_quotes(*name),
-        as_argument(*name)));
+    warnings.push_back(
+        {.code = "group_split_suggested",
+         .column = *name,
+         .message = fmt::format("rows with the same {} resemble each other, so the validation "
+                                "error is optimistic for new values of that column",
+                                formats::in_quotes(*name)),
+         .remedy = {"group", name, "use {} to keep such rows in one fold"}});
   }
   return warnings;
 }

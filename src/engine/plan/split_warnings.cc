@@ -114,7 +114,7 @@ std::string class_skew_warning(const DataSet& data,
              base_name(data.files.training[n]) + " (" + std::to_string(own.size()) + " of " +
              std::to_string(class_totals.size()) +
              " classes present); gd uses each file as a shard, so shuffle the rows "
-             "before splitting them or use another --optimizer";
+             "before splitting them";
     }
   }
   return "";

@@ -16,7 +16,6 @@
 #include "base/error.h"
 #include "base/formats/text.h"
 #include "base/freed_memory.h"
-#include "base/plain_text.h"
 #include "engine/encode/stored_shards.h"
 #include "engine/plan/budget.h"
 #include "engine/plan/folds.h"
@@ -42,8 +41,9 @@ namespace {
 
 std::uint32_t quorum_of(const Quorum& quorum, std::size_t shards) {
   if (quorum.shards > shards) {
-    throw invalid_input("--quorum: " + std::to_string(quorum.shards) + " is more than the " +
-                        std::to_string(shards) + " training shards");
+    throw invalid_option("quorum",
+                         std::to_string(quorum.shards) + " is more than the " +
+                             std::to_string(shards) + " training shards");
   }
   if (quorum.shards > 0) {
     return quorum.shards;
@@ -57,10 +57,11 @@ std::uint32_t quorum_of(const Quorum& quorum, std::size_t shards) {
 void check_network_size(const ml::TrainingConfig& rule) {
   const std::uint32_t features = std::max(rule.topology.features(), ml::row_width(rule));
   if (features > ml::kUnitsMax) {
-    throw invalid_input(fmt::format(
-        "the columns encode to {} features, but the limit is {}; use --ignore to exclude columns",
-        features,
-        ml::kUnitsMax));
+    throw invalid_input(Diagnostic{
+        .code = "too_many_features",
+        .message = fmt::format(
+            "the columns encode to {} features, but the limit is {}", features, ml::kUnitsMax),
+        .remedy = {.option = "ignore", .advice = "use {} to exclude columns"}});
   }
   if (ml::parameter_count(rule.topology) == 0) {
     throw invalid_input(
@@ -86,7 +87,7 @@ class TrainingJobBuilder {
       signature_ = warm_start_->signature();
       for (const Diagnostic& warning :
            signature_.prepare_table(data_.training, data_.files.training.front())) {
-        data_.training.notes.push_back(warning.text());
+        data_.training.notes.push_back(warning);
       }
     }
     analyze_table();
@@ -122,10 +123,10 @@ class TrainingJobBuilder {
   [[nodiscard]] std::size_t feature_count() const {
     return signature_.encoder.features() + signature_.text_columns.size() * embeddings_.width;
   }
-  void note(std::string line) { job_.schema.notes.push_back(std::move(line)); }
-  void warn(std::string line) {
-    if (!line.empty()) {
-      job_.schema.warnings.push_back(std::move(line));
+  void note(Diagnostic diagnostic) { job_.schema.notes.push_back(std::move(diagnostic)); }
+  void warn(Diagnostic diagnostic) {
+    if (!diagnostic.message.empty()) {
+      job_.schema.warnings.push_back(std::move(diagnostic));
     }
   }
 
@@ -138,7 +139,7 @@ class TrainingJobBuilder {
         warm_start_ ? signature_.encoder.is_compact() : options_.uses_default_recipe();
     for (std::size_t left = std::min<std::size_t>(options_.target_count, columns.size()); left > 0;
          --left) {
-      options.label += columns[columns.size() - left].name + (left > 1 ? "," : "");
+      options.label += join_list({columns[columns.size() - left].name}) + (left > 1 ? "," : "");
     }
     job_.schema = table::infer_schema(data_.training, options);
     table::normalize_dates(data_.training, job_.schema);
@@ -148,9 +149,10 @@ class TrainingJobBuilder {
       targets.push_back(columns[target].name);
     }
     if (warm_start_ && targets != signature_.encoder.header().targets) {
-      throw invalid_input("--init-from: " + options_.init_from + " predicts column " +
-                          formats::in_quotes(signature_.encoder.header().targets.front()) +
-                          ", but the job has different targets");
+      throw invalid_option("init_from",
+                           options_.init_from + " predicts column " +
+                               formats::in_quotes(signature_.encoder.header().targets.front()) +
+                               ", but the job has different targets");
     }
     check_classes(job_.schema, rows_.size(), options_);
     const std::size_t fewest = options_.uses_default_recipe() || !data_.validation ? 4 : 1;
@@ -159,8 +161,8 @@ class TrainingJobBuilder {
                           std::to_string(fewest) + " are needed for training and validation");
     }
     if (!data_.validation) {
-      for (std::string& line : split_suggestions(data_.training, job_.schema)) {
-        warn(std::move(line));
+      for (Diagnostic& diagnostic : split_suggestions(data_.training, job_.schema)) {
+        warn(std::move(diagnostic));
       }
     }
   }
@@ -172,8 +174,9 @@ class TrainingJobBuilder {
       }
     }
     if (is_head() && signature_.text_columns.empty()) {
-      throw invalid_input(
-          "the table has no text column for the backbone; mark one with --as COLUMN=text");
+      throw invalid_input(Diagnostic{.code = "no_text_column",
+                                     .message = "the table has no text column for the backbone",
+                                     .remedy = {"as", "COLUMN=text", "mark one with {}"}});
     }
   }
 
@@ -181,10 +184,11 @@ class TrainingJobBuilder {
     const std::size_t inherited = signature_.labels.size();
     signature_.labels = class_labels(job_.schema, options_, signature_.labels);
     if (warm_start_ && signature_.labels.size() > inherited) {
-      note(fmt::format("new classes added to those of {}: {}, e.g. {}",
-                       options_.init_from,
-                       signature_.labels.size() - inherited,
-                       formats::in_quotes(signature_.labels.back())));
+      note({.code = "classes_added",
+            .message = fmt::format("new classes added to those of {}: {}, e.g. {}",
+                                   options_.init_from,
+                                   signature_.labels.size() - inherited,
+                                   formats::in_quotes(signature_.labels.back()))});
     }
   }
 
@@ -224,9 +228,10 @@ class TrainingJobBuilder {
     if (warm_start_) {
       warm_start_->adopt(plan().rule);
       if (plan().rule.output.link == ml::Link::kLog && !shape.targets.is_non_negative) {
-        throw invalid_input(
-            "--init-from: " + options_.init_from +
-            " has a log link, which cannot predict negative targets; train a new model");
+        throw invalid_option(
+            "init_from",
+            options_.init_from +
+                " has a log link, which cannot predict negative targets; train a new model");
       }
     }
     check_network_size(plan().rule);
@@ -242,13 +247,16 @@ class TrainingJobBuilder {
         plan().is_ensemble() ? candidates_within_budget(remaining, plan(), rows_.size(), sample)
                              : 0;
     if (candidates == 0) {
-      note("the budget leaves no time for a search; omit --budget to reproduce this run");
+      note({.code = "budget",
+            .message = "the budget leaves no time for a search",
+            .remedy = {.option = "budget", .advice = "omit {} to reproduce this run"}});
       return;
     }
     plan().rule.search = candidates;
     plan().rounds = ml::fit_count_max(plan().rule, plan().portfolio);
-    note("the budget allows " + std::to_string(candidates) + " candidates; use --search " +
-         std::to_string(candidates) + " to reproduce this run");
+    note({.code = "budget",
+          .message = "the budget allows " + std::to_string(candidates) + " candidates",
+          .remedy = {"search", std::to_string(candidates), "use {} to reproduce this run"}});
   }
 
   void choose_plan() {
@@ -285,14 +293,19 @@ class TrainingJobBuilder {
   void compute_sample_weights() {
     weights_ = sample_weights(data_.training, job_.schema, signature_, rows_, options_);
     if (job_.schema.weight) {
-      warn(dominant_weight_warning(data_.training.columns[*job_.schema.weight], rows_));
+      warn(
+          {.code = "dominant_weight",
+           .column = data_.training.columns[*job_.schema.weight].name,
+           .message = dominant_weight_warning(data_.training.columns[*job_.schema.weight], rows_)});
     }
   }
 
   void choose_shards() {
     if (options_.shards_by_file()) {
       shards_ = split_by_file(rows_, data_.training);
-      warn(class_skew_warning(data_, signature_, shards_));
+      warn({.code = "skewed_shards",
+            .message = class_skew_warning(data_, signature_, shards_),
+            .remedy = {.option = "optimizer", .advice = "or use another {}"}});
       std::erase(shards_, model::Rows());
     } else if (plan().is_ensemble()) {
       shards_ = {rows_};
@@ -407,30 +420,32 @@ class TrainingJobBuilder {
 
   void describe() {
     if (const std::vector<std::string>& files = data_.files.ignored; !files.empty()) {
-      note("files ignored because they are not named like the train* files: " +
-           std::to_string(files.size()) + ", e.g. " + files.front());
+      note({.code = "files_ignored",
+            .message = "files ignored because they are not named like the train* files: " +
+                       std::to_string(files.size()) + ", e.g. " + files.front()});
     }
-    for (std::string& line : merged_category_notes(signature_.encoder, job_.schema)) {
-      note(std::move(line));
+    for (Diagnostic& diagnostic : merged_category_notes(signature_.encoder, job_.schema)) {
+      note(std::move(diagnostic));
     }
     if (!held_out_.empty()) {
-      note(std::to_string(held_out_.size()) +
-           " rows are held out for validation; use --validation FILE to supply your own");
+      note({.code = "rows_held_out",
+            .message = std::to_string(held_out_.size()) + " rows are held out for validation",
+            .remedy = {.option = "validation", .advice = "use {} to supply your own"}});
     }
     if (warm_start_ && !data_.validation) {
-      warn("if " + options_.init_from +
-           " was trained on these rows, the validation error is optimistic; "
-           "use --validation FILE to supply unseen rows");
+      warn({.code = "optimistic_validation",
+            .message = "if " + options_.init_from +
+                       " was trained on these rows, the validation error is optimistic",
+            .remedy = {.option = "validation", .advice = "use {} to supply unseen rows"}});
     }
     if (options_.uses_default_recipe()) {
       note(recipe_note(plan(), shards_.size()));
     }
     constexpr std::size_t kStoredWarningsMax = 32;
     TableOrigin& origin = plan().table;
-    origin.warnings = job_.schema.warnings;
+    std::ranges::transform(
+        job_.schema.warnings, std::back_inserter(origin.warnings), encode_diagnostic);
     origin.warnings.resize(std::min(origin.warnings.size(), kStoredWarningsMax));
-    // A warning may quote a file name, which need not be UTF-8.
-    std::ranges::transform(origin.warnings, origin.warnings.begin(), plain_line);
     origin.suspects_leak = job_.schema.suspects_leak;
     origin.split = data_.validation ? "" : split_name(job_.schema);
   }

@@ -42,9 +42,9 @@ void check_targets(const ml::Shard& truth,
 
 /// Returns the warning about the label column from a non-empty list of schema warnings, which may
 /// start with warnings about features.
-const std::string& label_column_warning(const std::vector<std::string>& warnings) {
+const Diagnostic& label_column_warning(const Diagnostics& warnings) {
   const auto found = std::ranges::find_if(
-      warnings, [](const std::string& line) { return line.find("--label") != std::string::npos; });
+      warnings, [](const Diagnostic& warning) { return warning.remedy.option == "label"; });
   return found == warnings.end() ? warnings.front() : *found;
 }
 
@@ -57,8 +57,9 @@ std::uint32_t numbered_classes(const table::Schema& schema, const TrainingOption
     if (number && *number < options.classes.value_or(formats::kClassesMax)) {
       count = std::max(count, *number + 1);
     } else if (options.classes) {
-      throw invalid_input("the label " + formats::in_quotes(frequency.value) +
-                          " is not an integer below --classes " + std::to_string(*options.classes));
+      throw invalid_option("classes",
+                           "the label " + formats::in_quotes(frequency.value) +
+                               " is not an integer below " + std::to_string(*options.classes));
     } else {
       return 0;
     }

@@ -32,9 +32,9 @@ RowKeys sorted_keys(const RowKeys& all, const model::Rows& rows) {
   return keys;
 }
 
-void add_schema_warning(table::Schema& schema, std::string line) {
+void add_schema_warning(table::Schema& schema, const char* code, std::string line) {
   if (!line.empty()) {
-    schema.warnings.push_back(std::move(line));
+    schema.warnings.push_back({.code = code, .message = std::move(line)});
   }
 }
 
@@ -44,10 +44,10 @@ model::Rows labelled_validation_rows(DataSet& data,
                                      table::Schema& schema) {
   const std::string& name = data.files.validation.front();
   for (const Diagnostic& warning : signature.prepare_table(*data.validation, name)) {
-    data.validation->notes.push_back(warning.text());
+    data.validation->notes.push_back(warning);
   }
-  for (const std::string& line : data.validation->notes) {
-    schema.notes.push_back("validation data: " + line);
+  for (const Diagnostic& note : data.validation->notes) {
+    schema.notes.emplace_back(note).message.insert(0, "validation data: ");
   }
   try {
     model::Rows rows = signature.labelled_rows(*data.validation);
@@ -56,17 +56,20 @@ model::Rows labelled_validation_rows(DataSet& data,
     }
     if (rows.size() < data.validation->rows()) {
       add_schema_warning(schema,
+                         "missing_labels",
                          "validation rows without a label: " +
                              std::to_string(data.validation->rows() - rows.size()) +
                              "; these rows are excluded");
     }
     if (const std::string unknown = signature.unknown_labels(*data.validation, rows);
         !unknown.empty()) {
-      add_schema_warning(schema, "validation rows with a label not seen in training: " + unknown);
+      add_schema_warning(schema,
+                         "unknown_labels",
+                         "validation rows with a label not seen in training: " + unknown);
     }
     return rows;
   } catch (const Error& error) {
-    throw invalid_input(name + ": " + error.what());
+    throw with_context(name, error);
   }
 }
 
@@ -106,6 +109,7 @@ model::Rows select_validation_rows(DataSet& data,
     const std::size_t all = rows.size();
     add_schema_warning(
         job.schema,
+        "validation_outliers",
         exclude_validation_outliers(data.training, training, table, rows, signature.encoder, plan));
     plan.table.outliers_removed = rows.size() < all;
   }
@@ -118,10 +122,11 @@ model::Rows select_validation_rows(DataSet& data,
   const RowKeys of_validation = data.validation ? table::row_hashes(table, used) : RowKeys();
   const RowKeys& keys = data.validation ? of_validation : of_training;
   if (std::string same = duplicate_files_warning(data, of_training, keys); !same.empty()) {
-    add_schema_warning(job.schema, std::move(same));
+    add_schema_warning(job.schema, "duplicate_files", std::move(same));
   } else {
     const RowKeys training_rows = sorted_keys(of_training, training);
     add_schema_warning(job.schema,
+                       "duplicate_rows",
                        data.validation ? leakage_warning(training_rows, sorted_keys(keys, rows))
                                        : duplicate_rows_warning(training_rows));
   }

@@ -93,19 +93,21 @@ WarmStart::WarmStart(TrainingOptions& options)
       model_(heaviest_members(exchange::read_model_file(path_))),
       signature_(model::Signature::of(model_, path_)) {
   if (model_.backbone) {
-    throw_conflict("a pretrained network; use --backbone to train on top of it");
+    throw_conflict("a pretrained network",
+                   {.option = "backbone", .advice = "use {} to train on top of it"});
   }
   inherit_targets(options);
   inherit_architecture(options);
   if (options.standardize == Standardize::kRequested && model_.spec(0).inputs.empty() &&
       !ml::changes_features(model_.standardization, model_.row_width())) {
-    throw invalid_input("--standardize cannot be used with --init-from " + path_ +
-                        ": that model was trained without standardization");
+    throw invalid_option("standardize",
+                         path_ + " was trained without standardization",
+                         {.option = "init_from", .advice = "omit it or {}"});
   }
 }
 
-void WarmStart::throw_conflict(const std::string& has) const {
-  throw invalid_input("--init-from: " + path_ + " has " + has);
+void WarmStart::throw_conflict(const std::string& has, const Remedy& remedy) const {
+  throw invalid_option("init_from", path_ + " has " + has, remedy);
 }
 
 void WarmStart::inherit_targets(TrainingOptions& options) const {
@@ -154,7 +156,7 @@ void WarmStart::adopt(ml::TrainingConfig& rule) const {
     throw_conflict("target statistics, which training in rounds cannot refit; train a new model");
   }
   if (!spec.inputs.empty() && rule.optimizer == ml::Optimizer::kGd) {
-    throw_conflict("inputs that need mini-batches; use --optimizer adam");
+    throw_conflict("inputs that need mini-batches", {"optimizer", "adam"});
   }
   rule.output.link = spec.output.link;
   rule.inputs = spec.inputs;

@@ -36,7 +36,7 @@ class WarmStart {
  private:
   void inherit_architecture(TrainingOptions& options) const;
   void inherit_targets(TrainingOptions& options) const;
-  [[noreturn]] void throw_conflict(const std::string& has) const;
+  [[noreturn]] void throw_conflict(const std::string& has, const Remedy& remedy = {}) const;
 
   std::string path_;
   formats::ModelFile model_;

@@ -84,9 +84,7 @@ PredictionInput table_input(const model::Signature& signature,
                             table::Table table,
                             const std::string& name) {
   PredictionInput input = {std::move(table)};
-  for (const std::string& note : input.table.notes) {
-    input.warnings.push_back({.code = "parsing", .message = note});
-  }
+  input.warnings.insert(input.warnings.end(), input.table.notes.begin(), input.table.notes.end());
   std::ranges::move(signature.prepare_table(input.table, name, &input.incomplete),
                     std::back_inserter(input.warnings));
   input.details = RowDetails::of(input.table, {});

@@ -27,8 +27,9 @@ constexpr std::uint32_t kBatchRows = 4096;
 std::uint32_t batch_rows_of(std::uint32_t asked, ElementType elements, const ServedModel& model) {
   const std::uint32_t most = batch_rows_max(elements, model);
   if (asked > most) {
-    throw invalid_input(
-        fmt::format("--batch-size: {} rows of {} features are too many; at most {} fit in a task",
+    throw invalid_option(
+        "batch_size",
+        fmt::format("{} rows of {} features are too many; at most {} fit in a task",
                     asked,
                     model.features,
                     most));

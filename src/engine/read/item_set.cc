@@ -82,8 +82,11 @@ const table::Column& chosen_column(const table::Table& table,
                                    const char* option) {
   const table::Column* const column = first_column_of(table, {name});
   if (column == nullptr) {
-    throw invalid_input("the table has no column " + formats::in_quotes(name) +
-                        "; choose another with " + option);
+    throw invalid_input(
+        Diagnostic{.code = "unknown_column",
+                   .column = name,
+                   .message = "the table has no column " + formats::in_quotes(name),
+                   .remedy = {.option = option, .advice = "choose another with {}"}});
   }
   return *column;
 }
@@ -201,9 +204,9 @@ ItemSet table_texts(const table::Table& table,
                     const TextColumns& columns) {
   const std::string name = known_text_column(signature, columns);
   const table::Column& texts =
-      name.empty() ? inferred_text_column(table) : chosen_column(table, name, "--text-column");
+      name.empty() ? inferred_text_column(table) : chosen_column(table, name, "text_column");
   const table::Column* const labels =
-      !columns.label.empty()           ? &chosen_column(table, columns.label, "--label")
+      !columns.label.empty()           ? &chosen_column(table, columns.label, "label")
       : signature.text_columns.empty() ? first_column_of(table, {"label", "class", "target", "y"})
                                        : first_column_of(table, signature.encoder.header().targets);
   ItemSet items;

@@ -18,10 +18,20 @@
 namespace gradmill::evaluation {
 namespace {
 
-constexpr const char* kLeakWarning =
-    "the score is not reliable, because a feature seems to leak the label; use --ignore NAME if "
-    "that column is unknown at prediction time";
 constexpr std::size_t kLineBytesMax = 2'000;  // Stored texts must fit in an RPC response.
+
+std::string encoded_warning(const char* code,
+                            const std::string& message,
+                            const Remedy& remedy = {}) {
+  return encode_diagnostic({.code = code, .message = message, .remedy = remedy});
+}
+
+std::string unreliable_score_warning() {
+  return encoded_warning(
+      "unreliable_score",
+      "the score is not reliable, because a feature seems to leak the label",
+      {.option = "ignore", .advice = "use {} if that column is unknown at prediction time"});
+}
 
 /// Names the constant prediction that a model has to beat.
 std::string baseline_name(const ml::TrainingConfig& rule) {
@@ -91,18 +101,25 @@ bool ranks_rare_classes_well(const ml::Scores& scores,
              std::max(kAucGainMin, kStandardErrors * scores.auc_null_standard_error());
 }
 
-const char* poor_model_advice(const TrainingPlan& plan, double baseline_error) {
+std::string poor_model_warning(const std::string& message,
+                               const TrainingPlan& plan,
+                               double baseline_error) {
   constexpr double kRare = 0.2;
   if (plan.rule.optimizer == ml::Optimizer::kGd && plan.rule.min_loss_change > 0) {
-    return "try more rounds, or --min-loss-change 0 so that tasks do not stop early";
+    return encoded_warning(
+        "poor_model",
+        message,
+        {"min_loss_change", "0", "try more rounds, or {} so that tasks do not stop early"});
   }
   if (!plan.is_ensemble()) {
-    return "try the default hyperparameters";
+    return encoded_warning("poor_model", message + "; try the default hyperparameters");
   }
   const bool has_rare_classes = ml::has_classes(plan.rule.objective) && baseline_error < kRare;
   return has_rare_classes && plan.metric.empty()
-             ? "for rare classes try --class-weight balanced"
-             : "check that the features are related to the label";
+             ? encoded_warning(
+                   "poor_model", message, {"class_weight", "balanced", "for rare classes try {}"})
+             : encoded_warning("poor_model",
+                               message + "; check that the features are related to the label");
 }
 
 std::string candidates_text(const TrainingPlan& plan,
@@ -246,9 +263,11 @@ void check_model_fits_file(const JobSpecification& specification) {
   try {
     static_cast<void>(formats::encode_model_header(model));
   } catch (const Error&) {
-    throw invalid_input(
-        "the class labels, column names and categories are together too long "
-        "for a model file; shorten them, or use --ignore to exclude columns");
+    throw invalid_input(Diagnostic{
+        .code = "metadata_too_large",
+        .message =
+            "the class labels, column names and categories are together too long for a model file",
+        .remedy = {.option = "ignore", .advice = "shorten them, or use {} to exclude columns"}});
   }
 }
 
@@ -270,7 +289,7 @@ std::vector<std::string> stored_warnings(const formats::ModelFile& model) try {
           .get<std::vector<std::string>>();
   lines.resize(std::min(lines.size(), kLinesMax));
   for (std::string& line : lines) {
-    line = plain_line(line.substr(0, kLineBytesMax));
+    line = encode_diagnostic(decode_diagnostic(line));  // Escapes and truncates it.
   }
   return lines;
 } catch (const Error&) {
@@ -284,7 +303,7 @@ std::string stored_split(const formats::ModelFile& model) {
 }
 
 std::string leak_warning(const formats::ModelFile& model) {
-  return model.metadata_value("suspects_leak") == "true" ? kLeakWarning : "";
+  return model.metadata_value("suspects_leak") == "true" ? unreliable_score_warning() : "";
 }
 
 std::vector<std::pair<std::string, std::string>> stored_hyperparameters(
@@ -325,13 +344,18 @@ std::string quality_warning(const TrainingPlan& plan,
   const Metric& error = metric_by_name("", plan.rule.objective);
   const double baseline_error = value_of(error, baseline).value_or(0);
   if (has_classes && plan.rule.topology.classes() == 1) {
-    return "the model has only one class; use --label NAME if the label is in another column";
+    return encoded_warning(
+        "constant_label",
+        "the model has only one class",
+        {.option = "label", .advice = "use {} if the label is in another column"});
   }
   if (has_classes && baseline.empty() && scores.rows() > 0) {
-    return "no validation row has a label that the model knows; check the spelling of the labels";
+    return encoded_warning(
+        "unknown_labels",
+        "no validation row has a label that the model knows; check the spelling of the labels");
   }
   if (plan.table.suspects_leak) {
-    return kLeakWarning;
+    return unreliable_score_warning();
   }
   if (baseline_error == 0) {
     return "";  // No model can beat the baseline on constant validation labels.
@@ -341,16 +365,23 @@ std::string quality_warning(const TrainingPlan& plan,
   if (!plan.is_ensemble() && (plan.metric.empty() || !plan.takes_best_round()) && !errors.empty() &&
       errors.back() - *best > kFar * std::max(baseline_error, *best) +
                                   chance_margin(error, baseline_error, scores.rows())) {
-    return "training ended far worse than its best round: final validation error " +
-           rounded_text(errors.back()) + ", best " + rounded_text(*best) +
-           (plan.takes_best_round() ? " (the best round is kept)"
-                                    : "; use --early-stop N to keep the best round") +
-           "; a smaller --learning-rate may help";
+    return encoded_warning(
+        "unstable_training",
+        "training ended far worse than its best round: final validation error " +
+            rounded_text(errors.back()) + ", best " + rounded_text(*best) +
+            (plan.takes_best_round() ? " (the best round is kept)" : ""),
+        plan.takes_best_round()
+            ? Remedy{.option = "learning_rate", .advice = "a smaller {} may help"}
+            : Remedy{.option = "early_stop",
+                     .advice = "use {} to keep the best round; a smaller learning rate may help"});
   }
   if (!has_classes && value_of(error, metrics) > 10 * baseline_error) {
-    return "the model is far worse than always guessing the " + baseline_name(plan.rule) +
-           "; try a smaller --learning-rate, and check that the validation data resembles the "
-           "training data";
+    return encoded_warning(
+        "poor_model",
+        "the model is far worse than always guessing the " + baseline_name(plan.rule),
+        {.option = "learning_rate",
+         .advice =
+             "try a smaller {}, and check that the validation data resembles the training data"});
   }
   const Metric& asked = metric_by_name(plan.metric, plan.rule.objective);
   const Metric& metric = has_classes && value_of(asked, metrics) ? asked : error;
@@ -367,10 +398,13 @@ std::string quality_warning(const TrainingPlan& plan,
       ranks_rare_classes_well(scores, metrics, baseline_error)) {
     return "";
   }
-  return std::string(seems_better ? "with so few rows, the model may be" : "the model is") +
-         " no better than always guessing the " + baseline_name(plan.rule) + ": " +
-         std::string(metric.name) + ' ' + rounded_text(reached) + " versus " +
-         rounded_text(baseline_value) + "; " + poor_model_advice(plan, baseline_error);
+  return poor_model_warning(
+      std::string(seems_better ? "with so few rows, the model may be" : "the model is") +
+          " no better than always guessing the " + baseline_name(plan.rule) + ": " +
+          std::string(metric.name) + ' ' + rounded_text(reached) + " versus " +
+          rounded_text(baseline_value),
+      plan,
+      baseline_error);
 }
 
 }  // namespace gradmill::evaluation

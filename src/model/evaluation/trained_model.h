@@ -49,12 +49,14 @@ void check_model_fits_file(const JobSpecification& specification);
 [[nodiscard]] Metrics stored_metrics(const formats::ModelFile& model);
 
 /// Returns the warnings about a model's training data, as lines of bounded number and length.
+/// A warning is encoded for storage; see decode_diagnostic().
 [[nodiscard]] std::vector<std::string> stored_warnings(const formats::ModelFile& model);
 
 /// Returns a model's TableOrigin::split as a line of bounded length.
 [[nodiscard]] std::string stored_split(const formats::ModelFile& model);
 
 /// Returns the quality warning of a model with a suspected target leak, or else an empty string.
+/// A warning is encoded for storage; see decode_diagnostic().
 [[nodiscard]] std::string leak_warning(const formats::ModelFile& model);
 
 /// Returns the hyperparameters stored in a model's metadata, as (name, value) pairs.
@@ -71,6 +73,7 @@ void check_model_fits_file(const JobSpecification& specification);
 ///
 /// With imbalanced classes, an AUC clearly above chance counts as beating the baseline. `metrics`
 /// is scores.metrics(); `errors` holds the error of each validated round, in order.
+/// A warning is encoded for storage; see decode_diagnostic().
 [[nodiscard]] std::string quality_warning(const TrainingPlan& plan,
                                           const ml::Scores& scores,
                                           const Metrics& metrics,

@@ -104,7 +104,7 @@ void write_model_file(const std::string& path, const formats::ModelFile& model) 
   try {
     file = encoded(model, format);
   } catch (const Error& error) {
-    throw invalid_input(path + " cannot be written: " + error.what());
+    throw with_context(path + " cannot be written", error);
   }
   std::vector<std::string_view> parts = {file.bytes};
   if (!file.whole) {

@@ -15,6 +15,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/plain_text.h"
+#include "gradmill/options.h"
 #include "ml/parameter_bytes.h"
 #include "model/exchange/onnx_encoder.h"
 #include "model/exchange/onnx_graph.h"
@@ -344,8 +345,13 @@ void check_onnx_support(const formats::ModelFile& model) {
     for (const table::EncodedColumn& column : encoder.columns()) {
       if (std::holds_alternative<table::NgramInput>(column.input)) {
         throw invalid_input(
-            "ONNX export does not support the free text in column '" + plain_line(column.name) +
-            "'; save the model as .safetensors, or train it with --ignore for that column");
+            Diagnostic{.code = "unsupported_export",
+                       .column = column.name,
+                       .message = "ONNX export does not support the free text in column '" +
+                                  plain_line(column.name) + "'",
+                       .remedy = {"ignore",
+                                  join_list({column.name}),
+                                  "save the model as .safetensors, or train it with {}"}});
       }
     }
   }

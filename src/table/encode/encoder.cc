@@ -302,11 +302,14 @@ void Encoder::name_columns(Table& table) const {
     std::erase_if(names, [&](const std::string& name) { return targets.contains(name); });
   }
   if (width == 1 && names.size() > 1 && header_.format.delimiter) {
-    throw invalid_input(
-        fmt::format("has 1 column; the model expects {} and stores the delimiter {}; use "
-                    "--delimiter and the other parsing options for a table in another format",
-                    names.size(),
-                    formats::in_quotes(std::string(1, *header_.format.delimiter))));
+    throw invalid_input(Diagnostic{
+        .code = "format_mismatch",
+        .message = fmt::format("has 1 column; the model expects {} and stores the delimiter {}",
+                               names.size(),
+                               formats::in_quotes(std::string(1, *header_.format.delimiter))),
+        .remedy = {
+            .option = "delimiter",
+            .advice = "use {} and the other parsing options for a table in another format"}});
   }
   if (width != names.size()) {
     throw invalid_input(fmt::format("has {}; the model expects {}, or {} with the label{}",

@@ -13,34 +13,43 @@
 
 #include "base/error.h"
 #include "base/formats/text.h"
-#include "base/plain_text.h"
 #include "base/secret_hash.h"
+#include "gradmill/options.h"
 #include "table/cell_text.h"
 
 namespace gradmill::table {
 namespace {
 
 constexpr std::uint64_t kMinClassRows = 5;
-constexpr const char* kLabelHint = "; use --label NAME if the label is in another column";
+
+Remedy label_remedy() {
+  return {.option = "label", .advice = "use {} if the label is in another column"};
+}
 
 void warn_about_classes(const Column& label, const ValueCounts& counts, Schema& schema) {
   const std::uint64_t rows = schema.rows - counts.missing;
   if (schema.classes.size() <= 1) {
-    schema.warnings.push_back(schema.classes.empty()
-                                  ? std::string("no row has a label") + kLabelHint
-                                  : fmt::format("all {} rows have the label {}{}",
-                                                rows,
-                                                formats::in_quotes(schema.classes.front().value),
-                                                kLabelHint));
+    schema.warnings.push_back(
+        {.code = "constant_label",
+         .column = label.name,
+         .message = schema.classes.empty()
+                        ? std::string("no row has a label")
+                        : fmt::format("all {} rows have the label {}",
+                                      rows,
+                                      formats::in_quotes(schema.classes.front().value)),
+         .remedy = label_remedy()});
     return;
   }
   if (2 * schema.classes.size() > rows) {
     schema.warnings.push_back(
-        fmt::format("the label {} has {} distinct values in {} rows, too many for classification{}",
-                    formats::in_quotes(label.name),
-                    schema.classes.size(),
-                    rows,
-                    kLabelHint));
+        {.code = "too_many_classes",
+         .column = label.name,
+         .message = fmt::format(
+             "the label {} has {} distinct values in {} rows, too many for classification",
+             formats::in_quotes(label.name),
+             schema.classes.size(),
+             rows),
+         .remedy = label_remedy()});
     return;
   }
   std::uint64_t rare = 0;
@@ -53,13 +62,15 @@ void warn_about_classes(const Column& label, const ValueCounts& counts, Schema& 
   }
   if (rare > 0) {
     schema.warnings.push_back(
-        fmt::format("{}{} fewer than {} rows ({} has {}) and will rarely be predicted; add rows or "
-                    "merge rare classes",
-                    rare,
-                    rare == 1 ? " class has" : " classes have",
-                    kMinClassRows,
-                    formats::in_quotes(first->value),
-                    first->rows));
+        {.code = "rare_classes",
+         .column = label.name,
+         .message = fmt::format("{}{} fewer than {} rows ({} has {}) and will rarely be predicted; "
+                                "add rows or merge rare classes",
+                                rare,
+                                rare == 1 ? " class has" : " classes have",
+                                kMinClassRows,
+                                formats::in_quotes(first->value),
+                                first->rows)});
   }
 }
 
@@ -176,14 +187,16 @@ void warn_about_invalid_values(const ValueStats& stats,
                                Schema& schema) {
   if (summary.missing > stats.missing) {
     schema.warnings.push_back(
-        fmt::format("column {}{}{}, in {} of its rows; they are treated as missing; to keep them, "
-                    "use --as {}=category",
-                    formats::in_quotes(summary.name),
-                    summary.type == ColumnType::kDate ? " has invalid dates, such as "
-                                                      : " has non-numeric values, such as ",
-                    formats::in_quotes(summary.invalid_example),
-                    summary.missing - stats.missing,
-                    as_argument(summary.name)));
+        {.code = "invalid_values",
+         .column = summary.name,
+         .message =
+             fmt::format("column {}{}{}, in {} of its rows; they are treated as missing",
+                         formats::in_quotes(summary.name),
+                         summary.type == ColumnType::kDate ? " has invalid dates, such as "
+                                                           : " has non-numeric values, such as ",
+                         formats::in_quotes(summary.invalid_example),
+                         summary.missing - stats.missing),
+         .remedy = {"as", join_list({summary.name + "=category"}), "to keep them, use {}"}});
   }
 }
 
@@ -193,8 +206,10 @@ void warn_about_numeric_id(const Column& column, const ValueStats& stats, Schema
   if (may_be_row_numbers(stats, schema.rows) ||
       (is_identifier_name(column.name) && stats.numbers > kFewKeys && stats.has_only_integers)) {
     schema.warnings.push_back(
-        what + " looks like an identifier but is used as a numeric feature; use --ignore " +
-        as_argument(column.name) + " to exclude it");
+        {.code = "identifier_feature",
+         .column = column.name,
+         .message = what + " looks like an identifier but is used as a numeric feature",
+         .remedy = {"ignore", join_list({column.name}), "use {} to exclude it"}});
   }
 }
 
@@ -217,23 +232,31 @@ void warn_about_target_outlier(const Column& label, const ValueCounts& counts, S
       number(last) > 3 * number(last - 1) &&
       std::abs(others - number(last)) < 1e-4 * number(last)) {
     schema.total = counts.values[last].value;
-    schema.warnings.push_back("the label " + formats::in_quotes(label.name) + " has " +
-                              label.format_cell(schema.total) +
-                              ", the sum of its other values; that row is skipped as a totals row");
+    schema.warnings.push_back(
+        {.code = "totals_row",
+         .column = label.name,
+         .message = "the label " + formats::in_quotes(label.name) + " has " +
+                    label.format_cell(schema.total) +
+                    ", the sum of its other values; that row is skipped as a totals row"});
   } else if (const Cell outlier = find_outlier(counts, kOutlierRanges); !outlier.is_missing()) {
     schema.warnings.push_back(
-        "the label " + formats::in_quotes(label.name) + " has " + label.format_cell(outlier) +
-        ", an extreme outlier; if it is a total or a missing-value code, remove the row");
+        {.code = "target_outlier",
+         .column = label.name,
+         .message =
+             "the label " + formats::in_quotes(label.name) + " has " + label.format_cell(outlier) +
+             ", an extreme outlier; if it is a total or a missing-value code, remove the row"});
   }
 }
 
 void warn_about_degenerate_target(const ColumnSummary& label, Schema& schema) {
   if (label.values <= 1 || label.type == ColumnType::kIdentifier) {
     schema.warnings.push_back(
-        fmt::format("the label {}{}{}",
-                    formats::in_quotes(label.name),
-                    label.values <= 1 ? " is constant" : " looks like a row number",
-                    kLabelHint));
+        {.code = "degenerate_target",
+         .column = label.name,
+         .message = fmt::format("the label {}{}",
+                                formats::in_quotes(label.name),
+                                label.values <= 1 ? " is constant" : " looks like a row number"),
+         .remedy = label_remedy()});
   }
 }
 
@@ -242,10 +265,13 @@ void warn_about_degenerate_target(const ColumnSummary& label, Schema& schema) {
 void check_class_count(const Schema& schema) {
   constexpr std::uint64_t kTooMany = 100'000;
   if (schema.classes.size() >= kTooMany) {
-    throw invalid_input(fmt::format("the label {} has {} classes, too many for classification{}",
-                                    formats::in_quotes(schema.columns[schema.targets.front()].name),
-                                    schema.classes.size(),
-                                    kLabelHint));
+    throw invalid_input(Diagnostic{
+        .code = "too_many_classes",
+        .column = schema.columns[schema.targets.front()].name,
+        .message = fmt::format("the label {} has {} classes, too many for classification",
+                               formats::in_quotes(schema.columns[schema.targets.front()].name),
+                               schema.classes.size()),
+        .remedy = label_remedy()});
   }
 }
 
@@ -272,13 +298,18 @@ void add_data_warnings(const Table& table,
   if (unlabelled > 0) {
     const bool may_hide_class = has_classes && label_counts.numbers == 0 &&
                                 !table.format.na_values && unlabelled >= kMinClassRows;
-    schema.warnings.push_back(fmt::format(
-        "skipping {} of {}{}{}",
-        unlabelled,
-        schema.rows,
-        has_classes || !schema.target_classes.empty() ? " rows with a missing label"
-                                                      : " rows with a missing or non-numeric label",
-        may_hide_class ? "; if a marker such as NA is a class, use --na-values ''" : ""));
+    schema.warnings.push_back(
+        {.code = "missing_labels",
+         .column = label.name,
+         .message = fmt::format("skipping {} of {}{}",
+                                unlabelled,
+                                schema.rows,
+                                has_classes || !schema.target_classes.empty()
+                                    ? " rows with a missing label"
+                                    : " rows with a missing or non-numeric label"),
+         .remedy = may_hide_class
+                       ? Remedy{"na_values", "", "if a marker such as NA is a class, use {}"}
+                       : Remedy()});
   }
   if (has_classes && schema.classes.size() < 2) {
     return;
@@ -294,10 +325,14 @@ void add_data_warnings(const Table& table,
     }
     if (leaks_label(table, n, column_stats[n], schema)) {
       schema.suspects_leak = true;
-      schema.warnings.push_back("column " + formats::in_quotes(column.name) +
-                                " predicts the label perfectly (possible leakage); if it is not "
-                                "available at prediction time, exclude it: --ignore " +
-                                as_argument(column.name));
+      schema.warnings.push_back(
+          {.code = "target_leakage",
+           .column = column.name,
+           .message = "column " + formats::in_quotes(column.name) +
+                      " predicts the label perfectly (possible leakage)",
+           .remedy = {"ignore",
+                      join_list({column.name}),
+                      "if it is not available at prediction time, exclude it: {}"}});
     }
   }
 }
@@ -308,10 +343,13 @@ void warn_about_label_spellings(Schema& schema) {
     const auto [other, is_new] =
         spellings.emplace(folded_spelling(frequency.value), frequency.value);
     if (!is_new) {
-      schema.warnings.push_back(fmt::format(
-          "the labels {} and {} are separate classes; if they mean the same, use one spelling",
-          formats::in_quotes(other->second),
-          formats::in_quotes(frequency.value)));
+      schema.warnings.push_back(
+          {.code = "label_spellings",
+           .column = schema.columns[schema.targets.front()].name,
+           .message = fmt::format(
+               "the labels {} and {} are separate classes; if they mean the same, use one spelling",
+               formats::in_quotes(other->second),
+               formats::in_quotes(frequency.value))});
       return;
     }
   }
@@ -330,11 +368,14 @@ void warn_about_units(const Column& column, const ValueCounts& counts, Schema& s
   const std::string_view example = texts[texts.size() / 2];
   const std::string_view unit = unit_of(example);
   if (!unit.empty() && 2 * std::ranges::count(texts, unit, unit_of) > std::ssize(counts.values)) {
-    schema.warnings.push_back(fmt::format(
-        "column {} has values such as {}, which are not read as numbers; remove the unit {}",
-        formats::in_quotes(column.name),
-        formats::in_quotes(example),
-        formats::in_quotes(unit)));
+    schema.warnings.push_back(
+        {.code = "numbers_with_unit",
+         .column = column.name,
+         .message = fmt::format(
+             "column {} has values such as {}, which are not read as numbers; remove the unit {}",
+             formats::in_quotes(column.name),
+             formats::in_quotes(example),
+             formats::in_quotes(unit))});
   }
 }
 
@@ -352,10 +393,13 @@ void warn_about_count_label(const ValueCounts& label_counts, Schema& schema) {
   if (values.end() - mode > kTailValuesMin && 10 * values.back().rows <= mode->rows &&
       std::adjacent_find(mode, values.end(), rises_significantly) == values.end()) {
     schema.warnings.push_back(
-        fmt::format("the label {} looks like a count or a rating but is treated as {} classes; use "
-                    "--task regression to predict its expected value",
-                    formats::in_quotes(schema.columns[schema.targets.front()].name),
-                    values.size()));
+        {.code = "count_label",
+         .column = schema.columns[schema.targets.front()].name,
+         .message =
+             fmt::format("the label {} looks like a count or a rating but is treated as {} classes",
+                         formats::in_quotes(schema.columns[schema.targets.front()].name),
+                         values.size()),
+         .remedy = {"task", "regression", "use {} to predict its expected value"}});
   }
 }
 
@@ -368,11 +412,14 @@ void warn_about_feature_outliers(const Table& table,
     if (!outlier.is_missing() && schema.is_feature(n) &&
         schema.columns[n].type == ColumnType::kNumber) {
       schema.warnings.push_back(
-          fmt::format("column {} has {} in row {}, an extreme outlier; if it is a missing-value "
-                      "code, leave the cell empty",
-                      formats::in_quotes(column.name),
-                      column.format_cell(outlier),
-                      std::find(column.cells.begin(), column.cells.end(), outlier).row() + 1));
+          {.code = "feature_outlier",
+           .column = column.name,
+           .message = fmt::format(
+               "column {} has {} in row {}, an extreme outlier; if it is a missing-value code, "
+               "leave the cell empty",
+               formats::in_quotes(column.name),
+               column.format_cell(outlier),
+               std::find(column.cells.begin(), column.cells.end(), outlier).row() + 1)});
       return;
     }
   }

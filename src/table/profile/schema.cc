@@ -10,7 +10,6 @@
 #include "base/error.h"
 #include "base/formats/text.h"
 #include "base/number.h"
-#include "base/plain_text.h"
 #include "gradmill/options.h"
 #include "table/date_text.h"
 #include "table/profile/diagnostics.h"
@@ -29,7 +28,7 @@ std::string format_column_names(const Table& table) {
   return text + (all > kNamed ? fmt::format(", and {} more", all - kNamed) : "");
 }
 
-/// Looks up a column by name, then by 1-based position. The error message starts with `option`.
+/// Looks up a column by name, then by 1-based position. An error blames `option`.
 std::size_t find_column(const Table& table, const std::string& name, const char* option) {
   for (std::size_t n = 0; n < table.columns.size(); ++n) {
     if (table.columns[n].name == name) {
@@ -40,10 +39,14 @@ std::size_t find_column(const Table& table, const std::string& name, const char*
   if (number && *number >= 1 && *number <= table.columns.size()) {
     return *number - 1;
   }
-  throw invalid_input(fmt::format("{}: the table has no column {}; available columns: {}",
-                                  option,
-                                  formats::in_quotes(name),
-                                  format_column_names(table)));
+  throw invalid_input(
+      Diagnostic{.code = "unknown_column",
+                 .option = option,
+                 .column = name,
+                 .message = fmt::format("the table has no column {}; available columns: {}",
+
+                                        formats::in_quotes(name),
+                                        format_column_names(table))});
 }
 
 /// Holds the state shared by the steps of schema inference.
@@ -80,13 +83,17 @@ class SchemaInference {
   [[nodiscard]] std::vector<std::optional<ColumnType>> type_overrides() const {
     std::vector<std::optional<ColumnType>> types(table_.columns.size());
     for (const auto& [name, type] : options_.types) {
-      const std::size_t n = find_column(table_, name, "--as");
+      const std::size_t n = find_column(table_, name, "as");
       const ValueCounts counts = count_values(table_.columns[n]);
       if (type == ColumnType::kNumber && 2 * counts.numbers < counts.values.size()) {
         const Cell text = counts.values.back().value;
-        throw invalid_input("--as: column " + formats::in_quotes(name) + " has " +
-                            formats::in_quotes(table_.columns[n].format_cell(text)) +
-                            ", which is not a number");
+        throw invalid_input(
+            Diagnostic{.code = "invalid_option",
+                       .option = "as",
+                       .column = name,
+                       .message = "column " + formats::in_quotes(name) + " has " +
+                                  formats::in_quotes(table_.columns[n].format_cell(text)) +
+                                  ", which is not a number"});
       }
       types[n] = type;
     }
@@ -122,37 +129,45 @@ class SchemaInference {
     }
     for (const Column& column : table_.columns) {
       if (column.name == options_.label) {  // Match before splitting: a name may contain commas.
-        schema_.targets = {find_column(table_, options_.label, "--label")};
+        schema_.targets = {find_column(table_, options_.label, "label")};
         return;
       }
     }
     for (const std::string& part : split_list(options_.label)) {
       const std::size_t target = part == "first"  ? 0
                                  : part == "last" ? table_.columns.size() - 1
-                                                  : find_column(table_, part, "--label");
+                                                  : find_column(table_, part, "label");
       if (std::count(schema_.targets.begin(), schema_.targets.end(), target) > 0) {
-        throw invalid_input("--label: column " + formats::in_quotes(part) + " is listed twice");
+        throw invalid_input(
+            Diagnostic{.code = "invalid_option",
+                       .option = "label",
+                       .column = part,
+                       .message = "column " + formats::in_quotes(part) + " is listed twice"});
       }
       schema_.targets.push_back(target);
     }
   }
 
-  /// Picks a column with a conventional label name, or otherwise the last column. The web UI
-  /// recognises both notes by their prefix "the label is".
+  /// Picks a column with a conventional label name, or otherwise the last column.
   std::size_t default_target() {
     for (const std::string_view usual : {"label", "class", "target", "y"}) {
       for (std::size_t n = 0; n < table_.columns.size(); ++n) {
         if (to_lower_ascii(table_.columns[n].name) == usual) {
-          schema_.notes.push_back("the label is column " +
-                                  formats::in_quotes(table_.columns[n].name) +
-                                  ", based on its name; use --label NAME to choose another");
+          schema_.notes.push_back(
+              {.code = "label_inferred",
+               .column = table_.columns[n].name,
+               .message = "the label is column " + formats::in_quotes(table_.columns[n].name) +
+                          ", based on its name",
+               .remedy = {.option = "label", .advice = "use {} to choose another"}});
           return n;
         }
       }
     }
-    schema_.notes.push_back("the label is the last column, " +
-                            formats::in_quotes(table_.columns.back().name) +
-                            "; use --label NAME to choose another");
+    schema_.notes.push_back({.code = "label_inferred",
+                             .column = table_.columns.back().name,
+                             .message = "the label is the last column, " +
+                                        formats::in_quotes(table_.columns.back().name),
+                             .remedy = {.option = "label", .advice = "use {} to choose another"}});
     return table_.columns.size() - 1;
   }
 
@@ -203,9 +218,9 @@ class SchemaInference {
       return;
     }
     if (schema_.targets.size() > 1) {
-      throw invalid_input(
-          "--label: multi-label classification requires exactly two values in each label column; "
-          "train a model per column instead");
+      throw invalid_option("label",
+                           "multi-label classification requires exactly two values in each label "
+                           "column; train a model per column instead");
     }
     for (const ValueCount& entry : label_counts_.values) {
       schema_.classes.push_back({table_.columns[target].format_cell(entry.value), entry.rows});
@@ -215,12 +230,15 @@ class SchemaInference {
   void check_numeric_target(std::size_t n) const {
     const ValueStats& stats = column_stats_[n];
     if (stats.numbers < stats.values && !has_measurements(count_values(table_.columns[n]))) {
-      throw invalid_input("column " + formats::in_quotes(table_.columns[n].name) + " has " +
-                          formats::in_quotes(table_.columns[n].format_cell(stats.last)) +
-                          ", which is not a number; regression requires a numeric label" +
-                          (schema_.targets.size() > 1
-                               ? ", and multi-label classification two values in each label column"
-                               : ""));
+      throw invalid_input(Diagnostic{
+          .code = "non_numeric_target",
+          .column = table_.columns[n].name,
+          .message = "column " + formats::in_quotes(table_.columns[n].name) + " has " +
+                     formats::in_quotes(table_.columns[n].format_cell(stats.last)) +
+                     ", which is not a number; regression requires a numeric label" +
+                     (schema_.targets.size() > 1
+                          ? ", and multi-label classification two values in each label column"
+                          : "")});
     }
   }
 
@@ -228,61 +246,78 @@ class SchemaInference {
     if (options_.weight.empty()) {
       return;
     }
-    const std::size_t n = find_column(table_, options_.weight, "--sample-weight");
+    const std::size_t n = find_column(table_, options_.weight, "sample_weight");
     const Cells& cells = table_.columns[n].cells;
     const auto wrong = std::find_if(cells.begin(), cells.end(), [](Cell cell) {
       return !cell.is_number() || cell.number() < 0;
     });
     if (wrong != cells.end()) {
-      throw invalid_input(fmt::format(
-          "--sample-weight: column {} has {} in row {}; weights must be non-negative numbers",
-          formats::in_quotes(options_.weight),
-          formats::in_quotes(table_.columns[n].format_cell(*wrong)),
-          wrong.row() + 1));
+      throw invalid_input(Diagnostic{
+          .code = "invalid_option",
+          .option = "sample_weight",
+          .column = options_.weight,
+          .message = fmt::format("column {} has {} in row {}; weights must be non-negative numbers",
+                                 formats::in_quotes(options_.weight),
+                                 formats::in_quotes(table_.columns[n].format_cell(*wrong)),
+                                 wrong.row() + 1)});
     }
     schema_.weight = n;
-    schema_.notes.push_back("rows are weighted by column " +
-                            formats::in_quotes(table_.columns[n].name));
+    schema_.notes.push_back(
+        {.code = "weighted_rows",
+         .column = table_.columns[n].name,
+         .message = "rows are weighted by column " + formats::in_quotes(table_.columns[n].name)});
   }
 
   [[nodiscard]] std::size_t find_split_column(const std::string& name, const char* option) const {
     const std::size_t n = find_column(table_, name, option);
     if (std::ranges::count(schema_.targets, n) > 0) {
       throw invalid_input(
-          fmt::format("{}: column {} is the label; choose another column, or use --label NAME",
-                      option,
-                      formats::in_quotes(name)));
+          Diagnostic{.code = "invalid_option",
+                     .option = option,
+                     .column = name,
+                     .message = fmt::format("column {} is the label",
+
+                                            formats::in_quotes(name)),
+                     .remedy = {.option = "label", .advice = "choose another column, or use {}"}});
     }
     return n;
   }
 
   void find_split() {
     if (!options_.group.empty()) {
-      schema_.group = find_split_column(options_.group, "--group");
-      schema_.notes.push_back("rows with the same " +
-                              formats::in_quotes(table_.columns[*schema_.group].name) +
-                              " stay in one fold; the column is not a feature");
+      schema_.group = find_split_column(options_.group, "group");
+      schema_.notes.push_back({.code = "group_split",
+                               .column = table_.columns[*schema_.group].name,
+                               .message = "rows with the same " +
+                                          formats::in_quotes(table_.columns[*schema_.group].name) +
+                                          " stay in one fold; the column is not a feature"});
     }
     if (options_.time.empty()) {
       return;
     }
-    schema_.time = find_split_column(options_.time, "--time");
+    schema_.time = find_split_column(options_.time, "time");
     ColumnSummary& column = schema_.columns[*schema_.time];
     if (column.minimum.empty()) {
-      throw invalid_input("--time: column " + formats::in_quotes(column.name) +
-                          " must contain dates or numbers");
+      throw invalid_input(Diagnostic{.code = "invalid_option",
+                                     .option = "time",
+                                     .column = column.name,
+                                     .message = "column " + formats::in_quotes(column.name) +
+                                                " must contain dates or numbers"});
     }
     if (column.type == ColumnType::kIdentifier) {  // Consecutive time steps look like row numbers.
       column.type = ColumnType::kNumber;
     }
-    schema_.notes.push_back("the latest fifth of the rows by " + formats::in_quotes(column.name) +
-                            " is used for validation");
+    schema_.notes.push_back({.code = "time_split",
+                             .column = column.name,
+                             .message = "the latest fifth of the rows by " +
+                                        formats::in_quotes(column.name) +
+                                        " is used for validation"});
   }
 
   void choose_features() {
     std::vector<bool> is_ignored(table_.columns.size());
     for (const std::string& name : options_.ignored) {
-      is_ignored[find_column(table_, name, "--ignore")] = true;
+      is_ignored[find_column(table_, name, "ignore")] = true;
     }
     if (schema_.weight) {
       is_ignored[*schema_.weight] = true;
@@ -302,9 +337,11 @@ class SchemaInference {
                                  : is_feature(column.type) || is_kept;
       column.is_used = is_target || (!is_ignored[n] && is_usable);
       if (column.is_used && !is_target && column.type == ColumnType::kIdentifier) {
-        schema_.warnings.push_back("column " + formats::in_quotes(column.name) +
-                                   " looks like a row number; use --ignore " +
-                                   as_argument(column.name) + " to exclude it");
+        schema_.warnings.push_back(
+            {.code = "identifier_feature",
+             .column = column.name,
+             .message = "column " + formats::in_quotes(column.name) + " looks like a row number",
+             .remedy = {"ignore", join_list({column.name}), "use {} to exclude it"}});
       }
       has_features = has_features || (column.is_used && !is_target);
       if (!column.is_used && !is_ignored[n]) {
@@ -312,8 +349,12 @@ class SchemaInference {
       }
     }
     if (!has_features) {
-      throw invalid_input("the table has no usable feature columns" +
-                          (last_ignored_note_.empty() ? "" : "; " + last_ignored_note_));
+      throw invalid_input(Diagnostic{
+          .code = "no_features",
+          .column = last_ignored_note_.column,
+          .message = "the table has no usable feature columns" +
+                     (last_ignored_note_.message.empty() ? "" : "; " + last_ignored_note_.message),
+          .remedy = last_ignored_note_.remedy});
     }
   }
 
@@ -324,20 +365,26 @@ class SchemaInference {
                             : column.values == schema_.rows      ? "it looks like a row number"
                                                                  : "it looks like a row ID";
     const bool can_override = column.type != ColumnType::kConstant;
-    last_ignored_note_ = "column " + formats::in_quotes(column.name) + " is ignored: " + why;
+    last_ignored_note_ = {
+        .code = "column_ignored",
+        .column = column.name,
+        .message = "column " + formats::in_quotes(column.name) + " is ignored: " + why};
     if (can_override) {
-      last_ignored_note_ += "; use --as " + as_argument(column.name) +
-                            (column.minimum.empty() ? "=category" : "=number") + " to keep it";
+      last_ignored_note_.remedy = {
+          "as",
+          join_list({column.name + (column.minimum.empty() ? "=category" : "=number")}),
+          "use {} to keep it"};
     }
     if (column.type == ColumnType::kText) {
-      last_ignored_note_ += ", or train with the default recipe or --backbone MODEL";
+      last_ignored_note_.remedy.advice += ", or train with the default recipe or a backbone";
     }
     // Image data has dozens of constant border pixels, so list only the first few.
     constexpr std::size_t kConstantsNamed = 3;
     if (can_override || ++constants_ <= kConstantsNamed) {
       schema_.notes.push_back(last_ignored_note_);
     } else if (constants_ == kConstantsNamed + 1) {
-      schema_.notes.emplace_back("further constant columns are also ignored");
+      schema_.notes.push_back(
+          {.code = "column_ignored", .message = "further constant columns are also ignored"});
     }
   }
 
@@ -346,8 +393,8 @@ class SchemaInference {
   std::vector<ValueStats> column_stats_;
   ValueCounts label_counts_;  // Counts of the first label column.
   Schema schema_;
-  std::string last_ignored_note_;  // The note about the most recently ignored column.
-  std::size_t constants_ = 0;      // Number of constant columns ignored so far.
+  Diagnostic last_ignored_note_;  // The note about the most recently ignored column.
+  std::size_t constants_ = 0;     // Number of constant columns ignored so far.
 };
 
 }  // namespace

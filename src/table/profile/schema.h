@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/diagnostic.h"
 #include "table/profile/column_summary.h"
 #include "table/table.h"
 
@@ -51,8 +52,8 @@ struct Schema {
   Task task = Task::kClassification;
   /// Each class's label and row count, indexed by class; empty for regression.
   std::vector<ValueFrequency> classes;
-  std::vector<std::string> notes;       ///< Messages on automatic choices and how to override them.
-  std::vector<std::string> warnings;    ///< Messages on likely data problems and how to fix them.
+  Diagnostics notes;                    ///< Messages on automatic choices and how to override them.
+  Diagnostics warnings;                 ///< Messages on likely data problems and how to fix them.
   std::optional<std::size_t> weight{};  ///< Index of the column of non-negative sample weights.
   /// Identifies a spreadsheet-style totals row, which is excluded from training, by its value in
   /// the first label column. A missing value means that the table has no totals row.

@@ -92,10 +92,13 @@ void append_labels(Table& table, std::vector<Column> labels, const std::string& 
     names += (names.empty() ? "" : ",") + label.name;
     table.columns.push_back(std::move(label));
   }
-  table.notes.push_back(what + (labels.size() == 1
-                                    ? " was appended as the last column"
-                                    : " was appended as the last " + columns_text(labels.size()) +
-                                          "; use --label " + names + " to predict all of them"));
+  table.notes.push_back(
+      {.code = "labels_appended",
+       .message =
+           what + (labels.size() == 1 ? " was appended as the last column"
+                                      : " was appended as the last " + columns_text(labels.size())),
+       .remedy = labels.size() == 1 ? Remedy()
+                                    : Remedy{"label", names, "use {} to predict all of them"}});
 }
 
 /// Selects the arrays of an .npz file that form a table.
@@ -153,10 +156,11 @@ class NpzReader {
       return read_vectors();  // Here x and y are coordinates.
     }
     if (names_.size() > 2) {
-      table.notes.push_back(fmt::format("{} and {} were selected from {} arrays",
-                                        what(x),
-                                        formats::in_quotes(names_[y]),
-                                        names_.size()));
+      table.notes.push_back({.code = "arrays_selected",
+                             .message = fmt::format("{} and {} were selected from {} arrays",
+                                                    what(x),
+                                                    formats::in_quotes(names_[y]),
+                                                    names_.size())});
     }
     append_labels(table, columns(y), what(y));
     return table;

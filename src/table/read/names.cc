@@ -333,8 +333,10 @@ void remove_header(Table& table) {
   std::vector<std::size_t> rows =
       may_be_row ? std::vector<std::size_t>{0} : copies_of_first_row(table);
   if (rows.size() > 1) {
-    table.notes.push_back(fmt::format(
-        "skipped {} repeated header {}", rows.size() - 1, rows.size() == 2 ? "row" : "rows"));
+    table.notes.push_back(
+        {.code = "lines_skipped",
+         .message = fmt::format(
+             "skipped {} repeated header {}", rows.size() - 1, rows.size() == 2 ? "row" : "rows")});
   }
   for (std::size_t& end : table.file_ends) {
     end -= static_cast<std::size_t>(std::lower_bound(rows.begin(), rows.end(), end) - rows.begin());

@@ -23,18 +23,21 @@ void TextFormat::check() const {
            std::string_view("\"\r\n.+-").find(static_cast<char>(byte)) == std::string_view::npos;
   };
   if (delimiter && !can_delimit(static_cast<unsigned char>(*delimiter))) {
-    throw invalid_input("--delimiter: " + formats::in_quotes(std::string(1, *delimiter)) +
-                        " cannot separate fields; use a character such as ';', 'tab' or 'space'");
+    throw invalid_option(
+        "delimiter",
+        formats::in_quotes(std::string(1, *delimiter)) +
+            " cannot separate fields; use a character such as ';', 'tab' or 'space'");
   }
   if (decimal && decimal != '.' && decimal != ',') {
-    throw invalid_input("--decimal: the decimal separator must be '.' or ','");
+    throw invalid_option("decimal", "the decimal separator must be '.' or ','");
   }
   // Suffixes such as //IGNORE would make iconv drop invalid bytes silently.
   if (!std::ranges::all_of(encoding, [](unsigned char byte) {
         return std::isalnum(byte) != 0 || byte == '-' || byte == '_';
       })) {
-    throw invalid_input("--encoding: " + formats::in_quotes(encoding) +
-                        " is not the name of an encoding, such as utf-8 or latin1");
+    throw invalid_option(
+        "encoding",
+        formats::in_quotes(encoding) + " is not the name of an encoding, such as utf-8 or latin1");
   }
 }
 

@@ -69,7 +69,7 @@ TEST_F(ModelReportTest, DescribesATrainedVersion) {
                             {"metrics", nlohmann::json::object()},
                             {"metric", "error"},
                             {"validation_rows", nullptr},
-                            {"quality_warning", ""},
+                            {"quality_warning", nullptr},
                             {"warnings", nlohmann::json::array()},
                             {"suspects_leak", false},
                             {"split", ""},

@@ -13,6 +13,7 @@ export class Problem extends Error {
   constructor(
     readonly status: number,
     detail = "the coordinator is not responding",
+    readonly diagnostic?: Api["Diagnostic"] | null,
   ) {
     super(detail);
   }
@@ -21,8 +22,8 @@ export class Problem extends Error {
 /** Returns the body of a successful response. Throws Problem if the request failed. */
 export async function unwrap<T>(call: Promise<{ data?: T; error?: unknown; response: Response }>): Promise<T> {
   const result = await call.catch(() => undefined);
-  if (!result?.response.ok)
-    throw new Problem(result?.response.status ?? 0, (result?.error as Api["Problem"] | undefined)?.detail);
+  const problem = result?.error as Api["Problem"] | undefined;
+  if (!result?.response.ok) throw new Problem(result?.response.status ?? 0, problem?.detail, problem?.diagnostic);
   return result.data as T;
 }
 
@@ -46,7 +47,7 @@ export function sendFile<T>(url: string, file: File, options: SendOptions = {}):
     request.onloadend = () =>
       request.status === 200
         ? resolve(request.response)
-        : reject(new Problem(request.status, request.response?.detail));
+        : reject(new Problem(request.status, request.response?.detail, request.response?.diagnostic));
     request.send(file);
   });
 }

@@ -318,7 +318,7 @@ export function JobPage({ id }: { id: string }) {
             : "")
         }
       />
-      {loadStored<string[]>(`warnings of ${id}`)?.map((text) => (
+      {loadStored<Api["Diagnostic"][]>(`warnings of ${id}`)?.map((text) => (
         <Warning text={text} />
       ))}
       {job.state === "failed" && <ErrorMessage error={job} />}

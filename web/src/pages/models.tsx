@@ -107,7 +107,7 @@ function Versions({ model }: { model: string }) {
         }}
       />
       <ErrorMessage error={error} />
-      {error?.message.includes("--force") && candidate && (
+      {error?.diagnostic?.remedy?.option === "force" && candidate && (
         <button onClick={() => promote(candidate, true)}>Promote {candidate} anyway</button>
       )}
     </Card>

@@ -4,13 +4,15 @@ import { api, unwrap, type Api, type Training } from "../api/client";
 import { useAction, useQuery } from "../api/hooks";
 import { usePreparation } from "../api/preparations";
 import { saveStored, useStoredState } from "../api/storage";
+import { messageText } from "../messages";
 import { Bars, Card, Collapsible, Pager, Select, Table, Title, ErrorMessage, useSlice, Warning } from "../parts/basics";
 import { BackboneSelect, PreparationProgress, TEXT_BACKBONE } from "../parts/pretrained";
 import { Preview } from "../parts/preview";
-import { applicableOptions, TrainingOptions } from "../parts/training_options";
-import { baseName, link, number, sentence } from "../text";
+import { FileFormatOptions, TrainingOptions } from "../parts/training_options";
+import { baseName, link, number } from "../text";
 
-type ColumnOptions = NonNullable<Training["columns"]>;
+/** The options that affect how the table is read and described. */
+type ColumnOptions = Training;
 type Column = Api["ColumnReport"];
 
 const FEATURE_TYPES = ["number", "category", "date", "text"];
@@ -106,7 +108,7 @@ function Columns({
     schema.columns.filter((column) => !schema.labels.includes(column.name)),
     50,
   );
-  const { ignore = [], types = {} } = overrides;
+  const { ignore = [], as: types = {} } = overrides;
   const isUsable = (column: Column) => FEATURE_TYPES.includes(column.type) && column.name !== overrides.group;
   const toggle = ({ name }: Column) =>
     onChange({
@@ -115,10 +117,10 @@ function Columns({
     });
   const retype = ({ name }: Column, type: TypeOverride) => {
     const { [name]: _, ...others } = types;
-    onChange({ ...overrides, types: type ? { ...others, [name]: type } : others });
+    onChange({ ...overrides, as: type ? { ...others, [name]: type } : others });
   };
   const typeOf = (column: Column) => {
-    const override = Object.hasOwn(types, column.name) ? types[column.name] : "";
+    const override = Object.hasOwn(types, column.name) ? String(types[column.name]) : "";
     const others = TYPE_OVERRIDES.filter((type) => override || type !== column.type);
     return (
       <Select<TypeOverride>
@@ -168,9 +170,9 @@ function Columns({
       />
       <Pager {...shown} />
       {schema.notes
-        .filter((note) => !note.startsWith("the label is"))
+        .filter((note) => note.code !== "label_inferred")
         .map((note) => (
-          <p class="hint">{sentence(note)}</p>
+          <p class="hint">{messageText(note)}</p>
         ))}
     </Card>
   );
@@ -220,14 +222,14 @@ const modelName = (file: string, label: string) =>
 
 /** `id` is a stored file, as store:NAME@VERSION. */
 export function TrainPage({ id }: { id: string }) {
-  const [overrides, setOverrides] = useStoredState<ColumnOptions>(`wishes ${id}`, {});
-  const [options, setOptions] = useStoredState<Training>(`options ${id}`, {});
+  const [overrides, setOverrides] = useStoredState<ColumnOptions>(`columns ${id}`, {});
+  const [options, setOptions] = useStoredState<Training>(`training options ${id}`, {});
   const { data, error, stale } = useQuery(
     () =>
       unwrap(
         api.POST("/api/v1/data/{data_id}:describe", {
           params: { path: { data_id: id } },
-          body: { columns: overrides },
+          body: overrides,
         }),
       ),
     [overrides],
@@ -245,10 +247,11 @@ export function TrainPage({ id }: { id: string }) {
       <>
         <Title text={error ? "Train a model" : "Reading the table…"} />
         <ErrorMessage error={error} />
+        {error && <FileFormatOptions values={overrides} onChange={setOverrides} />}
       </>
     );
 
-  const { file, names, error_message } = data;
+  const { file, names, error: diagnostic } = data;
   const { schema } = lastGood.current;
   const model = modelName(baseName(file.name), schema?.labels.join() ?? "");
   const hasClasses = schema?.task === "classification";
@@ -268,12 +271,12 @@ export function TrainPage({ id }: { id: string }) {
         .match(/[a-z0-9][\w-]{0,40}/i)?.[0] ?? "job"
     }-${tag}`;
     const training = {
-      ...applicableOptions(options, hasClasses),
+      ...options,
       model: options.model || model,
       job_id,
       call_id: job_id,
       data_id: id,
-      columns: overrides,
+      ...overrides,
     };
     const job = textBackbone
       ? await preparation.train({ training, backbone: textBackbone })
@@ -325,8 +328,8 @@ export function TrainPage({ id }: { id: string }) {
           </button>
         </div>
         <PreparationProgress of={preparation.running} />
-        <ErrorMessage error={error_message ? { message: error_message } : action.error} />
-        {error_message && Object.keys(overrides).length > 0 && (
+        <ErrorMessage error={error ?? (diagnostic ? { ...diagnostic, diagnostic } : action.error)} />
+        {diagnostic && Object.keys(overrides).length > 0 && (
           <button onClick={() => setOverrides(lastGood.current.overrides)}>Undo change</button>
         )}
         {!schema && (
@@ -340,11 +343,21 @@ export function TrainPage({ id }: { id: string }) {
         ))}
         {schema && <Label schema={schema} />}
         {schema && <MoreLabels schema={schema} overrides={overrides} onChange={setOverrides} />}
+        <FileFormatOptions values={overrides} onChange={setOverrides} />
         <TrainingOptions
-          options={applicableOptions(options, hasClasses)}
-          hasClasses={hasClasses}
+          values={options}
+          outside={[hasClasses ? "regression" : "classification"]}
           onChange={setOptions}
-        />
+        >
+          <label>
+            Model name
+            <input
+              placeholder="table-column"
+              value={options.model}
+              onInput={(event) => setOptions({ ...options, model: event.currentTarget.value })}
+            />
+          </label>
+        </TrainingOptions>
       </Card>
       <Preview of={data} />
       {schema && <Validation schema={schema} overrides={overrides} onChange={setOverrides} />}

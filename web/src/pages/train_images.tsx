@@ -1,10 +1,12 @@
 // The second step of training on images: review the classes, choose a backbone and start.
+import type { Training } from "../api/client";
 import { useAction, useQuery } from "../api/hooks";
 import { countClasses } from "../api/image_sets";
 import { usePreparation } from "../api/preparations";
 import { saveStored, useStoredState } from "../api/storage";
 import { Card, ErrorMessage, Form, Pager, Table, Title, useSlice } from "../parts/basics";
 import { BackboneSelect, PreparationProgress } from "../parts/pretrained";
+import { TrainingOptions } from "../parts/training_options";
 import { baseName, link, number } from "../text";
 
 /** `id` is store:PREFIX/, with the folders train and, optionally, validation. */
@@ -18,12 +20,18 @@ export function TrainImagesPage({ id }: { id: string }) {
   const [training, validation] = data ?? [];
   const classes = useSlice([...(training?.keys() ?? [])], 20);
   const [backbone, setBackbone] = useStoredState(`backbone ${id}`, "");
+  const [options, setOptions] = useStoredState<Training>(`training options ${id}`, {});
   const action = useAction();
   const preparation = usePreparation();
   const train = async (model: string) => {
     const job = await preparation.train({
       backbone,
-      training: { model, data_id: `${id}train/`, validation_id: validation?.size ? `${id}validation/` : "" },
+      training: {
+        ...options,
+        model,
+        data_id: `${id}train/`,
+        validation_id: validation?.size ? `${id}validation/` : "",
+      },
     });
     if (!job) return;
     saveStored(`table of ${job.job_id}`, id);
@@ -59,6 +67,7 @@ export function TrainImagesPage({ id }: { id: string }) {
             {action.busy ? "Preparing…" : "Train"}
           </button>
         </Form>
+        <TrainingOptions values={options} outside={["tables", "regression"]} onChange={setOptions} />
         <PreparationProgress of={preparation.running} />
         <ErrorMessage error={error ?? action.error} />
       </Card>

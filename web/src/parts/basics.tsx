@@ -1,7 +1,8 @@
 // Basic components shared by all pages.
 import type { ComponentChildren as Children } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { sentence } from "../text";
+import { messageText, type Diagnostic } from "../messages";
+import {} from "../text";
 
 /** The page heading. It takes focus so that keyboard and screen reader navigation starts there. */
 export function Title({ text, children }: { text: string; children?: Children }) {
@@ -41,13 +42,14 @@ export function Collapsible({ title, plain, children }: { title: Children; plain
   );
 }
 
-export const ErrorMessage = ({ error }: { error?: { message: string } }) =>
+export const ErrorMessage = ({ error }: { error?: { message: string; diagnostic?: Diagnostic | null } }) =>
   error ? (
     <p class="notice bad" role="alert">
-      {sentence(error.message)}
+      {messageText(error.diagnostic ?? error.message)}
     </p>
   ) : null;
-export const Warning = ({ text }: { text?: string }) => (text ? <p class="notice">{sentence(text)}</p> : null);
+export const Warning = ({ text }: { text?: string | Diagnostic | null }) =>
+  text ? <p class="notice">{messageText(text)}</p> : null;
 export const Badge = ({ word }: { word: string | null }) => (
   <span class="badge" data-word={word}>
     {word}

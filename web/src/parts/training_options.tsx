@@ -1,92 +1,118 @@
-// The optional settings of a training job.
+// The form for the training options. Its fields come from the coordinator's OpenAPI document.
+import type { ComponentChildren } from "preact";
 import type { Training } from "../api/client";
+import { useQuery } from "../api/hooks";
+import { optionCaption } from "../messages";
 import { CLASSIFICATION_METRICS, metricName, REGRESSION_METRICS } from "../metrics";
-import { Collapsible, Select } from "./basics";
+import { Collapsible, ErrorMessage, Select } from "./basics";
 
-const NUMBER_FIELDS = [
-  ["epochs", "Epochs"],
-  ["batch_size", "Batch size"],
-  ["learning_rate", "Learning rate"],
-  ["budget_seconds", "Time budget (s)"],
-] as const;
+/** The JSON schema of an option. */
+interface Option {
+  name: keyof Training;
+  type: string | string[];
+  description: string;
+  enum?: string[];
+  examples?: string[];
+  "x-group"?: string;
+  "x-common": boolean;
+  "x-scopes": string[];
+}
 
-const metricsOf = (hasClasses: boolean) => (hasClasses ? CLASSIFICATION_METRICS : REGRESSION_METRICS);
+interface FormProps {
+  values: Training;
+  /** The scopes that the job is known not to be in, such as "regression". */
+  outside?: string[];
+  onChange: (values: Training) => void;
+}
 
-/** Drops the options that were chosen for another kind of target. */
-export const applicableOptions = (options: Training, hasClasses: boolean): Training => ({
-  ...options,
-  balanced: hasClasses && options.balanced,
-  metric: metricsOf(hasClasses).find((metric) => metric === options.metric),
-});
+const FILE_FORMAT = "File format";
 
-export function TrainingOptions({
-  options,
-  hasClasses,
-  onChange,
-}: {
-  options: Training;
-  hasClasses: boolean;
-  onChange: (options: Training) => void;
-}) {
-  // Options are remembered per table, so the closed section must reveal that some are set.
-  const count = Object.values(options).filter((value) => value && value !== "auto").length;
+async function fetchOptions(): Promise<Option[]> {
+  const { paths } = await (await fetch("/openapi.json")).json();
+  const { properties } = paths["/api/v1/jobs"].post.requestBody.content["application/json"].schema;
+  return Object.keys(properties).map((name) => ({ ...properties[name], name }));
+}
+
+function Field({ option, values, outside = [], onChange }: FormProps & { option: Option }) {
+  const { name, type } = option;
+  const value = String(values[name] ?? "");
+  // An option that is set stays visible, so that the user can clear it.
+  if (!value && option["x-scopes"].some((scope) => outside.includes(scope))) return null;
+  // Every field accepts text, but only a number can be a duration without a unit.
+  const set = (text: string) => {
+    const isSeconds = Array.isArray(type) && type.includes("number") && Number(text) > 0;
+    onChange({ ...values, [name]: isSeconds ? Number(text) : text || undefined });
+  };
+  // A change of the file format rereads the table, so it waits for the complete value.
+  const isLive = option["x-group"] !== FILE_FORMAT;
+  const otherMetrics = outside.includes("classification") ? ["error", ...CLASSIFICATION_METRICS] : REGRESSION_METRICS;
+  const choices = (type === "boolean" ? ["true", "false"] : option.enum)
+    ?.filter((choice) => choice !== "auto" && (name !== "metric" || choice === value || !otherMetrics.includes(choice)))
+    .map((choice): [string, string] => [choice, name === "metric" ? metricName(choice) : choice]);
   return (
-    <Collapsible plain title={`More options${count > 0 ? ` (${count} set)` : ""}`}>
-      <p class="hint">
-        Empty fields are chosen automatically. A time budget sizes a hyperparameter search to that time on one core.
-      </p>
-      <div class="grid">
-        <Select<"auto" | "fast" | "accurate">
-          name="Preset"
-          value={options.preset ?? "auto"}
-          options={[
-            ["fast", "fast"],
-            ["auto", "auto (default)"],
-            ["accurate", "accurate"],
-          ]}
-          onChange={(preset) => onChange({ ...options, preset })}
-        />
+    <div>
+      {choices ? (
+        <Select name={optionCaption(name)} value={value} options={[["", "auto"], ...choices]} onChange={set} />
+      ) : (
         <label>
-          Model name
+          {optionCaption(name)}
           <input
-            placeholder="table-column"
-            value={options.model}
-            onInput={(event) => onChange({ ...options, model: event.currentTarget.value })}
+            placeholder="auto"
+            list={`${name}-examples`}
+            defaultValue={value}
+            onInput={(event) => isLive && set(event.currentTarget.value)}
+            onChange={(event) => isLive || set(event.currentTarget.value)}
           />
         </label>
-        <Select
-          name="Metric"
-          value={options.metric ?? ""}
-          options={[
-            ["", "auto"],
-            ...metricsOf(hasClasses).map((metric): [string, string] => [metric, metricName(metric)]),
-          ]}
-          onChange={(metric) => onChange({ ...options, metric })}
-        />
-        {NUMBER_FIELDS.map(([field, caption]) => (
-          <label>
-            {caption}
-            <input
-              type="number"
-              min={0}
-              step={field === "learning_rate" ? "any" : 1}
-              placeholder="auto"
-              defaultValue={options[field]}
-              onInput={(event) => onChange({ ...options, [field]: event.currentTarget.valueAsNumber || undefined })}
-            />
-          </label>
+      )}
+      <datalist id={`${name}-examples`}>
+        {option.examples?.map((example) => (
+          <option value={example} />
         ))}
-        {hasClasses && (
-          <label class="tick">
-            <input
-              type="checkbox"
-              checked={options.balanced}
-              onChange={() => onChange({ ...options, balanced: !options.balanced })}
-            />
-            Balance class weights
-          </label>
-        )}
-      </div>
+      </datalist>
+      <p class="hint">{option.description}</p>
+    </div>
+  );
+}
+
+function Fields({
+  select,
+  children,
+  ...form
+}: FormProps & { select: (option: Option) => boolean; children?: ComponentChildren }) {
+  const { data, error } = useQuery(fetchOptions, []);
+  return (
+    <div class="grid options">
+      <ErrorMessage error={error} />
+      {children}
+      {data?.filter(select).map((option) => (
+        <Field key={option.name} option={option} {...form} />
+      ))}
+    </div>
+  );
+}
+
+export const FileFormatOptions = (form: FormProps) => (
+  <Collapsible plain title={FILE_FORMAT}>
+    <Fields {...form} select={(option) => option["x-group"] === FILE_FORMAT} />
+  </Collapsible>
+);
+
+/** Shows `children` and all options, except those for which the pages have their own controls. */
+export function TrainingOptions({ children, ...form }: FormProps & { children?: ComponentChildren }) {
+  const isListed = (option: Option) =>
+    ![undefined, FILE_FORMAT].includes(option["x-group"]) &&
+    !["label", "task", "ignore", "as", "group", "time", "backbone"].includes(option.name);
+  // Options are remembered per table, so the closed section must reveal that some are set.
+  const count = Object.values(form.values).filter(Boolean).length;
+  return (
+    <Collapsible plain title={`More options${count > 0 ? ` (${count} set)` : ""}`}>
+      <Fields {...form} select={(option) => isListed(option) && option["x-common"]}>
+        {children}
+      </Fields>
+      <Collapsible plain title="Advanced options">
+        <Fields {...form} select={(option) => isListed(option) && !option["x-common"]} />
+      </Collapsible>
     </Collapsible>
   );
 }

@@ -9,6 +9,7 @@
 #include "engine/plan/folds.h"
 #include "engine/plan/training_job.h"
 #include "engine/predict/prediction_job.h"
+#include "wire/diagnostic_convert.h"
 #include "wire/prediction_convert.h"
 #include "wire/schema_convert.h"
 
@@ -64,7 +65,7 @@ wire::DataPage list_data(Call& call, const wire::PageRequest& request) {
 table::Schema trainable_schema(const table::Table& table, table::SchemaOptions options) {
   options.uses_text = true;
   table::Schema schema = table::infer_schema(table, options);
-  for (std::string& suggestion : engine::split_suggestions(table, schema)) {
+  for (Diagnostic& suggestion : engine::split_suggestions(table, schema)) {
     schema.warnings.push_back(std::move(suggestion));
   }
   return schema;
@@ -96,7 +97,8 @@ wire::DataDescription describe_data(Call& call, const wire::DescribeDataRequest&
   try {
     description.__set_schema(wire::to_wire(trainable_schema(table, options.columns)));
   } catch (const Error& error) {
-    description.error_message = error.what();  // The caller can still choose another label by name.
+    // The caller can still choose another label by name.
+    description.__set_error(wire::to_wire(error.diagnostic()));
   }
   return description;
 }
@@ -180,9 +182,7 @@ wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& reque
   accepted.job_id = submission.id;
   Diagnostics warnings = call.backend.models.warnings_on(reference, *model);
   warnings.insert(warnings.end(), job.warnings.begin(), job.warnings.end());
-  for (const Diagnostic& warning : warnings) {
-    accepted.warnings.push_back(warning.text());
-  }
+  accepted.warnings = wire::to_wire(warnings);
   return accepted;
 }
 

@@ -48,12 +48,9 @@ Votes count_votes(std::span<const Fields> rows, std::vector<bool>& is_numeric) {
 }
 
 std::string ambiguity_warning(char in_number, char decimal) {
-  return fmt::format(
-      "the decimal separator is ambiguous; a number such as 1{}234 is read as {}; use --decimal "
-      "'{}' if that is wrong",
-      in_number,
-      in_number == decimal ? "1.234" : "1234",
-      decimal == '.' ? ',' : '.');
+  return fmt::format("the decimal separator is ambiguous; a number such as 1{}234 is read as {}",
+                     in_number,
+                     in_number == decimal ? "1.234" : "1234");
 }
 
 }  // namespace

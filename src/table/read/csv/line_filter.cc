@@ -6,21 +6,24 @@
 
 namespace gradmill::table {
 
-void LineFilter::add_notes(std::vector<std::string>& notes) const {
+void LineFilter::add_notes(Diagnostics& notes) const {
   // Report skipped lines, because predictions pasted next to this file would be misaligned.
   if (has_skipped_before_row_) {
     notes.push_back(
-        fmt::format("{}: skipped blank or comment lines, first at line {}", name_, first_skipped_));
+        {.code = "lines_skipped",
+         .message = fmt::format(
+             "{}: skipped blank or comment lines, first at line {}", name_, first_skipped_)});
   }
   if (const std::optional<std::string> warning = multiline_rows_.warning()) {
-    notes.push_back(name_ + ": " + *warning);
+    notes.push_back({.code = "stray_quote", .message = name_ + ": " + *warning});
   }
   if (long_comment_ > 0) {
     notes.push_back(
-        fmt::format("{}: line {} looks like a comment but opens a quote that spans later lines; "
-                    "if those lines are separate rows, remove the quote",
-                    name_,
-                    long_comment_));
+        {.code = "stray_quote",
+         .message = fmt::format("{}: line {} looks like a comment but opens a quote that spans "
+                                "later lines; if those lines are separate rows, remove the quote",
+                                name_,
+                                long_comment_)});
   }
 }
 

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/diagnostic.h"
 #include "base/error.h"
 #include "table/read/csv/preamble.h"
 #include "table/read/csv/quoted_lines.h"
@@ -54,7 +55,7 @@ class LineFilter {
     return true;
   }
   /// Appends notes about skipped and ambiguous lines.
-  void add_notes(std::vector<std::string>& notes) const;
+  void add_notes(Diagnostics& notes) const;
 
  private:
   /// Returns whether a line is a comment, blank, or the DOS end-of-file marker Ctrl-Z.

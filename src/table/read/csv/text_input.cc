@@ -161,8 +161,10 @@ class TextInput::Decoder {
   explicit Decoder(std::string encoding)
       : encoding_(std::move(encoding)), converter_(encoding_.c_str()) {
     if (!converter_.is_ok()) {
-      throw invalid_input("--encoding: '" + encoding_ +
-                          "' is unknown; use a name that iconv -l lists, such as utf-8 or latin1");
+      throw invalid_option(
+          "encoding",
+          "'" + encoding_ +
+              "' is unknown; use a name that iconv -l lists, such as utf-8 or latin1");
     }
   }
 
@@ -170,8 +172,10 @@ class TextInput::Decoder {
   void convert(const std::string& bytes, std::string& text, const std::string& file) {
     rest_ += bytes;
     if (!converter_.convert(rest_, text)) {
-      throw invalid_input(fmt::format(
-          "{}: is not valid {} text; name its encoding with --encoding", file, encoding_));
+      throw invalid_input(
+          Diagnostic{.code = "invalid_encoding",
+                     .message = fmt::format("{}: is not valid {} text", file, encoding_),
+                     .remedy = {.option = "encoding", .advice = "name its encoding with {}"}});
     }
   }
 

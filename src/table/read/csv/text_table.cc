@@ -67,13 +67,16 @@ class TextReader {
         !first.empty() && first.size() != width_ &&
         options_.format.has_header.value_or(std::ranges::none_of(first, is_numeric_field));
     if (options_.on_bad_rows == OnBadRows::kError || is_header_ragged) {
-      throw invalid_input(
-          file_.name + ": " +
-          ragged_.error(width_, first.size() == width_ ? "the first row" : "most rows") +
-          (is_header_ragged ? "" : ", or train with --on-bad-rows skip"));
+      throw invalid_input(Diagnostic{
+          .code = "bad_rows",
+          .message = file_.name + ": " +
+                     ragged_.error(width_, first.size() == width_ ? "the first row" : "most rows"),
+          .remedy =
+              is_header_ragged ? Remedy() : Remedy{"on_bad_rows", "skip", "or train with {}"}});
     }
     if (options_.on_bad_rows == OnBadRows::kSkip) {
-      file_.table.notes.push_back(file_.name + ": " + ragged_.skipped(width_));
+      file_.table.notes.push_back(
+          {.code = "bad_rows", .message = file_.name + ": " + ragged_.skipped(width_)});
     }
   }
 
@@ -83,7 +86,11 @@ class TextReader {
         detect_decimal_separator(rows, dialect_.delimiter, options_.format.prefers_decimal_comma);
     file_.decimal = detected.separator;
     if (!detected.warning.empty()) {
-      file_.table.notes.push_back(file_.name + ": " + detected.warning);
+      file_.table.notes.push_back(
+          {.code = "ambiguous_decimal",
+           .message = file_.name + ": " + detected.warning,
+           .remedy = {
+               "decimal", detected.separator == ',' ? "." : ",", "use {} if that is wrong"}});
     }
     return std::move(detected.is_numeric);
   }
@@ -115,10 +122,11 @@ class TextReader {
     file_.empty_rows = preamble.empty_rows;
     if (!preamble.title.empty()) {
       file_.table.notes.push_back(
-          fmt::format("{}: skipped the title {}; the table starts at line {}",
-                      file_.name,
-                      formats::in_quotes(preamble.title),
-                      buffer_.line()));
+          {.code = "lines_skipped",
+           .message = fmt::format("{}: skipped the title {}; the table starts at line {}",
+                                  file_.name,
+                                  formats::in_quotes(preamble.title),
+                                  buffer_.line())});
     }
     return preamble;
   }
@@ -281,9 +289,10 @@ class TextReader {
       choose_decimal({&row, 1});
       if (file_.decimal == ',' && dialect_.delimiter != ';') {
         file_.table.notes.push_back(
-            fmt::format("{}: line {} implies a decimal comma; use --decimal '.' if that is wrong",
-                        file_.name,
-                        buffer_.line()));
+            {.code = "ambiguous_decimal",
+             .message =
+                 fmt::format("{}: line {} implies a decimal comma", file_.name, buffer_.line()),
+             .remedy = {"decimal", ".", "use {} if that is wrong"}});
       }
     }
     return parse_cell(field,

@@ -84,20 +84,23 @@ class JsonLinesReader {
       throw error(first_problem_);
     }
     if (bad_rows_ > 0 && options_.on_bad_rows == OnBadRows::kSkip) {
-      table_.notes.push_back(fmt::format("{}: skipped {} bad {}; {}",
-                                         input_.name(),
-                                         bad_rows_,
-                                         bad_rows_ == 1 ? "row" : "rows",
-                                         first_problem_));
+      table_.notes.push_back({.code = "bad_rows",
+                              .message = fmt::format("{}: skipped {} bad {}; {}",
+                                                     input_.name(),
+                                                     bad_rows_,
+                                                     bad_rows_ == 1 ? "row" : "rows",
+                                                     first_problem_)});
     }
     set_names(table_, names_, input_.name());
     return std::move(table_);
   }
 
  private:
-  [[nodiscard]] Error error(const std::string& problem, const char* alternative = "") const {
-    return invalid_input(fmt::format(
-        "{}: {}; write one flat object per line{}", input_.name(), problem, alternative));
+  [[nodiscard]] Error error(const std::string& problem, const Remedy& remedy = {}) const {
+    return invalid_input(Diagnostic{
+        .code = "bad_rows",
+        .message = fmt::format("{}: {}; write one flat object per line", input_.name(), problem),
+        .remedy = remedy});
   }
 
   void add_lines(std::string_view text) {
@@ -117,7 +120,7 @@ class JsonLinesReader {
 
   void add_bad_row(const std::string& problem) {
     if (options_.on_bad_rows == OnBadRows::kError) {
-      throw error(problem, ", or train with --on-bad-rows skip");
+      throw error(problem, {"on_bad_rows", "skip", "or train with {}"});
     }
     if (bad_rows_++ == 0) {
       first_problem_ = problem;

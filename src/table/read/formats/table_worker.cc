@@ -59,12 +59,19 @@ worker::Response TableWorker::call(const nlohmann::json& request, int descriptor
   try {
     worker::Response response = process_.call(
         {.header = request, .descriptor = descriptor, .timeout = kConversionStepTimeout});
+    if (response.text("reason") == "several_sheets") {
+      throw invalid_input(
+          Diagnostic{.code = "several_sheets",
+                     .message = response.text("error"),
+                     .remedy = {.option = "sheet",
+                                .advice = "choose one with {}, or save it as a separate file"}});
+    }
     response.check();
     return response;
   } catch (const worker::WorkerLost& lost) {
     throw invalid_input(name_ + ": is corrupt or too large: " + lost.what());
   } catch (const Error& error) {
-    throw Error(error.code(), name_ + ": " + error.what());
+    throw with_context(name_, error);
   }
 }
 
