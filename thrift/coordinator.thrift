@@ -553,6 +553,15 @@ struct AliasMove {
                                           // deleted.
 }
 
+/** The members of a model that have the same learner, topology and properties. */
+struct MemberGroup {
+  1: string learner,                  // Such as mlp.
+  2: string topology,                 // The structure of a member, such as 16-24-26.
+  3: map<string, string> properties,  // Details that depend on the learner, such as activation.
+  4: i32 count,
+  5: double weight                    // Their share of the model's total weight.
+}
+
 /** Describes one version of a registered model, and the model's alias history. */
 struct ModelDetails {
   1: string model,
@@ -560,10 +569,9 @@ struct ModelDetails {
   3: list<string> aliases,                     // The aliases that point to this version, sorted.
   4: i64 created (format = "time"),
   5: optional double validation_error,         // The validation error at `round`.
-  6: list<i32> topology,                       // Layer sizes, from input to output.
-  7: string activation,                        // One of relu, tanh, sigmoid or ml-py.
+  6: list<MemberGroup> member_groups,          // Empty for a pretrained model without a head.
+  7: i32 outputs,                              // Number of classes or targets of the members.
   23: string objective,                        // Either cross-entropy or squared-error.
-  8: string precision,                         // Either float or double.
   9: bool standardized,                        // True if the file stores a mean and a standard
                                                // deviation for each feature.
   10: list<string> labels,                     // The class labels, ordered by class index.
@@ -608,7 +616,7 @@ struct ModelSummary {
   3: list<string> aliases,        // The aliases that point to this version, sorted.
   4: i32 versions,                // Number of versions that the model has.
   5: optional double validation_error,
-  6: string topology,             // Layer sizes, such as 16-24-26.
+  6: string topology,             // Of the member group with the most weight, such as 16-24-26.
   7: string optimizer,            // The training optimiser; empty if unknown.
   8: string job_id,               // The training job; empty for an imported model.
   9: i64 created (format = "time"),

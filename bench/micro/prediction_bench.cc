@@ -4,6 +4,7 @@
 
 #include <benchmark/benchmark.h>
 
+#include "ml/mlp/mlp_member.h"
 #include "ml/predictor.h"
 #include "ml/train_shard.h"
 #include "workloads.h"
@@ -15,8 +16,9 @@ void predict(benchmark::State& state, const ml::TrainingConfig& rule) {
   const ml::Shard shard = pixels(static_cast<std::uint32_t>(state.range(0)), rule.topology);
   const ml::RowsView rows = {
       shard.rows, shard.features, std::get<std::vector<std::uint8_t>>(shard.values).data()};
-  ml::Predictor predictor(std::make_shared<const ml::PreparedNetwork>(
-      ml::Network{.topology = rule.topology, .parameters = ml::initial_parameter_bytes(rule)}));
+  const std::vector<ml::WeightedMember> members = {
+      {ml::make_mlp_member(rule, ml::initial_parameter_bytes(rule))}};
+  ml::Predictor predictor(ml::problem_of(rule), members);
   std::vector<std::uint16_t> classes(shard.rows);
   std::vector<float> probabilities(shard.rows);
   for (auto _ : state) {

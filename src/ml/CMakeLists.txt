@@ -55,12 +55,14 @@ gradmill_sources(gradmill_ml_training
           gradient/block_kernel.cc gradient/compact_kernel.cc gradient/dropout.cc gradient/eigen_kernel.cc
           gradient/gradient_kernel.cc gradient/nonzeros.cc inputs/compact_inputs.cc inputs/embedding_optimizer.cc
           inputs/input_expander.cc inputs/input_relevance.cc inputs/label_variance.cc inputs/sample_blocks.cc
-          inputs/sample_rows.cc inputs/target_statistics.cc kernel/kernels.cc numerics/exact_math.cc
-          threads/parallel.cc threads/team.cc training/batch_trainer.cc training/compact_training.cc
+          inputs/sample_rows.cc inputs/target_statistics.cc kernel/kernels.cc mlp/mlp_inference.cc
+          numerics/exact_math.cc threads/parallel.cc threads/team.cc training/batch_trainer.cc
+          training/compact_training.cc
           training/initial_parameters.cc training/input_scales.cc training/optimizer.cc training/row_order.cc
           training/schedule.cc training/trainer.cc)
 gradmill_sources(gradmill_ml_fits
-  SOURCES hyperparameters.cc input_layout.cc standardization.cc ensemble/completed_fits.cc
+  SOURCES hyperparameters.cc input_layout.cc member.cc mlp/mlp_member.cc problem.cc
+          standardization.cc ensemble/completed_fits.cc
           ensemble/ensemble_selection.cc ensemble/fit_checkpoint.cc ensemble/fit_record.cc ensemble/fit_start.cc
           ensemble/fold_metrics.cc ensemble/member.cc ensemble/portfolio.cc ensemble/portfolio_model.cc
           ensemble/resumable_fit.cc ensemble/search.cc gradient/gradient_reference.cc network/array_source.cc

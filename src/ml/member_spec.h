@@ -15,7 +15,7 @@ struct MemberSpec {
   Topology topology{};  ///< Its features are the dense inputs.
   InputLayout inputs{};
   OutputTransform output{};
-  double weight = 1;  ///< Positive. A model predicts the weighted mean of its members.
+  double weight = 1;  ///< Becomes WeightedMember::weight. MlpMember ignores it.
 
   [[nodiscard]] std::uint32_t row_width() const {
     return inputs.empty() ? topology.features() : inputs.row_width();

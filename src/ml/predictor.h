@@ -1,103 +1,64 @@
-// Inference with trained networks.
+// Inference with the weighted members of a model.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <string>
-#include <variant>
+#include <span>
 #include <vector>
 
-#include "ml/member_spec.h"
-#include "ml/standardization.h"
-#include "ml/topology.h"
-#include "ml/training_config.h"
+#include "ml/member.h"
+#include "ml/problem.h"
 
 namespace gradmill::ml {
 
-/// A trained network, or an ensemble of networks, as stored in a model file.
-struct Network {
-  Topology topology;  ///< Of the first member.
-  Objective objective = Objective::kCrossEntropy;
-  Activation activation = Activation::kRelu;
-  Precision precision = Precision::kFloat;
-  Standardization standardization{};
-  /// The weights and biases of all ensemble members, concatenated, as little-endian values.
-  std::string parameters;
-  /// Whether predictions include every class probability or only the most probable class.
-  bool returns_all_probabilities = false;
-  /// Describes each member. If empty, the members are equally weighted MLPs with `topology`.
-  std::vector<MemberSpec> specs{};
-
-  /// Returns the number of values in an input row.
-  [[nodiscard]] std::uint32_t row_width() const {
-    return specs.empty() ? topology.features() : specs.front().row_width();
-  }
-};
-
-/// A non-owning view of unstandardised features: row-major [rows, features], as bytes or floats.
-struct RowsView {
-  std::size_t rows = 0;
-  std::size_t features = 0;
-  std::variant<const std::uint8_t*, const float*> values;
-};
-
-/// A network converted to the kernels' memory layout. Immutable, so threads may share it.
-class PreparedNetwork {
+/// A model converted for inference. Immutable, so threads may share it.
+class PreparedModel {
  public:
-  /// Converts `network` to the memory layout used for inference. The sizes of its parameters and
-  /// standardisation must match its topology.
-  explicit PreparedNetwork(Network network);
-  PreparedNetwork(const PreparedNetwork&) = delete;
-  PreparedNetwork& operator=(const PreparedNetwork&) = delete;
-  ~PreparedNetwork();
+  /// `members` must not be empty, and must solve `problem`. They are not retained.
+  PreparedModel(Problem problem, std::span<const WeightedMember> members);
 
-  [[nodiscard]] const Topology& topology() const;
-  [[nodiscard]] std::uint32_t row_width() const;
-  [[nodiscard]] Objective objective() const;
-  /// Returns the approximate memory use of the loaded network in bytes.
+  [[nodiscard]] const Problem& problem() const { return problem_; }
+  /// Returns the approximate memory use in bytes.
   [[nodiscard]] std::size_t bytes() const;
 
  private:
   friend class Predictor;
-  struct Layout;
-  template <class T>
-  struct LayoutOf;
-  std::unique_ptr<const Layout> layout_;
+  struct Term {
+    std::unique_ptr<const PreparedMember> member;
+    double divisor = 1;  ///< The total weight over the member's weight.
+  };
+
+  Problem problem_;
+  std::vector<Term> terms_;
 };
 
-/// Runs inference with the same arithmetic as training and validation. A row's prediction is
-/// bit-identical however the rows are batched. Buffers are reused between calls. Not thread-safe:
-/// use one Predictor per thread.
+/// Computes the weighted mean of a model's members. A row's prediction is bit-identical however the
+/// rows are batched. Buffers are reused between calls. Not thread-safe: use one per thread.
 class Predictor {
  public:
-  explicit Predictor(std::shared_ptr<const PreparedNetwork> network);
+  explicit Predictor(std::shared_ptr<const PreparedModel> model);
+  Predictor(Problem problem, std::span<const WeightedMember> members);
   Predictor(const Predictor&) = delete;
   Predictor& operator=(const Predictor&) = delete;
-  ~Predictor();
 
   /// Writes the most probable class of each row and its probability; both arrays are [rows].
   ///
   /// Ties go to the lowest class index. On numeric overflow the probability is the canonical quiet
-  /// NaN. `rows.features` must match the network. For ensembles and networks with
-  /// specs, use predict_outputs() instead.
+  /// NaN. The probability may round differently than in predict_outputs().
   void predict(const RowsView& rows, std::uint16_t* classes, float* probabilities);
   /// Writes class probabilities or predicted regression values to `outputs`, [rows, outputs].
   ///
-  /// An ensemble's outputs are averaged over its members. On numeric overflow, all outputs of the
-  /// affected row are NaN. `rows.features` must match the network.
+  /// On numeric overflow, all outputs of the affected row are NaN. As in predict(), `rows.features`
+  /// must be the problem's row width.
   void predict_outputs(const RowsView& rows, double* outputs);
 
  private:
-  friend class PreparedNetwork;
-  class Backend;
-  template <class T>
-  class BlockBackend;
-  template <class T>
-  class BatchBackend;
+  void average_members(double* means);
 
-  std::shared_ptr<const PreparedNetwork> network_;
-  std::unique_ptr<Backend> backend_;
+  std::shared_ptr<const PreparedModel> model_;
+  MemberBatch batch_;
+  std::vector<double> member_outputs_;
 };
 
 }  // namespace gradmill::ml

@@ -39,6 +39,14 @@ std::vector<LayerView> layer_views(const Topology& topology) {
   return views;
 }
 
+std::string topology_text(const Topology& topology) {
+  std::string text;
+  for (const std::uint32_t units : topology.units) {
+    text += (text.empty() ? "" : "-") + std::to_string(units);
+  }
+  return text;
+}
+
 double pass_flop(const Topology& topology) {
   double flop = 0;
   for (std::size_t n = 0; n < topology.layers(); ++n) {

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <vector>
 
 namespace gradmill::ml {
@@ -43,6 +44,9 @@ struct LayerView {
 /// Returns the location of every layer in the flat parameter vector, from input to output. Model
 /// files use the same order. The topology must be valid.
 [[nodiscard]] std::vector<LayerView> layer_views(const Topology& topology);
+
+/// Formats the layer sizes, such as 16-24-26.
+[[nodiscard]] std::string topology_text(const Topology& topology);
 
 /// Returns the floating-point operations per sample of one forward and backward pass, counting
 /// only the matrix products.

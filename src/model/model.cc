@@ -2,19 +2,19 @@
 
 #include <utility>
 
-#include "model/mlp_model.h"
+#include "model/ensemble_model.h"
 #include "model/pretrained/pretrained_model.h"
 
 namespace gradmill::model {
 
-std::shared_ptr<const Model> load_model(formats::ModelFile file,
+std::shared_ptr<const Model> load_model(const formats::ModelFile& file,
                                         const std::string& name,
                                         Probabilities probabilities) {
   Signature signature = Signature::of(file, name);
   if (file.backbone) {
-    return load_pretrained(std::move(file), std::move(signature));
+    return load_pretrained(file, std::move(signature));
   }
-  return load_mlp(std::move(file), std::move(signature), probabilities);
+  return load_ensemble(file, std::move(signature), probabilities);
 }
 
 std::shared_ptr<const Model> load_served_model(const SharedBytes& file) {

@@ -73,7 +73,7 @@ enum class Probabilities { kAsServed, kAll };
 
 /// Loads a parsed model file. Throws Error(kInvalidInput), prefixed with `name`, if it is
 /// inconsistent.
-[[nodiscard]] std::shared_ptr<const Model> load_model(formats::ModelFile file,
+[[nodiscard]] std::shared_ptr<const Model> load_model(const formats::ModelFile& file,
                                                       const std::string& name,
                                                       Probabilities probabilities);
 

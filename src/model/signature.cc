@@ -15,7 +15,6 @@
 #include "base/number_text.h"
 #include "base/secret_hash.h"
 #include "model/bad_rows.h"
-#include "model/formats/model_tensors.h"
 #include "table/cell_text.h"
 
 namespace gradmill::model {
@@ -299,8 +298,7 @@ Signature Signature::plain(const ServedModel& model) {
 Signature Signature::of(const formats::ModelFile& model, const std::string& name) try {
   Signature signature;
   signature.labels = formats::labels_of(model);
-  const std::size_t targets =
-      signature.labels.empty() && model.has_mlp() ? model.topology.outputs() : 1;
+  const std::size_t targets = std::max(1U, model.problem.target_count());
   std::size_t embedded = 0;
   if (model.backbone) {
     signature.backbone = model.backbone->info;
@@ -313,8 +311,8 @@ Signature Signature::of(const formats::ModelFile& model, const std::string& name
   }
   signature.encoder = model.metadata.contains("encoder")
                           ? table::Encoder::from_text(model.metadata_value("encoder"))
-                          : table::Encoder::plain(model.row_width(), targets);
-  if (signature.encoder.features() + embedded != model.row_width() ||
+                          : table::Encoder::plain(model.problem.row_width, targets);
+  if (signature.encoder.features() + embedded != model.problem.row_width ||
       signature.encoder.header().targets.size() != targets) {
     throw invalid_input("its encoder does not match its tensor shapes");
   }

@@ -10,12 +10,4 @@ Digest data_digest(const JobSpecification& specification) {
   return hash.finish();
 }
 
-std::string topology_text(const ml::Topology& topology) {
-  std::string text;
-  for (const std::uint32_t units : topology.units) {
-    text += (text.empty() ? "" : "-") + std::to_string(units);
-  }
-  return text;
-}
-
 }  // namespace gradmill

@@ -170,11 +170,10 @@ PredictionsView PredictionsView::part(std::size_t first, std::size_t rows) const
           layout};
 }
 
-PredictionLayout layout_of(const ml::Network& network) {
-  const std::uint32_t target_count =
-      ml::regression_target_count(network.objective, network.topology);
-  return {target_count,
-          network.returns_all_probabilities && target_count == 0 ? network.topology.classes() : 0};
+PredictionLayout served_layout(const ml::Problem& problem,
+                               std::size_t members,
+                               bool encodes_inputs) {
+  return {problem.target_count(), members > 1 || encodes_inputs ? problem.class_count() : 0};
 }
 
 void mark_incomplete(Predictions& predictions, const PredictionLayout& layout, std::size_t row) {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/blob.h"
-#include "ml/predictor.h"
+#include "ml/member.h"
 #include "protocol/backbone_info.h"
 
 namespace gradmill {
@@ -74,7 +74,11 @@ struct PredictionLayout {
   friend bool operator==(const PredictionLayout&, const PredictionLayout&) = default;
 };
 
-[[nodiscard]] PredictionLayout layout_of(const ml::Network& network);
+/// Returns the layout in which nodes serve a model with `members` members. A single classifier of
+/// plain features, without an encoder or a backbone, returns only its top class, which is faster.
+[[nodiscard]] PredictionLayout served_layout(const ml::Problem& problem,
+                                             std::size_t members,
+                                             bool encodes_inputs);
 
 /// The prediction for one row.
 struct RowPrediction {

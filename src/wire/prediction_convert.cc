@@ -148,6 +148,18 @@ gradmill::BackboneInfo backbone_from(const BackboneInfo& backbone) {
           .embedding = unsigned_from<std::uint32_t>(backbone.embedding, "the embedding width")};
 }
 
+void fill_members(ModelDetails& to, std::span<const ml::MemberGroup> groups) {
+  to.members = static_cast<std::int32_t>(ml::member_count(groups));
+  for (const ml::MemberGroup& group : groups) {
+    MemberGroup& entry = to.member_groups.emplace_back();
+    entry.learner = group.learner;
+    entry.topology = group.description.topology;
+    entry.properties = group.description.properties;
+    entry.count = static_cast<std::int32_t>(group.count);
+    entry.weight = group.weight;
+  }
+}
+
 ServedModelResponse to_wire(const ServedModel& model) {
   auto to = model_fields_to_wire<ServedModelResponse>(model);
   to.has_encoder = model.has_encoder;

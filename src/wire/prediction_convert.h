@@ -28,6 +28,9 @@ void fill_rows(Rows& to, std::span<const RawRows> parts);
 [[nodiscard]] BackboneInfo to_wire(const gradmill::BackboneInfo& backbone);
 [[nodiscard]] gradmill::BackboneInfo backbone_from(const BackboneInfo& backbone);
 
+/// Sets the fields `members` and `member_groups`.
+void fill_members(ModelDetails& to, std::span<const ml::MemberGroup> groups);
+
 [[nodiscard]] ServedModelResponse to_wire(const ServedModel& model);
 [[nodiscard]] ServedModel served_model_from(ServedModelResponse&& response);
 

@@ -67,7 +67,7 @@ class FakeCoordinator final : public wire::CoordinatorServiceNull, public CallCh
     model_details.model = "m";
     model_details.version = 1;
     model_details.created = 1;
-    model_details.topology = {2, 3};
+    model_details.outputs = 3;
     model_details.labels = {"a", "b", "c"};
     model_details.file_sha256.resize(Digest::kBytes);
     model_details.parameters_sha256.resize(Digest::kBytes);

@@ -15,6 +15,8 @@
 
 #include "client/commands/commands.h"
 #include "client/fake_coordinator.h"
+#include "ml/stump_member.h"
+#include "model/exchange/model_format.h"
 
 namespace gradmill::client {
 namespace {
@@ -78,6 +80,17 @@ TEST_F(LocalCommandsTest, NamesOnlyTheFirstOfManyTargets) {
        "--output",
        path("wide.safetensors")});
   EXPECT_THAT(err_.str(), HasSubstr("3, 4, 5, 6, 7, and 3 more: regression, 8 targets"));
+}
+
+TEST_F(LocalCommandsTest, ShowsAndPredictsWithTheMembersOfAnyLearner) {
+  ml::StumpMember::register_kind();
+  const std::string model = path("stump.safetensors");
+  const auto stump = std::make_shared<ml::StumpMember>(1, 4, std::vector{1.0, 0.0, 0.25, 0.75});
+  exchange::write_model_file(model, {{.row_width = 2, .outputs = 2}, {{stump}}});
+  EXPECT_EQ(run({"model", "show", model}), 0);
+  EXPECT_THAT(out_.str(), HasSubstr("1 stump, weight 1, topology 2 leaves, threshold 4\n"));
+  EXPECT_EQ(run({"predict", model, "--row", "0,5"}), 0);
+  EXPECT_THAT(out_.str(), HasSubstr("1 1 0.75"));
 }
 
 TEST_F(LocalCommandsTest, TrainsOnTableAndPredictsWithModelFile) {

@@ -14,6 +14,7 @@
 #include "engine/plan/warm_start.h"
 #include "model/exchange/model_format.h"
 #include "model/formats/model_file.h"
+#include "model/formats/small_model.h"
 
 namespace gradmill::client {
 namespace {
@@ -59,14 +60,12 @@ class ModelOutputTest : public testing::Test {
 TEST_F(ModelOutputTest, RecordsTrainingMetadata) {
   write_model(path(), specification_, job_, {weights_});
   const formats::ModelFile model = formats::decode_model(read_file(path(), 1 << 20), "m");
-  EXPECT_EQ(model.topology, specification_.training().rule.topology);
-  EXPECT_EQ(model.standardization, specification_.training().rule.standardization);
-  EXPECT_EQ(model.parameters, *weights_.bytes);
+  EXPECT_EQ(formats::first_network(model).spec().topology, specification_.training().rule.topology);
+  EXPECT_EQ(model.problem.standardization, specification_.training().rule.standardization);
+  EXPECT_EQ(formats::parameters_of(model), *weights_.bytes);
+  EXPECT_EQ(formats::first_network(model).activation(), ml::Activation::kTanh);
   const std::map<std::string, std::string> expected = {
-      {"format", "gradmill 1"},
-      {"topology", "2-4-3-2"},
-      {"activation", "tanh"},
-      {"class_labels", "0,1"},
+      {"labels", R"(["0","1"])"},
       {"job", "j"},
       {"round", "2"},
       {"optimizer", "momentum"},
@@ -94,9 +93,9 @@ TEST_F(ModelOutputTest, ExtensionSelectsFormat) {
   write_model(npz, specification_, job_, {weights_});
   write_model(path(), specification_, job_, {weights_});
   const formats::ModelFile model = exchange::read_model_file(npz);
-  EXPECT_EQ(model.parameters, *weights_.bytes);
+  EXPECT_EQ(formats::parameters_of(model), *weights_.bytes);
   EXPECT_EQ(model.metadata, exchange::read_model_file(path()).metadata);
-  EXPECT_EQ(model.standardization, specification_.training().rule.standardization);
+  EXPECT_EQ(model.problem.standardization, specification_.training().rule.standardization);
   specification_.training().rule.standardization = {};
   const std::string onnx = (directory_ / "m.onnx").string();
   write_model(onnx, specification_, job_, {weights_});

@@ -21,6 +21,7 @@
 #include "client/commands/job_following.h"
 #include "client/fake_coordinator.h"
 #include "model/formats/model_file.h"
+#include "model/formats/small_model.h"
 
 namespace gradmill::client {
 namespace {
@@ -230,11 +231,11 @@ TEST_F(TrainingCommandTest, WarmStartReusesStandardization) {
   request_.output = path("with.safetensors");
   EXPECT_EQ(run(), 0);
   const ml::Standardization used = link_.specification.training().rule.standardization;
-  EXPECT_EQ(model("with.safetensors").standardization, used);
+  EXPECT_EQ(model("with.safetensors").problem.standardization, used);
   request_.output = path("without.safetensors");
   request_.standardize = engine::Standardize::kNo;
   EXPECT_EQ(run(), 0);
-  EXPECT_TRUE(model("without.safetensors").standardization.empty());
+  EXPECT_TRUE(model("without.safetensors").problem.standardization.empty());
   request_.output.clear();
 
   // Change the data, so that recomputed statistics would differ from the model's.
@@ -285,7 +286,7 @@ TEST_F(TrainingCommandTest, FailedJobSavesLastGoodWeights) {
       path("m.safetensors") + '\n'))
       << err_.str();
   EXPECT_EQ(model("m.safetensors").metadata.at("round"), "2");
-  EXPECT_EQ(model("m.safetensors").parameters, *weights_.bytes);
+  EXPECT_EQ(formats::parameters_of(model("m.safetensors")), *weights_.bytes);
 }
 
 TEST_F(TrainingCommandTest, FailedJobDoesNotOverwriteModel) {
@@ -295,8 +296,8 @@ TEST_F(TrainingCommandTest, FailedJobDoesNotOverwriteModel) {
   link_.blobs[weights_.ref.digest] = weights_;
   link_.responses = {ended(wire::JobState::FAILED, 2)};
   EXPECT_EQ(run(), 1);
-  EXPECT_NE(model("m.safetensors").parameters, *weights_.bytes);
-  EXPECT_EQ(model("m.partial.safetensors").parameters, *weights_.bytes);
+  EXPECT_NE(formats::parameters_of(model("m.safetensors")), *weights_.bytes);
+  EXPECT_EQ(formats::parameters_of(model("m.partial.safetensors")), *weights_.bytes);
   EXPECT_TRUE(err_.str().ends_with(" were saved to " + path("m.partial.safetensors") + '\n'))
       << err_.str();
 }

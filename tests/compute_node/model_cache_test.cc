@@ -10,22 +10,17 @@
 #include "base/error.h"
 #include "ml/train_shard.h"
 #include "model/formats/model_file.h"
+#include "model/formats/small_model.h"
 
 namespace gradmill::node {
 namespace {
 
-Blob model_file(std::uint64_t seed,
-                const std::string& activation = "relu",
-                std::vector<std::uint32_t> units = {3, 4, 5}) {
+Blob model_file(std::uint64_t seed) {
   ml::TrainingConfig rule;
-  rule.topology.units = std::move(units);
+  rule.topology.units = {3, 4, 5};
   rule.seed = seed;
-  formats::ModelFile model;
-  model.topology = rule.topology;
-  if (!activation.empty()) {
-    model.metadata["activation"] = activation;
-  }
-  return make_blob(formats::encode_model_header(model) + ml::initial_parameter_bytes(rule));
+  return make_blob(
+      formats::file_bytes(formats::mlp_model(rule, ml::initial_parameter_bytes(rule))));
 }
 
 const std::string& values() {
@@ -97,11 +92,6 @@ TEST(ModelCache, RefusesAModelThatWouldPushOutAllOthers) {
 
 TEST(ModelCache, RejectsInvalidFiles) {
   EXPECT_NE(refusal_of("nonsense"), "taken");
-  EXPECT_NE(
-      refusal_of(std::string(*model_file(1, "").bytes)).find("does not specify an activation"),
-      std::string::npos);
-  EXPECT_NE(refusal_of(std::string(*model_file(1, "swish").bytes)).find("activation 'swish'"),
-            std::string::npos);
   const std::string whole(*model_file(1).bytes);
   EXPECT_NE(refusal_of(whole.substr(0, whole.size() - 1)), "taken");
 }

@@ -14,6 +14,7 @@
 #include "ml/train_shard.h"
 #include "model/formats/model_file.h"
 #include "model/formats/shard_blob.h"
+#include "model/formats/small_model.h"
 
 namespace gradmill::node {
 
@@ -41,10 +42,7 @@ class WorkerTest : public testing::Test {
     rule_.learning_rate = 0.01;
     rule_.epochs = 3;
     weights_ = make_blob(ml::initial_parameter_bytes(rule_));
-    formats::ModelFile model;
-    model.topology = rule_.topology;
-    model.metadata["activation"] = "relu";
-    model_ = make_blob(formats::encode_model_header(model) + std::string(*weights_.bytes));
+    model_ = make_blob(formats::file_bytes(formats::mlp_model(rule_, *weights_.bytes)));
   }
 
   /// Creates the worker, whose clock only advance() moves.

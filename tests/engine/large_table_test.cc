@@ -9,6 +9,7 @@
 #include "engine/plan/recipe.h"
 #include "engine/plan/row_split.h"
 #include "engine/test_tables.h"
+#include "model/formats/small_model.h"
 
 namespace gradmill::engine {
 namespace {
@@ -60,7 +61,7 @@ TEST(LargeJob, TrainsIdenticallyFromDiskAndFromMemory) {
     const SharedBytes filler = share_or_spill(std::string(kUnspilledBytesMax, 'x'));
     const TrainingJob job = job_of({text}, options);
     EXPECT_TRUE(std::ranges::all_of(job.blobs, is_on_disk));
-    EXPECT_EQ(model_of(job).parameters, expected.parameters);
+    EXPECT_EQ(formats::parameters_of(model_of(job)), formats::parameters_of(expected));
   }
 }
 

@@ -19,6 +19,7 @@
 #include "engine/test_tables.h"
 #include "model/formats/npz_file.h"
 #include "model/formats/shard_blob.h"
+#include "model/formats/small_model.h"
 #include "sweep.h"
 
 namespace gradmill::engine {
@@ -26,10 +27,6 @@ namespace {
 
 using testing::HasSubstr;
 using testing::ThrowsMessage;
-
-std::string bytes_of(const formats::ModelFile& model) {
-  return formats::encode_model_header(model) + model.parameters;
-}
 
 /// Returns CSV text with `header`, followed by row(n) for each n in [0, rows).
 std::string generate_csv(const std::string& header,
@@ -50,7 +47,7 @@ TEST(LocalTraining, GeneralizesAndIsBitIdenticalForAnyThreadCount) {
     const TrainingJob job = job_of({text_of({rows.begin(), rows.begin() + 90})}, options);
     const formats::ModelFile model = model_of(job);
     EXPECT_LT(metrics_on(model, text_of({rows.begin() + 90, rows.end()})).at("error"), 0.06);
-    EXPECT_EQ(bytes_of(model), bytes_of(model_of(job, {.threads = 3})));
+    EXPECT_EQ(file_bytes(model), file_bytes(model_of(job, {.threads = 3})));
   }
 }
 
@@ -74,12 +71,12 @@ TEST(LocalTraining, PredictsCalibratedProbabilitiesForARareClass) {
 
 TEST(LocalTraining, AnEnsembleRoundTripsThroughEachFormat) {
   const formats::ModelFile model = model_of(job_of({text_of(tree_rows(30))}));
-  std::string bytes = bytes_of(model);
-  EXPECT_EQ(bytes_of(formats::decode_model(bytes, "m")), bytes);
-  EXPECT_EQ(bytes_of(formats::decode_npz(formats::encode_npz(model), "m")), bytes);
+  std::string bytes = file_bytes(model);
+  EXPECT_EQ(file_bytes(formats::decode_model(bytes, "m")), bytes);
+  EXPECT_EQ(file_bytes(formats::decode_npz(formats::encode_npz(model), "m")), bytes);
   bytes.replace(bytes.find("members.3.layers.1.bias"), 9, "members.4");
   EXPECT_THAT([&] { return formats::decode_model(bytes, "m"); },
-              ThrowsMessage<Error>(HasSubstr("layers.1.bias is missing")));
+              ThrowsMessage<Error>(HasSubstr("belongs to none of its 4 members")));
 }
 
 TEST(LocalTraining, MatchesColumnsByNameAndReportsMissingColumns) {
@@ -141,15 +138,15 @@ TEST(LocalTraining, WarmStartAddsNewClasses) {
   const std::string all = text_of(rows);
   std::erase_if(rows, [](const std::string& row) { return row.ends_with("ash"); });
   const formats::ModelFile before = model_of(job_of({text_of(rows)}));
-  const table::TableFile file(bytes_of(before));
+  const table::TableFile file(file_bytes(before));
   TrainingOptions options = small_recipe();
   options.given = {"epochs", "eta"};
   options.init_from = file.path();
   const formats::ModelFile after = model_of(job_of({all}, options));
   EXPECT_THAT(formats::labels_of(after), testing::ElementsAre("elm", "fir", "ash"));
   EXPECT_EQ(after.metadata_value("encoder"), before.metadata_value("encoder"));
-  EXPECT_EQ(after.topology.units[1], 16U);
-  EXPECT_EQ(after.members, 4U);
+  EXPECT_EQ(formats::first_network(after).spec().topology.units[1], 16U);
+  EXPECT_EQ(after.members.size(), 4U);
   EXPECT_LT(metrics_on(after, all).at("error"), 0.05);
 
   options.rule.learning_rate = 1e-12;  // Leaves the initial weights effectively unchanged.
@@ -165,10 +162,12 @@ TEST(LocalTraining, StoppingKeepsTheCompletedMembers) {
                          stop.request_stop();
                        }
                      }});
-  EXPECT_EQ(model.members, 2U);
+  EXPECT_EQ(model.members.size(), 2U);
   // Only the last layer differs, because its temperature is fitted on the completed folds.
-  const std::size_t hidden = ml::layer_views(model.topology).back().weight * sizeof(float);
-  EXPECT_TRUE(model_of(job).parameters.starts_with(model.parameters.substr(0, hidden)));
+  const std::size_t hidden =
+      ml::layer_views(formats::first_network(model).spec().topology).back().weight * sizeof(float);
+  EXPECT_TRUE(formats::parameters_of(model_of(job))
+                  .starts_with(formats::parameters_of(model).substr(0, hidden)));
 }
 
 TEST(LocalTraining, StoppingWithinTheFirstMemberKeepsItsBestEpoch) {

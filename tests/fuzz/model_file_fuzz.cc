@@ -6,15 +6,14 @@
 int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace gradmill;
   try {
-    const formats::ModelFile model = formats::decode_model(fuzz::text_of(data, size), "model");
+    const formats::ModelFile model = formats::decode_model(
+        std::make_shared<std::string_view>(fuzz::text_of(data, size)), "model", {"relu"});
     const SharedBytes bytes = formats::encode_model_file(model);
     const formats::ModelFile again = formats::decode_model(bytes, "model");
-    GRADMILL_CHECK(again.topology.units == model.topology.units);
-    GRADMILL_CHECK(again.precision == model.precision);
-    GRADMILL_CHECK(again.standardization == model.standardization);
-    GRADMILL_CHECK(again.specs == model.specs);
+    GRADMILL_CHECK(again.problem == model.problem);
+    GRADMILL_CHECK(ml::group_members(again.members) == ml::group_members(model.members));
     GRADMILL_CHECK(again.metadata == model.metadata);
-    GRADMILL_CHECK(again.parameters == model.parameters);
+    GRADMILL_CHECK(formats::data_section(again) == formats::data_section(model));
   } catch (const Error& error) {
     fuzz::check_message(error.what());
   }

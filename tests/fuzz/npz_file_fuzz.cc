@@ -41,13 +41,12 @@ std::string archive_of(std::string_view input) {
 
 void read(std::string_view bytes) {
   try {
-    const formats::ModelFile model = formats::decode_npz(bytes, "model");
+    const formats::ModelFile model = formats::decode_npz(bytes, "model", {"relu"});
     const formats::ModelFile again = formats::decode_npz(formats::encode_npz(model), "model");
-    GRADMILL_CHECK(again.topology == model.topology);
-    GRADMILL_CHECK(again.precision == model.precision);
-    GRADMILL_CHECK(again.standardization == model.standardization);
+    GRADMILL_CHECK(again.problem == model.problem);
+    GRADMILL_CHECK(ml::group_members(again.members) == ml::group_members(model.members));
     GRADMILL_CHECK(again.metadata == model.metadata);
-    GRADMILL_CHECK(again.parameters == model.parameters);
+    GRADMILL_CHECK(formats::data_section(again) == formats::data_section(model));
   } catch (const Error& error) {
     check_message(error.what());
   }

@@ -19,7 +19,7 @@
 #include "ml/gradients.h"
 #include "ml/kernel/kernels.h"
 #include "ml/parameter_bytes.h"
-#include "ml/predictor.h"
+#include "ml/prepared_mlp.h"
 #include "ml/train_shard.h"
 
 namespace gradmill::ml {
@@ -114,14 +114,15 @@ TYPED_TEST(EigenKernelTest, MatchesTheGoldenHashOfItsKernelId) {
 }
 
 TYPED_TEST(EigenKernelTest, PredictsTheSameProbabilitiesAsTheTunedKernel) {
-  Network network;
+  TrainingConfig network;
   network.topology.units = {6, 10, 4};
   network.precision = kPrecisionOf<TypeParam>;
-  network.parameters = bytes_from<TypeParam>(scaled_parameters<TypeParam>(network.topology, 3));
+  const std::string bytes =
+      bytes_from<TypeParam>(scaled_parameters<TypeParam>(network.topology, 3));
   const auto probabilities = [&](KernelChoice kernel) {
     choose_kernel(kernel);
     std::vector<double> result(5 * 4);
-    Predictor(std::make_shared<const PreparedNetwork>(network))
+    Predictor(prepared_mlp(network, bytes))
         .predict_outputs({5, 6, std::get<std::vector<float>>(this->shard_.values).data()},
                          result.data());
     return result;
@@ -137,13 +138,14 @@ TYPED_TEST(EigenKernelTest, PredictsTheSameProbabilitiesAsTheTunedKernel) {
 TYPED_TEST(EigenKernelTest, PredictsIndependentlyOfTheBatch) {
   for (const std::vector<std::uint32_t>& units :
        {std::vector<std::uint32_t>{6, 4}, {1, 2}, {6, 33, 70, 4}, {400, 65, 26}}) {
-    Network network;
+    TrainingConfig network;
     network.topology.units = units;
     network.activation = Activation::kTanh;
     network.precision = kPrecisionOf<TypeParam>;
-    network.parameters = bytes_from<TypeParam>(scaled_parameters<TypeParam>(network.topology, 3));
+    const std::string bytes =
+        bytes_from<TypeParam>(scaled_parameters<TypeParam>(network.topology, 3));
     const Shard shard = random_shard(300, network.topology, 4);
-    Predictor predictor(std::make_shared<const PreparedNetwork>(network));
+    Predictor predictor(prepared_mlp(network, bytes));
     const auto predict = [&](std::uint32_t at_once) {
       std::vector<std::uint16_t> classes(shard.rows);
       std::vector<float> probabilities(shard.rows);
@@ -163,7 +165,7 @@ TYPED_TEST(EigenKernelTest, PredictsIndependentlyOfTheBatch) {
     rule.topology = network.topology;
     rule.activation = network.activation;
     rule.precision = network.precision;
-    Evaluator evaluator(rule, network.parameters, 2);
+    Evaluator evaluator(rule, bytes, 2);
     const std::vector<EvaluatedRow> rows = evaluator.evaluate(prepare_samples(shard, rule));
     for (std::size_t row = 0; row < rows.size(); ++row) {
       ASSERT_EQ(rows[row].predicted, alone.first[row]);

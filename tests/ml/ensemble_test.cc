@@ -11,6 +11,7 @@
 
 #include "ml/ensemble/member.h"
 #include "ml/gradients.h"
+#include "ml/mlp/mlp_member.h"
 #include "ml/parameter_bytes.h"
 #include "ml/plain_forward.h"
 #include "ml/predictor.h"
@@ -89,7 +90,9 @@ TEST(Ensemble, PredictsTheMeanOfMemberProbabilities) {
   const Shard shard = random_shard(1, rule.topology, 2);
   const std::string bytes = initial_parameter_bytes(rule);
   std::vector<double> mean(3);
+  std::vector<WeightedMember> members;
   for (std::size_t at = 0; at < bytes.size(); at += network_bytes(rule)) {
+    members.push_back({make_mlp_member(rule, bytes.substr(at, network_bytes(rule)))});
     const auto logits =
         plain_forward(rule.topology,
                       rule.activation,
@@ -105,9 +108,7 @@ TEST(Ensemble, PredictsTheMeanOfMemberProbabilities) {
   RowsView view = {1, 5, {}};
   std::visit([&](const auto& values) { view.values = values.data(); }, shard.values);
   std::vector<double> predicted(3);
-  Predictor(std::make_shared<PreparedNetwork>(
-                Network{rule.topology, rule.objective, rule.activation, rule.precision, {}, bytes}))
-      .predict_outputs(view, predicted.data());
+  Predictor(problem_of(rule), members).predict_outputs(view, predicted.data());
   EXPECT_THAT(predicted, testing::Pointwise(testing::DoubleNear(1e-12), mean));
 }
 

@@ -14,7 +14,7 @@
 #include "ml/network/fit.h"
 #include "ml/network/packed_network.h"
 #include "ml/parameter_bytes.h"
-#include "ml/predictor.h"
+#include "ml/prepared_mlp.h"
 #include "ml/random_shard.h"
 #include "ml/train_shard.h"
 #include "ml/training/server_optimizer.h"
@@ -37,12 +37,7 @@ class KnownChecksums : public testing::Test {
     const std::string weights = server_step(
         start, {&delta, 1}, rule.precision, {ServerOptimizer::kAdam, 0.01, 0.9}, 1, state);
 
-    Predictor predictor(std::make_shared<PreparedNetwork>(Network{rule.topology,
-                                                                  rule.objective,
-                                                                  rule.activation,
-                                                                  rule.precision,
-                                                                  rule.standardization,
-                                                                  weights}));
+    Predictor predictor(prepared_mlp(rule, weights));
     std::vector<std::uint16_t> classes(shard.rows);
     std::vector<float> probabilities(shard.rows);
     predictor.predict(

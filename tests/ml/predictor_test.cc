@@ -15,6 +15,7 @@
 #include "ml/evaluator.h"
 #include "ml/gradients.h"
 #include "ml/parameter_bytes.h"
+#include "ml/prepared_mlp.h"
 
 namespace gradmill::ml {
 namespace {
@@ -92,12 +93,14 @@ std::vector<double> reference_probabilities(const Net& net,
 template <class T>
 class PredictorTest : public testing::Test {
  protected:
-  static Network network_of(const Net& net, const std::vector<T>& parameters) {
-    return {.topology = net.topology,
-            .activation = net.activation,
-            .precision = kPrecisionOf<T>,
-            .standardization = {},
-            .parameters = bytes_from<T>(parameters)};
+  static auto network_of(const Net& net,
+                         const std::vector<T>& parameters,
+                         const Standardization& stats = {}) {
+    return prepared_mlp({.topology = net.topology,
+                         .activation = net.activation,
+                         .precision = kPrecisionOf<T>,
+                         .standardization = stats},
+                        bytes_from<T>(parameters));
   }
 };
 TYPED_TEST_SUITE(PredictorTest, Precisions, PrecisionNames);
@@ -113,7 +116,7 @@ TYPED_TEST(PredictorTest, IsIndependentOfBatchSize) {
     const Net net{{units}, Activation::kTanh};
     const Shard shard = random_shard(1100, net.topology, 3);
     const auto parameters = scaled_parameters<TypeParam>(net.topology, 4);
-    const auto network = std::make_shared<const PreparedNetwork>(this->network_of(net, parameters));
+    const auto network = this->network_of(net, parameters);
     Predictor predictor(network);
     const Predictions all = predicted(predictor, shard, 1100);
     for (const std::size_t at_once : {1U, 7U, 16U, 385U}) {
@@ -129,7 +132,7 @@ TYPED_TEST(PredictorTest, MatchesTheReference) {
     const Net net{{units}, Activation::kTanh};
     const Shard shard = random_shard(300, net.topology, 5);
     const auto parameters = scaled_parameters<TypeParam>(net.topology, 6);
-    Predictor predictor(std::make_shared<const PreparedNetwork>(this->network_of(net, parameters)));
+    Predictor predictor(this->network_of(net, parameters));
     const Predictions got = predicted(predictor, shard, 300);
     const std::vector<double> wide(parameters.begin(), parameters.end());
     for (std::size_t row = 0; row < shard.rows; ++row) {
@@ -148,16 +151,15 @@ TYPED_TEST(PredictorTest, AgreesWithTheEvaluator) {
       const Net net{{units}, activation};
       const Shard shard = random_shard(900, net.topology, 7);
       const auto parameters = scaled_parameters<TypeParam>(net.topology, 8);
-      Network network = this->network_of(net, parameters);
-      network.standardization = standardization_of(std::vector<Shard>{shard});
-      Predictor predictor(std::make_shared<const PreparedNetwork>(network));
+      const Standardization stats = standardization_of(std::vector<Shard>{shard});
+      Predictor predictor(this->network_of(net, parameters, stats));
       const Predictions got = predicted(predictor, shard, 900);
       const Shard labelled = with_labels(shard, got.classes);
       TrainingConfig rule;
       rule.topology = net.topology;
       rule.activation = activation;
       rule.precision = kPrecisionOf<TypeParam>;
-      rule.standardization = network.standardization;
+      rule.standardization = stats;
       for (const Optimizer optimizer : {Optimizer::kGd, Optimizer::kSgd}) {
         rule.optimizer = optimizer;
         const Samples samples = prepare_samples(labelled, rule);
@@ -201,8 +203,7 @@ TYPED_TEST(PredictorTest, OverflowingRowsGetNanAndDoNotAffectOtherRows) {
         changed[row * odd.features + 1] = 1e30F;
       }
       const auto parameters = overflowing_parameters<TypeParam>(net.topology, 13);
-      Predictor predictor(
-          std::make_shared<const PreparedNetwork>(this->network_of(net, parameters)));
+      Predictor predictor(this->network_of(net, parameters));
       const Predictions expected = predicted(predictor, plain, 500);
       const Predictions got = predicted(predictor, odd, 500);
       std::size_t without = 0;
@@ -246,11 +247,9 @@ TYPED_TEST(PredictorTest, ByteAndFloatInputsAgree) {
   floats.values = std::vector<float>(values.begin(), values.end());
   const auto parameters = scaled_parameters<TypeParam>(net.topology, 10);
   for (const bool standardized : {false, true}) {
-    Network network = this->network_of(net, parameters);
-    if (standardized) {
-      network.standardization = standardization_of(std::vector<Shard>{bytes});
-    }
-    Predictor predictor(std::make_shared<const PreparedNetwork>(network));
+    const Standardization stats =
+        standardized ? standardization_of(std::vector<Shard>{bytes}) : Standardization();
+    Predictor predictor(this->network_of(net, parameters, stats));
     EXPECT_EQ(predicted(predictor, bytes, 700), predicted(predictor, floats, 700));
   }
 }
@@ -262,15 +261,14 @@ TYPED_TEST(PredictorTest, BreaksTiesByLowestClass) {
     parameters[parameters.size() - 3] = 4;
     parameters[parameters.size() - 1] = 4;
     const Shard shard = random_shard(20, net.topology, 11);
-    Predictor predictor(std::make_shared<const PreparedNetwork>(this->network_of(net, parameters)));
+    Predictor predictor(this->network_of(net, parameters));
     EXPECT_EQ(predicted(predictor, shard, 20).classes, std::vector<std::uint16_t>(20, 1));
   }
 }
 
 TYPED_TEST(PredictorTest, AbortsOnAMismatchedFeatureCount) {
   const Net net{{{4, 3, 2}}};
-  Predictor predictor(std::make_shared<const PreparedNetwork>(
-      this->network_of(net, scaled_parameters<TypeParam>(net.topology, 1))));
+  Predictor predictor(this->network_of(net, scaled_parameters<TypeParam>(net.topology, 1)));
   const Shard narrower = random_shard(5, 3, 2, 1);
   EXPECT_DEATH(predicted(predictor, narrower, 5), "gradmill: internal error:");
 }

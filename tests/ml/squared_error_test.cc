@@ -14,7 +14,7 @@
 #include "ml/gradient/eigen_kernel.h"
 #include "ml/gradients.h"
 #include "ml/parameter_bytes.h"
-#include "ml/predictor.h"
+#include "ml/prepared_mlp.h"
 #include "ml/train_shard.h"
 
 namespace gradmill::ml {
@@ -128,12 +128,7 @@ TYPED_TEST(SquaredError, LearnsTargetsOfAnyScale) {
   const double rmse = metric_of(rule.objective, errors_of(rows), rows.size());
   EXPECT_LT(rmse, 1) << "the targets range from -1500 to 500";
 
-  Predictor predictor(
-      std::make_shared<const PreparedNetwork>(Network{.topology = rule.topology,
-                                                      .objective = rule.objective,
-                                                      .precision = rule.precision,
-                                                      .standardization = rule.standardization,
-                                                      .parameters = bytes}));
+  Predictor predictor(prepared_mlp(rule, bytes));
   std::vector<double> predicted(std::size_t{shard.rows} * 2);
   predictor.predict_outputs({shard.rows, 2, std::get<std::vector<float>>(shard.values).data()},
                             predicted.data());
@@ -146,11 +141,11 @@ TYPED_TEST(SquaredError, LearnsTargetsOfAnyScale) {
 
 TYPED_TEST(SquaredError, OverflowingRowsPredictNan) {
   const TypeParam huge = std::numeric_limits<TypeParam>::max() / 2;
-  Predictor predictor(std::make_shared<const PreparedNetwork>(
-      Network{.topology = {{1, 2}},
-              .objective = Objective::kSquaredError,
-              .precision = sizeof(TypeParam) == 8 ? Precision::kDouble : Precision::kFloat,
-              .parameters = bytes_from<TypeParam>(std::vector<TypeParam>{huge, 1, 0, 0})}));
+  Predictor predictor(
+      prepared_mlp({.topology = {{1, 2}},
+                    .objective = Objective::kSquaredError,
+                    .precision = sizeof(TypeParam) == 8 ? Precision::kDouble : Precision::kFloat},
+                   bytes_from<TypeParam>(std::vector<TypeParam>{huge, 1, 0, 0})));
   const std::vector<float> values = {4, 0};
   std::vector<double> predicted(4);
   predictor.predict_outputs({2, 1, values.data()}, predicted.data());

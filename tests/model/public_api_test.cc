@@ -94,7 +94,7 @@ TEST_F(PublicApi, RegressesOnAMatrixWithAnUnusedColumn) {
 
 TEST_F(PublicApi, ReportsAnErrorPerUnusableRow) {
   const formats::ModelFile file = formats::float_model();
-  const Model plain = Model::from_bytes(formats::encode_model_header(file) + file.parameters);
+  const Model plain = Model::from_bytes(formats::file_bytes(file));
   std::vector<double> values(12, 1);
   values[4] = std::nan("");
   Dataset rows;

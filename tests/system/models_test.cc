@@ -49,7 +49,7 @@ TEST_F(Models, TrainingRegistersVersionsWithTheirLineage) {
   const json shown = cluster_.ask({"model", "show", "letters@2"});
   EXPECT_EQ(shown.at("job_id"), "two");
   EXPECT_EQ(shown.at("parameters_sha256"), job.at("parameters_sha256"));
-  EXPECT_EQ(shown.at("topology"), json::array({16, 12, 26}));
+  EXPECT_EQ(shown.at("member_groups").at(0).at("topology"), "16-12-26");
   EXPECT_EQ(shown.at("labels").size(), 26U);
   EXPECT_EQ(shown.at("hyperparameters").at("rounds"), "4");
   ASSERT_EQ(shown.at("errors").size(), 4U);

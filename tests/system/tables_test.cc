@@ -211,7 +211,8 @@ TEST_F(Tables, NumberedHeadersPaddedLabelsAndTimesAreReadAsMeant) {
   file("train_1.txt", 300, odd, "0,1,2\n");
   const std::string validation = file("validate_1.txt", 50, odd, "0,1,2\n");
   EXPECT_EQ(error_of(directory_.path(), rounds()), 0);
-  EXPECT_EQ(cluster_.ask({"model", "show", "m"}).at("topology"), json({2, 16, 2}));
+  EXPECT_EQ(cluster_.ask({"model", "show", "m"}).at("member_groups").at(0).at("topology"),
+            "2-16-2");
   EXPECT_THAT(cluster_.client({"predict", "m", validation, "--labelled"}).err,
               HasSubstr("50 of 50 rows correct"));
 }

@@ -4,6 +4,7 @@
 #include "base/mapped_file.h"
 #include "base/program/scoped_variable.h"
 #include "model/exchange/model_format.h"
+#include "model/formats/small_model.h"
 #include "model/model.h"
 #include "model/pretrained/backbone_runner.h"
 #include "model/pretrained/runtime.h"
@@ -49,13 +50,12 @@ std::vector<std::string> classify(const Model& model, const std::vector<std::str
 formats::ModelFile linear_head() {
   std::array<float, 18> weights = {1, 10};
   weights[9] = 100;
-  formats::ModelFile head;
-  head.topology.units = {17, 1};
-  head.parameters.assign(reinterpret_cast<const char*>(weights.data()), sizeof weights);
+  formats::ModelFile head =
+      formats::mlp_model({.topology = {{17, 1}}, .objective = ml::Objective::kSquaredError},
+                         ml::bytes_from<float>(weights));
   const table::Encoder encoder(table::Encoder::plain(3, 1).header(),
                                table::Encoder::plain(1, 1).columns());
-  head.metadata = {
-      {"activation", "relu"}, {"objective", "squared-error"}, {"encoder", encoder.text()}};
+  head.metadata = {{"encoder", encoder.text()}};
   formats::attach_backbone(head, tiny("text"), {"2", "3"});
   return head;
 }
@@ -131,7 +131,7 @@ TEST(PretrainedFile, RoundTripsOnlyAsSafetensors) {
     EXPECT_TRUE(exchange::is_gradmill_model("copy.safetensors"));
     const formats::ModelFile copy = formats::decode_model(*map_file("copy.safetensors"), "copy");
     EXPECT_EQ(copy.metadata, file.metadata);
-    EXPECT_EQ(copy.parameters, file.parameters);
+    EXPECT_EQ(formats::parameters_of(copy), formats::parameters_of(file));
     EXPECT_EQ(copy.backbone->tensors, file.backbone->tensors);
     for (const char* const path : {"copy.npz", "copy.onnx"}) {
       EXPECT_THAT([&] { exchange::write_model_file(path, file); },

@@ -13,7 +13,7 @@ from gradmill._errors import blame_input
 
 MAX_GRAPH_BYTES = 1 << 30
 
-_FORMAT = "gradmill 4"
+_FORMAT = "gradmill 6"
 _GRAPH, _TOKENIZER = "backbone.graph", "backbone.tokenizer"
 _LENGTH = struct.Struct("<Q")
 _MAX_HEADER_BYTES = 16 << 20

@@ -32,7 +32,6 @@
 #include "model/evaluation/trained_model.h"
 #include "model/exchange/model_format.h"
 #include "model/formats/model_file.h"
-#include "model/formats/model_tensors.h"
 #include "model/pretrained/runtime.h"
 #include "protocol/model_name.h"
 #include "protocol/rule_names.h"
@@ -63,30 +62,32 @@ void write_in_format(const std::string& path, const Blob& file) {
 Blob read_as_safetensors(const std::string& path,
                          std::optional<ml::Activation> activation,
                          const Console& console) {
-  formats::ModelFile model = exchange::read_model_as_written(path);
+  bool is_logistic = false;
+  const formats::ImportOptions options = {std::string(activation ? name_of(*activation) : ""),
+                                          [&] { is_logistic = true; }};
+  const formats::ModelFile model = exchange::read_model_file(path, options);
   if (model.backbone) {
     return map_model_file(path);
   }
-  const std::optional<ml::Activation> named = formats::activation_of(model, path);
-  if (named && activation && *named != *activation) {
-    throw invalid_input("--activation: " + path + " already specifies the activation " +
-                        std::string(name_of(*named)));
-  }
-  if (!named && !activation) {
-    throw invalid_input(path + ": does not specify an activation; use --activation NAME");
+  if (const std::string named = model.members.front().member->settings()["activation"];
+      activation && named != options.activation) {
+    throw invalid_input("--activation: " + path +
+                        (named.empty() ? " does not take an activation"
+                                       : " already specifies the activation " + named));
   }
   if (model.metadata.contains("encoder")) {
     static_cast<void>(model::Signature::of(model, path));
   }
-  if (formats::convert_logistic_to_softmax(model, path)) {
+  if (is_logistic) {
     console.print_line(path,
                        " has one output and is imported as a binary logistic classifier; for "
                        "regression, set objective to squared-error in its metadata");
-  } else if (exchange::model_format_of(path) == exchange::ModelFormat::kSafetensors && named) {
+  } else if (exchange::model_format_of(path) == exchange::ModelFormat::kSafetensors &&
+             !activation) {
     return map_model_file(path);
   }
-  model.metadata["activation"] = std::string(name_of(named ? *named : *activation));
-  return make_blob(formats::encode_model_header(model) + model.parameters);
+  const SharedBytes bytes = formats::encode_model_file(model);
+  return {{sha256(*bytes), bytes->size()}, bytes};
 }
 
 /// Reads a model file, or converts a pretrained model to one.
@@ -257,26 +258,23 @@ void show_model_file(const std::string& path, Format format, const Console& cons
           parse_real<double>(file.metadata_value("validation_error"))) {
     model.__set_validation_error(*error);
   }
-  model.topology.assign(file.topology.units.begin(), file.topology.units.end());
-  model.members = file.has_mlp() ? static_cast<std::int32_t>(file.members) : 0;
+  wire::fill_members(model, ml::group_members(file.members));
   if (file.backbone) {
     model.__set_backbone(wire::to_wire(file.backbone->info));
   }
-  model.activation = file.metadata_value("activation");
-  const ml::Objective objective = formats::objective_of(file.metadata, path);
+  const ml::Objective objective = file.problem.objective;
   model.objective = name_of(objective);
-  model.precision = gradmill::name_of(file.precision);
-  model.standardized =
-      file.has_mlp() && ml::changes_features(file.standardization, file.row_width());
+  model.standardized = ml::changes_features(file.problem.standardization, file.problem.row_width);
   model.has_encoder = file.metadata.contains("encoder");
   model.labels = signature.labels;
   model.file_sha256 = wire::to_wire(whole.digest);
   model.file_bytes = static_cast<std::int64_t>(whole.bytes);
-  model.parameters_sha256 = wire::to_wire(sha256(file.parameters));
+  model.parameters_sha256 = wire::to_wire(ml::parameters_digest(file.members));
   model.job_id = file.metadata_value("job");
   model.round = parse_integer<std::int32_t>(file.metadata_value("round")).value_or(0);
   model.seed = parse_integer<std::int64_t>(file.metadata_value("seed")).value_or(0);
-  model.row_width = file.has_mlp() ? static_cast<std::int32_t>(file.row_width()) : 0;
+  model.row_width = static_cast<std::int32_t>(file.problem.row_width);
+  model.outputs = static_cast<std::int32_t>(file.problem.outputs);
   model.warnings = wire::decode_to_wire(evaluation::stored_warnings(file));
   model.split = evaluation::stored_split(file);
   wire::set_quality_warning(model, evaluation::leak_warning(file));

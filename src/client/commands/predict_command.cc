@@ -121,7 +121,7 @@ class ModelRunner {
       intervals_.emplace(file, *coverage_);
     }
     model_.has_encoder = file.metadata.contains("encoder");
-    loaded_ = model::load_model(std::move(file), reference_of(model_), model::Probabilities::kAll);
+    loaded_ = model::load_model(file, reference_of(model_), model::Probabilities::kAll);
     model_.labels = signature().labels;
     model_.layout = loaded_->layout();
     model_.backbone = signature().backbone;

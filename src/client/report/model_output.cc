@@ -39,7 +39,7 @@ std::filesystem::path unused_sibling_path(const std::filesystem::path& file,
 }
 
 bool is_model_of_table(const std::filesystem::path& path, const std::string& fingerprint) try {
-  return exchange::read_model_as_written(path).metadata_value("table_fingerprint") == fingerprint;
+  return exchange::read_model_file(path).metadata_value("table_fingerprint") == fingerprint;
 } catch (const Error&) {
   return false;
 }

@@ -18,7 +18,6 @@
 #include "client/report/metric_output.h"
 #include "client/report/table.h"
 #include "protocol/file_name.h"
-#include "protocol/model_metadata.h"
 #include "protocol/model_name.h"
 #include "wire/diagnostic_convert.h"
 #include "wire/json.h"
@@ -89,19 +88,31 @@ Properties backbone_properties(const wire::ModelDetails& model) {
           {"classes", model.labels.empty() ? "" : std::to_string(model.labels.size())}};
 }
 
-/// Describes the trained network, which a pretrained model without a head lacks.
-Properties mlp_properties(const wire::ModelDetails& model) {
+std::string member_group_text(const wire::MemberGroup& group) {
+  std::string text = fmt::format("{} {}, weight {:.3g}, topology {}",
+                                 group.count,
+                                 group.learner,
+                                 group.weight,
+                                 group.topology);
+  for (const auto& [name, value] : group.properties) {
+    text += fmt::format(", {} {}", name, value);
+  }
+  return text;
+}
+
+/// Describes the trained members, which a pretrained model without a head lacks.
+Properties training_properties(const wire::ModelDetails& model) {
   Properties all = {
       {"validation error", known_error(model.__isset.validation_error, model.validation_error)},
       {"metrics", metrics_text(model.metrics)},
-      {"topology", topology_text({{model.topology.begin(), model.topology.end()}})},
       {"objective", model.objective},
-      {"activation", model.activation},
-      {"precision", model.precision},
       {"standardized", model.standardized ? "yes" : "no"},
       {"job", model.job_id.empty() ? "imported" : model.job_id},
       {"round", std::to_string(model.round)},
       {"seed", std::to_string(static_cast<std::uint64_t>(model.seed))}};
+  for (const wire::MemberGroup& group : model.member_groups) {
+    all.emplace_back("members", member_group_text(group));
+  }
   if (!model.split.empty()) {
     all.emplace_back("validation split", model.split);
   }
@@ -125,8 +136,8 @@ Properties properties_of(const wire::ModelDetails& model) {
   if (model.__isset.backbone) {
     std::ranges::move(backbone_properties(model), std::back_inserter(all));
   }
-  if (!model.__isset.backbone || !model.topology.empty()) {
-    std::ranges::move(mlp_properties(model), std::back_inserter(all));
+  if (!model.__isset.backbone || model.members > 0) {
+    std::ranges::move(training_properties(model), std::back_inserter(all));
   }
   all.emplace_back(
       "file",

@@ -6,18 +6,17 @@ ServedModel served_model_of(const ModelVersion& version) {
   ServedModel served = {.model = version.model,
                         .version = version.version,
                         .file = version.file,
-                        .features = version.backbone ? 1 : version.row_width(),
+                        .features = version.backbone ? 1 : version.row_width,
                         .labels = version.labels,
                         .has_encoder = version.has_encoder,
                         .backbone = version.backbone};
-  // As load_served_model().
-  if (version.members > 1 || version.has_encoder || version.backbone ||
-      version.spec_row_width > 0) {
+  if (!version.members.empty()) {
+    served.layout = served_layout({version.objective, version.row_width, version.outputs},
+                                  ml::member_count(version.members),
+                                  version.has_encoder || version.backbone);
+  } else if (version.backbone && !version.labels.empty()) {
     served.layout.probabilities = static_cast<std::uint32_t>(version.labels.size());
-  }
-  if (version.has_mlp()) {
-    served.layout.target_count = ml::regression_target_count(version.objective, version.topology);
-  } else if (version.backbone && version.labels.empty()) {
+  } else if (version.backbone) {
     served.layout.embedding = version.backbone->embedding;
   }
   return served;

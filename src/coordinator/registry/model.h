@@ -11,9 +11,8 @@
 #include <vector>
 
 #include "base/blob.h"
+#include "ml/member.h"
 #include "ml/metrics/metric.h"
-#include "ml/topology.h"
-#include "ml/training_config.h"
 #include "protocol/file_name.h"
 #include "protocol/prediction.h"
 #include "protocol/promotion.h"
@@ -76,27 +75,18 @@ struct ModelVersion {
   std::string model;
   std::uint32_t version = 0;  ///< From 1.
   BlobRef file;               ///< The model file (safetensors), which describes itself.
-  Digest parameters;          ///< Of the MLP's parameter block or, without an MLP, of the file.
-  ml::Topology topology;
+  Digest parameters;          ///< Of the members' tensors or, without members, of the file.
   ml::Objective objective = ml::Objective::kCrossEntropy;
-  ml::Activation activation = ml::Activation::kRelu;
-  ml::Precision precision = ml::Precision::kFloat;
+  // As in ml::Problem; 0 without members.
+  std::uint32_t row_width = 0;
+  std::uint32_t outputs = 0;
   bool standardized = false;        ///< The file has a mean and a standard deviation per column.
   std::vector<std::string> labels;  ///< The class names by index; empty for regression.
   ModelLineage lineage;
-  std::int64_t created_ms = 0;  ///< Unix time.
-  std::uint32_t members = 1;
-  bool has_encoder = false;  ///< Whether the file includes a feature encoder.
+  std::int64_t created_ms = 0;             ///< Unix time.
+  std::vector<ml::MemberGroup> members{};  ///< Empty for a pretrained model without a head.
+  bool has_encoder = false;                ///< Whether the file includes a feature encoder.
   std::optional<BackboneInfo> backbone{};
-  std::uint32_t spec_row_width = 0;  ///< The row width of the file's member specs; 0 without any.
-
-  /// Returns the number of values in an encoded row. The version must have an MLP.
-  [[nodiscard]] std::uint32_t row_width() const {
-    return spec_row_width > 0 ? spec_row_width : topology.features();
-  }
-
-  /// Returns false for a pretrained model without a head, which has no topology or members.
-  [[nodiscard]] bool has_mlp() const { return !backbone || !topology.units.empty(); }
 
   friend bool operator==(const ModelVersion&, const ModelVersion&) = default;
 };

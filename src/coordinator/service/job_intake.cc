@@ -193,14 +193,13 @@ void check_model_matches(const ServedModel& described, const ModelVersion& versi
     }
     return;
   }
-  const ml::Topology& topology = version.topology;
-  if (version.row_width() != described.features ||
-      topology.outputs() != described.labels.size() + described.layout.target_count ||
-      ml::regression_target_count(version.objective, topology) != described.layout.target_count) {
+  if (version.row_width != described.features ||
+      version.outputs != described.labels.size() + described.layout.target_count ||
+      served_model_of(version).layout.target_count != described.layout.target_count) {
     throw invalid_input(fmt::format(
         "the model has {} features and {} outputs, which does not match the job specification",
-        version.row_width(),
-        topology.outputs()));
+        version.row_width,
+        version.outputs));
   }
 }
 

@@ -8,15 +8,11 @@
 #include <string_view>
 #include <utility>
 
-#include <fmt/core.h>
-
 #include "base/error.h"
-#include "base/formats/text.h"
 #include "base/number.h"
 #include "model/evaluation/measurement.h"
 #include "model/evaluation/trained_model.h"
 #include "model/formats/model_file.h"
-#include "model/formats/model_tensors.h"
 #include "protocol/model_metadata.h"
 #include "protocol/model_name.h"
 #include "protocol/rule_names.h"
@@ -58,33 +54,6 @@ Digest digest_of(const std::string& hex) {
     }
   }
   return digest;
-}
-
-ml::Activation activation_of(const Metadata& metadata, const ml::Topology& topology) {
-  const std::string text = metadata_value(metadata, "activation");
-  if (text.empty()) {
-    throw invalid_input("the model file does not specify its activation");
-  }
-  const auto found = std::find(kActivationNames.begin(), kActivationNames.end(), text);
-  if (found == kActivationNames.end()) {
-    throw invalid_input("the model file has the unknown activation " + formats::in_quotes(text));
-  }
-  const auto activation = static_cast<ml::Activation>(found - kActivationNames.begin());
-  if (activation == ml::Activation::kMlPy && topology.layers() != 2) {
-    throw invalid_input("activation ml-py requires exactly one hidden layer");
-  }
-  return activation;
-}
-
-/// Throws if the metadata contradicts the tensors.
-void check_agreement(const Metadata& metadata, const ml::Topology& topology) {
-  const std::string declared = metadata_value(metadata, "topology");
-  if (!declared.empty() && declared != topology_text(topology)) {
-    throw invalid_input(
-        fmt::format("the model file declares the topology {}, but its tensors have the topology {}",
-                    formats::in_quotes(declared),
-                    topology_text(topology)));
-  }
 }
 
 void copy_data_warnings(const formats::ModelFile& file, ModelLineage& lineage) {
@@ -173,17 +142,16 @@ Blob model_blob(const formats::ModelFile& model) {
   return {{digest.get(), bytes->size()}, bytes};
 }
 
-/// Copies the description of a file's MLP to `version`.
-void describe_mlp(const formats::ModelFile& file, ModelVersion& version) {
-  check_agreement(file.metadata, file.topology);
-  version.parameters = sha256(file.parameters);
-  version.topology = file.topology;
-  version.objective = formats::objective_of(file.metadata, "the model file");
-  version.activation = activation_of(file.metadata, file.topology);
-  version.precision = file.precision;
-  version.standardized = ml::changes_features(file.standardization, file.row_width());
-  version.spec_row_width = file.specs.empty() ? 0 : file.row_width();
-  version.members = file.members;
+/// Copies the description of a file's members to `version`.
+void describe_members(const formats::ModelFile& file, ModelVersion& version) {
+  const ml::Problem& problem = file.problem;
+  version.parameters =
+      file.members.empty() ? version.file.digest : ml::parameters_digest(file.members);
+  version.objective = problem.objective;
+  version.row_width = problem.row_width;
+  version.outputs = problem.outputs;
+  version.standardized = ml::changes_features(problem.standardization, problem.row_width);
+  version.members = ml::group_members(file.members);
   version.has_encoder = file.metadata.contains("encoder");
 }
 
@@ -224,25 +192,20 @@ std::optional<ModelAdded> trained_version(const TrainedJob& trained,
   version.model = trained.model;
   version.file = added.file.ref;
   version.labels = evaluation::labels_of(plan);
-  describe_mlp(file, version);
+  describe_members(file, version);
   return added;
 }
 
 ModelAdded imported_version(const std::string& model, const Blob& given, std::int64_t now_ms) {
-  formats::ModelFile decoded = formats::decode_model(given.bytes, "the model file");
-  const bool is_converted =
-      decoded.has_mlp() && formats::convert_logistic_to_softmax(decoded, "the model file");
+  bool is_converted = false;
+  const formats::ModelFile decoded = formats::decode_model(
+      given.bytes, "the model file", {.on_logistic_output = [&] { is_converted = true; }});
   const Blob file = is_converted ? model_blob(decoded) : given;
   ModelAdded added;
   ModelVersion& version = added.version;
   version.model = model;
   version.file = file.ref;
-  if (decoded.has_mlp()) {
-    describe_mlp(decoded, version);
-  } else {
-    version.parameters = file.ref.digest;
-    version.members = 0;
-  }
+  describe_members(decoded, version);
   version.labels = formats::labels_of(decoded);
   if (decoded.backbone) {
     version.backbone = decoded.backbone->info;

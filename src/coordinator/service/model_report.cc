@@ -5,7 +5,6 @@
 #include <cstdint>
 
 #include "ml/hyperparameters.h"
-#include "protocol/model_metadata.h"
 #include "protocol/model_name.h"
 #include "protocol/rule_names.h"
 #include "wire/diagnostic_convert.h"
@@ -39,7 +38,10 @@ wire::ModelSummary summary_of(const Model& model, const ModelVersion& version) {
     report.__set_validation_error(*lineage.validation_error);
   }
   report_metric(version, report);
-  report.topology = topology_text(version.topology);
+  if (!version.members.empty()) {
+    report.topology = std::ranges::max_element(version.members, {}, &ml::MemberGroup::weight)
+                          ->description.topology;
+  }
   if (version.backbone) {
     report.__set_backbone(wire::to_wire(*version.backbone));
   }
@@ -140,14 +142,12 @@ wire::ModelDetails report_model(const ModelRegistry& registry, std::string_view 
   report.version = version.version;
   report.aliases = aliases_at(model, version.version);
   report.created = version.created_ms;
-  report.topology.assign(version.topology.units.begin(), version.topology.units.end());
-  report.activation = version.has_mlp() ? gradmill::name_of(version.activation) : "";
   report.objective = name_of(version.objective);
-  report.precision = gradmill::name_of(version.precision);
   report.standardized = version.standardized;
   report.labels = version.labels;
-  report.members = static_cast<std::int32_t>(version.members);
-  report.row_width = version.has_mlp() ? static_cast<std::int32_t>(version.row_width()) : 0;
+  wire::fill_members(report, version.members);
+  report.row_width = static_cast<std::int32_t>(version.row_width);
+  report.outputs = static_cast<std::int32_t>(version.outputs);
   report.has_encoder = version.has_encoder;
   if (version.backbone) {
     report.__set_backbone(wire::to_wire(*version.backbone));

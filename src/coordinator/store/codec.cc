@@ -200,7 +200,13 @@ T Codec<T>::decode(std::string_view text) {
   std::string cause;
   try {
     T value{};
-    JsonMapping::read(parse_json(text), value);
+    const nlohmann::json source = parse_json(text);
+    JsonMapping::read(source, value);
+    if constexpr (std::same_as<T, ModelVersion>) {
+      LegacyNetworks networks;
+      JsonMapping::read(source, networks);
+      networks.upgrade(value);
+    }
     if constexpr (std::same_as<T, JobAdded>) {
       require_valid(value.definition.specification != nullptr, "job");
     }

@@ -268,23 +268,58 @@ void visit_fields(MaybeConst<ModelLineage> auto& lineage, const auto& field) {
   field("split", lineage.split);
 }
 
+void visit_fields(MaybeConst<ml::MemberGroup> auto& group, const auto& field) {
+  field("learner", group.learner);
+  field("topology", group.description.topology);
+  field("properties", group.description.properties);
+  field("count", group.count);
+  field("weight", group.weight);
+}
+
 void visit_fields(MaybeConst<ModelVersion> auto& version, const auto& field) {
   field("model", version.model);
   field("version", version.version);
   field("file", version.file);
   field("parameters", version.parameters);
-  field("units", version.topology.units);
   field("objective", version.objective);
-  field("activation", version.activation);
-  field("precision", version.precision);
+  field("row_width", version.row_width);
+  field("outputs", version.outputs);
   field("standardized", version.standardized);
   field("labels", version.labels);
   field("lineage", version.lineage);
   field("created_ms", version.created_ms);
-  field("members", version.members);
+  field("member_groups", version.members);
   field("has_encoder", version.has_encoder);
   field("backbone", version.backbone);
-  field("spec_row_width", version.spec_row_width);
+}
+
+/// The fields that a ModelVersion of release 0.2 has instead of its shape and member groups. They
+/// describe its first network.
+struct LegacyNetworks {
+  ml::Topology topology;
+  std::string activation;
+  std::string precision;
+  std::uint32_t members = 1;
+  std::uint32_t spec_row_width = 0;
+
+  /// Does nothing if the record has no such fields.
+  void upgrade(ModelVersion& version) const {
+    if (!topology.units.empty()) {
+      version.row_width = spec_row_width > 0 ? spec_row_width : topology.features();
+      version.outputs = topology.outputs();
+      const ml::MemberDescription description = {
+          topology_text(topology), {{"activation", activation}, {"precision", precision}}};
+      version.members = {{"mlp", description, members, 1}};
+    }
+  }
+};
+
+void visit_fields(LegacyNetworks& networks, const auto& field) {
+  field("units", networks.topology.units);
+  field("activation", networks.activation);
+  field("precision", networks.precision);
+  field("members", networks.members);
+  field("spec_row_width", networks.spec_row_width);
 }
 
 void visit_fields(MaybeConst<ModelAliases> auto& aliases, const auto& field) {

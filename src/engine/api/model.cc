@@ -128,9 +128,7 @@ Model engine::ApiAccess::make_model(formats::ModelFile file, const std::string& 
 }
 
 Model engine::ApiAccess::make_model(const SharedBytes& bytes, const std::string& name) {
-  formats::ModelFile file = formats::decode_model(bytes, name);
-  formats::convert_logistic_to_softmax(file, name);
-  return make_model(std::move(file), name);
+  return make_model(formats::decode_model(bytes, name), name);
 }
 
 SharedBytes engine::ApiAccess::model_bytes(const Model& trained) {
@@ -161,7 +159,7 @@ std::string Model::backbone() const {
   return impl_->file.backbone ? impl_->file.backbone->info.source : "";
 }
 
-bool Model::has_trained_weights() const { return impl_->file.has_mlp(); }
+bool Model::has_trained_weights() const { return !impl_->file.members.empty(); }
 
 const std::vector<std::string>& Model::labels() const { return impl_->loaded->signature().labels; }
 
@@ -190,7 +188,9 @@ Diagnostics Model::warnings() const {
   return all;
 }
 
-std::string Model::parameters_sha256() const { return sha256(impl_->file.parameters).hex(); }
+std::string Model::parameters_sha256() const {
+  return ml::parameters_digest(impl_->file.members).hex();
+}
 
 Dataset Model::read(const std::string& path, const std::string& sheet) const {
   const std::vector<std::string> files = table::list_table_files(path);
@@ -243,7 +243,7 @@ PredictionResult Model::predict(const MatrixView& matrix, const RunOptions& opti
 
 IntervalResult Model::intervals(const PredictionResult& predictions, double coverage) const {
   const evaluation::PredictionIntervals conformal(impl_->file, coverage);
-  if (predictions.outputs != impl_->file.topology.outputs()) {
+  if (predictions.outputs != impl_->file.problem.outputs) {
     throw invalid_input("the predictions come from a model with a different number of targets");
   }
   IntervalResult result;

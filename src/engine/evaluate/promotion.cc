@@ -132,12 +132,12 @@ SharedRows rows_of_file(const PromotionOptions& options,
 struct LoadedVersion {
   LoadedVersion(const VersionSummary& version, const PromotionSource& source)
       : details(version), name(version_reference(version.model, version.version)) {
-    formats::ModelFile file = formats::decode_model(source.blob(version.file).bytes, name);
-    const std::vector<double>& deviations = file.standardization.deviation;
-    for (std::size_t n = file.has_mlp() ? file.row_width() : 0; n < deviations.size(); ++n) {
+    const formats::ModelFile file = formats::decode_model(source.blob(version.file).bytes, name);
+    const std::vector<double>& deviations = file.problem.standardization.deviation;
+    for (std::size_t n = file.problem.row_width; n < deviations.size(); ++n) {
       deviation = std::max(deviation, deviations[n]);
     }
-    loaded = model::load_model(std::move(file), name, model::Probabilities::kAll);
+    loaded = model::load_model(file, name, model::Probabilities::kAll);
   }
 
   [[nodiscard]] const table::Encoder& encoder() const { return loaded->signature().encoder; }

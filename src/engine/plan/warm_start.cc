@@ -9,35 +9,39 @@
 #include "base/error.h"
 #include "ml/parameter_bytes.h"
 #include "model/exchange/model_format.h"
-#include "model/formats/model_tensors.h"
-#include "protocol/model_metadata.h"
 #include "protocol/rule_names.h"
 
 namespace gradmill::engine {
 namespace {
 
-/// Removes all members but those whose common spec has the largest total weight.
-formats::ModelFile heaviest_members(formats::ModelFile model) {
-  if (model.specs.empty()) {
-    return model;
-  }
-  const ml::MemberSpec heaviest =
-      *std::ranges::max_element(model.specs, {}, [&](const ml::MemberSpec& spec) {
-        return spec.weight * static_cast<double>(std::ranges::count(model.specs, spec));
-      });
-  const std::string all = std::exchange(model.parameters, {});
-  std::size_t offset = 0;
-  for (const ml::MemberSpec& spec : model.specs) {
-    const std::size_t bytes = spec.parameter_size() * ml::element_bytes(model.precision);
-    if (spec == heaviest) {
-      model.parameters.append(all, offset, bytes);
+/// Returns the group of alike, equally weighted networks that has the largest total weight.
+std::vector<const ml::MlpMember*> heaviest_networks(std::span<const ml::WeightedMember> members) {
+  std::vector<const ml::MlpMember*> heaviest;
+  double heaviest_weight = 0;
+  for (const auto& [member, weight] : members) {
+    const auto* const network = dynamic_cast<const ml::MlpMember*>(member.get());
+    std::vector<const ml::MlpMember*> alike;
+    for (const ml::WeightedMember& weighted : members) {
+      const auto* const other = dynamic_cast<const ml::MlpMember*>(weighted.member.get());
+      if (network != nullptr && other != nullptr && weighted.weight == weight &&
+          other->spec() == network->spec() && other->activation() == network->activation()) {
+        alike.push_back(other);
+      }
     }
-    offset += bytes;
+    if (const double total = weight * static_cast<double>(alike.size()); total > heaviest_weight) {
+      heaviest_weight = total;
+      heaviest = std::move(alike);
+    }
   }
-  std::erase_if(model.specs, [&](const ml::MemberSpec& spec) { return spec != heaviest; });
-  model.members = static_cast<std::uint32_t>(model.specs.size());
-  model.topology = heaviest.topology;
-  return model;
+  return heaviest;
+}
+
+std::vector<double> parameters_in_double(const ml::MlpMember& network) {
+  if (network.precision() == ml::Precision::kDouble) {
+    return ml::parameters_from<double>(network.parameters());
+  }
+  const std::vector<float> floats = ml::parameters_from<float>(network.parameters());
+  return {floats.begin(), floats.end()};
 }
 
 /// Copies one unit's input weights between layouts that differ at most in the number of target
@@ -90,16 +94,20 @@ void copy_member(const ml::MemberSpec& from,
 
 WarmStart::WarmStart(TrainingOptions& options)
     : path_(options.init_from),
-      model_(heaviest_members(exchange::read_model_file(path_))),
-      signature_(model::Signature::of(model_, path_)) {
+      model_(exchange::read_model_file(path_, {std::string(name_of(options.rule.activation))})),
+      signature_(model::Signature::of(model_, path_)),
+      networks_(heaviest_networks(model_.members)) {
   if (model_.backbone) {
     throw_conflict("a pretrained network",
                    {.option = "backbone", .advice = "use {} to train on top of it"});
   }
+  if (networks_.empty()) {
+    throw_conflict("no neural network to continue from; train a new model");
+  }
   inherit_targets(options);
   inherit_architecture(options);
-  if (options.standardize == Standardize::kRequested && model_.spec(0).inputs.empty() &&
-      !ml::changes_features(model_.standardization, model_.row_width())) {
+  if (options.standardize == Standardize::kRequested && networks_.front()->spec().inputs.empty() &&
+      !ml::changes_features(standardization(), model_.problem.row_width)) {
     throw invalid_option("standardize",
                          path_ + " was trained without standardization",
                          {.option = "init_from", .advice = "omit it or {}"});
@@ -117,8 +125,7 @@ void WarmStart::inherit_targets(TrainingOptions& options) const {
                                ? table::Task::kRegression
                                : table::Task::kClassification;
   if (options.columns.task.value_or(task) != task) {
-    throw_conflict("the objective " +
-                   std::string(name_of(formats::objective_of(model_.metadata, path_))) +
+    throw_conflict("the objective " + std::string(name_of(model_.problem.objective)) +
                    ", but the job uses " + std::string(name_of(options.rule.objective)));
   }
   options.columns.task = task;
@@ -128,30 +135,29 @@ void WarmStart::inherit_targets(TrainingOptions& options) const {
 }
 
 void WarmStart::inherit_architecture(TrainingOptions& options) const {
-  const std::vector<std::uint32_t> hidden(model_.topology.units.begin() + 1,
-                                          model_.topology.units.end() - 1);
+  const ml::Topology& topology = networks_.front()->spec().topology;
+  const std::vector<std::uint32_t> hidden(topology.units.begin() + 1, topology.units.end() - 1);
   if (!options.given.insert("hidden").second && options.hidden != hidden) {
-    ml::Topology asked = {{model_.topology.features(), model_.topology.outputs()}};
+    ml::Topology asked = {{topology.features(), topology.outputs()}};
     asked.units.insert(asked.units.begin() + 1, options.hidden.begin(), options.hidden.end());
-    throw_conflict("the topology " + topology_text(model_.topology) + ", but the job uses " +
+    throw_conflict("the topology " + topology_text(topology) + ", but the job uses " +
                    topology_text(asked));
   }
   options.hidden = hidden;
-  const ml::Activation activation =
-      formats::activation_of(model_, path_).value_or(options.rule.activation);
+  const ml::Activation activation = networks_.front()->activation();
   if (options.given.contains("activation") && options.rule.activation != activation) {
     throw_conflict("the activation " + std::string(name_of(activation)) + ", but the job uses " +
                    std::string(name_of(options.rule.activation)));
   }
   options.rule.activation = activation;
-  if (model_.members > 1 && options.uses_default_recipe() &&
+  if (networks_.size() > 1 && options.uses_default_recipe() &&
       options.given.insert("members").second) {
-    options.rule.members = model_.members;
+    options.rule.members = static_cast<std::uint32_t>(networks_.size());
   }
 }
 
 void WarmStart::adopt(ml::TrainingConfig& rule) const {
-  const ml::MemberSpec spec = model_.spec(0);
+  const ml::MemberSpec& spec = networks_.front()->spec();
   if (spec.inputs.statistics_size() > 0 && rule.members == 0) {
     throw_conflict("target statistics, which training in rounds cannot refit; train a new model");
   }
@@ -169,21 +175,12 @@ void WarmStart::adopt(ml::TrainingConfig& rule) const {
 }
 
 Blob WarmStart::weights(const ml::TrainingConfig& rule) const {
-  std::vector<double> all;
-  if (model_.precision == ml::Precision::kDouble) {
-    all = ml::parameters_from<double>(model_.parameters);
-  } else {
-    const std::vector<float> floats = ml::parameters_from<float>(model_.parameters);
-    all.assign(floats.begin(), floats.end());
-  }
-  const ml::MemberSpec from = model_.spec(0);
   const ml::MemberSpec to = ml::member_spec(rule);
   std::vector<double> grown(ml::network_count(rule) * to.parameter_size());
   for (std::uint32_t member = 0; member < ml::network_count(rule); ++member) {
-    copy_member(from,
-                to,
-                &all[member % model_.members * from.parameter_size()],
-                &grown[member * to.parameter_size()]);
+    const ml::MlpMember& from = *networks_[member % networks_.size()];
+    copy_member(
+        from.spec(), to, parameters_in_double(from).data(), &grown[member * to.parameter_size()]);
   }
   return make_blob(rule.precision == ml::Precision::kDouble
                        ? ml::bytes_from<double>(grown)

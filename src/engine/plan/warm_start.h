@@ -2,9 +2,11 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "base/blob.h"
 #include "engine/options/training_options.h"
+#include "ml/mlp/mlp_member.h"
 #include "model/signature.h"
 
 namespace gradmill::engine {
@@ -21,7 +23,7 @@ class WarmStart {
 
   [[nodiscard]] const model::Signature& signature() const { return signature_; }
   [[nodiscard]] const ml::Standardization& standardization() const {
-    return model_.standardization;
+    return model_.problem.standardization;
   }
 
   /// Gives `rule`, which is otherwise complete, the model's input layout and link. Throws
@@ -41,6 +43,7 @@ class WarmStart {
   std::string path_;
   formats::ModelFile model_;
   model::Signature signature_;
+  std::vector<const ml::MlpMember*> networks_;  // The inherited members of model_, all alike.
 };
 
 }  // namespace gradmill::engine

@@ -58,14 +58,14 @@ void Measurement::begin() {
             .out_of_fold;
     all = out_of_fold_.rows.size();
   } else if (TrainedNetwork trained = trained_network(plan, round_, *weights_.bytes);
-             trained.members > 0) {
+             !trained.members.empty()) {
     for (const BlobRef& ref : plan.validation) {
       shard_ = load_(ref);
       parts_.push_back({.shard = ref, .rows = formats::view_shard(*shard_.bytes).rows});
       all += parts_.back().rows;
     }
-    cost_per_row += trained.network.parameters.size();
-    predictor_.emplace(std::make_shared<const ml::PreparedNetwork>(std::move(trained.network)));
+    cost_per_row += ml::parameters_size(trained.members);
+    predictor_.emplace(ml::problem_of(plan.rule), trained.members);
   }
   chunk_rows_ =
       static_cast<std::uint32_t>(std::clamp<std::uint64_t>(kBytesAtOnce / cost_per_row, 16, 2048));

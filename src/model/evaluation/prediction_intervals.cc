@@ -8,7 +8,6 @@
 
 #include "base/error.h"
 #include "base/formats/strict_json.h"
-#include "model/formats/model_tensors.h"
 
 namespace gradmill::evaluation {
 namespace {
@@ -90,7 +89,7 @@ ResidualTable stored_residuals(const formats::ModelFile& model) try {
     }
     bins += edges.size() + 1;
   }
-  if (table.edges.size() != model.topology.outputs() || table.quantiles.size() != bins) {
+  if (table.edges.size() != model.problem.outputs || table.quantiles.size() != bins) {
     throw malformed_residuals();
   }
   return table;
@@ -138,12 +137,11 @@ std::string residual_quantiles(const ml::TrainingConfig& rule,
 
 PredictionIntervals::PredictionIntervals(const formats::ModelFile& model, double coverage) {
   const std::size_t percent = coverage_percent(coverage);
-  if (!model.has_mlp() || ml::has_classes(formats::objective_of(model.metadata, "the model")) ||
-      model.spec(0).output.link == ml::Link::kLogit) {
+  if (model.problem.target_count() == 0 || model.problem.is_multi_label) {
     throw invalid_input(
         "prediction intervals need a regression model; for a classifier, use its probabilities");
   }
-  lowest_ = model.spec(0).output.lowest;
+  lowest_ = model.problem.target_min;
   const ResidualTable table = stored_residuals(model);
   auto quantiles = table.quantiles.begin();
   for (const std::vector<double>& edges : table.edges) {

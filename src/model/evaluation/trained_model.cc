@@ -147,7 +147,6 @@ std::map<std::string, std::string> job_metadata(const JobSpecification& specific
   const TrainingPlan& plan = specification.training();
   const ml::TrainingConfig& rule = plan.rule;
   std::map<std::string, std::string> metadata;
-  metadata["activation"] = name_of(rule.activation);
   metadata["job"] = outcome.job;
   metadata["round"] = std::to_string(outcome.round);
   metadata["optimizer"] = name_of(rule.optimizer);
@@ -162,15 +161,8 @@ std::map<std::string, std::string> job_metadata(const JobSpecification& specific
   if (!plan.table.encoder.empty()) {
     metadata["encoder"] = plan.table.encoder;
   }
-  if (!ml::has_classes(rule.objective)) {
-    metadata["objective"] = name_of(rule.objective);
-  } else if (!plan.table.labels.empty()) {
-    metadata["labels"] = nlohmann::json(plan.table.labels).dump();
-  } else {
-    std::string& list = metadata["class_labels"];
-    for (const std::string& label : labels_of(plan)) {
-      list += (list.empty() ? "" : ",") + label;
-    }
+  if (ml::has_classes(rule.objective)) {
+    metadata["labels"] = nlohmann::json(labels_of(plan)).dump();
   }
   if (!plan.table.warnings.empty()) {
     metadata["warnings"] = nlohmann::json(plan.table.warnings)
@@ -192,20 +184,8 @@ formats::ModelFile model_from(const JobSpecification& specification,
                               const Outcome& outcome,
                               TrainedNetwork trained) {
   const TrainingPlan& plan = specification.training();
-  ml::Network& network = trained.network;
-  formats::ModelFile model = {.topology = std::move(network.topology),
-                              .precision = network.precision,
-                              .standardization = std::move(network.standardization),
-                              .metadata = job_metadata(specification, outcome),
-                              .parameters = std::move(network.parameters),
-                              .members = trained.members,
-                              .specs = std::move(network.specs)};
-  const bool is_bare =
-      model.members == 1 && plan.table.encoder.empty() && plan.table.labels.empty();
-  model.metadata["format"] = !model.specs.empty() ? formats::kMemberSpecFormat
-                             : is_bare            ? formats::kNetworkFormat
-                                                  : formats::kTableModelFormat;
-  model.metadata["topology"] = topology_text(model.topology);
+  formats::ModelFile model = {
+      ml::problem_of(plan.rule), std::move(trained.members), job_metadata(specification, outcome)};
   if (trained.candidates.size() > 1) {
     model.metadata["candidates"] = candidates_text(plan, trained.candidates);
   }
@@ -231,7 +211,7 @@ formats::ModelFile trained_model(const JobSpecification& specification,
                                  const Outcome& outcome,
                                  std::string_view weights) {
   TrainedNetwork trained = trained_network(specification.training(), outcome.round, weights);
-  if (trained.members == 0) {
+  if (trained.members.empty()) {
     throw Error(ErrorCode::kNotFound, "the search ended before it produced a model");
   }
   return model_from(specification, outcome, std::move(trained));
@@ -242,8 +222,9 @@ formats::ModelFile untrained_model(const JobSpecification& specification) {
 }
 
 Digest parameters_digest(const TrainingPlan& plan, std::string_view weights) {
-  return plan.records_fits ? sha256(trained_network(plan, plan.rounds, weights).network.parameters)
-                           : sha256(weights);
+  return plan.records_fits
+             ? ml::parameters_digest(trained_network(plan, plan.rounds, weights).members)
+             : sha256(weights);
 }
 
 void check_model_fits_file(const JobSpecification& specification) {

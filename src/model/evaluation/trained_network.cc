@@ -4,26 +4,20 @@
 #include <utility>
 
 #include "base/error.h"
+#include "ml/mlp/mlp_member.h"
 
 namespace gradmill::evaluation {
 namespace {
 
-TrainedNetwork network_from(const ml::TrainingConfig& rule, ml::Ensemble ensemble) {
-  std::vector<ml::MemberSpec>& specs = ensemble.members;
-  TrainedNetwork result = {
-      .network = {.topology = specs.empty() ? rule.topology : specs.front().topology,
-                  .objective = rule.objective,
-                  .activation = rule.activation,
-                  .precision = rule.precision,
-                  .standardization = rule.standardization,
-                  .parameters = std::move(ensemble.parameters)},
-      .members = static_cast<std::uint32_t>(specs.size())};
-  const auto is_plain = [&](const ml::MemberSpec& spec) {
-    return spec ==
-           ml::MemberSpec{.topology = specs.front().topology, .weight = specs.front().weight};
-  };
-  if (!std::ranges::all_of(specs, is_plain)) {
-    result.network.specs = std::move(specs);
+TrainedNetwork network_from(const ml::TrainingConfig& rule, const ml::Ensemble& ensemble) {
+  TrainedNetwork result;
+  std::string_view rest = ensemble.parameters;
+  for (const ml::MemberSpec& spec : ensemble.members) {
+    std::string parameters(rest.substr(0, spec.parameter_size() * element_bytes(rule.precision)));
+    rest.remove_prefix(parameters.size());
+    result.members.push_back({std::make_shared<ml::MlpMember>(
+                                  spec, rule.activation, rule.precision, std::move(parameters)),
+                              spec.weight});
   }
   return result;
 }

@@ -6,14 +6,13 @@
 #include <string_view>
 
 #include "ml/ensemble/portfolio.h"
-#include "ml/predictor.h"
+#include "ml/member.h"
 #include "protocol/job_specification.h"
 
 namespace gradmill::evaluation {
 
 struct TrainedNetwork {
-  ml::Network network;        ///< Has no specs if the members are plain, equally weighted MLPs.
-  std::uint32_t members = 0;  ///< 0 if the job has not kept a network yet.
+  std::vector<ml::WeightedMember> members;        ///< Empty if the job has not kept a network yet.
   std::vector<ml::CandidateResult> candidates{};  ///< Empty unless the job records its fits.
   ml::HeldOut out_of_fold{};                      ///< Empty unless the job records its fits.
 };

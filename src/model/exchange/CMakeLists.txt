@@ -1,3 +1,3 @@
 gradmill_sources(gradmill_engine_exchange
-  SOURCES model_format.cc onnx_encoder.cc onnx_file.cc onnx_graph.cc onnx_inputs.cc
+  SOURCES model_format.cc onnx_encoder.cc onnx_file.cc onnx_graph.cc onnx_inputs.cc onnx_mlp.cc
   LINK onnx_proto)

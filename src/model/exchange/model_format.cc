@@ -66,7 +66,7 @@ bool is_gradmill_model(const std::string& path) try {
   const std::string_view bytes = *file;
   switch (model_format_of(path)) {
     case ModelFormat::kNpz:
-      return formats::decode_npz(bytes, path).metadata_value("format").starts_with("gradmill ");
+      return formats::is_gradmill_npz(bytes);
     case ModelFormat::kOnnx:  // The second protobuf field is producer_name.
       return bytes.find("\x12\x08gradmill") == 2;
     case ModelFormat::kSafetensors:
@@ -113,20 +113,14 @@ void write_model_file(const std::string& path, const formats::ModelFile& model) 
   write_file_durably(path, parts);
 }
 
-formats::ModelFile read_model_file(const std::string& path) {
-  formats::ModelFile model = read_model_as_written(path);
-  formats::convert_logistic_to_softmax(model, path);
-  return model;
-}
-
-formats::ModelFile read_model_as_written(const std::string& path) {
+formats::ModelFile read_model_file(const std::string& path, const formats::ImportOptions& options) {
   const ModelFormat format = model_format_of(path);
   if (format == ModelFormat::kOnnx) {
     throw invalid_input(path + ": ONNX is export-only; use a .safetensors or .npz file");
   }
   const SharedBytes bytes = map_model_file(path);
-  return format == ModelFormat::kNpz ? formats::decode_npz(*bytes, path)
-                                     : formats::decode_model(bytes, path);
+  return format == ModelFormat::kNpz ? formats::decode_npz(*bytes, path, options)
+                                     : formats::decode_model(bytes, path, options);
 }
 
 }  // namespace gradmill::exchange

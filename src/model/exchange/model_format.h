@@ -25,12 +25,9 @@ void check_exportable(const formats::ModelFile& model, const std::string& path);
 /// Writes `model` to `path` atomically. Throws Error(kInvalidInput), naming `path`, on failure.
 void write_model_file(const std::string& path, const formats::ModelFile& model);
 
-/// Reads a model exactly as stored. Throws Error(kInvalidInput), naming `path`, if the file is
+/// Reads and upgrades a model. Throws Error(kInvalidInput), naming `path`, if the file is
 /// unreadable, malformed, in ONNX format or larger than 1 GiB.
-[[nodiscard]] formats::ModelFile read_model_as_written(const std::string& path);
-
-/// Reads a model for prediction or training, converting a single logistic output to the equivalent
-/// two-class softmax. Throws the same errors as read_model_as_written().
-[[nodiscard]] formats::ModelFile read_model_file(const std::string& path);
+[[nodiscard]] formats::ModelFile read_model_file(const std::string& path,
+                                                 const formats::ImportOptions& options = {});
 
 }  // namespace gradmill::exchange

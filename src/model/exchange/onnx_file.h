@@ -27,12 +27,12 @@ namespace gradmill::exchange {
 /// Serialises `model` as an ONNX file, deterministically.
 ///
 /// Weights and standardization are rounded to float. Throws Error(kInvalidInput) if a value is out
-/// of float range, the activation is unspecified, the encoder does not match the first layer, or
-/// the metadata is not UTF-8, and as check_onnx_support() does.
+/// of float range, the encoder does not match the members, or the metadata is not UTF-8, and as
+/// check_onnx_support() does.
 [[nodiscard]] std::string encode_onnx(const formats::ModelFile& model);
 
-/// Throws Error(kInvalidInput) if the model has free text or a pretrained network, which the export
-/// does not cover. Does not read the parameters.
+/// Throws Error(kInvalidInput) if the model has free text, a pretrained network, or a member whose
+/// learner has no exporter. Does not read the parameters.
 void check_onnx_support(const formats::ModelFile& model);
 
 /// Describes one input tensor of an exported graph, with shape [N, columns].

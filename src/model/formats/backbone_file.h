@@ -1,23 +1,18 @@
-// The part of a model file that holds a pretrained network. `name` is the file name for messages.
+// The part of a model file that holds a pretrained network. The functions throw
+// Error(kInvalidInput) with a reason for not_a_model().
 #pragma once
 
-#include <map>
-#include <string>
-#include <string_view>
-
-#include <nlohmann/json_fwd.hpp>
+#include <optional>
+#include <vector>
 
 #include "model/formats/model_file.h"
 
 namespace gradmill::formats {
 
-/// Removes the backbone's tensors from `header` and their bytes from the end of `data`, and returns
-/// them. Throws Error(kInvalidInput).
-[[nodiscard]] std::map<std::string, std::string_view> take_backbone_tensors(
-    nlohmann::json& header, std::string_view& data, const std::string& name);
+/// Moves the backbone's tensors, if there are any, from `tensors` to the result.
+[[nodiscard]] std::optional<Backbone> take_backbone(std::vector<ml::Tensor>& tensors);
 
-/// Completes `model.backbone`, which has its tensors, from the metadata. Throws
-/// Error(kInvalidInput) if the metadata is malformed or the head does not fit.
-void describe_backbone(ModelFile& model, const std::string& name);
+/// Completes `model.backbone`, which has its tensors, from the metadata, and checks the head.
+void describe_backbone(ModelFile& model);
 
 }  // namespace gradmill::formats

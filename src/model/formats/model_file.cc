@@ -12,16 +12,14 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/check.h"
+#include "base/blob_buffer.h"
 #include "base/error.h"
 #include "base/formats/strict_json.h"
 #include "base/formats/text.h"
 #include "base/json_text.h"
 #include "base/plain_text.h"
-#include "ml/activation_name.h"
-#include "model/formats/backbone_file.h"
-#include "model/formats/model_members.h"
-#include "model/formats/model_tensors.h"
+#include "base/spill_file.h"
+#include "model/formats/stored_model.h"
 
 namespace gradmill::formats {
 namespace {
@@ -38,206 +36,164 @@ constexpr std::size_t kHeaderBytesMax = std::size_t{16} << 20U;
 constexpr const char* kMetadataKey = "__metadata__";
 constexpr const char* kMeanKey = "standardization_mean";
 constexpr const char* kDeviationKey = "standardization_deviation";
+// Indexed by ml::TensorType.
+constexpr std::array<std::string_view, 4> kDtypes = {"F32", "F64", "I32", "U8"};
 
-const char* dtype_of(ml::Precision precision) {
-  return precision == ml::Precision::kFloat ? "F32" : "F64";
-}
-
-/// A tensor's entry in the header, with its byte range in the data section.
-struct Tensor {
-  TensorInfo info;
-  std::uint64_t begin = 0;
-  std::uint64_t end = 0;
-};
-
-/// Returns `object[key]` if it is an array of exactly `count` unsigned integers.
-std::optional<std::vector<std::uint64_t>> read_integers(const json& object,
-                                                        const char* key,
-                                                        std::size_t count) {
+/// Returns `object[key]` if it is an array of unsigned integers.
+std::optional<std::vector<std::uint64_t>> read_integers(const json& object, const char* key) {
   const auto found = object.find(key);
-  if (found == object.end() || !found->is_array() || found->size() != count) {
+  if (found == object.end() || !found->is_array() ||
+      !std::all_of(found->begin(), found->end(), std::mem_fn(&json::is_number_unsigned))) {
     return std::nullopt;
   }
-  std::vector<std::uint64_t> values;
-  for (const json& item : *found) {
-    if (!item.is_number_unsigned()) {
-      return std::nullopt;
-    }
-    values.push_back(item.get<std::uint64_t>());
-  }
-  return values;
+  return found->get<std::vector<std::uint64_t>>();
 }
 
-Tensor read_tensor(const std::string& key, const json& value, const std::string& name) {
-  Tensor tensor{.info = parse_tensor_name(key, name)};
-  const auto dtype = value.is_object() ? value.find("dtype") : value.end();
+/// Returns the view of the data section `data` that the header entry `value` describes.
+ml::Tensor read_tensor(const std::string& key, const json& value, std::string_view data) {
+  check_tensor_name(key);
+  const auto dtype = value.find("dtype");
   if (dtype == value.end() || !dtype->is_string() || value.size() != 3) {
-    throw not_a_model(name, key + " needs dtype, shape and data_offsets, and nothing else");
+    throw invalid_input(key + " needs dtype, shape and data_offsets, and nothing else");
   }
-  if (*dtype == "F64") {
-    tensor.info.precision = ml::Precision::kDouble;
-  } else if (*dtype != "F32") {
-    throw not_a_model(name,
-                      key + " has dtype " + in_quotes(dtype->get_ref<const std::string&>()) +
-                          "; F32 and F64 are supported");
+  const auto type = std::ranges::find(kDtypes, dtype->get<std::string>());
+  if (type == kDtypes.end()) {
+    throw invalid_input(key + " has dtype " + in_quotes(dtype->get<std::string>()) +
+                        "; store weights as F32 or F64");
   }
-  set_shape(
-      tensor.info,
-      read_integers(value, "shape", tensor.info.rank()).value_or(std::vector<std::uint64_t>{}),
-      name);
-  const auto offsets = read_integers(value, "data_offsets", 2);
-  if (!offsets) {
-    throw not_a_model(name, key + " needs data_offsets [begin, end]");
+  const auto shape = read_integers(value, "shape");
+  const auto offsets = read_integers(value, "data_offsets");
+  if (!shape || !offsets || offsets->size() != 2) {
+    throw invalid_input(key +
+                        (shape ? " needs data_offsets [begin, end]" : " has an invalid shape"));
   }
-  tensor.begin = offsets->front();
-  tensor.end = offsets->back();
+  ml::Tensor tensor = {key, static_cast<ml::TensorType>(type - kDtypes.begin()), *shape};
+  std::uint64_t bytes = ml::element_bytes(tensor.type);
+  const bool overflows = std::ranges::any_of(
+      *shape, [&](std::uint64_t extent) { return __builtin_mul_overflow(bytes, extent, &bytes); });
+  if (overflows || offsets->back() < offsets->front() ||
+      offsets->back() - offsets->front() != bytes) {
+    throw invalid_input("data_offsets of " + key + " do not match its shape");
+  }
+  if (offsets->back() > data.size()) {
+    throw invalid_input("it is truncated before the end of " + key);
+  }
+  tensor.data = data.substr(offsets->front(), bytes);
   return tensor;
 }
 
-/// Removes `key` from `metadata` and parses its value as a JSON array of `count` numbers. Returns
-/// an empty vector if the key is absent.
-std::vector<double> take_numbers(std::map<std::string, std::string>& metadata,
-                                 const char* key,
-                                 std::size_t count,
-                                 const std::string& name) {
-  const auto found = metadata.find(key);
-  if (found == metadata.end()) {
+/// Removes `key` from the metadata and parses its value as a JSON array of numbers. Returns an
+/// empty vector if the key is absent.
+std::vector<double> take_numbers(StoredModel& stored, const char* key) {
+  if (!stored.metadata.contains(key)) {
     return {};
   }
-  const auto wrong = [&] {
-    return not_a_model(name,
-                       "its metadata " + in_quotes(key) + " is not a list of " +
-                           std::to_string(count) + " finite numbers");
+  const auto malformed = [&] {
+    return invalid_input("its metadata " + in_quotes(key) + " is not a list of finite numbers");
   };
-  const std::string text = std::move(found->second);
-  metadata.erase(found);
-  const auto commas = static_cast<std::size_t>(std::count(text.begin(), text.end(), ','));
-  if (commas + 1 != count || text.find('\0') != std::string::npos) {
-    throw wrong();
-  }
-  // The comma count above limits the number of values; the callback limits the nesting depth.
-  const json list = parse_json(text,
-                               OnMalformed::kDiscard,
-                               [&](int depth, json::parse_event_t event, const json& /*parsed*/) {
-                                 if (depth > 0 && event != json::parse_event_t::value) {
-                                   throw wrong();
-                                 }
-                                 return true;
-                               });
-  if (!list.is_array() || list.size() != count) {
-    throw wrong();
-  }
+  const std::string text = stored.take(key);
   std::vector<double> numbers;
-  numbers.reserve(count);
-  for (const json& item : list) {
-    if (!item.is_number()) {
-      throw wrong();
+  const auto collect = [&](int depth, json::parse_event_t event, const json& item) {
+    if (depth > 0) {
+      if (event != json::parse_event_t::value || !item.is_number() ||
+          numbers.size() == std::size_t{2} * ml::kUnitsMax) {
+        throw malformed();
+      }
+      numbers.push_back(item.get<double>());
     }
-    numbers.push_back(item.get<double>());
+    return true;
+  };
+  if (text.find('\0') != std::string::npos ||
+      !parse_json(text, OnMalformed::kDiscard, collect).is_array() || numbers.empty()) {
+    throw malformed();
   }
   return numbers;
 }
 
-ml::Standardization take_standardization(std::map<std::string, std::string>& metadata,
-                                         std::size_t columns,
-                                         const std::string& name) {
-  ml::Standardization result;
-  result.mean = take_numbers(metadata, kMeanKey, columns, name);
-  result.deviation = take_numbers(metadata, kDeviationKey, columns, name);
-  if (result.mean.size() != result.deviation.size()) {
-    throw not_a_model(name,
-                      "it has only one of standardization_mean and standardization_deviation");
+/// Checks that `tensors` cover the data section without gaps or overlaps. Returns the names of the
+/// non-empty tensors in the order of their data.
+std::vector<std::string> check_layout(std::span<const ml::Tensor> tensors, std::string_view data) {
+  std::multimap<std::size_t, const ml::Tensor*> by_offset;
+  for (const ml::Tensor& tensor : tensors) {
+    if (!tensor.data.empty()) {
+      by_offset.emplace(tensor.data.data() - data.data(), &tensor);
+    }
   }
-  check_deviation(result.deviation, name);
-  return result;
+  std::vector<std::string> names;
+  std::size_t next = 0;
+  for (const auto& [offset, tensor] : by_offset) {
+    if (offset != next) {
+      throw invalid_input("there is a gap or an overlap before the data of " + tensor->name);
+    }
+    next += tensor->data.size();
+    names.push_back(tensor->name);
+  }
+  if (next != data.size()) {
+    throw invalid_input("its data section has " + std::to_string(data.size()) +
+                        " bytes; its header declares " + std::to_string(next));
+  }
+  return names;
 }
 
-/// Reads class labels from the metadata key `labels` (a JSON array) or, if that is absent, from
-/// `class_labels` (comma-separated text).
-std::vector<std::string> labels_from_metadata(const ModelFile& model) {
-  if (const std::string list = model.metadata_value("labels"); !list.empty()) {
-    try {
-      return parse_strict_json("{\"all\":" + list + '}', "the model file's list of labels")
-          .at("all");
-    } catch (const json::exception&) {
-      throw invalid_input("the model file's class labels are not a list of strings");
+/// Decodes a file without taking ownership of its backbone's tensors.
+ModelFile parse_model(std::string_view bytes,
+                      const std::string& name,
+                      const ImportOptions& options) try {
+  std::uint64_t length = 0;
+  if (bytes.size() < kLengthBytes) {
+    throw invalid_input("it has only " + std::to_string(bytes.size()) + " bytes");
+  }
+  std::memcpy(&length, bytes.data(), sizeof length);
+  if (length > bytes.size() - kLengthBytes || length > kHeaderBytesMax) {
+    throw invalid_input("the declared header length is " + std::to_string(length) + " of its " +
+                        std::to_string(bytes.size()) +
+                        " bytes: the file is truncated, has an oversized header, or is not in "
+                        "safetensors format");
+  }
+  const json header = parse_strict_json(bytes.substr(kLengthBytes, length), "its header");
+  const std::string_view data = bytes.substr(kLengthBytes + length);
+  StoredModel stored;
+  for (const auto& [key, value] : header.items()) {
+    if (key == kMetadataKey) {
+      stored.metadata = to_string_map(value, "its metadata");
+    } else {
+      stored.tensors.push_back(read_tensor(key, value, data));
     }
   }
-  std::vector<std::string> labels;
-  const std::string text = model.metadata_value("class_labels");
-  for (std::size_t begin = 0; !text.empty() && begin <= text.size();
-       begin += labels.back().size() + 1) {
-    labels.push_back(text.substr(begin, text.find(',', begin) - begin));
-    if (labels.back().empty() || !is_plain_text(labels.back())) {
-      throw invalid_input("the model file has the class label " + in_quotes(labels.back()) +
-                          ", which is empty or not plain text");
-    }
-  }
-  return labels;
-}
-
-/// Checks that `tensors` cover the data section in file order, without gaps or overlaps.
-void check_layout(std::vector<Tensor> tensors, std::uint64_t data_bytes, const std::string& name) {
-  for (const Tensor& tensor : tensors) {
-    if (tensor.end < tensor.begin || tensor.end - tensor.begin != tensor.info.bytes()) {
-      throw not_a_model(name, "data_offsets of " + tensor.info.name() + " do not match its shape");
-    }
-  }
-  const bool ordered =
-      std::is_sorted(tensors.begin(), tensors.end(), [](const Tensor& a, const Tensor& b) {
-        return a.begin < b.begin;
-      });
-  std::sort(tensors.begin(), tensors.end(), [](const Tensor& a, const Tensor& b) {
-    return a.begin < b.begin;
-  });
-  std::uint64_t next = 0;
-  for (const Tensor& tensor : tensors) {
-    if (tensor.begin != next) {
-      throw not_a_model(name,
-                        "there is a gap or an overlap before the data of " + tensor.info.name());
-    }
-    next = tensor.end;
-  }
-  if (next != data_bytes) {
-    throw not_a_model(name,
-                      "its data section has " + std::to_string(data_bytes) +
-                          " bytes; its header declares " + std::to_string(next));
-  }
-  if (!ordered) {
-    throw not_a_model(
-        name,
+  stored.standardization = {take_numbers(stored, kMeanKey), take_numbers(stored, kDeviationKey)};
+  const std::vector<std::string> order = check_layout(stored.tensors, data);
+  ModelFile model = load_stored_model(std::move(stored), options);
+  std::vector<ml::Tensor> expected = stored_tensors(model);
+  std::erase_if(expected, [](const ml::Tensor& tensor) { return tensor.data.empty(); });
+  if (!std::ranges::equal(expected, order, {}, &ml::Tensor::name)) {
+    throw invalid_input(
         "the order of the tensors in its data section is not supported; store them by layer, "
         "with each weight before its bias");
   }
+  return model;
+} catch (const Error& error) {
+  throw not_a_model(name, error.what());
 }
 
 }  // namespace
 
+Error not_a_model(const std::string& name, const std::string& why) {
+  return invalid_input(name + ": is not a model: " + plain_line(why));
+}
+
 std::string encode_model_header(const ModelFile& model) {
-  GRADMILL_CHECK(model.members == 0 || ml::parameter_count(model.topology) != 0);
   json header = json::object();
   std::uint64_t begin = 0;
-  for (const TensorInfo& tensor : tensors_of(model)) {
-    header[tensor.name()] = {{"dtype", dtype_of(model.precision)},
-                             {"shape", tensor.shape},
-                             {"data_offsets", json::array({begin, begin + tensor.bytes()})}};
+  for (const ml::Tensor& tensor : stored_tensors(model)) {
+    header[tensor.name] = {{"dtype", kDtypes.at(static_cast<std::size_t>(tensor.type))},
+                           {"shape", tensor.shape},
+                           {"data_offsets", json::array({begin, begin + tensor.bytes()})}};
     begin += tensor.bytes();
   }
-  if (model.backbone) {
-    for (const auto& [key, bytes] : model.backbone->tensors) {
-      header[key] = {{"dtype", "U8"},
-                     {"shape", json::array({bytes.size()})},
-                     {"data_offsets", json::array({begin, begin + bytes.size()})}};
-      begin += bytes.size();
-    }
-  }
-  std::map<std::string, std::string> metadata = metadata_with_members(model);
-  if (!model.standardization.empty()) {
-    metadata[kMeanKey] = json(model.standardization.mean).dump();
-    metadata[kDeviationKey] = json(model.standardization.deviation).dump();
-  }
-  if (!metadata.empty()) {
-    header[kMetadataKey] = metadata;
+  json& metadata = header[kMetadataKey] = stored_metadata(model);
+  if (!model.problem.standardization.empty()) {
+    metadata[kMeanKey] = json(model.problem.standardization.mean).dump();
+    metadata[kDeviationKey] = json(model.problem.standardization.deviation).dump();
   }
   std::string text;
   try {
@@ -255,17 +211,23 @@ std::string encode_model_header(const ModelFile& model) {
   return std::string(prefix.data(), prefix.size()) + text;
 }
 
-std::optional<ml::Activation> activation_of(const ModelFile& model, const std::string& name) {
-  const auto text = model.metadata.find("activation");
-  if (text == model.metadata.end()) {
-    return std::nullopt;
+std::vector<std::string_view> data_section(const ModelFile& model) {
+  std::vector<std::string_view> parts;
+  for (const ml::Tensor& tensor : stored_tensors(model)) {
+    parts.push_back(tensor.data);
   }
-  const auto& names = ml::kActivationNames;
-  const auto found = std::find(names.begin(), names.end(), text->second);
-  if (found == names.end()) {
-    throw not_a_model(name, "its activation " + in_quotes(text->second) + " is not supported");
+  return parts;
+}
+
+SharedBytes encode_model_file(const ModelFile& model) {
+  BlobBuffer file = model.backbone ? BlobBuffer(temporary_directory()) : BlobBuffer();
+  const std::string header = encode_model_header(model);
+  file.reserve(header.size() + ml::parameters_size(model.members));
+  file.append(header);
+  for (const std::string_view part : data_section(model)) {
+    file.append(part);
   }
-  return static_cast<ml::Activation>(found - names.begin());
+  return file.finish();
 }
 
 std::vector<std::string> numbered_labels(std::uint32_t classes) {
@@ -277,12 +239,19 @@ std::vector<std::string> numbered_labels(std::uint32_t classes) {
 }
 
 std::vector<std::string> labels_of(const ModelFile& model) {
-  if (!ml::has_classes(objective_of(model.metadata, "the model file"))) {
+  if (!ml::has_classes(model.problem.objective)) {
     return {};
   }
   const std::uint32_t classes =
-      model.topology.units.empty() ? model.backbone->classes : model.topology.classes();
-  std::vector<std::string> labels = labels_from_metadata(model);
+      model.members.empty() ? model.backbone->classes : model.problem.outputs;
+  std::vector<std::string> labels;
+  if (const std::string list = model.metadata_value("labels"); !list.empty()) {
+    try {
+      parse_metadata_list(list, "the model file's list of labels").get_to(labels);
+    } catch (const json::exception&) {
+      throw invalid_input("the model file's class labels are not a list of strings");
+    }
+  }
   if (labels.empty()) {
     return numbered_labels(classes);
   }
@@ -300,110 +269,18 @@ std::vector<std::string> labels_of(const ModelFile& model) {
   return labels;
 }
 
-bool convert_logistic_to_softmax(ModelFile& model, const std::string& name) {
-  if (model.backbone || model.topology.outputs() != 1 || model.members != 1 ||
-      !model.specs.empty() || !ml::has_classes(objective_of(model.metadata, name)) ||
-      model.metadata_value("format").starts_with("gradmill")) {
-    return false;
-  }
-  const ml::LayerView last = ml::layer_views(model.topology).back();
-  const std::size_t element = ml::element_bytes(model.precision);
-  model.parameters.insert(last.bias * element, element, '\0');
-  model.parameters.insert(last.weight * element, last.in * element, '\0');
-  model.topology.units.back() = 2;
-  model.metadata.erase("topology");
-  return true;
-}
-
-ml::Network network_of(ModelFile model) {
-  if (!model.has_mlp()) {
-    throw invalid_input("the model is a pretrained network, not an MLP");
-  }
-  const std::optional<ml::Activation> activation = activation_of(model, "the model");
-  if (!activation) {
-    throw invalid_input("the model's metadata does not specify an activation function");
-  }
-  return {.topology = std::move(model.topology),
-          .objective = objective_of(model.metadata, "the model"),
-          .activation = *activation,
-          .precision = model.precision,
-          .standardization = std::move(model.standardization),
-          .parameters = std::move(model.parameters),
-          .returns_all_probabilities = model.members > 1 || model.backbone ||
-                                       model.metadata.contains("encoder") || !model.specs.empty(),
-          .specs = std::move(model.specs)};
-}
-
-namespace {
-
-void read_mlp(ModelFile& model,
-              std::vector<Tensor> tensors,
-              std::string_view data,
-              const std::string& name) {
-  read_members(model, sort_into_file_order(tensors), name);
-  check_layout(tensors, data.size(), name);
-  if (const auto wrong = find_non_finite(data, model.precision)) {
-    throw not_a_model(name, "parameter " + std::to_string(*wrong) + " is not finite");
-  }
-  model.standardization =
-      take_standardization(model.metadata, standardized_columns(model, name), name);
-  model.parameters = data;
-}
-
-/// Decodes a file without taking ownership of its backbone's tensors.
-ModelFile parse_model(std::string_view bytes, const std::string& name) {
-  std::uint64_t length = 0;
-  if (bytes.size() < kLengthBytes) {
-    throw not_a_model(name, "it has only " + std::to_string(bytes.size()) + " bytes");
-  }
-  std::memcpy(&length, bytes.data(), sizeof length);
-  if (length > bytes.size() - kLengthBytes || length > kHeaderBytesMax) {
-    throw not_a_model(name,
-                      "the declared header length is " + std::to_string(length) + " of its " +
-                          std::to_string(bytes.size()) +
-                          " bytes: the file is truncated, has an oversized header, or is not in "
-                          "safetensors format");
-  }
-  json header =
-      parse_strict_json(bytes.substr(kLengthBytes, length), name + ": is not a model: its header");
-  std::string_view data = bytes.substr(kLengthBytes + length);
-
-  ModelFile model;
-  if (auto network = take_backbone_tensors(header, data, name); !network.empty()) {
-    model.backbone.emplace().tensors = std::move(network);
-  }
-  std::vector<Tensor> tensors;
-  for (const auto& [key, value] : header.items()) {
-    if (key == kMetadataKey) {
-      model.metadata = to_string_map(value, name + ": is not a model: its metadata");
-      check_model_format(model.metadata, name);
-    } else {
-      tensors.push_back(read_tensor(key, value, name));
-    }
-  }
-  if (model.backbone && tensors.empty() && data.empty()) {
-    model.members = 0;
-  } else {
-    read_mlp(model, std::move(tensors), data, name);
-  }
-  if (model.backbone) {
-    describe_backbone(model, name);
-  }
-  return model;
-}
-
-}  // namespace
-
 ModelFile decode_model(std::string_view bytes, const std::string& name) {
-  ModelFile model = parse_model(bytes, name);
+  ModelFile model = parse_model(bytes, name, {});
   if (model.backbone) {
     return decode_model(share_bytes(std::string(bytes)), name);
   }
   return model;
 }
 
-ModelFile decode_model(const SharedBytes& bytes, const std::string& name) {
-  ModelFile model = parse_model(*bytes, name);
+ModelFile decode_model(const SharedBytes& bytes,
+                       const std::string& name,
+                       const ImportOptions& options) {
+  ModelFile model = parse_model(*bytes, name, options);
   if (model.backbone) {
     model.backbone->file = bytes;
   }

@@ -1,23 +1,22 @@
 #include "model/formats/npz_file.h"
 
+#include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <utility>
 #include <vector>
 
 #include <nlohmann/json.hpp>
 
-#include "base/check.h"
 #include "base/error.h"
 #include "base/formats/npy_array.h"
 #include "base/formats/strict_json.h"
 #include "base/formats/text.h"
 #include "base/formats/zip_archive.h"
 #include "ml/parameter_bytes.h"
-#include "model/formats/model_members.h"
-#include "model/formats/model_tensors.h"
+#include "model/formats/stored_model.h"
 
 namespace gradmill::formats {
 namespace {
@@ -28,21 +27,10 @@ constexpr std::string_view kNpyExtension = ".npy";
 constexpr const char* kMean = "mean";
 constexpr const char* kDeviation = "std";
 constexpr const char* kMetadata = "metadata";
-constexpr std::size_t kArraysMax = 2 * ml::kLayersMax * ml::kMembersMax + 3;
+constexpr std::size_t kArraysMax = 16 * kFileMembersMax + 3;
 constexpr std::size_t kCharacterBytes = 4;  // NumPy stores Unicode strings as UTF-32.
-
-std::string numpy_dtype(ml::Precision precision) {
-  return precision == ml::Precision::kFloat ? "<f4" : "<f8";
-}
-
-std::optional<ml::Precision> precision_of(const std::string& dtype) {
-  for (const ml::Precision precision : {ml::Precision::kFloat, ml::Precision::kDouble}) {
-    if (dtype == numpy_dtype(precision)) {
-      return precision;
-    }
-  }
-  return std::nullopt;
-}
+// Indexed by ml::TensorType.
+constexpr std::array<const char*, 4> kNumpyDtypes = {"<f4", "<f8", "<i4", "|u1"};
 
 ZipContent content(const std::string& array,
                    const std::string& dtype,
@@ -70,43 +58,28 @@ std::string to_utf32_json(const std::map<std::string, std::string>& metadata) {
   return wide;
 }
 
-/// Returns the prefix for error messages about `array` in the file `name`.
-std::string error_prefix(const std::string& name, std::string_view array) {
-  return name + ": is not a model: " + std::string(array);
+/// Returns a view of `array`, whose bytes move to `stored`.
+ml::Tensor read_array(NpyArray array, const std::string& key, StoredModel& stored) {
+  const auto dtype = std::ranges::find(kNumpyDtypes, array.dtype);
+  if (dtype == kNumpyDtypes.end()) {
+    throw invalid_input(key + " has dtype " + in_quotes(array.dtype) +
+                        "; store weights as <f4 or <f8");
+  }
+  const auto type = static_cast<ml::TensorType>(dtype - kNumpyDtypes.begin());
+  check_elements(array, ml::element_bytes(type), key);
+  const std::string_view bytes = stored.buffers.emplace_back(std::move(array.bytes));
+  return {key, type, array.shape, bytes.substr(array.header_bytes)};
 }
 
-ml::Precision check_numbers(const NpyArray& array, const std::string& what) {
-  const auto precision = precision_of(array.dtype);
-  if (!precision) {
-    throw invalid_input(what + " has dtype " + in_quotes(array.dtype) +
-                        "; <f4 and <f8 are supported");
+std::vector<double> read_vector(const ml::Tensor& tensor) {
+  check_finite(tensor);
+  if (tensor.type == ml::TensorType::kDouble) {
+    return ml::parameters_from<double>(tensor.data);
   }
-  check_elements(array, ml::element_bytes(*precision), what);
-  if (const auto wrong = find_non_finite(array.data(), *precision)) {
-    throw invalid_input(what + " has a non-finite value at index " + std::to_string(*wrong));
+  if (tensor.type != ml::TensorType::kFloat) {
+    throw invalid_input(tensor.name + " needs dtype <f4 or <f8");
   }
-  return *precision;
-}
-
-/// A model tensor together with the .npy array that holds its data.
-struct NpzTensor {
-  TensorInfo info;
-  NpyArray array;
-};
-
-NpzTensor read_tensor(NpyArray array, std::string_view key, const std::string& name) {
-  NpzTensor tensor{.info = parse_tensor_name(key, name), .array = {}};
-  set_shape(tensor.info, array.shape, name);
-  tensor.info.precision = check_numbers(array, error_prefix(name, key));
-  tensor.array = std::move(array);
-  return tensor;
-}
-
-std::vector<double> read_vector(const NpyArray& array, const std::string& what) {
-  if (check_numbers(array, what) == ml::Precision::kDouble) {
-    return ml::parameters_from<double>(array.data());
-  }
-  const std::vector<float> values = ml::parameters_from<float>(array.data());
+  const std::vector<float> values = ml::parameters_from<float>(tensor.data);
   return {values.begin(), values.end()};
 }
 
@@ -146,31 +119,33 @@ std::map<std::string, std::string> read_metadata(const NpyArray& array, const st
   return metadata;
 }
 
-void check_standardization(const ml::Standardization& standardization,
-                           std::size_t columns,
-                           const std::string& name) {
-  if (standardization.mean.size() != standardization.deviation.size()) {
-    throw not_a_model(name, "mean and std do not have the same shape, or one is missing");
+StoredModel read_arrays(const ZipReader& zip, const std::string& name) {
+  StoredModel stored;
+  for (std::size_t i = 0; i < zip.entries().size(); ++i) {
+    std::string bytes = zip.read(i);
+    try {
+      const std::string& file = zip.entries()[i].name;
+      if (!file.ends_with(kNpyExtension)) {
+        throw invalid_input(in_quotes(file) + " is not a .npy file");
+      }
+      const std::string key = file.substr(0, file.size() - kNpyExtension.size());
+      check_tensor_name(key);
+      NpyArray array = parse_npy(std::move(bytes), key);
+      if (key == kMetadata) {
+        stored.metadata = read_metadata(array, key);
+      } else if (key == kMean || key == kDeviation) {
+        auto& [mean, deviation] = stored.standardization;
+        (key == kMean ? mean : deviation) = read_vector(read_array(std::move(array), key, stored));
+      } else if (key.starts_with("backbone.")) {
+        throw invalid_input("a pretrained network can be stored only as .safetensors");
+      } else {
+        stored.tensors.push_back(read_array(std::move(array), key, stored));
+      }
+    } catch (const Error& error) {
+      throw not_a_model(name, error.what());
+    }
   }
-  if (!standardization.empty() && standardization.mean.size() != columns) {
-    throw not_a_model(name, "mean and std need shape (" + std::to_string(columns) + ",)");
-  }
-  check_deviation(standardization.deviation, name);
-}
-
-/// Concatenates the tensors' data. Consumes the tensors, because a model may be large.
-std::string concatenate_data(std::vector<NpzTensor> tensors) {
-  std::size_t bytes = 0;
-  for (const NpzTensor& tensor : tensors) {
-    bytes += tensor.array.data().size();
-  }
-  std::string data;
-  data.reserve(bytes);
-  for (NpzTensor& tensor : tensors) {
-    data += tensor.array.data();
-    tensor.array = {};
-  }
-  return data;
+  return stored;
 }
 
 }  // namespace
@@ -179,63 +154,34 @@ std::string encode_npz(const ModelFile& model) {
   if (model.backbone) {
     throw invalid_input("a model with a pretrained network can be exported only as .safetensors");
   }
-  GRADMILL_CHECK(ml::parameter_count(model.topology) != 0);
-  const std::string dtype = numpy_dtype(model.precision);
-  std::string_view data = model.parameters;
   std::vector<ZipContent> contents;
-  for (const TensorInfo& tensor : tensors_of(model)) {
-    GRADMILL_CHECK(tensor.bytes() <= data.size());
-    contents.push_back(content(tensor.name(),
-                               dtype,
-                               {tensor.shape.begin(), tensor.shape.end()},
-                               data.substr(0, tensor.bytes())));
-    data.remove_prefix(tensor.bytes());
+  for (const auto& [name, type, shape, data] : stored_tensors(model)) {
+    contents.push_back(content(name, kNumpyDtypes.at(static_cast<std::size_t>(type)), shape, data));
   }
-  if (!model.standardization.empty()) {
-    const auto& [mean, deviation] = model.standardization;
+  if (!model.problem.standardization.empty()) {
+    const auto& [mean, deviation] = model.problem.standardization;
     contents.push_back(content(kMean, "<f8", {mean.size()}, bytes_of(mean)));
     contents.push_back(content(kDeviation, "<f8", {deviation.size()}, bytes_of(deviation)));
   }
-  std::string text;
-  if (const auto metadata = metadata_with_members(model); !metadata.empty()) {
-    text = to_utf32_json(metadata);
-    contents.push_back(
-        content(kMetadata, "<U" + std::to_string(text.size() / kCharacterBytes), {}, text));
-  }
+  const std::string text = to_utf32_json(stored_metadata(model));
+  contents.push_back(
+      content(kMetadata, "<U" + std::to_string(text.size() / kCharacterBytes), {}, text));
   return write_zip(contents);
 }
 
-ModelFile decode_npz(std::string_view bytes, const std::string& name) {
-  const ZipReader zip(bytes, kArraysMax, name + ": is not a model:");
-  ModelFile model;
-  std::vector<NpzTensor> tensors;
-  for (std::size_t i = 0; i < zip.entries().size(); ++i) {
-    const std::string& file = zip.entries()[i].name;
-    if (!file.ends_with(kNpyExtension)) {
-      throw not_a_model(name, in_quotes(file) + " is not a .npy file");
-    }
-    const std::string key = file.substr(0, file.size() - kNpyExtension.size());
-    const bool vector = key == kMean || key == kDeviation;
-    if (!vector && key != kMetadata) {
-      // Validate the name now, because the error messages below include it unescaped.
-      static_cast<void>(parse_tensor_name(key, name));
-    }
-    const std::string what = error_prefix(name, key);
-    NpyArray array = parse_npy(zip.read(i), what);
-    if (vector) {
-      auto& [mean, deviation] = model.standardization;
-      (key == kMean ? mean : deviation) = read_vector(array, what);
-    } else if (key == kMetadata) {
-      model.metadata = read_metadata(array, what);
-      check_model_format(model.metadata, name);
-    } else {
-      tensors.push_back(read_tensor(std::move(array), key, name));
-    }
+ModelFile decode_npz(std::string_view bytes,
+                     const std::string& name,
+                     const ImportOptions& options) {
+  StoredModel stored = read_arrays(ZipReader(bytes, kArraysMax, name + ": is not a model:"), name);
+  try {
+    return load_stored_model(std::move(stored), options);
+  } catch (const Error& error) {
+    throw not_a_model(name, error.what());
   }
-  read_members(model, sort_into_file_order(tensors), name);
-  check_standardization(model.standardization, standardized_columns(model, name), name);
-  model.parameters = concatenate_data(std::move(tensors));
-  return model;
+}
+
+bool is_gradmill_npz(std::string_view bytes) {
+  return read_arrays(ZipReader(bytes, kArraysMax, ""), "").take("format").starts_with("gradmill ");
 }
 
 }  // namespace gradmill::formats

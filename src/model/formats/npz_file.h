@@ -1,7 +1,7 @@
 // Models in NumPy's .npz format, which numpy.load() can open without pickle. The archive contains:
-//   - `layers.N.weight` [out, in] and `layers.N.bias` [out], of dtype <f4 or <f8;
+//   - the members' tensors, named as in a safetensors file;
 //   - `mean` and `std`, of dtype <f8, if the features are standardized;
-//   - `metadata`, a scalar string that holds ModelFile::metadata as a JSON object.
+//   - `metadata`, a scalar string that holds the metadata as a JSON object.
 #pragma once
 
 #include <string>
@@ -18,9 +18,15 @@ namespace gradmill::formats {
 /// Parses and validates a model written by encode_npz() or numpy.savez(). Safe for untrusted input:
 /// sizes are checked against the file before memory is allocated.
 ///
-/// Tensors must be uncompressed, little-endian, row-major, finite and of one dtype. The metadata
-/// and standardization are optional, so the caller must handle a missing activation function.
+/// Tensors must be uncompressed, little-endian, row-major and finite. The metadata and
+/// standardization are optional.
 /// Throws Error(kInvalidInput), prefixed with the file name `name`, if the file is invalid.
-[[nodiscard]] ModelFile decode_npz(std::string_view bytes, const std::string& name);
+[[nodiscard]] ModelFile decode_npz(std::string_view bytes,
+                                   const std::string& name,
+                                   const ImportOptions& options = {});
+
+/// Returns whether a release of gradmill wrote the archive. Throws Error(kInvalidInput) if it is
+/// malformed.
+[[nodiscard]] bool is_gradmill_npz(std::string_view bytes);
 
 }  // namespace gradmill::formats

@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
-#include "model/formats/model_tensors.h"
-#include "model/mlp_model.h"
+#include "model/ensemble_model.h"
+#include "model/formats/stored_model.h"
 #include "model/pretrained/backbone_runner.h"
 #include "model/tabular_model.h"
 
@@ -31,7 +31,7 @@ std::optional<RowError> embed_table_row(BackboneRunner::Session& session,
   const std::size_t encoded = signature.encoder.features();
   if (parts.size() != 1 + signature.text_columns.size() ||
       parts[0].bytes.size() != encoded * sizeof(float) ||
-      formats::find_non_finite(parts[0].bytes, ml::Precision::kFloat)) {
+      formats::find_non_finite(parts[0].bytes, ml::TensorType::kFloat)) {
     return RowError::kUnreadable;
   }
   std::ranges::copy(parts[0].bytes, reinterpret_cast<char*>(features.data()));
@@ -152,15 +152,15 @@ class PretrainedModel final : public TabularModel {
 
 }  // namespace
 
-std::shared_ptr<const Model> load_pretrained(formats::ModelFile file, Signature signature) {
+std::shared_ptr<const Model> load_pretrained(const formats::ModelFile& file, Signature signature) {
   std::shared_ptr<const BackboneRunner> runner = BackboneRunner::shared(file);
   std::uint32_t width = signature.labels.empty()
                             ? signature.backbone->embedding
                             : static_cast<std::uint32_t>(signature.labels.size());
   std::shared_ptr<const Model> head;
-  if (file.has_mlp()) {
-    width = file.row_width();
-    head = load_mlp(std::move(file), {}, Probabilities::kAsServed);
+  if (!file.members.empty()) {
+    width = file.problem.row_width;
+    head = load_ensemble(file, {}, Probabilities::kAsServed);
   }
   return std::make_shared<const PretrainedModel>(
       std::move(signature), std::move(runner), width, std::move(head));

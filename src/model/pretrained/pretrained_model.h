@@ -8,7 +8,7 @@
 namespace gradmill::model {
 
 /// Loads a model file that has a backbone, given its signature. Starts no worker process.
-[[nodiscard]] std::shared_ptr<const Model> load_pretrained(formats::ModelFile file,
+[[nodiscard]] std::shared_ptr<const Model> load_pretrained(const formats::ModelFile& file,
                                                            Signature signature);
 
 }  // namespace gradmill::model

@@ -15,6 +15,7 @@
 #include "coordinator/serving/remote_predictor.h"
 #include "ml/train_shard.h"
 #include "model/formats/model_file.h"
+#include "model/formats/small_model.h"
 #include "net/rpc/server.h"
 
 namespace gradmill::coordinator {
@@ -41,10 +42,8 @@ class NodeConnection : public testing::Test {
     ml::TrainingConfig rule;
     rule.topology.units = {2, hidden_units, hidden_units, 2};
     rule.seed = seed;
-    formats::ModelFile model;
-    model.topology = rule.topology;
-    model.metadata["activation"] = "relu";
-    return make_blob(formats::encode_model_header(model) + ml::initial_parameter_bytes(rule));
+    return make_blob(
+        formats::file_bytes(formats::mlp_model(rule, ml::initial_parameter_bytes(rule))));
   }
   /// Runs a task that predicts `rows`.
   static AttemptOutcome run(NodeLink& link,

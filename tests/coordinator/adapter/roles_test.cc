@@ -25,6 +25,7 @@
 #include "coordinator/serving/registered_models.h"
 #include "ml/train_shard.h"
 #include "model/formats/model_file.h"
+#include "model/formats/small_model.h"
 #include "net/rpc/connection.h"
 #include "net/rpc/server.h"
 #include "wire/description.h"
@@ -241,11 +242,9 @@ TEST_F(Roles, AViewerGetsModelsAndResultsAndNoData) {
   specification_.training().rounds = 1;
   submit("trained", specification_);
   const BlobRef weights = result_of(finish("trained"));
-  formats::ModelFile model;
-  model.topology = specification_.training().rule.topology;
-  model.metadata["activation"] = "relu";
-  const Blob file = make_blob(formats::encode_model_header(model) +
-                              ml::initial_parameter_bytes(specification_.training().rule));
+  const ml::TrainingConfig& rule = specification_.training().rule;
+  const Blob file =
+      make_blob(formats::file_bytes(formats::mlp_model(rule, ml::initial_parameter_bytes(rule))));
   coordinator_->blobs().put(file);
   const ModelVersion version = coordinator_->models().import_version("letters", file.ref);
   const Blob rows = shard(99);  // Of a prediction job.

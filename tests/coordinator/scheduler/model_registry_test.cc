@@ -14,7 +14,9 @@ namespace {
 ModelVersion version_of(const std::string& model, std::optional<double> error, char content = 'x') {
   ModelVersion version;
   version.model = model;
-  version.topology.units = {16, 24, 26};
+  version.row_width = 16;
+  version.outputs = 26;
+  version.members = {{"mlp", {"16-24-26"}, 1, 1}};
   version.file = {sha256(std::string(1, content)), 1};
   version.lineage.validation_error = error;
   version.lineage.rule = {{"optimizer", "adam"}};
@@ -106,7 +108,7 @@ TEST_F(ModelRegistryTest, PromotesAModelOfOtherDataOnlyByForce) {
 TEST_F(ModelRegistryTest, PromotesAcrossBackbonesButNotAcrossKindsOfInput) {
   const auto add_head = [&](InputKind input, std::uint32_t width, double error) {
     ModelVersion version = version_of("head", error);
-    version.topology.units.front() = width;
+    version.row_width = width;
     version.backbone = BackboneInfo{.input = input, .embedding = width};
     version.has_encoder = input != InputKind::kImage;
     registry_.add(version);

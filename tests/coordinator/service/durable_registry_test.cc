@@ -1,7 +1,6 @@
 #include "coordinator/service/durable_registry.h"
 
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -19,7 +18,7 @@
 #include "ml/shard.h"
 #include "model/formats/model_file.h"
 #include "model/formats/shard_blob.h"
-#include "protocol/model_metadata.h"
+#include "model/formats/small_model.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -116,7 +115,7 @@ TEST_F(DurableRegistryTest, ASuccessAndItsVersionAreOneCommit) {
   const std::optional<Blob> file = registry_.file(version->file);
   ASSERT_TRUE(file);
   EXPECT_EQ(file->ref, version->file);
-  EXPECT_EQ(formats::decode_model(*file->bytes, "file").parameters, *weights_.bytes);
+  EXPECT_EQ(formats::parameters_of(formats::decode_model(*file->bytes, "file")), *weights_.bytes);
 }
 
 TEST_F(DurableRegistryTest, AJobWithoutAVersionRegistersNone) {
@@ -222,8 +221,7 @@ TEST_F(ModelBuildingTest, AnExportedFileIsImportedWithItsLineage) {
   EXPECT_EQ(imported.model, "other");
   EXPECT_EQ(imported.file, built.version.file);
   EXPECT_EQ(imported.parameters, built.version.parameters);
-  EXPECT_EQ(imported.topology, built.version.topology);
-  EXPECT_EQ(imported.activation, built.version.activation);
+  EXPECT_EQ(imported.members, built.version.members);
   EXPECT_EQ(imported.lineage.data_digest, built.version.lineage.data_digest);
   EXPECT_EQ(imported.lineage.round, 2U);
   EXPECT_EQ(imported.lineage.rule, built.version.lineage.rule);
@@ -233,7 +231,7 @@ TEST_F(ModelBuildingTest, AnImportKeepsTheSelectionMetric) {
   formats::ModelFile file = formats::decode_model(*build().file.bytes, "the file");
   const auto metric_imported = [&](const std::string& said) {
     file.metadata["hyperparameters"] = "optimizer adam, metric " + said;
-    const Blob blob = make_blob(formats::encode_model_header(file) + file.parameters);
+    const Blob blob = make_blob(formats::file_bytes(file));
     return imported_version("other", blob, kEnded).version.lineage.metric;
   };
   EXPECT_EQ(metric_imported("balanced_accuracy"), "balanced_accuracy");
@@ -241,12 +239,11 @@ TEST_F(ModelBuildingTest, AnImportKeepsTheSelectionMetric) {
   EXPECT_EQ(metric_imported("beauty"), "");
 }
 
-TEST_F(ModelBuildingTest, RejectsInconsistentMetadata) {
-  formats::ModelFile file;
-  file.topology = trained_.specification->training().rule.topology;
-  const auto refusal = [&](std::map<std::string, std::string> metadata) {
-    file.metadata = std::move(metadata);
-    const Blob blob = make_blob(formats::encode_model_header(file) + std::string(*weights_.bytes));
+TEST_F(ModelBuildingTest, RejectsInvalidLabels) {
+  formats::ModelFile file = formats::zero_model({2, 2});
+  const auto refusal = [&](const std::string& second) {
+    file.metadata["labels"] = R"(["a",")" + second + R"("])";
+    const Blob blob = make_blob(formats::file_bytes(file));
     try {
       static_cast<void>(imported_version("other", blob, kEnded));
     } catch (const Error& error) {
@@ -255,41 +252,13 @@ TEST_F(ModelBuildingTest, RejectsInconsistentMetadata) {
     }
     return std::string("accepted");
   };
-  EXPECT_EQ(refusal({}), "the model file does not specify its activation");
-  EXPECT_EQ(refusal({{"activation", "cosine"}}),
-            "the model file has the unknown activation 'cosine'");
-  const std::string topology = topology_text(file.topology);
-  EXPECT_EQ(refusal({{"activation", "tanh"}, {"topology", topology}}), "accepted");
-  EXPECT_EQ(refusal({{"activation", "tanh"}, {"topology", "16-24-26"}}),
-            "the model file declares the topology '16-24-26', but its tensors have the topology " +
-                topology);
-  const std::uint32_t classes = file.topology.classes();
-  EXPECT_EQ(refusal({{"activation", "tanh"}, {"class_labels", "a,b,c,d,e,f,g"}}),
-            "the model file has 7 class labels, but its output layer has " +
-                std::to_string(classes) + " classes");
-  std::string twice = "a,a";
-  for (std::uint32_t label = 2; label < classes; ++label) {
-    twice += "," + std::to_string(label);
-  }
-  EXPECT_EQ(refusal({{"activation", "tanh"}, {"class_labels", twice}}),
-            "the model file has the class label 'a' twice");
-  std::string long_one(1001, 'x');
-  for (std::uint32_t label = 1; label < classes; ++label) {
-    long_one += "," + std::to_string(label);
-  }
-  EXPECT_EQ(refusal({{"activation", "tanh"}, {"class_labels", long_one}}),
+  EXPECT_EQ(refusal(R"(b","c)"),
+            "the model file has 3 class labels, but its output layer has 2 classes");
+  EXPECT_EQ(refusal("a"), "the model file has the class label 'a' twice");
+  EXPECT_EQ(refusal(std::string(1001, 'x')),
             "the model has a class label of 1001 bytes; at most 1000 are allowed, so use a shorter "
             "label");
-  EXPECT_EQ(refusal({{"activation", "tanh"}, {"class_labels", long_one.substr(1)}}), "accepted");
-  for (const char* const label : {"", "a\n0", "\x1b[31m"}) {
-    std::string labels = label;
-    for (std::uint32_t other = 1; other < classes; ++other) {
-      labels += "," + std::to_string(other);
-    }
-    EXPECT_TRUE(refusal({{"activation", "tanh"}, {"class_labels", labels}})
-                    .ends_with(", which is empty or not plain text"))
-        << labels;
-  }
+  EXPECT_EQ(refusal(std::string(1000, 'x')), "accepted");
 }
 
 }  // namespace

@@ -16,9 +16,9 @@ ModelVersion trained() {
   version.model = "letters";
   version.file = {sha256("file"), 100};
   version.parameters = sha256("parameters");
-  version.topology.units = {16, 24, 2};
-  version.activation = ml::Activation::kSigmoid;
-  version.precision = ml::Precision::kDouble;
+  version.row_width = 16;
+  version.outputs = 2;
+  version.members = {{"mlp", {"16-24-2", {{"activation", "sigmoid"}}}, 1, 1}};
   version.standardized = true;
   version.labels = {"zero", "one"};
   version.lineage = {.job = "j",
@@ -60,9 +60,14 @@ TEST_F(ModelReportTest, DescribesATrainedVersion) {
                             {"aliases", {"champion"}},
                             {"created", "1970-01-01T00:00:01.000Z"},
                             {"validation_error", 0.25},
-                            {"topology", {16, 24, 2}},
+                            {"outputs", 2},
                             {"objective", "cross-entropy"},
-                            {"activation", "sigmoid"},
+                            {"member_groups",
+                             {{{"learner", "mlp"},
+                               {"topology", "16-24-2"},
+                               {"properties", {{"activation", "sigmoid"}}},
+                               {"count", 1},
+                               {"weight", 1}}}},
                             {"inputs", nlohmann::json::array()},
                             {"members", 1},
                             {"has_encoder", false},
@@ -75,7 +80,6 @@ TEST_F(ModelReportTest, DescribesATrainedVersion) {
                             {"split", ""},
                             {"row_width", 16},
                             {"backbone", nullptr},
-                            {"precision", "double"},
                             {"standardized", true},
                             {"labels", {"zero", "one"}},
                             {"file_sha256", sha("file")},

@@ -9,8 +9,10 @@
 #include <wire/coordinator_types.h>
 
 #include "coordinator/service/service_fixture.h"
+#include "ml/stump_member.h"
 #include "ml/train_shard.h"
 #include "model/formats/model_file.h"
+#include "model/formats/small_model.h"
 #include "model/model.h"
 
 namespace gradmill::coordinator {
@@ -19,11 +21,9 @@ namespace {
 class PredictionJobs : public ServiceTest {
  protected:
   PredictionJobs() {
-    formats::ModelFile model;
-    model.topology = specification_.training().rule.topology;
-    model.metadata["activation"] = "relu";
-    file_ = make_blob(formats::encode_model_header(model) +
-                      ml::initial_parameter_bytes(specification_.training().rule));
+    const ml::TrainingConfig& rule = specification_.training().rule;
+    file_ =
+        make_blob(formats::file_bytes(formats::mlp_model(rule, ml::initial_parameter_bytes(rule))));
     job_.shards = specification_.shards;
     PredictionPlan& plan = job_.plan.emplace<PredictionPlan>();
     plan.batch_rows = 7;
@@ -95,6 +95,31 @@ TEST_F(PredictionJobs, ReturnRowsInOrder) {
     EXPECT_EQ(status.prediction.rows_done, status.prediction.rows);
     EXPECT_NE(status.message.find("match their labels"), std::string::npos);
     expect_all("p");
+    reset();
+  }
+}
+
+TEST_F(PredictionJobs, ServeTheMembersOfAnyLearner) {
+  ml::StumpMember::register_kind();
+  formats::ModelFile model = formats::decode_model(file_.bytes, "m");
+  const std::uint32_t classes = model.problem.outputs;
+  std::vector<double> leaves(std::size_t{2} * classes);
+  leaves.front() = leaves.back() = 1;
+  const ml::WeightedMember stump = {std::make_shared<ml::StumpMember>(2, 4, leaves), 3};
+  const ml::WeightedMember network = model.members.front();
+  for (const bool is_mixed : {false, true}) {
+    model.members = is_mixed ? std::vector{stump, network} : std::vector{stump};
+    file_ = make_blob(formats::file_bytes(model));
+    job_.prediction()->model.file = file_.ref;
+    job_.prediction()->model.layout.probabilities = is_mixed ? classes : 0;
+    start("round-robin", {{0, Fault::kNone}});
+    predict("p");
+    expect_all("p");
+    const auto version = coordinator_->models().resolve("letters");
+    EXPECT_EQ(served_model_of(*version).layout, model::load_served_model(file_.bytes)->layout());
+    EXPECT_EQ(
+        version->members.front(),
+        (ml::MemberGroup{"stump", {"2 leaves", {{"threshold", "4"}}}, 1, is_mixed ? 0.75 : 1}));
     reset();
   }
 }

@@ -156,9 +156,10 @@ ModelAdded registered(const std::string& model, std::uint32_t version) {
   record.version.version = version;
   record.version.file = record.file.ref;
   record.version.parameters = sha256("parameters");
-  record.version.topology.units = {2, 3, 2};
-  record.version.activation = ml::Activation::kTanh;
-  record.version.precision = ml::Precision::kDouble;
+  record.version.row_width = 2;
+  record.version.outputs = 2;
+  record.version.members = {{"mlp", {"2-3-2", {{"activation", "tanh"}}}, 3, 0.75},
+                            {"stump", {"2 leaves"}, 1, 0.25}};
   record.version.standardized = true;
   record.version.labels = {"zero", "\xC3\xA4"};
   record.version.lineage = {.job = "a",

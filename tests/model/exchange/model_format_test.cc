@@ -49,9 +49,9 @@ TEST_F(ModelFormatTest, RoundTripsEachReadableFormat) {
   for (const char* const name : {"m.safetensors", "m.npz"}) {
     write_model_file(path(name), double_model());
     const ModelFile back = read_model_file(path(name));
-    EXPECT_EQ(back.topology, double_model().topology);
+    EXPECT_EQ(first_network(back).spec().topology, first_network(double_model()).spec().topology);
     EXPECT_EQ(back.metadata, double_model().metadata);
-    EXPECT_EQ(back.parameters, double_model().parameters);
+    EXPECT_EQ(parameters_of(back), parameters_of(double_model()));
   }
 }
 
@@ -64,10 +64,10 @@ TEST_F(ModelFormatTest, OnnxIsExportOnly) {
 
 TEST_F(ModelFormatTest, ErrorsNameTheFile) {
   ModelFile model = float_model();
-  model.metadata.clear();
-  EXPECT_EQ(error_of([&] { return write_model_file(path("m.onnx"), model), 0; }),
-            path("m.onnx") +
-                " cannot be written: the model does not specify its activation, which ONNX needs");
+  model.problem.standardization = {{1e300, 0, 0}, {1, 1, 1}};
+  EXPECT_EQ(
+      error_of([&] { return write_model_file(path("m.onnx"), model), 0; }),
+      path("m.onnx") + " cannot be written: a mean of the model is too large for ONNX in float");
   EXPECT_FALSE(std::filesystem::exists(path("m.onnx")));
   write_model_file(path("m.safetensors"), model);
   std::filesystem::rename(path("m.safetensors"), path("m.npz"));

@@ -1,6 +1,5 @@
 #include "model/exchange/onnx_file.h"
 
-#include <cstring>
 #include <map>
 #include <string>
 #include <vector>
@@ -12,6 +11,7 @@
 #include <onnx/shape_inference/implementation.h>
 
 #include "ml/parameter_bytes.h"
+#include "ml/stump_member.h"
 #include "model/formats/error_of.h"
 #include "model/formats/small_model.h"
 
@@ -51,7 +51,7 @@ std::map<std::string, std::vector<float>> tensors(const onnx::ModelProto& file) 
 
 ModelFile small_standardized_model() {
   ModelFile model = float_model();
-  model.standardization = {{0.5, -2, 0}, {1, 4, 0.1}};
+  model.problem.standardization = {{0.5, -2, 0}, {1, 4, 0.1}};
   return model;
 }
 
@@ -83,15 +83,14 @@ TEST(OnnxFile, StandardizesInItsGraph) {
 }
 
 TEST(OnnxFile, HasAnOperatorForEachActivation) {
-  const std::map<std::string, std::vector<std::string>> expected = {
-      {"relu", {"Gemm", "Relu", "Gemm", "Softmax"}},
-      {"tanh", {"Gemm", "Tanh", "Gemm", "Softmax"}},
-      {"sigmoid", {"Gemm", "Sigmoid", "Gemm", "Softmax"}},
-      {"ml-py", {"Gemm", "Gemm", "Softmax"}},
+  const std::map<ml::Activation, std::vector<std::string>> expected = {
+      {ml::Activation::kRelu, {"Gemm", "Relu", "Gemm", "Softmax"}},
+      {ml::Activation::kTanh, {"Gemm", "Tanh", "Gemm", "Softmax"}},
+      {ml::Activation::kSigmoid, {"Gemm", "Sigmoid", "Gemm", "Softmax"}},
+      {ml::Activation::kMlPy, {"Gemm", "Gemm", "Softmax"}},
   };
   for (const auto& [activation, types] : expected) {
-    ModelFile model = float_model();
-    model.metadata["activation"] = activation;
+    const ModelFile model = small_model<float>(1, activation);
     EXPECT_EQ(operators(checked(model)), types);
   }
 }
@@ -102,7 +101,7 @@ TEST(OnnxFile, PreservesWeightsExactly) {
                             ml::bytes_from<float>(held.at("layers.0.bias")) +
                             ml::bytes_from<float>(held.at("layers.1.weight")) +
                             ml::bytes_from<float>(held.at("layers.1.bias"));
-  EXPECT_EQ(block, float_model().parameters);
+  EXPECT_EQ(block, parameters_of(float_model()));
   // A double n / 7 rounds to what dividing in float gives.
   EXPECT_EQ(tensors(checked(double_model())), held);
 }
@@ -117,17 +116,14 @@ TEST(OnnxFile, IncludesTheModelMetadata) {
 }
 
 TEST(OnnxFile, SupportsTheDeepestTopology) {
-  ModelFile model;
-  model.topology.units.assign(65, 1);
-  model.parameters.assign(std::size_t{64} * 2 * sizeof(float), '\0');
-  model.metadata = {{"activation", "relu"}};
+  const ModelFile model = zero_model(std::vector<std::uint32_t>(65, 1));
   EXPECT_EQ(checked(model).graph().node_size(), 64 + 63 + 1);
 }
 
 // For dates, IDs or counters, rounding the mean to float costs much of a standard deviation.
 TEST(OnnxFile, StandardizesFeaturesFarFromZeroExactly) {
   ModelFile model = small_standardized_model();
-  model.standardization.mean = {10'000'003.48, 0, 0};
+  model.problem.standardization.mean = {10'000'003.48, 0, 0};
   const onnx::ModelProto file = checked(model);
   EXPECT_THAT(operators(file), ElementsAre("Sub", "Sub", "Div", "Gemm", "Relu", "Gemm", "Softmax"));
   const float mean = tensors(file).at("mean")[0];
@@ -144,33 +140,33 @@ TEST(OnnxFile, RejectsValuesOutOfFloatRange) {
     return error_of([&] { return encode_onnx(model); });
   };
   ModelFile model = small_standardized_model();
-  model.standardization.mean[1] = 1e300;
+  model.problem.standardization.mean[1] = 1e300;
   EXPECT_EQ(refusal(model), "a mean of the model is too large for ONNX in float");
   model = small_standardized_model();
-  model.standardization.deviation[1] = 1e300;
+  model.problem.standardization.deviation[1] = 1e300;
   EXPECT_EQ(refusal(model), "a standard deviation of the model is too large for ONNX in float");
-  model.standardization.deviation[1] = 1e-300;
+  model.problem.standardization.deviation[1] = 1e-300;
   EXPECT_EQ(refusal(model), "a standard deviation of the model is too small for ONNX in float");
   model = float_model();
-  model.metadata["objective"] = "squared-error";
-  model.standardization = {std::vector<double>(7, 0), {1, 1, 1, 1, 1, 1, 1e-50}};
+  model.problem.objective = ml::Objective::kSquaredError;
+  model.problem.standardization = {std::vector<double>(7, 0), {1, 1, 1, 1, 1, 1, 1e-50}};
   EXPECT_EQ(refusal(model), "a standard deviation of the model is too small for ONNX in float");
-  model = double_model();
-  const double large = -1e39;
-  std::memcpy(&model.parameters[19 * sizeof large], &large, sizeof large);
+  model = small_model(-1e39);
   EXPECT_EQ(refusal(model), "layers.1.bias of the model is too large for ONNX in float");
 }
 
-TEST(OnnxFile, RejectsAMissingActivationOrInvalidMetadata) {
+TEST(OnnxFile, RejectsInvalidMetadata) {
   ModelFile model = float_model();
   model.metadata["classes"] = "\xFF";
   EXPECT_EQ(error_of([&] { return encode_onnx(model); }), "the metadata of the model is not UTF-8");
-  model.metadata.clear();
+}
+
+TEST(OnnxFile, NamesALearnerWithoutAnExporter) {
+  ModelFile model = mixed_model();
+  checked(model);
+  model.members.push_back({std::make_shared<ml::StumpMember>(0, 0, std::vector{1.0, 2.0})});
   EXPECT_EQ(error_of([&] { return encode_onnx(model); }),
-            "the model does not specify its activation, which ONNX needs");
-  model.metadata["activation"] = "gelu";
-  EXPECT_EQ(error_of([&] { return encode_onnx(model); }),
-            "the model: is not a model: its activation 'gelu' is not supported");
+            "ONNX export does not support the learner 'stump'; save the model as .safetensors");
 }
 
 }  // namespace

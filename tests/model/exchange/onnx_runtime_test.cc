@@ -11,7 +11,9 @@
 #include <nlohmann/json.hpp>
 #include <onnx/checker.h>
 
+#include "ml/mlp/mlp_member.h"
 #include "ml/parameter_bytes.h"
+#include "ml/predictor.h"
 #include "model/exchange/onnx_file.h"
 #include "table/date_text.h"
 #include "table/encode/encoder.h"
@@ -30,35 +32,30 @@ struct Trial {
   std::size_t unseen = 0;  ///< Number of trailing rows excluded when fitting the encoder.
 };
 
-/// Gives each member another link and weight, and another encoding of its ids.
-void vary_members(formats::ModelFile& model, const table::Encoder& encoder) {
+/// Gives member `n` its own link, width and encoding of ids.
+void vary_member(ml::TrainingConfig& config, std::uint32_t n, const table::Encoder& encoder) {
   using ml::InputEncoding;
   constexpr std::array kEncodings = {
       InputEncoding::kEmbedding, InputEncoding::kStatistics, InputEncoding::kOneHot};
-  for (std::uint32_t n = 0; n < model.members; ++n) {
-    ml::MemberSpec spec = {.inputs = encoder.input_layout(),
-                           .output = {static_cast<ml::Link>(n), -2, 2},
-                           .weight = n + 1.0};
-    spec.inputs.clip += static_cast<float>(n);
-    spec.inputs.statistics = 3;
-    for (ml::InputField& field : spec.inputs.fields) {
-      field.encoding = field.vocabulary > 0 ? kEncodings.at(n) : field.encoding;
-    }
-    spec.topology.units = {spec.inputs.dense_inputs(), 8 + n, model.topology.outputs()};
-    model.specs.push_back(spec);
+  config.output = {static_cast<ml::Link>(n), -2, 2};
+  config.inputs = encoder.input_layout();
+  config.inputs.clip += static_cast<float>(n);
+  config.inputs.statistics = 3;
+  for (ml::InputField& field : config.inputs.fields) {
+    field.encoding = field.vocabulary > 0 ? kEncodings.at(n) : field.encoding;
   }
-  model.topology = model.specs.front().topology;
+  config.topology.units = {config.inputs.dense_inputs(), 8 + n, config.topology.outputs()};
 }
 
 formats::ModelFile random_model(const table::Encoder& encoder,
                                 const table::Schema& schema,
                                 const Trial& trial) {
   formats::ModelFile model;
-  model.members = trial.members;
-  model.metadata = {{"activation", "tanh"}, {"encoder", encoder.text()}};
+  ml::TrainingConfig config = {.activation = ml::Activation::kTanh};
+  model.metadata = {{"encoder", encoder.text()}};
   const std::size_t target_count = schema.classes.empty() ? schema.targets.size() : 0;
   if (target_count > 0) {
-    model.metadata["objective"] = "squared-error";
+    config.objective = ml::Objective::kSquaredError;
   } else {
     json labels;
     for (const auto& frequency : schema.classes) {
@@ -66,23 +63,23 @@ formats::ModelFile random_model(const table::Encoder& encoder,
     }
     model.metadata["labels"] = labels.dump();
   }
-  model.topology.units = {static_cast<std::uint32_t>(encoder.features()),
-                          8,
-                          static_cast<std::uint32_t>(target_count + schema.classes.size())};
+  config.topology.units = {static_cast<std::uint32_t>(encoder.features()),
+                           8,
+                           static_cast<std::uint32_t>(target_count + schema.classes.size())};
   std::mt19937 random(1);
   std::uniform_real_distribution<float> draw(-0.5F, 0.5F);
-  if (encoder.is_compact()) {
-    vary_members(model, encoder);
+  model.problem = ml::problem_of(config);
+  for (std::uint32_t n = 0; n < trial.members; ++n) {
+    if (encoder.is_compact()) {
+      vary_member(config, n, encoder);
+    }
+    std::vector<float> weights(ml::network_bytes(config) / sizeof(float));
+    std::generate(weights.begin(), weights.end(), [&] { return draw(random); });
+    model.members.push_back({ml::make_mlp_member(config, ml::bytes_from<float>(weights)), n + 1.0});
   }
-  std::vector<float> weights;
-  for (std::uint32_t n = 0; n < model.members; ++n) {
-    weights.resize(weights.size() + model.spec(n).parameter_size());
-  }
-  std::generate(weights.begin(), weights.end(), [&] { return draw(random); });
-  model.parameters = ml::bytes_from<float>(weights);
   for (std::size_t n = 0; trial.standardizes && n < encoder.features() + target_count; ++n) {
-    model.standardization.mean.push_back(draw(random));
-    model.standardization.deviation.push_back(3 + draw(random));
+    model.problem.standardization.mean.push_back(draw(random));
+    model.problem.standardization.deviation.push_back(3 + draw(random));
   }
   return model;
 }
@@ -106,10 +103,10 @@ json raw_cell(const table::Table& data, const table::EncodedColumn& used, std::s
 json native_predictions(const formats::ModelFile& model,
                         const std::vector<float>& features,
                         std::size_t rows) {
-  const std::size_t width = model.topology.outputs();
+  const std::size_t width = model.problem.outputs;
   std::vector<double> outputs(rows * width);
-  ml::Predictor(std::make_shared<ml::PreparedNetwork>(formats::network_of(model)))
-      .predict_outputs({rows, model.row_width(), features.data()}, outputs.data());
+  ml::Predictor(model.problem, model.members)
+      .predict_outputs({rows, model.problem.row_width, features.data()}, outputs.data());
   json result = {{"rows", rows}, {"outputs", outputs}, {"labels", json::array()}};
   const std::vector<std::string> labels = formats::labels_of(model);
   for (std::size_t n = 0; n < rows && !labels.empty(); ++n) {
@@ -134,7 +131,8 @@ std::string compare(const table::Table& data, const Trial& trial) {
   EXPECT_TRUE(file.ParseFromString(bytes));
   onnx::checker::check_model(file);
   EXPECT_LT(file.graph().node_size(),
-            60 + 50 * std::ssize(model.specs) + 3 * file.graph().input_size());
+            60 + (encoder.is_compact() ? 50 * std::ssize(model.members) : 0) +
+                3 * file.graph().input_size());
 
   json expected = native_predictions(model, encoder.encode(data, rows), rows.size());
   std::string inputs;

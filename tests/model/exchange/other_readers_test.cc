@@ -14,7 +14,6 @@
 #include <opencv2/dnn.hpp>
 
 #include "base/durable_file.h"
-#include "ml/activation_name.h"
 #include "ml/evaluator.h"
 #include "ml/letters.h"
 #include "ml/predictor.h"
@@ -23,6 +22,7 @@
 #include "ml/training/server_optimizer.h"
 #include "model/exchange/model_format.h"
 #include "model/exchange/onnx_file.h"
+#include "model/formats/small_model.h"
 
 namespace gradmill::exchange {
 namespace {
@@ -76,11 +76,9 @@ ModelFile trained(const ml::TrainingConfig& rule) {
     const std::vector<ml::WeightedDelta> deltas = {{result.delta, letters()[k].rows}};
     weights = ml::server_step(weights, deltas, rule.precision, {}, k + 1, state);
   }
-  return {.topology = rule.topology,
-          .precision = rule.precision,
-          .standardization = rule.standardization,
-          .metadata = {{"activation", std::string(name_of(rule.activation))}, {"job", "\xC3\xA4"}},
-          .parameters = std::move(weights)};
+  ModelFile model = mlp_model(rule, weights);
+  model.metadata = {{"job", "\xC3\xA4"}};
+  return model;
 }
 
 /// Returns the shard's raw features as an OpenCV matrix.
@@ -114,7 +112,7 @@ void expect_same_classes(const ml::TrainingConfig& rule, double errors_max) {
   const std::string file = encode_onnx(model);
   cv::dnn::Net network = cv::dnn::readNetFromONNX(file.data(), file.size());
   EXPECT_EQ(network.getUnconnectedOutLayersNames(), std::vector<cv::String>{"probabilities"});
-  ml::Evaluator evaluator(rule, model.parameters, 1);
+  ml::Evaluator evaluator(rule, parameters_of(model), 1);
   double errors = 0;
   double differences = 0;
   for (const ml::Shard& shard : letters()) {
@@ -134,21 +132,13 @@ TEST(OpenCv, PredictsTheSameRegressionValues) {
   rule.activation = ml::Activation::kTanh;
   rule.standardization.mean.assign(18, 3);
   rule.standardization.deviation.assign(18, 7);
-  ModelFile model{.topology = rule.topology,
-                  .standardization = rule.standardization,
-                  .metadata = {{"activation", "tanh"}, {"objective", "squared-error"}},
-                  .parameters = ml::initial_parameter_bytes(rule)};
+  const ModelFile model = mlp_model(rule, ml::initial_parameter_bytes(rule));
   const std::string file = encode_onnx(model);
   cv::dnn::Net network = cv::dnn::readNetFromONNX(file.data(), file.size());
   const ml::Shard shard = letters().front();
   network.setInput(rows_of(shard), "features");
   const cv::Mat theirs = network.forward("predictions");
-  ml::Predictor predictor(std::make_shared<const ml::PreparedNetwork>(
-      ml::Network{.topology = model.topology,
-                  .objective = rule.objective,
-                  .activation = rule.activation,
-                  .standardization = model.standardization,
-                  .parameters = model.parameters}));
+  ml::Predictor predictor(model.problem, model.members);
   std::vector<double> ours(std::size_t{shard.rows} * 2);
   predictor.predict_outputs(
       {shard.rows, 16, std::get<std::vector<std::uint8_t>>(shard.values).data()}, ours.data());
@@ -193,9 +183,9 @@ TEST(NumPy, ReadsAndWritesCompatibleNpzFiles) {
                                 path("m.npz") + ' ' + path("m.safetensors") + ' ' +
                                 path("plain.npz");
     EXPECT_EQ(std::system(command.c_str()), 0);  // NOLINT(concurrency-mt-unsafe): one thread.
-    const ModelFile plain = read_model_file(path("plain.npz"));
-    EXPECT_EQ(plain.topology, model.topology);
-    EXPECT_EQ(plain.parameters, model.parameters);
+    const ModelFile plain = read_model_file(path("plain.npz"), {"relu"});
+    EXPECT_EQ(first_network(plain).spec().topology, first_network(model).spec().topology);
+    EXPECT_EQ(parameters_of(plain), parameters_of(model));
   }
   std::filesystem::remove_all(directory);
 }

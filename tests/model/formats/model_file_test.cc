@@ -34,9 +34,9 @@ std::string file_of(const std::string& header, const std::string& data) {
   return number_bytes(header.size()) + header + data;
 }
 
-std::string encode(const ModelFile& model) { return encode_model_header(model) + model.parameters; }
-
-ModelFile decode_file(std::string_view bytes) { return decode_model(bytes, "m"); }
+ModelFile decode_file(std::string_view bytes) {
+  return decode_model(share_bytes(std::string(bytes)), "m", {"relu"});
+}
 
 std::string file_error(const std::string& bytes) {
   std::string message = error_of([&] { return decode_file(bytes); });
@@ -55,21 +55,22 @@ std::string tiny_with(std::string_view from, std::string_view to) {
 }
 
 TEST(ModelFile, EncodesTheExpectedBytes) {
-  ModelFile model;
-  model.topology.units = {2, 1};
+  ModelFile model = zero_model({2, 1});
+  model.problem.target_min = 0;
   model.metadata = {{"round", "3"}};
-  model.parameters = std::string("\0\0\x80\x3F\0\0\0\x40\0\0\x80\xBF", 12);
   const std::string json =
-      R"({"__metadata__":{"round":"3"},)"
+      R"({"__metadata__":{"format":"gradmill 6",)"
+      R"("members":"[{\"learner\":\"mlp\",\"settings\":0,\"weight\":1.0}]",)"
+      R"("problem":"{\"multi_label\":false,\"objective\":\"cross-entropy\",\"outputs\":1,)"
+      R"(\"row_width\":2,\"target_min\":0.0}","round":"3","settings.0.activation":"relu"},)"
       R"("layers.0.bias":{"data_offsets":[8,12],"dtype":"F32","shape":[1]},)"
       R"("layers.0.weight":{"data_offsets":[0,8],"dtype":"F32","shape":[1,2]}})";
-  ASSERT_EQ(json.size(), 165);
-  EXPECT_EQ(encode_model_header(model), std::string("\xA8\0\0\0\0\0\0\0", 8) + json + "   ");
+  EXPECT_EQ(encode_model_header(model), file_of(json + std::string(-json.size() % 8, ' '), ""));
 }
 
 // Inspects the header without the JSON library, as an independent reader would.
 TEST(ModelFile, HeaderRecordsTensorOffsets) {
-  const std::string bytes = encode(float_model());
+  const std::string bytes = file_bytes(float_model());
   std::size_t length = 0;
   for (std::size_t i = 8; i-- > 0;) {
     length = length * 256 + static_cast<unsigned char>(bytes[i]);
@@ -95,51 +96,36 @@ TEST(ModelFile, HeaderRecordsTensorOffsets) {
 
 TEST(ModelFile, RoundTrips) {
   for (const ModelFile& model : {float_model(), double_model()}) {
-    const ModelFile back = decode_file(encode(model));
-    EXPECT_EQ(back.topology, model.topology);
-    EXPECT_EQ(back.precision, model.precision);
+    const ModelFile back = decode_file(file_bytes(model));
+    EXPECT_EQ(first_network(back).spec().topology, first_network(model).spec().topology);
     EXPECT_EQ(back.metadata, model.metadata);
-    EXPECT_EQ(back.parameters, model.parameters);
-    EXPECT_EQ(encode(back), encode(model));
+    EXPECT_EQ(parameters_of(back), parameters_of(model));
+    EXPECT_EQ(file_bytes(back), file_bytes(model));
   }
-}
-
-TEST(ModelFile, RejectsUnsupportedFormatVersion) {
-  ModelFile model = float_model();
-  for (const char* const format : {"gradmill 1", "pt"}) {
-    model.metadata["format"] = format;
-    EXPECT_EQ(decode_file(encode(model)).metadata, model.metadata);
-  }
-  model.metadata["format"] = "gradmill 2";
-  EXPECT_THAT(file_error(encode(model)),
-              EndsWith("its format is 'gradmill 2', but this release supports only 'gradmill 1', "
-                       "'gradmill 3', 'gradmill 4' and 'gradmill 5'"));
 }
 
 TEST(ModelFile, PreservesStandardizationExactly) {
   const ModelFile model = standardized_model();
-  const ModelFile back = decode_file(encode(model));
-  EXPECT_EQ(back.standardization, model.standardization);
+  const ModelFile back = decode_file(file_bytes(model));
+  EXPECT_EQ(back.problem.standardization, model.problem.standardization);
   EXPECT_EQ(back.metadata, model.metadata);
-  EXPECT_EQ(encode(back), encode(model));
-  EXPECT_THAT(encode(model), HasSubstr(R"("standardization_mean":"[0.1,-1e+300,0.0]")"));
-  EXPECT_TRUE(decode_file(encode(float_model())).standardization.empty());
+  EXPECT_EQ(file_bytes(back), file_bytes(model));
+  EXPECT_THAT(file_bytes(model), HasSubstr(R"("standardization_mean":"[0.1,-1e+300,0.0]")"));
+  EXPECT_TRUE(decode_file(file_bytes(float_model())).problem.standardization.empty());
 }
 
 TEST(ModelFile, StoresStandardizationForMaximumFeatureCount) {
-  ModelFile model;
-  model.topology.units = {65'536, 1};
-  model.parameters.assign(std::size_t{65'537} * sizeof(float), '\0');
-  model.standardization = {std::vector<double>(65'536, -1.2345678901234567e-300),
-                           std::vector<double>(65'536, 1.2345678901234567e-300)};
-  EXPECT_EQ(decode_file(encode(model)).standardization, model.standardization);
+  ModelFile model = zero_model({65'536, 1});
+  model.problem.standardization = {std::vector<double>(65'536, -1.2345678901234567e-300),
+                                   std::vector<double>(65'536, 1.2345678901234567e-300)};
+  EXPECT_EQ(decode_file(file_bytes(model)).problem.standardization, model.problem.standardization);
 }
 
 TEST(ModelFile, AcceptsNonCanonicalJsonLists) {
   ModelFile model = float_model();
   model.metadata["standardization_mean"] = " [0, -1 ,2E0]\n";
   model.metadata["standardization_deviation"] = "[1,2,3]";
-  EXPECT_EQ(decode_file(encode(model)).standardization,
+  EXPECT_EQ(decode_file(file_bytes(model)).problem.standardization,
             (ml::Standardization{{0, -1, 2}, {1, 2, 3}}));
 }
 
@@ -148,8 +134,7 @@ TEST(ModelFile, RejectsInvalidStandardization) {
                                  "null",
                                  "1,2,3",
                                  "[]",
-                                 "[1,2]",
-                                 "[1,2,3,4]",
+
                                  "[1,2,]",
                                  "[1,2,3",
                                  "[1,2,3]]",
@@ -166,44 +151,32 @@ TEST(ModelFile, RejectsInvalidStandardization) {
       model.metadata["standardization_mean"] = "[1,2,3]";
       model.metadata["standardization_deviation"] = "[1,2,3]";
       model.metadata[key] = list;
-      EXPECT_THAT(file_error(encode(model)),
-                  EndsWith("its metadata '" + key + "' is not a list of 3 finite numbers"))
+      EXPECT_THAT(file_error(file_bytes(model)),
+                  EndsWith("its metadata '" + key + "' is not a list of finite numbers"))
           << list;
     }
   }
   ModelFile model = float_model();
   model.metadata["standardization_mean"] = "[1,2,3]";
-  EXPECT_THAT(file_error(encode(model)), HasSubstr("it has only one of standardization_mean and"));
+  EXPECT_THAT(file_error(file_bytes(model)), EndsWith("needs 3 means and 3 standard deviations"));
   for (const char* const deviation : {"[1,0,1]", "[1,-0.0,1]", "[1,1,-1]", "[1e-400,1,1]"}) {
     model.metadata["standardization_deviation"] = deviation;
-    EXPECT_THAT(file_error(encode(model)), EndsWith("its standard deviations must all be positive"))
+    EXPECT_THAT(file_error(file_bytes(model)),
+                EndsWith("its standard deviations must all be positive"))
         << deviation;
   }
   model.metadata["standardization_deviation"] = std::string(1'000'000, '[') + ",,";
-  EXPECT_THAT(file_error(encode(model)), HasSubstr("is not a list of 3 finite numbers"));
-}
-
-TEST(ModelFile, ReadsActivationFromMetadata) {
-  ModelFile model = float_model();
-  EXPECT_EQ(activation_of(model, "m"), ml::Activation::kRelu);
-  model.metadata["activation"] = "ml-py";
-  EXPECT_EQ(activation_of(model, "m"), ml::Activation::kMlPy);
-  model.metadata["activation"] = "Relu\n";
-  EXPECT_EQ(error_of([&] { return activation_of(model, "m"); }),
-            "m: is not a model: its activation 'Relu\\x0a' is not supported");
-  model.metadata.erase("activation");
-  EXPECT_EQ(activation_of(model, "m"), std::nullopt);
+  EXPECT_THAT(file_error(file_bytes(model)), HasSubstr("is not a list of finite numbers"));
 }
 
 TEST(ModelFile, SupportsMaximumDepth) {
-  ModelFile model;
-  model.topology.units.assign(65, 1);
-  model.parameters.assign(std::size_t{64} * 2 * sizeof(float), '\0');
-  EXPECT_EQ(decode_file(encode(model)).topology, model.topology);
+  const ModelFile model = zero_model(std::vector<std::uint32_t>(65, 1));
+  EXPECT_EQ(first_network(decode_file(file_bytes(model))).spec().topology,
+            first_network(model).spec().topology);
 }
 
 TEST(ModelFile, RejectsTruncationAndTrailingBytes) {
-  for (const std::string& bytes : {encode(float_model()), encode(double_model())}) {
+  for (const std::string& bytes : {file_bytes(float_model()), file_bytes(double_model())}) {
     for (std::size_t size = 0; size < bytes.size(); ++size) {
       // Copy the prefix, so that AddressSanitizer detects any read past its end.
       const std::string cut(bytes, 0, size);
@@ -215,8 +188,8 @@ TEST(ModelFile, RejectsTruncationAndTrailingBytes) {
 
 TEST(ModelFile, HeaderCorruptionNeverChangesParameters) {
   const ModelFile model = float_model();
-  const std::string bytes = encode(model);
-  const std::size_t header_bytes = bytes.size() - model.parameters.size();
+  const std::string bytes = file_bytes(model);
+  const std::size_t header_bytes = bytes.size() - parameters_of(model).size();
   std::size_t accepted = 0;
   const auto try_with = [&](std::size_t at, char byte) {
     std::string changed = bytes;
@@ -224,9 +197,9 @@ TEST(ModelFile, HeaderCorruptionNeverChangesParameters) {
     try {
       const ModelFile back = decode_file(changed);
       ++accepted;
-      EXPECT_EQ(back.topology, model.topology) << at << ' ' << byte;
-      EXPECT_EQ(back.precision, model.precision) << at << ' ' << byte;
-      EXPECT_EQ(back.parameters, model.parameters) << at << ' ' << byte;
+      EXPECT_EQ(first_network(back).spec().topology, first_network(model).spec().topology)
+          << at << ' ' << byte;
+      EXPECT_EQ(parameters_of(back), parameters_of(model)) << at << ' ' << byte;
     } catch (const Error& error) {
       EXPECT_EQ(error.code(), ErrorCode::kInvalidInput);
     }
@@ -249,7 +222,7 @@ TEST(ModelFile, AcceptsHeaderEntriesInAnyOrder) {
                 file_of(R"({"layers.0.weight":{"shape":[1,2],"dtype":"F32","data_offsets":[0,8]},)"
                         R"( "layers.0.bias":{"data_offsets":[8,12],"dtype":"F32","shape":[1]}})",
                         std::string(12, '\0')))
-                .topology.units.size(),
+                .problem.row_width,
             2);
 }
 
@@ -352,8 +325,8 @@ TEST(ModelFile, RejectsMissingTensor) {
 
 TEST(ModelFile, RejectsInvalidTensorEntry) {
   EXPECT_THAT(file_error(tiny_with("F32", "F16")),
-              EndsWith("layers.0.bias has dtype 'F16'; F32 and F64 are supported"));
-  EXPECT_THAT(file_error(tiny_with("F32", "F64")), HasSubstr("has a different dtype from"));
+              EndsWith("layers.0.bias has dtype 'F16'; store weights as F32 or F64"));
+  EXPECT_THAT(file_error(tiny_with("F32", "I32")), HasSubstr("has the wrong dtype"));
   EXPECT_THAT(file_error(tiny_with("[1]", "[1],\"more\":0")), HasSubstr("and nothing else"));
   EXPECT_THAT(file_error(tiny_with("\"dtype\":\"F32\",", "")), HasSubstr("needs dtype"));
   EXPECT_THAT(file_error(tiny_with("\"F32\"", "32")), HasSubstr("needs dtype"));
@@ -362,40 +335,37 @@ TEST(ModelFile, RejectsInvalidTensorEntry) {
 }
 
 TEST(ModelFile, RejectsInvalidShapes) {
-  for (const char* shape : {"[1,1]",
-                            "[]",
-                            "1",
-                            "\"1\"",
-                            "[-1]",
-                            "[1.0]",
-                            "[true]",
-                            "[1e3]",
-                            "[18446744073709551616]"}) {
-    EXPECT_THAT(file_error(tiny_with("[1]", shape)), EndsWith("layers.0.bias needs shape [out]"));
+  for (const char* shape : {"[1,1]", "[]"}) {
+    EXPECT_THAT(file_error(tiny_with("[1]", shape)), EndsWith("bias needs shape [out]"));
   }
-  EXPECT_THAT(file_error(tiny_with("[1]", "[2]")),
+  for (const char* shape :
+       {"1", "\"1\"", "[-1]", "[1.0]", "[true]", "[1e3]", "[18446744073709551616]"}) {
+    EXPECT_THAT(file_error(tiny_with("[1]", shape)),
+                EndsWith("layers.0.bias has an invalid shape"));
+  }
+  EXPECT_THAT(file_error(tiny_with("[1,2]", "[2,1]")),
               EndsWith("layers.0.bias does not match the shape of layers.0.weight"));
   for (const char* shape : {"[0,2]",
                             "[1,0]",
-                            "[65537,1]",
+                            "[1,3]",
+                            "[4611686018427387906,1]",
                             "[4294967296,4294967296]",
                             "[18446744073709551615,18446744073709551615]"}) {
-    EXPECT_THAT(file_error(tiny_with("[1,2]", shape)), EndsWith("1 to 65536 are allowed"));
+    EXPECT_THAT(file_error(tiny_with("[1,2]", shape)),
+                EndsWith("data_offsets of layers.0.weight do not match its shape"));
   }
-  EXPECT_THAT(file_error(tiny_with("[1,2]", "[1,3]")),
-              EndsWith("data_offsets of layers.0.weight do not match its shape"));
   ModelFile model = float_model();
-  std::string chained = encode(model);
+  std::string chained = file_bytes(model);
   chained.replace(chained.find("[4,2]"), 5, "[2,4]");
   EXPECT_THAT(file_error(chained),
               EndsWith("layers.1.weight does not match the shape of layers.0.bias"));
 }
 
-TEST(ModelFile, RejectsTooManyParameters) {
+TEST(ModelFile, RejectsATensorLargerThanTheFile) {
   const std::string header =
       R"({"layers.0.bias":{"data_offsets":[17179869184,17180131328],"dtype":"F32","shape":[65536]},)"
       R"("layers.0.weight":{"data_offsets":[0,17179869184],"dtype":"F32","shape":[65536,65536]}})";
-  EXPECT_THAT(file_error(file_of(header, "")), EndsWith("or more than 100000000 parameters"));
+  EXPECT_THAT(file_error(file_of(header, "")), HasSubstr("truncated"));
 }
 
 TEST(ModelFile, RejectsInvalidOffsets) {
@@ -408,9 +378,11 @@ TEST(ModelFile, RejectsInvalidOffsets) {
     EXPECT_THAT(file_error(tiny_with("[8,12]", offsets)),
                 EndsWith("data_offsets of layers.0.bias do not match its shape"));
   }
-  for (const char* offsets :
-       {"[4,8]", "[0,4]", "[9,13]", "[18446744073709551611,18446744073709551615]"}) {
+  for (const char* offsets : {"[4,8]", "[0,4]"}) {
     EXPECT_THAT(file_error(tiny_with("[8,12]", offsets)), HasSubstr("a gap or an overlap"));
+  }
+  for (const char* offsets : {"[9,13]", "[18446744073709551611,18446744073709551615]"}) {
+    EXPECT_THAT(file_error(tiny_with("[8,12]", offsets)), HasSubstr("truncated"));
   }
   EXPECT_THAT(file_error(tiny_with("{", "{") + "more"),
               EndsWith("its data section has 16 bytes; its header declares 12"));
@@ -419,15 +391,15 @@ TEST(ModelFile, RejectsInvalidOffsets) {
 TEST(ModelFile, RejectsNonFiniteParameter) {
   for (const float value :
        {std::numeric_limits<float>::quiet_NaN(), -std::numeric_limits<float>::infinity()}) {
-    ModelFile model = float_model();
-    std::memcpy(&model.parameters[19 * sizeof value], &value, sizeof value);
-    EXPECT_THAT(file_error(encode(model)), EndsWith("parameter 19 is not finite"));
+    const ModelFile model = small_model(value);
+    EXPECT_THAT(file_error(file_bytes(model)),
+                EndsWith("layers.1.bias has a non-finite value at index 3"));
   }
   for (const double value :
        {std::numeric_limits<double>::signaling_NaN(), std::numeric_limits<double>::infinity()}) {
-    ModelFile model = double_model();
-    std::memcpy(&model.parameters[3 * sizeof value], &value, sizeof value);
-    EXPECT_THAT(file_error(encode(model)), EndsWith("parameter 3 is not finite"));
+    const ModelFile model = small_model(value);
+    EXPECT_THAT(file_error(file_bytes(model)),
+                EndsWith("layers.1.bias has a non-finite value at index 3"));
   }
 }
 

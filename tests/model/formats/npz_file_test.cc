@@ -25,7 +25,7 @@ using testing::EndsWith;
 using testing::HasSubstr;
 using testing::StartsWith;
 
-ModelFile decode_archive(std::string_view bytes) { return decode_npz(bytes, "m"); }
+ModelFile decode_archive(std::string_view bytes) { return decode_npz(bytes, "m", {"relu"}); }
 
 std::string archive_error(const std::string& bytes) {
   std::string message = error_of([&] { return decode_archive(bytes); });
@@ -89,32 +89,29 @@ TEST(NpzFile, RoundTrips) {
   for (const ModelFile& model : {float_model(), double_model(), standardized_model()}) {
     const std::string bytes = encode_npz(model);
     const ModelFile back = decode_archive(bytes);
-    EXPECT_EQ(back.topology, model.topology);
-    EXPECT_EQ(back.precision, model.precision);
+    EXPECT_EQ(first_network(back).spec().topology, first_network(model).spec().topology);
     EXPECT_EQ(back.metadata, model.metadata);
-    EXPECT_EQ(back.standardization, model.standardization);
-    EXPECT_EQ(back.parameters, model.parameters);
+    EXPECT_EQ(back.problem.standardization, model.problem.standardization);
+    EXPECT_EQ(parameters_of(back), parameters_of(model));
     EXPECT_EQ(encode_npz(back), bytes);
     EXPECT_EQ(encode_model_header(back), encode_model_header(model));
   }
 }
 
 TEST(NpzFile, SupportsMaximumDepth) {
-  ModelFile model;
-  model.topology.units.assign(65, 1);
-  model.parameters.assign(std::size_t{64} * 2 * sizeof(float), '\0');
-  model.standardization = {{1}, {2}};
+  ModelFile model = zero_model(std::vector<std::uint32_t>(65, 1));
+  model.problem.standardization = {{1}, {2}};
   model.metadata = {{"a", "b"}};
-  EXPECT_EQ(decode_archive(encode_npz(model)).topology, model.topology);
+  EXPECT_EQ(first_network(decode_archive(encode_npz(model))).spec().topology,
+            first_network(model).spec().topology);
 }
 
 TEST(NpzFile, MetadataAndStandardizationAreOptional) {
   const ModelFile back =
       decode_archive(files().remove("metadata.npy").remove("mean.npy").remove("std.npy").archive());
   EXPECT_TRUE(back.metadata.empty());
-  EXPECT_TRUE(back.standardization.empty());
-  EXPECT_EQ(back.parameters, float_model().parameters);
-  EXPECT_EQ(activation_of(back, "m"), std::nullopt);
+  EXPECT_TRUE(back.problem.standardization.empty());
+  EXPECT_EQ(parameters_of(back), parameters_of(float_model()));
 }
 
 TEST(NpzFile, AcceptsArraysInAnyOrder) {
@@ -123,7 +120,7 @@ TEST(NpzFile, AcceptsArraysInAnyOrder) {
   const std::string first = zip.entries().front().name;
   const std::string moved = Files(bytes).remove(first).put(first, zip.read(0)).archive();
   EXPECT_NE(moved, bytes);
-  EXPECT_EQ(decode_archive(moved).parameters, float_model().parameters);
+  EXPECT_EQ(parameters_of(decode_archive(moved)), parameters_of(float_model()));
 }
 
 TEST(NpzFile, AcceptsFloatStandardization) {
@@ -132,7 +129,7 @@ TEST(NpzFile, AcceptsFloatStandardization) {
                          .put_array("mean", "<f4", {3}, bytes_of<float>({0.5F, -1, 0}))
                          .put_array("std", "<f4", {3}, bytes_of<float>({1, 2, 0.25F}))
                          .archive());
-  EXPECT_EQ(back.standardization, (ml::Standardization{{0.5, -1, 0}, {1, 2, 0.25}}));
+  EXPECT_EQ(back.problem.standardization, (ml::Standardization{{0.5, -1, 0}, {1, 2, 0.25}}));
 }
 
 TEST(NpzFile, AcceptsUnicodeAndByteStringMetadata) {
@@ -163,8 +160,8 @@ TEST(NpzFile, CorruptionNeverChangesParameters) {
       changed[at] = static_cast<char>(static_cast<unsigned char>(bytes[at]) ^ bit);
       try {
         const ModelFile back = decode_archive(changed);
-        EXPECT_EQ(back.parameters, model.parameters) << at;
-        EXPECT_EQ(back.standardization, model.standardization) << at;
+        EXPECT_EQ(parameters_of(back), parameters_of(model)) << at;
+        EXPECT_EQ(back.problem.standardization, model.problem.standardization) << at;
       } catch (const Error& error) {
         EXPECT_EQ(error.code(), ErrorCode::kInvalidInput);
       }
@@ -224,6 +221,8 @@ TEST(NpzFile, RejectsUnknownArrayNames) {
               HasSubstr("'layers.64.bias' is not a valid tensor name"));
   EXPECT_THAT(archive_error(files().put("../\n.npy", array).archive()),
               HasSubstr("'../\\x0a' is no"));
+  EXPECT_THAT(archive_error(files().put("backbone.graph.npy", array).archive()),
+              EndsWith("only as .safetensors"));
   EXPECT_THAT(archive_error(files().put("mean", array).archive()),
               EndsWith("'mean' is not a .npy file"));
 }
@@ -244,16 +243,15 @@ TEST(NpzFile, RejectsInvalidTensor) {
         return archive_error(
             files().put_array("layers.1.bias", dtype, shape, zeros.substr(0, bytes)).archive());
       };
-  for (const std::string dtype : {">f4", "<f2", "<i4", "|O", "<c8", "|V4", "f4"}) {
+  for (const std::string dtype : {">f4", "<f2", "<i8", "|O", "<c8", "|V4", "f4"}) {
     EXPECT_THAT(with_bias(dtype, {4}, 16),
-                EndsWith("layers.1.bias has dtype '" + dtype + "'; <f4 and <f8 are supported"));
+                EndsWith("layers.1.bias has dtype '" + dtype + "'; store weights as <f4 or <f8"));
   }
-  EXPECT_THAT(with_bias("<f8", {4}, 32), HasSubstr("layers.1.bias has a different dtype from"));
+  EXPECT_THAT(with_bias("<f8", {4}, 32), HasSubstr("layers.1.bias has the wrong dtype"));
   EXPECT_THAT(with_bias("<f4", {4, 1}, 16), EndsWith("layers.1.bias needs shape [out]"));
   EXPECT_THAT(with_bias("<f4", {}, 4), EndsWith("layers.1.bias needs shape [out]"));
   EXPECT_THAT(with_bias("<f4", {5}, 20), HasSubstr("layers.1.bias does not match the shape of"));
   EXPECT_THAT(with_bias("<f4", {0}, 0), HasSubstr("layers.1.bias has 0 in its shape"));
-  EXPECT_THAT(with_bias("<f4", {std::uint64_t{1} << 62U}, 0), HasSubstr("in its shape; 1 to"));
   EXPECT_THAT(with_bias("<f4", {4}, 12),
               EndsWith("layers.1.bias has 12 bytes of data; its shape requires 16"));
   EXPECT_THAT(archive_error(files().put("layers.1.bias.npy", "PK").archive()),
@@ -286,12 +284,12 @@ TEST(NpzFile, RejectsNonFiniteValue) {
 
 TEST(NpzFile, RejectsInvalidStandardization) {
   EXPECT_THAT(archive_error(files().remove("std.npy").archive()),
-              EndsWith("mean and std do not have the same shape, or one is missing"));
+              EndsWith("needs 3 means and 3 standard deviations"));
   const std::string two = bytes_of<double>({1, 2});
   EXPECT_THAT(
       archive_error(
           files().put_array("mean", "<f8", {2}, two).put_array("std", "<f8", {2}, two).archive()),
-      EndsWith("mean and std need shape (3,)"));
+      EndsWith("needs 3 means and 3 standard deviations"));
   EXPECT_THAT(
       archive_error(files().put_array("std", "<f8", {3}, bytes_of<double>({1, 0, 1})).archive()),
       EndsWith("its standard deviations must all be positive"));
@@ -329,12 +327,6 @@ TEST(NpzFile, EncodingRejectsInvalidUtf8Metadata) {
   ModelFile model = float_model();
   model.metadata["a"] = "\xFF";
   EXPECT_EQ(error_of([&] { return encode_npz(model); }), "the model's metadata is not valid UTF-8");
-}
-
-TEST(NpzFile, RejectsUnsupportedFormatVersion) {
-  ModelFile model = standardized_model();
-  model.metadata = {{"format", "gradmill 2"}};
-  EXPECT_THAT(archive_error(encode_npz(model)), testing::HasSubstr("its format is 'gradmill 2'"));
 }
 
 }  // namespace

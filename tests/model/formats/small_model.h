@@ -1,36 +1,62 @@
 // Small models for the serialisation tests.
 #pragma once
 
-#include <cstring>
-
+#include "ml/mlp/mlp_member.h"
 #include "ml/parameter_bytes.h"
 #include "model/formats/model_file.h"
 
 namespace gradmill::formats {
 
-/// Returns a model with topology {3, 2, 4}, whose 20 parameters are 1/7, 2/7, ..., 20/7.
-template <typename T>
-ModelFile small_model(ml::Precision precision) {
-  ModelFile model;
-  model.topology.units = {3, 2, 4};
-  model.precision = precision;
-  model.metadata = {{"activation", "relu"}, {"classes", "a \"b\" \xC3\xA4"}};
-  for (int i = 1; i <= 20; ++i) {
-    const T value = static_cast<T>(i) / 7;
-    model.parameters.append(sizeof value, '\0');
-    std::memcpy(&model.parameters[model.parameters.size() - sizeof value], &value, sizeof value);
+inline ModelFile mlp_model(const ml::TrainingConfig& config, std::string_view parameters) {
+  return {ml::problem_of(config), {{ml::make_mlp_member(config, std::string(parameters))}}};
+}
+
+inline ModelFile zero_model(const std::vector<std::uint32_t>& units) {
+  const ml::TrainingConfig config = {.topology = {units}};
+  return mlp_model(config, std::string(ml::network_bytes(config), '\0'));
+}
+
+inline std::string file_bytes(const ModelFile& model) {
+  return std::string(*encode_model_file(model));
+}
+
+/// Concatenates the members' tensors.
+inline std::string parameters_of(const ModelFile& model) {
+  std::string bytes;
+  for (const std::string_view part : data_section({.members = model.members})) {
+    bytes += part;
   }
+  return bytes;
+}
+
+inline ml::MlpMember first_network(const ModelFile& model) {
+  return dynamic_cast<const ml::MlpMember&>(*model.members.at(0).member);
+}
+
+/// Returns a model with topology {3, 2, 4}, whose 20 parameters are 1/7, 2/7, ..., 19/7 and `last`.
+template <typename T>
+ModelFile small_model(T last = T{20} / 7, ml::Activation activation = ml::Activation::kRelu) {
+  std::vector<T> values(20, last);
+  for (std::size_t n = 0; n < 19; ++n) {
+    values[n] = static_cast<T>(n + 1) / 7;
+  }
+  ModelFile model =
+      mlp_model({.topology = {{3, 2, 4}},
+                 .activation = activation,
+                 .precision = sizeof(T) == 4 ? ml::Precision::kFloat : ml::Precision::kDouble},
+                ml::bytes_from<T>(values));
+  model.metadata = {{"classes", "a \"b\" \xC3\xA4"}};
   return model;
 }
 
-inline ModelFile float_model() { return small_model<float>(ml::Precision::kFloat); }
+inline ModelFile float_model() { return small_model<float>(); }
 /// Returns a float model whose standardization values require double precision.
 inline ModelFile standardized_model() {
   ModelFile model = float_model();
-  model.standardization = {{0.1, -1e300, 0}, {5e-324, 1.0 / 3, 1}};
+  model.problem.standardization = {{0.1, -1e300, 0}, {5e-324, 1.0 / 3, 1}};
   return model;
 }
-inline ModelFile double_model() { return small_model<double>(ml::Precision::kDouble); }
+inline ModelFile double_model() { return small_model<double>(); }
 
 /// Returns a regression on rows (x, id) with two members, weighted 3 to 1:
 /// min(100, 10 exp(relu(x + id / 4))), and max(7, 10 + 2 (x + the sum of the id's statistics)).
@@ -41,17 +67,20 @@ inline ModelFile mixed_model() {
                                       {.encoding = encoding, .vocabulary = 2}},
                            .statistics = 2};
   };
-  ModelFile model;
-  model.members = 2;
-  model.specs = {{{{1, 1, 1}}, layout(ml::InputEncoding::kEmbedding), {ml::Link::kLog, 0, 100}, 3},
-                 {{{3, 1}}, layout(ml::InputEncoding::kStatistics), {.lowest = 7}, 1}};
-  model.topology = model.specs.front().topology;
-  model.standardization = {{0, 0, 10}, {1, 1, 2}};
-  model.metadata = {
-      {"activation", "relu"}, {"objective", "squared-error"}, {"format", "gradmill 5"}};
-  model.parameters = ml::bytes_from<float>(std::vector<float>{1, 0, 1, 0, 0.25F, 0.5F}) +
-                     ml::bytes_from<float>(std::vector<float>{1, 1, 1, 0, 1, 2, 3, 4, 5, 6});
-  return model;
+  const ml::TrainingConfig first = {.topology = {{1, 1, 1}},
+                                    .objective = ml::Objective::kSquaredError,
+                                    .standardization = {{0, 0, 10}, {1, 1, 2}},
+                                    .inputs = layout(ml::InputEncoding::kEmbedding),
+                                    .output = {ml::Link::kLog, 0, 100}};
+  const ml::TrainingConfig second = {.topology = {{3, 1}},
+                                     .inputs = layout(ml::InputEncoding::kStatistics),
+                                     .output = {.lowest = 7}};
+  const auto member = [](const ml::TrainingConfig& config, const std::vector<float>& values) {
+    return ml::make_mlp_member(config, ml::bytes_from<float>(values));
+  };
+  return {ml::problem_of(first),
+          {{member(first, {1, 0, 1, 0, 0.25F, 0.5F}), 3},
+           {member(second, {1, 1, 1, 0, 1, 2, 3, 4, 5, 6}), 1}}};
 }
 
 }  // namespace gradmill::formats

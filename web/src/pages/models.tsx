@@ -177,7 +177,11 @@ function Lineage({ model }: { model: Api["ModelDetails"] }) {
           Weights: digest(model.parameters_sha256),
           Seed: model.seed,
           ...(model.backbone && { Backbone: model.backbone.source }),
-          ...(model.members > 0 && { Networks: model.members, "First network": model.topology.join("-") }),
+          ...(model.members > 0 && {
+            Members: model.member_groups
+              .map(({ count, learner, topology }) => `${count} × ${learner} ${topology}`)
+              .join(", "),
+          }),
           File: bytes(model.file_bytes),
         }}
       />

@@ -91,15 +91,14 @@ http::Response model_file(Call& call, const wire::ModelFileRequest& request) {
 }
 
 void check_signature(const Blob& file) {
-  formats::ModelFile model = formats::decode_model(file.bytes, "the body");
-  formats::convert_logistic_to_softmax(model, "the body");
+  const formats::ModelFile model = formats::decode_model(file.bytes, "the body");
   static_cast<void>(model::Signature::of(model, "the body"));
 }
 
 /// Reads the request body into the blob cache, which keeps a large file on disk.
 Blob receive_model(Call& call) {
   constexpr std::uint64_t kFileBytesMax = std::uint64_t{1} << 30U;
-  constexpr std::uint64_t kParameterBytes = 96 << 20;  // Parsing copies an MLP, but no backbone.
+  constexpr std::uint64_t kParameterBytes = 96 << 20;  // Parsing copies members, but no backbone.
   const auto announced = parse_integer<std::uint64_t>(call.request().header("content-length"));
   BlobBuffer buffer = call.backend.coordinator.blobs().cache().allocate(
       std::min(announced.value_or(kFileBytesMax), kFileBytesMax));

@@ -1,4 +1,4 @@
-#include "model/mlp_model.h"
+#include "model/ensemble_model.h"
 
 #include <algorithm>
 #include <chrono>
@@ -18,10 +18,10 @@ namespace gradmill::model {
 namespace {
 
 /// Keeps the most recently used predictors for reuse. A predictor's buffers can be many times the
-/// size of its network, so all models of the process share one bound. Thread-safe.
+/// size of its model, so all models of the process share one bound. Thread-safe.
 class PredictorPool {
  public:
-  using Network = std::shared_ptr<const ml::PreparedNetwork>;
+  using Prepared = std::shared_ptr<const ml::PreparedModel>;
 
   /// Models share ownership of the pool, so that a model may outlive static destruction.
   [[nodiscard]] static std::shared_ptr<PredictorPool> shared() {
@@ -29,35 +29,35 @@ class PredictorPool {
     return pool;
   }
 
-  [[nodiscard]] std::unique_ptr<ml::Predictor> acquire(const Network& network) {
+  [[nodiscard]] std::unique_ptr<ml::Predictor> acquire(const Prepared& prepared) {
     std::unique_lock lock(mutex_);
-    const auto found = std::ranges::find(idle_, network.get(), &Entry::network);
+    const auto found = std::ranges::find(idle_, prepared.get(), &Entry::prepared);
     if (found == idle_.end()) {
       lock.unlock();
-      return std::make_unique<ml::Predictor>(network);
+      return std::make_unique<ml::Predictor>(prepared);
     }
     std::unique_ptr<ml::Predictor> predictor = std::move(found->predictor);
     idle_.erase(found);
     return predictor;
   }
 
-  void release(const Network& network, std::unique_ptr<ml::Predictor> predictor) {
+  void release(const Prepared& prepared, std::unique_ptr<ml::Predictor> predictor) {
     constexpr std::size_t kIdleMax = 32;
     const std::lock_guard lock(mutex_);
-    idle_.push_front({network.get(), std::move(predictor)});
+    idle_.push_front({prepared.get(), std::move(predictor)});
     if (idle_.size() > kIdleMax) {
       idle_.pop_back();
     }
   }
 
-  void evict(const Network& network) {
+  void evict(const Prepared& prepared) {
     const std::lock_guard lock(mutex_);
-    idle_.remove_if([&](const Entry& entry) { return entry.network == network.get(); });
+    idle_.remove_if([&](const Entry& entry) { return entry.prepared == prepared.get(); });
   }
 
  private:
   struct Entry {
-    const ml::PreparedNetwork* network = nullptr;
+    const ml::PreparedModel* prepared = nullptr;
     std::unique_ptr<ml::Predictor> predictor;
   };
 
@@ -65,9 +65,9 @@ class PredictorPool {
   std::list<Entry> idle_;
 };
 
-Predictions run_network(ml::Predictor& predictor,
-                        const RawRows& rows,
-                        const PredictionLayout& layout) {
+Predictions run_predictor(ml::Predictor& predictor,
+                          const RawRows& rows,
+                          const PredictionLayout& layout) {
   Predictions result;
   result.classes.resize(rows.rows * layout.class_bytes());
   result.values.resize(rows.rows * layout.value_bytes());
@@ -108,21 +108,25 @@ void copy_top_class(const Predictions& top_class,
   }
 }
 
-class MlpModel final : public TabularModel {
+class EnsembleModel final : public TabularModel {
  public:
-  MlpModel(Signature signature, ml::Network network, Probabilities probabilities)
-      : signature_(std::move(signature)), served_layout_(layout_of(network)) {
-    network.returns_all_probabilities |= probabilities == Probabilities::kAll;
-    layout_ = layout_of(network);
-    network_ = std::make_shared<const ml::PreparedNetwork>(std::move(network));
+  EnsembleModel(Signature signature, const formats::ModelFile& file, Probabilities probabilities)
+      : signature_(std::move(signature)),
+        served_layout_(served_layout(
+            file.problem, file.members.size(), file.backbone || file.metadata.contains("encoder"))),
+        layout_(served_layout_),
+        prepared_(std::make_shared<const ml::PreparedModel>(file.problem, file.members)) {
+    if (probabilities == Probabilities::kAll) {
+      layout_.probabilities = file.problem.class_count();
+    }
   }
-  MlpModel(const MlpModel&) = delete;
-  MlpModel& operator=(const MlpModel&) = delete;
-  ~MlpModel() override { pool_->evict(network_); }
+  EnsembleModel(const EnsembleModel&) = delete;
+  EnsembleModel& operator=(const EnsembleModel&) = delete;
+  ~EnsembleModel() override { pool_->evict(prepared_); }
 
   [[nodiscard]] const Signature& signature() const override { return signature_; }
   [[nodiscard]] PredictionLayout layout() const override { return layout_; }
-  [[nodiscard]] std::uint64_t bytes() const override { return network_->bytes(); }
+  [[nodiscard]] std::uint64_t bytes() const override { return prepared_->bytes(); }
 
  private:
   [[nodiscard]] std::size_t chunk_rows(const Batch& batch) const override {
@@ -133,34 +137,33 @@ class MlpModel final : public TabularModel {
     if (rows.elements == ElementType::kItem) {
       throw invalid_input("the model takes table rows, not images or texts");
     }
-    if (const std::uint32_t features = network_->row_width(); rows.features != features) {
+    if (const std::uint32_t features = prepared_->problem().row_width; rows.features != features) {
       throw invalid_input(
           fmt::format("the rows have {} features, the model has {}", rows.features, features));
     }
-    std::unique_ptr<ml::Predictor> predictor = pool_->acquire(network_);
-    Predictions predictions = run_network(*predictor, rows, layout_);
+    std::unique_ptr<ml::Predictor> predictor = pool_->acquire(prepared_);
+    Predictions predictions = run_predictor(*predictor, rows, layout_);
     if (layout_ != served_layout_) {
       // Nodes use a faster top-class kernel that rounds differently, and the results must agree.
-      copy_top_class(run_network(*predictor, rows, served_layout_), layout_, predictions);
+      copy_top_class(run_predictor(*predictor, rows, served_layout_), layout_, predictions);
     }
-    pool_->release(network_, std::move(predictor));
+    pool_->release(prepared_, std::move(predictor));
     return predictions;
   }
 
   Signature signature_;
   PredictionLayout served_layout_;
   PredictionLayout layout_;
-  PredictorPool::Network network_;
+  PredictorPool::Prepared prepared_;
   std::shared_ptr<PredictorPool> pool_ = PredictorPool::shared();
 };
 
 }  // namespace
 
-std::shared_ptr<const Model> load_mlp(formats::ModelFile file,
-                                      Signature signature,
-                                      Probabilities probabilities) {
-  return std::make_shared<const MlpModel>(
-      std::move(signature), formats::network_of(std::move(file)), probabilities);
+std::shared_ptr<const Model> load_ensemble(const formats::ModelFile& file,
+                                           Signature signature,
+                                           Probabilities probabilities) {
+  return std::make_shared<const EnsembleModel>(std::move(signature), file, probabilities);
 }
 
 }  // namespace gradmill::model

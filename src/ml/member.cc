@@ -1,0 +1,104 @@
+#include "ml/member.h"
+
+#include <algorithm>
+#include <mutex>
+
+#include "ml/mlp/mlp_member.h"
+
+namespace gradmill::ml {
+namespace {
+
+struct MemberKinds {
+  std::mutex mutex;
+  std::map<std::string, MemberKind> by_learner = {{MlpMember::kLearner, &MlpMember::loader}};
+};
+
+MemberKinds& member_kinds() {
+  static MemberKinds kinds;
+  return kinds;
+}
+
+}  // namespace
+
+RowsView RowsView::slice(std::size_t first, std::size_t count) const {
+  return std::visit(
+      [&](const auto* start) {
+        return RowsView{count, features, start + first * features};
+      },
+      values);
+}
+
+void MemberBatch::reset(const RowsView& rows) {
+  rows_ = rows;
+  ++sequence_;
+  floats_.clear();
+}
+
+const float* MemberBatch::floats() {
+  if (const auto* const values = std::get_if<const float*>(&rows_.values)) {
+    return *values;
+  }
+  if (floats_.empty()) {
+    const auto* const bytes = std::get<const std::uint8_t*>(rows_.values);
+    floats_.assign(bytes, bytes + rows_.rows * rows_.features);
+  }
+  return floats_.data();
+}
+
+std::uint64_t parameters_size(std::span<const WeightedMember> members) {
+  std::uint64_t bytes = 0;
+  for (const WeightedMember& weighted : members) {
+    for (const Tensor& tensor : weighted.member->tensors()) {
+      bytes += tensor.bytes();
+    }
+  }
+  return bytes;
+}
+
+double total_weight(std::span<const WeightedMember> members) {
+  double total = 0;
+  for (const WeightedMember& weighted : members) {
+    total += weighted.weight;
+  }
+  return total;
+}
+
+std::vector<MemberGroup> group_members(std::span<const WeightedMember> members) {
+  std::vector<MemberGroup> groups;
+  for (const auto& [member, weight] : members) {
+    const MemberGroup key = {std::string(member->learner()), member->description()};
+    const auto found = std::ranges::find_if(groups, [&](const MemberGroup& group) {
+      return group.learner == key.learner && group.description == key.description;
+    });
+    MemberGroup& group = found == groups.end() ? groups.emplace_back(key) : *found;
+    ++group.count;
+    group.weight += weight;
+  }
+  for (const double total = total_weight(members); MemberGroup & group : groups) {
+    group.weight /= total;
+  }
+  return groups;
+}
+
+std::uint32_t member_count(std::span<const MemberGroup> groups) {
+  std::uint32_t count = 0;
+  for (const MemberGroup& group : groups) {
+    count += group.count;
+  }
+  return count;
+}
+
+void register_member_kind(const std::string& learner, MemberKind kind) {
+  MemberKinds& kinds = member_kinds();
+  const std::lock_guard lock(kinds.mutex);
+  kinds.by_learner[learner] = kind;
+}
+
+MemberKind find_member_kind(const std::string& learner) {
+  MemberKinds& kinds = member_kinds();
+  const std::lock_guard lock(kinds.mutex);
+  const auto found = kinds.by_learner.find(learner);
+  return found == kinds.by_learner.end() ? nullptr : found->second;
+}
+
+}  // namespace gradmill::ml

@@ -1,0 +1,31 @@
+// The interface through which each kind of member adds itself to an ONNX graph.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "ml/member.h"
+#include "model/exchange/onnx_graph.h"
+
+namespace gradmill::exchange {
+
+/// Exports the members of one learner into one graph, in which they may share nodes.
+class MemberExporter {
+ public:
+  virtual ~MemberExporter() = default;
+
+  /// Adds the equivalent of ml::PreparedMember::predict() as the value `output`, float [N,
+  /// outputs], and returns its unique name. `prefix` starts the names of the other new values.
+  /// Throws Error(kInvalidInput) if ONNX cannot express the member.
+  virtual std::string add(const ml::Member& member,
+                          const std::string& prefix,
+                          const std::string& output) = 0;
+};
+
+/// Creates the exporter of MLPs. `rows` names the encoded rows, float [N, problem.row_width].
+/// `graph` and `problem` must outlive the result.
+[[nodiscard]] std::unique_ptr<MemberExporter> make_mlp_exporter(OnnxGraph& graph,
+                                                                const ml::Problem& problem,
+                                                                const std::string& rows);
+
+}  // namespace gradmill::exchange
