@@ -14,8 +14,8 @@ import shlex
 import subprocess
 import sys
 
-# GCC's own options, and its precompiled header, which Clang cannot read.
-NOT_FOR_CLANG = re.compile(r" (--param=\S+|-fno-(ipa|tree)-\S+|-Winvalid-pch|-include \S+)")
+# GCC's own options and precompiled header, which Clang cannot read, and a macro that clang-tidy takes for a subtraction.
+NOT_FOR_CLANG = re.compile(r" (--param=\S+|-fno-(ipa|tree)-\S+|-Winvalid-pch|-include \S+|-DNB_BACKEND_PYPI=\S+)")
 
 
 def sources_of(entry):

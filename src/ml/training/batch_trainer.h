@@ -84,7 +84,7 @@ class BatchTrainer {
   /// empty.
   [[nodiscard]] std::vector<T> flatten(std::span<const T> buffer) const;
   /// The inverse of flatten(). Returns false if the sizes do not match.
-  bool unflatten(std::span<const T> flat, std::span<T> buffer) const;
+  [[nodiscard]] bool unflatten(std::span<const T> flat, std::span<T> buffer) const;
 
  private:
   TrainingResult train_full_batch(const TrainingConfig& rule,
