@@ -17,6 +17,7 @@ plugins:
           paths: [python]
           options:
             docstring_style: numpy
+            docstring_options: {warn_unknown_params: false}  # The option table adds parameters at run time.
             docstring_section_style: list
             filters: ["!^_"]
             inherited_members: true

@@ -5,106 +5,9 @@ include "files.thrift"
 
 namespace cpp gradmill.wire
 
-/** The optimiser with which the coordinator applies a round's averaged delta to the weights. */
-enum ServerOptimizer { UNKNOWN = 0, AVERAGE = 1, MOMENTUM = 2, ADAM = 3 }
-
-/** Configures the coordinator's weight update at the end of each round. */
-struct ServerRule {
-  1: ServerOptimizer optimizer,  // The optimiser. Its state persists across rounds.
-  2: double learning_rate,       // The server learning rate, above 0.
-  3: double momentum             // Momentum in [0, 1). It is beta1 for ADAM and 0 for AVERAGE.
-}
-
-/** Specifies a batch prediction job, which applies one model version to all of the job's rows. */
-struct PredictionPlan {
-  1: string model,         // The model name.
-  2: i32 version,          // The model version, starting at 1.
-  3: common.BlobRef file,  // The model file, in safetensors format.
-  4: i32 features,         // Number of features per row.
-  5: list<string> labels,  // The class labels, ordered by class index.
-  6: i32 batch_rows,       // Rows per task, from 1 to 1000000. setBatchRows changes it.
-  7: bool labelled,        // If true, each row carries its actual class as an index into `labels`;
-                           // indices past the end are the markers of src/protocol/row_mark.h. If
-                           // false, all row labels are 0.
-  8: i32 target_count,     // Number of regression targets; 0 for a classifier.
-  9: i32 probabilities,    // Number of class probabilities returned per row, or 0 if only the
-                           // probability of the predicted class is returned.
-  10: optional common.BackboneInfo backbone,  // Set if the model has a pretrained network.
-  11: i32 embedding,  // If positive, the job returns this many 32-bit floats per row, and no
-                      // classes.
-  12: optional common.BlobRef row_details  // Passed-through columns and input errors, for clients.
-}
-
-/** The configurations among which an ensemble job chooses, besides its own rule. */
-struct Portfolio {
-  1: list<common.TrainingConfig> alternatives,
-  2: i32 pilot_folds,  // Number of folds on which the candidates are compared.
-  3: bool may_grow,    // Try a larger network if the best candidate underfits.
-  4: bool is_temporal  // Validate on the latest rows only, then refit on all rows.
-}
-
-/**
- * Specifies a training job. If `rule.numbers` contains `members`, the job trains an ensemble. It
- * then has one round for each fit that it may need, and lists its single shard once per round.
- */
-struct TrainingPlan {
-  1: common.TrainingConfig rule,
-  2: ServerRule server,
-  3: i32 rounds,
-  4: list<common.BlobRef> validation,          // The validation shards, in order.
-  5: optional common.BlobRef initial_weights,  // Starting weights, used instead of a random
-                                               // initialisation.
-  6: i32 early_stop,                           // Stop after this many rounds without improvement; 0
-                                               // disables early stopping.
-  7: i32 validate_every,                       // Number of rounds between validations.
-  8: i32 quorum,                               // Shards required to finish a round after its
-                                               // deadline; 0 requires all shards.
-  9: i64 round_deadline_ms,                    // Time after which a round may finish with a quorum;
-                                               // 0 means no deadline.
-  10: bool keep_best,                          // Return the weights of the best validated round
-                                               // instead of the last round.
-  11: string metric,                           // The model selection metric, such as auc. Defaults
-                                               // to the validation error.
-  12: string encoder,                          // The table encoder that produced the shards, as
-                                               // JSON; empty if none was used.
-  13: list<string> labels,                     // The class labels. If empty, class indices are
-                                               // used.
-  14: optional common.Digest validation_rows,  // Fingerprint of the validation rows and targets,
-                                               // independent of their encoding.
-  15: optional bool outliers_removed,          // True if validation rows far outside the training
-                                               // range were excluded.
-  16: optional common.BlobRef backbone,  // The model file whose embeddings are the last features of
-                                         // each row.
-  17: list<string> text_columns,  // The embedded columns, in feature order; empty for images.
-  18: optional Portfolio portfolio,  // Required to submit an ensemble.
-  19: list<string> warnings,  // Likely problems with the data. They are stored in the model.
-  20: bool suspects_leak,  // True if a feature seems to reveal the label.
-  21: string split,  // Either group COLUMN or time COLUMN; empty for a random validation split.
-  22: string table_fingerprint  // A hash of the training table's values, stored in the model.
-}
-
-/**
- * Specifies the fit of one network by the C++ or Python library. The job's single shard is the
- * serialised data, and its weights are the finished fit. It registers no model.
- */
-struct NetworkPlan {
-  1: common.BlobRef fit  // The serialised network, hyperparameters and optimiser state.
-}
-
-/**
- * A job's data and exactly one plan. Random number generators are keyed by the digest of this
- * specification, not by the job ID.
- */
-struct JobSpecification {
-  1: list<common.BlobRef> shards,  // The job's input shards, in order.
-  2: optional TrainingPlan training,
-  3: optional PredictionPlan prediction,
-  4: optional NetworkPlan network
-}
-
 struct SubmitJobRequest {
   1: string job_id,         // Chosen by the client. Resubmitting an ID refers to the existing job.
-  2: JobSpecification specification,
+  2: string specification (format = "json"),  // The job's input blobs and its plan.
   3: string model,          // For training, the name under which to register the result; empty
                             // skips registration. For prediction, the model reference that the user
                             // requested, if any.
@@ -234,14 +137,16 @@ struct JobStatus {
   16: bool exact,                                // True if every round included every shard.
   17: optional common.Digest parameters_sha256,  // Digest of the weights of the last finished
                                                  // round, or of `best_round` if set.
-  18: i64 parameters_bytes,                      // Size of the blob with the weights, in bytes.
-  31: optional common.Digest fits_sha256,        // Set for a complete ensemble: the digest of that
-                                                 // blob, which holds the results of all fits.
+  18: i64 parameters_bytes,                      // Size of the weights, unless it is an ensemble.
+  31: string stage,  // For a training job: reading, embedding, encoding or fitting.
+  32: i64 items,     // Number of images or texts to embed, without those that were cached.
+  33: i64 items_done,
+  34: optional common.Diagnostic cause,  // The structure of `message`, if the job has failed.
   19: optional string registered,                // The model that a successful job registered, as
                                                  // NAME@VERSION.
   20: i64 champion,                              // The champion version of the registered model, or
                                                  // 0 if it has no champion.
-  27: map<string, double> metrics,               // Validation metrics of the registered version.
+  27: map<string, double> metrics,               // Validation metrics of a successful job's model.
   28: optional common.Diagnostic quality_warning,                    // A warning that explains why the version was not
                                                  // promoted to champion automatically.
   21: i64 submitted (format = "time"),
@@ -306,6 +211,9 @@ struct JobSummary {
   17: optional double seconds,
   18: string reason,
   19: string message,                    // Why the job ended or, until then, what is blocking it.
+  22: string stage,
+  23: i64 items,
+  24: i64 items_done,
   21: map<string, double> metrics,       // Validation metrics of the registered version, without
                                          // the per-class scores.
   20: map<string, double> metric         // At most one named metric: the validation error during
@@ -329,7 +237,7 @@ struct GetJobRequest {
 struct GetJobResponse {
   1: JobStatus status,      // The status without round reports. Its `round` is the last finished
                             // round.
-  2: JobSpecification specification,
+  2: string specification (format = "json"),  // The job's input blobs and its plan.
   3: list<i64> shard_rows,  // Number of rows in each training shard.
   8: i64 stored_files,      // Number of stored files that the data came from.
   4: string model,          // The model name or reference given at submission.
@@ -338,6 +246,16 @@ struct GetJobResponse {
                             // to it.
   7: list<string> nodes     // Names or addresses of the nodes that may do the work. Empty allows
                             // all nodes.
+}
+
+/** The model of a training job that has ended. If it did not succeed, the model is partial. */
+struct JobModelResponse {
+  1: common.BlobRef file,  // A safetensors file, for getBlob.
+  2: i32 round,            // The round or fit that completed it.
+  3: optional double validation_error,
+  4: optional common.BlobRef backbone,  // If the model has one, `file` equals this model file joined
+  5: common.BlobRef head,               // with `head`. A client can thus cache the larger part.
+  6: list<string> text_columns
 }
 
 struct ExplainJobRequest {
@@ -1042,6 +960,10 @@ service CoordinatorService {
               3: common.NotFound missing, 4: common.Unavailable unavailable,
               5: common.NotAllowed refused),
   GetJobResponse getJob(1: GetJobRequest request)
+      throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
+              3: common.NotFound missing, 4: common.Unavailable unavailable,
+              5: common.NotAllowed refused),
+  JobModelResponse jobModel(1: GetJobRequest request)
       throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
               3: common.NotFound missing, 4: common.Unavailable unavailable,
               5: common.NotAllowed refused),

@@ -54,7 +54,8 @@ struct RunTaskRequest {
                                      // node discard the previous result.
   3: common.Digest job_digest,       // Digest of the job specification, which keys the random
                                      // number generators.
-  4: common.TrainingConfig rule,
+  4: optional common.TrainingConfig rule,  // For TRAIN_SHARD.
+  15: string learner,                // For FIT: its name and settings, as JSON.
   5: i32 rounds,                     // Total number of rounds in the job.
   6: common.BlobRef weights,         // The weights at the start of the round.
   7: common.BlobRef shard,           // The input rows.

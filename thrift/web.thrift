@@ -128,9 +128,10 @@ struct DataDescription {
 struct TrainDataRequest {
   1: string job_id,         // Chosen by the client, or random if empty. Resubmitting an ID refers
                             // to the existing job.
-  2: string data_id,        // The table, as store:NAME or store:NAME@VERSION.
+  2: string data_id,        // A table, as store:NAME or store:NAME@VERSION; or store:PREFIX/,
+                            // which holds tables or a folder of images per class.
   3: map<string, string> options,  // In JSON, each training option is a field of its own.
-  4: string validation_id,  // Another stored table to use as the validation set.
+  4: string validation_id,  // Other stored data to use as the validation set.
   5: string model,          // The name under which to register the model. Defaults to the name of
                             // the table.
   11: i32 priority,         // From -100 to 100. Jobs with a higher priority are scheduled first.
@@ -181,13 +182,6 @@ struct ImportPretrainedRequest {
   2: string model  // The name to register. Defaults to the repository's name.
 }
 
-/** Trains a model on the embeddings of a frozen pretrained network. */
-struct TrainHeadRequest {
-  1: TrainDataRequest training,  // For images, `data_id` and `validation_id` are store:PREFIX/,
-                                 // with a folder per class.
-  2: string backbone  // A model reference or hf:OWNER/NAME. Images default to DINOv2-small.
-}
-
 /** Confirms that a job was submitted and stored durably. */
 struct JobAccepted {
   1: string job_id,
@@ -197,15 +191,12 @@ struct JobAccepted {
 
 enum PreparationState { UNKNOWN = 0, RUNNING = 1, SUCCEEDED = 2, FAILED = 3 }
 
-/** A long-running import or feature extraction. It is lost when the coordinator restarts. */
+/** A long-running import. It is lost when the coordinator restarts. */
 struct Preparation {
   1: string preparation_id,
   2: PreparationState state,
   3: string message,  // The current step, or the reason for the failure.
-  4: i64 items,  // Number of items to embed; 0 if unknown.
-  5: i64 items_done,
-  6: string model,  // After an import, the new version as NAME@VERSION.
-  7: optional JobAccepted job  // After a feature extraction, the training job.
+  6: string model  // After the import, the new version as NAME@VERSION.
 }
 
 /** Whether the cluster has the software to train on images. */

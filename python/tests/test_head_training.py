@@ -2,7 +2,6 @@
 
 import itertools
 import shutil
-import signal
 import subprocess
 
 import pytest
@@ -48,7 +47,7 @@ def train_tickets(place, label, ignored, *options):
 
 
 def extraction(report):
-    return report["table"]["notes"][0]
+    return report["table"]["notes"][0]["message"]
 
 
 def labels(place, *arguments):
@@ -102,8 +101,8 @@ def test_bad_images_and_an_unwritable_cache_only_warn(place):
     (place.directory / "cache").touch()
     table = train_images(place)["table"]
     assert table["rows"] == 24
-    assert "were not cached" in table["warnings"][0]
-    assert "skipped: 2, e.g. colours/red/corrupt.jpg" in table["warnings"][1]
+    assert "were not cached" in table["warnings"][0]["message"]
+    assert "skipped: 2, e.g. colours/red/corrupt.jpg" in table["warnings"][1]["message"]
 
 
 def test_validation_folder_is_used(place):
@@ -154,7 +153,7 @@ def test_text_joins_the_other_features(place):
         ("tickets.csv --backbone language --ignore text", 2, "--as COLUMN=text"),
         ("tickets.csv --init-from language", 2, "use --backbone"),
         ("colours/red --backbone vision", 2, "a folder per class"),
-        ("colours --backbone vision --init-from vision", 2, "--init-from cannot"),
+        ("colours --backbone vision --init-from vision", 2, "--init-from: conflicts"),
         ("colours --backbone vision --output head.onnx", 2, "only be saved as .safetensors"),
         ("colours --backbone absent", 6, "there is no backbone"),
     ],
@@ -199,18 +198,36 @@ def test_cluster_trains_the_same_heads(place):
     assert "error 0.00000 for tickets@2, 0.00000 for tickets@1" in done.stderr
 
 
-@pytest.mark.slow
-def test_interruption_cancels_the_extraction_job(place):
-    place.add_coordinator("--state-dir", "state")
-    arguments = ["train", "colours", "--backbone", "vision", "--coordinator", place.addresses]
+def test_training_survives_its_client_and_a_coordinator_crash(place):
+    images, batch = 96, 8
+    tiny_networks.image_folders(place.directory / "colours", images // 3)
+    small = ["--members", "2", "--epochs", "4"]
+    expected = train_images(place, *small)["parameters_sha256"]
+    shutil.rmtree(place.directory / "cache")
+    coordinator = place.add_coordinator("--state-dir", "state")
+    arguments = ["train", "colours", "--backbone", "vision", "--id", "job", *small]
+    arguments += ["--coordinator", place.addresses]
     assert "scripts/install --extras pretrained" in place.run("gradmill", *arguments).stderr
-    place.add_node(task_delay="60min")
+    place.add_node(task_delay="500ms", slots=1)
     place.wait_for_nodes()
-    process = place.enter_context(
+
+    client = place.enter_context(
         subprocess.Popen([BIN / "gradmill", *arguments], cwd=place.directory, env=place.environment)
     )
-    place.callback(process.kill)
-    wait_until(lambda: place.client("job", "list"), "the extraction job")
-    process.send_signal(signal.SIGINT)
-    assert process.wait(60) == 130
-    wait_until(lambda: place.client("job", "list")[0]["state"] == "cancelled", "the cancellation")
+    place.callback(client.kill)
+    wait_until(lambda: place.client("job", "list"), "the job")
+    client.kill()
+    seen = wait_until(lambda: place.client("job", "show", "job")["items_done"], "the first batch")
+    coordinator.kill()
+    place.nodes[0].kill()
+    coordinator.start()
+    restored = place.client("job", "show", "job")
+    assert (restored["stage"], restored["items"]) == ("embedding", images)
+    assert restored["items_done"] >= seen
+
+    place.add_node(task_delay=None, slots=1)
+    assert place.client("job", "follow", "job")["parameters_sha256"] == expected
+    fits = place.client("job", "show", "job")["round"]
+    tasks = sum(node["tasks"] for node in place.client("node", "list"))
+    assert tasks == (images - restored["items_done"]) // batch + fits
+    assert labels(place, "colours@1", "colours/blue/0.png") == ["blue"]

@@ -62,6 +62,8 @@ def classifier(files):
 @pytest.fixture(scope="module")
 def servers():
     with Deployment() as started:
+        # With an empty cache, the nodes must compute the embeddings.
+        started.environment["GRADMILL_CACHE"] = str(started.directory / "cache")
         started.add_coordinator("--state-dir", "state")
         started.add_node(task_delay=None, slots=1)
         started.wait_for_nodes()
@@ -69,8 +71,7 @@ def servers():
 
 
 @pytest.fixture
-def client(servers, monkeypatch, tmp_path):
-    monkeypatch.setenv("GRADMILL_CACHE", str(tmp_path))  # The nodes must compute the embeddings.
+def client(servers):
     return Client(servers.addresses)
 
 
@@ -269,10 +270,9 @@ def test_a_cluster_serves_imported_models(client, colours, sentiment):
 def test_a_cluster_trains_the_same_model_and_reuses_embeddings(files, client, classifier):
     backbone = client.register_model("eyes", gradmill.load(classifier.backbone))
     remote = clone(classifier).set_params(backbone=backbone, cluster=client)
-    for new_jobs in 2, 1:
-        jobs = len(client.jobs())
+    for embedded in 24, 0:
         remote.fit(files / "images")
-        assert len(client.jobs()) == jobs + new_jobs
+        assert client.jobs()[0]["items"] == embedded
         assert_array_equal(remote.predict_proba(UNSEEN), classifier.predict_proba(UNSEEN))
 
 

@@ -50,6 +50,8 @@ CASES = {
     "min_loss_change": (1000, MANUAL),
     "smooth_start": (5, ENSEMBLE),
 }
+# The order of the columns seeds the order of the rows, and an estimator appends these to X.
+MOVED = {"label", "sample_weight"}
 # Their results depend on timing.
 PLANNED = {"budget", "quorum", "round_deadline"}
 
@@ -106,6 +108,13 @@ class Interfaces(Workspace):
     def store(self, name):
         self.client("file", "put", name, name)
 
+    def with_last_column(self, column):
+        name = f"{column}.csv"
+        moved = self.frame.drop(columns=column).join(self.frame[column])
+        moved.to_csv(self.directory / name, index=False)
+        self.store(name)
+        return name
+
     def cli(self, options, data="table.csv"):
         return self.client("job", "submit", "train", "--data", data, *flags_of(options))
 
@@ -152,16 +161,19 @@ def case_of(name, schema):
 
 
 def test_each_option_changes_the_model_alike_in_all_interfaces(interfaces, subtests):
-    baseline = functools.cache(lambda text: interfaces.rest(json.loads(text))["parameters_sha256"])
+    baseline = functools.cache(
+        lambda text, data: interfaces.rest(json.loads(text), data)["parameters_sha256"]
+    )
     for name, schema in interfaces.table.items():
         if name in PLANNED or schema["x-group"] == "File format":
             continue
         with subtests.test(name):
             value, base = case_of(name, schema)
             options = {key: entry for key, entry in base.items() if entry} | {name: value}
-            expected = interfaces.cli(options)["parameters_sha256"]
-            assert baseline(json.dumps(base)) not in (None, expected)
-            assert interfaces.rest(options)["parameters_sha256"] == expected
+            data = interfaces.with_last_column(value) if name in MOVED else "table.csv"
+            expected = interfaces.cli(options, data)["parameters_sha256"]
+            assert baseline(json.dumps(base), data) not in (None, expected)
+            assert interfaces.rest(options, data)["parameters_sha256"] == expected
             assert interfaces.python(options).parameters_sha256_ == expected
 
 
@@ -208,12 +220,26 @@ def test_timing_options_give_the_same_plan(interfaces, base, timing):
     def plan_of(train, options):
         train(options)
         job = interfaces.http("/api/v1/jobs")["jobs"][0]["job_id"]
-        return interfaces.http(f"/api/v1/jobs/{job}/specification")["specification"]
+        planned = interfaces.http(f"/api/v1/jobs/{job}/specification")["specification"]
+        # Only a job that has read its own data has a schema.
+        del planned["rounds" if "rounds" in planned else "ensemble"]["schema"]
+        return planned
 
     expected = plan_of(interfaces.cli, base | timing)
     assert plan_of(interfaces.cli, base) != expected
     assert plan_of(interfaces.rest, base | timing) == expected
     assert plan_of(interfaces.python, base | timing) == expected
+
+
+def test_rest_starts_from_a_stored_model_but_not_from_a_path(interfaces):
+    interfaces.text("model export earlier --output start.safetensors")
+    interfaces.store("start.safetensors")
+    stored = interfaces.rest(ENSEMBLE | {"init_from": "store:start.safetensors"})
+    local = interfaces.cli(ENSEMBLE | {"init_from": "start.safetensors"})
+    assert stored["parameters_sha256"] == local["parameters_sha256"]
+    path = str(interfaces.directory / "start.safetensors")
+    by_path = ENSEMBLE | {"data_id": "store:table.csv", "init_from": path}
+    assert "job_id" not in interfaces.http("/api/v1/jobs", by_path)
 
 
 def test_each_interface_spells_a_remedy_in_its_own_way(interfaces):

@@ -10,6 +10,11 @@ from harness import Deployment
 SMALL = "--hidden 32 --members 4 --epochs 30 --output m.safetensors"
 
 
+def text_of(warning):
+    remedy = warning["remedy"]
+    return warning["message"] + (f"; --{remedy['option']} {remedy['value']}" if remedy else "")
+
+
 class Tables(Deployment):
     def write(self, name, frame):
         frame.to_csv(self.directory / name, index=False)
@@ -24,7 +29,7 @@ class Tables(Deployment):
 
     def warnings(self, frame, options=""):
         self.write("described.csv", frame)
-        return "\n".join(self.json(f"describe described.csv {options}")["warnings"])
+        return "\n".join(map(text_of, self.json(f"describe described.csv {options}")["warnings"]))
 
 
 @pytest.fixture(scope="module")
@@ -154,7 +159,7 @@ def test_leaky_version_keeps_its_warning_and_yields_to_an_honest_one(tables):
     tables.write("loans.csv", frame.assign(sued=frame.a > frame.b, y=frame.a > frame.b))
     assert not tables.json(f"train loans.csv {SMALL}", local=False)["champion"]
     assert "--ignore sued" in tables.text("model show m")
-    assert "--ignore sued" in tables.json("model show loans@1", local=False)["warnings"][0]
+    assert "--ignore sued" in text_of(tables.json("model show loans@1", local=False)["warnings"][0])
     tables.json("model promote loans@1", local=False)
     tables.json(f"train loans.csv --ignore sued {SMALL}", local=False)
     assert tables.json("model promote loans@2", local=False)["to"] == 2

@@ -1,5 +1,7 @@
 #include "base/digest.h"
 
+#include <charconv>
+
 #include <openssl/evp.h>
 
 #include "base/check.h"
@@ -43,5 +45,18 @@ Digest Sha256::finish() {
 }
 
 Digest sha256(std::string_view data) { return Sha256().add(data).finish(); }
+
+std::optional<Digest> parse_digest(std::string_view hex) {
+  if (hex.size() != 2 * Digest::kBytes ||
+      hex.find_first_not_of("0123456789abcdef") != std::string_view::npos) {
+    return std::nullopt;
+  }
+  Digest digest;
+  for (std::uint8_t& byte : digest.bytes) {
+    std::from_chars(hex.data(), hex.data() + 2, byte, 16);
+    hex.remove_prefix(2);
+  }
+  return digest;
+}
 
 }  // namespace gradmill

@@ -8,6 +8,7 @@
 #include <cstring>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -41,6 +42,9 @@ class Sha256 {
 
 /// SHA-256 of `data`.
 [[nodiscard]] Digest sha256(std::string_view data);
+
+/// The inverse of Digest::hex().
+[[nodiscard]] std::optional<Digest> parse_digest(std::string_view hex);
 
 }  // namespace gradmill
 

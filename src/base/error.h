@@ -69,4 +69,11 @@ class PeerOutOfMemory final : public Error {
   return {error.code(), cause};
 }
 
+/// Throws invalid_input() unless `condition` holds.
+inline void require_input(bool condition, const std::string& message) {
+  if (!condition) {
+    throw invalid_input(message);
+  }
+}
+
 }  // namespace gradmill

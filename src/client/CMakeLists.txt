@@ -2,7 +2,7 @@ gradmill_sources(gradmill_client_commands
   SOURCES composition.cc commands/backup_commands.cc commands/cluster_bootstrap.cc commands/commands.cc
           commands/completion.cc commands/describe_command.cc commands/enrollment_commands.cc
           commands/explain_command.cc commands/fault_commands.cc commands/file_commands.cc
-          commands/garbage_command.cc commands/head_preparation.cc commands/job_commands.cc
+          commands/garbage_command.cc commands/job_commands.cc
           commands/job_control.cc commands/job_following.cc commands/job_logs.cc commands/job_profile.cc
           commands/job_reference.cc commands/job_scheduling.cc commands/local_job.cc commands/log_pipe.cc
           commands/model_commands.cc commands/model_source.cc commands/node_commands.cc commands/predict_command.cc
@@ -12,8 +12,8 @@ gradmill_sources(gradmill_client_commands
           commands/training_command.cc commands/up_command.cc commands/user_commands.cc)
 gradmill_sources(gradmill_client_support
   SOURCES adapter/thrift_channel.cc api/client.cc api/client_training.cc api/remote_job.cc api/session.cc
-          files/catalog.cc files/chunk_plan.cc files/cluster_extractor.cc files/download.cc files/local_file.cc
-          files/upload.cc link/cluster_model.cc link/coordinator_client.cc link/failover_channel.cc link/lookups.cc
+          files/catalog.cc files/chunk_plan.cc files/cluster_training.cc files/download.cc files/local_file.cc
+          files/model_download.cc files/upload.cc link/cluster_model.cc link/coordinator_client.cc link/failover_channel.cc link/lookups.cc
           link/promotion.cc link/retry_timer.cc login/login.cc report/attribution_tables.cc report/candidate_table.cc
           report/ensemble_profile.cc report/explanation_table.cc report/fault_table.cc report/file_tables.cc
           report/formatting.cc report/job_tables.cc report/json_output.cc report/output_file.cc

@@ -1,5 +1,5 @@
 gradmill_sources(gradmill_engine_training
-  SOURCES embed/backbone_source.cc embed/column_embeddings.cc embed/feature_cache.cc embed/feature_extraction.cc
+  SOURCES embed/backbone_source.cc embed/column_embeddings.cc embed/embedding_cache.cc
           embed/head_training.cc
           encode/item_sharder.cc encode/stored_shards.cc
           local/local_executor.cc local/local_training.cc
@@ -7,7 +7,8 @@ gradmill_sources(gradmill_engine_training
           plan/plan_notes.cc plan/recipe.cc plan/row_split.cc plan/sample_weights.cc plan/split_suggestions.cc
           plan/split_warnings.cc plan/training_job.cc plan/training_labels.cc plan/validation_set.cc
           plan/warm_start.cc
-          read/data_set.cc read/item_set.cc)
+          pipeline/preparer.cc pipeline/submission.cc
+          read/blob_files.cc read/data_set.cc read/image_set.cc read/item_set.cc read/manifest.cc)
 gradmill_sources(gradmill_engine_exchange
   SOURCES options/option_table.cc options/option_value.cc options/preset.cc options/training_options.cc)
 gradmill_sources(gradmill_engine_prediction

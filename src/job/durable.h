@@ -3,12 +3,15 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "base/blob.h"
 #include "ml/ensemble/fit_progress.h"
+#include "ml/metrics/metric.h"
+#include "protocol/job_specification.h"
 
 namespace gradmill::job {
 
@@ -27,6 +30,20 @@ struct TaskReport {
   std::optional<std::uint32_t> candidate{};  ///< Fits of ensembles only; see ml::FitSpec.
   std::uint32_t fold = 0;
 };
+
+auto as_tuple(MaybeConst<TaskReport> auto& task) {
+  return std::tie(task.shard,
+                  task.node,
+                  task.transfer,
+                  task.compute,
+                  task.wait,
+                  task.epochs,
+                  task.loss,
+                  task.attempts,
+                  task.curve,
+                  task.candidate,
+                  task.fold);
+}
 
 /// A finished training round, or a fit that was added to an ensemble. Times are in seconds.
 struct RoundReport {
@@ -52,8 +69,13 @@ struct Summary {
   std::uint64_t misclassified = 0;           ///< Among `rows_done`.
   std::uint64_t unlabelled = 0;              ///< Among `rows_done`.
   std::uint32_t batch_rows = 0;
-  /// The digest of a complete ensemble's parameters, which are only a part of its output.
+  std::uint64_t items = 0;  ///< The images or texts that a training job has to embed.
+  std::uint64_t items_done = 0;
+  std::uint64_t rows_left_out = 0;  ///< The validation rows that the result could not be scored on.
+  // These describe the output kModelOutput.
   std::optional<Digest> parameters{};
+  Metrics metrics{};
+  std::string quality_warning{};
 };
 
 /// The most blobs that one entry may have.
@@ -67,8 +89,23 @@ struct Entry {
   bool recomputable = false;  ///< If it is found corrupt, drop it instead of failing the job.
 };
 
-/// The key of the output that holds a training job's weights. Batch jobs key outputs by first row.
+/// The key of the output that holds a network's weights. Ensembles key their outputs by fit, and
+/// batch jobs by first row.
 inline constexpr std::uint64_t kWeightsOutput = 0;
+/// The key of the model file of a successful training job.
+inline constexpr std::uint64_t kModelOutput = std::uint64_t{1} << 62U;
+
+/// What a job computes. Immutable.
+struct Definition {
+  std::shared_ptr<const JobSpecification> specification;
+  std::vector<std::uint64_t> shard_rows;  ///< The row count of each shard; empty for a SourcePlan.
+};
+
+/// The definition with which a job continues. Its inputs are already stored.
+struct Successor {
+  Definition definition;
+  std::vector<std::shared_ptr<void>> pins{};  ///< Protect the inputs from garbage collection.
+};
 
 /// An atomic and idempotent change to a job's durable state.
 struct Commit {
@@ -76,6 +113,9 @@ struct Commit {
   std::map<std::uint32_t, std::optional<Entry>> entries{};  ///< Upserts; nullopt deletes.
   std::map<std::uint64_t, Blob> outputs{};                  ///< Upserts, with digests and bytes.
   std::optional<RoundReport> report{};                      ///< Appended to the job's history.
+  /// Replaces the job's definition, and deletes all earlier entries and outputs. The kind receives
+  /// no further events; the executor creates the next one once this commit is durable.
+  std::optional<Successor> successor{};
 };
 
 /// The result of a job's commits.
@@ -85,6 +125,9 @@ struct DurableState {
   std::map<std::uint64_t, BlobRef> outputs{};  ///< Kept as long as the job is.
 
   void apply(const Commit& commit) {
+    if (commit.successor) {
+      *this = {};
+    }
     summary = commit.summary;
     for (const auto& [key, entry] : commit.entries) {
       if (entry) {

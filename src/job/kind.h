@@ -31,6 +31,8 @@ struct Computation {
   std::function<Continuation(const BlobLoader& load, const std::stop_token& stop)> run;
   /// It needs no I/O and well under a millisecond, so a thread handoff is not worthwhile.
   bool is_short = false;
+  /// It holds a whole data set for up to minutes, so an executor runs only a few of these at once.
+  bool reads_data = false;
 };
 
 /// How a job ended.

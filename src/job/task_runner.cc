@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "job/task_output.h"
 #include "ml/ensemble/resumable_fit.h"
+#include "ml/mlp/mlp_learner.h"
 #include "ml/network/task.h"
 #include "model/formats/shard_blob.h"
 #include "model/model.h"
@@ -12,16 +13,10 @@
 namespace gradmill::job {
 namespace {
 
-void check_training_input(const TaskInput& input, const PreparedShard& shard) {
-  const ml::TrainingConfig& rule = *input.rule;
-  if (shard.features != ml::row_width(rule) || shard.classes > rule.topology.outputs() ||
-      shard.targets != ml::regression_target_count(rule.objective, rule.topology) ||
-      (rule.members == 0 && input.weights.bytes->size() != ml::weight_bytes(rule))) {
-    throw invalid_input("the shard or the weights do not match the topology");
-  }
-  if ((input.operation == Operation::kFit) != (rule.members > 0)) {
-    throw invalid_input("the task's operation does not match its number of members");
-  }
+void check_shard_matches(const PreparedShard& shard, const ml::Problem& problem) {
+  require_input(shard.features == problem.row_width && shard.classes <= problem.outputs &&
+                    shard.targets == problem.target_count(),
+                "the shard does not match the topology");
 }
 
 RunResult to_run_result(ml::TrainingResult training) {
@@ -74,18 +69,15 @@ RunResult run_prediction(const model::Model& model,
 
 }  // namespace
 
-std::shared_ptr<const PreparedShard> prepare_shard(const Blob& shard,
-                                                   const ml::TrainingConfig& rule) {
+std::shared_ptr<const PreparedShard> prepare_shard(const Blob& shard, const TaskInput& input) {
+  const ml::LearnerPtr learner = input.learner != nullptr
+                                     ? input.learner
+                                     : std::make_shared<const ml::MlpLearner>(*input.rule);
   ml::BorrowedShard rows = formats::borrow_shard(*shard.bytes);
-  rows.owner = rule.inputs.empty() ? nullptr : shard.bytes;
-  if (rows.features != ml::row_width(rule) ||
-      rows.target_count != ml::regression_target_count(rule.objective, rule.topology)) {
-    throw invalid_input("the shard does not match the topology");
-  }
-  ml::Samples samples = ml::prepare_samples(rows, rule);
-  const std::uint64_t bytes = samples.bytes();
-  return std::make_shared<const PreparedShard>(PreparedShard{
-      std::move(samples), rows.features, rows.classes, rows.target_count, bytes, rows.owner});
+  rows.owner = shard.bytes;
+  check_shard_matches({{}, rows.features, rows.classes, rows.target_count}, learner->problem());
+  return std::make_shared<const PreparedShard>(
+      PreparedShard{learner->prepare(rows), rows.features, rows.classes, rows.target_count});
 }
 
 RunResult TaskRunner::run(TaskKey key,
@@ -107,22 +99,26 @@ RunResult TaskRunner::run(TaskKey key,
   if (input.operation == Operation::kFitNetwork) {
     return run_network_fit(input, resources.shard_bytes(), fit_control);
   }
-  if (input.rule == nullptr) {
+  const bool is_fit = input.operation == Operation::kFit;
+  if (is_fit != (input.learner != nullptr) || is_fit == (input.rule != nullptr)) {
     throw invalid_input("the training task has no hyperparameters");
   }
   const std::shared_ptr<const PreparedShard> shard = resources.shard();
-  check_training_input(input, *shard);
   const std::string_view weights = *input.weights.bytes;
-  if (input.operation == Operation::kTrainShard) {
-    const ml::TaskPosition position = {key.round, input.rounds, key.shard};
+  if (is_fit) {
+    check_shard_matches(*shard, input.learner->problem());
     return to_run_result(
-        trainer_.train(*input.rule, shard->samples, weights, position, control.stop));
+        input.learner->fit(*shard,
+                           ml::decode_fit_request(weights),
+                           input.checkpoint ? *input.checkpoint->bytes : std::string_view(),
+                           fit_control));
   }
-  return to_run_result(ml::run_fit(*input.rule,
-                                   shard->samples,
-                                   weights,
-                                   input.checkpoint ? *input.checkpoint->bytes : std::string_view(),
-                                   fit_control));
+  check_shard_matches(*shard, ml::problem_of(*input.rule));
+  require_input(input.rule->members == 0 && weights.size() == ml::weight_bytes(*input.rule),
+                "the weights do not match the topology");
+  const auto& samples = *static_cast<const ml::Samples*>(shard->rows.get());
+  return to_run_result(trainer_.train(
+      *input.rule, samples, weights, {key.round, input.rounds, key.shard}, control.stop));
 }
 
 }  // namespace gradmill::job

@@ -18,19 +18,16 @@ class Model;
 
 namespace gradmill::job {
 
-/// A shard in the kernels' memory layout.
-struct PreparedShard {
-  ml::Samples samples;
+/// A shard in the memory layout that a task needs.
+struct PreparedShard : ml::LearnerData {
   std::uint32_t features = 0;
   std::uint32_t classes = 0;  ///< The largest label plus one; 0 for regression.
   std::uint32_t targets = 0;  ///< Regression targets per row; 0 for classification.
-  std::uint64_t bytes = 0;    ///< Its memory use, excluding `borrowed`.
-  SharedBytes borrowed{};     ///< The blob, if `samples` reads its rows in place.
 };
 
-/// Decodes a shard for training with `rule`. Throws Error(kInvalidInput) if it is malformed.
+/// Decodes a shard for a fit or a round. Throws Error(kInvalidInput) if it is malformed.
 [[nodiscard]] std::shared_ptr<const PreparedShard> prepare_shard(const Blob& shard,
-                                                                 const ml::TrainingConfig& rule);
+                                                                 const TaskInput& input);
 
 /// Provides a task's decoded inputs, usually from a cache. The runner calls only what it needs.
 struct TaskResources {

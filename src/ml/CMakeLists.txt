@@ -65,7 +65,8 @@ gradmill_sources(gradmill_ml_fits
           standardization.cc ensemble/completed_fits.cc
           ensemble/ensemble_selection.cc ensemble/fit_checkpoint.cc ensemble/fit_record.cc ensemble/fit_start.cc
           ensemble/fold_metrics.cc ensemble/member.cc ensemble/portfolio.cc ensemble/portfolio_model.cc
-          ensemble/resumable_fit.cc ensemble/search.cc gradient/gradient_reference.cc network/array_source.cc
+          ensemble/resumable_fit.cc mlp/search.cc gradient/gradient_reference.cc network/array_source.cc
           network/checks.cc network/codec.cc network/fit.cc network/packed_network.cc network/solver.cc
           network/task.cc network/validation_score.cc training/server_optimizer.cc
           metrics/class_curves.cc metrics/metric.cc metrics/roc_auc.cc metrics/scores.cc)
+gradmill_sources(gradmill_ml_learners SOURCES config_check.cc learner.cc mlp/mlp_learner.cc)

@@ -15,7 +15,6 @@ struct MemberSpec {
   Topology topology{};  ///< Its features are the dense inputs.
   InputLayout inputs{};
   OutputTransform output{};
-  double weight = 1;  ///< Becomes WeightedMember::weight. MlpMember ignores it.
 
   [[nodiscard]] std::uint32_t row_width() const {
     return inputs.empty() ? topology.features() : inputs.row_width();

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -39,14 +40,34 @@ struct TableOrigin {
   bool suspects_leak = false;               ///< Whether a feature seems to reveal the label.
   std::string split{};        ///< "group COLUMN" or "time COLUMN"; empty for a random split.
   std::string fingerprint{};  ///< From table::fingerprint(); not part of the job's digest.
+  /// From table::encode_schema(), if the job has read the table itself.
+  std::optional<BlobRef> schema{};
 };
 
-/// The settings of a training job. Each round of an ensemble adds the result of one fit
-/// (ml/ensemble/portfolio.h). It has ml::fit_count_max() rounds, of which it may need fewer, and as
-/// many shards, which are all the same blob.
+/// A training job that has yet to read its data. It continues with a RoundsPlan or an EnsemblePlan.
+/// Its shards are the blobs that the manifest refers to.
+struct SourcePlan {
+  std::map<std::string, std::string> options{};  ///< For engine::parse_training_options().
+  BlobRef manifest{};                            ///< An engine::Manifest.
+  std::optional<BlobRef> backbone{};  ///< The model file that embeds the images or texts.
+  BackboneInfo backbone_info{};
+  /// Only nodes with this NodeHello::runtime compute embeddings. The executor chooses it.
+  std::string runtime{};
+};
+
+/// What the two strategies of training have in common.
 struct TrainingPlan {
-  ml::TrainingConfig rule;
-  ml::ServerRule server;
+  std::vector<BlobRef> validation{};  ///< Shards. If empty, an ensemble is cross-validated.
+  /// Replaces the seeded initialisation. An ensemble has equally many bytes for each fold.
+  std::optional<BlobRef> initial_weights{};
+  std::string metric{};  ///< For model selection (ml/metrics/metric.h); by default the error.
+  TableOrigin table{};
+};
+
+/// Trains one network by averaging the updates of all shards in each round.
+struct RoundsPlan : TrainingPlan {
+  ml::TrainingConfig rule{};
+  ml::ServerRule server{};
   std::uint32_t rounds = 0;          ///< >= 1.
   std::uint32_t validate_every = 1;  ///< The validation interval in rounds, >= 1.
   std::uint32_t early_stop = 0;      ///< The patience in rounds; 0 disables early stopping.
@@ -54,19 +75,18 @@ struct TrainingPlan {
   /// not reproducible. If both are 0, every round waits for all shards.
   std::uint32_t quorum = 0;
   std::chrono::milliseconds round_deadline{0};
-  std::vector<BlobRef> validation;         ///< Shards. If empty, an ensemble is cross-validated.
-  std::optional<BlobRef> initial_weights;  ///< Replaces the seeded initialisation.
   bool keep_best = false;  ///< Return the best validated round. Implied by `early_stop`.
-  std::string metric{};    ///< Selects the best round (ml/metrics/metric.h); by default the error.
-  TableOrigin table{};
-  ml::Portfolio portfolio{};
-  /// Whether the job's weights are fit records (ml/ensemble/fit_record.h). Every new ensemble must
-  /// set it. Stored ensembles of earlier releases have plain parameters, and can be read but not
-  /// resumed.
-  bool records_fits = false;
 
-  [[nodiscard]] bool is_ensemble() const { return rule.members > 0; }
   [[nodiscard]] bool takes_best_round() const { return keep_best || early_stop > 0; }
+  /// Returns whether a one-based round is validated.
+  [[nodiscard]] bool validates(std::uint32_t round) const {
+    return early_stop > 0 || round == rounds || round % validate_every == 0;
+  }
+};
+
+/// Trains an ensemble by independent fits on the job's only shard.
+struct EnsemblePlan : TrainingPlan {
+  ml::Portfolio portfolio{};
 };
 
 /// The fit of one network (ml/network/task.h). The job's only shard is NetworkTask::data.
@@ -76,26 +96,41 @@ struct NetworkPlan {
 
 /// A job as submitted. Immutable.
 struct JobSpecification {
-  std::variant<TrainingPlan, PredictionPlan, NetworkPlan> plan;
+  std::variant<RoundsPlan, EnsemblePlan, SourcePlan, PredictionPlan, NetworkPlan> plan;
   /// The input rows, in order. In a prediction job, each label is an index into the model's labels
   /// or a RowMark.
   std::vector<BlobRef> shards;
 
-  [[nodiscard]] bool is_training() const { return std::holds_alternative<TrainingPlan>(plan); }
-  /// Returns the training plan. The job must be a training job.
-  [[nodiscard]] TrainingPlan& training() { return std::get<TrainingPlan>(plan); }
-  [[nodiscard]] const TrainingPlan& training() const { return std::get<TrainingPlan>(plan); }
-  /// Returns the prediction plan, or null for other jobs.
+  // These return null if the job has another plan.
+  [[nodiscard]] RoundsPlan* rounds() { return std::get_if<RoundsPlan>(&plan); }
+  [[nodiscard]] const RoundsPlan* rounds() const { return std::get_if<RoundsPlan>(&plan); }
+  [[nodiscard]] EnsemblePlan* ensemble() { return std::get_if<EnsemblePlan>(&plan); }
+  [[nodiscard]] const EnsemblePlan* ensemble() const { return std::get_if<EnsemblePlan>(&plan); }
+  [[nodiscard]] const SourcePlan* source() const { return std::get_if<SourcePlan>(&plan); }
   [[nodiscard]] PredictionPlan* prediction() { return std::get_if<PredictionPlan>(&plan); }
   [[nodiscard]] const PredictionPlan* prediction() const {
     return std::get_if<PredictionPlan>(&plan);
   }
-  /// Returns the network plan, or null for other jobs.
   [[nodiscard]] const NetworkPlan* network() const { return std::get_if<NetworkPlan>(&plan); }
-  [[nodiscard]] bool is_ensemble() const { return is_training() && training().is_ensemble(); }
-  /// Returns whether the job's shards hold items, which only nodes with a runtime can process.
+
+  /// Returns whether the job has a TrainingPlan, which the next four methods require.
+  [[nodiscard]] bool is_training() const { return rounds() != nullptr || ensemble() != nullptr; }
+  [[nodiscard]] TrainingPlan& training() {
+    return rounds() != nullptr ? static_cast<TrainingPlan&>(*rounds())
+                               : std::get<EnsemblePlan>(plan);
+  }
+  [[nodiscard]] const TrainingPlan& training() const {
+    return rounds() != nullptr ? static_cast<const TrainingPlan&>(*rounds())
+                               : std::get<EnsemblePlan>(plan);
+  }
+  /// Returns the network that is trained in rounds, or an ensemble's first candidate.
+  [[nodiscard]] ml::LearnerPtr learner() const;
+  [[nodiscard]] ml::Objective objective() const;
+
+  /// Returns whether the job's tasks take items, which only nodes with a runtime can process.
   [[nodiscard]] bool runs_backbone() const {
-    return prediction() != nullptr && prediction()->model.backbone.has_value();
+    return (prediction() != nullptr && prediction()->model.backbone) ||
+           (source() != nullptr && source()->backbone);
   }
   /// Returns the job's input blobs, without duplicates.
   [[nodiscard]] std::vector<BlobRef> blobs() const;
@@ -103,17 +138,12 @@ struct JobSpecification {
   [[nodiscard]] std::vector<BlobRef> stored_blobs() const;
 };
 
-/// Returns the name and value of each hyperparameter that has an effect under these settings.
-[[nodiscard]] std::vector<std::pair<std::string, std::string>> hyperparameters(
-    const TrainingPlan& plan);
+/// Returns the name and value of each hyperparameter that has an effect on a training job.
+[[nodiscard]] ml::HyperparameterValues hyperparameters(const JobSpecification& specification);
 
-/// Returns the SHA-256 of the specification's canonical text. It seeds every random draw, and
-/// excludes ids, paths and nodes so that a resubmitted job gives the same result.
-[[nodiscard]] Digest job_digest(const JobSpecification& specification);
-
-/// Returns whether a one-based round is validated: every `validate_every`-th and the last one,
-/// every round with early stopping, and every round of an ensemble after its search trials.
-[[nodiscard]] bool is_validated(const TrainingPlan& plan, std::uint32_t round);
+/// Returns the SHA-256 of the canonical form (specification_codec.h) without the fields that do not
+/// affect the result. It identifies a resubmission, and seeds the draws of the simulated load.
+[[nodiscard]] Digest job_digest(JobSpecification specification);
 
 /// Limits on submitted jobs.
 inline constexpr std::uint32_t kRoundsMax = 1'000'000;

@@ -6,6 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/error.h"
+
 namespace gradmill {
 
 /// Users see these names in lower case.
@@ -26,5 +28,11 @@ struct JobQuery {
 
 /// A state change that a user requests.
 enum class JobCommand { kCancel, kPause, kResume };
+
+/// The reason of a job that has failed because of its data or options.
+inline constexpr const char* kInvalidInputReason = "invalid_input";
+
+/// Returns the error that stands for a failed job. `message` may be an encoded diagnostic.
+[[nodiscard]] Error job_error(const std::string& reason, const std::string& message);
 
 }  // namespace gradmill

@@ -3,21 +3,21 @@
 
 #include <string>
 
+#include "ml/config_check.h"
 #include "protocol/job_specification.h"
 
 namespace gradmill {
 
 /// Checks limits, ranges and combinations of fields. Throws Error(kInvalidInput) naming the field.
-void check_rule(const ml::TrainingConfig& rule);
 void check_server_rule(const ml::ServerRule& rule);
 
-/// Like check_rule(). Does not check the batch size in bytes, which depends on the rows.
+/// Like check_config(). Does not check the batch size in bytes, which depends on the rows.
 void check_prediction_plan(const PredictionPlan& plan);
 
 /// The largest number of rows that a batch may have.
 [[nodiscard]] std::uint32_t batch_rows_max(ElementType elements, const ServedModel& model);
 
-/// Like check_rule(), for everything that can be checked without reading the blobs.
+/// Like check_config(), for everything that can be checked without reading the blobs.
 void check_specification(const JobSpecification& specification);
 
 /// Throws Error(kInvalidInput) for an invalid job id. `latest` and `all` are reserved.

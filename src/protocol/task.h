@@ -13,6 +13,7 @@
 #include "base/blob.h"
 #include "base/time.h"
 #include "ml/ensemble/fit_progress.h"
+#include "ml/learner.h"
 #include "ml/training_config.h"
 #include "protocol/prediction.h"
 
@@ -49,7 +50,8 @@ enum class Operation {
 /// bytes is fetched by its digest when it is needed. Cheap to copy.
 struct TaskInput {
   Operation operation = Operation::kTrainShard;
-  std::shared_ptr<const ml::TrainingConfig> rule{};  ///< Null for kPredict and kFitNetwork.
+  std::shared_ptr<const ml::TrainingConfig> rule{};  ///< For kTrainShard.
+  ml::LearnerPtr learner{};                          ///< For kFit.
   std::uint32_t rounds = 1;  ///< The job's total, for the learning rate schedule.
   /// The starting weights; for kFit an ml::FitRequest, and for kPredict the model file.
   Blob weights{};

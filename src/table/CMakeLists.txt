@@ -12,7 +12,7 @@ gradmill_sources(gradmill_model_rows
 gradmill_sources(gradmill_model_schema
   SOURCES encode/encoder_text.cc
           profile/diagnostics.cc profile/row_order.cc profile/schema.cc
-          read/join_files.cc read/names.cc read/read_options.cc read/read_table.cc
+          table_codec.cc read/file_system.cc read/join_files.cc read/names.cc read/read_options.cc read/read_table.cc
           read/csv/decimal_separator.cc read/csv/dialect.cc read/csv/preamble.cc read/csv/quoted_lines.cc
           read/formats/file_format.cc read/formats/json_lines.cc read/formats/parquet_writer.cc
           read/formats/table_worker.cc read/formats/zipped_input.cc)

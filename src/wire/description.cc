@@ -64,6 +64,8 @@ TypeDescription type_in(Description& all,
     type.words = &words->second;
   } else if (annotations.value("format", "") == "time") {
     type.kind = Kind::kTime;
+  } else if (annotations.value("format", "") == "json") {
+    type.kind = Kind::kJson;
   } else {
     static const std::map<std::string, std::pair<Kind, std::uint8_t>, std::less<>> plain = {
         {"bool", {Kind::kBool, 1}},

@@ -25,6 +25,7 @@ struct TypeDescription {
     kText,
     kBytes,  ///< Hexadecimal in JSON.
     kTime,   ///< Unix time in milliseconds, or 0 if unset; RFC 3339 in JSON.
+    kJson,   ///< A string that holds a JSON object, and appears as that object.
     kEnum,   ///< An enumeration; 0 means unset.
     kStruct,
     kList,

@@ -5,16 +5,21 @@
 
 #include <wire/coordinator_types.h>
 
+#include "base/error.h"
 #include "protocol/job_specification.h"
+#include "protocol/specification_codec.h"
 #include "protocol/submit_options.h"
 
 namespace gradmill::wire {
 
-[[nodiscard]] JobSpecification to_wire(const gradmill::JobSpecification& specification);
-[[nodiscard]] gradmill::JobSpecification specification_from(const JobSpecification& specification);
+/// Throws Error(kInvalidInput) unless the job is a prediction job.
+[[nodiscard]] PredictionPlan prediction_plan_of(const GetJobResponse& job);
+
+/// Returns the error that stands for a failed job.
+[[nodiscard]] Error job_error(const JobStatus& status);
 
 [[nodiscard]] SubmitJobRequest to_wire(const std::string& id,
-                                       const gradmill::JobSpecification& specification,
+                                       const JobSpecification& specification,
                                        const gradmill::SubmitOptions& options);
 /// Decodes everything except the job id and the specification.
 [[nodiscard]] gradmill::SubmitOptions submit_options_from(const SubmitJobRequest& request);

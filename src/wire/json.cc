@@ -10,6 +10,7 @@
 #include <thrift/transport/TBufferTransports.h>
 
 #include "base/error.h"
+#include "base/json_text.h"
 #include "base/plain_text.h"
 #include "base/utc_time.h"
 
@@ -46,6 +47,7 @@ TType mark_of(const TypeDescription& type) {
       return T_DOUBLE;
     case Kind::kText:
     case Kind::kBytes:
+    case Kind::kJson:
       return T_STRING;
     case Kind::kTime:
       return T_I64;
@@ -102,6 +104,10 @@ class Writer {
         return read<std::string>(&TProtocol::readString);
       case Kind::kBytes:
         return hex_of(read<std::string>(&TProtocol::readBinary));
+      case Kind::kJson: {
+        const auto text = read<std::string>(&TProtocol::readString);
+        return text.empty() ? ordered_json::object() : parse_ordered_json(text);
+      }
       case Kind::kTime: {
         const std::int64_t ms = integer(64);
         return ms == 0 ? ordered_json() : ordered_json(utc_time_text(ms));
@@ -243,6 +249,8 @@ class Reader {
       case Kind::kBytes:
         to_.writeBinary(bytes(text(given, path), path));
         return;
+      case Kind::kJson:
+        throw invalid_input("an embedded document cannot be part of a request");
       case Kind::kTime:
         time(given, path);
         return;

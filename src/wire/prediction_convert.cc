@@ -175,28 +175,6 @@ ServedModel served_model_from(ServedModelResponse&& response) {
   return to;
 }
 
-PredictionPlan to_wire(const gradmill::PredictionPlan& plan) {
-  auto to = model_fields_to_wire<PredictionPlan>(plan.model);
-  to.batch_rows = static_cast<std::int32_t>(plan.batch_rows);
-  to.labelled = plan.labelled;
-  if (plan.row_details) {
-    to.__set_row_details(to_wire(*plan.row_details));
-  }
-  return to;
-}
-
-gradmill::PredictionPlan plan_from(const PredictionPlan& plan) {
-  gradmill::PredictionPlan to;
-  to.model = model_fields_from(plan);
-  to.batch_rows = unsigned_from<std::uint32_t>(plan.batch_rows, "the batch size");
-  to.labelled = plan.labelled;
-  if (plan.__isset.row_details) {
-    to.row_details = blob_from(plan.row_details, "the row details");
-  }
-  check_prediction_plan(to);
-  return to;
-}
-
 std::optional<std::string> version_meant_by(const std::string& reference,
                                             const GetJobResponse& job) {
   const PredictionStatus& used = job.status.prediction;

@@ -34,10 +34,6 @@ void fill_members(ModelDetails& to, std::span<const ml::MemberGroup> groups);
 [[nodiscard]] ServedModelResponse to_wire(const ServedModel& model);
 [[nodiscard]] ServedModel served_model_from(ServedModelResponse&& response);
 
-[[nodiscard]] PredictionPlan to_wire(const gradmill::PredictionPlan& plan);
-/// The result has passed check_prediction_plan().
-[[nodiscard]] gradmill::PredictionPlan plan_from(const PredictionPlan& plan);
-
 /// Returns the NAME@VERSION that `job` uses if it was submitted with `reference`. A resubmission
 /// refers to that version even if the alias has moved.
 [[nodiscard]] std::optional<std::string> version_meant_by(const std::string& reference,

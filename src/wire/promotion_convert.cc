@@ -28,7 +28,7 @@ gradmill::JobSpecification training_job_from(const GetJobResponse& job,
   if (job.status.job_digest != version.job_digest) {
     throw Error(gradmill::ErrorCode::kNotFound, "the ID of job " + version.job + " was reused");
   }
-  return specification_from(job.specification);
+  return decode_specification(job.specification);
 }
 
 Remeasurement to_wire(const gradmill::Remeasurement& measured) {

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/json_codec.h"
 #include "wire/prediction_convert.h"
 #include "wire/wire_convert.h"
 
@@ -114,7 +115,11 @@ RunTaskRequest to_wire(const TaskRequest& request) {
   to.load_rule = to_wire(request.load_rule, kLoadRules);
   to.operation = to_wire(input.operation, kOperations);
   if (input.rule != nullptr) {
+    to.__isset.rule = true;
     to.rule = to_wire(*input.rule);
+  }
+  if (input.learner != nullptr) {
+    to.learner = encode_json(input.learner);
   }
   to.rounds = static_cast<std::int32_t>(input.rounds);
   to.shard = to_wire(input.shard);
@@ -145,7 +150,9 @@ TaskRequest request_from(const RunTaskRequest& request) {
     input.batch->values = *input.batch_owner;
     return to;
   }
-  if (input.operation != gradmill::Operation::kFitNetwork) {
+  if (input.operation == gradmill::Operation::kFit) {
+    input.learner = decode_json<ml::LearnerPtr>(request.learner);
+  } else if (input.operation == gradmill::Operation::kTrainShard) {
     input.rule = std::make_shared<const ml::TrainingConfig>(rule_from(request.rule));
   }
   input.rounds = unsigned_from<std::uint32_t>(request.rounds, "the number of rounds");

@@ -10,9 +10,9 @@
 #include <wire/common_constants.h>
 
 #include "base/plain_text.h"
+#include "ml/config_names.h"
 #include "ml/hyperparameters.h"
 #include "protocol/model_name.h"
-#include "protocol/rule_names.h"
 #include "protocol/specification_check.h"
 #include "wire/diagnostic_convert.h"
 
@@ -171,7 +171,7 @@ ml::TrainingConfig rule_from(const TrainingConfig& rule) {
   }
   to.inputs = ml::InputLayout::from_text(rule.inputs);
   to.output = output_transform_from(rule);
-  check_rule(to);
+  check_config(to);
   return to;
 }
 

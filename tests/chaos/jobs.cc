@@ -20,6 +20,9 @@ constexpr milliseconds kPollInterval{200};
 constexpr milliseconds kPause{200};
 /// A client that is silent for this long is replaced.
 constexpr seconds kPatience{120};
+constexpr const char* kLocalTable = GRADMILL_LETTERS "/train_letters1.txt";
+/// A job on this copy reads and plans on the coordinator.
+constexpr const char* kStoredTable = "store:letters.txt";
 
 std::vector<std::string> client_args(const JobKind& kind,
                                      std::uint16_t port,
@@ -44,14 +47,8 @@ std::vector<std::string> client_args(const JobKind& kind,
 std::vector<JobKind> job_kinds() {
   return {
       {"full-batch", {"60", "20", "24", "0.0001", "--min-loss-change", "0"}, ""},
-      {"ensemble",
-       {"--members", "4", "--hidden", "16,16"},
-       "",
-       GRADMILL_LETTERS "/train_letters1.txt"},
-      {"search",
-       {"--search", "4", "--members", "2", "--hidden", "16,16"},
-       "",
-       GRADMILL_LETTERS "/train_letters1.txt"},
+      {"ensemble", {"--members", "4", "--hidden", "16,16"}, "", kStoredTable},
+      {"search", {"--search", "4", "--members", "2", "--hidden", "16,16"}, "", kLocalTable},
       {"sgd", {"12", "2", "48", "0.01", "--optimizer", "sgd", "--standardize"}, ""},
       {"adam", {"8", "1", "64,32", "0.002", "--optimizer", "adam", "--standardize"}, ""},
       {"server-momentum",
@@ -95,6 +92,16 @@ std::vector<JobKind> job_kinds() {
 }
 
 void note_hashes(std::vector<JobKind>& kinds, std::uint16_t port) {
+  Process upload(system_test::command("client",
+                                      {"file",
+                                       "put",
+                                       kLocalTable,
+                                       kStoredTable,
+                                       "--coordinator",
+                                       "127.0.0.1:" + std::to_string(port)}));
+  if (upload.wait(kPatience) != 0) {
+    throw std::runtime_error("the upload of the table failed: " + upload.err());
+  }
   for (JobKind& kind : kinds) {
     Process client(client_args(kind, port, "fault-free-" + kind.name));
     kind.hash = system_test::finish(client);

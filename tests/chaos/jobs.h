@@ -24,7 +24,8 @@ struct JobKind {
 /// Returns jobs with different training methods. Each takes a second or two on two processors.
 [[nodiscard]] std::vector<JobKind> job_kinds();
 
-/// Trains each kind once through `port`, and records the hashes. Throws if a job fails.
+/// Stores the data, trains each kind once through `port`, and records the hashes. Throws if a job
+/// fails.
 void note_hashes(std::vector<JobKind>& kinds, std::uint16_t port);
 
 enum class Outcome {

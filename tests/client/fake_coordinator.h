@@ -17,6 +17,7 @@
 #include "client/commands/commands.h"
 #include "client/fake_timer.h"
 #include "client/link/coordinator_client.h"
+#include "model/formats/model_file.h"
 #include "net/rpc/blob_transfer.h"
 #include "protocol/fault_settings.h"
 #include "protocol/job_specification.h"
@@ -60,10 +61,12 @@ class FakeCoordinator final : public wire::CoordinatorServiceNull, public CallCh
  public:
   /// Starts with a minimal valid job and model.
   FakeCoordinator() {
-    details.specification.training().rounds = 1;
-    details.specification.training().rule.topology.units = {2, 3};
-    details.specification.training().rule.epochs = 1;
-    details.specification.training().rule.learning_rate = 1;
+    details.specification.shards = {make_blob("shard").ref};
+    details.specification.training().validation = details.specification.shards;
+    details.specification.rounds()->rounds = 1;
+    details.specification.rounds()->rule.topology.units = {2, 3};
+    details.specification.rounds()->rule.epochs = 1;
+    details.specification.rounds()->rule.learning_rate = 1;
     model_details.model = "m";
     model_details.version = 1;
     model_details.created = 1;
@@ -88,7 +91,7 @@ class FakeCoordinator final : public wire::CoordinatorServiceNull, public CallCh
     submitted_id = request.job_id;
     submission_calls.insert(request.call_id);
     submit_options = wire::submit_options_from(request);
-    specification = wire::specification_from(request.specification);
+    specification = decode_specification(request.specification);
     ++submits;
     if (loses_submission) {
       throw Error(ErrorCode::kUnreachable, "no answer");
@@ -141,7 +144,16 @@ class FakeCoordinator final : public wire::CoordinatorServiceNull, public CallCh
     calls.push_back("job " + request.job_id);
     response.status = details.status;
     response.shard_rows = details.shard_rows;
-    response.specification = wire::to_wire(details.specification);
+    response.specification = encode_specification(details.specification);
+  }
+  void jobModel(wire::JobModelResponse& response, const wire::GetJobRequest& request) override {
+    if (!make_model) {
+      throw Error(ErrorCode::kNotFound, "job " + request.job_id + " has no model");
+    }
+    const Blob file = make_blob(std::string(*formats::encode_model_file(make_model())));
+    blobs[file.ref.digest] = file;
+    response = job_model;
+    response.file = wire::to_wire(file.ref);
   }
 
   void explainJob(wire::ExplainJobResponse& response,
@@ -371,6 +383,8 @@ class FakeCoordinator final : public wire::CoordinatorServiceNull, public CallCh
   std::function<void()> before_control = [] {};
   std::vector<wire::JobSummary> summaries;
   FakeJob details;
+  std::function<formats::ModelFile()> make_model;  ///< Provides the file of `job_model`.
+  wire::JobModelResponse job_model;
   wire::ExplainJobResponse explanation;
   SchedulingMode mode_set = SchedulingMode::kGlobal;
   std::deque<wire::JobLogsResponse> log;

@@ -15,6 +15,7 @@
 #include "client/commands/commands.h"
 #include "client/fake_coordinator.h"
 #include "model/formats/model_file.h"
+#include "model/formats/small_model.h"
 
 namespace gradmill::client {
 namespace {
@@ -196,12 +197,12 @@ TEST_F(JobCommandsTest, ShowPrintsStatusAndSpecification) {
   link_.details.status.nodes[0].node = "h:1";
   link_.details.status.nodes[0].tasks = 5;
   JobSpecification& job = link_.details.specification;
-  job.training().rule.topology.units = {16, 24, 26};
-  job.training().rule.learning_rate = 0.5;
-  job.training().rule.epochs = 2;
-  job.training().quorum = 3;
-  job.training().round_deadline = std::chrono::milliseconds(1500);
-  job.shards = {{sha256("one"), 1}};
+  job.rounds()->rule.topology.units = {16, 24, 26};
+  job.rounds()->rule.learning_rate = 0.5;
+  job.rounds()->rule.epochs = 2;
+  job.rounds()->quorum = 3;
+  job.rounds()->round_deadline = std::chrono::milliseconds(1500);
+  job.shards.assign(3, {sha256("one"), 1});
   EXPECT_EQ(run({"job", "show", "j"}), 0);
   for (const char* const line : {"state:                 paused\n",
                                  "requested:             pause\n",
@@ -417,21 +418,12 @@ class JobOutputTest : public JobCommandsTest {
     directory_ = ::mkdtemp(name.data());
     request_.job = "j";
     request_.output = (directory_ / "m.safetensors").string();
-    const Blob weights = make_blob(std::string(std::size_t{12} * sizeof(float), '\0'));
-    link_.blobs[weights.ref.digest] = weights;
-    link_.details.specification.training().rule.topology.units = {2, 2, 2};
+    link_.make_model = [] { return formats::zero_model({2, 2, 2}); };
+    link_.job_model.round = 2;
+    link_.job_model.__set_validation_error(0.25);
     wire::JobStatus& status = link_.details.status;
     status.job_id = "j";
     status.state = wire::JobState::SUCCEEDED;
-    status.__set_parameters_sha256(wire::to_wire(weights.ref.digest));
-    status.parameters_bytes = static_cast<std::int64_t>(weights.ref.bytes);
-    wire::JobStatus followed = status;
-    followed.finished.resize(2);
-    followed.finished[0].round = 1;
-    followed.finished[0].__set_validation_error(0.5);
-    followed.finished[1].round = 2;
-    followed.finished[1].__set_validation_error(0.25);
-    link_.responses = {followed};
   }
   ~JobOutputTest() override { std::filesystem::remove_all(directory_); }
   JobOutputTest(const JobOutputTest&) = delete;
@@ -444,9 +436,7 @@ class JobOutputTest : public JobCommandsTest {
 TEST_F(JobOutputTest, SavesModelOfFinalRound) {
   EXPECT_EQ(run(request_), 0);
   EXPECT_EQ(out_.str(), "saved the weights of round 2 to " + request_.output + '\n');
-  const auto model = formats::decode_model(read_file(request_.output, 1 << 20), "m");
-  EXPECT_EQ(model.metadata.at("round"), "2");
-  EXPECT_EQ(model.metadata.at("validation_error"), "0.25");
+  EXPECT_EQ(read_file(request_.output, 1 << 20), formats::file_bytes(link_.make_model()));
   request_.format = Format::kJson;
   EXPECT_EQ(run(request_), 0);
   EXPECT_EQ(json().at("round"), 2);
@@ -454,15 +444,15 @@ TEST_F(JobOutputTest, SavesModelOfFinalRound) {
 }
 
 TEST_F(JobOutputTest, SavesLastGoodWeightsOfFailedJob) {
-  link_.responses.front().state = wire::JobState::FAILED;
-  link_.responses.front().message = "why";
+  link_.details.status.state = wire::JobState::FAILED;
+  link_.details.status.message = "why";
   EXPECT_EQ(run(request_), 0);
   EXPECT_EQ(err_.str(), "gradmill: job j failed: why\n");
 }
 
 TEST_F(JobOutputTest, CancelledJobDoesNotOverwriteModel) {
   EXPECT_EQ(run(request_), 0);
-  link_.responses.front().state = wire::JobState::CANCELLED;
+  link_.details.status.state = wire::JobState::CANCELLED;
   EXPECT_EQ(run(request_), 0);
   EXPECT_TRUE(out_.str().ends_with(".partial.safetensors\n")) << out_.str();
 }
@@ -475,7 +465,7 @@ TEST_F(JobOutputTest, RequiresEndedJobCompletedRoundAndValidPath) {
                 std::string("job j is paused and has no result yet; wait for it with: gradmill "
                             "job follow j; or cancel it to get the partially trained model")));
   link_.details.status.state = wire::JobState::CANCELLED;
-  link_.responses.front().finished.clear();
+  link_.make_model = nullptr;
   EXPECT_EQ(failure(request_).first, ErrorCode::kNotFound);
   request_.output = "/nonexistent/m.npz";
   EXPECT_EQ(failure(request_).first, ErrorCode::kInvalidInput);

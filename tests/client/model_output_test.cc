@@ -12,6 +12,8 @@
 #include "base/durable_file.h"
 #include "base/error.h"
 #include "engine/plan/warm_start.h"
+#include "engine/read/data_set.h"
+#include "job/assembly.h"
 #include "model/exchange/model_format.h"
 #include "model/formats/model_file.h"
 #include "model/formats/small_model.h"
@@ -24,26 +26,22 @@ class ModelOutputTest : public testing::Test {
   ModelOutputTest() {
     std::string name = (std::filesystem::temp_directory_path() / "gradmill-test-XXXXXX").string();
     directory_ = ::mkdtemp(name.data());
-    specification_.training().rule.topology.units = {2, 4, 3, 2};
-    specification_.training().rule.activation = ml::Activation::kTanh;
-    specification_.training().rule.optimizer = ml::Optimizer::kMomentum;
-    specification_.training().rule.learning_rate = 0.1;
-    specification_.training().rule.steps_per_round = 5;
-    specification_.training().rule.batch_size = 16;
-    specification_.training().rule.label_smoothing = 0.1;
-    specification_.training().rule.schedule = ml::Schedule::kCosine;
-    specification_.training().rule.seed = 9;
-    specification_.training().rule.standardization = {{0.1, -2}, {1e-300, 3}};
-    specification_.training().server = {ml::ServerOptimizer::kAdam, 0.01, 0.9};
-    specification_.training().rounds = 7;
+    specification_.rounds()->rule.topology.units = {2, 4, 3, 2};
+    specification_.rounds()->rule.activation = ml::Activation::kTanh;
+    specification_.rounds()->rule.optimizer = ml::Optimizer::kMomentum;
+    specification_.rounds()->rule.learning_rate = 0.1;
+    specification_.rounds()->rule.steps_per_round = 5;
+    specification_.rounds()->rule.batch_size = 16;
+    specification_.rounds()->rule.label_smoothing = 0.1;
+    specification_.rounds()->rule.schedule = ml::Schedule::kCosine;
+    specification_.rounds()->rule.seed = 9;
+    specification_.rounds()->rule.standardization = {{0.1, -2}, {1e-300, 3}};
+    specification_.rounds()->server = {ml::ServerOptimizer::kAdam, 0.01, 0.9};
+    specification_.rounds()->rounds = 7;
     specification_.shards = {{sha256("one"), 1}, {sha256("two"), 1}};
-    job_.status.job_id = "j";
-    job_.rounds.resize(2);
-    job_.rounds[0].round = 1;
-    job_.rounds[0].__set_validation_error(0.25);
-    job_.rounds[1].round = 2;
-    job_.rounds[1].__set_validation_error(0.5);
+    state_.summary.round = 2;
     weights_ = make_blob(std::string(std::size_t{35} * sizeof(float), '\0'));
+    state_.outputs[job::kWeightsOutput] = weights_.ref;
   }
   ~ModelOutputTest() override { std::filesystem::remove_all(directory_); }
   ModelOutputTest(const ModelOutputTest&) = delete;
@@ -51,24 +49,32 @@ class ModelOutputTest : public testing::Test {
 
   std::string path() const { return (directory_ / "m.safetensors").string(); }
 
+  void write_model(const std::string& file) const {
+    const std::vector<job::RoundReport> reports = {
+        {.round = 1, .validation_error = 0.25, .tasks = {}, .missing = {}},
+        {.round = 2, .validation_error = 0.5, .tasks = {}, .missing = {}}};
+    const job::TrainingOutputs outputs(
+        "j", {std::make_shared<JobSpecification>(specification_), {}}, state_, reports);
+    exchange::write_model_file(file, job::unevaluated_model(outputs, loader_of({weights_})));
+  }
+
   std::filesystem::path directory_;
   JobSpecification specification_;
-  FollowedJob job_;
+  job::DurableState state_;
   Blob weights_;
 };
 
 TEST_F(ModelOutputTest, RecordsTrainingMetadata) {
-  write_model(path(), specification_, job_, {weights_});
+  write_model(path());
   const formats::ModelFile model = formats::decode_model(read_file(path(), 1 << 20), "m");
-  EXPECT_EQ(formats::first_network(model).spec().topology, specification_.training().rule.topology);
-  EXPECT_EQ(model.problem.standardization, specification_.training().rule.standardization);
+  EXPECT_EQ(formats::first_network(model).spec().topology, specification_.rounds()->rule.topology);
+  EXPECT_EQ(model.problem.standardization, specification_.rounds()->rule.standardization);
   EXPECT_EQ(formats::parameters_of(model), *weights_.bytes);
   EXPECT_EQ(formats::first_network(model).activation(), ml::Activation::kTanh);
   const std::map<std::string, std::string> expected = {
       {"labels", R"(["0","1"])"},
       {"job", "j"},
       {"round", "2"},
-      {"optimizer", "momentum"},
       {"hyperparameters",
        "optimizer momentum, eta 0.1, steps-per-round 5, batch-size 16, momentum 0.9, "
        "weight-decay 0, label-smoothing 0.1, schedule cosine, server-optimizer adam, "
@@ -81,8 +87,8 @@ TEST_F(ModelOutputTest, RecordsTrainingMetadata) {
 }
 
 TEST_F(ModelOutputTest, HoldsTheBestRoundOfAJobThatStopsEarly) {
-  job_.status.best_round = 1;
-  write_model(path(), specification_, job_, {weights_});
+  state_.summary.best_round = 1;
+  write_model(path());
   const formats::ModelFile model = formats::decode_model(read_file(path(), 1 << 20), "m");
   EXPECT_EQ(model.metadata.at("round"), "1");
   EXPECT_EQ(model.metadata.at("validation_error"), "0.25");
@@ -90,15 +96,15 @@ TEST_F(ModelOutputTest, HoldsTheBestRoundOfAJobThatStopsEarly) {
 
 TEST_F(ModelOutputTest, ExtensionSelectsFormat) {
   const std::string npz = (directory_ / "m.npz").string();
-  write_model(npz, specification_, job_, {weights_});
-  write_model(path(), specification_, job_, {weights_});
+  write_model(npz);
+  write_model(path());
   const formats::ModelFile model = exchange::read_model_file(npz);
   EXPECT_EQ(formats::parameters_of(model), *weights_.bytes);
   EXPECT_EQ(model.metadata, exchange::read_model_file(path()).metadata);
-  EXPECT_EQ(model.problem.standardization, specification_.training().rule.standardization);
-  specification_.training().rule.standardization = {};
+  EXPECT_EQ(model.problem.standardization, specification_.rounds()->rule.standardization);
+  specification_.rounds()->rule.standardization = {};
   const std::string onnx = (directory_ / "m.onnx").string();
-  write_model(onnx, specification_, job_, {weights_});
+  write_model(onnx);
   EXPECT_GT(std::filesystem::file_size(onnx), weights_.ref.bytes);
 }
 
@@ -110,17 +116,18 @@ TEST_F(ModelOutputTest, ValidatesOutputPath) {
 }
 
 TEST_F(ModelOutputTest, SavedModelSupportsWarmStart) {
-  write_model(path(), specification_, job_, {weights_});
-  ml::TrainingConfig rule = specification_.training().rule;
+  write_model(path());
+  ml::TrainingConfig rule = specification_.rounds()->rule;
   engine::TrainingOptions options;
   options.init_from = path();
-  const engine::WarmStart start(options);
+  const SharedBytes file = engine::local_initial_model(path());
+  const engine::WarmStart start(file, options);
   EXPECT_EQ(start.weights(rule).ref, weights_.ref);
   EXPECT_EQ(start.standardization(), rule.standardization);
   rule.precision = ml::Precision::kDouble;
   EXPECT_EQ(start.weights(rule).ref.bytes, 35 * sizeof(double));
   options.hidden = {4};
-  EXPECT_THROW(engine::WarmStart{options}, Error);
+  EXPECT_THROW(engine::WarmStart(file, options), Error);
 }
 
 }  // namespace

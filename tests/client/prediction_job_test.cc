@@ -286,7 +286,7 @@ TEST_F(PredictionJobTest, OutputRejectsInvalidPathClassAndJobKind) {
               return run({"job", "output", "j"});
             }).second,
             "a predicted class is out of range");
-  link_.details.specification.plan = TrainingPlan{};
+  link_.details.status.__isset.prediction = false;
   EXPECT_EQ(failure([&] {
               return run({"job", "output", "j"});
             }),
@@ -306,7 +306,7 @@ TEST_F(PredictionJobTest, SetChangesBatchSizeOfRunningJob) {
   EXPECT_EQ(out_.str(), "job j: batch size set to 7 rows\n");
   EXPECT_EQ(run({"job", "set", "j", "--batch-size", "7", "--format", "json"}), 0);
   EXPECT_EQ(json(), (nlohmann::json{{"job_id", "j"}, {"batch_size", 7}}));
-  link_.details.specification.plan = TrainingPlan{};
+  link_.details.status.__isset.prediction = false;
   EXPECT_EQ(failure([&] {
               return run({"job", "set", "j", "--batch-size", "7"});
             }),

@@ -11,8 +11,8 @@
 #include "base/program/scoped_variable.h"
 #include "client/parse_error.h"
 #include "engine/options/preset.h"
+#include "ml/config_names.h"
 #include "ml/other_value.h"
-#include "protocol/rule_names.h"
 
 namespace gradmill::client {
 namespace {

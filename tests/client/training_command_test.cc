@@ -20,6 +20,7 @@
 #include "base/program/exit_code.h"
 #include "client/commands/job_following.h"
 #include "client/fake_coordinator.h"
+#include "model/evaluation/trained_model.h"
 #include "model/formats/model_file.h"
 #include "model/formats/small_model.h"
 
@@ -43,7 +44,10 @@ class TrainingCommandTest : public testing::Test {
     request_.rule.learning_rate = 0.1;
     request_.rule.epochs = 1;
     weights_ = make_blob(std::string(std::size_t{12} * sizeof(float), '\0'));
-    link_.blobs[weights_.ref.digest] = weights_;
+    link_.make_model = [this] {
+      const JobSpecification& job = link_.specification;
+      return evaluation::trained_model(job, {}, evaluation::trained_members(job, {&weights_, 1}));
+    };
     link_.responses = {ended(wire::JobState::SUCCEEDED, 3)};
   }
   ~TrainingCommandTest() override { std::filesystem::remove_all(directory_); }
@@ -112,12 +116,12 @@ TEST_F(TrainingCommandTest, TheWholeRecipeIsSubmitted) {
   EXPECT_EQ(link_.submitted_id, "j");
   EXPECT_EQ(link_.submits, 2);
   const JobSpecification& job = link_.specification;
-  EXPECT_EQ(job.training().rule.topology.units, (std::vector<std::uint32_t>{2, 3, 2, 2}));
-  EXPECT_EQ(job.training().rounds, 3U);
-  EXPECT_EQ(job.training().early_stop, 2U);
-  EXPECT_EQ(job.training().server.optimizer, ml::ServerOptimizer::kMomentum);
-  EXPECT_EQ(job.training().server.momentum, 0.6);
-  EXPECT_TRUE(job.training().rule.standardization.empty());
+  EXPECT_EQ(job.rounds()->rule.topology.units, (std::vector<std::uint32_t>{2, 3, 2, 2}));
+  EXPECT_EQ(job.rounds()->rounds, 3U);
+  EXPECT_EQ(job.rounds()->early_stop, 2U);
+  EXPECT_EQ(job.rounds()->server.optimizer, ml::ServerOptimizer::kMomentum);
+  EXPECT_EQ(job.rounds()->server.momentum, 0.6);
+  EXPECT_TRUE(job.rounds()->rule.standardization.empty());
   EXPECT_EQ(out_.str(), "final validation error: 0.250000\n");
 }
 
@@ -220,7 +224,7 @@ TEST_F(TrainingCommandTest, StandardizationUsesOnlyTrainingShards) {
        {engine::Standardize::kByPreset, engine::Standardize::kRequested}) {
     request_.standardize = standardize;
     EXPECT_EQ(run(), 0);
-    const ml::Standardization& found = link_.specification.training().rule.standardization;
+    const ml::Standardization& found = link_.specification.rounds()->rule.standardization;
     EXPECT_EQ(found.mean, (std::vector<double>{2, 7}));
     EXPECT_EQ(found.deviation, (std::vector<double>{std::sqrt(8.0 / 3), 1}));
   }
@@ -230,7 +234,7 @@ TEST_F(TrainingCommandTest, WarmStartReusesStandardization) {
   request_.standardize = engine::Standardize::kRequested;
   request_.output = path("with.safetensors");
   EXPECT_EQ(run(), 0);
-  const ml::Standardization used = link_.specification.training().rule.standardization;
+  const ml::Standardization used = link_.specification.rounds()->rule.standardization;
   EXPECT_EQ(model("with.safetensors").problem.standardization, used);
   request_.output = path("without.safetensors");
   request_.standardize = engine::Standardize::kNo;
@@ -246,7 +250,7 @@ TEST_F(TrainingCommandTest, WarmStartReusesStandardization) {
                                                 engine::Standardize::kRequested}) {
     request_.standardize = standardize;
     EXPECT_EQ(run(), 0);
-    EXPECT_EQ(link_.specification.training().rule.standardization, used);
+    EXPECT_EQ(link_.specification.rounds()->rule.standardization, used);
     EXPECT_EQ(link_.specification.training().initial_weights, weights_.ref);
   }
   request_.init_from = path("without.safetensors");
@@ -254,7 +258,7 @@ TEST_F(TrainingCommandTest, WarmStartReusesStandardization) {
        {engine::Standardize::kNo, engine::Standardize::kByPreset}) {
     request_.standardize = standardize;
     EXPECT_EQ(run(), 0);
-    EXPECT_TRUE(link_.specification.training().rule.standardization.empty());
+    EXPECT_TRUE(link_.specification.rounds()->rule.standardization.empty());
   }
   link_.submits = 0;
   request_.standardize = engine::Standardize::kRequested;
@@ -270,9 +274,7 @@ TEST_F(TrainingCommandTest, EarlyStoppingSavesBestRound) {
   status.__set_best_round(2);
   link_.responses = {status};
   EXPECT_EQ(run(), 0);
-  const auto metadata = model("m.safetensors").metadata;
-  EXPECT_EQ(metadata.at("round"), "2");
-  EXPECT_EQ(metadata.at("validation_error"), "0.3333333333333333");
+  EXPECT_EQ(formats::parameters_of(model("m.safetensors")), *weights_.bytes);
   EXPECT_EQ(out_.str(), "best round: 2\nfinal validation error: 0.333333\n");
 }
 
@@ -285,7 +287,6 @@ TEST_F(TrainingCommandTest, FailedJobSavesLastGoodWeights) {
       "gradmill: job j failed: the end\ngradmill: the weights of round 2 were saved to " +
       path("m.safetensors") + '\n'))
       << err_.str();
-  EXPECT_EQ(model("m.safetensors").metadata.at("round"), "2");
   EXPECT_EQ(formats::parameters_of(model("m.safetensors")), *weights_.bytes);
 }
 
@@ -293,7 +294,6 @@ TEST_F(TrainingCommandTest, FailedJobDoesNotOverwriteModel) {
   request_.output = path("m.safetensors");
   EXPECT_EQ(run(), 0);
   weights_ = make_blob(std::string(weights_.ref.bytes, '\1'));
-  link_.blobs[weights_.ref.digest] = weights_;
   link_.responses = {ended(wire::JobState::FAILED, 2)};
   EXPECT_EQ(run(), 1);
   EXPECT_NE(formats::parameters_of(model("m.safetensors")), *weights_.bytes);
@@ -308,12 +308,19 @@ TEST_F(TrainingCommandTest, AFailedJobWithoutWeightsLeavesNoFile) {
   EXPECT_EQ(run(), 1);
   EXPECT_FALSE(std::filesystem::exists(path("m.safetensors")));
   link_.responses = {ended(wire::JobState::FAILED, 1)};
-  link_.responses.front().parameters_sha256 = wire::to_wire(sha256("gone"));
+  link_.before_fetch = [this] { link_.blobs.clear(); };
   EXPECT_EQ(run(), 1);
   EXPECT_FALSE(std::filesystem::exists(path("m.safetensors")));
   EXPECT_NE(err_.str().find("the weights of round 1 could not be saved: the blob is gone"),
             std::string::npos)
       << err_.str();
+}
+
+TEST_F(TrainingCommandTest, DoesNotSaveTheModelOfAnotherJobWithItsId) {
+  request_.output = path("m.safetensors");
+  link_.responses.front().parameters_sha256 = wire::to_wire(sha256("other weights"));
+  EXPECT_EQ(run(), program::kJobFailed);
+  EXPECT_FALSE(std::filesystem::exists(request_.output));
 }
 
 TEST_F(TrainingCommandTest, JobFollowShowsTheSameResult) {
@@ -361,8 +368,8 @@ TEST_F(TrainingCommandTest, ConvertsQuorumToShardCount) {
                                        std::pair(engine::Quorum{.share = 1e-12}, 1U)}) {
     request_.quorum = quorum;
     EXPECT_EQ(run(), 0);
-    EXPECT_EQ(link_.specification.training().quorum, shards) << quorum.share;
-    EXPECT_EQ(link_.specification.training().round_deadline.count(), 250);
+    EXPECT_EQ(link_.specification.rounds()->quorum, shards) << quorum.share;
+    EXPECT_EQ(link_.specification.rounds()->round_deadline.count(), 250);
   }
   link_.submits = 0;
   request_.quorum = engine::Quorum{.shards = 3};

@@ -11,6 +11,7 @@
 #include <gtest/gtest.h>
 
 #include "compute_node/worker/worker.h"
+#include "ml/mlp/mlp_learner.h"
 #include "ml/train_shard.h"
 #include "model/formats/model_file.h"
 #include "model/formats/shard_blob.h"
@@ -58,20 +59,23 @@ class WorkerTest : public testing::Test {
   }
 
   /// Returns a training task under the current `rule_`, with inline weights.
-  [[nodiscard]] TaskRequest request(std::uint64_t attempt) const {
-    return {.id = {"job", 1, 0, attempt},
-            .input = {.operation = rule_.members > 0 ? Operation::kFit : Operation::kTrainShard,
-                      .rule = std::make_shared<const ml::TrainingConfig>(rule_),
-                      .weights = weights_,
-                      .shard = shard_.ref}};
+  [[nodiscard]] TaskRequest request(std::uint64_t attempt) const { return request(attempt, rule_); }
+
+  [[nodiscard]] TaskRequest request(std::uint64_t attempt, const ml::TrainingConfig& rule) const {
+    TaskInput input = {.weights = weights_, .shard = shard_.ref};
+    if (rule.members > 0) {
+      input.operation = Operation::kFit;
+      input.learner = std::make_shared<const ml::MlpLearner>(rule);
+    } else {
+      input.rule = std::make_shared<const ml::TrainingConfig>(rule);
+    }
+    return {.id = {"job", 1, 0, attempt}, .input = input};
   }
   [[nodiscard]] TaskRequest endless(std::uint64_t attempt) const {
     ml::TrainingConfig rule = rule_;
     rule.epochs = 1'000'000'000;
     rule.min_loss_change = 0;
-    TaskRequest task = request(attempt);
-    task.input.rule = std::make_shared<const ml::TrainingConfig>(rule);
-    return task;
+    return request(attempt, rule);
   }
   /// Returns a prediction task whose model is not inline.
   [[nodiscard]] TaskRequest batch(std::uint64_t attempt, std::uint32_t rows) const {

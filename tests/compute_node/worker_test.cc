@@ -35,8 +35,9 @@ TEST(PreparedShard, IsMadeWithoutACopyOfTheFeatures) {
   rule.topology = {{shard.features, 2, 2}};
   for (const ml::Optimizer optimizer : {ml::Optimizer::kGd, ml::Optimizer::kAdam}) {
     rule.optimizer = optimizer;
+    const TaskInput input = {.rule = std::make_shared<ml::TrainingConfig>(rule)};
     const double peak =
-        table::peak_memory_of([&] { EXPECT_NE(job::prepare_shard(blob, rule), nullptr); });
+        table::peak_memory_of([&] { EXPECT_NE(job::prepare_shard(blob, input), nullptr); });
     if (table::uses_glibc_allocator()) {
       EXPECT_LT(peak, 1.4 * static_cast<double>(blob.bytes->size()));
     }

@@ -1,5 +1,5 @@
 gradmill_test(engine_test unit
-  SOURCES large_table_test.cc
+  SOURCES embedding_cache_test.cc large_table_test.cc manifest_test.cc submission_test.cc
           folds_test.cc hub_source_test.cc option_table_test.cc preset_test.cc
           local_training_test.cc training_job_test.cc
   LINK gradmill_engine)

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "engine/embed/head_training.h"
+#include "engine/embed/backbone_source.h"
 
 namespace gradmill::engine {
 namespace {

@@ -15,18 +15,17 @@ namespace gradmill::engine {
 namespace {
 
 /// Returns the default plan for 28 numeric columns with three bins each.
-TrainingPlan plan_for_numeric_rows(std::size_t rows) {
+RoundsPlan plan_for_numeric_rows(std::size_t rows) {
   DataShape data = {.rows = rows, .features = 28, .outputs = 2, .columns = 28};
   data.inputs.fields.assign(28, {.encoding = ml::InputEncoding::kNumber, .edges = {-2, -1, 1, 2}});
   TrainingOptions options;
   options.rule = default_recipe_rule();
-  return plan_for(data, options);
+  return std::get<RoundsPlan>(plan_for(data, options).specification.plan);
 }
 
 TEST(LargeJob, KeepsItsBinsAndWorksInProportionToItsRows) {
   const auto epochs_of = [](std::size_t rows) {
-    const TrainingPlan plan = plan_for_numeric_rows(rows);
-    EXPECT_FALSE(plan.is_ensemble());
+    const RoundsPlan plan = plan_for_numeric_rows(rows);
     EXPECT_EQ(plan.rule.topology.features(), 28U * 4);
     const std::size_t trained = recipe_shard_count(rows, 28) * plan.rounds *
                                 plan.rule.steps_per_round * plan.rule.batch_size;

@@ -53,12 +53,16 @@ TEST(LocalTraining, GeneralizesAndIsBitIdenticalForAnyThreadCount) {
 
 TEST(LocalTraining, TheBudgetBoundsTheSearch) {
   const TrainingJob job = job_of({text_of(tree_rows(60))});
-  const TrainingPlan& plan = job.specification.training();
+  const ml::Portfolio& portfolio = job.specification.ensemble()->portfolio;
+  const std::vector networks = {first_candidate(job)};
   const Blob shard = loader_of(job.blobs)(job.specification.shards.front());
   ml::Shard sample = formats::decode_rows(formats::view_shard(*shard.bytes), 0, 60);
   sample.labels.clear();
-  EXPECT_EQ(candidates_within_budget(std::chrono::hours(100), plan, 60, sample), 256U);
-  EXPECT_EQ(candidates_within_budget(std::chrono::minutes(1), plan, 1'000'000'000, sample), 0U);
+  EXPECT_EQ(candidates_within_budget(std::chrono::hours(100), portfolio, networks, 60, sample),
+            256U);
+  EXPECT_EQ(
+      candidates_within_budget(std::chrono::minutes(1), portfolio, networks, 1'000'000'000, sample),
+      0U);
 }
 
 TEST(LocalTraining, PredictsCalibratedProbabilitiesForARareClass) {
@@ -156,12 +160,13 @@ TEST(LocalTraining, WarmStartAddsNewClasses) {
 TEST(LocalTraining, StoppingKeepsTheCompletedMembers) {
   const TrainingJob job = job_of({text_of(tree_rows(60))});
   std::stop_source stop;
-  const formats::ModelFile model =
-      model_of(job, {1, stop.get_token(), [&](const LocalRound& round) {
-                       if (round.round == 2) {
-                         stop.request_stop();
-                       }
-                     }});
+  LocalOptions options = {.stop = stop.get_token()};
+  options.on_commit = [&](const job::Commit& commit) {
+    if (commit.summary.round == 2) {
+      stop.request_stop();
+    }
+  };
+  const formats::ModelFile model = model_of(job, options);
   EXPECT_EQ(model.members.size(), 2U);
   // Only the last layer differs, because its temperature is fitted on the completed folds.
   const std::size_t hidden =
@@ -174,14 +179,14 @@ TEST(LocalTraining, StoppingWithinTheFirstMemberKeepsItsBestEpoch) {
   std::stop_source stop;
   LocalOptions options = {.stop = stop.get_token()};
   std::size_t epochs = 0;
-  options.fit_progress = [&](std::uint32_t fit, const ml::FitProgress& progress) {
+  options.on_fit_progress = [&](std::uint32_t fit, const ml::FitProgress& progress) {
     EXPECT_EQ(fit, 0U);
     epochs = progress.curve.size();
     if (epochs == 3) {
       stop.request_stop();
     }
   };
-  EXPECT_EQ(train_locally(job_of({text_of(tree_rows(60))}), options).outcome.round, 1U);
+  EXPECT_EQ(train_locally(job_of({text_of(tree_rows(60))}), options).file.members.size(), 1U);
   EXPECT_EQ(epochs, 3U);
 }
 
@@ -193,13 +198,15 @@ TEST(LocalTraining, TheCurveAgreesWithCrossValidation) {
     std::vector<double> from_curves;
     std::vector<double> validated;
     LocalOptions options;
-    options.fit_progress = [&](std::uint32_t /*fit*/, const ml::FitProgress& progress) {
+    options.on_fit_progress = [&](std::uint32_t /*fit*/, const ml::FitProgress& progress) {
       from_curves.push_back(progress.curve.at(0).validation_error);
     };
-    options.finished = [&](const LocalRound& round) {
-      validated.push_back(round.validation_error.value());
+    options.on_commit = [&](const job::Commit& commit) {
+      if (commit.report) {
+        validated.push_back(commit.report->validation_error.value());
+      }
     };
-    ASSERT_FALSE(train_locally(job_of({text_of(tree_rows(90))}, recipe), options).diverged);
+    model_of(job_of({text_of(tree_rows(90))}, recipe), options);
     EXPECT_GT(validated.at(0), 0);
     EXPECT_NEAR(from_curves.at(0), validated.at(0), 1e-4);
   }
@@ -256,7 +263,7 @@ TEST(LocalTraining, FindsOneInformativeColumnAmongNoise) {
   const TrainingJob job = job_of({table_of_noise(random, 200, 60, label)});
   EXPECT_LT(metrics_on(model_of(job), table_of_noise(random, 1000, 60, label)).at("error"), 0.1);
   const TrainingJob narrow = job_of({table_of_noise(random, 200, 10, label)});
-  EXPECT_EQ(narrow.specification.training().rule.relevance_power, 0);
+  EXPECT_EQ(first_candidate(narrow).relevance_power, 0);
 }
 
 TEST(LocalTraining, WarnsAboutRandomLabels) {
@@ -267,7 +274,8 @@ TEST(LocalTraining, WarnsAboutRandomLabels) {
   for (int n = 0; n < 8; ++n) {
     const std::string text =
         table_of_noise(random, 60, 5, [&](unsigned) { return random() % 2 == 0; });
-    EXPECT_THAT(train_locally(job_of({text}, options), {}).warning, HasSubstr("no better than"))
+    EXPECT_THAT(train_locally(job_of({text}, options), {}).quality_warning,
+                HasSubstr("no better than"))
         << n;
   }
 }
@@ -290,13 +298,12 @@ TEST(LocalTraining, BeatsTheBaselineOrWarnsOnAnyTable) {
 #endif
     try {
       const TrainingJob job = job_of({text}, options);
-      const LocalResult result = train_locally(job, {});
-      ASSERT_FALSE(result.diverged);
+      const job::AssembledModel result = train_locally(job);
       // A label that is derived from a column can look like a leak, which promises a good score
       // too.
-      if (result.warning.empty() || job.schema.suspects_leak) {
+      if (result.quality_warning.empty() || job.schema.suspects_leak) {
         ++good;
-        const Metrics& metrics = result.outcome.metrics;
+        const Metrics& metrics = result.metrics;
         EXPECT_GT(metrics.contains("r2") ? metrics.at("r2") : metrics.at("balanced_accuracy") - 0.5,
                   0);
       }

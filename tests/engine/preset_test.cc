@@ -13,13 +13,13 @@ namespace {
 TEST(Preset, PassesJobValidation) {
   for (const Preset& preset : presets()) {
     JobSpecification job;
-    job.training().rule = preset.rule;
-    job.training().rule.topology.units = {16};
-    job.training().rule.topology.units.insert(
-        job.training().rule.topology.units.end(), preset.hidden.begin(), preset.hidden.end());
-    job.training().rule.topology.units.push_back(26);
-    job.training().server = preset.server;
-    job.training().rounds = preset.rounds;
+    job.rounds()->rule = preset.rule;
+    job.rounds()->rule.topology.units = {16};
+    job.rounds()->rule.topology.units.insert(
+        job.rounds()->rule.topology.units.end(), preset.hidden.begin(), preset.hidden.end());
+    job.rounds()->rule.topology.units.push_back(26);
+    job.rounds()->server = preset.server;
+    job.rounds()->rounds = preset.rounds;
     job.shards = job.training().validation = {{sha256("shard"), 1}};
     EXPECT_NO_THROW(check_specification(job)) << preset.name;
     EXPECT_NE(preset.rule.optimizer, ml::Optimizer::kGd) << preset.name;

@@ -8,6 +8,8 @@
 
 #include "engine/evaluate/evaluation.h"
 #include "engine/local/local_training.h"
+#include "engine/pipeline/submission.h"
+#include "ml/mlp/mlp_learner.h"
 #include "table/table_file.h"
 
 namespace gradmill::engine {
@@ -69,12 +71,16 @@ inline TrainingJob job_of(const std::vector<std::string>& texts,
   if (!validation.empty()) {
     files.validation.push_back(kept.emplace_back(validation).path());
   }
-  return make_training_job(read_data_set(files), options);
+  return create_training_job(read_data_set(files), options);
 }
 
 inline formats::ModelFile model_of(const TrainingJob& job, const LocalOptions& options = {}) {
-  const LocalResult result = train_locally(job, options);
-  return evaluation::trained_model(job.specification, result.outcome, *result.weights.bytes);
+  return train_locally(job, options).file;
+}
+
+/// Returns the configuration of an ensemble's first candidate.
+inline ml::TrainingConfig first_candidate(const TrainingJob& job) {
+  return dynamic_cast<const ml::MlpLearner&>(*job.specification.learner()).config();
 }
 
 inline Metrics metrics_on(const formats::ModelFile& file, const std::string& text) {

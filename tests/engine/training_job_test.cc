@@ -84,7 +84,7 @@ TEST(TrainingJob, WarnsAboutDifferentlySpelledValidationValues) {
       job_of({text_of(tree_rows(60))}, small_recipe(), text_of({"1,Rot,0,Elm", "20,Blau,4,Fir"}));
   EXPECT_THAT(lines_for(job.schema.notes),
               Contains(HasSubstr("'colour': 2 of 2 values were not seen in training, e.g. 'Rot'")));
-  EXPECT_THAT(train_locally(job, {}).warning,
+  EXPECT_THAT(train_locally(job, {}).quality_warning,
               HasSubstr("no validation row has a label that the model knows"));
 }
 
@@ -111,7 +111,7 @@ TEST(TrainingJob, ShardsByFileForGdAndWarnsAboutClassSkew) {
   options.rule.learning_rate = 0.1;
   const TrainingJob job = job_of(files, options);
   EXPECT_EQ(job.specification.shards.size(), 3U);
-  EXPECT_FALSE(job.specification.training().keep_best);
+  EXPECT_FALSE(job.specification.rounds()->keep_best);
   EXPECT_THAT(lines_for(job.schema.warnings),
               Contains(HasSubstr("class distribution differs between shards")));
 }
@@ -158,7 +158,7 @@ TEST(TrainingJob, NeverHoldsTwoCopiesOfTheData) {
   options.rule.epochs = 1;
   options.rounds = 2;
   const double peak = table::peak_memory_of(
-      [&] { EXPECT_GT(train_locally(job_of(files, options), {}).outcome.round, 0U); });
+      [&] { EXPECT_EQ(train_locally(job_of(files, options)).file.members.size(), 1U); });
   if (table::uses_glibc_allocator()) {
     EXPECT_LT(peak, 1.7 * static_cast<double>(rows * kFeatures * sizeof(float)));
   }
@@ -166,16 +166,16 @@ TEST(TrainingJob, NeverHoldsTwoCopiesOfTheData) {
 
 TEST(Recipe, UsesRoundsForLargeTablesUnlessMembersAreRequested) {
   TrainingOptions options = small_recipe();
-  EXPECT_TRUE(plan_for({1'000'000, 150, 7}, options).is_ensemble());
+  EXPECT_TRUE(plan_for({1'000'000, 150, 7}, options).specification.ensemble() != nullptr);
   options.given.clear();
-  EXPECT_FALSE(plan_for({1'000'000, 150, 7}, options).is_ensemble());
-  EXPECT_TRUE(plan_for({50'000, 150, 7}, options).is_ensemble());
+  EXPECT_FALSE(plan_for({1'000'000, 150, 7}, options).specification.ensemble() != nullptr);
+  EXPECT_TRUE(plan_for({50'000, 150, 7}, options).specification.ensemble() != nullptr);
 }
 
 TEST(Recipe, ComparesCandidatesUnlessTheTableIsTinyOrTheNetworkIsGiven) {
   const auto candidates = [](int rows, const TrainingOptions& options) {
     const TrainingJob job = job_of({text_of(tree_rows(rows))}, options);
-    return 1 + job.specification.training().portfolio.alternatives.size();
+    return job.specification.ensemble()->portfolio.listed();
   };
   TrainingOptions automatic;
   automatic.rule = default_recipe_rule();
@@ -190,7 +190,7 @@ TEST(Recipe, UsesTheLogLinkOnlyForNonNegativeTargetsWithALongTail) {
     for (int n = 0; n < 100; ++n) {
       text += std::to_string(n % 7) + ',' + std::to_string(offset + std::exp(n / 12.0)) + '\n';
     }
-    return job_of({text}).specification.training().rule.output;
+    return first_candidate(job_of({text})).output;
   };
   EXPECT_EQ(output(0).link, ml::Link::kLog);
   EXPECT_EQ(output(1e6), ml::OutputTransform{.lowest = 0});
@@ -200,7 +200,8 @@ TEST(Recipe, UsesTheLogLinkOnlyForNonNegativeTargetsWithALongTail) {
 TEST(Recipe, SelectsTheBestRoundOfALargeTableByLogLoss) {
   TrainingOptions options = small_recipe();
   options.given.clear();
-  EXPECT_EQ(plan_for({1'000'000, 150, 2}, options).metric, "log_loss");
+  const Recipe recipe = plan_for({1'000'000, 150, 2}, options);
+  EXPECT_EQ(recipe.specification.training().metric, "log_loss");
 }
 
 TEST(TrainingJob, DropsATotalsRowWithAWarning) {
@@ -354,15 +355,15 @@ TEST(TrainingJob, RejectsASingleClassWithGradientDescent) {
 TEST(Recipe, ExplicitEpochsSetThePassesOverTablesOfAnySize) {
   TrainingOptions options;
   options.rule = default_recipe_rule();
-  ml::TrainingConfig expected = plan_for({1000, 150, 7}, options).rule;
+  ml::TrainingConfig expected = plan_for({1000, 150, 7}, options).networks.at(0);
   options.rule.epochs = expected.epochs = 50;
   options.given = {"epochs"};
-  EXPECT_EQ(plan_for({1000, 150, 7}, options).rule, expected);
+  EXPECT_EQ(plan_for({1000, 150, 7}, options).networks.at(0), expected);
 
   constexpr std::size_t kRows = 1'000'000;
   for (const Effort effort : {Effort::kAuto, Effort::kFast, Effort::kAccurate}) {
     options.effort = effort;
-    const TrainingPlan plan = plan_for({kRows, 150, 7}, options);
+    const auto plan = std::get<RoundsPlan>(plan_for({kRows, 150, 7}, options).specification.plan);
     EXPECT_EQ(plan.rule.epochs, 0U) << "the round length is given in steps";
     const std::size_t rows_per_round =
         recipe_shard_count(kRows, 150) * plan.rule.steps_per_round * plan.rule.batch_size;

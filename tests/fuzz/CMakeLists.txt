@@ -22,6 +22,7 @@ gradmill_fuzz(coordinator_processor
   LINK gradmill_coordinator)
 gradmill_fuzz(enrollment LINK gradmill_coordinator)
 gradmill_fuzz(http LINK gradmill_http)
+gradmill_fuzz(job_input LINK gradmill_engine)
 gradmill_fuzz(json LINK gradmill_coordinator)
 gradmill_fuzz(model_file LINK gradmill_common)
 gradmill_fuzz(node_list LINK gradmill_common)

@@ -26,10 +26,10 @@ Blob shard() {
 
 std::shared_ptr<const JobSpecification> specification() {
   auto job = std::make_shared<JobSpecification>();
-  job->training().rule.topology.units = {1, 1, 2};
-  job->training().rule.learning_rate = 0.5;
-  job->training().rule.epochs = 1;
-  job->training().rounds = kRounds;
+  job->rounds()->rule.topology.units = {1, 1, 2};
+  job->rounds()->rule.learning_rate = 0.5;
+  job->rounds()->rule.epochs = 1;
+  job->rounds()->rounds = kRounds;
   job->shards = {shard().ref};
   job->training().validation = {shard().ref};
   return job;
@@ -37,7 +37,7 @@ std::shared_ptr<const JobSpecification> specification() {
 
 Blob weights() {
   return make_blob(
-      std::string(ml::parameter_count(specification()->training().rule.topology) * 4, '\0'));
+      std::string(ml::parameter_count(specification()->rounds()->rule.topology) * 4, '\0'));
 }
 
 coordinator::RoundReport report() {
@@ -53,9 +53,13 @@ std::vector<coordinator::Record> finished_job() {
   using namespace coordinator;
   const std::string name = "done";
   const job::Definition definition = {specification(), {2}};
-  job::Commit commit = job::initial_commit(definition, weights());
-  std::vector<Record> records = {JobAdded{
-      .job = name, .definition = definition, .initial = commit, .submitted_ms = kSubmittedMs}};
+  job::Commit commit = job::initial_commit(definition, {});
+  commit.outputs[job::kWeightsOutput] = weights();
+  std::vector<Record> records = {JobAdded{.job = name,
+                                          .definition = definition,
+                                          .initial = commit,
+                                          .submitted_ms = kSubmittedMs,
+                                          .digest = job_digest(*specification())}};
   for (std::uint32_t round = 1; round <= kRounds; ++round) {
     commit.report = report();
     commit.report->round = commit.summary.round = round;

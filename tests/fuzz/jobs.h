@@ -12,7 +12,7 @@ namespace gradmill::fuzz {
 
 /// Two rows of one feature.
 [[nodiscard]] Blob shard();
-/// The job's initial weights.
+/// The job's final weights.
 [[nodiscard]] Blob weights();
 /// A job on that shard: two rounds of one epoch, and six parameters.
 [[nodiscard]] std::shared_ptr<const JobSpecification> specification();

@@ -15,15 +15,21 @@
 #include <wire/NodeService.h>
 
 #include "base/formats/zip_archive.h"
+#include "base/json_codec.h"
 #include "coordinator/store/codec.h"
 #include "coordinator/store/records.h"
+#include "engine/read/manifest.h"
 #include "fuzz/connection.h"
 #include "fuzz/jobs.h"
+#include "ml/mlp/mlp_learner.h"
 #include "model/formats/item_shard.h"
 #include "model/formats/model_file.h"
 #include "model/formats/npz_file.h"
 #include "model/formats/shard_blob.h"
 #include "model/formats/small_model.h"
+#include "protocol/portfolio_job.h"
+#include "table/table_codec.h"
+#include "table/table_file.h"
 #include "wire/job_convert.h"
 #include "wire/wire_convert.h"
 
@@ -91,21 +97,21 @@ wire::GetBlobRequest get_blob(const Blob& blob) {
 /// A job that uses many non-default options.
 JobSpecification full_specification() {
   JobSpecification job = *specification();
-  job.training().rule.precision = ml::Precision::kDouble;
-  job.training().rule.activation = ml::Activation::kTanh;
-  job.training().rule.optimizer = ml::Optimizer::kAdam;
-  job.training().rule.epochs = 0;
-  job.training().rule.steps_per_round = 3;
-  job.training().rule.batch_size = 1;
-  job.training().rule.weight_decay = 0.1;
-  job.training().rule.label_smoothing = 0.1;
-  job.training().rule.schedule = ml::Schedule::kOneCycle;
-  job.training().rule.standardization = {.mean = {0.5}, .deviation = {2}};
-  job.training().server = {
+  job.rounds()->rule.precision = ml::Precision::kDouble;
+  job.rounds()->rule.activation = ml::Activation::kTanh;
+  job.rounds()->rule.optimizer = ml::Optimizer::kAdam;
+  job.rounds()->rule.epochs = 0;
+  job.rounds()->rule.steps_per_round = 3;
+  job.rounds()->rule.batch_size = 1;
+  job.rounds()->rule.weight_decay = 0.1;
+  job.rounds()->rule.label_smoothing = 0.1;
+  job.rounds()->rule.schedule = ml::Schedule::kOneCycle;
+  job.rounds()->rule.standardization = {.mean = {0.5}, .deviation = {2}};
+  job.rounds()->server = {
       .optimizer = ml::ServerOptimizer::kAdam, .learning_rate = 0.01, .momentum = 0.9};
-  job.training().early_stop = 1;
-  job.training().quorum = 1;
-  job.training().round_deadline = std::chrono::milliseconds(1);
+  job.rounds()->early_stop = 1;
+  job.rounds()->quorum = 1;
+  job.rounds()->round_deadline = std::chrono::milliseconds(1);
   job.training().initial_weights = full_weights().ref;
   return job;
 }
@@ -175,7 +181,7 @@ void write_prediction_job_calls() {
   wire::SubmitJobRequest submit;
   submit.job_id = "rows";
   submit.weight = 1;
-  submit.specification = wire::to_wire(job);
+  submit.specification = encode_specification(job);
   wire::JobPredictionsRequest read = about_job<wire::JobPredictionsRequest>("done");
   read.rows_max = 10;
   wire::SetBatchRowsRequest set = about_job<wire::SetBatchRowsRequest>("done");
@@ -199,7 +205,7 @@ void write_coordinator_calls() {
   const std::string target = "coordinator_processor";
   wire::SubmitJobRequest submit;
   submit.job_id = "new";
-  submit.specification = wire::to_wire(*specification());
+  submit.specification = encode_specification(*specification());
   wire::ControlJobRequest control = about_job<wire::ControlJobRequest>("new");
   control.command = wire::JobCommand::CANCEL;
   wire::FollowJobRequest follow = about_job<wire::FollowJobRequest>("done");
@@ -222,7 +228,7 @@ void write_coordinator_calls() {
   write(target, "submit_lacking", messages({submitting}));
   wire::SubmitJobRequest submit_full;
   submit_full.job_id = "full";
-  submit_full.specification = wire::to_wire(full_specification());
+  submit_full.specification = encode_specification(full_specification());
   write(target,
         "submit_full",
         messages({call<Client>([](Client& c) { c.send_putBlob(put_blob(shard())); }),
@@ -241,6 +247,7 @@ void write_coordinator_calls() {
            call<Client>([](Client& c) { c.send_getJob(about_job<wire::GetJobRequest>("done")); }),
            call<Client>([](Client& c) { c.send_jobLogs(about_job<wire::JobLogsRequest>("done")); }),
            call<Client>([](Client& c) { c.send_listJobs({}); }),
+           call<Client>([](Client& c) { c.send_jobModel(about_job<wire::GetJobRequest>("done")); }),
            call<Client>([](Client& c) { c.send_getBlob(get_blob(weights())); })}));
   write(target,
         "delete",
@@ -273,13 +280,13 @@ void write_fit_calls(const wire::PutBlobRequest& put,
                      wire::RunTaskRequest run,
                      wire::PollTaskRequest poll) {
   using Client = wire::NodeServiceClient;
-  JobSpecification ensemble = *specification();
-  ml::TrainingConfig& rule = ensemble.training().rule;
+  ml::TrainingConfig rule = specification()->rounds()->rule;
   rule.members = 2;
   rule.optimizer = ml::Optimizer::kAdam;
   rule.batch_size = 1;
   run.operation = wire::Operation::FIT;
-  run.rule = wire::to_wire(ensemble).training.rule;
+  run.__isset.rule = false;
+  run.learner = encode_json<ml::LearnerPtr>(std::make_shared<ml::MlpLearner>(rule));
   run.__set_weights_data(ml::encode_fit_request({}));
   run.weights = ref_of(make_blob(run.weights_data));
   poll.should_yield = true;
@@ -313,8 +320,8 @@ void write_node_calls() {
   run.task = task;
   run.operation = wire::Operation::TRAIN_SHARD;
   run.job_digest = wire::to_wire(job_digest(*specification()));
-  run.rule = wire::to_wire(*specification()).training.rule;
-  run.rounds = static_cast<std::int32_t>(specification()->training().rounds);
+  run.__set_rule(wire::to_wire(specification()->rounds()->rule));
+  run.rounds = static_cast<std::int32_t>(specification()->rounds()->rounds);
   run.weights = ref_of(weights());
   run.shard = ref_of(shard());
   run.load_rule = wire::LoadRule::DELAY;
@@ -340,7 +347,7 @@ void write_node_calls() {
                   call<Client>([&](Client& c) { c.send_pollTask(poll); }),
                   call<Client>([&](Client& c) { c.send_getBlob(get); }),
                   call<Client>([&](Client& c) { c.send_cancelTask(cancel); })}));
-  run.rule = wire::to_wire(full_specification()).training.rule;
+  run.rule = wire::to_wire(full_specification().rounds()->rule);
   run.weights = ref_of(full_weights());
   run.__set_weights_data(std::string(*full_weights().bytes));
   run.load_rule = wire::LoadRule::REFUSE_OR_DELAY;
@@ -354,6 +361,24 @@ void write_node_calls() {
         "heartbeat",
         messages({call<Client>([&](Client& c) { c.send_heartbeat(beat); }),
                   call<Client>([](Client& c) { c.send_hello({}); })}));
+}
+
+void write_job_inputs() {
+  const std::string target = "job_input";
+  write(target, "rounds", encode_specification(full_specification()));
+  write(target, "ensemble", encode_specification(portfolio_job()));
+  const FileContent content = {{shard().ref, 1, 2}};
+  write(target,
+        "table_manifest",
+        engine::Manifest{.files = {{"a.csv"}, {}, {}}, .contents = {{"a.csv", content}}}.encode());
+  write(target,
+        "image_manifest",
+        engine::Manifest{.images = {{"cat/1.png", "cat", content}}, .training_images = 1}.encode());
+  write(target, "table", table::encode_table(table::table_of("x,kind\n1.5,elm\n,ash\n2,elm\n")));
+  table::Schema schema;
+  schema.columns.resize(1);
+  schema.targets = {0};
+  write(target, "schema", table::encode_schema(schema));
 }
 
 void write_state_files() {
@@ -408,7 +433,7 @@ void write_formats() {
   items.add({.bytes = "text"});
   items.add({.error = RowError::kTooLarge});
   write("shard_blob", "items", formats::encode_item_shard({items.view(), {"a", "b"}, {0, 1}}));
-  ml::TrainingConfig config = {.topology = specification()->training().rule.topology};
+  ml::TrainingConfig config = {.topology = specification()->rounds()->rule.topology};
   const std::string parameters(*weights().bytes);
   formats::ModelFile model = formats::mlp_model(config, parameters);
   model.metadata["rounds"] = "2";
@@ -438,6 +463,7 @@ int main(int argc, char** argv) {
   gradmill::fuzz::write_fault_calls_to_the_coordinator();
   gradmill::fuzz::write_node_calls();
   gradmill::fuzz::write_fault_calls_to_the_node();
+  gradmill::fuzz::write_job_inputs();
   gradmill::fuzz::write_state_files();
   gradmill::fuzz::write_formats();
   return 0;

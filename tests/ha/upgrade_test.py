@@ -1,6 +1,7 @@
 """Model files and a state directory from earlier versions keep working; see the READMEs in tests/data."""
 
 import csv
+import gzip
 import http.client
 import json
 import sys
@@ -54,22 +55,44 @@ class Upgrade(unittest.TestCase):
                     self.assertAlmostEqual(float(now[column]), float(then[column]), places=4)
 
     def test_state_directory_of_0_2(self):
-        place, client = self.place, self.place.client
-        expected = json.loads((VERSION_02 / "state.expected.json").read_text())
         with tarfile.open(VERSION_02 / "state.tar.gz") as archive:
             archive.extraction_filter = lambda member, path: member  # The archive is ours.
-            archive.extractall(place.directory)
+            archive.extractall(self.place.directory)
+        self.check_store_of_0_2()
+
+    def test_backup_of_0_2(self):
+        (self.place.directory / "backup").write_bytes(gzip.decompress((VERSION_02 / "state.backup.gz").read_bytes()))
+        self.place.client("restore", "backup", "--state-dir", "state")
+        self.check_store_of_0_2()
+
+    def check_store_of_0_2(self):
+        place, client = self.place, self.place.client
+        expected = json.loads((VERSION_02 / "state.expected.json").read_text())
+        expected["jobs"]["paused"] = "cancelled"
         coordinator = place.add_coordinator("--state-dir", place.directory / "state")
+        place.leader()
+        coordinator.kill()  # The migrated store must load too.
+        coordinator.start()
         place.add_node(task_delay=None)
 
         self.assertEqual({job["job_id"]: job["state"] for job in client("job", "list")}, expected["jobs"])
         for job, digest in expected["hashes"].items():
             self.assertEqual(client("job", "show", job)["parameters_sha256"], digest)
+            client("job", "output", job, "--output", f"{job}.safetensors")
+            self.assertEqual(client("model", "show", f"{job}.safetensors")["parameters_sha256"], digest)
+        self.assertEqual(len(client("job", "follow", "rounds")["rounds"]), 3)
+        self.assertEqual([row["label"] for row in client("job", "output", "predict")["predictions"]],
+                         [row["label"] for row in expected["predictions"]["late@1"]])
         for model, predictions in expected["predictions"].items():
             self.assertEqual(client("predict", model, VERSION_02 / "orders.csv")["predictions"], predictions)
 
-        client("job", "resume", "paused")
-        self.assertEqual(client("job", "follow", "paused")["parameters_sha256"], expected["paused_hash"])
+        unfinished = client("job", "show", "paused")
+        self.assertEqual(unfinished["reason"], "upgraded")
+        self.assertIn("submit it again", unfinished["message"])
+        client("job", "output", "paused", "--output", "partial.safetensors")
+        self.assertEqual(client("model", "show", "partial.safetensors")["parameters_sha256"], unfinished["parameters_sha256"])
+        again = client(*"train store:tables/orders.csv@1 --ignore note --label price --hidden 8 --epochs 1 --rounds 60".split())
+        self.assertEqual(again["parameters_sha256"], expected["paused_hash"])
 
         for version, rows in ((1, 150), (2, 6)):
             client("file", "get", f"tables/orders.csv@{version}", f"{version}.csv")

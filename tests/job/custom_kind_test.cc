@@ -88,7 +88,7 @@ class LearningRateSweep final : public Kind {
 RunResult run_sweep_task(TaskKey key, const TaskInput& input) {
   const Blob shard = make_blob(formats::encode_shard(ml::random_shard(16, 8, 2, 1)));
   TaskResources resources;
-  resources.shard = [&] { return prepare_shard(shard, *input.rule); };
+  resources.shard = [&] { return prepare_shard(shard, input); };
   return TaskRunner(1).run(key, input, resources, {});
 }
 
@@ -183,7 +183,7 @@ TEST_F(CustomKind, RunsOnTheScheduler) {
   drain(scheduler.add_node({"a", 1}, NodeSource::kListed, {}));
   drain(scheduler.add_node({"b", 1}, NodeSource::kListed, {}));
   const auto specification = std::make_shared<JobSpecification>();
-  specification->training().rule.topology = {{8, 2}};
+  specification->rounds()->rule.topology = {{8, 2}};
   drain(scheduler.submit({"sweep", {specification, {}}}, {}));
 
   const coordinator::Job& sweep = *scheduler.find("sweep");

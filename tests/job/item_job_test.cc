@@ -42,7 +42,7 @@ class ItemJob : public KindDriver {
       definition.shard_rows.push_back(formats::view_item_shard(*shard.bytes).items.rows);
     }
     load = loader_of(job.blobs);
-    submit({});
+    submit();
   }
 
   /// Returns the sizes of each task's items.

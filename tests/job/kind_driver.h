@@ -17,9 +17,9 @@ namespace gradmill::job {
 
 class KindDriver : public testing::Test {
  protected:
-  void submit(const Blob& weights) {
+  void submit() {
     durable = {};
-    durable.apply(initial_commit(definition, weights));
+    durable.apply(initial_commit(definition, load));
     restart();
   }
 
@@ -29,7 +29,7 @@ class KindDriver : public testing::Test {
     computations.clear();
     commits.clear();
     outcome.reset();
-    kind = make_kind(definition, durable, validate);
+    kind = make_kind(definition, durable, {validate});
     send(Started{});
   }
 

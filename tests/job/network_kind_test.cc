@@ -15,7 +15,8 @@ class NetworkJob : public KindDriver {
     fit = make_blob(task.fit);
     *specification = {NetworkPlan{fit.ref}, {shard.ref}};
     definition.shard_rows = {4};
-    submit(fit);
+    load = loader_of({fit});
+    submit();
   }
 
   /// Runs the job's task as a node would: to its end, or for one step.

@@ -37,7 +37,7 @@ class BatchPrediction : public KindDriver {
       definition.shard_rows.push_back(labels.size());
     }
     load = loader_of(blobs);
-    submit({});
+    submit();
   }
 
   void predict(TaskKey key) {

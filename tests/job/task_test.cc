@@ -9,6 +9,7 @@
 
 #include "job/task_runner.h"
 #include "ml/ensemble/fit_record.h"
+#include "ml/mlp/mlp_learner.h"
 #include "ml/random_shard.h"
 #include "model/formats/shard_blob.h"
 
@@ -20,7 +21,7 @@ class FitTask : public testing::Test {
   [[nodiscard]] RunResult run(const TaskControl& control = {}) const {
     const Blob shard = make_blob(formats::encode_shard(ml::random_shard(40, rule.topology, 1)));
     TaskResources resources;
-    resources.shard = [&] { return prepare_shard(shard, rule); };
+    resources.shard = [&] { return prepare_shard(shard, task.input); };
     return TaskRunner(1).run(task.key, task.input, resources, control);
   }
 
@@ -38,7 +39,7 @@ class FitTask : public testing::Test {
                                    .members = 2};
   Task task = {.key = {1, 1},
                .input = {.operation = Operation::kFit,
-                         .rule = std::make_shared<ml::TrainingConfig>(rule),
+                         .learner = std::make_shared<ml::MlpLearner>(rule),
                          .weights = make_blob(ml::encode_fit_request({{.fold = 1}}))}};
 };
 
@@ -60,7 +61,7 @@ TEST_F(FitTask, CancellationWinsOverYielding) {
 TEST_F(FitTask, RejectsInconsistentInputs) {
   task.input.operation = Operation::kTrainShard;
   EXPECT_THAT([&] { return run(); },
-              testing::ThrowsMessage<Error>(testing::HasSubstr("operation")));
+              testing::ThrowsMessage<Error>(testing::HasSubstr("no hyperparameters")));
   task.input.operation = Operation::kFit;
   task.input.weights = make_blob("abcd");
   EXPECT_THAT([&] { return run(); },

@@ -5,7 +5,9 @@
 
 #include <gmock/gmock.h>
 
+#include "job/assembly.h"
 #include "job/kind_driver.h"
+#include "ml/mlp/mlp_learner.h"
 #include "ml/parameter_bytes.h"
 
 namespace gradmill::job {
@@ -32,10 +34,13 @@ class TrainingKind : public KindDriver {
     plan.rounds = rounds;
     definition.shard_rows = shard_rows;
     specification->shards.resize(shard_rows.size());
-    submit(make_blob(std::string(ml::weight_bytes(plan.rule), '\0')));
+    const Blob zeros = make_blob(network_of(0));
+    plan.initial_weights = zeros.ref;
+    load = loader_of({zeros});
+    submit();
   }
 
-  TrainingPlan& plan = specification->training();
+  RoundsPlan& plan = *specification->rounds();
   std::map<std::uint32_t, ValidationResult> validations;
 };
 
@@ -169,15 +174,28 @@ TEST_F(Rounds, RejectsInvalidDeltas) {
   EXPECT_THAT(verify({.output = make_blob(network_of(1)), .epochs = 9}), HasSubstr("epochs"));
 }
 
-class Ensembles : public TrainingKind {
+class Ensembles : public KindDriver {
  protected:
-  void start_fits(std::uint32_t candidates = 0) {
-    plan.rule.members = 3;
-    plan.rule.search = candidates;
-    plan.rule.epochs = 1;
-    plan.records_fits = true;
-    const std::uint32_t fits = ml::fit_count_max(plan.rule, plan.portfolio);
-    start(fits, std::vector<std::uint64_t>(fits, 10));
+  void start_fits(std::uint32_t search = 0, std::size_t listed = 1) {
+    const ml::LearnerPtr learner = std::make_shared<ml::MlpLearner>(
+        ml::TrainingConfig{.topology = {{2, 2}}, .epochs = 1, .members = 3});
+    *specification = {EnsemblePlan{{}, {std::vector(listed, learner), search}}, {BlobRef()}};
+    definition.shard_rows = {10};
+    load = [this](const BlobRef& ref) {
+      for (const auto& [fit, output] : durable.outputs) {
+        if (output == ref) {
+          return make_blob(outputs.at(fit));
+        }
+      }
+      throw blob_not_found(ref);
+    };
+    submit();
+  }
+
+  /// Restarts, and lets the kind reload its accepted fits.
+  void resume() {
+    restart();
+    settle();
   }
 
   [[nodiscard]] ml::FitSpec spec_of(std::uint32_t fit) const {
@@ -187,7 +205,7 @@ class Ensembles : public TrainingKind {
   /// Finishes a fit with weights of fit + 1, and one row whose true class leads by `margin`.
   void finish_fit(std::uint32_t fit, double margin = 0) {
     const ml::FitSpec spec = spec_of(fit);
-    const std::string network = spec.keeps_network ? network_of(static_cast<float>(fit + 1)) : "";
+    const std::string network = spec.keeps_member ? network_of(static_cast<float>(fit + 1)) : "";
     finish({1, fit},
            ml::encode_fit_record({spec, 1, {{spec.fold}, {0}, {}, {margin, 0}}, network}));
   }
@@ -199,15 +217,17 @@ TEST_F(Ensembles, MembersJoinInOrderAndAreNotTrainedAgainAfterARestart) {
   finish_fit(1);
   settle();
   EXPECT_TRUE(reports.empty());
-  restart();
+  resume();
   EXPECT_THAT(tasks, ElementsAre(Key(TaskKey{1, 0})));
   finish_fit(0);
   settle();
   EXPECT_TRUE(outcome.value().succeeded);
-  EXPECT_EQ(durable.summary.parameters, sha256(network_of(1) + network_of(2) + network_of(3)));
+  EXPECT_EQ(ml::parameters_digest(select_members({"", definition, durable, reports}, load).members),
+            sha256(network_of(1) + network_of(2) + network_of(3)));
   EXPECT_THAT(reports.at(2).tasks.at(0).curve, ElementsAre(ml::EpochMetrics{1, 0.1, 0.2}));
   EXPECT_EQ(reports.at(2).tasks.at(0).node, "a:1");
-  EXPECT_THAT(durable.entries, ElementsAre(Key(0)));
+  EXPECT_TRUE(durable.entries.empty());
+  EXPECT_THAT(durable.outputs, ElementsAre(Key(0), Key(1), Key(2)));
 }
 
 TEST_F(Ensembles, CommitsCheckpointsAtALimitedRateAndResumesFromThem) {
@@ -225,7 +245,7 @@ TEST_F(Ensembles, CommitsCheckpointsAtALimitedRateAndResumesFromThem) {
   now += 1s;
   checkpoint("too soon");
   settle();
-  restart();
+  resume();
   EXPECT_FALSE(tasks.at({1, 0}).input.checkpoint);
   EXPECT_EQ(*tasks.at({1, 1}).input.checkpoint.value().bytes, "second");
 }
@@ -247,35 +267,26 @@ TEST_F(Ensembles, TheLastStageFollowsFromAllPilotsAndSurvivesRestarts) {
   finish_fit(1, 5);
   finish_fit(3);
   settle();
-  restart();
+  resume();
   ASSERT_THAT(tasks, ElementsAre(Key(TaskKey{1, 2})));
   finish_fit(2);
   settle();
-  restart();
+  resume();
   EXPECT_EQ(tasks.size(), 3U + 2);
   EXPECT_EQ(spec_of(4), (ml::FitSpec{.candidate = 3}));
   EXPECT_EQ(reports.at(1).tasks.at(0).candidate, 3U);
 }
 
 TEST_F(Ensembles, EndsBeforeItsUpperBoundIfACandidateIsDropped) {
-  plan.portfolio.alternatives = {plan.rule};
-  plan.portfolio.alternatives[0].epochs = 1;
-  start_fits();
+  start_fits(0, 2);
   EXPECT_EQ(durable.summary.rounds, 6U);
   for (std::uint32_t fit = 0; fit < 4; ++fit) {
     finish_fit(fit, fit);
     settle();
   }
   EXPECT_EQ(durable.summary.rounds, 4U);
-  restart();
+  resume();
   EXPECT_TRUE(outcome.value().succeeded);
-}
-
-TEST_F(Ensembles, AJobOfAnEarlierReleaseFailsInsteadOfResuming) {
-  start_fits();
-  plan.records_fits = false;
-  restart();
-  EXPECT_THAT(outcome.value().message, HasSubstr("submit it again"));
 }
 
 }  // namespace

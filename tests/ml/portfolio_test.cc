@@ -10,6 +10,9 @@
 
 #include "base/error.h"
 #include "ml/ensemble/ensemble_selection.h"
+#include "ml/mlp/mlp_learner.h"
+#include "ml/mlp/mlp_member.h"
+#include "ml/mlp/search.h"
 #include "ml/parameter_bytes.h"
 
 namespace gradmill::ml {
@@ -20,13 +23,13 @@ class PortfolioJob : public testing::Test {
  protected:
   /// `error_of` gives a candidate's prediction, or NaN to let it diverge.
   void run(const std::function<double(std::uint32_t)>& error_of, std::uint32_t best_epoch = 10) {
-    bytes = kFitRecordsHeader;
+    bytes.clear();
     done.clear();
     double work = 0;
-    for (Stage stage; !(stage = next_stage(base, portfolio, done)).fits.empty();) {
+    for (Stage stage; !(stage = next_stage(portfolio, done)).fits.empty();) {
       for (const FitSpec& spec : stage.fits) {
-        const TrainingConfig rule = candidate_rule(base, portfolio, spec.candidate);
-        const std::string network(spec.keeps_network ? network_bytes(rule) : 0, '\0');
+        const TrainingConfig rule = config_of(spec.candidate);
+        const std::string network(spec.keeps_member ? network_bytes(rule) : 0, '\0');
         const double error = error_of(spec.candidate);
         const HeldOut held_out = {{spec.fold}, {0}, {}, {error}};
         bytes += encode_fit_record(
@@ -35,45 +38,57 @@ class PortfolioJob : public testing::Test {
       }
       done = decode_fit_records(bytes);
       ASSERT_LE(done.size(), stage.fit_count);
-      ASSERT_LE(stage.fit_count, fit_count_max(base, portfolio));
+      ASSERT_LE(stage.fit_count, fit_count_max(portfolio));
     }
-    EXPECT_LE(work, job_work_max(base, portfolio, 100));
-    selection = select_ensemble(base, portfolio, done);
-    ensemble = assemble_ensemble(base, portfolio, done, selection);
+    EXPECT_LE(work, job_work_max(portfolio, 100));
+    selection = select_ensemble(portfolio, done);
+    members = assemble_ensemble(portfolio, done, selection);
   }
 
-  TrainingConfig base = {.topology = {{2, 128, 128, 1}},
-                         .objective = Objective::kSquaredError,
-                         .optimizer = Optimizer::kAdam,
-                         .learning_rate = 0.01,
-                         .epochs = 10,
-                         .members = 4};
-  Portfolio portfolio = {.alternatives = {base, base}, .pilot_folds = 2};
+  [[nodiscard]] TrainingConfig config_of(std::uint32_t candidate) const {
+    return dynamic_cast<const MlpLearner&>(*portfolio.candidate(candidate)).config();
+  }
+
+  [[nodiscard]] std::vector<MemberSpec> networks() const {
+    std::vector<MemberSpec> specs;
+    for (const WeightedMember& weighted : members) {
+      specs.push_back(dynamic_cast<const MlpMember&>(*weighted.member).spec());
+    }
+    return specs;
+  }
+
+  const TrainingConfig base = {.topology = {{2, 128, 128, 1}},
+                               .objective = Objective::kSquaredError,
+                               .optimizer = Optimizer::kAdam,
+                               .learning_rate = 0.01,
+                               .epochs = 10,
+                               .members = 4};
+  const LearnerPtr learner = std::make_shared<MlpLearner>(base);
+  Portfolio portfolio = {.candidates = {learner, learner, learner}, .pilot_folds = 2};
   std::string bytes;
   std::vector<FitRecord> done;
   Selection selection;
-  Ensemble ensemble;
+  std::vector<WeightedMember> members;
 };
 
 TEST_F(PortfolioJob, OneCandidateTrainsAllFoldsAtOnce) {
-  portfolio = {};
-  EXPECT_EQ(next_stage(base, portfolio, {}).fits.size(), 4U);
+  portfolio = {.candidates = {learner}};
+  EXPECT_EQ(next_stage(portfolio, {}).fits.size(), 4U);
   run([](std::uint32_t) { return 2; });
-  EXPECT_EQ(done.size(), fit_count_max(base, portfolio));
-  EXPECT_EQ(ensemble.members, std::vector(4, member_spec(base)));
+  EXPECT_EQ(done.size(), fit_count_max(portfolio));
+  EXPECT_EQ(networks(), std::vector(4, member_spec(base)));
   EXPECT_EQ(selection.candidates.at(0).loss, 2);
 }
 
 TEST_F(PortfolioJob, CompletesOnlyUsefulCandidatesAndCancelsTheirErrors) {
   run([](std::uint32_t candidate) { return std::vector{50, 1, -3}.at(candidate); });
   EXPECT_EQ(done.size(), 2U + 4 + 4);
-  ASSERT_EQ(ensemble.members.size(), 8U);
-  EXPECT_EQ(ensemble.members.front().weight, 0.75);
-  EXPECT_EQ(ensemble.members.back().weight, 0.25);
+  ASSERT_EQ(members.size(), 8U);
+  EXPECT_EQ(members.front().weight, 0.75);
+  EXPECT_EQ(members.back().weight, 0.25);
   EXPECT_EQ(selection.out_of_fold.outputs, std::vector(4, 0.0));
   for (; !done.empty(); done.pop_back()) {
-    EXPECT_FALSE(assemble_ensemble(base, portfolio, done, select_ensemble(base, portfolio, done))
-                     .members.empty())
+    EXPECT_FALSE(assemble_ensemble(portfolio, done, select_ensemble(portfolio, done)).empty())
         << "an unfinished job has a model";
   }
 }
@@ -87,18 +102,18 @@ TEST_F(PortfolioJob, GrowsOnlyWhileImprovingAndKeepsOnlyAClearGain) {
   EXPECT_EQ(done.size(), 6U + 2);
   run(with_grown(0.99));
   EXPECT_EQ(done.size(), 6U + 1 + 2);
-  EXPECT_EQ(ensemble.members.at(0).topology, base.topology);
+  EXPECT_EQ(networks().at(0).topology, base.topology);
   run(with_grown(0.5));
   EXPECT_EQ(done.size(), 6U + 4);
-  EXPECT_EQ(ensemble.members.at(0).topology.units[1], 256U);
+  EXPECT_EQ(networks().at(0).topology.units[1], 256U);
 }
 
 TEST_F(PortfolioJob, RetrainsTheBestTrialAndSurvivesDivergence) {
-  base.search = 4;
+  portfolio.search = 4;
   run([](std::uint32_t candidate) {
     return candidate == 8 ? 0.1 : candidate % 2 == 1 ? NAN : 1.0;
   });
-  EXPECT_EQ(ensemble.members, std::vector(4, member_spec(candidate_rule(base, portfolio, 8))));
+  EXPECT_EQ(networks(), std::vector(4, member_spec(config_of(8))));
   EXPECT_EQ(selection.out_of_fold.outputs, std::vector(4, 0.1));
 }
 
@@ -108,13 +123,13 @@ TEST_F(PortfolioJob, ATemporalJobIsScoredOnItsLatestRowsAndRefitted) {
   EXPECT_EQ(done.size(), 3U + 4);
   EXPECT_EQ(done.back().spec, (FitSpec{.candidate = 2, .fold = 3, .refit_epoch = 7}));
   EXPECT_EQ(selection.out_of_fold.rows, std::vector{0U});
-  EXPECT_EQ(ensemble.members.size(), 4U);
+  EXPECT_EQ(members.size(), 4U);
 }
 
 TEST_F(PortfolioJob, TheSearchIsVariedAndBoundedInWork) {
   std::set<std::vector<std::uint32_t>> shapes;
   for (std::uint32_t candidate = 6; candidate < 100; ++candidate) {
-    const TrainingConfig rule = candidate_rule(base, portfolio, candidate);
+    const TrainingConfig rule = config_of(candidate);
     shapes.insert(rule.topology.units);
     EXPECT_LE(fit_work(rule, 1), 4 * fit_work(base, 1));
   }
@@ -125,24 +140,26 @@ TEST_F(PortfolioJob, RejectsDefectiveRecords) {
   run([](std::uint32_t) { return 1; });
   FitRecord& record = done.front();
   const std::string valid = encode_fit_record(record);
-  EXPECT_EQ(fit_record_defect(valid, base, {}), "");
-  EXPECT_NE(fit_record_defect(valid, base, {.fold = 1}), "");
-  EXPECT_NE(fit_record_defect(valid + valid, base, {}), "");
-  EXPECT_NE(fit_record_defect(valid.substr(0, 60), base, {}), "");
+  EXPECT_EQ(fit_record_defect(valid, *learner, {}), "");
+  EXPECT_NE(fit_record_defect(valid, *learner, {.fold = 1}), "");
+  EXPECT_NE(fit_record_defect(valid + valid, *learner, {}), "");
+  EXPECT_NE(fit_record_defect(valid.substr(0, 60), *learner, {}), "");
   record.held_out.outputs = {NAN};
-  EXPECT_EQ(fit_record_defect(encode_fit_record(record), base, {}), "it is not finite");
+  EXPECT_EQ(fit_record_defect(encode_fit_record(record), *learner, {}), "it is not finite");
   record.held_out.outputs = {};
-  EXPECT_THROW(static_cast<void>(select_ensemble(base, portfolio, done)), Error);
+  EXPECT_NE(fit_record_defect(encode_fit_record(record), *learner, {}), "");
 }
 
 TEST(TemperatureScaling, MatchesTheWeightedFrequencyAndScalesOnlyTheLastLayer) {
   const TrainingConfig rule = {.topology = {{1, 1, 2}}, .epochs = 1, .members = 2};
   const std::string ones = bytes_from<float>(std::vector(6, 1.0F));
   const std::vector<FitRecord> done = {{{}, 1, {{0, 2}, {0, 1}, {3, 1}, {3, 0, 3, 0}}, ones}};
-  const Selection selection = select_ensemble(rule, {}, done);
+  const Portfolio portfolio = {.candidates = {std::make_shared<MlpLearner>(rule)}};
+  const Selection selection = select_ensemble(portfolio, done);
   EXPECT_NEAR(selection.out_of_fold.outputs.at(0), 0.75, 1e-3);
+  const MemberPtr member = assemble_ensemble(portfolio, done, selection).at(0).member;
   const auto parameters =
-      parameters_from<float>(assemble_ensemble(rule, {}, done, selection).parameters);
+      parameters_from<float>(dynamic_cast<const MlpMember&>(*member).parameters());
   for (std::size_t n = 0; n < 6; ++n) {
     EXPECT_NEAR(parameters.at(n), n < 2 ? 1 : std::log(3) / 3, 1e-3);
   }

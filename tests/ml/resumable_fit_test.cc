@@ -11,6 +11,7 @@
 #include "base/error.h"
 #include "ml/compact_reference.h"
 #include "ml/ensemble/fit_record.h"
+#include "ml/mlp/mlp_learner.h"
 #include "ml/random_shard.h"
 
 namespace gradmill::ml {
@@ -22,7 +23,7 @@ class ResumableFit : public testing::Test {
 
   /// Fits 0 and 1 are members, 2 is a search trial and 3 is a refit.
   static FitSpec spec_of(std::uint32_t fit) {
-    return {.fold = fit % 2, .refit_epoch = fit == 3 ? 5U : 0U, .keeps_network = fit != 2};
+    return {.fold = fit % 2, .refit_epoch = fit == 3 ? 5U : 0U, .keeps_member = fit != 2};
   }
 
   [[nodiscard]] FitResult run(std::uint32_t fit,
@@ -49,7 +50,7 @@ class ResumableFit : public testing::Test {
       resumed = step(fit, resumed.checkpoint);
       ASSERT_LE(resumed.checkpoint.size(), checkpoint_bytes_max(rule));
     }
-    ASSERT_EQ(fit_record_defect(resumed.training.delta, rule, spec_of(fit)), "");
+    ASSERT_EQ(fit_record_defect(resumed.training.delta, MlpLearner(rule), spec_of(fit)), "");
     EXPECT_TRUE(resumed.checkpoint.empty());
     EXPECT_TRUE(resumed.training.delta == expected.training.delta);
     EXPECT_EQ(resumed.training.epochs, expected.training.epochs);

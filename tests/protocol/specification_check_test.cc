@@ -22,10 +22,10 @@ BlobRef ref_of(const std::string& content, std::uint64_t bytes) { return {sha256
 
 JobSpecification by_epochs() {
   JobSpecification job;
-  job.training().rule.topology.units = {2, 3, 2};
-  job.training().rule.learning_rate = 0.1;
-  job.training().rule.epochs = 1;
-  job.training().rounds = 1;
+  job.rounds()->rule.topology.units = {2, 3, 2};
+  job.rounds()->rule.learning_rate = 0.1;
+  job.rounds()->rule.epochs = 1;
+  job.rounds()->rounds = 1;
   job.shards = {ref_of("one", 1)};
   job.training().validation = {ref_of("two", 1)};
   return job;
@@ -33,13 +33,13 @@ JobSpecification by_epochs() {
 
 JobSpecification by_batches() {
   JobSpecification job = by_epochs();
-  job.training().rule.optimizer = ml::Optimizer::kMomentum;
-  job.training().rule.batch_size = 64;
-  job.training().rule.schedule = ml::Schedule::kOneCycle;
-  job.training().rule.label_smoothing = 0.1;
-  job.training().rule.weight_decay = 0.01;
-  job.training().rule.standardization = {{0, -1}, {1, 1e-300}};
-  job.training().server = {ml::ServerOptimizer::kMomentum, 0.7, 0.7};
+  job.rounds()->rule.optimizer = ml::Optimizer::kMomentum;
+  job.rounds()->rule.batch_size = 64;
+  job.rounds()->rule.schedule = ml::Schedule::kOneCycle;
+  job.rounds()->rule.label_smoothing = 0.1;
+  job.rounds()->rule.weight_decay = 0.01;
+  job.rounds()->rule.standardization = {{0, -1}, {1, 1e-300}};
+  job.rounds()->server = {ml::ServerOptimizer::kMomentum, 0.7, 0.7};
   return job;
 }
 
@@ -61,14 +61,14 @@ TEST(SpecificationCheck, AcceptsValidSpecifications) {
   const std::vector<Change> changes = {
       [](auto& /*job*/) {},
       [](auto& job) {
-        job.training().rule.topology.units = {2, 2};
+        job.rounds()->rule.topology.units = {2, 2};
       },
       [](auto& job) {
-        job.training().rule.topology.units = {2, 65'536, 2};
+        job.rounds()->rule.topology.units = {2, 65'536, 2};
       },
-      [](auto& job) { job.training().rule.activation = ml::Activation::kMlPy; },
-      [](auto& job) { job.training().rule.min_loss_change = 0; },
-      [](auto& job) { job.training().early_stop = 5; },
+      [](auto& job) { job.rounds()->rule.activation = ml::Activation::kMlPy; },
+      [](auto& job) { job.rounds()->rule.min_loss_change = 0; },
+      [](auto& job) { job.rounds()->early_stop = 5; },
       [](auto& job) { job.training().initial_weights = ref_of("three", 17 * sizeof(float)); },
   };
   for (const Change& change : changes) {
@@ -77,84 +77,84 @@ TEST(SpecificationCheck, AcceptsValidSpecifications) {
   }
   EXPECT_EQ(refusal(by_batches(),
                     [](auto& job) {
-                      job.training().rule.epochs = 0;
-                      job.training().rule.steps_per_round = 1;
+                      job.rounds()->rule.epochs = 0;
+                      job.rounds()->rule.steps_per_round = 1;
                     }),
             "accepted");
 }
 
 TEST(SpecificationCheck, NamesTheInvalidField) {
   const std::vector<std::pair<Change, std::string>> wrong = {
-      {[](auto& job) { job.training().rule.topology.units.assign(66, 2); },
+      {[](auto& job) { job.rounds()->rule.topology.units.assign(66, 2); },
        "the topology is outside the limits: "},
       {[](auto& job) {
-         job.training().rule.topology.units = {2, 65'537, 2};
+         job.rounds()->rule.topology.units = {2, 65'537, 2};
        },
        "the topology is outside the limits: "},
       {[](auto& job) {
-         job.training().rule.topology.units = {2, 20'000, 20'000, 2};
+         job.rounds()->rule.topology.units = {2, 20'000, 20'000, 2};
        },
        "the topology is outside the limits: "},
-      {[](auto& job) { job.training().rule.topology.units = {}; },
+      {[](auto& job) { job.rounds()->rule.topology.units = {}; },
        "the topology is outside the limits: "},
       {[](auto& job) {
-         job.training().rule.activation = ml::Activation::kMlPy;
-         job.training().rule.topology.units = {2, 3, 3, 2};
+         job.rounds()->rule.activation = ml::Activation::kMlPy;
+         job.rounds()->rule.topology.units = {2, 3, 3, 2};
        },
        "activation ml-py requires exactly one hidden layer"},
-      {[](auto& job) { job.training().rule.learning_rate = 0; },
+      {[](auto& job) { job.rounds()->rule.learning_rate = 0; },
        "learning-rate must be a number above 0"},
-      {[](auto& job) { job.training().rule.learning_rate = HUGE_VAL; },
+      {[](auto& job) { job.rounds()->rule.learning_rate = HUGE_VAL; },
        "learning-rate must be a number above 0"},
-      {[](auto& job) { job.training().rule.learning_rate = kNan; },
+      {[](auto& job) { job.rounds()->rule.learning_rate = kNan; },
        "learning-rate must be a number above 0"},
-      {[](auto& job) { job.training().rule.min_loss_change = -1; },
+      {[](auto& job) { job.rounds()->rule.min_loss_change = -1; },
        "min-loss-change must be a number of at least 0"},
-      {[](auto& job) { job.training().rule.momentum = 1; },
+      {[](auto& job) { job.rounds()->rule.momentum = 1; },
        "momentum must be a number of at least 0 and below 1"},
-      {[](auto& job) { job.training().rule.momentum = kNan; },
+      {[](auto& job) { job.rounds()->rule.momentum = kNan; },
        "momentum must be a number of at least 0 and below 1"},
-      {[](auto& job) { job.training().rule.weight_decay = -0.1; },
+      {[](auto& job) { job.rounds()->rule.weight_decay = -0.1; },
        "weight-decay must be a number of at least 0"},
-      {[](auto& job) { job.training().rule.weight_decay = kNan; },
+      {[](auto& job) { job.rounds()->rule.weight_decay = kNan; },
        "weight-decay must be a number of at least 0"},
-      {[](auto& job) { job.training().rule.label_smoothing = 1; },
+      {[](auto& job) { job.rounds()->rule.label_smoothing = 1; },
        "label-smoothing must be a number of at least 0 and below 1"},
-      {[](auto& job) { job.training().rule.label_smoothing = -0.1; },
+      {[](auto& job) { job.rounds()->rule.label_smoothing = -0.1; },
        "label-smoothing must be a number of at least 0 and below 1"},
-      {[](auto& job) { job.training().rule.batch_size = 0; },
+      {[](auto& job) { job.rounds()->rule.batch_size = 0; },
        "batch-size must be an integer from 1 to 1000000000"},
-      {[](auto& job) { job.training().rule.batch_size = 1'000'000'001; },
+      {[](auto& job) { job.rounds()->rule.batch_size = 1'000'000'001; },
        "batch-size must be an integer from 1 to"},
-      {[](auto& job) { job.training().rule.epochs = 0; },
+      {[](auto& job) { job.rounds()->rule.epochs = 0; },
        "exactly one of epochs and steps-per-round must be set"},
-      {[](auto& job) { job.training().rule.steps_per_round = 3; },
+      {[](auto& job) { job.rounds()->rule.steps_per_round = 3; },
        "exactly one of epochs and steps-per-round must be set"},
-      {[](auto& job) { job.training().rule.epochs = 1'000'000'001; },
+      {[](auto& job) { job.rounds()->rule.epochs = 1'000'000'001; },
        "epochs must be an integer from 1 to 1000000000"},
-      {[](auto& job) { job.training().rule.standardization.mean.pop_back(); },
+      {[](auto& job) { job.rounds()->rule.standardization.mean.pop_back(); },
        "one mean and one standard deviation per column"},
-      {[](auto& job) { job.training().rule.standardization.mean.clear(); },
+      {[](auto& job) { job.rounds()->rule.standardization.mean.clear(); },
        "one mean and one standard deviation per column"},
-      {[](auto& job) { job.training().rule.standardization.deviation.clear(); },
+      {[](auto& job) { job.rounds()->rule.standardization.deviation.clear(); },
        "one mean and one standard deviation per column"},
-      {[](auto& job) { job.training().rule.standardization.mean[1] = kNan; },
+      {[](auto& job) { job.rounds()->rule.standardization.mean[1] = kNan; },
        "standardization requires finite means"},
-      {[](auto& job) { job.training().rule.standardization.deviation[1] = 0; },
+      {[](auto& job) { job.rounds()->rule.standardization.deviation[1] = 0; },
        "standardization requires positive standard deviations"},
-      {[](auto& job) { job.training().rule.standardization.deviation[1] = HUGE_VAL; },
+      {[](auto& job) { job.rounds()->rule.standardization.deviation[1] = HUGE_VAL; },
        "standardization requires positive standard deviations"},
-      {[](auto& job) { job.training().server.learning_rate = 0; },
+      {[](auto& job) { job.rounds()->server.learning_rate = 0; },
        "server-learning-rate must be a number above 0"},
-      {[](auto& job) { job.training().server.learning_rate = kNan; },
+      {[](auto& job) { job.rounds()->server.learning_rate = kNan; },
        "server-learning-rate must be a number above 0"},
-      {[](auto& job) { job.training().server.momentum = 1; },
+      {[](auto& job) { job.rounds()->server.momentum = 1; },
        "server-momentum must be a number of at least 0 and below"},
-      {[](auto& job) { job.training().server.optimizer = ml::ServerOptimizer::kAverage; },
+      {[](auto& job) { job.rounds()->server.optimizer = ml::ServerOptimizer::kAverage; },
        "server-momentum cannot be used with server-optimizer average"},
-      {[](auto& job) { job.training().rounds = 0; }, "rounds must be 1 to 1000000"},
-      {[](auto& job) { job.training().validate_every = 0; }, "validate-every must be 1 to 1000000"},
-      {[](auto& job) { job.training().early_stop = 1'000'001; },
+      {[](auto& job) { job.rounds()->rounds = 0; }, "rounds must be 1 to 1000000"},
+      {[](auto& job) { job.rounds()->validate_every = 0; }, "validate-every must be 1 to 1000000"},
+      {[](auto& job) { job.rounds()->early_stop = 1'000'001; },
        "early-stop must be at most 1000000"},
       {[](auto& job) { job.shards.clear(); }, "a job must have 1 to 50000 training shards"},
       {[](auto& job) { job.training().validation.clear(); },
@@ -170,11 +170,11 @@ TEST(SpecificationCheck, NamesTheInvalidField) {
 
 TEST(SpecificationCheck, GradientDescentRejectsMiniBatchSettings) {
   const std::vector<std::pair<Change, std::string>> wrong = {
-      {[](auto& job) { job.training().rule.steps_per_round = 1; }, "steps-per-round"},
-      {[](auto& job) { job.training().rule.batch_size = 1; }, "batch-size"},
-      {[](auto& job) { job.training().rule.weight_decay = 0.1; }, "weight-decay"},
-      {[](auto& job) { job.training().rule.label_smoothing = 0.1; }, "label-smoothing"},
-      {[](auto& job) { job.training().rule.schedule = ml::Schedule::kCosine; }, "schedule cosine"},
+      {[](auto& job) { job.rounds()->rule.steps_per_round = 1; }, "steps-per-round"},
+      {[](auto& job) { job.rounds()->rule.batch_size = 1; }, "batch-size"},
+      {[](auto& job) { job.rounds()->rule.weight_decay = 0.1; }, "weight-decay"},
+      {[](auto& job) { job.rounds()->rule.label_smoothing = 0.1; }, "label-smoothing"},
+      {[](auto& job) { job.rounds()->rule.schedule = ml::Schedule::kCosine; }, "schedule cosine"},
   };
   for (const auto& [change, field] : wrong) {
     EXPECT_EQ(refusal(by_epochs(), change), field + " cannot be used with optimizer gd");
@@ -184,8 +184,8 @@ TEST(SpecificationCheck, GradientDescentRejectsMiniBatchSettings) {
 TEST(SpecificationCheck, AQuorumRequiresADeadline) {
   const auto set = [](std::uint32_t quorum, std::int64_t deadline_ms) -> Change {
     return [=](auto& job) {
-      job.training().quorum = quorum;
-      job.training().round_deadline = std::chrono::milliseconds(deadline_ms);
+      job.rounds()->quorum = quorum;
+      job.rounds()->round_deadline = std::chrono::milliseconds(deadline_ms);
     };
   };
   constexpr std::int64_t kWeek = std::int64_t{7} * 24 * 3'600'000;

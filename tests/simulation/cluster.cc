@@ -19,8 +19,9 @@ void Cluster::submit(const Workload& job) {
               job.options.priority.weight);
   const Workload& kept = workloads[job.id] = job;
   for (const Blob& shard : job.shards) {
-    blobs_[shard.ref] = shard;
+    store.blobs[shard.ref] = shard;
   }
+  store.blobs[job.weights.ref] = job.weights;
   monitor.submitted(kept);
   submit_until_durable(kept);
 }
@@ -29,14 +30,14 @@ void Cluster::submit_until_durable(const Workload& job) {
   if (store.jobs.contains(job.id)) {
     return;
   }
-  leader().post({}, [&job](coordinator::Scheduler& s, TimePoint now) {
+  leader().post({}, [this, &job](coordinator::Scheduler& s, TimePoint now) {
     if (s.find(job.id) != nullptr) {
       return coordinator::Actions{};
     }
-    const job::Definition definition = {std::make_shared<JobSpecification>(job.specification),
-                                        job.shard_rows};
-    return s.submit({job.id, definition, job.options, job::initial_commit(definition, job.weights)},
-                    now);
+    coordinator::JobAdded added = {job.id, job.submitted(), job.options};
+    added.initial = job::initial_commit(added.definition, loader());
+    added.digest = job_digest(*added.definition.specification);
+    return s.submit(std::move(added), now);
   });
   world.after(1s, [this, &job] { submit_until_durable(job); });
 }
@@ -62,7 +63,10 @@ double Cluster::slot_seconds(const std::string& job) const {
 }
 
 BlobLoader Cluster::loader() const {
-  return [this](const BlobRef& ref) { return blobs_.at(ref); };
+  return [this](const BlobRef& ref) {
+    require(store.blobs.contains(ref), "durable_before_loaded", ref.digest.hex());
+    return store.blobs.at(ref);
+  };
 }
 
 }  // namespace gradmill::simulation

@@ -58,7 +58,6 @@ class Cluster {
  private:
   void submit_until_durable(const Workload& job);
 
-  std::map<BlobRef, Blob> blobs_;
   std::deque<Coordinator> coordinators_;
 };
 

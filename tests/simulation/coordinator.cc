@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "job/assembly.h"
 #include "simulation/cluster.h"
+#include "simulation/preparer.h"
 
 namespace gradmill::simulation {
 
@@ -22,12 +24,27 @@ coordinator::SchedulerOptions take_over(Cluster& cluster) {
   return options;
 }
 
-std::unique_ptr<job::Kind> make_simulated_kind(const job::Definition& definition,
-                                               const job::DurableState& state) {
-  return job::make_kind(
-      definition, state, [](std::uint32_t, const Blob& weights, const std::stop_token&) {
-        return validation_of(*weights.bytes);
-      });
+coordinator::KindFactory simulated_kinds(const Cluster& cluster) {
+  const auto validate = [](std::uint32_t, const Blob& weights, const std::stop_token&) {
+    return validation_of(*weights.bytes);
+  };
+  return [services = job::KindServices{validate, make_preparer(cluster.workloads)}](
+             const job::Definition& definition, const job::DurableState& state) {
+    return job::make_kind(definition, state, services);
+  };
+}
+
+/// The simulated model file is the concatenation of the job's results.
+std::optional<job::Commit> assemble(const coordinator::Job& job, const BlobLoader& load) {
+  if (!job.definition.specification->is_training()) {
+    return std::nullopt;
+  }
+  const job::TrainingOutputs outputs(job.id, job.definition, job.durable, job.rounds);
+  std::string file;
+  for (const BlobRef& result : outputs.results) {
+    file += *load(result).bytes;
+  }
+  return job::model_commit(job.durable.summary, {}, make_blob(std::move(file)));
 }
 
 }  // namespace
@@ -37,7 +54,7 @@ Coordinator::Coordinator(Cluster& cluster)
       world_(cluster.world),
       scheduler_(take_over(cluster),
                  coordinator::make_policy(cluster.options.policy, cluster.seed),
-                 make_simulated_kind) {
+                 simulated_kinds(cluster)) {
   world_.trace("coordinator {} starts with {}", scheduler_.epoch(), scheduler_.policy());
   const auto list = [&](const Address& address) {
     handle(
@@ -251,7 +268,8 @@ void Coordinator::perform(const coordinator::UnwatchNode& unwatch) {
 
 void Coordinator::perform(const coordinator::Finalize& finalize) {
   post(cluster_.options.computation_time,
-       [finalize](Scheduler& s, TimePoint now) { return s.finalized(finalize.job, now); });
+       [finalize, last = assemble(*scheduler_.find(finalize.job), cluster_.loader())](
+           Scheduler& s, TimePoint now) { return s.finalized(finalize.job, now, last); });
 }
 
 void Coordinator::perform(const coordinator::JobEnded& ended) {

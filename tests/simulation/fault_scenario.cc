@@ -17,7 +17,7 @@ Workload random_rounds_job(Random& random, const std::string& id) {
   const std::uint32_t rounds = random.between(3U, 8U);
   const std::uint32_t shards = random.between(2U, 6U);
   Workload job = rounds_job(id, random.between(20ms, 600ms), rounds, shards);
-  TrainingPlan& plan = job.specification.training();
+  RoundsPlan& plan = *job.specification.rounds();
   plan.rule.seed = random.next();
   plan.validate_every = random.between(1U, 2U);
   plan.keep_best = random.chance(0.3);
@@ -61,6 +61,7 @@ void configure_randomly(Cluster& cluster) {
   cluster.store.scheduling = random.chance(0.3) ? SchedulingMode::kLocal : SchedulingMode::kGlobal;
   for (std::uint32_t nodes = random.between(1U, 5U); nodes > 0; --nodes) {
     NodeConditions& node = cluster.add_node(random.between(1U, 3U)).conditions;
+    cluster.nodes.back().set_runtime(random.chance(0.7) ? "common" : "rare");
     node.joins = random.chance(0.3);
     node.has_alias = random.chance(0.1);
     node.load_probability = random.chance(0.2) ? 0.5 : 0;
@@ -239,8 +240,13 @@ void run_fault_scenario(Cluster& cluster) {
   for (std::uint32_t jobs = random.between(1U, 4U); jobs > 0; --jobs) {
     Workload job = random_job(random, ids.emplace_back(fmt::format("job{}", jobs)));
     job.options.priority = {random.chance(0.2) ? 1 : 0, random.between(1U, 3U)};
+    const NodeHello& node = random.one_of(cluster.nodes).hello();
     if (random.chance(0.15)) {
-      job.options.nodes = {random.one_of(cluster.nodes).hello().name};
+      job.options.nodes = {node.name};
+    }
+    if (job.specification.is_training() && random.chance(0.35)) {
+      const std::uint32_t items = random.chance(0.7) ? random.between(1U, 8U) : 0;
+      job.preparation = {std::string("abcdefgh", items), node.runtime, random.chance(0.1)};
     }
     world.after(random.between(0s, kFaultPeriod / 2), [&cluster, job] { cluster.submit(job); });
   }

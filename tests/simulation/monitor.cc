@@ -28,6 +28,10 @@ void Monitor::started(const coordinator::Scheduler& scheduler,
   require(node.consecutive_faults == 0 || now >= node.open_until, "circuit_breaker", task);
   require(occupied <= node.hello.slots, "slot_limit", task);
   require(allows_node(job->options.nodes, node.hello.name, node.address), "node_filter", task);
+  if (const SourcePlan* const source = job->definition.specification->source()) {
+    require(node.hello.runtime == source->runtime, "single_runtime", task);
+    require(!job->durable.outputs.contains(start.request.id.shard), "embedded_once", task);
+  }
 }
 
 void Monitor::admitted(const std::string& incarnation, std::uint64_t epoch, TimePoint now) {
@@ -62,7 +66,8 @@ bool Monitor::is_justified(const coordinator::StateChanged& failure) {
     return std::any_of(
         tasks.begin(), tasks.end(), [](const auto& task) { return task.second >= kRetryBudget; });
   }
-  return reason == "diverged" || (reason == "poison_shard" && crashes_ >= kRetryBudget);
+  return reason == "diverged" || reason == kInvalidInputReason ||
+         (reason == "poison_shard" && crashes_ >= kRetryBudget);
 }
 
 void Monitor::check_views(const coordinator::Scheduler& scheduler,
@@ -78,6 +83,7 @@ void Monitor::check_views(const coordinator::Scheduler& scheduler,
         has_ended(job->state) || (job->state == JobState::kPaused && !job->changing_state);
     require(job->durable.summary.round <= stored.durable.summary.round &&
                 job->durable.summary.rows_done <= stored.durable.summary.rows_done &&
+                job->durable.summary.items_done <= stored.durable.summary.items_done &&
                 (!is_at_rest || job->state == stored.state),
             "durable_before_visible",
             job->id);

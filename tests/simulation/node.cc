@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "ml/kernel/kernels.h"
+#include "protocol/items.h"
 
 namespace gradmill::simulation {
 
@@ -11,6 +12,8 @@ using coordinator::AttemptOutcome;
 using coordinator::AttemptStatus;
 
 namespace {
+
+constexpr Duration kEmbeddingTime = 400ms;
 
 std::string checkpoint_prefix(const TaskId& task) {
   return fmt::format("{} {} ", task.job, task.shard);
@@ -94,9 +97,11 @@ void Node::run(std::uint64_t epoch,
   if (job.poison == request.id.key()) {
     return crash(500ms);
   }
+  const bool embeds = request.input.operation == Operation::kEmbed;
+  const Duration work = embeds ? kEmbeddingTime : job.task_time - done;
   const AttemptStatus status =
-      job.diverges == request.id.key() ? AttemptStatus::kDiverged : AttemptStatus::kDone;
-  world_.after((job.task_time - done) * conditions.slowdown,
+      !embeds && job.diverges == request.id.key() ? AttemptStatus::kDiverged : AttemptStatus::kDone;
+  world_.after(work * conditions.slowdown,
                [this, task = request.id, status] { end(task, status); });
   report_progress(request.id, request.input.is_resumable() ? 200ms : 1s);
 }
@@ -134,6 +139,8 @@ TaskResult Node::result_of(const TaskId& task, const Attempt& attempt, bool yiel
     require(attempt.input.is_resumable(), "only_fits_yield", describe(task));
     const Duration done = attempt.resumed_from + elapsed / attempt.slowdown;
     output = checkpoint_prefix(task) + std::to_string(done.count());
+  } else if (attempt.input.operation == Operation::kEmbed) {
+    output = embedding_output(split_items(attempt.input.batch->values).front().bytes);
   } else if (attempt.input.batch) {
     output = prediction_output(attempt.input.batch->values);
   } else {

@@ -41,6 +41,9 @@ class Node {
   /// Returns the slot time that a job has used so far, including wasted work.
   [[nodiscard]] Duration slot_time(const std::string& job) const;
 
+  /// Call before the first coordinator starts.
+  void set_runtime(std::string runtime) { hello_.runtime = std::move(runtime); }
+
   /// Returns nullopt if the node is down or `epoch` is stale.
   [[nodiscard]] std::optional<Heartbeat> heartbeat(std::uint64_t epoch);
   void run(std::uint64_t epoch,

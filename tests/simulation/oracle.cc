@@ -10,8 +10,7 @@ namespace gradmill::simulation {
 
 Oracle::Oracle(const Workload& job)
     : job_(job), weights_(job.weights.bytes ? *job.weights.bytes : "") {
-  if (job.specification.is_ensemble()) {
-    weights_ = ml::kFitRecordsHeader;
+  if (job.specification.ensemble() != nullptr) {
     plan_fits();
   }
   for (const Blob& shard : job.shards) {
@@ -20,9 +19,24 @@ Oracle::Oracle(const Workload& job)
 }
 
 void Oracle::check(const job::Commit& commit) {
-  if (commit.report) {
-    check_round(*commit.report);
-    require(*commit.outputs.at(job::kWeightsOutput).bytes == result_, "identical_weights", job_.id);
+  require(!is_planned_ || !commit.successor, "planned_once", job_.id);
+  if (!is_planned_) {
+    check_preparation(commit);
+  } else if (commit.outputs.contains(job::kModelOutput)) {
+    require(is_complete() && *commit.outputs.at(job::kModelOutput).bytes == result_,
+            "identical_model",
+            job_.id);
+    has_model_ = true;
+  } else if (commit.report) {
+    require(
+        !is_complete() && commit.report->round == ++expected_.round, "consecutive_rounds", job_.id);
+    if (job_.specification.ensemble() != nullptr) {
+      check_fit(commit);
+    } else {
+      check_round(*commit.report);
+      require(
+          *commit.outputs.at(job::kWeightsOutput).bytes == result_, "identical_weights", job_.id);
+    }
   } else {
     for (const auto& [first_row, output] : commit.outputs) {
       check_range(first_row, output);
@@ -31,6 +45,7 @@ void Oracle::check(const job::Commit& commit) {
   const job::Summary& summary = commit.summary;
   require(summary.round == expected_.round && summary.best_round == expected_.best_round &&
               summary.exact == expected_.exact && summary.rows_done == expected_.rows_done &&
+              summary.items_done == expected_.items_done &&
               summary.misclassified == expected_.misclassified,
           "correct_summary",
           job_.id);
@@ -39,12 +54,40 @@ void Oracle::check(const job::Commit& commit) {
 void Oracle::check(const coordinator::StateChanged& change) const {
   if (change.state == JobState::kSucceeded) {
     require(is_complete(), "complete_on_success", job_.id);
+    require(has_model_ == job_.specification.is_training(), "model_before_success", job_.id);
+  } else if (change.end.reason == kInvalidInputReason) {
+    require(!is_planned_ && job_.preparation->has_bad_data, "justified_failure", job_.id);
   } else if (change.end.reason == "diverged") {
     const TaskKey key = job_.diverges.value_or(TaskKey{});
-    const std::uint32_t round = job_.specification.is_ensemble() ? key.shard + 1 : key.round;
+    const std::uint32_t round =
+        job_.specification.ensemble() != nullptr ? key.shard + 1 : key.round;
     require(job_.diverges && round == expected_.round + 1 && !is_complete(),
             "reproducible_divergence",
             job_.id);
+  }
+}
+
+void Oracle::check_preparation(const job::Commit& commit) {
+  if (commit.successor) {
+    is_planned_ = true;
+    return;
+  }
+  for (const auto& [key, output] : commit.outputs) {
+    require(prepared_outputs_.insert(key).second, "embedded_once", job_.id);
+    expected_.items_done += key < job_.preparation->items.size() ? 1U : 0U;
+  }
+}
+
+void Oracle::check_fit(const job::Commit& commit) {
+  const std::uint32_t fit = expected_.round - 1;
+  const std::string record =
+      training_output(job_, {1, fit}, ml::encode_fit_request({fits_.at(fit)}));
+  require(commit.outputs.size() == 1 && *commit.outputs.at(fit).bytes == record,
+          "identical_weights",
+          job_.id);
+  result_ += record;
+  if (expected_.round == fits_.size()) {
+    plan_fits();
   }
 }
 
@@ -60,13 +103,11 @@ void Oracle::check_range(std::uint64_t first_row, const Blob& output) {
 }
 
 void Oracle::check_round(const job::RoundReport& report) {
-  const TrainingPlan& plan = job_.specification.training();
-  require(!is_complete() && report.round == expected_.round + 1, "consecutive_rounds", job_.id);
-  expected_.round = report.round;
+  const RoundsPlan& plan = *job_.specification.rounds();
   expected_.exact = expected_.exact && report.missing.empty();
   aggregate(report);
   const auto rank = validation_of(weights_).rank();
-  if (plan.takes_best_round() && is_validated(plan, report.round) && rank < best_rank_) {
+  if (plan.takes_best_round() && plan.validates(report.round) && rank < best_rank_) {
     best_rank_ = rank;
     expected_.best_round = report.round;
   }
@@ -76,15 +117,7 @@ void Oracle::check_round(const job::RoundReport& report) {
 }
 
 void Oracle::aggregate(const job::RoundReport& report) {
-  const TrainingPlan& plan = job_.specification.training();
-  if (plan.is_ensemble()) {
-    const std::uint32_t fit = report.round - 1;
-    weights_ += training_output(job_, {1, fit}, ml::encode_fit_request({fits_.at(fit)}));
-    if (report.round == fits_.size()) {
-      plan_fits();
-    }
-    return;
-  }
+  const RoundsPlan& plan = *job_.specification.rounds();
   std::vector<std::string> outputs(job_.shard_rows.size());
   std::vector<ml::WeightedDelta> deltas;
   for (std::uint32_t shard = 0; shard < outputs.size(); ++shard) {
@@ -99,9 +132,8 @@ void Oracle::aggregate(const job::RoundReport& report) {
 }
 
 void Oracle::plan_fits() {
-  const TrainingPlan& plan = job_.specification.training();
   const ml::Stage stage =
-      ml::next_stage(plan.rule, plan.portfolio, ml::decode_fit_records(weights_));
+      ml::next_stage(job_.specification.ensemble()->portfolio, ml::decode_fit_records(result_));
   fits_.insert(fits_.end(), stage.fits.begin(), stage.fits.end());
 }
 
@@ -109,8 +141,11 @@ bool Oracle::is_complete() const {
   if (job_.specification.prediction() != nullptr) {
     return expected_.rows_done == features_.size();
   }
-  const TrainingPlan& plan = job_.specification.training();
-  return expected_.round == (plan.is_ensemble() ? fits_.size() : plan.rounds) ||
+  if (job_.specification.ensemble() != nullptr) {
+    return expected_.round == fits_.size();
+  }
+  const RoundsPlan& plan = *job_.specification.rounds();
+  return expected_.round == plan.rounds ||
          (plan.early_stop > 0 && expected_.round - expected_.best_round >= plan.early_stop);
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -21,6 +22,8 @@ class Oracle {
   void check(const coordinator::StateChanged& change) const;
 
  private:
+  void check_preparation(const job::Commit& commit);
+  void check_fit(const job::Commit& commit);
   void check_range(std::uint64_t first_row, const Blob& output);
   void check_round(const job::RoundReport& report);
   void plan_fits();
@@ -29,10 +32,13 @@ class Oracle {
 
   const Workload& job_;
   job::Summary expected_;
+  bool is_planned_ = !job_.preparation;
+  bool has_model_ = false;
+  std::set<std::uint64_t> prepared_outputs_;
   std::string features_;           // Of all rows of a prediction job.
   std::vector<ml::FitSpec> fits_;  // Of all stages so far.
   std::string weights_;
-  std::string result_;
+  std::string result_;  // The weights that are kept, or the concatenated fits.
   ml::ServerState server_;
   std::pair<std::uint64_t, double> best_rank_{UINT64_MAX, 0};
 };

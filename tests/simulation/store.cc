@@ -16,6 +16,7 @@ void Store::apply(const coordinator::Record& record) {
   std::visit(
       Overload{[&](const coordinator::JobAdded& added) {
                  jobs[added.job] = {added.job, added.definition, added.options, added.submitted_ms};
+                 jobs[added.job].digest = added.digest;
                  jobs[added.job].durable.apply(added.initial);
                  retained.push_back(added.job);
                },
@@ -23,6 +24,12 @@ void Store::apply(const coordinator::Record& record) {
                  coordinator::StoredJob& job = active_job(committed.job);
                  job.durable.apply(committed.commit);
                  job.tallies = committed.tallies;
+                 for (const auto& [key, output] : committed.commit.outputs) {
+                   blobs[output.ref] = output;
+                 }
+                 if (committed.commit.successor) {
+                   job.definition = committed.commit.successor->definition;
+                 }
                  if (committed.commit.report) {
                    job.rounds.emplace_back(*committed.commit.report).tasks.clear();
                  }

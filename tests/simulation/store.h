@@ -18,6 +18,7 @@ struct Store {
   std::map<std::string, coordinator::StoredJob> jobs;  ///< Includes removed jobs, for the checks.
   std::vector<std::string> retained;                   ///< The other jobs, in order of submission.
   std::map<Address, coordinator::StoredNode> nodes;
+  std::map<BlobRef, Blob> blobs;  ///< The inputs and the committed outputs.
 
   void apply(const coordinator::Record& record);
   [[nodiscard]] std::vector<coordinator::StoredJob> load_jobs() const;

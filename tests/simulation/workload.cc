@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/checksum.h"
+#include "ml/mlp/mlp_learner.h"
 #include "ml/parameter_bytes.h"
 #include "model/formats/shard_blob.h"
 #include "simulation/random.h"
@@ -19,10 +20,36 @@ std::string random_floats(std::uint64_t seed, std::uint64_t bytes) {
   return ml::bytes_from<float>(values);
 }
 
-Workload training_job(std::string id, Duration task_time, TrainingPlan plan, std::uint32_t shards) {
+}  // namespace
+
+job::Definition Workload::planned() const {
+  return {std::make_shared<JobSpecification>(specification), shard_rows};
+}
+
+job::Definition Workload::submitted() const {
+  if (!preparation) {
+    return planned();
+  }
+  SourcePlan plan = {.options = {{"workload", id}}, .manifest = make_blob(id).ref};
+  if (!preparation->items.empty()) {
+    plan.backbone = make_blob("backbone").ref;
+    plan.backbone_info.embedding = 1;
+    plan.runtime = preparation->runtime;
+  }
+  return {std::make_shared<JobSpecification>(JobSpecification{plan, {}}), {}};
+}
+
+Workload rounds_job(std::string id,
+                    Duration task_time,
+                    std::uint32_t rounds,
+                    std::uint32_t shards) {
   Workload job = {std::move(id), task_time};
+  RoundsPlan plan;
+  plan.rounds = rounds;
+  plan.server = {ml::ServerOptimizer::kAdam, 0.1, 0.9};
   plan.rule.topology.units = {4, 4};
   job.weights = make_blob(random_floats(checksum(job.id), ml::weight_bytes(plan.rule)));
+  plan.initial_weights = job.weights.ref;
   job.specification = {std::move(plan), std::vector(shards, make_blob(job.id).ref)};
   for (std::uint32_t shard = 0; shard < shards; ++shard) {
     job.shard_rows.push_back(100 + shard % 3);
@@ -30,29 +57,18 @@ Workload training_job(std::string id, Duration task_time, TrainingPlan plan, std
   return job;
 }
 
-}  // namespace
-
-Workload rounds_job(std::string id,
-                    Duration task_time,
-                    std::uint32_t rounds,
-                    std::uint32_t shards) {
-  TrainingPlan plan;
-  plan.rounds = rounds;
-  plan.server = {ml::ServerOptimizer::kAdam, 0.1, 0.9};
-  return training_job(std::move(id), task_time, plan, shards);
-}
-
 Workload ensemble_job(std::string id,
                       Duration task_time,
                       std::uint32_t members,
                       std::uint32_t candidates) {
-  TrainingPlan plan;
-  plan.rule.members = members;
-  plan.rule.search = candidates;
-  plan.rule.epochs = 1;
-  plan.records_fits = true;
-  plan.rounds = ml::fit_count_max(plan.rule, plan.portfolio);
-  return training_job(std::move(id), task_time, plan, plan.rounds);
+  ml::TrainingConfig network;
+  network.topology.units = {4, 4};
+  network.members = members;
+  network.epochs = 1;
+  EnsemblePlan plan;
+  plan.portfolio = {{std::make_shared<ml::MlpLearner>(network)}, candidates};
+  const BlobRef shard = make_blob(id).ref;
+  return {std::move(id), task_time, {plan, {shard}}, {100}};
 }
 
 Workload prediction_job(std::string id,
@@ -85,17 +101,17 @@ Workload prediction_job(std::string id,
 }
 
 std::string training_output(const Workload& job, TaskKey key, std::string_view weights) {
-  const ml::TrainingConfig& rule = job.specification.training().rule;
-  const std::uint64_t seed = mixed(mixed(checksum(job.id) + rule.seed + key.round) + key.shard);
-  if (!job.specification.is_ensemble()) {
-    return random_floats(seed ^ checksum(weights), weights.size());
+  const std::uint64_t seed = mixed(mixed(checksum(job.id) + key.round) + key.shard);
+  if (const RoundsPlan* const plan = job.specification.rounds()) {
+    return random_floats(seed ^ plan->rule.seed ^ checksum(weights), weights.size());
   }
   const ml::FitSpec spec = ml::decode_fit_request(weights).spec;
   if (job.diverges == key) {
     return ml::encode_fit_record({spec});
   }
-  const ml::TrainingConfig own = ml::candidate_rule(rule, {}, spec.candidate);
-  const std::string network = random_floats(seed, spec.keeps_network ? ml::network_bytes(own) : 0);
+  const ml::LearnerPtr learner = job.specification.ensemble()->portfolio.candidate(spec.candidate);
+  const ml::TrainingConfig& own = dynamic_cast<const ml::MlpLearner&>(*learner).config();
+  const std::string network = random_floats(seed, spec.keeps_member ? ml::network_bytes(own) : 0);
   const auto logit = static_cast<double>(seed % 4);
   return ml::encode_fit_record({spec, 1, {{spec.fold}, {0}, {}, {logit, 0, 0, 0}}, network});
 }
@@ -108,6 +124,10 @@ std::string prediction_output(std::string_view features) {
     probabilities.push_back(0.5F + static_cast<float>(feature) / 256);
   }
   return ml::bytes_from<std::uint16_t>(classes) + ml::bytes_from<float>(probabilities);
+}
+
+std::string embedding_output(std::string_view item) {
+  return random_floats(checksum(item), sizeof(float));
 }
 
 ValidationResult validation_of(std::string_view weights) {

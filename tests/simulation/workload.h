@@ -12,17 +12,29 @@
 
 namespace gradmill::simulation {
 
+/// The stages of a training job before it is planned.
+struct Preparation {
+  std::string items;    ///< Each byte is an item and a batch. Empty for a job without a backbone.
+  std::string runtime;  ///< Of the nodes that may embed the items.
+  bool has_bad_data = false;
+};
+
 /// A job and the behaviour of its tasks.
 struct Workload {
   std::string id;
-  Duration task_time{};  ///< On a node of normal speed.
-  JobSpecification specification{};
+  Duration task_time{};              ///< On a node of normal speed.
+  JobSpecification specification{};  ///< Once the job is planned.
   std::vector<std::uint64_t> shard_rows{};
   std::vector<Blob> shards{};  ///< Prediction jobs only; no other kind reads its shards.
   Blob weights{};
   SubmitOptions options{};
   std::optional<TaskKey> diverges{};
   std::optional<TaskKey> poison{};  ///< Crashes every node that runs it.
+  std::optional<Preparation> preparation{};
+
+  [[nodiscard]] job::Definition planned() const;
+  /// Has a SourcePlan if the job has a `preparation`.
+  [[nodiscard]] job::Definition submitted() const;
 };
 
 [[nodiscard]] Workload rounds_job(std::string id,
@@ -46,6 +58,8 @@ struct Workload {
                                           std::string_view weights);
 /// Returns packed predictions. A row's class is the parity of its feature.
 [[nodiscard]] std::string prediction_output(std::string_view features);
+/// Returns an item's packed embedding, which is a single float.
+[[nodiscard]] std::string embedding_output(std::string_view item);
 /// Returns one of only a few results, so that rounds often tie.
 [[nodiscard]] ValidationResult validation_of(std::string_view weights);
 

@@ -1,4 +1,5 @@
-// Crashes the coordinator at each write. No acknowledged round may be lost.
+// Crashes the coordinator at each write, from the upload of a data set to the registration of its
+// model. No acknowledged round may be lost.
 
 #include <csignal>
 
@@ -13,7 +14,7 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-constexpr int kRounds = 4;
+constexpr int kRounds = 3;
 
 /// The injected crash can happen at start-up, during the job, at exit, or never.
 struct Death {
@@ -35,14 +36,20 @@ class CrashPoints : public testing::TestWithParam<const char*> {
     if (death.came) {
       cluster.restart_coordinator();
     }
-    Process client(command("client", cluster.train_args(job_)));
-    const auto has_died = [&] { return cluster.coordinator().wait(milliseconds(0)) >= 0; };
-    EXPECT_TRUE(
-        eventually([&] { return has_died() || client.wait(milliseconds(0)) >= 0; }, seconds(60)));
-    if (has_died()) {
-      death = {true, last_round_shown(client)};
-      cluster.restart_coordinator();
-    }
+    Process upload(command("client",
+                           {"file",
+                            "put",
+                            "--recursive",
+                            data_.path(),
+                            "letters",
+                            "--coordinator",
+                            "127.0.0.1:" + std::to_string(cluster.port())}));
+    restart_if_struck(cluster, upload, death);
+    EXPECT_EQ(upload.wait(seconds(60)), 0) << upload.err();
+    std::vector<std::string> stored_job = job_;
+    stored_job.front() = "store:letters";
+    Process client(command("client", cluster.train_args(stored_job)));
+    restart_if_struck(cluster, client, death);
     EXPECT_EQ(finish(client), undisturbed_) << client.err();
     EXPECT_EQ(nlohmann::json::parse(client.out()).at("rounds").size(), kRounds);
     expect_kept(cluster, death.rounds_seen);
@@ -52,9 +59,21 @@ class CrashPoints : public testing::TestWithParam<const char*> {
       cluster.restart_coordinator();
     }
     EXPECT_EQ(cluster.ask({"job", "list"}).size(), 1U);
+    EXPECT_EQ(cluster.ask({"model", "list", "letters"}).size(), 1U);
     EXPECT_EQ(cluster.client({"job", "output", "job", "--output", directory + ".safetensors"}).code,
               0);
     return death;
+  }
+
+  /// Waits until the client ends or the coordinator crashes.
+  static void restart_if_struck(Cluster& cluster, Process& client, Death& death) {
+    const auto has_died = [&] { return cluster.coordinator().wait(milliseconds(0)) >= 0; };
+    EXPECT_TRUE(
+        eventually([&] { return has_died() || client.wait(milliseconds(0)) >= 0; }, seconds(60)));
+    if (has_died()) {
+      death = {true, last_round_shown(client)};
+      cluster.restart_coordinator();
+    }
   }
 
   static void expect_kept(Cluster& cluster, int rounds_seen) {

@@ -78,7 +78,7 @@ TEST(Ensemble, KeepsMembersThatFinishedBehindAnUnfinishedOneOverACrash) {
   ASSERT_EQ(cluster.client(with(job, {"--no-wait"})).code, 0);
   ASSERT_TRUE(eventually(
       [&] {
-        return run_sql(cluster.state_directory(), "SELECT 1 FROM entries WHERE number > 6") > 0;
+        return run_sql(cluster.state_directory(), "SELECT 1 FROM entries WHERE number > 5") > 0;
       },
       seconds(45)));
   cluster.kill_coordinator();

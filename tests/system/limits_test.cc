@@ -118,7 +118,7 @@ TEST_F(FewThreads, SufficeForJobsAndAreReleased) {
   options.load = {"0"};
   options.node_options = {"--threads", "4"};
   options.node_limits = with_threads(16);
-  options.coordinator_limits = with_threads(32);  // Its pool alone has up to 16.
+  options.coordinator_limits = with_threads(36);  // Its pools alone have up to 20.
   Cluster cluster(options);
   // By then, the coordinator has started the node's task thread.
   ASSERT_TRUE(cluster.coordinator().wait_for_output("node_alive", seconds(20)));

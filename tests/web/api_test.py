@@ -76,8 +76,8 @@ class Description(Case):
         data = self.known["data_id"] = self.call("uploadData", body=fruit(), name="fruit.csv")["data_id"]
         self.call("uploadData.sample")
         self.call("commitFiles", body=b"content", headers=BYTES)
-        self.call("describeData", body={"columns": {"label": "price"}})
-        for job, more in {"classes": {}, "regression": {"model": "price", "columns": {"label": "price"}}}.items():
+        self.call("describeData", body={"label": "price"})
+        for job, more in {"classes": {}, "regression": {"model": "price", "label": "price"}}.items():
             self.call("submitJob", body={"job_id": job, "data_id": data, "preset": "fast", **more})
             self.call("followEvents", job_id=job)
         self.call("submitJob.prediction", body={"job_id": "rows", "data_id": data, "model": "fruit", "labelled": True})
@@ -106,7 +106,7 @@ class Description(Case):
         self.call("jobItems", job_id="photos")
         self.call("jobItems.image", job_id="photos")
         self.assertEqual(self.call("getPreparation.check")["error_message"], "")
-        self.prepared(self.call("submitJob.head", body={"training": {"data_id": "store:no/"}}), "failed")
+        self.call("submitJob", 404, {"data_id": "store:no/"})
 
     def predict(self, status):
         self.call("predict", status, {"model": "fruit", "rows": [ROW]})
@@ -209,6 +209,14 @@ class AsTheCommandLine(Case):
         self.start()
         (self.folder / "fruit.csv").write_bytes(fruit())
 
+    def take_plan(self, job):
+        """Cancels a job once it is planned. Returns its specification, without the parts that name files."""
+        eventually(lambda: self.ok(f"GET jobs/{job}")["stage"] == "fitting")
+        self.ok(f"POST jobs/{job}:cancel", {})
+        specification = self.ok(f"GET jobs/{job}/specification")["specification"]
+        del specification["ensemble"]["schema"], specification["ensemble"]["warnings"]
+        return specification
+
     def test_the_same_jobs(self):
         data = self.upload(gzip.compress(fruit()), "fruit.csv.gz")
         self.assertEqual(self.ok(f"POST data/{data}:describe")["schema"], self.client("describe", "fruit.csv"))
@@ -223,11 +231,13 @@ class AsTheCommandLine(Case):
             ({"columns": {"group": "colour"}}, "--group colour"),
             ({"columns": {"time": "picked", "types": {"colour": "text"}}}, "--time picked --as colour=text"),
         ]):
-            # An id is refused unless it is of the very same job.
-            self.client("job", "submit", "train", "--data", "fruit.csv", "--id", f"j{n}", "--no-wait", *options.split())
+            self.client("job", "submit", "train", "--data", "fruit.csv", "--id", f"local{n}", "--no-wait", *options.split())
+            expected = self.take_plan(f"local{n}")
             self.ok("POST jobs", {"job_id": f"j{n}", "data_id": data, **fields})
+            self.assertEqual(self.take_plan(f"j{n}"), expected)
+        self.ok("POST jobs", {"job_id": "j0", "data_id": data})  # Planning has not changed the job's identity.
         self.refused(400, "exists with a different specification", "POST jobs", {"job_id": "j0", "data_id": data, "seed": 2})
-        self.assertEqual(len(self.ok("GET jobs")["jobs"]), 7)
+        self.assertEqual(len(self.ok("GET jobs")["jobs"]), 14)
 
     def test_the_same_predictions_files_and_errors(self):
         self.train()

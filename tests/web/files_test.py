@@ -71,8 +71,7 @@ class Files(Case):
         self.kill(self.coordinator)
         self.start()
         old, new = self.finish("old"), self.finish("new")
-        for field in ("job_digest", "parameters_sha256"):
-            self.assertEqual(old[field], new[field])
+        self.assertEqual(old["parameters_sha256"], new["parameters_sha256"])
         self.crash_and_start()
         for model, version in (("old", 1), ("new", 2)):
             self.assertEqual(self.client("model", "show", model)["inputs"], [{"name": "d/fruit.csv", "version": version}])

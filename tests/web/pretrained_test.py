@@ -43,10 +43,8 @@ class Pretrained(Case):
         return self.finish(self.ok("POST jobs:predict", fields)["job_id"])
 
     def train_head(self, backbone, **training):
-        request = {"backbone": backbone, "training": {"preset": "fast", "epochs": 60, **training}}
-        status = self.prepared(self.ok("POST preparations:train", request))
-        self.finish(status["job"]["job_id"])
-        return status
+        request = {"backbone": backbone, "preset": "fast", "epochs": 60, **training}
+        return self.finish(self.ok("POST jobs", request)["job_id"])
 
     def test_online_predictions(self):
         self.start()
@@ -109,11 +107,11 @@ class Pretrained(Case):
         self.client("file", "put", "--recursive", "images", "colours")
         self.assertEqual(self.ok("GET data")["data"], [])
         self.refused(400, "hf:OWNER/NAME", "POST preparations:import", {"source": str(self.folder / "image-source")})
-        by_path = {"backbone": "image.safetensors", "training": {"data_id": "store:colours/"}}
-        self.prepared(self.ok("POST preparations:train", by_path), "failed")
+        self.refused(404, "image.safetensors", "POST jobs", {"backbone": "image.safetensors", "data_id": "store:colours/"})
         first, retry = [self.train_head("hf:tiny/image-backbone", data_id="store:colours/", call_id="once") for _ in range(2)]
-        self.assertEqual((first["items_done"], retry["items_done"]), (30, 0), "the features are cached")
-        self.assertEqual(first["job"]["job_id"], retry["job"]["job_id"])
+        self.assertEqual((first["items_done"], first["job_id"]), (30, retry["job_id"]))
+        self.assertEqual(len(self.ok("GET jobs")["jobs"]), 1)
+        self.assertIn("30 computed", self.ok(f"GET jobs/{first['job_id']}/schema")["notes"][0]["message"])
         self.assertIn({"name": "epochs", "value": "60"}, self.ok("GET models/colours")["hyperparameters"])
 
         self.ok("PUT files/colours%2Fgreen%2F0.png", self.images[0])

@@ -9,8 +9,11 @@
 #include <vector>
 
 #include <gtest/gtest.h>
+#include <nlohmann/json.hpp>
 
 #include "base/error.h"
+#include "base/json_text.h"
+#include "ml/mlp/mlp_learner.h"
 #include "ml/other_value.h"
 #include "protocol/portfolio_job.h"
 #include "wire/refusals.h"
@@ -19,183 +22,222 @@
 namespace gradmill::wire {
 namespace {
 
-gradmill::JobSpecification specification() {
-  gradmill::JobSpecification job;
-  job.training().rule = {.topology = {{2, 5, 4, 3}},
-                         .activation = ml::Activation::kTanh,
-                         .precision = ml::Precision::kDouble,
-                         .optimizer = ml::Optimizer::kMomentum,
-                         .learning_rate = 0.1,
-                         .epochs = 0,
-                         .steps_per_round = 7,
-                         .batch_size = 16,
-                         .momentum = 0.8,
-                         .weight_decay = 0.01,
-                         .label_smoothing = 0.1,
-                         .schedule = ml::Schedule::kOneCycle,
-                         .min_loss_change = 0.3,
-                         .seed = 11,
-                         .standardization = {{0.1, -1e-310}, {0.3, 5e300}}};
-  job.training().server = {ml::ServerOptimizer::kAdam, 0.01, 0.9};
-  job.training().rounds = 24;
-  job.training().early_stop = 6;
-  job.training().validate_every = 4;
-  job.training().quorum = 1;
-  job.training().round_deadline = std::chrono::milliseconds(1500);
+JobSpecification specification() {
+  JobSpecification job;
+  job.rounds()->rule = {.topology = {{2, 5, 4, 3}},
+                        .activation = ml::Activation::kTanh,
+                        .precision = ml::Precision::kDouble,
+                        .optimizer = ml::Optimizer::kMomentum,
+                        .learning_rate = 0.1,
+                        .epochs = 0,
+                        .steps_per_round = 7,
+                        .batch_size = 16,
+                        .momentum = 0.8,
+                        .weight_decay = 0.01,
+                        .label_smoothing = 0.1,
+                        .schedule = ml::Schedule::kOneCycle,
+                        .min_loss_change = 0.3,
+                        .seed = 11,
+                        .standardization = {{0.1, -1e-310}, {0.3, 5e300}}};
+  job.rounds()->server = {ml::ServerOptimizer::kAdam, 0.01, 0.9};
+  job.rounds()->rounds = 24;
+  job.rounds()->early_stop = 6;
+  job.rounds()->validate_every = 4;
+  job.rounds()->quorum = 1;
+  job.rounds()->round_deadline = std::chrono::milliseconds(1500);
   job.shards = {{sha256("one"), 1}, {sha256("two"), 2}};
   job.training().validation = {{sha256("three"), 3}};
-  job.training().initial_weights = gradmill::BlobRef{sha256("four"), 4};
+  job.training().initial_weights =
+      gradmill::BlobRef{sha256("four"), ml::weight_bytes(job.rounds()->rule)};
   return job;
 }
 
-void expect_equal(const gradmill::JobSpecification& a, const gradmill::JobSpecification& b) {
+JobSpecification round_trip(const JobSpecification& job) {
+  return decode_specification(to_wire("j", job, {}).specification);
+}
+
+/// Expects the specification to be rejected after each change to its JSON.
+void expect_rejections(const JobSpecification& job,
+                       const std::vector<std::array<const char*, 3>>& pointer_value_message) {
+  InvalidCases<nlohmann::json> cases;
+  for (const auto& change : pointer_value_message) {
+    cases.emplace_back(change[2], [change](nlohmann::json& document) {
+      document[nlohmann::json::json_pointer(change[0])] = parse_json(change[1]);
+    });
+  }
+  expect_refusals(parse_json(encode_specification(job)), cases, [](const nlohmann::json& document) {
+    return decode_specification(document.dump());
+  });
+}
+
+void expect_equal(const JobSpecification& a, const JobSpecification& b) {
   EXPECT_EQ(job_digest(a), job_digest(b));
-  EXPECT_EQ(a.training().rule, b.training().rule);
-  EXPECT_EQ(a.training().server.momentum, b.training().server.momentum);
-  EXPECT_EQ(a.training().early_stop, b.training().early_stop);
-  EXPECT_EQ(a.training().validate_every, b.training().validate_every);
-  EXPECT_EQ(a.training().quorum, b.training().quorum);
-  EXPECT_EQ(a.training().round_deadline, b.training().round_deadline);
+  EXPECT_EQ(a.rounds()->rule, b.rounds()->rule);
+  EXPECT_EQ(a.rounds()->server.momentum, b.rounds()->server.momentum);
+  EXPECT_EQ(a.rounds()->early_stop, b.rounds()->early_stop);
+  EXPECT_EQ(a.rounds()->validate_every, b.rounds()->validate_every);
+  EXPECT_EQ(a.rounds()->quorum, b.rounds()->quorum);
+  EXPECT_EQ(a.rounds()->round_deadline, b.rounds()->round_deadline);
   EXPECT_EQ(a.blobs(), b.blobs());
 }
 
 TEST(JobConvert, SpecificationsRoundTrip) {
-  const gradmill::JobSpecification job = specification();
-  expect_equal(specification_from(to_wire(job)), job);
+  const JobSpecification job = specification();
+  expect_equal(round_trip(job), job);
 }
 
 TEST(JobConvert, APortfolioRoundTripsAndEntersTheDigest) {
-  const gradmill::JobSpecification job = portfolio_job();
-  gradmill::JobSpecification back = specification_from(to_wire(job));
-  expect_equal(back, job);
-  EXPECT_EQ(back.training().portfolio, job.training().portfolio);
+  const JobSpecification job = portfolio_job();
+  JobSpecification back = round_trip(job);
+  EXPECT_EQ(job_digest(back), job_digest(job));
   EXPECT_EQ(back.training().table.warnings, job.training().table.warnings);
-  back.training().portfolio.alternatives.at(0).inputs.clip = 6;
+  ml::Portfolio& portfolio = back.ensemble()->portfolio;
+  EXPECT_EQ(
+      std::tie(portfolio.search, portfolio.pilot_folds, portfolio.may_grow, portfolio.is_temporal),
+      std::tuple(4U, 2U, true, true));
+  ml::TrainingConfig second =
+      dynamic_cast<const ml::MlpLearner&>(*portfolio.candidates.at(1)).config();
+  EXPECT_EQ(second,
+            dynamic_cast<const ml::MlpLearner&>(*job.ensemble()->portfolio.candidates[1]).config());
+  second.inputs.clip = 6;
+  portfolio.candidates[1] = std::make_shared<ml::MlpLearner>(second);
   EXPECT_NE(job_digest(back), job_digest(job));
 }
 
+// Stores hold this form, so it must not change without a migration.
+TEST(JobConvert, ASourcePlanHasACanonicalForm) {
+  const std::string text =
+      R"({"shards":[],"source":{"backbone":null,"backbone_info":{"embedding":8,"input":"text",)"
+      R"("revision":"r","source":"hf:a/b"},"manifest":[")" +
+      sha256("manifest").hex() + R"(",8],"options":{"label":"y"},"runtime":"avx2"}})";
+  EXPECT_EQ(encode_specification(decode_specification(text)), text);
+}
+
+TEST(JobConvert, RejectsMalformedSpecifications) {
+  for (const char* const text :
+       {"", "{", "[]", "{}", R"({"shards":[]})", R"({"shards":[],"x":{}})"}) {
+    EXPECT_THROW(static_cast<void>(decode_specification(text)), Error) << text;
+  }
+  expect_rejections(specification(),
+                    {{"/shards/0/0", R"("short")", "invalid digest"},
+                     {"/rounds/rounds", "-1", "invalid integer"},
+                     {"/rounds/quorum", "4294967296", "invalid integer"},
+                     {"/rounds/early_stop", "1.5", "invalid integer"},
+                     {"/rounds/round_deadline_ms", "-1", "round-deadline"},
+                     {"/rounds/round_deadline_ms", "9223372036854775807", "round-deadline"},
+                     {"/rounds/server_optimizer", R"("sgd")", "invalid name"},
+                     {"/rounds/server_momentum", "1", "server-momentum"},
+                     {"/rounds/network/learning_rate", R"("nan")", "learning-rate"},
+                     {"/rounds/network/units", "[]", "the topology"},
+                     {"/network", "{}", "exactly one plan"}});
+  expect_rejections(portfolio_job(),
+                    {{"/shards", "[]", "exactly one training shard"},
+                     {"/ensemble/candidates", "[]", "1 to 8 candidates"},
+                     {"/ensemble/pilot_folds", "0", "a pilot fold"},
+                     {"/ensemble/candidates/0/learner", R"("oracle")", "unknown learner"},
+                     {"/ensemble/candidates/0/settings/units", "[]", "the topology"},
+                     {"/ensemble/candidates/1/settings/members", "2", "must share"}});
+}
+
 TEST(JobConvert, EveryChoiceRoundTrips) {
-  gradmill::JobSpecification job = specification();
-  job.training().rule.topology.units = {2, 5, 3};
+  JobSpecification job = specification();
+  job.rounds()->rule.topology.units = {2, 5, 3};
+  job.training().initial_weights.reset();
   for (const ml::Activation activation : {ml::Activation::kRelu,
                                           ml::Activation::kTanh,
                                           ml::Activation::kSigmoid,
                                           ml::Activation::kMlPy}) {
-    job.training().rule.activation = activation;
-    EXPECT_EQ(specification_from(to_wire(job)).training().rule.activation, activation);
+    job.rounds()->rule.activation = activation;
+    EXPECT_EQ(round_trip(job).rounds()->rule.activation, activation);
   }
   for (const ml::Optimizer optimizer :
        {ml::Optimizer::kSgd, ml::Optimizer::kMomentum, ml::Optimizer::kAdam}) {
-    job.training().rule.optimizer = optimizer;
-    EXPECT_EQ(specification_from(to_wire(job)).training().rule.optimizer, optimizer);
+    job.rounds()->rule.optimizer = optimizer;
+    EXPECT_EQ(round_trip(job).rounds()->rule.optimizer, optimizer);
   }
   for (const ml::Schedule schedule :
        {ml::Schedule::kConstant, ml::Schedule::kCosine, ml::Schedule::kOneCycle}) {
-    job.training().rule.schedule = schedule;
-    EXPECT_EQ(specification_from(to_wire(job)).training().rule.schedule, schedule);
+    job.rounds()->rule.schedule = schedule;
+    EXPECT_EQ(round_trip(job).rounds()->rule.schedule, schedule);
   }
   for (const ml::ServerOptimizer optimizer :
        {ml::ServerOptimizer::kMomentum, ml::ServerOptimizer::kAdam}) {
-    job.training().server.optimizer = optimizer;
-    EXPECT_EQ(specification_from(to_wire(job)).training().server.optimizer, optimizer);
+    job.rounds()->server.optimizer = optimizer;
+    EXPECT_EQ(round_trip(job).rounds()->server.optimizer, optimizer);
   }
-  job.training().rule = {
+  job.rounds()->rule = {
       .topology = {{2, 3}}, .learning_rate = 1, .epochs = 2, .standardization = {}};
-  job.training().server = {};
-  const gradmill::JobSpecification back = specification_from(to_wire(job));
-  EXPECT_EQ(back.training().rule.optimizer, ml::Optimizer::kGd);
-  EXPECT_EQ(back.training().server.optimizer, ml::ServerOptimizer::kAverage);
-  EXPECT_TRUE(back.training().rule.standardization.empty());
+  job.rounds()->server = {};
+  const JobSpecification back = round_trip(job);
+  EXPECT_EQ(back.rounds()->rule.optimizer, ml::Optimizer::kGd);
+  EXPECT_EQ(back.rounds()->server.optimizer, ml::ServerOptimizer::kAverage);
+  EXPECT_TRUE(back.rounds()->rule.standardization.empty());
 }
 
 TEST(JobConvert, KeepsEveryHyperparameter) {
   for (const ml::Hyperparameter& parameter : ml::hyperparameters()) {
-    ml::TrainingConfig rule = specification().training().rule;
+    ml::TrainingConfig rule = specification().rounds()->rule;
     rule.optimizer = parameter.optimizers.back();
     if (rule.optimizer == ml::Optimizer::kGd) {
       rule = {.topology = {{2, 3}}, .learning_rate = 1, .epochs = 1};
     }
     ml::set_other_value(parameter, rule);
     EXPECT_EQ(rule_from(to_wire(rule)), rule) << parameter.name;
+    const ml::LearnerPtr back = ml::MlpLearner::from_settings(ml::MlpLearner(rule).settings());
+    EXPECT_EQ(dynamic_cast<const ml::MlpLearner&>(*back).config(), rule) << parameter.name;
   }
 }
 
 TEST(JobConvert, NamesTheFieldThatIsWrong) {
   constexpr double kNan = std::numeric_limits<double>::quiet_NaN();
-  using Change = std::function<void(JobSpecification&)>;
-  const std::vector<std::pair<std::string, Change>> wrong = {
-      {"a layer's number of units", [](auto& job) { job.training.rule.units[1] = -1; }},
-      {"too many layers", [](auto& job) { job.training.rule.units.assign(66, 1); }},
-      {"the topology", [](auto& job) { job.training.rule.units.clear(); }},
-      {"the activation", [](auto& job) { job.training.rule.activation = Activation::UNKNOWN; }},
-      {"the activation",
-       [](auto& job) { job.training.rule.activation = static_cast<Activation::type>(5); }},
-      {"the precision", [](auto& job) { job.training.rule.precision = Precision::UNKNOWN; }},
-      {"the optimizer", [](auto& job) { job.training.rule.optimizer = Optimizer::UNKNOWN; }},
-      {"the optimizer",
-       [](auto& job) { job.training.rule.optimizer = static_cast<Optimizer::type>(7); }},
-      {"the schedule", [](auto& job) { job.training.rule.schedule = Schedule::UNKNOWN; }},
-      {"learning-rate", [](auto& job) { job.training.rule.numbers["learning_rate"] = kNan; }},
-      {"learning-rate", [](auto& job) { job.training.rule.numbers.erase("learning_rate"); }},
-      {"epochs", [](auto& job) { job.training.rule.numbers["epochs"] = -1; }},
-      {"epochs and steps", [](auto& job) { job.training.rule.numbers["epochs"] = 1; }},
-      {"steps-per-round", [](auto& job) { job.training.rule.numbers["steps_per_round"] = 1.5; }},
-      {"batch-size", [](auto& job) { job.training.rule.numbers["batch_size"] = 1e300; }},
-      {"batch-size", [](auto& job) { job.training.rule.numbers.erase("batch_size"); }},
-      {"momentum", [](auto& job) { job.training.rule.numbers["momentum"] = 1; }},
-      {"weight-decay", [](auto& job) { job.training.rule.numbers["weight_decay"] = -1; }},
-      {"label-smoothing", [](auto& job) { job.training.rule.numbers["label_smoothing"] = kNan; }},
-      {"'patience'; use the same release",
-       [](auto& job) { job.training.rule.numbers["patience"] = 1; }},
-      {"the seed", [](auto& job) { job.training.rule.seed = -1; }},
+  const InvalidCases<TrainingConfig> wrong = {
+      {"a layer's number of units", [](auto& rule) { rule.units[1] = -1; }},
+      {"too many layers", [](auto& rule) { rule.units.assign(66, 1); }},
+      {"the topology", [](auto& rule) { rule.units.clear(); }},
+      {"the activation", [](auto& rule) { rule.activation = Activation::UNKNOWN; }},
+      {"the activation", [](auto& rule) { rule.activation = static_cast<Activation::type>(5); }},
+      {"the precision", [](auto& rule) { rule.precision = Precision::UNKNOWN; }},
+      {"the optimizer", [](auto& rule) { rule.optimizer = Optimizer::UNKNOWN; }},
+      {"the optimizer", [](auto& rule) { rule.optimizer = static_cast<Optimizer::type>(7); }},
+      {"the schedule", [](auto& rule) { rule.schedule = Schedule::UNKNOWN; }},
+      {"learning-rate", [](auto& rule) { rule.numbers["learning_rate"] = kNan; }},
+      {"learning-rate", [](auto& rule) { rule.numbers.erase("learning_rate"); }},
+      {"epochs", [](auto& rule) { rule.numbers["epochs"] = -1; }},
+      {"epochs and steps", [](auto& rule) { rule.numbers["epochs"] = 1; }},
+      {"steps-per-round", [](auto& rule) { rule.numbers["steps_per_round"] = 1.5; }},
+      {"batch-size", [](auto& rule) { rule.numbers["batch_size"] = 1e300; }},
+      {"batch-size", [](auto& rule) { rule.numbers.erase("batch_size"); }},
+      {"momentum", [](auto& rule) { rule.numbers["momentum"] = 1; }},
+      {"weight-decay", [](auto& rule) { rule.numbers["weight_decay"] = -1; }},
+      {"label-smoothing", [](auto& rule) { rule.numbers["label_smoothing"] = kNan; }},
+      {"'patience'; use the same release", [](auto& rule) { rule.numbers["patience"] = 1; }},
+      {"the seed", [](auto& rule) { rule.seed = -1; }},
       {"one mean and one standard deviation per column",
-       [](auto& job) { job.training.rule.mean.assign(65'536, 0); }},
+       [](auto& rule) { rule.mean.assign(65'536, 0); }},
       {"one mean and one standard deviation per column",
-       [](auto& job) { job.training.rule.deviation.clear(); }},
-      {"finite means", [](auto& job) { job.training.rule.mean[0] = kNan; }},
-      {"positive standard deviations", [](auto& job) { job.training.rule.deviation[1] = 0; }},
-      {"the server optimizer", [](auto& job) { job.training.server = {}; }},
-      {"server-learning-rate", [](auto& job) { job.training.server.learning_rate = -1; }},
-      {"server-momentum", [](auto& job) { job.training.server.momentum = 1; }},
-      {"the number of rounds", [](auto& job) { job.training.rounds = -1; }},
-      {"early stopping", [](auto& job) { job.training.early_stop = -1; }},
-      {"the quorum", [](auto& job) { job.training.quorum = -1; }},
-      {"the round deadline", [](auto& job) { job.training.round_deadline_ms = -1; }},
-      {"the round deadline",
-       [](auto& job) {
-         job.training.round_deadline_ms = std::numeric_limits<std::int64_t>::max();
-       }},
-      {"a shard", [](auto& job) { job.shards[0].digest = "short"; }},
+       [](auto& rule) { rule.deviation.clear(); }},
+      {"finite means", [](auto& rule) { rule.mean[0] = kNan; }},
+      {"positive standard deviations", [](auto& rule) { rule.deviation[1] = 0; }},
   };
-  for (const auto& [field, change] : wrong) {
-    JobSpecification job = to_wire(specification());
-    change(job);
-    try {
-      static_cast<void>(specification_from(job));
-      ADD_FAILURE() << field << " was accepted";
-    } catch (const Error& error) {
-      EXPECT_EQ(error.code(), ErrorCode::kInvalidInput);
-      EXPECT_NE(std::string(error.what()).find(field), std::string::npos) << error.what();
-    }
-  }
+  expect_refusals(to_wire(specification().rounds()->rule), wrong, rule_from);
 }
 
-gradmill::JobSpecification prediction_job() {
-  gradmill::JobSpecification job;
-  job.plan = gradmill::PredictionPlan{.model = {.model = "m",
-                                                .version = 3,
-                                                .file = {sha256("file"), 7},
-                                                .features = 2,
-                                                .labels = {"A", "B"}},
-                                      .batch_rows = 100,
-                                      .labelled = true};
+JobSpecification prediction_job() {
+  JobSpecification job;
+  job.plan = PredictionPlan{.model = {.model = "m",
+                                      .version = 3,
+                                      .file = {sha256("file"), 7},
+                                      .features = 2,
+                                      .labels = {"A", "B"}},
+                            .batch_rows = 100,
+                            .labelled = true};
   job.shards = {{sha256("one"), 1}, {sha256("two"), 2}};
   return job;
 }
 
 TEST(JobConvert, APredictionJobRoundTrips) {
-  const gradmill::JobSpecification job = prediction_job();
-  const gradmill::JobSpecification back = specification_from(to_wire(job));
+  const JobSpecification job = prediction_job();
+  const JobSpecification back = round_trip(job);
   ASSERT_NE(back.prediction(), nullptr);
   EXPECT_EQ(job_digest(back), job_digest(job));
   EXPECT_EQ(back.blobs(), job.blobs());
@@ -208,28 +250,21 @@ TEST(JobConvert, APredictionJobRoundTrips) {
   EXPECT_TRUE(back.prediction()->labelled);
 }
 
-TEST(JobConvert, NamesTheInvalidFieldOfAPredictionJob) {
-  const InvalidCases<JobSpecification> invalid_cases = {
-      {"the model", [](auto& job) { job.prediction.model = "a/b"; }},
-      {"the version of the model", [](auto& job) { job.prediction.version = -1; }},
-      {"the version of the model", [](auto& job) { job.prediction.version = 0; }},
-      {"the model file", [](auto& job) { job.prediction.file.digest = "short"; }},
-      {"the model file", [](auto& job) { job.prediction.file.bytes = -1; }},
-      {"the model file", [](auto& job) { job.prediction.file.bytes = 0; }},
-      {"the number of features", [](auto& job) { job.prediction.features = -1; }},
-      {"features", [](auto& job) { job.prediction.features = 0; }},
-      {"features", [](auto& job) { job.prediction.features = 65'537; }},
-      {"classes", [](auto& job) { job.prediction.labels.clear(); }},
-      {"classes", [](auto& job) { job.prediction.labels.assign(65'537, "x"); }},
-      {"labelled", [](auto& job) { job.prediction.labels.assign(65'536, "x"); }},
-      {"the batch size", [](auto& job) { job.prediction.batch_rows = -1; }},
-      {"batch-size", [](auto& job) { job.prediction.batch_rows = 0; }},
-      {"batch-size", [](auto& job) { job.prediction.batch_rows = 1'000'001; }},
-      {"a shard", [](auto& job) { job.shards[0].digest = "short"; }},
-      {"exactly one plan", [](auto& job) { job.__set_training({}); }},
-      {"exactly one plan", [](auto& job) { job.__isset.prediction = false; }},
-  };
-  expect_refusals(to_wire(prediction_job()), invalid_cases, specification_from);
+TEST(JobConvert, RejectsInvalidPredictionJobs) {
+  const std::string most_labels = nlohmann::json(std::vector<std::string>(65'536, "x")).dump();
+  const std::string too_many_labels = R"(["x",)" + most_labels.substr(1);
+  expect_rejections(prediction_job(),
+                    {{"/prediction/model", R"("a/b")", "the model"},
+                     {"/prediction/version", "0", "the version of the model"},
+                     {"/prediction/file/1", "-1", "invalid integer"},
+                     {"/prediction/file/1", "0", "the model file"},
+                     {"/prediction/features", "0", "features"},
+                     {"/prediction/features", "65537", "features"},
+                     {"/prediction/labels", "[]", "classes"},
+                     {"/prediction/labels", too_many_labels.c_str(), "classes"},
+                     {"/prediction/labels", most_labels.c_str(), "labelled"},
+                     {"/prediction/batch_rows", "0", "batch-size"},
+                     {"/prediction/batch_rows", "1000001", "batch-size"}});
 }
 
 TEST(JobConvert, TermsRoundTrip) {

@@ -12,7 +12,7 @@
 #include <wire/coordinator_types.h>
 
 #include "base/error.h"
-#include "protocol/rule_names.h"
+#include "ml/config_names.h"
 
 namespace gradmill::wire {
 namespace {
@@ -45,19 +45,26 @@ TEST(WireJson, HasTheMembersInTheirOrderAndNullForWhatIsAbsent) {
 }
 
 TEST(WireJson, RoundTripsEveryStruct) {
-  SubmitJobRequest request;
-  request.job_id = "j";
-  request.weight = 7;
-  TrainingPlan plan;
-  plan.rule.units = {2, 3};
-  plan.rule.numbers = {{"learning_rate", 0.1}, {"momentum", 0.9}};
-  request.specification.__set_training(plan);
-  request.specification.shards.resize(2);
-  request.specification.shards[1].digest = std::string("\x00\xff\x10", 3);
-  request.specification.shards[1].bytes = std::numeric_limits<std::int64_t>::max();
-  const ordered_json json = to_json(request);
-  EXPECT_EQ(json["specification"]["shards"][1]["digest"], "00ff10");
-  EXPECT_EQ(from_json<SubmitJobRequest>(json), request);
+  TrainingConfig rule;
+  rule.units = {2, 3};
+  rule.numbers = {{"learning_rate", 0.1}, {"momentum", 0.9}};
+  EXPECT_EQ(from_json<TrainingConfig>(to_json(rule)), rule);
+
+  FileManifest file;
+  file.file.name = "f";
+  file.extents.resize(2);
+  file.extents[1].chunk.digest = std::string("\x00\xff\x10", 3);
+  file.extents[1].chunk.bytes = std::numeric_limits<std::int64_t>::max();
+  const ordered_json json = to_json(file);
+  EXPECT_EQ(json["extents"][1]["chunk"]["digest"], "00ff10");
+  EXPECT_EQ(from_json<FileManifest>(json), file);
+}
+
+TEST(WireJson, EmbedsDocumentsOnlyInResponses) {
+  GetJobResponse job;
+  job.specification = R"({"shards":[]})";
+  EXPECT_EQ(to_json(job).at("specification").dump(), job.specification);
+  EXPECT_NE(refusal<SubmitJobRequest>(R"({"specification": {}})"), "");
 }
 
 TEST(WireJson, SpellsEnumerationsAsOptionsAndReasonsDo) {
@@ -73,7 +80,6 @@ TEST(WireJson, SpellsEnumerationsAsOptionsAndReasonsDo) {
   EXPECT_THAT(words("Precision"), UnorderedElementsAreArray(kPrecisionNames));
   EXPECT_THAT(words("Optimizer"), UnorderedElementsAreArray(kOptimizerNames));
   EXPECT_THAT(words("Schedule"), UnorderedElementsAreArray(kScheduleNames));
-  EXPECT_THAT(words("ServerOptimizer"), UnorderedElementsAreArray(kServerOptimizerNames));
   EXPECT_THAT(words("FaultProblem"), ElementsAre("not_enabled", "unreachable"));
 
   TrainingConfig rule;
@@ -100,15 +106,13 @@ TEST(WireJson, NamesThePathOfAnInvalidValue) {
             "'weight' must be an integer from -2147483648 to 2147483647");
   EXPECT_EQ(refusal<SubmitJobRequest>(R"({"weight": 2147483648})"),
             "'weight' must be an integer from -2147483648 to 2147483647");
-  EXPECT_EQ(refusal<SubmitJobRequest>(R"({"specification": {"shards": [{}, {"bytes": 1.5}]}})"),
-            "'specification.shards[1].bytes' must be an integer from -9223372036854775808 to "
+  EXPECT_EQ(refusal<FileManifest>(R"({"extents": [{}, {"chunk": {"bytes": 1.5}}]})"),
+            "'extents[1].chunk.bytes' must be an integer from -9223372036854775808 to "
             "9223372036854775807");
-  EXPECT_EQ(refusal<SubmitJobRequest>(R"({"specification": {"shards": [{"digest": "0G"}]}})"),
-            "'specification.shards[0].digest' must be pairs of hexadecimal digits (0-9, a-f)");
-  EXPECT_EQ(
-      refusal<SubmitJobRequest>(
-          R"({"specification": {"training": {"rule": {"numbers": {"learning_rate": "x"}}}}})"),
-      "'specification.training.rule.numbers.learning_rate' must be a number");
+  EXPECT_EQ(refusal<FileManifest>(R"({"extents": [{"chunk": {"digest": "0G"}}]})"),
+            "'extents[0].chunk.digest' must be pairs of hexadecimal digits (0-9, a-f)");
+  EXPECT_EQ(refusal<TrainingConfig>(R"({"numbers": {"learning_rate": "x"}})"),
+            "'numbers.learning_rate' must be a number");
   EXPECT_EQ(refusal<SubmitJobRequest>("[]"), "the request must be an object");
 }
 

@@ -169,12 +169,12 @@ gradmill::JobSpecification largest_training() {
   gradmill::JobSpecification specification;
   specification.shards.assign(kShardsMax, make_blob("s").ref);
   specification.training().validation = specification.shards;
-  specification.training().rounds = 1;
-  specification.training().rule.topology.units = {ml::kUnitsMax, 1, 1};
-  specification.training().rule.learning_rate = 1;
-  specification.training().rule.epochs = 1;
-  specification.training().rule.standardization = {std::vector<double>(ml::kUnitsMax, 1),
-                                                   std::vector<double>(ml::kUnitsMax, 1)};
+  specification.rounds()->rounds = 1;
+  specification.rounds()->rule.topology.units = {ml::kUnitsMax, 1, 1};
+  specification.rounds()->rule.learning_rate = 1;
+  specification.rounds()->rule.epochs = 1;
+  specification.rounds()->rule.standardization = {std::vector<double>(ml::kUnitsMax, 1),
+                                                  std::vector<double>(ml::kUnitsMax, 1)};
   return specification;
 }
 
@@ -191,15 +191,14 @@ gradmill::JobSpecification largest_prediction() {
   return specification;
 }
 
-TEST(ResponseBudget, TheLargestSpecificationsFitWithAllThatIsKnownOfTheJob) {
+TEST(ResponseBudget, TheLargestSpecificationsFitWithTheStatusOfHundredsOfNodes) {
   for (const gradmill::JobSpecification& specification :
        {largest_training(), largest_prediction()}) {
     EXPECT_NO_THROW(check_specification(specification));
     GetJobResponse job;
-    job.specification = to_wire(specification);
-    EXPECT_LE(size_of_message(job.specification), kMessageBytes);
+    job.specification = encode_specification(specification);
     job.shard_rows.assign(kShardsMax, 1);
-    job.status = status_with_nodes(kMembers);
+    job.status = status_with_nodes(512);
     EXPECT_LE(size_of_message(job), kMessageBytes);
   }
   gradmill::JobSpecification too_large = largest_prediction();

@@ -4,8 +4,10 @@
 #include <utility>
 
 #include <gtest/gtest.h>
+#include <nlohmann/json.hpp>
 
 #include "base/error.h"
+#include "ml/mlp/mlp_learner.h"
 
 namespace gradmill::wire {
 namespace {
@@ -18,7 +20,7 @@ TaskRequest resumed_fit() {
   return {.id = {"job", 1, 2, std::uint64_t{3} << 32U},
           .load_rule = gradmill::LoadRule::kNone,
           .input = {.operation = gradmill::Operation::kFit,
-                    .rule = std::make_shared<const ml::TrainingConfig>(rule),
+                    .learner = std::make_shared<const ml::MlpLearner>(rule),
                     .weights = make_blob(std::string(kInlineBytesMax + 1, 'w')),
                     .checkpoint = make_blob("checkpoint")}};
 }
@@ -30,6 +32,7 @@ TEST(TaskConvert, InlinesAndVerifiesSmallBlobs) {
   EXPECT_EQ(received.id, sent.id);
   EXPECT_EQ(received.load_rule, sent.load_rule);
   EXPECT_TRUE(received.input.is_resumable());
+  EXPECT_EQ(received.input.learner->settings(), sent.input.learner->settings());
   EXPECT_EQ(received.input.weights.ref, sent.input.weights.ref);
   EXPECT_EQ(received.input.weights.bytes, nullptr);
   EXPECT_EQ(*received.input.checkpoint.value().bytes, "checkpoint");

@@ -1,5 +1,6 @@
 // Derives learning curves from the reports of a job.
 import type { Api } from "./api/client";
+import { settingsOf, type TrainingPlan } from "./api/specification";
 import type { Point } from "./parts/chart";
 
 type Job = Api["JobStatus"];
@@ -16,8 +17,7 @@ export const errorByRound = (job: Job) =>
   );
 
 /** Names the metric that a job reports as its validation error. */
-export const errorMetric = (plan?: Api["TrainingPlan"] | null) =>
-  plan?.rule.objective === "squared-error" ? "rmse" : "error";
+export const errorMetric = (plan?: TrainingPlan) => (settingsOf(plan).objective === "squared-error" ? "rmse" : "error");
 
 /** Averages the curves of one candidate over the epochs that they all reached. */
 function meanCurve(curves: Curve[]): Curve {

@@ -35,7 +35,7 @@ describe("the work around a model", () => {
     await press("Train");
     await see("The model is ready");
     jobs.push(currentJob());
-    return (await cluster.call(`jobs/${currentJob()}/specification`)).specification.training;
+    return (await cluster.call(`jobs/${currentJob()}/specification`)).specification.ensemble;
   }
 
   before(async () => {
@@ -59,9 +59,10 @@ describe("the work around a model", () => {
     await see("epochs", page.getByRole("alert"));
     await inspect("options");
     await expand("More options");
-    const { metric, rule } = await trainWith({ Epochs: "12", "Batch size": "16", "Learning rate": "0.004" });
+    const { metric, candidates } = await trainWith({ Epochs: "12", "Batch size": "16", "Learning rate": "0.004" });
+    const { settings } = candidates[0];
     assert.deepEqual(
-      [metric, rule.numbers.epochs, rule.numbers.batch_size, rule.numbers.learning_rate],
+      [metric, settings.epochs, settings.batch_size, settings.learning_rate],
       ["log_loss", 12, 16, 0.004],
     );
     await chart(/^training loss by epoch: 12 points/);

@@ -8,7 +8,7 @@
 
 #include "client/api/remote_job.h"
 #include "client/api/session.h"
-#include "client/files/cluster_extractor.h"
+#include "client/files/cluster_training.h"
 #include "client/files/download.h"
 #include "client/files/upload.h"
 #include "client/link/cluster_model.h"
@@ -16,6 +16,7 @@
 #include "client/link/promotion.h"
 #include "client/login/login.h"
 #include "engine/api/api_access.h"
+#include "engine/predict/prediction_job.h"
 #include "protocol/model_name.h"
 #include "wire/diagnostic_convert.h"
 #include "wire/json.h"
@@ -88,12 +89,14 @@ ServedPredictions Client::predict_items(const std::string& reference,
 PredictionResult Client::embed(const std::string& reference,
                                std::span<const InputItem> items) const {
   return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
-    const engine::FeatureExtractor extractor =
-        client::cluster_extractor(link, reference, options_.nodes, {.stop = stop_});
+    const PredictionPlan plan =
+        engine::embedding_plan(client::resolve_backbone(link, reference, {.stop = stop_}));
     const Predictions embeddings =
-        items.empty() ? Predictions() : extractor.embed(engine::borrow_items(items));
-    return engine::to_prediction_result(
-        embeddings.view({.embedding = extractor.backbone.embedding}));
+        items.empty()
+            ? Predictions()
+            : client::run_embedding_job(
+                  link, engine::make_item_job(engine::borrow_items(items), plan), options_.nodes);
+    return engine::to_prediction_result(embeddings.view(plan.model.layout));
   });
 }
 

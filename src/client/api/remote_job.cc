@@ -5,9 +5,11 @@
 #include <fmt/core.h>
 
 #include "client/api/session.h"
+#include "client/files/cluster_training.h"
 #include "client/link/lookups.h"
 #include "wire/description.h"
 #include "wire/job_convert.h"
+#include "wire/prediction_convert.h"
 #include "wire/status_convert.h"
 
 namespace gradmill::client {
@@ -29,28 +31,36 @@ void try_cancel_job(ClientOptions options, const std::string& id) {
 
 }  // namespace
 
+void check_succeeded(const wire::JobStatus& status) {
+  if (status.reason == kInvalidInputReason || status.reason == "diverged") {
+    throw wire::job_error(status);
+  }
+  if (status.state != wire::JobState::SUCCEEDED) {
+    throw Error(
+        ErrorCode::kFailed,
+        fmt::format("job {} {}: {}", status.job_id, wire::enum_name(status.state), status.message));
+  }
+}
+
 wire::JobStatus await_job_end(CoordinatorClient& link,
                               const std::string& id,
                               const StatusCallback& on_status) {
   constexpr std::int32_t kStatusIntervalMs = 100;
-  std::vector<wire::RoundReport> rounds;
   for (std::int64_t revision = 0;;) {
     wire::JobStatus status = link.long_poll(
         &Service::followJob,
         [&](auto& request) {
           request.job_id = id;
           request.revision = revision;
-          request.rounds_known = static_cast<std::int32_t>(rounds.size());
+          request.rounds_known = kRoundsMax;  // No reports are needed.
           request.gather_ms = kStatusIntervalMs;
         },
         [&](const auto& response) { return response.revision != revision; });
     on_status(status);
-    if (has_ended(status.state) && status.finished.empty()) {
-      status.finished = std::move(rounds);
+    if (has_ended(status.state)) {
       return status;
     }
-    rounds.insert(rounds.end(), status.finished.begin(), status.finished.end());
-    revision = has_ended(status.state) ? 0 : status.revision;  // Revision 0 does not wait.
+    revision = status.revision;
   }
 }
 
@@ -71,26 +81,27 @@ void apply_job_command(CoordinatorClient& link,
 
 RemoteResult run_remote_job(const ClientOptions& options,
                             const std::stop_token& stop,
-                            const JobSpecification& specification,
-                            const std::vector<Blob>& blobs,
+                            const engine::TrainingJob& job,
                             const StatusCallback& on_status) {
   const std::string id = "job-" + random_id(12);
   const SubmitOptions scheduling = {.priority = {.level = options.priority},
                                     .nodes = options.nodes};
   try {
     return Session(options).run(stop, [&](CoordinatorClient& link) {
-      link.submit(wire::to_wire(id, specification, scheduling),
-                  blob_source_of(blobs),
+      link.submit(wire::to_wire(id, job.specification, scheduling),
+                  blob_source_of(job.specification, job.blobs, job.deferred_blobs),
                   "job " + id + " may have been accepted");
       wire::JobStatus status = await_job_end(link, id, on_status);
-      if (status.state != wire::JobState::SUCCEEDED) {
-        throw Error(
-            ErrorCode::kFailed,
-            fmt::format("job {} {}: {}", id, wire::enum_name(status.state), status.message));
-      }
-      const Blob weights = fetch_weights(link, status);
-      acknowledge_weights(link, weights.ref);
-      return RemoteResult{std::move(status), weights};
+      check_succeeded(status);
+      const BlobRef output = job.specification.network() != nullptr
+                                 ? wire::weights_ref(status)
+                                 : wire::blob_from(find_job_model(link, id).file, "the model");
+      RemoteResult result = {
+          std::move(status),
+          link.get_blob(output),
+          job.specification.source() != nullptr ? fetch_plan(link, id).schema : job.schema};
+      acknowledge_result(link, output);
+      return result;
     });
   } catch (const Error& error) {
     if (error.code() == ErrorCode::kCancelled) {
@@ -98,6 +109,32 @@ RemoteResult run_remote_job(const ClientOptions& options,
     }
     throw;
   }
+}
+
+Predictions run_embedding_job(CoordinatorClient& link,
+                              const engine::PredictionJob& job,
+                              const NodeFilter& nodes) {
+  wire::JobPredictionsRequest page;
+  page.job_id = "embed-" + random_id(12);
+  page.rows_max = kPredictionRowsMax;
+  try {
+    link.submit(wire::to_wire(page.job_id, job.specification, {.nodes = nodes}),
+                blob_source_of(job.specification, job.blobs),
+                "job " + page.job_id + " may have been accepted");
+    check_succeeded(await_job_end(link, page.job_id, [](const wire::JobStatus&) {}));
+  } catch (const Error&) {
+    link.abandon_job(page.job_id);
+    throw;
+  }
+  Predictions all;
+  for (JobPredictions part; !part.ended; page.first_row += part.rows) {
+    part = wire::job_predictions_from(
+        link.call(&Service::jobPredictions, [&](auto& request) { request = page; }),
+        page,
+        job.specification.prediction()->model);
+    all.values += part.predictions.values;
+  }
+  return all;
 }
 
 }  // namespace gradmill::client

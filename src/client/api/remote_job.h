@@ -7,8 +7,11 @@
 #include <vector>
 
 #include "client/link/coordinator_client.h"
+#include "engine/plan/training_job.h"
+#include "engine/predict/prediction_job.h"
 #include "gradmill/client.h"
 #include "protocol/job_specification.h"
+#include "protocol/node_filter.h"
 
 namespace gradmill::client {
 
@@ -25,16 +28,21 @@ void apply_job_command(CoordinatorClient& link,
                        wire::JobCommand::type command);
 
 struct RemoteResult {
-  wire::JobStatus status;  ///< As from await_job_end().
-  Blob weights;
+  wire::JobStatus status;
+  Blob output;  ///< The model file, or the finished fit of a NetworkPlan.
+  table::Schema schema;
 };
 
 /// Submits a job with its `blobs`, waits for it, and downloads its result. A stop request cancels
 /// the job. Throws Error(kFailed) if the job does not succeed.
 [[nodiscard]] RemoteResult run_remote_job(const ClientOptions& options,
                                           const std::stop_token& stop,
-                                          const JobSpecification& specification,
-                                          const std::vector<Blob>& blobs,
+                                          const engine::TrainingJob& job,
                                           const StatusCallback& on_status);
+
+/// Submits a job and collects its embeddings. Any error, such as an interruption, cancels the job.
+[[nodiscard]] Predictions run_embedding_job(CoordinatorClient& link,
+                                            const engine::PredictionJob& job,
+                                            const NodeFilter& nodes);
 
 }  // namespace gradmill::client

@@ -2,7 +2,6 @@
 
 #include <optional>
 #include <ostream>
-#include <sstream>
 #include <string>
 
 #include <nlohmann/json.hpp>
@@ -11,18 +10,17 @@
 #include "base/error.h"
 #include "base/plain_text.h"
 #include "base/program/exit_code.h"
-#include "client/commands/head_preparation.h"
 #include "client/commands/job_following.h"
 #include "client/commands/job_reference.h"
 #include "client/commands/model_source.h"
 #include "client/commands/prediction_fetching.h"
 #include "client/commands/staging.h"
+#include "client/files/model_download.h"
 #include "client/link/lookups.h"
 #include "client/report/json_output.h"
 #include "client/report/model_output.h"
 #include "client/report/output_file.h"
 #include "client/request/program_name.h"
-#include "model/evaluation/trained_model.h"
 #include "wire/description.h"
 #include "wire/job_convert.h"
 #include "wire/json.h"
@@ -35,9 +33,9 @@ namespace {
 void show_output(Format format,
                  const std::string& path,
                  const FollowedJob& job,
+                 const wire::JobModelResponse& round,
                  const Digest& weights,
                  const Console& console) {
-  const wire::RoundReport& round = *result_round(job);
   if (format == Format::kText) {
     console.out << (job.is_ensemble() ? "saved the ensemble up to " : "saved the weights of ")
                 << job.step() << ' ' << round.round << " to " << plain_line(path) << '\n'
@@ -63,10 +61,10 @@ int run(const JobOutputRequest& request, CoordinatorClient& link, const Console&
   }
   const std::string id = resolve_job_id(request.job, link);
   const wire::GetJobResponse details = find_job(link, id);
-  if (details.specification.__isset.prediction) {
+  if (details.status.__isset.prediction) {
     return write_predictions(request, details, link, console);
   }
-  if (details.specification.__isset.network) {
+  if (details.status.kind == "network") {
     throw invalid_input("job " + id +
                         " has no model file: its result goes to the program that submitted it");
   }
@@ -80,41 +78,22 @@ int run(const JobOutputRequest& request, CoordinatorClient& link, const Console&
                         " and has no result yet; wait for it with: " + program_name() +
                         " job follow " + id + "; or cancel it to get the partially trained model");
   }
-  // The model's metadata records its round and validation error, so fetch the round reports.
-  std::ostringstream discarded;
-  Progress silent(discarded, 0);
-  const std::optional<FollowedJob> job = follow_until_done(link, id, false, silent, console);
-  if (!job) {
-    return program::kDetached;
-  }
-  check_same_job(id, details.status.submitted, job->status.submitted);
-  if (result_round(*job) == nullptr || !job->status.__isset.parameters_sha256) {
-    throw Error(ErrorCode::kNotFound,
-                "job " + id + " has no model: no round was completed; " + request.output +
-                    " was not written");
-  }
-  const Blob weights = fetch_weights(link, job->status);
-  const bool is_complete = job->status.state == wire::JobState::SUCCEEDED;
-  const std::string target =
-      is_complete ? request.output : partial_model_path(request.output).string();
-  const JobSpecification specification = wire::specification_from(details.specification);
-  const std::string path = save_output(target, link, console, [&](const std::string& local) {
-    write_model(local,
-                specification,
-                *job,
-                {weights,
-                 fetch_backbone(link, specification),
-                 fetch_residuals(link, specification.training(), job->status)});
+  const wire::JobStatus& status = details.status;
+  const wire::JobModelResponse found = find_job_model(link, id);
+  check_same_job(id, status.submitted, find_job(link, id).status.submitted);
+  download_model(found, link, [&](const formats::ModelFile& model) {
+    const bool is_complete = status.state == wire::JobState::SUCCEEDED;
+    const std::string path =
+        save_output(is_complete ? request.output : partial_model_path(request.output).string(),
+                    link,
+                    console,
+                    model);
+    if (!is_complete) {
+      console.notify("job ", id, ' ', wire::enum_name(status.state), ": ", status.message);
+    }
+    show_output(
+        request.format, path, {status, {}}, found, ml::parameters_digest(model.members), console);
   });
-  acknowledge_weights(link, weights.ref);
-  if (!is_complete) {
-    console.notify("job ", id, ' ', wire::enum_name(job->status.state), ": ", job->status.message);
-  }
-  show_output(request.format,
-              path,
-              *job,
-              evaluation::parameters_digest(specification.training(), *weights.bytes),
-              console);
   return program::kSucceeded;
 }
 

@@ -80,7 +80,8 @@ std::optional<FollowedJob> follow_until_done(CoordinatorClient& link,
                                              const std::string& job,
                                              bool with_tasks,
                                              Progress& progress,
-                                             const Console& console) {
+                                             const Console& console,
+                                             const StatusPredicate& until) {
   FollowedJob followed;
   while (!console.interrupted) {
     const std::int64_t submitted_ms = followed.status.submitted;
@@ -103,6 +104,9 @@ std::optional<FollowedJob> follow_until_done(CoordinatorClient& link,
       throw;
     }
     check_same_job(job, submitted_ms, followed.status.submitted);
+    if (until && until(followed.status)) {
+      return followed;
+    }
     auto& update = followed.status.finished;
     const bool all = update.empty();
     std::move(update.begin(), update.end(), std::back_inserter(followed.rounds));
@@ -134,8 +138,8 @@ std::optional<FollowedJob> follow_submitted(CoordinatorClient& link,
                                             Progress& progress,
                                             const Console& console) {
   try {
-    std::optional<FollowedJob> job =
-        follow_until_done(link, submitted.job, submitted.with_tasks, progress, console);
+    std::optional<FollowedJob> job = follow_until_done(
+        link, submitted.job, submitted.with_tasks, progress, console, submitted.until);
     if (job && !job->status.job_digest.empty() &&
         job->status.job_digest != wire::to_wire(submitted.digest)) {
       throw Error(ErrorCode::kNotFound, "the job id was reused");
@@ -217,7 +221,8 @@ int show_result(const FollowedJob& job, Format format, const Console& console) {
                                                   : " (not promoted to champion automatically)\n")
                 << std::flush;
   }
-  return exit_code_of(job.status.state);
+  return job.status.reason == kInvalidInputReason ? program::kUsage
+                                                  : exit_code_of(job.status.state);
 }
 
 int detach(const std::string& job,
@@ -244,10 +249,7 @@ int run(const FollowJobRequest& request, CoordinatorClient& link, const Console&
   }
   progress.finish();
   if (job->is_ensemble()) {
-    const JobSpecification specification =
-        wire::specification_from(find_job(link, id).specification);
-    job->validation =
-        specification.is_training() ? validation_method(specification.training()) : "";
+    job->validation = validation_method(decode_specification(find_job(link, id).specification));
   }
   return show_result(*job, request.format, console);
 }

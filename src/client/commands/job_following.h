@@ -14,15 +14,19 @@
 
 namespace gradmill::client {
 
+using StatusPredicate = std::function<bool(const wire::JobStatus&)>;
+
 /// Polls a job and displays its progress until it has ended and all round reports have arrived.
 ///
-/// Keeps waiting while the job is paused. `with_tasks` also fetches per-task timings. Returns
-/// nullopt if the user interrupts; throws Error if an RPC fails.
+/// It returns earlier if `until` is set and holds. Keeps waiting while the job is paused.
+/// `with_tasks` also fetches per-task timings. Returns nullopt if the user interrupts; throws Error
+/// if an RPC fails.
 [[nodiscard]] std::optional<FollowedJob> follow_until_done(CoordinatorClient& link,
                                                            const std::string& job,
                                                            bool with_tasks,
                                                            Progress& progress,
-                                                           const Console& console);
+                                                           const Console& console,
+                                                           const StatusPredicate& until = {});
 
 /// Identifies a job that this process has just submitted.
 struct SubmittedJob {
@@ -30,7 +34,8 @@ struct SubmittedJob {
   const Digest digest;
   const std::vector<Address>& coordinators;
   bool with_tasks = false;
-  std::string model{};  ///< The name under which the job's model is registered, or empty.
+  std::string model{};      ///< The name under which the job's model is registered, or empty.
+  StatusPredicate until{};  ///< See follow_until_done().
 };
 
 /// Displays a newly submitted job's progress until the job ends, adding recovery hints to errors.

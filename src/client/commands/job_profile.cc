@@ -15,6 +15,7 @@
 #include "client/report/profile_plot.h"
 #include "client/report/profile_table.h"
 #include "client/report/report.h"
+#include "protocol/specification_codec.h"
 #include "wire/wire_convert.h"
 
 namespace gradmill::client {
@@ -43,14 +44,16 @@ void show_profile(const ProfileOptions& options,
   check_writable("--plot", options.plot);
   const std::string id = resolve_job_id(options.job, link);
   const wire::GetJobResponse job = find_job(link, id);
-  if (job.specification.__isset.prediction) {
+  if (job.status.__isset.prediction) {
     throw invalid_input("job " + id + " is a prediction job; only training jobs have a profile");
   }
   const FollowedJob finished = {job.status, fetch_round_reports(link, job.status)};
+  const JobSpecification specification = decode_specification(job.specification);
+  require_input(finished.is_ensemble() || specification.rounds() != nullptr,
+                "job " + id + " has not started training");
   const JobProfile profile =
-      finished.is_ensemble()
-          ? compute_ensemble_profile(finished.rounds)
-          : compute_profile(job, wire::rule_from(job.specification.training.rule), finished.rounds);
+      finished.is_ensemble() ? compute_ensemble_profile(finished.rounds)
+                             : compute_profile(job, specification.rounds()->rule, finished.rounds);
   if (!options.plot.empty()) {
     if (profile.rounds.empty()) {
       throw invalid_input("--plot: job " + id + " has not completed a round yet");

@@ -15,27 +15,24 @@ namespace {
 // An epoch on a small table takes less time than a write to the terminal.
 constexpr std::chrono::milliseconds kRedrawInterval{100};
 
-wire::JobStatus initial_status(const JobSpecification& specification) {
-  const TrainingPlan& plan = specification.training();
-  wire::JobStatus status;
-  status.kind = plan.rule.search > 0 ? "search" : plan.is_ensemble() ? "ensemble" : "training";
-  status.state = wire::JobState::RUNNING;
-  status.rounds = static_cast<std::int32_t>(plan.rounds);
-  status.exact = true;
-  status.job_digest = wire::to_wire(job_digest(specification));
-  return status;
+void record_summary(wire::JobStatus& status, const job::Summary& summary) {
+  status.kind = summary.kind;
+  status.stage = summary.rounds > 0 ? "fitting" : summary.items > 0 ? "embedding" : "reading";
+  status.items = static_cast<std::int64_t>(summary.items);
+  status.items_done = static_cast<std::int64_t>(summary.items_done);
+  status.rounds = static_cast<std::int32_t>(summary.rounds);
+  if (summary.best_round > 0) {
+    status.__set_best_round(static_cast<std::int32_t>(summary.best_round));
+  }
 }
 
-void record_round(FollowedJob& job, const engine::LocalRound& round) {
+void record_round(FollowedJob& job, const job::RoundReport& round) {
   wire::RoundReport& report = job.rounds.emplace_back();
   job.status.round = report.round = static_cast<std::int32_t>(round.round);
   report.seconds = round.seconds;
-  report.tasks.emplace_back().loss = round.loss;
-  if (job.is_ensemble()) {
-    job.status.rounds = static_cast<std::int32_t>(round.rounds);
-    report.tasks.back().__set_candidate(static_cast<std::int32_t>(round.candidate) + 1);
-  }
-  for (const ml::EpochMetrics& point : round.curve) {
+  const job::TaskReport& task = round.tasks.front();
+  report.tasks.emplace_back().candidate = static_cast<std::int32_t>(task.candidate.value_or(0)) + 1;
+  for (const ml::EpochMetrics& point : task.curve) {
     report.tasks.back().curve.push_back(wire::to_wire(point));
   }
   if (round.validation_error) {
@@ -71,57 +68,62 @@ double ensemble_progress(const wire::JobStatus& status) {
   return done / status.rounds;
 }
 
-void record_result(wire::JobStatus& status,
-                   const TrainingPlan& plan,
-                   const engine::LocalResult& result) {
+void record_result(wire::JobStatus& status, const job::AssembledModel& result) {
   status.state = wire::JobState::SUCCEEDED;
   status.reason = "succeeded";
   status.fits.clear();
-  if (plan.takes_best_round()) {
-    status.__set_best_round(static_cast<std::int32_t>(result.outcome.round));
-  }
-  status.__set_parameters_sha256(wire::to_wire(result.parameters));
-  status.parameters_bytes = static_cast<std::int64_t>(result.weights.ref.bytes);
-  status.metrics = result.outcome.metrics;
-  wire::set_quality_warning(status, result.warning);
+  status.__set_parameters_sha256(wire::to_wire(ml::parameters_digest(result.file.members)));
+  status.parameters_bytes = static_cast<std::int64_t>(ml::parameters_size(result.file.members));
+  status.metrics = result.metrics;
+  wire::set_quality_warning(status, result.quality_warning);
 }
 
 }  // namespace
 
-engine::LocalResult run_local_job(engine::TrainingJob& job,
-                                  int threads,
-                                  FollowedJob& followed,
-                                  const Console& console) {
-  const TrainingPlan& plan = job.specification.training();
-  followed.status = initial_status(job.specification);
+formats::ModelFile run_local_job(engine::TrainingJob job,
+                                 engine::LocalOptions options,
+                                 FollowedJob& followed,
+                                 const Console& console) {
+  followed.status.state = wire::JobState::RUNNING;
+  followed.status.exact = true;
+  followed.status.job_digest = wire::to_wire(job_digest(job.specification));
   Progress progress(console.err, console.columns);
   TimePoint next_redraw;
   const auto show = [&] {
-    if (plan.is_ensemble()) {
+    if (followed.is_ensemble()) {
       followed.status.progress = ensemble_progress(followed.status);
     }
     progress.show(followed);
     next_redraw = TimePoint::clock::now() + kRedrawInterval;
   };
-  const auto on_round = [&](const engine::LocalRound& round) {
-    record_round(followed, round);
+  options.on_planned = [&progress, then = options.on_planned](const auto&... plan) {
+    progress.finish();
+    then(plan...);
+  };
+  options.on_commit = [&](const job::Commit& commit) {
+    record_summary(followed.status, commit.summary);
+    if (commit.report) {
+      record_round(followed, *commit.report);
+    }
     show();
   };
-  const auto on_fit = [&](std::uint32_t index, const ml::FitProgress& fit) {
+  options.on_fit_progress = [&](std::uint32_t index, const ml::FitProgress& fit) {
     record_fit(followed.status.fits, index, fit);
     if (TimePoint::clock::now() >= next_redraw) {
       show();
     }
   };
-  show();
-  engine::LocalResult result =
-      engine::train_locally({job.specification, std::exchange(job.blobs, {}), {}},
-                            {threads, console.stop, on_round, on_fit});
-  record_result(followed.status, plan, result);
-  show();
-  progress.finish();
-  followed.status.progress = 1;
-  return result;
+  try {
+    job::AssembledModel result = engine::train_locally(std::move(job), options);
+    record_result(followed.status, result);
+    show();
+    progress.finish();
+    followed.status.progress = 1;
+    return std::move(result.file);
+  } catch (const Error&) {
+    progress.finish();  // Start the error message on a new line.
+    throw;
+  }
 }
 
 }  // namespace gradmill::client

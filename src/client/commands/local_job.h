@@ -7,11 +7,11 @@
 
 namespace gradmill::client {
 
-/// Trains `job` on `threads` threads, displays its progress, and fills in `followed` as a
-/// coordinator would. Moves the blobs out of `job`. Ctrl-C stops the training early.
-[[nodiscard]] engine::LocalResult run_local_job(engine::TrainingJob& job,
-                                                int threads,
-                                                FollowedJob& followed,
-                                                const Console& console);
+/// Like engine::train_locally(), but displays the progress and fills in `followed` as a coordinator
+/// would.
+[[nodiscard]] formats::ModelFile run_local_job(engine::TrainingJob job,
+                                               engine::LocalOptions options,
+                                               FollowedJob& followed,
+                                               const Console& console);
 
 }  // namespace gradmill::client

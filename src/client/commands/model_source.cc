@@ -9,7 +9,6 @@
 #include "base/plain_text.h"
 #include "client/link/lookups.h"
 #include "client/request/program_name.h"
-#include "model/evaluation/measurement.h"
 #include "model/evaluation/prediction_intervals.h"
 #include "model/exchange/model_format.h"
 #include "protocol/model_name.h"
@@ -99,16 +98,6 @@ ServedModel resolve_served_model(CoordinatorClient& link,
 BlobRef file_of(const wire::ModelDetails& model) {
   return {wire::digest_from(model.file_sha256, "the model file's digest"),
           static_cast<std::uint64_t>(model.file_bytes)};
-}
-
-std::string fetch_residuals(CoordinatorClient& link,
-                            const TrainingPlan& plan,
-                            const wire::JobStatus& job) {
-  if (!evaluation::needs_validation_residuals(plan) || job.registered.empty()) {
-    return "";
-  }
-  return fetch_model(link, file_of(find_model(link, job.registered)))
-      .metadata_value(evaluation::kResidualQuantilesKey);
 }
 
 }  // namespace gradmill::client

@@ -39,10 +39,4 @@ namespace gradmill::client {
 /// Returns the digest and size of a registered version's model file.
 [[nodiscard]] BlobRef file_of(const wire::ModelDetails& model);
 
-/// Returns the validation residuals that the coordinator computed when it registered a job's model.
-/// Returns an empty string if the job needs none or has no registered version.
-[[nodiscard]] std::string fetch_residuals(CoordinatorClient& link,
-                                          const TrainingPlan& plan,
-                                          const wire::JobStatus& job);
-
 }  // namespace gradmill::client

@@ -23,6 +23,7 @@
 #include "client/report/json_output.h"
 #include "client/report/output_file.h"
 #include "wire/description.h"
+#include "wire/job_convert.h"
 #include "wire/json.h"
 #include "wire/prediction_convert.h"
 
@@ -208,7 +209,7 @@ int write_predictions(const JobOutputRequest& request,
                       CoordinatorClient& link,
                       const Console& console) {
   const std::string& id = job.status.job_id;
-  const PredictionPlan plan = wire::plan_from(job.specification.prediction);
+  const PredictionPlan plan = wire::prediction_plan_of(job);
   const ServedModel& model = plan.model;
   check_prediction_output(request.output);
   std::string file;

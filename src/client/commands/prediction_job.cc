@@ -195,7 +195,7 @@ int run_embedding_job(const EmbedRequest& request,
 int run(const SetJobRequest& request, CoordinatorClient& link, const Console& console) {
   const std::string id = resolve_job_id(request.job, link);
   const wire::GetJobResponse job = find_job(link, id);
-  if (!job.specification.__isset.prediction) {
+  if (!job.status.__isset.prediction) {
     throw invalid_input("job " + id +
                         " trains a model; only the batch size of prediction jobs can be changed");
   }

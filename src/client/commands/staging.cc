@@ -11,6 +11,7 @@
 #include "client/report/transfer_bar.h"
 #include "client/request/store_path.h"
 #include "engine/read/item_set.h"
+#include "model/exchange/model_format.h"
 
 namespace gradmill::client {
 namespace {
@@ -104,6 +105,15 @@ std::string save_output(const std::string& path,
                         std::string_view content) {
   return save_output(path, link, console, [&](const std::string& local) {
     write_file_durably(local, {&content, 1});
+  });
+}
+
+std::string save_output(const std::string& path,
+                        CoordinatorClient& link,
+                        const Console& console,
+                        const formats::ModelFile& model) {
+  return save_output(path, link, console, [&](const std::string& local) {
+    exchange::write_model_file(local, model);
   });
 }
 

@@ -7,6 +7,7 @@
 
 #include "client/link/coordinator_client.h"
 #include "client/report/console.h"
+#include "model/formats/model_file.h"
 #include "protocol/file_name.h"
 
 namespace gradmill::client {
@@ -37,5 +38,11 @@ std::string save_output(const std::string& path,
                         CoordinatorClient& link,
                         const Console& console,
                         std::string_view content);
+
+/// Like the other overloads, for a model in the format that the extension of `path` selects.
+std::string save_output(const std::string& path,
+                        CoordinatorClient& link,
+                        const Console& console,
+                        const formats::ModelFile& model);
 
 }  // namespace gradmill::client

@@ -7,7 +7,7 @@ namespace gradmill::client {
 
 void submit(CoordinatorClient& link, const std::string& id, const Submission& submission) {
   link.submit(wire::to_wire(id, submission.specification, submission.options),
-              blob_source_of(submission.blobs),
+              blob_source_of(submission.specification, submission.blobs, submission.deferred_blobs),
               "the job may have been accepted: see " + program_name() + " job show " + id);
 }
 

@@ -8,12 +8,12 @@
 #include "base/error.h"
 #include "base/processors.h"
 #include "base/program/exit_code.h"
-#include "client/commands/head_preparation.h"
 #include "client/commands/job_following.h"
 #include "client/commands/local_job.h"
-#include "client/commands/model_source.h"
 #include "client/commands/staging.h"
 #include "client/commands/submission.h"
+#include "client/files/cluster_training.h"
+#include "client/files/model_download.h"
 #include "client/link/lookups.h"
 #include "client/report/candidate_table.h"
 #include "client/report/metric_output.h"
@@ -23,40 +23,16 @@
 #include "client/report/report.h"
 #include "client/report/schema_table.h"
 #include "client/request/program_name.h"
+#include "client/request/store_path.h"
 #include "model/evaluation/trained_model.h"
 #include "model/exchange/model_format.h"
-#include "model/signature.h"
 #include "protocol/model_name.h"
 #include "protocol/specification_check.h"
+#include "wire/job_convert.h"
 #include "wire/wire_convert.h"
 
 namespace gradmill::client {
 namespace {
-
-/// Saves the last good weights of a job that failed after completing at least one round.
-void save_last_good_weights(const std::string& path,
-                            const JobSpecification& specification,
-                            const FollowedJob& job,
-                            CoordinatorClient& link,
-                            const Console& console) {
-  const wire::RoundReport* const round = result_round(job);
-  if (round == nullptr || !job.status.__isset.parameters_sha256) {
-    console.notify("no round was completed; ", path, " was not written");
-    return;
-  }
-  std::string outcome;
-  try {
-    const Blob weights = fetch_weights(link, job.status);
-    outcome =
-        " were saved to " + save_output(path, link, console, [&](const std::string& local) {
-          write_model(local, specification, job, {weights, fetch_backbone(link, specification)});
-        });
-    acknowledge_weights(link, weights.ref);
-  } catch (const Error& error) {
-    outcome = std::string(" could not be saved: ") + error.what();
-  }
-  console.notify("the weights of round ", round->round, outcome);
-}
 
 /// Rejects output paths that would overwrite the job's inputs or each other.
 void check_outputs(const TrainRequest& request, const engine::DataFiles& data) {
@@ -77,8 +53,11 @@ void check_outputs(const TrainRequest& request, const engine::DataFiles& data) {
 
 /// Returns the name under which to register the model: --model, or else the name of the table.
 std::string model_of(const TrainRequest& request) {
+  const std::string& table = request.tables.front();
   std::string name =
-      request.model.empty() ? engine::default_model_name(request.tables.front()) : request.model;
+      request.model.empty()
+          ? engine::default_model_name(is_store_path(table) ? parse_store_path(table).name : table)
+          : request.model;
   try {
     check_model_name(name);
   } catch (const Error&) {
@@ -88,298 +67,329 @@ std::string model_of(const TrainRequest& request) {
   return name;
 }
 
-SubmitOptions submit_options_of(const TrainRequest& request, const Console& console) {
-  SubmitOptions options = {.model = model_of(request),
-                           .priority = request.priority,
-                           .inputs = request.stored_inputs,
-                           .nodes = request.nodes};
-  if (options.inputs.size() > kFilesPerCallMax) {
-    console.print_line("warning: the lineage records only the first ", kFilesPerCallMax, " files");
-    options.inputs.resize(kFilesPerCallMax);
+/// One run of the command. `link` and `console` must outlive it.
+class TrainCommand {
+ public:
+  TrainCommand(TrainRequest request, CoordinatorClient& link, const Console& console)
+      : request_(std::move(request)),
+        link_(link),
+        console_(console),
+        output_time_(modification_time(request_.output)) {}
+
+  int run() {
+    check_output();
+    check_writable("--timing", request_.timing);
+    check_job_id(request_.job);
+    check_outputs(request_, {});
+    engine::TrainingJob job = engine::create_training_job(
+        engine::DataPaths{request_.tables, request_.validation}, request_, resolvers());
+    return request_.is_local ? train_in_process(std::move(job)) : train_on_cluster(job);
   }
-  return options;
-}
 
-int threads_of(const TrainRequest& request) {
-  return request.threads > 0 ? request.threads : usable_processors();
-}
-
-engine::TrainingOptions make_training_options(const TrainRequest& request) {
-  engine::TrainingOptions options = static_cast<const engine::TrainingOptions&>(request);
-  if (std::error_code failure; !request.init_from.empty() &&
-                               !std::filesystem::is_regular_file(request.init_from, failure) &&
-                               exchange::is_gradmill_model(request.init_from + ".safetensors")) {
-    options.init_from += ".safetensors";
+ private:
+  /// Called again after training, because a file may have appeared since.
+  void check_output() const {
+    request_.output_is_guarded ? check_guarded_output(request_.output)
+                               : check_model_output(request_.output);
   }
-  return options;
-}
 
-struct PreparedTraining {
-  engine::TrainingJob job;
-  SharedBytes backbone{};  ///< Set if a head is trained locally.
-};
-
-/// A warm start keeps the model's encoder, so its tables are parsed like the model's.
-table::ReadOptions training_read_options(const TrainRequest& request) {
-  table::ReadOptions options = request.reading;
-  if (const std::string file = make_training_options(request).init_from; !file.empty()) {
-    const auto signature = model::Signature::of(exchange::read_model_file(file), file);
-    options.format = options.format.with_defaults(signature.encoder.header().format);
+  [[nodiscard]] engine::Resolvers resolvers() const {
+    const model::ImportOptions importing = {
+        .stop = console_.stop,
+        .on_message = [this](const std::string& line) { console_.print_line(line); }};
+    engine::Resolvers all =
+        request_.is_local ? engine::Resolvers() : cluster_resolvers(link_, importing);
+    all.backbone = [this, importing, registered = all.backbone](const std::string& name) {
+      require_input(
+          exchange::model_format_of(request_.output) == exchange::ModelFormat::kSafetensors,
+          "--output: a model with a backbone can only be saved as .safetensors");
+      return request_.is_local ? engine::local_backbone(name, importing) : registered(name);
+    };
+    all.check_files = [this](const engine::DataFiles& files) { check_outputs(request_, files); };
+    return all;
   }
-  return options;
-}
 
-/// Reads the data and builds the job, which includes the feature extraction for a head.
-PreparedTraining prepare_training(const TrainRequest& request,
-                                  CoordinatorClient& link,
-                                  const Console& console) {
-  if (const std::optional<TrainingImages> images = find_training_images(request)) {
-    check_outputs(request, {});
-    const OpenedBackbone backbone = open_backbone(request, threads_of(request), link, console);
-    return {engine::make_image_training_job(images->training,
-                                            images->validation,
-                                            make_training_options(request),
-                                            backbone.extractor),
-            backbone.file};
+  /// Checks --output against the plan, and moves a default output away from the model of another
+  /// table.
+  void adopt_plan(const JobSpecification& specification, table::Schema schema) {
+    exchange::check_exportable(evaluation::untrained_model(specification), request_.output);
+    const std::string path =
+        request_.output_is_default
+            ? default_model_path(request_.output, specification.training().table.fingerprint)
+                  .string()
+            : request_.output;
+    if (path != request_.output) {
+      schema.warnings.push_back(
+          {.code = "output_renamed",
+           .message = request_.output +
+                      " is not a model of this table, so the new model is saved to " + path,
+           .remedy = {"output", request_.output, "to replace it, use {}"}});
+      request_.output = path;
+      output_time_ = modification_time(path);
+    }
+    if (std::error_code failure;
+        request_.output_is_guarded && std::filesystem::exists(request_.output, failure)) {
+      schema.notes.push_back(
+          {.code = "output_replaced",
+           .message =
+               "the model in " + request_.output + " will be replaced when training completes",
+           .remedy = {.option = "output", .advice = "choose another {} to keep it"}});
+    }
+    label_paths(schema, console_);
+    planned_ = specification;
+    schema_ = std::move(schema);
   }
-  const engine::DataFiles files = engine::find_data_files(request.tables, request.validation);
-  check_outputs(request, files);
-  engine::DataSet data = engine::read_data_set(files, training_read_options(request));
-  const engine::TrainingOptions options = make_training_options(request);
-  if (request.backbone.empty()) {
-    return {engine::make_training_job(std::move(data), options)};
+
+  /// Chooses the path of the finished model. Hold the lock of its directory.
+  [[nodiscard]] std::string final_output() const {
+    std::string path = request_.output_is_default
+                           ? final_model_path(request_.output, output_time_).string()
+                           : request_.output;
+    if (path != request_.output) {
+      console_.print_line("another model was saved to " + request_.output +
+                          " during training; saving this model to " + path);
+    }
+    return path;
   }
-  const OpenedBackbone backbone = open_backbone(request, threads_of(request), link, console);
-  return {engine::make_text_training_job(std::move(data), options, backbone.extractor),
-          backbone.file};
-}
 
-void add_submission_details(FollowedJob& followed, const engine::TrainingJob& job) {
-  followed.table = job.schema;
-  candidates_to_json(job.specification.training(), followed.rounds).get_to(followed.candidates);
-  followed.validation = validation_method(job.specification.training());
-  followed.reports_epochs = job.specification.training().table.backbone.has_value();
-}
-
-/// Validates --output. Called again after training, because a file may have appeared since.
-void check_output(const TrainRequest& request) {
-  request.output_is_guarded ? check_guarded_output(request.output)
-                            : check_model_output(request.output);
-}
-
-/// Moves a default output away from the model of another table, and adds a warning to `job`.
-TrainRequest with_safe_output(TrainRequest request, engine::TrainingJob& job) {
-  if (!request.output_is_default) {
-    return request;
+  int show(FollowedJob& job) const {
+    job.table = schema_;
+    candidates_to_json(planned_, job.rounds).get_to(job.candidates);
+    job.validation = validation_method(planned_);
+    job.reports_epochs = planned_.training().table.backbone.has_value();
+    return show_result(job, request_.format, console_);
   }
-  const std::string path =
-      default_model_path(request.output, job.specification.training().table.fingerprint);
-  if (path != request.output) {
-    job.schema.warnings.push_back(
-        {.code = "output_renamed",
-         .message =
-             request.output + " is not a model of this table, so the new model is saved to " + path,
-         .remedy = {"output", request.output, "to replace it, use {}"}});
-    request.output = path;
-  }
-  return request;
-}
 
-/// Chooses the path of the finished model. `before` is the output's mtime when training started.
-std::string final_output(const TrainRequest& request,
-                         std::filesystem::file_time_type before,
-                         const Console& console) {
-  std::string path = request.output_is_default ? final_model_path(request.output, before).string()
-                                               : request.output;
-  if (path != request.output) {
-    console.print_line("another model was saved to " + request.output +
-                       " during training; saving this model to " + path);
-  }
-  return path;
-}
-
-/// Saves a locally trained model. No other copy exists, so on failure the model is saved to a
-/// temporary directory, which the error names.
-void write_model_with_fallback(const TrainRequest& request,
-                               const std::filesystem::path& path,
-                               const JobSpecification& specification,
-                               const FollowedJob& job,
-                               const ModelWeights& weights) try {
-  if (path == request.output) {
-    check_output(request);
-  }
-  write_model(path, specification, job, weights);
-} catch (const Error& error) {
-  const std::optional<std::filesystem::path> kept =
-      write_model_to_temp(specification, job, weights);
-  throw Error(ErrorCode::kFailed,
-              error.what() + (kept ? "; the model was saved instead to " + kept->string()
-                                   : "; saving the model to TMPDIR or /tmp also failed"));
-}
-
-int train_in_process(const TrainRequest& request,
-                     std::filesystem::file_time_type before,
-                     engine::TrainingJob& job,
-                     const SharedBytes& backbone,
-                     const Console& console) {
-  write_summary(console.err, job.schema);
-  FollowedJob followed;
-  const engine::LocalResult result = run_local_job(job, threads_of(request), followed, console);
-  if (result.diverged) {
+  /// No other copy of a locally trained model exists, so on failure it is saved to a temporary
+  /// directory, which the error names.
+  void write_with_fallback(const std::string& path, const formats::ModelFile& model) const try {
+    if (path == request_.output) {
+      check_output();
+    }
+    exchange::write_model_file(path, model);
+  } catch (const Error& error) {
+    const std::optional<std::filesystem::path> kept = write_model_to_temp(model);
     throw Error(ErrorCode::kFailed,
-                "training diverged: the loss is not finite; try a smaller --learning-rate; " +
-                    request.output + " was not written");
+                error.what() + (kept ? "; the model was saved instead to " + kept->string()
+                                     : "; saving the model to TMPDIR or /tmp also failed"));
   }
-  if (result.outcome.round == 0) {
-    throw Error(
-        ErrorCode::kFailed,
-        "training stopped before producing a model; " + request.output + " was not written");
-  }
-  const ModelWeights weights = {result.weights, backbone, result.outcome.residuals};
-  const bool is_complete = !console.interrupted;  // A later signal no longer affects the result.
-  Descriptor lock = lock_parent_directory(request.output);
-  if (is_complete) {
-    const std::string path = final_output(request, before, console);
-    write_model_with_fallback(request, path, job.specification, followed, weights);
+
+  int train_in_process(engine::TrainingJob training) {
+    engine::LocalOptions options = {request_.threads > 0 ? request_.threads : usable_processors(),
+                                    console_.stop};
+    options.on_planned = [this](const JobSpecification& specification,
+                                const table::Schema& schema) {
+      adopt_plan(specification, schema);
+      write_summary(console_.err, schema_);
+    };
+    FollowedJob job;
+    formats::ModelFile model;
+    try {
+      model = run_local_job(std::move(training), options, job, console_);
+    } catch (const Error& error) {
+      if (error.code() == ErrorCode::kInvalidInput) {
+        throw;
+      }
+      throw Error(ErrorCode::kFailed, error.what() + ("; " + request_.output) + " was not written");
+    }
+    const bool is_complete = !console_.interrupted;  // A later signal no longer affects the result.
+    Descriptor lock = lock_parent_directory(request_.output);
+    job.output = is_complete ? final_output() : partial_model_path(request_.output).string();
+    write_with_fallback(job.output, model);
     lock.close();
-    followed.output = path;
-    add_submission_details(followed, job);
-    return show_result(followed, request.format, console);
+    if (is_complete) {
+      return show(job);
+    }
+    console_.notify("training interrupted; ",
+                    job.output,
+                    " contains the model after ",
+                    job.step(),
+                    ' ',
+                    result_round(job)->round,
+                    " of ",
+                    job.status.rounds,
+                    ": ",
+                    metrics_text(job.status.metrics));
+    return program::kDetached;
   }
-  const std::filesystem::path path = partial_model_path(request.output);
-  write_model_with_fallback(request, path, job.specification, followed, weights);
-  console.notify("training interrupted; ",
-                 path.string(),
-                 " contains the model after ",
-                 followed.step(),
-                 ' ',
-                 result.outcome.round,
-                 " of ",
-                 followed.status.rounds,
-                 ": ",
-                 metrics_text(result.outcome.metrics));
-  return program::kDetached;
-}
 
-/// The parts of a model that are known before its job ends.
-struct ExpectedModel {
-  const JobSpecification& specification;
-  SharedBytes backbone;  ///< Null unless it is cached.
-};
+  SubmittedJob submit_job(const engine::TrainingJob& job) {
+    SubmitOptions options = {model_of(request_), request_.priority, job.inputs, request_.nodes};
+    std::ranges::copy(request_.stored_inputs, std::back_inserter(options.inputs));
+    if (options.inputs.size() > kFilesPerCallMax) {
+      console_.print_line(
+          "warning: the lineage records only the first ", kFilesPerCallMax, " files");
+      options.inputs.resize(kFilesPerCallMax);
+    }
+    submit(link_,
+           request_.job,
+           {.specification = job.specification,
+            .blobs = job.blobs,
+            .options = options,
+            .deferred_blobs = job.deferred_blobs});
+    return {.job = request_.job,
+            .digest = job_digest(job.specification),
+            .coordinators = request_.coordinators,
+            .model = options.model};
+  }
 
-/// Downloads and saves the model of a successful job. Returns the path that was written.
-std::string fetch_model(const TrainRequest& request,
-                        std::filesystem::file_time_type before,
-                        const ExpectedModel& model,
-                        const FollowedJob& job,
-                        CoordinatorClient& link,
-                        const Console& console) {
-  const Blob weights = fetch_weights(link, job.status);
-  const SharedBytes backbone =
-      model.backbone ? model.backbone : fetch_backbone(link, model.specification);
-  const std::string residuals = fetch_residuals(link, model.specification.training(), job.status);
-  Descriptor lock = lock_parent_directory(request.output);
-  check_output(request);
-  std::string path = save_output(
-      final_output(request, before, console), link, console, [&](const std::string& local) {
-        write_model(local, model.specification, job, {weights, backbone, residuals});
-      });
-  lock.close();
-  acknowledge_weights(link, weights.ref);
-  return path;
-}
+  int train_on_cluster(const engine::TrainingJob& training) {
+    if (training.specification.is_training()) {
+      adopt_plan(training.specification, training.schema);
+      return follow_fitting(submit_job(training));
+    }
+    // Even with --no-wait, bad data is reported if the job starts at once.
+    SubmittedJob submitted = submit_job(training);
+    submitted.until = [this](const wire::JobStatus& status) {
+      return !is_preparing(status) || (!request_.wait && (status.stage != "reading" ||
+                                                          status.state != wire::JobState::RUNNING));
+    };
+    const std::optional<FollowedJob> job = follow_submitted(link_, submitted, progress_, console_);
+    if (!job) {
+      return detach(request_.job, request_.coordinators, progress_, console_);
+    }
+    progress_.finish();
+    if (is_preparing(job->status)) {
+      return end_without_plan(*job, !training.inputs.empty());
+    }
+    const engine::TrainingJob planned = fetch_plan(link_, request_.job);
+    try {
+      adopt_plan(planned.specification, planned.schema);
+    } catch (const Error&) {
+      link_.abandon_job(request_.job);
+      throw;
+    }
+    return follow_fitting(submitted);
+  }
 
-int train_on_cluster(const TrainRequest& request,
-                     std::filesystem::file_time_type before,
-                     const engine::TrainingJob& prepared,
-                     CoordinatorClient& link,
-                     const Console& console) {
-  const Submission submission = {
-      prepared.specification, prepared.blobs, submit_options_of(request, console)};
-  submit(link, request.job, submission);
-  write_summary(console.err, prepared.schema);
-  if (!request.wait) {
-    show_submitted(request.job, request.format, console);
+  int end_without_plan(const FollowedJob& job, bool has_stored_tables) {
+    if (has_stored_tables && job.status.cause.code == "missing_extra") {
+      return train_on_local_copies();
+    }
+    if (job.status.reason == kInvalidInputReason) {
+      throw wire::job_error(job.status);
+    }
+    if (has_ended(job.status.state)) {
+      return show_result(job, request_.format, console_);
+    }
+    show_submitted(request_.job, request_.format, console_);
     return program::kSucceeded;
   }
 
-  // Verify the cached backbone now, while the nodes train.
-  const ExpectedModel model = {prepared.specification,
-                               find_cached_backbone(prepared.specification)};
-  const TrainingPlan& plan = prepared.specification.training();
-  Progress progress(console.err, console.columns);
-  std::optional<FollowedJob> job = follow_submitted(
-      link,
-      {.job = request.job,
-       .digest = job_digest(submission.specification),
-       .coordinators = request.coordinators,
-       .with_tasks = !request.timing.empty() || plan.rule.search > 0 || plan.table.backbone,
-       .model = submission.options.model},
-      progress,
-      console);
-  if (!job) {
-    return detach(request.job, request.coordinators, progress, console);
+  int train_on_local_copies() {
+    console_.print_line(
+        "the coordinator lacks the extra for this format, so the data is read here");
+    link_.call(&Service::deleteJob, [&](auto& rpc_request) { rpc_request.job_id = request_.job; });
+    std::vector<std::string*> paths;
+    for (std::string& path : request_.tables) {
+      paths.push_back(&path);
+    }
+    paths.push_back(&request_.validation);
+    int code = program::kSucceeded;
+    with_staged_inputs(
+        paths, link_, console_, [&](const Console& labelled, const std::vector<FileRef>& inputs) {
+          request_.stored_inputs.insert(
+              request_.stored_inputs.begin(), inputs.begin(), inputs.end());
+          code = TrainCommand(request_, link_, labelled).run();
+        });
+    return code;
   }
-  progress.finish();
-  add_submission_details(*job, prepared);
-  bool is_written = true;
-  if (!request.timing.empty()) {
-    is_written = try_write_output(
-        [&] { save_output(request.timing, link, console, timing_csv(job->rounds)); },
-        "the job's result is not affected",
-        console);
+
+  int follow_fitting(SubmittedJob submitted) {
+    write_summary(console_.err, schema_);
+    if (!request_.wait) {
+      show_submitted(request_.job, request_.format, console_);
+      return program::kSucceeded;
+    }
+    const EnsemblePlan* const ensemble = planned_.ensemble();
+    submitted.with_tasks = !request_.timing.empty() || planned_.training().table.backbone ||
+                           (ensemble != nullptr && ensemble->portfolio.search > 0);
+    submitted.until = nullptr;
+    std::optional<FollowedJob> job = follow_submitted(link_, submitted, progress_, console_);
+    if (!job) {
+      return detach(request_.job, request_.coordinators, progress_, console_);
+    }
+    progress_.finish();
+    const bool is_written = save_outputs(*job, submitted.model);
+    const int code = show(*job);
+    if (job->status.state == wire::JobState::FAILED && !request_.output.empty() &&
+        !request_.output_is_guarded) {
+      save_last_good_weights(*job);
+    }
+    return code == program::kSucceeded && !is_written ? program::kJobFailed : code;
   }
-  if (job->status.state == wire::JobState::SUCCEEDED && !request.output.empty()) {
-    const bool has_model = try_write_output(
-        [&] { job->output = fetch_model(request, before, model, *job, link, console); },
-        "fetch the model with: " + program_name() + " job output " + request.job + " --output FILE",
-        console);
-    is_written = is_written && has_model;
+
+  /// Returns whether all the requested files were written.
+  bool save_outputs(FollowedJob& job, const std::string& model_name) {
+    const auto save_timing = [&] {
+      save_output(request_.timing, link_, console_, timing_csv(job.rounds));
+    };
+    const bool has_timing =
+        request_.timing.empty() ||
+        try_write_output(save_timing, "the job's result is not affected", console_);
+    if (job.status.state != wire::JobState::SUCCEEDED) {
+      return has_timing;
+    }
+    const auto save_model = [&] {
+      download_model(
+          find_job_model(link_, request_.job), link_, [&](const formats::ModelFile& model) {
+            if (wire::to_wire(ml::parameters_digest(model.members)) !=
+                job.status.parameters_sha256) {
+              throw Error(
+                  ErrorCode::kNotFound,
+                  "job " + request_.job + " was deleted, and its id now belongs to another job");
+            }
+            const Descriptor lock = lock_parent_directory(request_.output);
+            check_output();
+            job.output = save_output(final_output(), link_, console_, model);
+          });
+    };
+    const std::string command = program_name() + " job output " + request_.job + " --output FILE";
+    const bool has_model =
+        request_.output.empty() ||
+        try_write_output(save_model, "fetch the model with: " + command, console_);
+    if (job.status.registered.empty()) {
+      console_.notify("the result is not registered as a version of ",
+                      model_name,
+                      " (it was deleted, or see the coordinator's log); fetch it with: ",
+                      command);
+    }
+    return has_timing && has_model;
   }
-  if (job->status.state == wire::JobState::SUCCEEDED && job->status.registered.empty()) {
-    console.notify("the result is not registered as a version of ",
-                   submission.options.model,
-                   " (it was deleted, or see the coordinator's log); fetch it with: ",
-                   program_name(),
-                   " job output ",
-                   request.job,
-                   " --output FILE");
+
+  void save_last_good_weights(const FollowedJob& job) {
+    const std::string path = partial_model_path(request_.output);
+    const wire::RoundReport* const round = result_round(job);
+    if (round == nullptr) {
+      console_.notify("no round was completed; ", path, " was not written");
+      return;
+    }
+    try {
+      download_model(
+          find_job_model(link_, request_.job), link_, [&](const formats::ModelFile& model) {
+            console_.notify("the weights of round ",
+                            round->round,
+                            " were saved to ",
+                            save_output(path, link_, console_, model));
+          });
+    } catch (const Error& error) {
+      console_.notify("the weights of round ", round->round, " could not be saved: ", error.what());
+    }
   }
-  int code = show_result(*job, request.format, console);
-  if (code == program::kSucceeded && !is_written) {
-    code = program::kJobFailed;
-  }
-  if (job->status.state == wire::JobState::FAILED && !request.output.empty() &&
-      !request.output_is_guarded) {
-    save_last_good_weights(
-        partial_model_path(request.output), submission.specification, *job, link, console);
-  }
-  return code;
-}
+
+  TrainRequest request_;
+  CoordinatorClient& link_;
+  const Console& console_;
+  Progress progress_{console_.err, console_.columns};
+  std::filesystem::file_time_type output_time_;  // The output's mtime before training.
+  JobSpecification planned_;
+  table::Schema schema_;
+};
 
 }  // namespace
 
-int run(const TrainRequest& given, CoordinatorClient& link, const Console& console) {
-  check_output(given);
-  std::filesystem::file_time_type before = modification_time(given.output);
-  check_writable("--timing", given.timing);
-  check_job_id(given.job);
-  auto [job, backbone] = prepare_training(given, link, console);
-  const TrainRequest request = with_safe_output(given, job);
-  if (request.output != given.output) {
-    before = modification_time(request.output);
-  }
-  exchange::check_exportable(evaluation::untrained_model(job.specification), request.output);
-  if (std::error_code failure;
-      request.output_is_guarded && std::filesystem::exists(request.output, failure)) {
-    job.schema.notes.push_back(
-        {.code = "output_replaced",
-         .message = "the model in " + request.output + " will be replaced when training completes",
-         .remedy = {.option = "output", .advice = "choose another {} to keep it"}});
-  }
-  label_paths(job.schema, console);
-  return request.is_local ? train_in_process(request, before, job, backbone, console)
-                          : train_on_cluster(request, before, job, link, console);
+int run(const TrainRequest& request, CoordinatorClient& link, const Console& console) {
+  return TrainCommand(request, link, console).run();
 }
 
 }  // namespace gradmill::client

@@ -19,25 +19,6 @@ struct NeededChunk {
   std::vector<Segment> segments;
 };
 
-std::vector<wire::FileManifest> fetch_manifests(CoordinatorClient& link,
-                                                const std::vector<FileDownload>& files) {
-  std::vector<wire::FileManifest> manifests;
-  while (manifests.size() < files.size()) {
-    const std::size_t count = std::min(files.size() - manifests.size(), kFilesPerCallMax);
-    wire::GetFilesResponse response = link.call(&Service::getFiles, [&](auto& request) {
-      for (const FileDownload& download : std::span(files).subspan(manifests.size(), count)) {
-        request.files.emplace_back().name = download.file.name;
-        request.files.back().version = download.file.version;
-      }
-    });
-    if (response.files.empty() || response.files.size() > count) {
-      throw mismatched_response();
-    }
-    std::move(response.files.begin(), response.files.end(), std::back_inserter(manifests));
-  }
-  return manifests;
-}
-
 /// Returns the distinct chunks in order of first use, so that files are written sequentially.
 std::vector<NeededChunk> needed_chunks(const std::vector<wire::FileManifest>& manifests) {
   std::vector<NeededChunk> chunks;
@@ -76,6 +57,25 @@ std::string fetch_chunk(CoordinatorClient& link, const BlobRef& chunk, const Fil
 }
 
 }  // namespace
+
+std::vector<wire::FileManifest> fetch_manifests(CoordinatorClient& link,
+                                                const std::vector<FileDownload>& files) {
+  std::vector<wire::FileManifest> manifests;
+  while (manifests.size() < files.size()) {
+    const std::size_t count = std::min(files.size() - manifests.size(), kFilesPerCallMax);
+    wire::GetFilesResponse response = link.call(&Service::getFiles, [&](auto& request) {
+      for (const FileDownload& download : std::span(files).subspan(manifests.size(), count)) {
+        request.files.emplace_back().name = download.file.name;
+        request.files.back().version = download.file.version;
+      }
+    });
+    if (response.files.empty() || response.files.size() > count) {
+      throw mismatched_response();
+    }
+    std::move(response.files.begin(), response.files.end(), std::back_inserter(manifests));
+  }
+  return manifests;
+}
 
 std::vector<FileDownload> directory_downloads(CoordinatorClient& link,
                                               const FileFilter& filter,

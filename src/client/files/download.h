@@ -22,6 +22,10 @@ struct FileDownload {
                                                             const FileFilter& filter,
                                                             const std::filesystem::path& directory);
 
+/// Returns the extents of `files`, in order. Throws Error(kNotFound), and the errors of `link`.
+[[nodiscard]] std::vector<wire::FileManifest> fetch_manifests(
+    CoordinatorClient& link, const std::vector<FileDownload>& files);
+
 /// Copies stored files to local paths, and returns the versions read, in the order of `files`.
 ///
 /// Each chunk is fetched once, on parallel connections, and verified against its SHA-256. Local

@@ -293,17 +293,23 @@ void CoordinatorClient::interrupt() {
   stop_workers_.request_stop();
 }
 
-CoordinatorClient::BlobSource blob_source_of(const std::vector<Blob>& blobs) {
-  return [&blobs](const std::string& bytes) -> const Blob& {
-    const Digest digest = wire::digest_from(bytes, "a missing blob");
-    const auto blob = std::find_if(blobs.begin(), blobs.end(), [&](const Blob& candidate) {
-      return candidate.ref.digest == digest;
-    });
-    if (blob == blobs.end()) {
+CoordinatorClient::BlobSource blob_source_of(const JobSpecification& job,
+                                             const std::vector<Blob>& blobs,
+                                             const BlobLoader& deferred) {
+  std::map<std::string, Blob> inputs;
+  for (const BlobRef& ref : job.blobs()) {
+    inputs[wire::to_wire(ref.digest)].ref = ref;
+  }
+  for (const Blob& blob : blobs) {
+    inputs[wire::to_wire(blob.ref.digest)] = blob;
+  }
+  return [inputs, deferred](const std::string& digest) {
+    if (!inputs.contains(digest)) {
       throw Error(ErrorCode::kUnreachable,
                   "the coordinator requested a blob that is not in the job");
     }
-    return *blob;
+    const Blob& input = inputs.at(digest);
+    return input.bytes != nullptr ? input : deferred(input.ref);
   };
 }
 

@@ -20,10 +20,12 @@
 #include <wire/CoordinatorService.h>
 
 #include "base/blob.h"
+#include "base/blob_loader.h"
 #include "base/error.h"
 #include "base/random_id.h"
 #include "client/link/call_channel.h"
 #include "client/link/retry_timer.h"
+#include "protocol/job_specification.h"
 #include "protocol/not_durable.h"
 
 namespace gradmill::client {
@@ -188,7 +190,7 @@ class CoordinatorClient {
   }
 
   /// A callback that returns the job data with the given digest, for upload to the coordinator.
-  using BlobSource = std::function<const Blob&(const std::string& digest)>;
+  using BlobSource = std::function<Blob(const std::string& digest)>;
   /// Submits a job and uploads the blobs that the coordinator is missing. If another client is
   /// already uploading them, it waits for that upload instead.
   ///
@@ -344,7 +346,10 @@ class CoordinatorClient {
   std::stop_source stop_workers_;  // Interrupts the clients of parallel_for().
 };
 
-/// Returns a source that looks in `blobs`, which must outlive it.
-[[nodiscard]] CoordinatorClient::BlobSource blob_source_of(const std::vector<Blob>& blobs);
+/// Returns the source of a job's inputs: `blobs`, or else what `deferred` builds.
+[[nodiscard]] CoordinatorClient::BlobSource blob_source_of(
+    const JobSpecification& job,
+    const std::vector<Blob>& blobs,
+    const BlobLoader& deferred = loader_of({}));
 
 }  // namespace gradmill::client

@@ -22,13 +22,13 @@ wire::GetJobResponse find_job(CoordinatorClient& link, const std::string& id) {
   return link.call(&Service::getJob, [&](auto& rpc_request) { rpc_request.job_id = id; });
 }
 
-Blob fetch_weights(CoordinatorClient& link, const wire::JobStatus& job) {
-  return link.get_blob(wire::weights_ref(job));
+wire::JobModelResponse find_job_model(CoordinatorClient& link, const std::string& id) {
+  return link.call(&Service::jobModel, [&](auto& rpc_request) { rpc_request.job_id = id; });
 }
 
-void acknowledge_weights(CoordinatorClient& link, const BlobRef& weights) try {
+void acknowledge_result(CoordinatorClient& link, const BlobRef& result) try {
   link.call(&Service::getBlob, [&](auto& rpc_request) {
-    rpc_request.blob = wire::to_wire(weights);
+    rpc_request.blob = wire::to_wire(result);
     rpc_request.offset = rpc_request.blob.bytes;
     rpc_request.bytes_max = 1;
   });

@@ -14,11 +14,11 @@ namespace gradmill::client {
 [[nodiscard]] std::vector<wire::JobSummary> find_jobs(CoordinatorClient& link, std::uint32_t limit);
 /// Fetches a job's status and specification. Throws Error(kNotFound) for an unknown id.
 [[nodiscard]] wire::GetJobResponse find_job(CoordinatorClient& link, const std::string& id);
-/// Downloads the trained weights of a job. `job.parameters_sha256` must be set.
-[[nodiscard]] Blob fetch_weights(CoordinatorClient& link, const wire::JobStatus& job);
-/// Tells the coordinator that the client has saved a job's trained weights, so that the job can be
+/// Locates the model of a training job. Throws Error(kNotFound) if it has none.
+[[nodiscard]] wire::JobModelResponse find_job_model(CoordinatorClient& link, const std::string& id);
+/// Tells the coordinator that the client has saved a job's result, so that the job can be
 /// garbage-collected early. Errors are ignored: the job is then simply retained for longer.
-void acknowledge_weights(CoordinatorClient& link, const BlobRef& weights);
+void acknowledge_result(CoordinatorClient& link, const BlobRef& result);
 /// Lists the registered versions of `model`, newest first. If `model` is empty, lists the default
 /// (champion) version of every model.
 [[nodiscard]] std::vector<wire::ModelSummary> find_models(CoordinatorClient& link,

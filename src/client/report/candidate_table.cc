@@ -8,6 +8,7 @@
 #include <utility>
 
 #include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "client/report/formatting.h"
 #include "client/report/table.h"
@@ -15,17 +16,21 @@
 
 namespace gradmill::client {
 
-nlohmann::ordered_json candidates_to_json(const TrainingPlan& plan,
+nlohmann::ordered_json candidates_to_json(const JobSpecification& job,
                                           const std::vector<wire::RoundReport>& rounds) {
+  if (job.ensemble() == nullptr || job.ensemble()->portfolio.search == 0) {
+    return nlohmann::ordered_json::array();
+  }
+  const ml::Portfolio& portfolio = job.ensemble()->portfolio;
   struct Fits {
     std::vector<double> scores;
-    std::uint32_t networks = 0;
+    std::uint32_t members = 0;
   };
   const std::size_t pilots =
-      plan.portfolio.is_temporal ? 1 : std::min(plan.portfolio.pilot_folds, plan.rule.members);
+      portfolio.is_temporal ? 1 : std::min(portfolio.pilot_folds, portfolio.folds());
   std::map<std::int32_t, Fits> by_candidate;
   for (const wire::RoundReport& round : rounds) {
-    if (plan.rule.search == 0 || round.tasks.empty() || round.tasks.front().candidate < 1) {
+    if (round.tasks.empty() || round.tasks.front().candidate < 1) {
       continue;
     }
     Fits& fits = by_candidate[round.tasks.front().candidate];
@@ -35,46 +40,43 @@ nlohmann::ordered_json candidates_to_json(const TrainingPlan& plan,
     if (fits.scores.size() < pilots && best != curve.end()) {
       fits.scores.push_back(best->validation_error);
     }
-    fits.networks += round.__isset.validation_error ? 1U : 0U;
+    fits.members += round.__isset.validation_error ? 1U : 0U;
   }
   auto all = nlohmann::ordered_json::array();
   for (const auto& [number, fits] : by_candidate) {
-    const ml::TrainingConfig rule =
-        ml::candidate_rule(plan.rule, plan.portfolio, static_cast<std::uint32_t>(number - 1));
-    const std::vector<std::uint32_t>& units = rule.topology.units;
-    all.push_back({{"candidate", number},
-                   {"hidden", std::vector(units.begin() + 1, units.end() - 1)},
-                   {"epochs", rule.epochs},
-                   {"learning_rate", rule.learning_rate},
-                   {"dropout", rule.dropout},
-                   {"weight_decay", rule.weight_decay},
-                   {"scores", fits.scores},
-                   {"chosen", fits.networks >= plan.rule.members}});
+    all.push_back({{"candidate", number}});
+    if (const ml::LearnerPtr learner =
+            portfolio.candidate(static_cast<std::uint32_t>(number - 1))) {
+      all.back().update(learner->summary());
+    }
+    all.back().update({{"scores", fits.scores}, {"chosen", fits.members >= portfolio.folds()}});
   }
   return all;
 }
 
 void write_candidates(std::ostream& to, const nlohmann::ordered_json& candidates) {
-  Table table = {{"CANDIDATE", Table::Align::kRight},
-                 {"HIDDEN"},
-                 {"EPOCHS"},
-                 {"LEARNING RATE"},
-                 {"DROPOUT"},
-                 {"DECAY"},
-                 {"FOLD ERRORS"},
-                 {"CHOSEN"}};
+  const auto text_of = [](const nlohmann::ordered_json& field) {
+    std::vector<std::string> parts;
+    for (const nlohmann::ordered_json& value :
+         field) {  // A scalar iterates as a one-element array.
+      parts.push_back(value.is_number()   ? fmt::format("{:.4g}", value.get<double>())
+                      : value.is_string() ? value.get<std::string>()
+                                          : value.dump());
+    }
+    return fmt::to_string(fmt::join(parts, ","));
+  };
+  Table table = {{"CANDIDATE", Table::Align::kRight}, {"FOLD ERRORS"}, {"CHOSEN"}, {"SETTINGS"}};
   for (const nlohmann::ordered_json& candidate : candidates) {
-    std::vector<std::string> cells;
-    for (const nlohmann::ordered_json& field : candidate) {
-      std::string& cell = cells.emplace_back();
-      for (const nlohmann::ordered_json& value :
-           field) {  // A scalar iterates as a one-element array.
-        cell += (cell.empty() ? "" : ", ") + (value.is_boolean()
-                                                  ? value.get<bool>() ? "yes" : "no"
-                                                  : fmt::format("{:.4g}", value.get<double>()));
+    std::vector<std::string> settings;
+    for (const auto& [name, value] : candidate.items()) {
+      if (name != "candidate" && name != "scores" && name != "chosen") {
+        settings.push_back(name + '=' + text_of(value));
       }
     }
-    table.add(std::move(cells));
+    table.add({text_of(candidate.at("candidate")),
+               text_of(candidate.at("scores")),
+               candidate.at("chosen") == true ? "yes" : "no",
+               fmt::to_string(fmt::join(settings, " "))});
   }
   table.write(to);
 }

@@ -13,7 +13,7 @@ namespace gradmill::client {
 /// and whether it was chosen for training on all folds. The array is empty unless the job is a
 /// search. `rounds` holds all completed rounds in order, including their task reports.
 [[nodiscard]] nlohmann::ordered_json candidates_to_json(
-    const TrainingPlan& plan, const std::vector<wire::RoundReport>& rounds);
+    const JobSpecification& job, const std::vector<wire::RoundReport>& rounds);
 
 /// Prints a table of hyperparameter search candidates and their scores, given as a JSON array.
 void write_candidates(std::ostream& to, const nlohmann::ordered_json& candidates);

@@ -18,9 +18,9 @@
 #include "client/report/prediction_report.h"
 #include "client/report/progress.h"
 #include "client/report/table.h"
+#include "ml/config_names.h"
 #include "ml/hyperparameters.h"
 #include "protocol/model_metadata.h"
-#include "protocol/rule_names.h"
 #include "wire/diagnostic_convert.h"
 #include "wire/job_convert.h"
 #include "wire/json.h"
@@ -56,8 +56,8 @@ std::string time_taken_text(const wire::JobSummary& job) {
                               : time_text(job.seconds);
 }
 
-bool is_standardized(const ml::TrainingConfig& rule) {
-  return ml::changes_features(rule.standardization, ml::row_width(rule));
+bool is_standardized(const ml::Problem& problem) {
+  return ml::changes_features(problem.standardization, problem.row_width);
 }
 
 /// Lists the settings of a prediction job.
@@ -80,21 +80,28 @@ Properties properties_of(const JobSpecification& job) {
     return {{"initial fit", job.network()->fit.digest.hex()},
             {"data", job.shards.at(0).digest.hex()}};
   }
-  Properties all = {{"topology", topology_text(job.training().rule.topology)},
-                    {"activation", std::string(name_of(job.training().rule.activation))},
-                    {"precision", std::string(name_of(job.training().rule.precision))},
-                    {"seed", std::to_string(job.training().rule.seed)},
-                    {"standardized", yes_or_no(is_standardized(job.training().rule))},
+  if (job.source()) {
+    return {job.source()->options.begin(), job.source()->options.end()};
+  }
+  const ml::LearnerPtr learner = job.learner();
+  const ml::MemberDescription model = learner->member("", 1)->description();
+  Properties all = {{"learner", std::string(learner->name())},
+                    {"topology", model.topology},
+                    {"seed", std::to_string(learner->seed())},
+                    {"standardized", yes_or_no(is_standardized(learner->problem()))},
                     {"training shards", std::to_string(job.shards.size())},
                     {"validation shards", std::to_string(job.training().validation.size())},
                     {"initial weights",
                      job.training().initial_weights ? job.training().initial_weights->digest.hex()
-                                                    : "random (from the seed)"},
-                    {"validate-every", std::to_string(job.training().validate_every)}};
+                                                    : "random (from the seed)"}};
+  all.insert(all.begin() + 2, model.properties.begin(), model.properties.end());
+  if (job.rounds()) {
+    all.emplace_back("validate-every", std::to_string(job.rounds()->validate_every));
+  }
   if (!job.training().table.split.empty()) {
     all.emplace_back("validation split", job.training().table.split);
   }
-  for (const auto& [key, value] : hyperparameters(job.training())) {
+  for (const auto& [key, value] : hyperparameters(job)) {
     all.emplace_back(ml::option_name(key).substr(2), value);
   }
   return all;
@@ -132,6 +139,8 @@ Properties properties_of(const wire::JobStatus& job) {
     add("model", model_text(rows));
   } else {
     const FollowedJob followed{job, {}};
+    add("stage", job.state == wire::JobState::SUCCEEDED ? "" : job.stage);
+    add("embeddings", job.items == 0 ? "" : done_of(job.items_done, job.items));
     add(followed.step(), done_of(job.round, job.rounds));
     if (!has_ended(job.state)) {
       add("shards", followed.is_ensemble() ? "" : done_of(job.shards_done, job.shards));
@@ -164,6 +173,9 @@ ordered_json as_json(const JobSpecification& job) {
     return {{"fit_sha256", job.network()->fit.digest.hex()},
             {"data_sha256", job.shards.at(0).digest.hex()}};
   }
+  if (job.source()) {
+    return {{"options", job.source()->options}};
+  }
   const auto digests = [](const std::vector<BlobRef>& blobs) {
     auto list = ordered_json::array();
     for (const BlobRef& blob : blobs) {
@@ -171,14 +183,16 @@ ordered_json as_json(const JobSpecification& job) {
     }
     return list;
   };
-  ordered_json json;
-  json["topology"] = job.training().rule.topology.units;
-  json["activation"] = name_of(job.training().rule.activation);
-  json["precision"] = name_of(job.training().rule.precision);
-  json["seed"] = job.training().rule.seed;
-  json["standardized"] = is_standardized(job.training().rule);
-  json["validate_every"] = job.training().validate_every;
-  for (const auto& [key, value] : hyperparameters(job.training())) {
+  const ml::LearnerPtr learner = job.learner();
+  const ml::MemberDescription model = learner->member("", 1)->description();
+  ordered_json json = {{"learner", learner->name()}, {"topology", model.topology}};
+  json.update(model.properties);
+  json["seed"] = learner->seed();
+  json["standardized"] = is_standardized(learner->problem());
+  if (job.rounds()) {
+    json["validate_every"] = job.rounds()->validate_every;
+  }
+  for (const auto& [key, value] : hyperparameters(job)) {
     // Hyperparameter values are strings; emit the numeric ones as JSON numbers.
     const ordered_json number = parse_ordered_json(value, OnMalformed::kDiscard);
     json[ml::api_name(key)] = number.is_number() ? number : ordered_json(value);
@@ -235,8 +249,9 @@ void write_jobs(std::ostream& to, const std::vector<wire::JobSummary>& jobs, For
                wire::enum_name(job.state),
                std::to_string(job.priority),
                std::to_string(job.weight),
-               predicts ? done_of(job.prediction.rows_done, job.prediction.rows)
-                        : done_of(job.round, job.rounds),
+               predicts                   ? done_of(job.prediction.rows_done, job.prediction.rows)
+               : job.stage == "embedding" ? done_of(job.items_done, job.items)
+                                          : done_of(job.round, job.rounds),
                predicts ? "" : std::to_string(job.shards),
                std::to_string(job.tasks),
                error_of(job),
@@ -260,10 +275,8 @@ void write_details(std::ostream& to,
                    const wire::GetJobResponse& job,
                    Format format,
                    const std::vector<wire::RoundReport>& trials) {
-  const JobSpecification specification = wire::specification_from(job.specification);
-  const ordered_json candidates = !specification.is_training()
-                                      ? ordered_json()
-                                      : candidates_to_json(specification.training(), trials);
+  const JobSpecification specification = decode_specification(job.specification);
+  const ordered_json candidates = candidates_to_json(specification, trials);
   if (format == Format::kJson) {
     ordered_json json = job_to_json(wire::to_json(job.status));
     if (!specification.prediction()) {

@@ -18,7 +18,6 @@
 #include "base/error.h"
 #include "client/report/output_file.h"
 #include "client/request/store_path.h"
-#include "model/evaluation/trained_model.h"
 #include "model/exchange/model_format.h"
 #include "wire/wire_convert.h"
 
@@ -119,28 +118,7 @@ std::filesystem::path final_model_path(const std::filesystem::path& output,
   return unused_sibling_path(output, [](int n) { return std::to_string(n + 1); });
 }
 
-void write_model(const std::string& path,
-                 const JobSpecification& specification,
-                 const FollowedJob& job,
-                 const ModelWeights& weights) {
-  const wire::RoundReport& report = *result_round(job);
-  const auto round = static_cast<std::uint32_t>(report.round);
-  const std::optional<double> error =
-      wire::error_from(report.__isset.validation_error, report.validation_error);
-  formats::ModelFile model = evaluation::trained_model(
-      specification,
-      {job.status.job_id, round, error, job.status.metrics, weights.residuals},
-      *weights.parameters.bytes);
-  if (const TableOrigin& origin = specification.training().table; origin.backbone) {
-    formats::attach_backbone(
-        model, formats::decode_model(weights.backbone, "the backbone"), origin.text_columns);
-  }
-  exchange::write_model_file(path, model);
-}
-
-std::optional<std::filesystem::path> write_model_to_temp(const JobSpecification& specification,
-                                                         const FollowedJob& job,
-                                                         const ModelWeights& weights) {
+std::optional<std::filesystem::path> write_model_to_temp(const formats::ModelFile& model) {
   std::error_code failure;
   std::string directory = std::filesystem::temp_directory_path(failure) / "gradmill-model-XXXXXX";
   if (failure || ::mkdtemp(directory.data()) == nullptr) {
@@ -148,7 +126,7 @@ std::optional<std::filesystem::path> write_model_to_temp(const JobSpecification&
   }
   const std::string path = directory + "/model.safetensors";
   try {
-    write_model(path, specification, job, weights);
+    exchange::write_model_file(path, model);
     return path;
   } catch (const Error&) {
     static_cast<void>(::rmdir(directory.c_str()));

@@ -7,9 +7,8 @@
 
 #include "base/blob.h"
 #include "base/descriptor.h"
-#include "client/report/report.h"
 #include "ml/training_config.h"
-#include "protocol/job_specification.h"
+#include "model/formats/model_file.h"
 
 namespace gradmill::client {
 
@@ -47,24 +46,9 @@ void check_guarded_output(const std::string& path);
 [[nodiscard]] std::filesystem::path final_model_path(const std::filesystem::path& output,
                                                      std::filesystem::file_time_type before);
 
-/// The bulk data of a trained model.
-struct ModelWeights {
-  Blob parameters;          ///< The job's result.
-  SharedBytes backbone{};   ///< The backbone's model file. Required if the job trained a head.
-  std::string residuals{};  ///< See evaluation::Outcome.
-};
-
-/// Saves a job's model, with the given `weights`, in the format given by the extension of
-/// `path`. The job must have completed a round. Throws Error if the weights have the wrong size or
-/// the file cannot be written.
-void write_model(const std::string& path,
-                 const JobSpecification& specification,
-                 const FollowedJob& job,
-                 const ModelWeights& weights);
-
-/// Saves a job's model in a new private temporary directory, as a fallback when write_model() has
+/// Saves a job's model in a new private temporary directory, as a fallback when writing it has
 /// failed. Returns the file's path, or nullopt if this fails too.
 [[nodiscard]] std::optional<std::filesystem::path> write_model_to_temp(
-    const JobSpecification& specification, const FollowedJob& job, const ModelWeights& weights);
+    const formats::ModelFile& model);
 
 }  // namespace gradmill::client

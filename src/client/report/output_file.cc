@@ -82,7 +82,10 @@ void check_not_input_file(const std::string& option,
                           const std::string& table) {
   for (const std::string& file : table::list_table_files(table)) {
     check_distinct_file(option, path, file == "-" ? "/dev/stdin" : file, "an input file");
-    check_distinct_file(option, path, table::find_label_file(file).value_or(""), "an input file");
+    check_distinct_file(option,
+                        path,
+                        table::find_label_file(file, table::local_files()).value_or(""),
+                        "an input file");
     if (std::error_code none; std::filesystem::exists(file + ".gz", none)) {
       check_distinct_file(option, path, file + ".gz", "a compressed copy of an input file");
     }

@@ -34,7 +34,7 @@ std::string bar_of(double share) {
   return '[' + std::string(full, '#') + std::string(kBar - full, '.') + ']';
 }
 
-/// Describes a pending, paused or recovering job. Returns an empty string for other states.
+/// Describes a pending, paused, recovering or embedding job. Otherwise returns an empty string.
 std::string state_text(const wire::JobStatus& status) {
   const std::string job = "job " + status.job_id + ": ";
   switch (status.state) {
@@ -45,7 +45,11 @@ std::string state_text(const wire::JobStatus& status) {
     case wire::JobState::RECOVERING:
       return job + "recovering after a coordinator restart";
     default:
-      return "";
+      return status.stage == "embedding"
+                 ? fmt::format("computing {} embeddings: {:.0f} %",
+                               status.items,
+                               10 * std::floor(10 * share_of(status.items_done, status.items)))
+                 : "";
   }
 }
 
@@ -88,7 +92,7 @@ Progress::Progress(std::ostream& to, unsigned columns, TimeSource now)
     : to_(to), columns_(columns), now_(std::move(now)) {}
 
 void Progress::show(const FollowedJob& job) {
-  if (job.status.state != wire::JobState::RUNNING) {
+  if (job.status.state != wire::JobState::RUNNING || is_preparing(job.status)) {
     started_.reset();  // Estimate the remaining time only from the current run.
   } else if (!started_) {
     started_ = now_();
@@ -217,7 +221,10 @@ std::string Progress::row_line(const wire::PredictionStatus& rows) const {
 void Progress::draw(const FollowedJob& job) {
   const wire::JobStatus& status = job.status;
   std::string line = state_text(status);
-  if (line.empty()) {
+  if (is_preparing(status)) {
+    line = (line.empty() ? status.stage + " the data" : line) +
+           (status.notice.empty() ? "" : ", " + status.notice);
+  } else if (line.empty()) {
     line = status.__isset.prediction ? row_line(status.prediction) + time_left_text(job)
                                      : round_line(job);
     if (!status.notice.empty()) {

@@ -20,11 +20,11 @@ namespace gradmill::client {
 
 using nlohmann::ordered_json;
 
-std::string validation_method(const TrainingPlan& plan) {
-  if (!plan.validation.empty()) {
+std::string validation_method(const JobSpecification& job) {
+  if (job.ensemble() == nullptr || !job.training().validation.empty()) {
     return "";
   }
-  return plan.portfolio.is_temporal ? "out-of-time" : "cross-validated";
+  return job.ensemble()->portfolio.is_temporal ? "out-of-time" : "cross-validated";
 }
 
 const wire::RoundReport* result_round(const FollowedJob& job) {

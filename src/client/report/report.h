@@ -35,8 +35,13 @@ struct FollowedJob {
   [[nodiscard]] const char* step() const { return is_ensemble() ? "fit" : "round"; }
 };
 
+/// Returns whether a training job is in one of the stages before fitting.
+[[nodiscard]] inline bool is_preparing(const wire::JobStatus& job) {
+  return !job.stage.empty() && job.stage != "fitting";
+}
+
 /// Returns "cross-validated", "out-of-time", or an empty string for an ordinary validation set.
-[[nodiscard]] std::string validation_method(const TrainingPlan& plan);
+[[nodiscard]] std::string validation_method(const JobSpecification& job);
 
 /// Returns the round that produced the job's final model: the best round if the job tracks it,
 /// otherwise the last round. Returns null if no round has completed.

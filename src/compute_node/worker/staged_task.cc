@@ -11,8 +11,10 @@ StagedTask::StagedTask(TaskKey key, TaskInput input, NodeCaches& caches)
     : key_(key), input_(std::move(input)), caches_(caches), shard_{input_.shard, nullptr} {
   if (input_.is_inference()) {
     model_ = caches_.models.find(input_.weights.ref.digest);
-  } else if (input_.rule != nullptr) {
-    sample_key_ = {input_.shard.digest, ml::samples_key(*input_.rule)};
+  } else if (input_.rule != nullptr || input_.learner != nullptr) {
+    sample_key_ = {
+        input_.shard.digest,
+        input_.learner != nullptr ? input_.learner->data_key() : ml::samples_key(*input_.rule)};
     samples_ = caches_.samples.find(sample_key_);
     shard_.bytes = samples_ == nullptr ? nullptr : samples_->borrowed;
   }
@@ -78,7 +80,7 @@ PreparedShardPtr StagedTask::decoded_shard() {
     if (SharedBytes content = BlobCache::content_of(shard_.bytes); !is_file_backed(content)) {
       shard_.bytes = std::move(content);
     }
-    samples_ = job::prepare_shard(shard_, *input_.rule);
+    samples_ = job::prepare_shard(shard_, input_);
     if (cache_cost() <= caches_.samples.capacity()) {
       caches_.samples.put(sample_key_, samples_, cache_cost());
     }

@@ -19,6 +19,7 @@ constexpr auto kCalls = std::to_array<CallRule>({
     {"listJobs", Right::kView},
     {"getJob", Right::kView},
     {"explainJob", Right::kView},
+    {"jobModel", Right::kView},
     {"setScheduling", Right::kOperate},
     {"getScheduling", Right::kView},
     {"jobLogs", Right::kView},

@@ -161,10 +161,10 @@ wire::User Accounts::commit_once(const RequestKey& asked,
   change.password_hash = asked.hash;
   commit(by, [&](wire::StoredAccounts& accounts) {
     auto& changes = accounts.changes;
-    const auto earlier = std::ranges::find_if(changes, [&](const wire::StoredUserChange& change) {
-      return change.call_id == asked.call_id &&
-             (asked.hash.empty() ? change.password_hash.empty()
-                                 : matches_hash(asked.password, change.password_hash));
+    const auto earlier = std::ranges::find_if(changes, [&](const wire::StoredUserChange& saved) {
+      return saved.call_id == asked.call_id &&
+             (asked.hash.empty() ? saved.password_hash.empty()
+                                 : matches_hash(asked.password, saved.password_hash));
     });
     if (earlier != changes.end()) {
       change = *earlier;

@@ -15,7 +15,7 @@ namespace gradmill::coordinator {
 void JobHandler::submitJob(wire::SubmitJobResponse& response,
                            const wire::SubmitJobRequest& request) {
   const std::vector<Digest> missing = wire::translate([&] {
-    const JobSpecification specification = wire::specification_from(request.specification);
+    const JobSpecification specification = decode_specification(request.specification);
     session_.uploads().job = coordinator_.blobs().pin(specification.blobs());
     std::vector<Digest> digests =
         coordinator_.submissions().submit(request.job_id,
@@ -75,6 +75,10 @@ void JobHandler::listJobs(wire::ListJobsResponse& response, const wire::ListJobs
 
 void JobHandler::getJob(wire::GetJobResponse& response, const wire::GetJobRequest& request) {
   response = wire::translate([&] { return coordinator_.jobs().details(request.job_id); });
+}
+
+void JobHandler::jobModel(wire::JobModelResponse& response, const wire::GetJobRequest& request) {
+  response = wire::translate([&] { return coordinator_.results().model(request.job_id); });
 }
 
 void JobHandler::explainJob(wire::ExplainJobResponse& response,

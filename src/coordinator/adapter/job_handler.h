@@ -18,6 +18,7 @@ class JobHandler : public virtual wire::CoordinatorServiceIf {
   void controlJob(wire::ControlJobResponse& response, const wire::ControlJobRequest& request) final;
   void listJobs(wire::ListJobsResponse& response, const wire::ListJobsRequest& request) final;
   void getJob(wire::GetJobResponse& response, const wire::GetJobRequest& request) final;
+  void jobModel(wire::JobModelResponse& response, const wire::GetJobRequest& request) final;
   void explainJob(wire::ExplainJobResponse& response, const wire::ExplainJobRequest& request) final;
   void jobLogs(wire::JobLogsResponse& response, const wire::JobLogsRequest& request) final;
   void jobPredictions(wire::JobPredictionsResponse& response,

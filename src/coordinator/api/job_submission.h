@@ -10,7 +10,6 @@
 #include "base/random_id.h"
 #include "coordinator/api/uploads.h"
 #include "coordinator/service/coordinator.h"
-#include "engine/plan/training_job.h"
 #include "protocol/specification_check.h"
 #include "wire/wire_convert.h"
 
@@ -57,33 +56,8 @@ void submit_job(Coordinator& coordinator,
                 const Submission& submission,
                 const JobSpecification& specification,
                 std::span<const Blob> blobs);
-/// Like submit_job(), and returns the job's id with its notes.
-[[nodiscard]] wire::JobAccepted submit_training(Coordinator& coordinator,
-                                                const Submission& submission,
-                                                const engine::TrainingJob& job);
 
-[[nodiscard]] engine::TrainingOptions training_options_in(const wire::TrainDataRequest& request);
-/// Returns the name under which to register the model, by default that of its file or folder.
-[[nodiscard]] std::string model_name_in(const wire::TrainDataRequest& request);
 /// Returns the column names of a table.
 [[nodiscard]] std::vector<std::string> names_in(const table::Table& table);
-
-/// The training and validation tables of a request, and the memory reserved for them.
-class StoredTables {
- public:
-  /// Waits for capacity. `uploads` must outlive this object. Throws as Uploads does.
-  StoredTables(Uploads& uploads, const std::string& caller, const wire::TrainDataRequest& request);
-
-  [[nodiscard]] engine::DataSet read(const table::ReadOptions& options) const;
-  /// Returns the file versions, for the model's lineage.
-  [[nodiscard]] std::vector<FileRef> inputs() const;
-  [[nodiscard]] Uploads::Reservation& reservation() { return reservation_; }
-
- private:
-  const Uploads& uploads_;
-  const FileManifest training_;
-  const FileManifest validation_;  // Has no name if there is none.
-  Uploads::Reservation reservation_;
-};
 
 }  // namespace gradmill::coordinator::web

@@ -45,9 +45,7 @@ ModelRows rows_of_shards(const Call& call,
   ModelRows rows;
   rows.is_held_out = !job.training().validation.empty();
   std::vector<BlobRef> shards = rows.is_held_out ? job.training().validation : job.shards;
-  // An ensemble lists the same shard for each fit.
-  shards.resize(
-      job.is_ensemble() && !rows.is_held_out ? 1 : std::min(shards.size(), kSampledShardsMax));
+  shards.resize(std::min(shards.size(), kSampledShardsMax));
   rows.reservation = std::make_unique<Uploads::Reservation>(
       call.backend.uploads, call.caller(), shards.front().bytes);
   const std::uint32_t rows_per_shard = kSampledRowsMax / static_cast<std::uint32_t>(shards.size());
@@ -85,23 +83,18 @@ wire::GetJobResponse training_job_of(const Call& call, const ModelVersion& versi
 
 ml::Scores evaluate_job(const Call& call, const wire::GetJobResponse& job, std::uint64_t rows_max) {
   Coordinator& coordinator = call.backend.coordinator;
-  const auto specification =
-      std::make_shared<const JobSpecification>(wire::specification_from(job.specification));
+  const job::TrainingOutputs outputs = coordinator.results().outputs(job.status.job_id);
+  require_input(outputs.has_model(), "the job has been replaced");
+  const auto& specification = outputs.specification;
   const std::vector<BlobRef>& validation = specification->training().validation;
   const Uploads::Reservation reservation(call.backend.uploads,
                                          call.caller(),
                                          validation.empty()
                                              ? specification->shards.front().bytes
                                              : validation.size() * validation.front().bytes);
-  evaluation::Measurement measurement(
-      specification,
-      [&](const BlobRef& shard) { return coordinator.blobs().get(shard); },
-      static_cast<std::uint32_t>(job.status.round),
-      coordinator.results().get_blob(wire::weights_ref(job.status)),
-      rows_max);
-  while (measurement.advance()) {
-  }
-  return measurement.scores();
+  const BlobLoader load = std::bind_front(&BlobRepository::get, &coordinator.blobs());
+  return evaluation::measure(*specification, job::select_members(outputs, load), load, {}, rows_max)
+      .scores;
 }
 
 ModelRows rows_of_model(const Call& call,
@@ -114,7 +107,7 @@ ModelRows rows_of_model(const Call& call,
     throw invalid_input("the model does not take table rows");
   }
   return rows_of_shards(
-      call, wire::specification_from(training_job_of(call, version).specification), signature);
+      call, decode_specification(training_job_of(call, version).specification), signature);
 }
 
 std::string input_text(const table::NumericInput& input, double value) {

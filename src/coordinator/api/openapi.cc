@@ -50,6 +50,8 @@ Json schema_of(const wire::TypeDescription& type,
     case Kind::kBytes:
       schema["contentEncoding"] = "base16";
       break;
+    case Kind::kJson:
+      return {{"type", "object"}, {"additionalProperties", true}};
     case Kind::kTime:
       schema["format"] = "date-time";
       break;

@@ -17,8 +17,7 @@ wire::Preparation Preparations::start(Work work) {
   };
   const std::lock_guard lock(mutex_);
   if (std::ranges::count_if(entries_, is_running) >= kRunningMax) {
-    throw Error(ErrorCode::kUnavailable,
-                "the coordinator is busy with other imports or feature extractions; try again");
+    throw Error(ErrorCode::kUnavailable, "the coordinator is busy with other imports; try again");
   }
   if (entries_.size() >= kRememberedMax) {
     entries_.erase(std::ranges::find_if_not(entries_, is_running));
@@ -48,15 +47,13 @@ wire::Preparation Preparations::status(const std::string& id) const {
 void Preparations::run(const Work& work,
                        const std::stop_token& stop,
                        wire::Preparation& published) {
-  const auto report = [&](const std::string& step, std::size_t items_done, std::size_t items) {
+  const auto report = [&](const std::string& step) {
     const std::lock_guard lock(mutex_);
     published.message = plain_line(step);
-    published.items_done = static_cast<std::int64_t>(items_done);
-    published.items = static_cast<std::int64_t>(items);
   };
   wire::Preparation result;
   try {
-    result = work({stop, report});
+    result.model = work({stop, report});
     result.state = wire::PreparationState::SUCCEEDED;
   } catch (const std::exception&) {
     result.message = plain_line(message_for_peers());
@@ -64,8 +61,6 @@ void Preparations::run(const Work& work,
   }
   const std::lock_guard lock(mutex_);
   result.preparation_id = published.preparation_id;
-  result.items = published.items;
-  result.items_done = published.items_done;
   published = result;
 }
 

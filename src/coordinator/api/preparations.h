@@ -15,15 +15,15 @@ namespace gradmill::coordinator::web {
 /// Lets a running preparation report its progress and notice a shutdown.
 struct PreparationContext {
   std::stop_token stop;
-  std::function<void(const std::string& step, std::size_t items_done, std::size_t items)> report;
+  std::function<void(const std::string& step)> report;
 };
 
 /// Runs each preparation on its own thread and remembers the most recent ones in memory. The
 /// destructor stops and joins the threads. Thread-safe.
 class Preparations {
  public:
-  /// Returns the fields of the result, or throws Error to fail the preparation.
-  using Work = std::function<wire::Preparation(const PreparationContext&)>;
+  /// Returns the new version as NAME@VERSION, or throws Error to fail the preparation.
+  using Work = std::function<std::string(const PreparationContext&)>;
 
   /// Returns the initial status. Throws Error(kUnavailable) if too many preparations are running.
   [[nodiscard]] wire::Preparation start(Work work);

@@ -141,9 +141,6 @@ nlohmann::ordered_json fields_of(Call& call, const wire::StructDescription& stru
     fields[name] = value;
   }
   gather_option_fields(structure, fields);
-  if (structure.name == "TrainHeadRequest" && fields.contains("training")) {
-    gather_option_fields(wire::describe<wire::TrainDataRequest>(), fields["training"]);
-  }
   return fields;
 }
 

@@ -55,6 +55,11 @@ program::CommandLine command_line() {
           "--nodes", "FILE", "compute_nodes.txt", "list of compute nodes, one host,port per line");
   program::add_store_options(line);
   program::add_cache_options(line);
+  line.option(
+      "--embedding-cache-size",
+      "SIZE",
+      "4GiB",
+      "disk space for the embeddings of training data, in GRADMILL_CACHE or ~/.cache/gradmill");
   line.option("--seaweedfs-filer",
               "URL",
               std::nullopt,
@@ -141,6 +146,8 @@ CoordinatorOptions read_options(const program::Arguments& arguments) {
   options.jobs_max = static_cast<std::uint32_t>(arguments.integer("--max-jobs", 1, kJobsMax));
   options.scheduler.running_jobs_max = arguments.integer("--max-running-jobs", 1, 1'000'000);
   options.cache = program::read_cache_options(arguments);
+  options.embedding_cache.bytes_max =
+      program::read_size_option(arguments, "--embedding-cache-size");
   read_detection(arguments, options);
   return options;
 }

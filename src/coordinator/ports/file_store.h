@@ -12,6 +12,7 @@
 #include "base/blob.h"
 #include "base/error.h"
 #include "base/plain_text.h"
+#include "protocol/file_content.h"
 #include "protocol/file_name.h"
 
 namespace gradmill::coordinator {
@@ -25,15 +26,6 @@ struct FileVersion {
 
   [[nodiscard]] FileRef ref() const { return {name, version}; }
   friend bool operator==(const FileVersion&, const FileVersion&) = default;
-};
-
-/// A byte range of a chunk. Several small files can share one chunk.
-struct FileExtent {
-  BlobRef chunk;
-  std::uint64_t offset = 0;
-  std::uint64_t bytes = 0;
-
-  friend bool operator==(const FileExtent&, const FileExtent&) = default;
 };
 
 /// A file version and its content.

@@ -105,8 +105,8 @@ struct NodeChanged {
   NodeId node = 0;
 };
 
-/// A job's kind has succeeded and its commits are durable. Prepare the model version to register
-/// with the success, if there is one, then call finalized().
+/// A job's kind has succeeded and its commits are durable. Assemble its model, if it has one,
+/// then call finalized().
 struct Finalize {
   std::string job;
 };

@@ -65,7 +65,7 @@ std::string describe_obstacle(const Run& run, const Member& node) {
     return "has too little memory: " + run.too_small.at(node.id);
   }
   if (run.lacks_runtime(node)) {
-    return describe_missing_runtime();
+    return describe_missing_runtime(node);
   }
   if (!run.is_eligible(node.id)) {
     return run.job->options.nodes.empty() ? "is assigned to another job" : "is excluded by --node";
@@ -111,7 +111,10 @@ void discount_provisioning_time(ClusterState& state, Duration elapsed) {
   }
 }
 
-std::string describe_missing_runtime() {
+std::string describe_missing_runtime(const Node& node) {
+  if (!node.hello.runtime.empty()) {
+    return "has another CPU type or runtime version than the job's embeddings";
+  }
   return fmt::format("cannot run pretrained models (run {} and restart it)", kInstallPretrained);
 }
 

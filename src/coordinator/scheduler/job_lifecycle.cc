@@ -12,6 +12,7 @@
 
 #include <fmt/format.h>
 
+#include "base/diagnostic.h"
 #include "base/number_text.h"
 #include "coordinator/scheduler/attempts.h"
 #include "job/planted.h"
@@ -29,7 +30,6 @@ std::uint64_t epoch_base(const ClusterState& state) { return (state.options.epoc
 
 JobEntry& add_job(ClusterState& state, StoredJob stored) {
   JobEntry& job = state.jobs.add(std::move(stored));
-  job.digest = job_digest(*job.definition.specification);
   job.revision += epoch_base(state);
   job.highest_attempt = planted("attempt-id-ignores-epoch") ? 0 : epoch_base(state);
   job.latest_summary = job.durable.summary;
@@ -153,7 +153,7 @@ void complete_transition(ClusterState& state, JobEntry& job) {
                    {.warning = job.state == JobState::kFailed,
                     .event = std::string(name_of(job.state)),
                     .reason = job.end.reason,
-                    .message = job.end.message});
+                    .message = decode_diagnostic(job.end.message).text()});
   if (has_ended(job.state)) {
     job.end_visible_ms = state.wall_ms(state.now);
     job.durable.entries.clear();
@@ -214,6 +214,7 @@ void submit_job(ClusterState& state, JobAdded submission) {
   submission.submitted_ms = state.wall_ms(state.now);
   StoredJob stored{
       submission.job, submission.definition, submission.options, submission.submitted_ms};
+  stored.digest = submission.digest;
   stored.durable.apply(submission.initial);
   JobEntry& job = add_job(state, std::move(stored));
   job.submit_ticket = job.last_ticket = state.outbox.save(std::move(submission));
@@ -253,8 +254,11 @@ void resize_batches(ClusterState& state, JobEntry& job, std::uint32_t rows) {
   }
 }
 
-void job_finalized(ClusterState& state, JobEntry& job) {
+void job_finalized(ClusterState& state, JobEntry& job, std::optional<job::Commit> last) {
   if (job.transition && job.transition->finalizing && !job.transition->ticket) {
+    if (last) {
+      save_commit(state, job, *std::move(last));
+    }
     save_transition(state, job);
   }
 }
@@ -268,6 +272,10 @@ void records_saved(ClusterState& state, std::uint64_t ticket) {
     --job.unsaved_commits;
     ++job.revision;
     job.durable.apply(saved.commit);
+    if (saved.commit.successor) {
+      job.definition = saved.commit.successor->definition;
+      state.outbox.log(job.id, {.event = "planned", .message = job.durable.summary.kind + " job"});
+    }
     if (saved.commit.report) {
       publish_round(state, job, std::move(*saved.commit.report));
     }
@@ -301,7 +309,13 @@ void apply_effects(ClusterState& state, Run& run, job::Effects effects) {
     state.outbox.send(Compute{run.id, std::move(computation), job.id});
   }
   for (job::Commit& commit : effects.commits) {
+    const bool ends_run = commit.successor.has_value();
     save_commit(state, job, std::move(commit));
+    if (ends_run) {  // The next run starts when the commit is durable.
+      state.unsettled.emplace(job.number, &job);
+      stop_run(state, run);
+      return;
+    }
   }
   run.timer = effects.timer.value_or(run.timer);
   state.wake_at(std::max(run.timer, state.now + Duration(1)));

@@ -15,7 +15,7 @@ void submit_job(ClusterState& state, JobAdded submission);
 void control_job(ClusterState& state, JobEntry& job, JobCommand command);
 void fail_job(ClusterState& state, JobEntry& job, const EndReason& why);
 void resize_batches(ClusterState& state, JobEntry& job, std::uint32_t rows);
-void job_finalized(ClusterState& state, JobEntry& job);
+void job_finalized(ClusterState& state, JobEntry& job, std::optional<job::Commit> last);
 void records_saved(ClusterState& state, std::uint64_t ticket);
 
 /// Passes an event to the run's kind and applies the effects.

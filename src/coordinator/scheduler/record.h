@@ -51,6 +51,7 @@ struct JobAdded {
   job::Commit initial{};
   std::shared_ptr<void> blob_pin{};  ///< Protects the inputs from garbage collection.
   std::int64_t submitted_ms = 0;     ///< Unix time; set by the scheduler.
+  Digest digest{};                   ///< Of the specification as it was submitted.
 };
 
 /// A job made progress.
@@ -180,6 +181,7 @@ struct StoredJob {
   NodeTallies tallies{};
   std::optional<QueryStatistics> statistics{};
   bool result_taken = false;
+  Digest digest{};  ///< See JobAdded.
 };
 
 /// A member as loaded from the store.

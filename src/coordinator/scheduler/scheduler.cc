@@ -157,8 +157,10 @@ Actions Scheduler::computation_failed(RunId run, const std::string& why, TimePoi
   });
 }
 
-Actions Scheduler::finalized(const std::string& id, TimePoint now) {
-  return state_->handle_job(id, now, [&](JobEntry& job) { job_finalized(*state_, job); });
+Actions Scheduler::finalized(const std::string& id,
+                             TimePoint now,
+                             const std::optional<job::Commit>& last) {
+  return state_->handle_job(id, now, [&](JobEntry& job) { job_finalized(*state_, job, last); });
 }
 
 void Scheduler::remove(const std::string& id) {

@@ -48,7 +48,10 @@ class Scheduler {
   [[nodiscard]] Actions set_batch_rows(const std::string& id, std::uint32_t rows, TimePoint now);
   [[nodiscard]] Actions computed(RunId run, const job::Continuation& continuation, TimePoint now);
   [[nodiscard]] Actions computation_failed(RunId run, const std::string& why, TimePoint now);
-  [[nodiscard]] Actions finalized(const std::string& id, TimePoint now);
+  /// Responds to Finalize. The commit `last` is saved before the job's success.
+  [[nodiscard]] Actions finalized(const std::string& id,
+                                  TimePoint now,
+                                  const std::optional<job::Commit>& last = {});
   /// Forgets a removable job. The caller has already made its JobRemoved durable.
   void remove(const std::string& id);
   /// Marks an ended job's result as fetched. Returns true if the caller should store ResultTaken.

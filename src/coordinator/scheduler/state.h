@@ -59,7 +59,10 @@ struct Run {
   }
   /// Returns whether the job runs a pretrained network and the node lacks the libraries for that.
   [[nodiscard]] bool lacks_runtime(const Node& node) const {
-    return job->definition.specification->runs_backbone() && node.hello.runtime.empty();
+    const JobSpecification& plan = *job->definition.specification;
+    return plan.runs_backbone() &&
+           (plan.source() != nullptr ? node.hello.runtime != plan.source()->runtime
+                                     : node.hello.runtime.empty());
   }
   /// Returns whether the node is eligible and neither backoff nor its breaker excludes it.
   [[nodiscard]] bool can_use(const Member& node, TimePoint now) const {

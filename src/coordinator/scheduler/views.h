@@ -24,7 +24,6 @@ using JobNumber = std::uint64_t;
 /// A job. Its `durable` and `rounds`, and a pause, resumption or end, change only once saved.
 struct Job : StoredJob {
   JobNumber number = 0;
-  Digest digest{};                      ///< Of the specification.
   std::uint64_t revision = 1;           ///< Increases with every change that a follower can see.
   std::uint64_t submit_ticket = 0;      ///< Of its JobAdded; 0 if the job was restored.
   std::uint64_t last_ticket = 0;        ///< Of its latest record; 0 if there is none.

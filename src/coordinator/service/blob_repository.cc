@@ -48,6 +48,13 @@ Blob BlobRepository::load_input(const BlobRef& ref) {
   return *std::move(found);
 }
 
+BlobPin BlobRepository::store_input(const Blob& content) try {
+  return put(content);
+} catch (const Error& error) {
+  log_failure("blob_not_stored", error);
+  throw Error(ErrorCode::kUnavailable, error.what());
+}
+
 std::optional<Blob> BlobRepository::find_cached(const BlobRef& ref) {
   std::optional<Blob> cached = cache_.find(ref.digest);
   if (!cached || cached->ref != ref) {

@@ -40,6 +40,9 @@ class BlobRepository {
   /// of the store as Error(kUnavailable), so that the job waits for the store to recover.
   [[nodiscard]] Blob load_input(const BlobRef& ref);
 
+  /// Like put(), for running jobs. It reports errors like load_input().
+  [[nodiscard]] BlobPin store_input(const Blob& content);
+
   /// See JobStore::pin_blobs().
   [[nodiscard]] BlobPin pin(std::span<const BlobRef> refs) { return store_.pin_blobs(refs); }
   /// See JobStore::missing_blobs().

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "engine/pipeline/preparer.h"
 #include "job/kinds.h"
 #include "wire/description.h"
 
@@ -52,7 +53,7 @@ Coordinator::Coordinator(const CoordinatorOptions& options,
       computations_(scheduler_, input_loader()),
       submissions_(scheduler_, calls_, blobs_, durable_registry_, options.jobs_max),
       jobs_(scheduler_, calls_, store, blobs_, models_, job_recorders_),
-      results_(scheduler_, journal_, blobs_, durable_registry_),
+      results_(scheduler_, journal_, store, blobs_, durable_registry_),
       removal_(scheduler_, calls_, store, collector_, job_recorders_, options.scheduler.retention),
       membership_(scheduler_, calls_, sessions_, stored_.coordinator, durable_registry_) {
   std::vector<StoredNode> members;
@@ -80,10 +81,13 @@ job::BlobLoader Coordinator::input_loader() {
 }
 
 KindFactory Coordinator::kind_factory() {
-  return [this](const job::Definition& definition, const job::DurableState& state) {
-    auto rows = std::make_shared<evaluation::ValidationRows>(
-        definition.specification, input_loader(), validation_cache_);
-    return job::make_kind(definition, state, job::make_validator(std::move(rows)));
+  const auto preparer = engine::make_preparer(
+      options_.embedding_cache, std::bind_front(&BlobRepository::store_input, &blobs_));
+  return [this, preparer](const job::Definition& definition, const job::DurableState& state) {
+    return job::make_kind(
+        definition,
+        state,
+        {job::make_validator(definition, input_loader(), validation_cache_), preparer});
   };
 }
 

@@ -32,6 +32,7 @@
 #include "coordinator/service/statistics/task_timer.h"
 #include "coordinator/service/submissions.h"
 #include "coordinator/service/work_listener.h"
+#include "engine/embed/embedding_cache.h"
 #include "model/evaluation/validation_rows.h"
 
 namespace gradmill::coordinator {
@@ -41,6 +42,7 @@ struct CoordinatorOptions {
   std::chrono::milliseconds heartbeat_interval{1000};
   CacheOptions cache{};
   std::uint32_t jobs_max = 1000;  ///< The maximum number of unfinished jobs.
+  engine::EmbeddingCacheOptions embedding_cache{};
 };
 
 /// Owns the service's components and their threads. Passes node events to the scheduler, and the

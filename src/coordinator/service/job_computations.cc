@@ -25,27 +25,8 @@ namespace {
 // Even on a small machine, a few long validations must leave threads for other jobs.
 constexpr unsigned kComputeThreadsMin = 8;
 constexpr unsigned kComputeThreadsMax = 16;
+constexpr unsigned kDataThreads = 4;
 constexpr std::chrono::milliseconds kComputeRetryDelay{100};
-
-/// Copies what a job's model version is built from. Returns nullopt if it registers no model.
-std::optional<TrainedJob> trained_job_of(const Job& job) {
-  if (!registers_model(job)) {
-    return std::nullopt;
-  }
-  const job::Summary& summary = job.durable.summary;
-  TrainedJob trained{.job = job.id,
-                     .model = job.options.model,
-                     .specification = job.definition.specification,
-                     .round = summary.best_round > 0 ? summary.best_round : summary.round,
-                     .weights = job.durable.outputs.at(job::kWeightsOutput),
-                     .inputs = job.options.inputs};
-  for (const RoundReport& round : job.rounds) {
-    if (round.validation_error) {
-      trained.errors.push_back({round.round, *round.validation_error});
-    }
-  }
-  return trained;
-}
 
 }  // namespace
 
@@ -76,14 +57,16 @@ class JobComputations::Pool {
 JobComputations::JobComputations(SharedScheduler& scheduler, job::BlobLoader load)
     : scheduler_(scheduler),
       load_(std::move(load)),
-      pool_(std::make_unique<Pool>(std::clamp(
-          std::thread::hardware_concurrency(), kComputeThreadsMin, kComputeThreadsMax))) {}
+      pool_(std::make_unique<Pool>(
+          std::clamp(std::thread::hardware_concurrency(), kComputeThreadsMin, kComputeThreadsMax))),
+      data_pool_(std::make_unique<Pool>(kDataThreads)) {}
 
 JobComputations::~JobComputations() = default;
 
 void JobComputations::start(Compute action) {
   const std::stop_token token = runs_[action.run].get_token();
-  pool_->post([this, token, queued = std::move(action)] { run(queued, token); });
+  Pool& pool = action.computation.reads_data ? *data_pool_ : *pool_;
+  pool.post([this, token, queued = std::move(action)] { run(queued, token); });
 }
 
 void JobComputations::run(const Compute& action, const std::stop_token& token) {
@@ -112,29 +95,33 @@ void JobComputations::cancel(RunId id) {
 
 void JobComputations::finalize(const Job& job) {
   const std::stop_token token = finalizations_[job.id].stop.get_token();
-  pool_->post([this, token, id = job.id, trained = trained_job_of(job)] {
-    run_finalization(id, trained, token);
-  });
+  if (job.definition.specification->is_training()) {
+    pool_->post([this, token, job] { assemble(job, token); });
+  } else {
+    pool_->post([this, token, id = job.id] {
+      report(token, [&](TimePoint now) { return scheduler_->finalized(id, now); });
+    });
+  }
 }
 
-void JobComputations::run_finalization(const std::string& id,
-                                       const std::optional<TrainedJob>& trained,
-                                       const std::stop_token& token) {
-  std::optional<ModelAdded> version;
-  try {
-    if (trained) {
-      run_with_retries(id, token, [&] { version = trained_version(*trained, load_, token); });
-    }
-  } catch (const std::exception& error) {  // The job still succeeds: its weights are durable.
-    log_event({.level = LogLevel::kWarning,
-               .event = "model_not_registered",
-               .fields = {{"job", id}},
-               .message = error.what()});
-  }
-  report(token, [&](TimePoint now) {
-    finalizations_.at(id).version = std::move(version);
-    return scheduler_->finalized(id, now);
+void JobComputations::assemble(const Job& job, const std::stop_token& token) try {
+  run_with_retries(job.id, token, [&] {
+    // An unregistered model is the same file as one that is trained in process.
+    const job::TrainingOutputs outputs(
+        registers_model(job) ? job.id : "", job.definition, job.durable, job.rounds);
+    const job::AssembledModel model = job::assemble_model(outputs, load_, token);
+    const ModelAdded added = trained_version(outputs, model, job.options, job.digest);
+    const job::Commit last = job::model_commit(job.durable.summary, model, added.file);
+    report(token, [&](TimePoint now) {
+      if (registers_model(job)) {
+        finalizations_.at(job.id).version = added;
+      }
+      return scheduler_->finalized(job.id, now, last);
+    });
   });
+} catch (const std::exception&) {
+  const EndReason why = {"internal", "the model cannot be assembled: " + message_for_peers()};
+  report(token, [&](TimePoint now) { return scheduler_->fail(job.id, why, now); });
 }
 
 void JobComputations::attach_version(StateChanged& change) {
@@ -165,6 +152,7 @@ void JobComputations::stop() {
     }
   }
   pool_->join();
+  data_pool_->join();
 }
 
 void JobComputations::run_with_retries(const std::string& id,

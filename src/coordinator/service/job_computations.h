@@ -1,4 +1,5 @@
-// The work that the coordinator itself does for jobs: aggregation, validation and model files.
+// The work that the coordinator itself does for jobs: reading, aggregation, validation and
+// assembly.
 #pragma once
 
 #include <functional>
@@ -32,7 +33,7 @@ class JobComputations {
   /// Interrupts a run's computations and discards their results.
   void cancel(RunId id);
 
-  /// Builds the job's model version, if it registers one, and then calls Scheduler::finalized().
+  /// Assembles the job's model, if it has one, and then calls Scheduler::finalized().
   void finalize(const Job& job);
   /// Ends a job's finalization, and attaches the model version if `change` records the success.
   void attach_version(StateChanged& change);
@@ -50,9 +51,7 @@ class JobComputations {
     std::optional<ModelAdded> version;
   };
 
-  void run_finalization(const std::string& id,
-                        const std::optional<TrainedJob>& trained,
-                        const std::stop_token& token);
+  void assemble(const Job& job, const std::stop_token& token);
   /// Calls `work` until it no longer throws Error(kUnavailable) or `token` requests a stop. Fails
   /// the job after InputLost; other exceptions propagate.
   void run_with_retries(const std::string& id,
@@ -66,6 +65,7 @@ class JobComputations {
   std::map<RunId, std::stop_source> runs_;
   std::map<std::string, Finalization> finalizations_;  // By job.
   const std::unique_ptr<Pool> pool_;
+  const std::unique_ptr<Pool> data_pool_;  // See job::Computation::reads_data.
 };
 
 }  // namespace gradmill::coordinator

@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 
 #include "base/error.h"
+#include "engine/pipeline/preparer.h"
 #include "ml/network/task.h"
 #include "ml/train_shard.h"
 #include "ml/training/server_optimizer.h"
@@ -28,29 +29,26 @@ formats::ShardView validated_shard(const std::string& what, const Blob& content)
   return formats::view_shard(*content.bytes);
 }
 
-/// Checks a shard against the topology and returns its row count. Its labels must be below
+/// Checks a shard against the problem and returns its row count. Its labels must be below
 /// `labels`.
 std::uint64_t checked_rows(const std::string& what,
                            const BlobRef& ref,
-                           const ml::TrainingConfig& rule,
+                           const ml::Problem& problem,
                            std::uint32_t labels,
                            const BlobLoader& load) {
   const Blob content = load(ref);
   const formats::ShardView shard = validated_shard(what, content);
-  if (shard.features != ml::row_width(rule)) {
-    throw invalid_input(fmt::format(
-        "{} has {} features; the job has {}", what, shard.features, ml::row_width(rule)));
+  if (shard.features != problem.row_width) {
+    throw invalid_input(
+        fmt::format("{} has {} features; the job has {}", what, shard.features, problem.row_width));
   }
-  if (const std::uint32_t targets = ml::regression_target_count(rule.objective, rule.topology);
-      shard.target_count != targets) {
+  if (const std::uint32_t targets = problem.target_count(); shard.target_count != targets) {
     throw invalid_input(fmt::format(
         "{} has {} regression targets per row; the job has {}", what, shard.target_count, targets));
   }
-  if (ml::has_classes(rule.objective) && shard.classes > labels) {
-    throw invalid_input(fmt::format("{} has label {}; the job has {} classes",
-                                    what,
-                                    shard.classes - 1,
-                                    rule.topology.classes()));
+  if (ml::has_classes(problem.objective) && shard.classes > labels) {
+    throw invalid_input(fmt::format(
+        "{} has label {}; the job has {} classes", what, shard.classes - 1, problem.outputs));
   }
   return shard.rows;
 }
@@ -105,36 +103,26 @@ std::vector<std::uint64_t> checked_rows(const PredictionPlan& plan,
 
 /// Checks a training job's shards, including those for validation, and returns the row counts of
 /// the training shards.
-std::vector<std::uint64_t> checked_rows(const TrainingPlan& plan,
-                                        const std::vector<BlobRef>& shards,
+std::vector<std::uint64_t> checked_rows(const JobSpecification& specification,
                                         const BlobLoader& load) {
-  const std::uint32_t classes = plan.rule.topology.classes();
+  const TrainingPlan& plan = specification.training();
+  const ml::LearnerPtr learner = specification.learner();
+  const std::uint32_t classes = learner->problem().outputs;
   std::vector<std::uint64_t> rows;
-  for (std::size_t n = 0; n < shards.size(); ++n) {
-    rows.push_back(
-        n > 0 && shards[n] == shards[n - 1]
-            ? rows.back()
-            : checked_rows(fmt::format("shard {}", n + 1), shards[n], plan.rule, classes, load));
-    if (rows.back() < plan.rule.members) {
-      throw invalid_input("an ensemble needs at least one row per member");
-    }
+  for (const BlobRef& shard : specification.shards) {
+    rows.push_back(checked_rows(
+        fmt::format("shard {}", rows.size() + 1), shard, learner->problem(), classes, load));
+    require_input(rows.back() >= learner->folds(), "an ensemble needs at least one row per member");
   }
   for (std::size_t n = 0; n < plan.validation.size(); ++n) {
     // The extra label marks classes that do not occur in the training data.
     checked_rows(fmt::format("validation shard {}", n + 1),
                  plan.validation[n],
-                 plan.rule,
+                 learner->problem(),
                  classes + 1,
                  load);
   }
   return rows;
-}
-
-/// Checks a network job's fit and data, and returns the row count of its only shard.
-std::vector<std::uint64_t> checked_rows(const NetworkPlan& plan,
-                                        const std::vector<BlobRef>& shards,
-                                        const BlobLoader& load) {
-  return {ml::check_network_task(*load(shards.front()).bytes, *load(plan.fit).bytes)};
 }
 
 /// Rejects a head that does not fit its backbone before it is trained, instead of afterwards.
@@ -149,22 +137,13 @@ void check_head_fits(const JobSpecification& specification, const BlobLoader& lo
   }
 }
 
-Blob first_weights(const JobSpecification& specification, const BlobLoader& load) {
-  if (!specification.is_training()) {
-    return specification.network() != nullptr ? load(specification.network()->fit) : Blob{};
+void check_initial_weights(const ml::Learner& learner, std::string_view weights) {
+  const std::size_t count = std::max(1U, learner.folds());
+  const std::size_t bytes = weights.size() / count;
+  for (std::size_t n = 0; n < count; ++n) {
+    require_input(learner.accepts(weights.substr(n * bytes, bytes)),
+                  "the initial weights are not finite, or do not match the topology");
   }
-  const TrainingPlan& plan = specification.training();
-  if (plan.is_ensemble() && !plan.records_fits) {
-    throw invalid_input("an ensemble requires a portfolio");
-  }
-  if (!plan.initial_weights) {
-    return plan.is_ensemble() ? Blob{} : make_blob(ml::initial_parameter_bytes(plan.rule));
-  }
-  Blob weights = load(*plan.initial_weights);
-  if (!ml::all_finite(*weights.bytes, plan.rule.precision)) {
-    throw invalid_input("the initial weights are not finite");
-  }
-  return weights;
 }
 
 }  // namespace
@@ -173,14 +152,24 @@ JobAdded admit_job(const std::string& id,
                    const std::shared_ptr<const JobSpecification>& specification,
                    const BlobLoader& load) {
   check_job_id(id);
+  std::vector<std::uint64_t> rows;
   if (specification->is_training()) {
     check_head_fits(*specification, load);
+    rows = checked_rows(*specification, load);
+    if (const std::optional<BlobRef>& weights = specification->training().initial_weights) {
+      check_initial_weights(*specification->learner(), *load(*weights).bytes);
+    }
+  } else if (const PredictionPlan* const plan = specification->prediction()) {
+    rows = checked_rows(*plan, specification->shards, load);
+  } else if (const NetworkPlan* const network = specification->network()) {
+    rows = {ml::check_network_task(*load(specification->shards.front()).bytes,
+                                   *load(network->fit).bytes)};
+  } else {
+    engine::check_source(*specification, load);
   }
-  const auto check_shards = [&](const auto& plan) {
-    return checked_rows(plan, specification->shards, load);
-  };
-  JobAdded added{id, {specification, std::visit(check_shards, specification->plan)}};
-  added.initial = job::initial_commit(added.definition, first_weights(*specification, load));
+  JobAdded added{id, {specification, std::move(rows)}};
+  added.initial = job::initial_commit(added.definition, load);
+  added.digest = job_digest(*specification);
   return added;
 }
 

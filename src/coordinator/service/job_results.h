@@ -3,10 +3,14 @@
 
 #include <string>
 
+#include <wire/coordinator_types.h>
+
+#include "base/lru_cache.h"
 #include "coordinator/service/blob_repository.h"
 #include "coordinator/service/durable_registry.h"
 #include "coordinator/service/journal.h"
 #include "coordinator/service/shared_scheduler.h"
+#include "job/assembly.h"
 
 namespace gradmill::coordinator {
 
@@ -16,15 +20,28 @@ class JobResults {
   /// The arguments must outlive this object.
   JobResults(SharedScheduler& scheduler,
              Journal& journal,
+             JobStore& store,
              BlobRepository& blobs,
              DurableRegistry& models)
-      : scheduler_(scheduler), journal_(journal), blobs_(blobs), durable_registry_(models) {}
+      : scheduler_(scheduler),
+        journal_(journal),
+        store_(store),
+        blobs_(blobs),
+        durable_registry_(models) {}
+
+  /// Returns what a training job has committed, with the validation error of its model only. Throws
+  /// Error(kNotFound) for an unknown job.
+  [[nodiscard]] job::TrainingOutputs outputs(const std::string& id);
+
+  /// Returns the model of a job, for get_blob(). It assembles a partial model unless the job has
+  /// succeeded. Throws Error(kNotFound) if there is none.
+  [[nodiscard]] wire::JobModelResponse model(const std::string& id);
 
   /// Returns any stored blob, including training data. Throws Error(kNotFound).
   [[nodiscard]] Blob get_blob(const BlobRef& ref);
-  /// Returns whether the blob is a registered model file or a job's current weights.
+  /// Returns whether the blob is a registered model file or a job's result.
   [[nodiscard]] bool is_result(const BlobRef& ref);
-  /// Records a complete download. An ended job with these weights is among the first to expire.
+  /// Records a complete download. An ended job with this result is among the first to expire.
   void note_taken(const BlobRef& ref);
   /// Records that all of a job's predictions were fetched, with the same effect.
   void note_taken(const std::string& job);
@@ -35,8 +52,16 @@ class JobResults {
 
   SharedScheduler& scheduler_;
   Journal& journal_;
+  JobStore& store_;
   BlobRepository& blobs_;
   DurableRegistry& durable_registry_;
+
+  struct PartialModel {
+    std::string job;
+    Blob file;
+  };
+  LruCache<BlobRef, PartialModel> partial_models_{std::uint64_t{64}
+                                                  << 20U};  // Awaiting their download.
 };
 
 }  // namespace gradmill::coordinator

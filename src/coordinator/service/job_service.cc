@@ -96,10 +96,6 @@ wire::JobStatus JobService::status_of(const Job& job,
   if (const std::string version = models_.registered(job); !version.empty()) {
     status.__set_registered(version);
     status.champion = models_.champion_of(job.options.model);
-    if (const std::shared_ptr<const ModelVersion> made = models_.find(version)) {
-      status.metrics = made->lineage.metrics;
-      wire::set_quality_warning(status, made->lineage.warning);
-    }
   }
   return status;
 }
@@ -206,7 +202,13 @@ wire::GetJobResponse JobService::details(const std::string& id) {
     details.nodes = job.options.nodes;
     specification = job.definition.specification;
   }
-  details.specification = wire::to_wire(*specification);
+  details.specification = encode_specification(*specification);
+  // The largest specifications leave no space for the tallies of thousands of nodes.
+  const std::vector<wire::NodeReport> nodes = std::exchange(details.status.nodes, {});
+  wire::ResponseBudget rest;
+  if (rest.take(details)) {
+    static_cast<void>(wire::fill(details.status.nodes, rest, nodes, 0));
+  }
   return details;
 }
 

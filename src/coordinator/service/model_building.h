@@ -4,13 +4,13 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
-#include <stop_token>
 #include <string>
 #include <vector>
 
 #include "base/blob.h"
 #include "coordinator/registry/model.h"
 #include "coordinator/scheduler/record.h"
+#include "job/assembly.h"
 #include "protocol/job_specification.h"
 
 namespace gradmill::coordinator {
@@ -20,23 +20,15 @@ namespace gradmill::coordinator {
   return !job.options.model.empty() && job.definition.specification->prediction() == nullptr;
 }
 
-/// The result of a training job.
-struct TrainedJob {
-  std::string job;
-  std::string model;
-  std::shared_ptr<const JobSpecification> specification;
-  std::uint32_t round = 0;  ///< The round that produced `weights`.
-  BlobRef weights;
-  std::vector<RoundError> errors{};  ///< One per validated round, in order.
-  std::vector<FileRef> inputs{};     ///< The stored files that the data came from.
-};
+/// Serialises a model as a safetensors file.
+[[nodiscard]] Blob model_blob(const formats::ModelFile& model);
 
-/// Evaluates a job's weights on its validation data, and builds the same model file as a client
-/// would. The version has no number or creation time yet. Returns nullopt if `stop` interrupts the
-/// evaluation. Errors of `load` propagate.
-[[nodiscard]] std::optional<ModelAdded> trained_version(const TrainedJob& trained,
-                                                        const job::BlobLoader& load,
-                                                        const std::stop_token& stop);
+/// Describes the model of a job, whose submitted specification had `job_digest`. The version has no
+/// number or creation time yet.
+[[nodiscard]] ModelAdded trained_version(const job::TrainingOutputs& outputs,
+                                         const job::AssembledModel& model,
+                                         const SubmitOptions& options,
+                                         const Digest& job_digest);
 
 /// Builds an unnumbered version from a model file. Throws Error(kInvalidInput) if the file is
 /// malformed or does not name its activation function.

@@ -4,9 +4,9 @@
 #include <bit>
 #include <cstdint>
 
+#include "ml/config_names.h"
 #include "ml/hyperparameters.h"
 #include "protocol/model_name.h"
-#include "protocol/rule_names.h"
 #include "wire/diagnostic_convert.h"
 #include "wire/file_convert.h"
 #include "wire/prediction_convert.h"

@@ -7,7 +7,9 @@
 #include <span>
 #include <utility>
 
+#include "base/diagnostic.h"
 #include "ml/metrics/metric.h"
+#include "wire/diagnostic_convert.h"
 #include "wire/scheduling_convert.h"
 #include "wire/status_convert.h"
 #include "wire/task_convert.h"
@@ -39,6 +41,16 @@ wire::PredictionStatus report_prediction(const PredictionPlan& plan, const job::
   return report;
 }
 
+const char* stage_of(const Job& job) {
+  const job::Summary& summary = job.durable.summary;
+  if (job.definition.specification->source() == nullptr) {
+    return job.definition.specification->prediction() == nullptr ? "fitting" : "";
+  }
+  return summary.items == 0                   ? "reading"
+         : summary.items_done < summary.items ? "embedding"
+                                              : "encoding";
+}
+
 /// Fills the fields that JobStatus and JobSummary have in common.
 template <class Report>
 Report report_job(const Job& job) {
@@ -46,6 +58,9 @@ Report report_job(const Job& job) {
   Report report;
   report.job_id = job.id;
   report.kind = summary.kind;
+  report.stage = stage_of(job);
+  report.items = static_cast<std::int64_t>(summary.items);
+  report.items_done = static_cast<std::int64_t>(summary.items_done);
   report.state = wire::to_wire(job.state);
   report.round = static_cast<std::int32_t>(summary.round);
   report.rounds = static_cast<std::int32_t>(summary.rounds);
@@ -61,7 +76,7 @@ Report report_job(const Job& job) {
         static_cast<double>(std::max<std::int64_t>(job.ended_ms - job.submitted_ms, 0)) / 1000);
   }
   report.reason = job.end.reason;
-  report.message = job.end.message;
+  report.message = decode_diagnostic(job.end.message).text();
   return report;
 }
 
@@ -144,7 +159,7 @@ double job_progress(const Job& job, const JobActivity& activity) {
   if (job.state == JobState::kSucceeded) {
     return 1;  // Also after early stopping.
   }
-  if (job.definition.specification->is_ensemble()) {
+  if (job.definition.specification->ensemble() != nullptr) {
     return ensemble_progress(summary, activity.fits);
   }
   if (job.definition.specification->network() != nullptr && !activity.fits.empty()) {
@@ -159,7 +174,9 @@ double job_progress(const Job& job, const JobActivity& activity) {
 
 std::optional<BlobRef> result_weights(const Job& job) {
   const auto found = job.durable.outputs.find(job::kWeightsOutput);
-  if (job.definition.specification->prediction() != nullptr || found == job.durable.outputs.end()) {
+  const JobSpecification& specification = *job.definition.specification;
+  if ((specification.rounds() == nullptr && specification.network() == nullptr) ||
+      found == job.durable.outputs.end()) {
     return std::nullopt;
   }
   return found->second;
@@ -194,13 +211,17 @@ wire::JobStatus report_status(const Job& job,
   if (const std::uint32_t best = job.durable.summary.best_round; best > 0) {
     report.__set_best_round(static_cast<std::int32_t>(best));
   }
+  const job::Summary& summary = job.durable.summary;
   if (const std::optional<BlobRef> weights = result_weights(job)) {
-    const std::optional<Digest>& selected = job.durable.summary.parameters;
-    report.__set_parameters_sha256(wire::to_wire(selected.value_or(weights->digest)));
-    if (selected) {
-      report.__set_fits_sha256(wire::to_wire(weights->digest));
-    }
+    report.__set_parameters_sha256(wire::to_wire(weights->digest));
     report.parameters_bytes = static_cast<std::int64_t>(weights->bytes);
+  } else if (summary.parameters) {
+    report.__set_parameters_sha256(wire::to_wire(*summary.parameters));
+  }
+  report.metrics = summary.metrics;
+  wire::set_quality_warning(report, summary.quality_warning);
+  if (job.state == JobState::kFailed) {
+    report.__set_cause(wire::to_wire(decode_diagnostic(job.end.message)));
   }
   const std::vector<std::pair<std::string, NodeTally>> nodes(tallies.begin(), tallies.end());
   static_cast<void>(wire::fill(report.nodes, budget, nodes, 0, report_tally));
@@ -230,7 +251,7 @@ wire::JobSummary summarize(const Job& job, SchedulingMode scheduling) {
   summary.weight = static_cast<std::int32_t>(job.options.priority.weight);
   summary.scheduling = wire::to_wire(scheduling);
   if (const std::optional<double> error = job.durable.summary.validation_error) {
-    const ml::Objective objective = job.definition.specification->training().rule.objective;
+    const ml::Objective objective = job.definition.specification->objective();
     summary.__set_validation_error(*error);
     summary.metric.emplace(metric_by_name("", objective).name, *error);
   }

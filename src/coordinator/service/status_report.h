@@ -15,7 +15,8 @@
 
 namespace gradmill::coordinator {
 
-/// Returns a training job's durable weights: those of its last or its best round.
+/// Returns the durable weights of a job that trains one network: those of its last or its best
+/// round.
 [[nodiscard]] std::optional<BlobRef> result_weights(const Job& job);
 
 /// Returns how many round reports the response to `query` includes. The number is capped to keep

@@ -49,21 +49,30 @@ void check_nodes_exist(const NodeFilter& filter, const Scheduler& scheduler) {
   }
 }
 
-/// Throws if the job may use some live nodes, but none of them can run pretrained models.
-void check_runtime_exists(const NodeFilter& filter, const Scheduler& scheduler) {
-  std::vector<const Node*> nodes = scheduler.nodes();
-  std::erase_if(nodes, [&](const Node* node) {
-    return node->state != NodeState::kAlive ||
-           !allows_node(filter, node->hello.name, node->address);
-  });
-  if (!nodes.empty() &&
-      std::ranges::all_of(nodes, [](const Node* node) { return node->hello.runtime.empty(); })) {
-    throw Error(
-        ErrorCode::kFailed,
-        fmt::format("no {}node can run pretrained models; run {} on the nodes and restart them",
-                    filter.empty() ? "" : "selected ",
-                    kInstallPretrained));
+/// Counts the live nodes that a job may use, by runtime.
+std::map<std::string, int> count_runtimes(const NodeFilter& filter, const Scheduler& scheduler) {
+  std::map<std::string, int> counts;
+  for (const Node* const node : scheduler.nodes()) {
+    if (node->state == NodeState::kAlive && allows_node(filter, node->hello.name, node->address)) {
+      ++counts[node->hello.runtime];
+    }
   }
+  return counts;
+}
+
+/// Returns the runtime that most of these nodes have. Throws if none can run pretrained models.
+std::string most_common_runtime(const NodeFilter& filter, const Scheduler& scheduler) {
+  std::map<std::string, int> counts = count_runtimes(filter, scheduler);
+  counts.erase("");
+  if (counts.empty()) {
+    throw Error(ErrorCode::kFailed,
+                fmt::format("no {}node can run pretrained models; run {} on the nodes and restart "
+                            "them (with autoscaling, set --min-nodes 1)",
+                            filter.empty() ? "" : "selected ",
+                            kInstallPretrained));
+  }
+  return std::ranges::max_element(counts, {}, [](const auto& entry) { return entry.second; })
+      ->first;
 }
 
 bool has_options(const Job& job, const SubmitOptions& options) {
@@ -83,7 +92,7 @@ std::vector<Digest> Submissions::submit(const std::string& id,
   check_specification(specification);
   evaluation::check_model_fits_file(specification);
   check_submit_options(options, specification);
-  const auto shared = std::make_shared<const JobSpecification>(specification);
+  const auto shared = std::make_shared<JobSpecification>(specification);
   const std::vector<BlobRef> blobs = shared->blobs();
   const auto submitted = [&] {
     return calls_.accepted_at(call) || has_job(id, specification, options);
@@ -98,8 +107,13 @@ std::vector<Digest> Submissions::submit(const std::string& id,
       return {};
     }
     check_nodes_exist(options.nodes, *scheduler_);
-    if (specification.runs_backbone()) {
-      check_runtime_exists(options.nodes, *scheduler_);
+    if (auto* const source = std::get_if<SourcePlan>(&shared->plan);
+        source != nullptr && source->backbone) {
+      source->runtime = most_common_runtime(options.nodes, *scheduler_);
+    } else if (specification.runs_backbone() &&
+               !count_runtimes(options.nodes, *scheduler_).empty()) {
+      most_common_runtime(options.nodes,
+                          *scheduler_);  // A prediction job may wait for a first node.
     }
     check_job_limit();
   }
@@ -136,6 +150,11 @@ std::vector<Digest> Submissions::submit(const std::string& id,
   calls_.await_durable(lock, id);
   calls_.store_key(call);
   return {};
+}
+
+void Submissions::check_runtime() {
+  const std::unique_lock lock = scheduler_.lock();
+  most_common_runtime({}, *scheduler_);
 }
 
 bool Submissions::has_taken(const std::string& id, const std::string& call) {

@@ -44,6 +44,9 @@ class Submissions {
   /// specification.
   [[nodiscard]] bool has_taken(const std::string& id, const std::string& call);
 
+  /// Throws Error(kFailed), with the install command, if no live node can compute embeddings.
+  void check_runtime();
+
  private:
   /// Returns whether this job exists. Throws Error(kInvalidInput) if its id belongs to a different
   /// job. Requires the lock.

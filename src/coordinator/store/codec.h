@@ -45,7 +45,4 @@ template <class T>
   return Codec<T>::decode(text);
 }
 
-/// The inverse of Digest::hex().
-[[nodiscard]] std::optional<Digest> parse_digest(std::string_view hex);
-
 }  // namespace gradmill::coordinator::storage

@@ -22,6 +22,9 @@ void for_each_blob(auto& commit, const auto& visit) {
 
 void fold_into(FoldedCommits& folded, const std::string& id, const job::Commit& next) {
   job::Commit& total = folded.by_job[id];
+  if (next.successor) {
+    total = next;
+  }
   total.summary = next.summary;
   for (const auto& [key, entry] : next.entries) {
     total.entries[key] = entry;

@@ -81,6 +81,9 @@ class RecordWriter {
     if (const auto found = commits_.by_job.find(id); found != commits_.by_job.end()) {
       const job::Commit& commit = found->second;
       job.progress.summary = commit.summary;
+      if (commit.successor) {
+        replace_definition(id, commit.successor->definition);
+      }
       for (const auto& [key, entry] : commit.entries) {
         replace_entry(id, key, entry);
       }
@@ -93,6 +96,19 @@ class RecordWriter {
       superseded_.merge(take_references(sql_, owner::kEntry + id));
     }
     schema::kProgress.put(sql_, {id, 0, serialize(job.progress)});
+  }
+
+  void replace_definition(const std::string& id, const job::Definition& definition) {
+    schema::kEntries.remove(sql_, id);
+    schema::kOutputs.remove(sql_, id);
+    for (const char* const prefix : owner::kOfJobs) {
+      superseded_.merge(take_references(sql_, prefix + id));
+    }
+    const Document row = schema::kJobs.range(sql_, id).at(0);
+    auto added = deserialize<JobAdded>(row.content);
+    added.definition = definition;
+    schema::kJobs.put(sql_, {id, row.number, serialize(added)});
+    add_references(sql_, owner::kInput + id, definition.specification->stored_blobs());
   }
 
   void replace_entry(const std::string& id,

@@ -7,6 +7,7 @@
 #include "base/number.h"
 #include "base/utc_time.h"
 #include "coordinator/store/codec.h"
+#include "coordinator/store/job_upgrade.h"
 #include "coordinator/store/record_writer.h"
 #include "coordinator/store/sql/schema.h"
 #include "ml/kernel/kernels.h"
@@ -48,6 +49,7 @@ class StateLoader {
   void update_settings(std::uint32_t keep_jobs) {
     const PooledConnection sql = backend_.database->begin_write();
     check_kernel(*sql);
+    upgrade_jobs(*sql);
     const auto setting = [&](const char* name) {
       return schema::kSettings.get(*sql, name).value_or("");
     };
@@ -124,7 +126,8 @@ class StateLoader {
         .durable = {.summary = progress.summary, .outputs = std::move(outputs_[added.job])},
         .tallies = progress.tallies,
         .statistics = progress.statistics,
-        .result_taken = progress.result_taken};
+        .result_taken = progress.result_taken,
+        .digest = added.digest};
     if (has_ended(job.state)) {
       return job;
     }

@@ -1,1 +1,1 @@
-gradmill_sources(gradmill_engine_training SOURCES dataset.cc items.cc model.cc network.cc train.cc train_options.cc)
+gradmill_sources(gradmill_engine_training SOURCES dataset.cc items.cc model.cc network.cc train.cc training_input.cc)

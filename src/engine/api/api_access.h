@@ -10,8 +10,8 @@
 #include <variant>
 #include <vector>
 
-#include "engine/embed/head_training.h"
 #include "engine/local/local_training.h"
+#include "engine/pipeline/submission.h"
 #include "engine/plan/training_job.h"
 #include "engine/predict/row_details.h"
 #include "gradmill/gradmill.h"
@@ -45,22 +45,14 @@ struct ApiAccess {
 
 [[nodiscard]] ModelInput input_of(const std::optional<BackboneInfo>& backbone);
 
-/// What train() or train_images() receives.
-using TrainingInput = std::variant<Dataset, std::span<const InputItem>>;
-/// Resolves the option "backbone", in this process or on a cluster.
-using BackboneOpener = std::function<FeatureExtractor(const std::string& source)>;
+/// Translate the data of train() and train_images(). They throw Error(kInvalidInput).
+[[nodiscard]] TrainingInput training_input(Dataset data, const TrainOptions& options);
+[[nodiscard]] TrainingInput training_input(std::span<const InputItem> images,
+                                           const TrainOptions& options);
 
-/// Validates the arguments of train() and builds a job that either executor can run. Throws
-/// Error(kInvalidInput).
-[[nodiscard]] TrainingJob plan_training(TrainingInput input,
-                                        const TrainOptions& options,
-                                        const BackboneOpener& open_backbone);
-
-/// Builds the model and the diagnostics of a job that has produced weights. `backbone` is the model
-/// file that computed its embeddings, or null.
-[[nodiscard]] TrainResult make_train_result(TrainingJob job,
-                                            const LocalResult& result,
-                                            const SharedBytes& backbone);
+[[nodiscard]] TrainResult make_train_result(Model trained,
+                                            table::Schema schema,
+                                            const Diagnostic& quality_warning);
 
 /// Implements Model::predict() for a model that runs anywhere.
 [[nodiscard]] PredictionResult predict_table(const model::Model& loaded,

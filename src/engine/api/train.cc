@@ -16,12 +16,7 @@ namespace {
 /// of its rounds as an epoch.
 class ProgressTracker {
  public:
-  ProgressTracker(const engine::TrainingJob& job, const TrainOptions& options)
-      : plan_(job.specification.training()),
-        callback_(options.on_progress),
-        fits_(plan_.is_ensemble() ? plan_.rounds : 1),
-        fractions_(fits_),
-        latest_(fits_) {}
+  explicit ProgressTracker(const TrainOptions& options) : callback_(options.on_progress) {}
 
   void fit_advanced(std::uint32_t fit, const ml::FitProgress& progress) {
     if (!progress.curve.empty()) {
@@ -30,16 +25,20 @@ class ProgressTracker {
     report(fit, progress.fraction);
   }
 
-  void round_finished(const engine::LocalRound& round) {
-    if (plan_.is_ensemble()) {
-      fits_ = round.rounds;
-      report(round.round - 1, 1);
-      return;
+  void committed(const job::Commit& commit) {
+    const job::Summary& summary = commit.summary;
+    const bool is_ensemble = summary.kind != "training";
+    fits_ = is_ensemble ? summary.rounds : 1;
+    fractions_.resize(fits_);
+    latest_.resize(fits_);
+    if (commit.report && is_ensemble) {
+      report(summary.round - 1, 1);
+    } else if (commit.report) {
+      if (const std::optional<double> error = commit.report->validation_error) {
+        latest_.front() = {summary.round, 0, *error};
+      }
+      report(0, static_cast<double>(summary.round) / summary.rounds);
     }
-    if (round.validation_error) {
-      latest_.front() = {round.round, round.loss, *round.validation_error};
-    }
-    report(0, static_cast<double>(round.round) / plan_.rounds);
   }
 
  private:
@@ -53,9 +52,8 @@ class ProgressTracker {
                .validation_error = latest_[fit].validation_error});
   }
 
-  const TrainingPlan& plan_;
   const std::function<void(const TrainProgress&)>& callback_;
-  std::uint32_t fits_;             // Shrinks to the exact count once the last stage starts.
+  std::uint32_t fits_ = 1;         // Shrinks to the exact count once the last stage starts.
   std::vector<double> fractions_;  // By fit, like `latest_`.
   std::vector<ml::EpochMetrics> latest_;
 };
@@ -67,59 +65,52 @@ TrainResult train_in_process(engine::TrainingInput input,
   engine::LocalOptions local;
   local.threads = engine::thread_count(run);
   local.stop = run.stop;
-  Blob backbone;
-  engine::TrainingJob job =
-      engine::plan_training(std::move(input), options, [&](const std::string& source) {
-        backbone = engine::local_backbone(source, {.stop = run.stop});
-        return engine::local_extractor(backbone, {local.threads, run.stop});
-      });
-  ProgressTracker tracker(job, options);
+  table::Schema schema;
+  local.on_planned = [&](const JobSpecification& /*planned*/, const table::Schema& inferred) {
+    schema = inferred;
+  };
+  ProgressTracker tracker(options);
   if (options.on_progress) {
-    local.finished = std::bind_front(&ProgressTracker::round_finished, &tracker);
-    local.fit_progress = std::bind_front(&ProgressTracker::fit_advanced, &tracker);
+    local.on_commit = std::bind_front(&ProgressTracker::committed, &tracker);
+    local.on_fit_progress = std::bind_front(&ProgressTracker::fit_advanced, &tracker);
   }
-  const engine::LocalResult result =
-      engine::train_locally({job.specification, std::exchange(job.blobs, {}), {}}, local);
-  if (result.diverged) {
-    throw Error(ErrorCode::kFailed,
-                "training diverged: the loss is not finite; try a smaller learning_rate");
-  }
-  if (result.outcome.round == 0) {
-    throw Error(ErrorCode::kCancelled, "training stopped before producing a model");
-  }
-  TrainResult trained = engine::make_train_result(std::move(job), result, backbone.bytes);
+  engine::Resolvers resolvers;
+  resolvers.backbone = [&](const std::string& source) {
+    return engine::local_backbone(source, {.stop = run.stop});
+  };
+  job::AssembledModel result = engine::train_locally(
+      engine::create_training_job(
+          std::move(input), engine::parse_training_options(options.values), resolvers),
+      local);
+  TrainResult trained =
+      engine::make_train_result(engine::ApiAccess::make_model(std::move(result.file), "the model"),
+                                std::move(schema),
+                                decode_diagnostic(result.quality_warning));
   trained.interrupted = run.stop.stop_requested();
   return trained;
 }
 
 }  // namespace
 
-TrainResult engine::make_train_result(TrainingJob job,
-                                      const LocalResult& result,
-                                      const SharedBytes& backbone) {
-  if (!result.warning.empty()) {
-    job.schema.warnings.push_back(decode_diagnostic(result.warning));
+TrainResult engine::make_train_result(Model trained,
+                                      table::Schema schema,
+                                      const Diagnostic& quality_warning) {
+  if (!quality_warning.message.empty()) {
+    schema.warnings.push_back(quality_warning);
   }
-  formats::ModelFile file =
-      evaluation::trained_model(job.specification, result.outcome, *result.weights.bytes);
-  if (backbone != nullptr) {
-    formats::attach_backbone(file,
-                             formats::decode_model(backbone, "the backbone"),
-                             job.specification.training().table.text_columns);
-  }
-  return {.model = ApiAccess::make_model(std::move(file), "the model"),
-          .notes = std::move(job.schema.notes),
-          .warnings = std::move(job.schema.warnings)};
+  return {.model = std::move(trained),
+          .notes = std::move(schema.notes),
+          .warnings = std::move(schema.warnings)};
 }
 
 TrainResult train(Dataset data, const TrainOptions& options, const RunOptions& run) {
-  return train_in_process(std::move(data), options, run);
+  return train_in_process(engine::training_input(std::move(data), options), options, run);
 }
 
 TrainResult train_images(std::span<const InputItem> images,
                          const TrainOptions& options,
                          const RunOptions& run) {
-  return train_in_process(images, options, run);
+  return train_in_process(engine::training_input(images, options), options, run);
 }
 
 }  // namespace gradmill

@@ -4,7 +4,7 @@
 
 #include "base/error.h"
 #include "base/mapped_file.h"
-#include "engine/embed/feature_cache.h"
+#include "engine/read/data_set.h"
 #include "protocol/model_name.h"
 
 namespace gradmill::engine {
@@ -29,9 +29,28 @@ std::string backbone_path(const std::string& source, const model::ImportOptions&
 
 }  // namespace
 
-Blob local_backbone(const std::string& source, const model::ImportOptions& options) {
+std::string default_image_backbone() { return "hf:facebook/dinov2-small"; }
+
+std::string backbone_model_name(const std::string& source) {
+  if (!source.starts_with("hf:")) {
+    return default_model_name(source);
+  }
+  const std::string repository = source.substr(0, source.find('@'));
+  return repository.substr(repository.find_last_of(":/") + 1);
+}
+
+bool matches_hub_source(const std::string& wanted,
+                        const std::string& source,
+                        const std::string& commit) {
+  constexpr std::size_t kShortCommit = 7;
+  return wanted == source || (wanted.size() > source.size() + kShortCommit &&
+                              (source + '@' + commit).starts_with(wanted));
+}
+
+Backbone local_backbone(const std::string& source, const model::ImportOptions& options) {
   const SharedBytes bytes = map_file(backbone_path(source, options));
-  return {{sha256(*bytes), bytes->size()}, bytes};
+  const Blob file = {{sha256(*bytes), bytes->size()}, bytes};
+  return {file, describe_backbone(file)};
 }
 
 BackboneInfo describe_backbone(const Blob& file) {
@@ -43,19 +62,9 @@ BackboneInfo describe_backbone(const Blob& file) {
   return decoded.backbone->info;
 }
 
-FeatureExtractor local_extractor(const Blob& file, const model::PredictOptions& options) {
-  // Loading is cheap, and the model keeps its worker processes between calls.
-  const auto loaded = model::load_model(formats::decode_model(file.bytes, kBackboneFileName),
-                                        kBackboneFileName,
-                                        model::Probabilities::kAsServed);
-  const auto embed = [loaded, options](std::span<const Item> items) {
-    return predict_items(*loaded->embedder(), items, options);
-  };
-  return {.file = file.ref,
-          .backbone = describe_backbone(file),
-          .runtime = model::pretrained_runtime(),
-          .cache_directory = default_feature_cache(),
-          .embed = embed};
+Backbone registered_backbone(const ServedModel& model) {
+  static_cast<void>(as_embedder(model));
+  return {{model.file, nullptr}, model.backbone.value_or(BackboneInfo())};
 }
 
 }  // namespace gradmill::engine

@@ -25,21 +25,15 @@ std::vector<const table::Column*> embedded_columns_in(const table::Table& table,
 
 }  // namespace
 
-void ColumnEmbeddings::prepare(const std::vector<const table::Table*>& tables,
-                               const std::vector<std::string>& columns) {
-  std::set<std::string> unknown;
-  for (const table::Table* const source : tables) {
-    for (const table::Column* const column : embedded_columns_in(*source, columns)) {
-      for (const table::Cell cell : column->cells) {
-        if (std::string value = column->format_cell(cell); !known.contains(value)) {
-          unknown.insert(std::move(value));
-        }
-      }
+std::set<std::string> cell_values(const table::Table& table,
+                                  const std::vector<std::string>& columns) {
+  std::set<std::string> values;
+  for (const table::Column* const column : embedded_columns_in(table, columns)) {
+    for (const table::Cell cell : column->cells) {
+      values.insert(column->format_cell(cell));
     }
   }
-  if (!unknown.empty()) {
-    known.merge(compute({unknown.begin(), unknown.end()}));
-  }
+  return values;
 }
 
 void ColumnEmbeddings::append_to(ml::Shard& shard,
@@ -58,7 +52,8 @@ void ColumnEmbeddings::append_to(ml::Shard& shard,
       values.push_back(shard.value(n, k));
     }
     for (const table::Column* const column : sources) {
-      const std::vector<float>& embedding = known.at(column->format_cell(column->cells[rows[n]]));
+      const std::span<const float> embedding =
+          embedding_of(column->format_cell(column->cells[rows[n]]));
       values.insert(values.end(), embedding.begin(), embedding.end());
     }
   }

@@ -3,7 +3,7 @@
 
 #include <cstdint>
 #include <functional>
-#include <map>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -16,26 +16,22 @@ namespace gradmill::engine {
 
 /// Maps cell values to embeddings. A missing value is the empty string.
 ///
-/// The methods throw Error(kInvalidInput) if a table lacks one of the `columns`.
+/// It throws Error(kInvalidInput) if a table lacks one of the `columns`.
 struct ColumnEmbeddings {
-  using ByValue = std::map<std::string, std::vector<float>>;
-
   BlobRef backbone{};
   std::uint32_t width = 0;  ///< The number of floats in an embedding.
-  ByValue known{};
-  /// Returns an embedding for each of some distinct values that are not yet known.
-  std::function<ByValue(std::vector<std::string>)> compute{};
+  std::function<std::span<const float>(const std::string& value)> embedding_of{};
 
-  /// Computes all embeddings that `tables` need, in at most one call of `compute`.
-  void prepare(const std::vector<const table::Table*>& tables,
-               const std::vector<std::string>& columns);
-
-  /// Appends an embedding per column to each row of `shard`, which holds the given `rows` of a
-  /// prepared table.
+  /// Appends an embedding per column to each row of `shard`, which holds the given `rows` of
+  /// `table`.
   void append_to(ml::Shard& shard,
                  const table::Table& table,
                  std::span<const std::uint32_t> rows,
                  const std::vector<std::string>& columns) const;
 };
+
+/// Returns the distinct values of the `columns` of a table. Throws like ColumnEmbeddings.
+[[nodiscard]] std::set<std::string> cell_values(const table::Table& table,
+                                                const std::vector<std::string>& columns);
 
 }  // namespace gradmill::engine

@@ -1,58 +1,41 @@
-// Builds jobs that train a head on the embeddings of a frozen backbone.
+// Plans jobs that train a head on the embeddings of a frozen backbone.
 #pragma once
 
-#include <functional>
-#include <span>
-#include <string>
+#include <map>
 #include <vector>
 
+#include "engine/embed/embedding_cache.h"
 #include "engine/plan/training_job.h"
-#include "engine/read/item_set.h"
-#include "protocol/node_filter.h"
+#include "engine/read/image_set.h"
+#include "engine/read/manifest.h"
 
 namespace gradmill::engine {
 
-/// Returns the source of the backbone that is used for images unless the user chooses another.
-[[nodiscard]] std::string default_image_backbone();
-/// Returns the model name under which a source such as hf:OWNER/NAME is registered by default.
-[[nodiscard]] std::string backbone_model_name(const std::string& source);
-
-/// Returns whether a backbone that was imported from `source` at `commit` satisfies `wanted`, which
-/// is hf:OWNER/NAME[@REVISION]. Only the hub can resolve a branch or a tag, so these never match.
-[[nodiscard]] bool matches_hub_source(const std::string& wanted,
-                                      const std::string& source,
-                                      const std::string& commit);
-
-/// Computes embeddings, in this process or on a cluster.
-struct FeatureExtractor {
-  BlobRef file{};  ///< The model file of the backbone.
-  BackboneInfo backbone{};
-  std::string runtime{};          ///< Of the machines that `embed` uses; part of the cache key.
-  std::string cache_directory{};  ///< Empty disables the feature cache.
-  /// Returns an embedding or an error per item. Receives only items that are not cached.
-  std::function<Predictions(std::span<const Item>)> embed{};
+/// The result of the embed stage. Each key has either an embedding or an error.
+struct ItemEmbeddings {
+  BlobRef backbone{};
+  std::uint32_t width = 0;     ///< The number of floats in an embedding.
+  std::vector<Digest> keys{};  ///< The SHA-256 of each item, in order.
+  Embeddings computed{};
+  Embeddings cached{};
+  std::map<Digest, RowError> errors{};
+  std::string cache_failure{};  ///< Why new embeddings were not cached; normally empty.
 };
 
-/// Nodes that compute identical embeddings.
-struct RuntimeGroup {
-  std::string runtime{};
-  NodeFilter nodes{};
-};
+// These checks come before the embeddings, which take long. They throw Error(kInvalidInput).
+void check_backbone_input(const BackboneInfo& backbone, InputKind data);
+void check_image_set(const ImageSet& images, const TrainingOptions& options);
 
-/// Merges the entries by runtime and returns the largest group with pretrained support. Throws
-/// Error(kFailed), with the install command, if there is none.
-[[nodiscard]] RuntimeGroup largest_runtime_group(const std::vector<RuntimeGroup>& nodes);
-
-/// Builds the job for labelled images, skipping unreadable ones with a warning. `validation` may be
-/// empty. The job's blobs exclude the backbone. Throws like make_training_job().
-[[nodiscard]] TrainingJob make_image_training_job(const ItemSet& training,
-                                                  const ItemSet& validation,
+/// Plans the job for the images of a manifest, skipping unreadable ones with a warning. The job's
+/// blobs exclude the backbone. Throws like make_training_job().
+[[nodiscard]] TrainingJob make_image_training_job(const Manifest& manifest,
                                                   TrainingOptions options,
-                                                  const FeatureExtractor& extractor);
+                                                  ItemEmbeddings embeddings);
 
-/// Likewise for a table, whose text columns are embedded and joined with its other features.
+/// Likewise for a table, with the embeddings of JobPreview::texts and of the empty text, which
+/// stands in for the texts that have failed.
 [[nodiscard]] TrainingJob make_text_training_job(DataSet data,
                                                  TrainingOptions options,
-                                                 const FeatureExtractor& extractor);
+                                                 ItemEmbeddings embeddings);
 
 }  // namespace gradmill::engine

@@ -26,8 +26,10 @@ class LocalExecutor {
         work(worker);
       } catch (...) {
         const std::lock_guard lock(mutex_);
-        end();
-        throw;
+        if (!ended_.stop_requested()) {  // Otherwise the end has interrupted a computation.
+          end();
+          throw;
+        }
       }
     });
     return outcome_;
@@ -83,8 +85,10 @@ class LocalExecutor {
   void run_computation(Lock& lock) {
     const job::Computation computation = std::move(computations_.front());
     computations_.pop_front();
-    const job::Continuation continuation =
-        unlocked(lock, [&] { return computation.run(options_.load, ended_.get_token()); });
+    const job::Continuation continuation = unlocked(lock, [&] {
+      return computation.run(options_.load,
+                             computation.reads_data ? options_.stop : ended_.get_token());
+    });
     if (!ended_.stop_requested()) {
       job::Effects effects;
       continuation(Clock::now(), effects);
@@ -157,6 +161,9 @@ class LocalExecutor {
     }
     for (const job::Commit& commit : effects.commits) {
       options_.on_commit(commit);
+      if (commit.successor) {
+        end();
+      }
     }
     if (effects.timer) {
       timer_ = effects.timer;

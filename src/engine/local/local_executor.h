@@ -12,8 +12,8 @@ namespace gradmill::engine {
 
 struct ExecutorOptions {
   int workers = 1;  ///< The number of threads, including the caller's.
-  /// Cancels the running tasks and starts no others. Computations still finish, so the results that
-  /// have arrived are committed.
+  /// Cancels the running tasks and starts no others. Computations still finish, unless they read
+  /// data, so the results that have arrived are committed.
   std::stop_token stop{};
   BlobLoader load{};  ///< For Task::prepare and computations.
   /// Computes a task, usually with a job::TaskRunner. Concurrent calls have distinct values of
@@ -24,9 +24,9 @@ struct ExecutorOptions {
   std::function<void(const job::Commit&)> on_commit{};
 };
 
-/// Starts `kind` and returns its outcome, or nothing if it was stopped first. There are no retries:
-/// an exception from a task, computation or callback ends the job and propagates to the caller.
-/// Timers fire only when a worker is between tasks.
+/// Starts `kind` and returns its outcome, or nothing if it was stopped first or has a successor.
+/// There are no retries: an exception from a task, computation or callback ends the job and
+/// propagates to the caller. Timers fire only when a worker is between tasks.
 [[nodiscard]] std::optional<job::Outcome> execute_locally(job::Kind& kind,
                                                           const ExecutorOptions& options);
 

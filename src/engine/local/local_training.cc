@@ -2,21 +2,18 @@
 
 #include <algorithm>
 #include <atomic>
-#include <chrono>
-#include <cstddef>
 #include <map>
-#include <memory>
 #include <mutex>
-#include <utility>
-#include <vector>
 
 #include "base/freed_memory.h"
 #include "engine/local/local_executor.h"
+#include "engine/pipeline/preparer.h"
 #include "job/kinds.h"
-#include "job/task_output.h"
-#include "ml/train_shard.h"
 #include "model/evaluation/validation_rows.h"
-#include "model/formats/shard_blob.h"
+#include "model/model.h"
+#include "model/pretrained/runtime.h"
+#include "protocol/job_status.h"
+#include "table/table_codec.h"
 
 namespace gradmill::engine {
 namespace {
@@ -24,185 +21,211 @@ namespace {
 /// Memory budget for rows cached in kernel layout; training and validation each have their own.
 constexpr std::uint64_t kSampleCacheBytes = std::uint64_t{1} << 30U;
 
-/// A job's training shards, each held either as a blob or in kernel layout. Nothing is evicted,
-/// because rounds scan the shards cyclically.
-class LocalShards {
+/// Takes the place of a cluster's store. Thread-safe.
+class LocalBlobs {
  public:
-  void add(const Blob& blob) { shards_[blob.ref].blob = blob; }
+  explicit LocalBlobs(BlobLoader deferred) : deferred_(std::move(deferred)) {}
 
-  /// Thread-safe.
-  std::shared_ptr<const job::PreparedShard> prepared(const BlobRef& ref,
-                                                     const ml::TrainingConfig& rule) {
-    Slot& slot = shards_.at(ref);
-    const std::lock_guard lock(slot.mutex);
-    if (slot.cached != nullptr) {
-      return slot.cached;
+  void put(const Blob& blob) {
+    const std::lock_guard lock(mutex_);
+    blobs_[blob.ref] = blob.bytes;
+  }
+  void erase(const BlobRef& ref) {
+    const std::lock_guard lock(mutex_);
+    blobs_.erase(ref);
+  }
+  Blob get(const BlobRef& ref) {
+    if (const std::lock_guard lock(mutex_); blobs_.contains(ref)) {
+      return {ref, blobs_.at(ref)};
     }
-    auto shard = job::prepare_shard(slot.blob, rule);
-    // The first shard is cached whatever its size, because all fits of an ensemble share it.
-    if (prepared_bytes_.fetch_add(shard->bytes) < kSampleCacheBytes) {
-      slot.cached = shard;
-      slot.blob = {};
-      release_freed_memory();
-    }
-    return shard;
+    return deferred_(ref);
   }
 
  private:
-  struct Slot {
-    std::mutex mutex;
-    Blob blob;
-    std::shared_ptr<const job::PreparedShard> cached;
-  };
-  std::map<BlobRef, Slot> shards_;
-  std::atomic<std::uint64_t> prepared_bytes_ = 0;
+  const BlobLoader deferred_;
+  std::mutex mutex_;
+  std::map<BlobRef, SharedBytes> blobs_;
 };
-
-/// Returns a loader of only the shards that validation reads, so that the others can be freed.
-BlobLoader validation_loader(const JobSpecification& specification, const BlobLoader& load) {
-  std::vector<Blob> blobs;
-  for (const BlobRef& ref : specification.training().validation) {
-    blobs.push_back(load(ref));
-  }
-  if (specification.is_ensemble()) {
-    blobs.push_back(load(specification.shards.front()));  // For out-of-fold evaluation.
-  }
-  return loader_of(blobs);
-}
 
 class LocalTraining {
  public:
-  LocalTraining(TrainingJob training, const LocalOptions& options)
-      : specification_(std::make_shared<const JobSpecification>(std::move(training.specification))),
-        plan_(specification_->training()),
-        options_(options) {
-    const BlobLoader load = loader_of(training.blobs);
-    job::Definition definition = {specification_, {}};
-    for (const BlobRef& ref : specification_->shards) {
-      const Blob shard = load(ref);
-      shards_.add(shard);
-      definition.shard_rows.push_back(formats::view_shard(*shard.bytes).rows);
+  LocalTraining(TrainingJob& training, const LocalOptions& options)
+      : options_(options), blobs_(training.deferred_blobs) {
+    for (const Blob& blob : std::exchange(training.blobs, {})) {
+      blobs_.put(blob);
     }
-    validation_ = std::make_shared<evaluation::ValidationRows>(
-        specification_, validation_loader(*specification_, load), cache_budget_);
-    Blob weights;
-    if (plan_.initial_weights) {
-      weights = load(*plan_.initial_weights);
-      load_warm_start_ = loader_of(std::vector{weights});
-    } else if (!plan_.is_ensemble()) {
-      weights = job::unhashed_blob(ml::initial_parameter_bytes(plan_.rule));
-    }
-    job::DurableState state;
-    state.apply(job::initial_commit(definition, weights));
-    kind_ = job::make_kind(
-        definition, state, job::make_validator(validation_), job::WeightDigests::kOmitted);
   }
 
-  LocalResult run() {
-    // Threads are more efficient across tasks than within a task.
-    const int workers = specification_->shards.size() == 1 ? 1 : std::max(1, options_.threads);
-    while (std::ssize(runners_) < workers) {
-      runners_.emplace_back(workers == 1 ? options_.threads : 1);
+  job::AssembledModel run(JobSpecification specification, table::Schema schema) {
+    if (auto* const source = std::get_if<SourcePlan>(&specification.plan)) {
+      if (source->backbone) {
+        source->runtime = model::pretrained_runtime();
+        backbone_ = model::load_served_model(load_(*source->backbone).bytes);
+      }
+      begin({std::make_shared<const JobSpecification>(std::move(specification)), {}});
+      execute();
+      backbone_.reset();  // Ends its worker processes.
+      require_progress(definition_.specification->is_training());
+      schema = table::decode_schema(
+          *load_(definition_.specification->training().table.schema.value()).bytes);
+    } else {
+      if (RoundsPlan* const plan = specification.rounds()) {
+        plan->quorum = 0;  // One process has no stragglers to leave out.
+      }
+      begin(define_planned_job(std::move(specification), load_));
     }
-    const std::optional<job::Outcome> outcome =
-        execute_locally(*kind_,
-                        {.workers = workers,
-                         .stop = options_.stop,
-                         .load = load_warm_start_,
-                         .run_task = std::bind_front(&LocalTraining::run_task, this),
-                         .on_commit = std::bind_front(&LocalTraining::committed, this)});
-    result_.diverged = outcome && !outcome->succeeded;
-    if (result_.outcome.round > 0) {
-      evaluate_result();
-    }
-    return std::move(result_);
+    options_.on_planned(*definition_.specification, schema);
+    options_.on_commit({state_.summary});
+    execute();
+    const job::TrainingOutputs outputs("", definition_, state_, reports_);
+    require_progress(outputs.has_model());
+    return job::assemble_model(outputs, load_);
   }
 
  private:
+  struct CachedShard {
+    std::mutex mutex;
+    std::shared_ptr<const job::PreparedShard> rows;
+  };
+
+  static void require_progress(bool condition) {
+    if (!condition) {
+      throw Error(ErrorCode::kCancelled, "training stopped before producing a model");
+    }
+  }
+
+  void begin(job::Definition definition) {
+    definition_ = std::move(definition);
+    state_.apply(job::initial_commit(definition_, load_));
+  }
+
+  /// Runs the kind of the current definition until it ends, has a successor or is stopped.
+  void execute() {
+    const JobSpecification& specification = *definition_.specification;
+    const auto store = [this](const Blob& blob) {
+      blobs_.put(blob);
+      return nullptr;
+    };
+    const std::unique_ptr<job::Kind> kind =
+        job::make_kind(definition_,
+                       state_,
+                       {job::make_validator(definition_, load_, validation_budget_),
+                        make_preparer(options_.embedding_cache, store),
+                        job::WeightDigests::kOmitted});
+    // Threads are more efficient across tasks than within a task.
+    const bool has_one_task = specification.rounds() != nullptr && specification.shards.size() == 1;
+    const int workers = has_one_task ? 1 : std::max(1, options_.threads);
+    for (runners_.clear(); std::ssize(runners_) < workers;) {
+      runners_.emplace_back(has_one_task ? options_.threads : 1);
+    }
+    const std::optional<job::Outcome> outcome =
+        execute_locally(*kind,
+                        {.workers = workers,
+                         .stop = options_.stop,
+                         .load = load_,
+                         .run_task = std::bind_front(&LocalTraining::run_task, this),
+                         .on_commit = std::bind_front(&LocalTraining::committed, this)});
+    if (outcome && !outcome->succeeded) {
+      throw job_error(outcome->reason, outcome->message);
+    }
+  }
+
+  /// Returns whether a shard's blob is needed even after it has been converted for `key`.
+  [[nodiscard]] bool is_needed_later(const BlobRef& shard, const std::string& key) const {
+    const EnsemblePlan* const ensemble = definition_.specification->ensemble();
+    const auto has_other_key = [&](const ml::LearnerPtr& learner) {
+      return learner->data_key() != key;
+    };
+    return std::ranges::count(definition_.specification->training().validation, shard) > 0 ||
+           (ensemble != nullptr &&
+            std::ranges::any_of(ensemble->portfolio.candidates, has_other_key));
+  }
+
+  /// Nothing is evicted, because rounds scan the shards cyclically.
+  std::shared_ptr<const job::PreparedShard> prepared_shard(const TaskInput& input) {
+    const std::string key = input.learner == nullptr ? "" : input.learner->data_key();
+    std::unique_lock lock(shards_mutex_);
+    CachedShard& cached = shards_[{input.shard, key}];
+    lock.unlock();
+    const std::lock_guard converting(cached.mutex);
+    if (cached.rows != nullptr) {
+      return cached.rows;
+    }
+    auto rows = job::prepare_shard(load_(input.shard), input);
+    // The first shard is cached whatever its size, because all fits of an ensemble share it.
+    if (prepared_bytes_.fetch_add(rows->bytes) < kSampleCacheBytes) {
+      cached.rows = rows;
+      if (!is_needed_later(input.shard, key)) {
+        blobs_.erase(input.shard);
+        release_freed_memory();
+      }
+    }
+    return rows;
+  }
+
   job::RunResult run_task(TaskKey key,
                           const TaskInput& input,
                           const std::stop_token& stop,
                           int worker) {
     job::TaskResources resources;
-    resources.shard = [&] { return shards_.prepared(input.shard, plan_.rule); };
+    resources.shard = [&] { return prepared_shard(input); };
+    resources.model = [this] { return backbone_; };
     job::TaskControl control = {.stop = stop};
-    if (options_.fit_progress) {
+    if (options_.on_fit_progress) {
       control.on_progress = [&](const ml::FitProgress& progress) {
         const std::lock_guard lock(callback_mutex_);
-        options_.fit_progress(key.shard, progress);
+        options_.on_fit_progress(key.shard, progress);
       };
     }
     job::RunResult task =
         runners_[static_cast<std::size_t>(worker)].run(key, input, resources, control);
     // A partly trained member would hurt an ensemble, but is better than no model at all.
     if (task.state == TaskState::kCancelled && task.result.output.bytes != nullptr &&
-        key.shard == ml::trial_count(plan_.rule, plan_.portfolio)) {
+        input.learner != nullptr &&
+        key.shard == ml::trial_count(definition_.specification->ensemble()->portfolio)) {
       task.state = TaskState::kDone;
     }
     return task;
   }
 
   void committed(const job::Commit& commit) {
-    if (!commit.report) {
+    // A round's weights have no digest, so they replace those of the round before.
+    for (const auto& [key, output] : commit.outputs) {
+      blobs_.put(output);
+    }
+    state_.apply(commit);
+    if (commit.successor) {
+      definition_ = commit.successor->definition;
       return;
     }
-    const job::RoundReport& report = *commit.report;
-    if (report.validation_error) {
-      errors_.push_back(*report.validation_error);
+    if (commit.report) {
+      reports_.emplace_back(*commit.report).tasks = std::vector<job::TaskReport>();
     }
-    const bool is_trial = report.round <= ml::trial_count(plan_.rule, plan_.portfolio);
-    const std::uint32_t best = commit.summary.best_round;
-    if (!is_trial && (best == 0 || best == report.round)) {
-      result_.outcome.round = report.round;
-      result_.outcome.validation_error = report.validation_error;
-      result_.weights = commit.outputs.at(job::kWeightsOutput);
-    }
-    const TimePoint now = std::chrono::steady_clock::now();
     const std::lock_guard lock(callback_mutex_);
-    options_.finished({.round = report.round,
-                       .validation_error = report.validation_error,
-                       .seconds = to_seconds(now - std::exchange(last_report_, now)),
-                       .loss = is_trial ? report.tasks.front().loss : 0,
-                       .curve = plan_.is_ensemble() ? report.tasks.front().curve
-                                                    : std::vector<ml::EpochMetrics>(),
-                       .rounds = commit.summary.rounds,
-                       .candidate = report.tasks.front().candidate.value_or(0),
-                       .fold = report.tasks.front().fold});
+    options_.on_commit(commit);
   }
 
-  void evaluate_result() {
-    evaluation::Measurement measurement =
-        validation_->measurement(result_.outcome.round, result_.weights);
-    while (measurement.advance()) {
-    }
-    result_.outcome.metrics = measurement.scores().metrics();
-    result_.outcome.residuals = measurement.validation_residuals();
-    result_.warning =
-        evaluation::quality_warning(plan_, measurement.scores(), result_.outcome.metrics, errors_);
-    result_.parameters = evaluation::parameters_digest(plan_, *result_.weights.bytes);
-  }
-
-  const std::shared_ptr<const JobSpecification> specification_;
-  const TrainingPlan& plan_;
   const LocalOptions& options_;
-  LocalShards shards_;
-  BlobLoader load_warm_start_;
-  evaluation::ValidationCacheBudget cache_budget_{kSampleCacheBytes};
-  std::shared_ptr<evaluation::ValidationRows> validation_;
-  std::unique_ptr<job::Kind> kind_;
+  LocalBlobs blobs_;
+  const BlobLoader load_ = std::bind_front(&LocalBlobs::get, &blobs_);
+  job::Definition definition_;
+  job::DurableState state_;
+  std::vector<job::RoundReport> reports_;
+
+  std::shared_ptr<const model::Model> backbone_;
   std::vector<job::TaskRunner> runners_;  // One per worker.
+  evaluation::ValidationCacheBudget validation_budget_{kSampleCacheBytes};
+  std::mutex shards_mutex_;
+  std::map<std::pair<BlobRef, std::string>, CachedShard>
+      shards_;  // By shard and Learner::data_key().
+  std::atomic<std::uint64_t> prepared_bytes_ = 0;
   std::mutex callback_mutex_;
-  TimePoint last_report_ = std::chrono::steady_clock::now();
-  std::vector<double> errors_;
-  LocalResult result_;
 };
 
 }  // namespace
 
-LocalResult train_locally(TrainingJob job, const LocalOptions& options) {
-  job.specification.training().quorum = 0;  // One process has no stragglers to leave out.
-  LocalTraining training(std::move(job), options);
-  return training.run();
+job::AssembledModel train_locally(TrainingJob job, const LocalOptions& options) {
+  return LocalTraining(job, options).run(std::move(job.specification), std::move(job.schema));
 }
 
 }  // namespace gradmill::engine

@@ -8,11 +8,11 @@
 #include "base/error.h"
 #include "base/number_text.h"
 #include "engine/options/option_value.h"
+#include "ml/config_names.h"
 #include "ml/hyperparameters.h"
 #include "ml/metrics/metric.h"
 #include "model/formats/shard_blob.h"
 #include "protocol/job_specification.h"
-#include "protocol/rule_names.h"
 
 namespace gradmill::engine {
 namespace option_rows {

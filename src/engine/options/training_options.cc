@@ -6,8 +6,8 @@
 #include "base/formats/text.h"
 #include "engine/options/option_value.h"
 #include "engine/options/preset.h"
+#include "ml/config_names.h"
 #include "ml/hyperparameters.h"
-#include "protocol/rule_names.h"
 
 namespace gradmill::engine {
 namespace {

@@ -7,6 +7,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -73,15 +74,13 @@ struct TrainingOptions {
   /// Number of trailing columns used as regression targets, or 0 to take the label from the schema
   /// options.
   std::uint32_t target_count = 0;
-  /// Whether the table's last column holds sample weights that the user supplied separately. The
-  /// model then does not list that column among its inputs.
-  bool has_appended_weights = false;
   ClassWeights class_weights;
   std::string metric;     ///< Metric for model selection; empty selects the default.
   std::string init_from;  ///< The user's name for the model of a warm start, or empty.
   std::string backbone;   ///< The user's name for the pretrained model; images have a default.
 
   std::uint64_t feature_bytes_max = UINT64_MAX;  ///< Limit on the size of the encoded features.
+  std::stop_token stop{};  ///< Makes planning throw Error(kCancelled) between its steps.
   Effort effort = Effort::kAuto;
   Strategy strategy = Strategy::kAuto;
   /// The single-core time budget that determines how many hyperparameter candidates to try. If 0,

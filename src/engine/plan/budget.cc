@@ -5,6 +5,7 @@
 
 #include "ml/ensemble/resumable_fit.h"
 #include "ml/hyperparameters.h"
+#include "ml/mlp/search.h"
 
 namespace gradmill::engine {
 namespace {
@@ -42,11 +43,11 @@ BudgetTime time_fit(ml::TrainingConfig rule, ml::Shard shard) {
 }
 
 /// Measures the time per unit of ml::fit_work() on short fits of the listed candidates.
-BudgetTime measure_time_per_work(const TrainingPlan& plan, const ml::Shard& sample) {
+BudgetTime measure_time_per_work(std::span<const ml::TrainingConfig> networks,
+                                 const ml::Shard& sample) {
   BudgetTime time{0};
   double work = 0;
-  for (std::uint32_t candidate = 0; candidate < plan.portfolio.listed(); ++candidate) {
-    ml::TrainingConfig rule = ml::candidate_rule(plan.rule, plan.portfolio, candidate);
+  for (ml::TrainingConfig rule : networks) {
     rule.epochs = 16;
     time += time_fit(rule, sample);
     work += ml::fit_work(rule, sample.rows);
@@ -57,19 +58,19 @@ BudgetTime measure_time_per_work(const TrainingPlan& plan, const ml::Shard& samp
 }  // namespace
 
 std::uint32_t candidates_within_budget(std::chrono::duration<double> budget,
-                                       const TrainingPlan& plan,
+                                       ml::Portfolio portfolio,
+                                       std::span<const ml::TrainingConfig> networks,
                                        std::size_t rows,
                                        const ml::Shard& sample) {
   const auto start = BudgetClock::now();
-  const BudgetTime time_per_work = measure_time_per_work(plan, sample);
+  const BudgetTime time_per_work = measure_time_per_work(networks, sample);
   budget -= BudgetClock::now() - start;
-  ml::TrainingConfig rule = plan.rule;
   std::uint32_t affordable = 0;
   for (std::uint32_t too_many = kBudgetCandidatesMax + 1; too_many - affordable > 1;) {
-    rule.search = (affordable + too_many) / 2;
-    const BudgetTime time = time_per_work * ml::job_work_max(rule, plan.portfolio, rows) +
-                            kOverheadPerFit * ml::fit_count_max(rule, plan.portfolio);
-    (time <= budget ? affordable : too_many) = rule.search;
+    portfolio.search = (affordable + too_many) / 2;
+    const BudgetTime time = time_per_work * ml::job_work_max(portfolio, rows) +
+                            kOverheadPerFit * ml::fit_count_max(portfolio);
+    (time <= budget ? affordable : too_many) = portfolio.search;
   }
   return ml::find_hyperparameter("search")->range.contains(affordable) ? affordable : 0;
 }

@@ -10,13 +10,14 @@
 
 namespace gradmill::engine {
 
-/// Estimates the largest search with which one core of this machine finishes the ensemble `plan` on
+/// Estimates the largest search with which one core of this machine finishes `portfolio` on
 /// `rows` rows within `budget`. Returns 0 if no search fits.
 ///
-/// The estimate times training on `sample`, the features of a few hundred rows. It assumes that the
-/// most expensive candidates are selected and that no fit stops early.
+/// The estimate times its `networks` on `sample`, the features of a few hundred rows. It assumes
+/// that the most expensive candidates are selected and that no fit stops early.
 [[nodiscard]] std::uint32_t candidates_within_budget(std::chrono::duration<double> budget,
-                                                     const TrainingPlan& plan,
+                                                     ml::Portfolio portfolio,
+                                                     std::span<const ml::TrainingConfig> networks,
                                                      std::size_t rows,
                                                      const ml::Shard& sample);
 

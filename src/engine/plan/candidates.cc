@@ -4,6 +4,8 @@
 #include <cmath>
 #include <vector>
 
+#include "ml/mlp/search.h"
+
 namespace gradmill::engine {
 namespace {
 

@@ -18,11 +18,11 @@ std::uint32_t steps_per_round_for(std::size_t shard_rows, std::uint32_t batch_si
 
 }  // namespace
 
-TrainingPlan large_table_plan(const DataShape& data,
-                              const TrainingOptions& options,
-                              const ml::TrainingConfig& member_rule) {
+RoundsPlan large_table_plan(const DataShape& data,
+                            const TrainingOptions& options,
+                            const ml::TrainingConfig& member_rule) {
   const std::size_t shards = recipe_shard_count(data.rows, data.features);
-  TrainingPlan plan;
+  RoundsPlan plan;
   ml::TrainingConfig& rule = plan.rule = member_rule;
   rule.members = 0;
   rule.steps_per_round = steps_per_round_for(data.rows / shards, rule.batch_size);

@@ -8,8 +8,8 @@ namespace gradmill::engine {
 /// Plans a single network like that of `member_rule`, spreading its epochs over short rounds on
 /// recipe_shard_count() shards. Server momentum recovers the progress lost by averaging parallel
 /// updates (Wang et al., SlowMo, 2020).
-[[nodiscard]] TrainingPlan large_table_plan(const DataShape& data,
-                                            const TrainingOptions& options,
-                                            const ml::TrainingConfig& member_rule);
+[[nodiscard]] RoundsPlan large_table_plan(const DataShape& data,
+                                          const TrainingOptions& options,
+                                          const ml::TrainingConfig& member_rule);
 
 }  // namespace gradmill::engine

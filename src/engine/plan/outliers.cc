@@ -56,10 +56,9 @@ std::set<std::string_view> unclipped_columns(const table::Encoder& encoder) {
 
 /// Returns whether `target` overflows a float even after standardization. Validation then excludes
 /// and reports the row itself. The width of `span` is an upper bound on the standard deviation.
-bool overflows_in_validation(table::Cell target, const NumberSpan& span, const TrainingPlan& plan) {
+bool overflows_in_validation(table::Cell target, const NumberSpan& span, const RoundsPlan* plan) {
   constexpr double kBeyondFloats = 1e39;
-  return plan.rule.precision == ml::Precision::kFloat && !plan.is_ensemble() &&
-         plan.metric.empty() &&
+  return plan != nullptr && plan->rule.precision == ml::Precision::kFloat && plan->metric.empty() &&
          std::abs(target.number() - span.least) >= kBeyondFloats * (span.largest - span.least);
 }
 
@@ -92,7 +91,7 @@ std::string exclude_validation_outliers(const table::Table& training,
                                         const table::Table& validation,
                                         model::Rows& rows,
                                         const table::Encoder& encoder,
-                                        const TrainingPlan& plan) {
+                                        const RoundsPlan* plan) {
   if (rows.empty() || training_rows.size() < kMinRowsForOutliers) {
     return "";
   }

@@ -24,12 +24,13 @@ namespace gradmill::engine {
 /// An outlier has a target or unclipped feature more than 10 * (max - min) outside that range.
 /// Outliers are reported but kept in two cases:
 ///   - More than a quarter of the rows would be erased.
-///   - The job (`plan`) already skips the row because its target overflows a float.
+///   - The job (`plan`; null for an ensemble) already skips the row because its target overflows a
+///   float.
 [[nodiscard]] std::string exclude_validation_outliers(const table::Table& training,
                                                       const model::Rows& training_rows,
                                                       const table::Table& validation,
                                                       model::Rows& rows,
                                                       const table::Encoder& encoder,
-                                                      const TrainingPlan& plan);
+                                                      const RoundsPlan* plan);
 
 }  // namespace gradmill::engine

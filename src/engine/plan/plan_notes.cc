@@ -12,25 +12,24 @@
 namespace gradmill::engine {
 namespace {
 
-std::string ensemble_note(const TrainingPlan& plan) {
-  const ml::TrainingConfig& rule = plan.rule;
-  if (rule.search > 0) {
+std::string ensemble_note(const ml::Portfolio& portfolio) {
+  if (portfolio.search > 0) {
     return fmt::format("searching among {} candidates for a weighted ensemble: up to {} fits",
-                       rule.search,
-                       plan.rounds);
+                       portfolio.search,
+                       ml::fit_count_max(portfolio));
   }
-  if (!plan.portfolio.alternatives.empty()) {
+  if (portfolio.listed() > 1) {
     return fmt::format(
         "comparing {} kinds of network, then training {} of each useful kind: up to {} fits",
-        plan.portfolio.alternatives.size() + 1,
-        rule.members,
-        plan.rounds);
+        portfolio.listed(),
+        portfolio.folds(),
+        ml::fit_count_max(portfolio));
   }
-  return fmt::format("training {} networks of {}, {}",
-                     rule.members,
-                     topology_text(rule.topology),
-                     plan.portfolio.is_temporal ? "on all rows after validation"
-                                                : "one per cross-validation fold");
+  return fmt::format(
+      "training {} networks of {}, {}",
+      portfolio.folds(),
+      portfolio.candidate(0)->member("", 1)->description().topology,
+      portfolio.is_temporal ? "on all rows after validation" : "one per cross-validation fold");
 }
 
 }  // namespace
@@ -58,16 +57,16 @@ Diagnostics merged_category_notes(const table::Encoder& encoder, const table::Sc
   return notes;
 }
 
-Diagnostic recipe_note(const TrainingPlan& plan, std::size_t shards) {
-  if (plan.is_ensemble()) {
-    return {.code = "recipe", .message = ensemble_note(plan)};
+Diagnostic recipe_note(const JobSpecification& job) {
+  if (job.ensemble() != nullptr) {
+    return {.code = "recipe", .message = ensemble_note(job.ensemble()->portfolio)};
   }
   return {.code = "large_table",
           .message = fmt::format(
               "the table is large: training one network of {} in {} rounds over {} shards",
-              topology_text(plan.rule.topology),
-              plan.rounds,
-              shards),
+              topology_text(job.rounds()->rule.topology),
+              job.rounds()->rounds,
+              job.shards.size()),
           .remedy = {"strategy", "ensemble", "use {} to train an ensemble instead"}};
 }
 

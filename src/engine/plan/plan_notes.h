@@ -13,7 +13,7 @@ namespace gradmill::engine {
 [[nodiscard]] Diagnostics merged_category_notes(const table::Encoder& encoder,
                                                 const table::Schema& schema);
 
-/// Returns a line on the networks that the default recipe trains on `shards` training shards.
-[[nodiscard]] Diagnostic recipe_note(const TrainingPlan& plan, std::size_t shards);
+/// Returns a line on the networks that the default recipe trains.
+[[nodiscard]] Diagnostic recipe_note(const JobSpecification& job);
 
 }  // namespace gradmill::engine

@@ -12,6 +12,7 @@
 #include "engine/plan/row_split.h"
 #include "ml/ensemble/portfolio.h"
 #include "ml/hyperparameters.h"
+#include "ml/mlp/search.h"
 
 namespace gradmill::engine {
 namespace {
@@ -68,7 +69,7 @@ std::vector<CandidateKind> candidate_kinds(const DataShape& data, const Training
   return kinds;
 }
 
-TrainingPlan ensemble_plan(const DataShape& data, const TrainingOptions& options) {
+Recipe ensemble_plan(const DataShape& data, const TrainingOptions& options) {
   constexpr double kWorkOfCostlyFit = 2e11;
   constexpr std::uint32_t kEmbeddingRowsToGrowMax = 8192;
   const std::vector<CandidateKind> kinds = candidate_kinds(data, options);
@@ -90,21 +91,17 @@ TrainingPlan ensemble_plan(const DataShape& data, const TrainingOptions& options
       rule.members = std::min(rule.members, 5U);
     }
   }
-  TrainingPlan plan;
-  plan.records_fits = true;
-  plan.rule = rules.front();
-  plan.portfolio = {.alternatives = {std::next(rules.begin()), rules.end()},
-                    .pilot_folds = std::min(pilot_folds, plan.rule.members),
+  EnsemblePlan plan;
+  plan.portfolio = {.pilot_folds = std::min(pilot_folds, rules.front().members),
                     .may_grow = compares && options.effort == Effort::kAuto &&
                                 data.rows >= kRowsToGrow &&
                                 data.inputs.embedding_rows() <= kEmbeddingRowsToGrowMax,
                     .is_temporal = !options.columns.time.empty()};
-  plan.rounds = ml::fit_count_max(plan.rule, plan.portfolio);
-  return plan;
+  return {{plan, {}}, std::move(rules)};
 }
 
-TrainingPlan explicit_round_plan(const DataShape& data, const TrainingOptions& options) {
-  TrainingPlan plan;
+RoundsPlan explicit_round_plan(const DataShape& data, const TrainingOptions& options) {
+  RoundsPlan plan;
   plan.rule = options.rule;
   plan.rule.topology = {{data.features, data.outputs}};
   std::vector<std::uint32_t>& units = plan.rule.topology.units;
@@ -209,9 +206,9 @@ void apply_overrides(const TrainingOptions& options, ml::TrainingConfig& rule) {
   }
 }
 
-TrainingPlan plan_for(const DataShape& data, const TrainingOptions& options) {
+Recipe plan_for(const DataShape& data, const TrainingOptions& options) {
   if (!options.uses_default_recipe()) {
-    return explicit_round_plan(data, options);
+    return {{explicit_round_plan(data, options), {}}};
   }
   ml::TrainingConfig single = make_candidate(
       has_only_text(data) ? CandidateKind::kShallow : CandidateKind::kBinned, data, options);
@@ -222,7 +219,7 @@ TrainingPlan plan_for(const DataShape& data, const TrainingOptions& options) {
   if (options.effort == Effort::kFast && !options.given.contains("epochs")) {
     single.epochs /= 3;
   }
-  return large_table_plan(data, options, single);
+  return {{large_table_plan(data, options, single), {}}};
 }
 
 }  // namespace gradmill::engine

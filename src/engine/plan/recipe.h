@@ -50,11 +50,18 @@ void check_data_scopes(const DataShape& data,
 /// Copies the hyperparameters that the user set to `rule`.
 void apply_overrides(const TrainingOptions& options, ml::TrainingConfig& rule);
 
+/// A training plan without data.
+struct Recipe {
+  JobSpecification specification;
+  /// The candidates of an ensemble. They become learners once the data has completed them.
+  std::vector<ml::TrainingConfig> networks{};
+};
+
 /// Chooses a job's network architecture, hyperparameters and training method, leaving the data
 /// references and standardization unset.
 ///
 /// The job trains an ensemble, unless the user requested rounds of federated averaging or the table
 /// is too large. Hyperparameters that the user set override the automatic choices.
-[[nodiscard]] TrainingPlan plan_for(const DataShape& data, const TrainingOptions& options);
+[[nodiscard]] Recipe plan_for(const DataShape& data, const TrainingOptions& options);
 
 }  // namespace gradmill::engine

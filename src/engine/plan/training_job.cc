@@ -16,6 +16,7 @@
 #include "base/error.h"
 #include "base/formats/text.h"
 #include "base/freed_memory.h"
+#include "base/stop.h"
 #include "engine/encode/stored_shards.h"
 #include "engine/plan/budget.h"
 #include "engine/plan/folds.h"
@@ -31,6 +32,7 @@
 #include "engine/plan/warm_start.h"
 #include "ml/ensemble/portfolio.h"
 #include "ml/metrics/metric.h"
+#include "ml/mlp/mlp_learner.h"
 #include "model/evaluation/trained_model.h"
 #include "model/formats/shard_blob.h"
 #include "protocol/specification_check.h"
@@ -81,9 +83,59 @@ class TrainingJobBuilder {
       : data_(std::move(data)), options_(std::move(options)), embeddings_(std::move(embeddings)) {}
 
   TrainingJob make() {
+    plan_job();
+    encode_tables();
+    fit_plan_to_shards();
+    standardize();
+    create_learners();
+    add_blobs();
+    describe();
+    check_specification(job_.specification);
+    evaluation::check_model_fits_file(job_.specification);
+    return std::move(job_);
+  }
+
+  JobPreview preview() {
+    options_.budget = {};  // Its estimate needs the embeddings.
+    plan_job();
+    std::set<std::string> all = cell_values(data_.training, signature_.text_columns);
+    if (data_.validation) {
+      all.merge(cell_values(*data_.validation, signature_.text_columns));
+    }
+    return {std::move(all), plan().table};
+  }
+
+ private:
+  [[nodiscard]] TrainingPlan& plan() { return job_.specification.training(); }
+  [[nodiscard]] bool is_ensemble() const { return job_.specification.ensemble() != nullptr; }
+  /// Returns the network that is trained in rounds, or the first candidate.
+  [[nodiscard]] ml::TrainingConfig& network() {
+    return is_ensemble() ? candidates_.front() : job_.specification.rounds()->rule;
+  }
+  [[nodiscard]] bool has_classes() const {
+    return job_.schema.task == table::Task::kClassification;
+  }
+  [[nodiscard]] std::span<const Blob> training_shards() const {
+    return {job_.blobs.data(), shards_.size()};
+  }
+  [[nodiscard]] bool is_head() const { return embeddings_.width > 0; }
+  [[nodiscard]] std::size_t feature_count() const {
+    return signature_.encoder.features() + signature_.text_columns.size() * embeddings_.width;
+  }
+  void note(Diagnostic diagnostic) { job_.schema.notes.push_back(std::move(diagnostic)); }
+  void warn(Diagnostic diagnostic) {
+    if (!diagnostic.message.empty()) {
+      job_.schema.warnings.push_back(std::move(diagnostic));
+    }
+  }
+
+  void plan_job() {
     std::string fingerprint = table::fingerprint(data_.training);
+    if (data_.has_appended_weights) {
+      options_.columns.weight = data_.training.columns.back().name;
+    }
     if (!options_.init_from.empty()) {
-      warm_start_.emplace(options_);
+      warm_start_.emplace(data_.initial_model, options_);
       signature_ = warm_start_->signature();
       for (const Diagnostic& warning :
            signature_.prepare_table(data_.training, data_.files.training.front())) {
@@ -100,34 +152,7 @@ class TrainingJobBuilder {
     compute_sample_weights();
     choose_shards();
     choose_validation_shards();
-    encode_tables();
-    fit_plan_to_shards();
-    standardize();
-    add_blobs();
-    describe();
     plan().table.fingerprint = std::move(fingerprint);
-    check_specification(job_.specification);
-    evaluation::check_model_fits_file(job_.specification);
-    return std::move(job_);
-  }
-
- private:
-  [[nodiscard]] TrainingPlan& plan() { return job_.specification.training(); }
-  [[nodiscard]] bool has_classes() const {
-    return job_.schema.task == table::Task::kClassification;
-  }
-  [[nodiscard]] std::span<const Blob> training_shards() const {
-    return {job_.blobs.data(), shards_.size()};
-  }
-  [[nodiscard]] bool is_head() const { return embeddings_.width > 0; }
-  [[nodiscard]] std::size_t feature_count() const {
-    return signature_.encoder.features() + signature_.text_columns.size() * embeddings_.width;
-  }
-  void note(Diagnostic diagnostic) { job_.schema.notes.push_back(std::move(diagnostic)); }
-  void warn(Diagnostic diagnostic) {
-    if (!diagnostic.message.empty()) {
-      job_.schema.warnings.push_back(std::move(diagnostic));
-    }
   }
 
   void analyze_table() {
@@ -198,7 +223,7 @@ class TrainingJobBuilder {
                                      job_.schema,
                                      encoder_sample(rows_),
                                      encoder_options(job_.schema, options_, is_head()));
-    if (options_.has_appended_weights) {
+    if (data_.has_appended_weights) {
       table::Header header = encoder.header();
       header.names.pop_back();
       encoder = table::Encoder(std::move(header), encoder.columns(), encoder.is_compact());
@@ -207,6 +232,7 @@ class TrainingJobBuilder {
 
   /// Fits the encoder to the training rows, then chooses a plan for the resulting features.
   void fit() {
+    throw_if_stopped(options_.stop);
     if (!warm_start_) {
       fit_encoder();
     }
@@ -223,37 +249,42 @@ class TrainingJobBuilder {
     if (options_.uses_default_recipe() && held_out_.empty()) {
       shape.folds_max = fold_count(data_.training, job_.schema, rows_, ml::kMembersMax);
     }
-    plan() = plan_for(shape, is_head() ? with_head_recipe(shape, options_) : options_);
-    check_data_scopes(shape, options_, plan().is_ensemble(), data_.validation.has_value());
+    Recipe recipe = plan_for(shape, is_head() ? with_head_recipe(shape, options_) : options_);
+    job_.specification = std::move(recipe.specification);
+    candidates_ = std::move(recipe.networks);
+    check_data_scopes(shape, options_, is_ensemble(), data_.validation.has_value());
     if (warm_start_) {
-      warm_start_->adopt(plan().rule);
-      if (plan().rule.output.link == ml::Link::kLog && !shape.targets.is_non_negative) {
+      warm_start_->adopt(network());
+      if (network().output.link == ml::Link::kLog && !shape.targets.is_non_negative) {
         throw invalid_option(
             "init_from",
             options_.init_from +
                 " has a log link, which cannot predict negative targets; train a new model");
       }
     }
-    check_network_size(plan().rule);
+    check_network_size(network());
   }
 
   void size_search_to_budget() {
     const auto rows = std::span(rows_).first(std::min<std::size_t>(256, rows_.size()));
     ml::Shard sample = signature_.features(data_.training, rows);
-    embeddings_.prepare({&data_.training}, signature_.text_columns);
     embeddings_.append_to(sample, data_.training, rows, signature_.text_columns);
     const auto remaining = options_.budget - (std::chrono::steady_clock::now() - started_);
+    create_learners();
     const std::uint32_t candidates =
-        plan().is_ensemble() ? candidates_within_budget(remaining, plan(), rows_.size(), sample)
-                             : 0;
+        is_ensemble() ? candidates_within_budget(remaining,
+                                                 job_.specification.ensemble()->portfolio,
+                                                 candidates_,
+                                                 rows_.size(),
+                                                 sample)
+                      : 0;
     if (candidates == 0) {
       note({.code = "budget",
             .message = "the budget leaves no time for a search",
             .remedy = {.option = "budget", .advice = "omit {} to reproduce this run"}});
       return;
     }
-    plan().rule.search = candidates;
-    plan().rounds = ml::fit_count_max(plan().rule, plan().portfolio);
+    network().search = candidates;
     note({.code = "budget",
           .message = "the budget allows " + std::to_string(candidates) + " candidates",
           .remedy = {"search", std::to_string(candidates), "use {} to reproduce this run"}});
@@ -263,7 +294,7 @@ class TrainingJobBuilder {
     if (options_.uses_default_recipe() || data_.validation) {
       fit();
     }
-    if (!plan().is_ensemble() && !data_.validation) {
+    if (!is_ensemble() && !data_.validation) {
       held_out_ = job_.schema.group || job_.schema.time
                       ? hold_out_fold(data_.training, job_.schema, rows_)
                       : hold_out(rows_);
@@ -272,7 +303,7 @@ class TrainingJobBuilder {
     if (options_.budget.count() > 0) {
       size_search_to_budget();
     }
-    const ml::Objective objective = plan().rule.objective;
+    const ml::Objective objective = network().objective;
     const std::string default_metric =
         has_classes() && !options_.class_weights.empty() ? "balanced_accuracy" : plan().metric;
     const Metric& metric =
@@ -281,7 +312,7 @@ class TrainingJobBuilder {
     if (!signature_.encoder.is_plain()) {
       plan().table.encoder = signature_.encoder.text();
     }
-    if (signature_.labels != formats::numbered_labels(plan().rule.topology.outputs())) {
+    if (signature_.labels != formats::numbered_labels(network().topology.outputs())) {
       plan().table.labels = signature_.labels;
     }
     if (is_head()) {
@@ -307,9 +338,9 @@ class TrainingJobBuilder {
             .message = class_skew_warning(data_, signature_, shards_),
             .remedy = {.option = "optimizer", .advice = "or use another {}"}});
       std::erase(shards_, model::Rows());
-    } else if (plan().is_ensemble()) {
+    } else if (is_ensemble()) {
       shards_ = {rows_};
-      blocks_ = assign_blocks(data_.training, job_.schema, rows_, plan().rule.members);
+      blocks_ = assign_blocks(data_.training, job_.schema, rows_, network().members);
     } else {
       const auto count = options_.uses_default_recipe() ? recipe_shard_count : shard_count;
       shards_ = split_round_robin(rows_, count(rows_.size() + held_out_.size(), feature_count()));
@@ -332,6 +363,7 @@ class TrainingJobBuilder {
     std::erase_if(table.columns,
                   [&](const table::Column& column) { return !used.contains(column.name); });
     for (table::Table& part : table::split_table(std::move(table), std::move(shards))) {
+      throw_if_stopped(options_.stop);
       release_freed_memory();
       const model::Rows rows = model::rows_from(0, part.rows());
       ml::Shard shard = signature_.shard(part, rows);
@@ -350,10 +382,7 @@ class TrainingJobBuilder {
   /// Encodes the training and validation tables into shards, consuming both tables.
   void encode_tables() {
     std::vector<model::Rows> of_training = shards_;
-    if (data_.validation) {
-      embeddings_.prepare({&data_.training, &*data_.validation}, signature_.text_columns);
-    } else {
-      embeddings_.prepare({&data_.training}, signature_.text_columns);
+    if (!data_.validation) {
       of_training.insert(of_training.end(), validation_shards_.begin(), validation_shards_.end());
     }
     encode(std::exchange(data_.training, {}), std::move(of_training));
@@ -372,18 +401,18 @@ class TrainingJobBuilder {
     // slow start of gradient descent for convergence.
     if (options_.shards_by_file() && !options_.given.contains("min-loss-change") &&
         (!are_bytes || options_.standardize != Standardize::kNo)) {
-      plan().rule.min_loss_change = 0;
+      network().min_loss_change = 0;
     }
     if (options_.quorum) {
-      plan().quorum = quorum_of(*options_.quorum, shards_.size());
-      plan().round_deadline = options_.round_deadline;
+      job_.specification.rounds()->quorum = quorum_of(*options_.quorum, shards_.size());
+      job_.specification.rounds()->round_deadline = options_.round_deadline;
     }
   }
 
   /// Chooses the standardization. A warm start must reuse the one its weights were trained with.
   /// Otherwise regression targets are always standardized, and features only on request.
   void standardize() {
-    ml::Standardization& all = plan().rule.standardization;
+    ml::Standardization& all = network().standardization;
     if (warm_start_) {
       all = warm_start_->standardization();
     } else if (options_.standardize != Standardize::kNo && !signature_.encoder.is_compact()) {
@@ -398,8 +427,15 @@ class TrainingJobBuilder {
       }
       standardize_embeddings(all, decoded, signature_.encoder.features(), embeddings_.width);
     }
-    for (ml::TrainingConfig& alternative : plan().portfolio.alternatives) {
-      alternative.standardization = all;
+    for (ml::TrainingConfig& candidate : candidates_) {
+      candidate.standardization = all;
+    }
+  }
+
+  void create_learners() {
+    if (EnsemblePlan* const ensemble = job_.specification.ensemble()) {
+      ensemble->portfolio.candidates = ml::mlp_portfolio(candidates_).candidates;
+      ensemble->portfolio.search = network().search;
     }
   }
 
@@ -408,13 +444,13 @@ class TrainingJobBuilder {
     for (std::size_t n = 0; n < job_.blobs.size(); ++n) {
       const BlobRef ref = job_.blobs[n].ref;
       if (n < shards_.size()) {
-        shards.insert(shards.end(), plan().is_ensemble() ? plan().rounds : 1, ref);
+        shards.push_back(ref);
       } else {
         plan().validation.push_back(ref);
       }
     }
     if (warm_start_) {
-      plan().initial_weights = job_.blobs.emplace_back(warm_start_->weights(plan().rule)).ref;
+      plan().initial_weights = job_.blobs.emplace_back(warm_start_->weights(network())).ref;
     }
   }
 
@@ -439,7 +475,7 @@ class TrainingJobBuilder {
             .remedy = {.option = "validation", .advice = "use {} to supply unseen rows"}});
     }
     if (options_.uses_default_recipe()) {
-      note(recipe_note(plan(), shards_.size()));
+      note(recipe_note(job_.specification));
     }
     constexpr std::size_t kStoredWarningsMax = 32;
     TableOrigin& origin = plan().table;
@@ -455,6 +491,7 @@ class TrainingJobBuilder {
   TrainingOptions options_;
   ColumnEmbeddings embeddings_;
   std::optional<WarmStart> warm_start_;
+  std::vector<ml::TrainingConfig> candidates_;  // Of an ensemble.
   model::Signature signature_;
   model::Rows rows_;                 // Training rows.
   model::Rows held_out_;             // Rows of the training table reserved for validation.
@@ -470,6 +507,10 @@ class TrainingJobBuilder {
 
 TrainingJob make_training_job(DataSet data, TrainingOptions options, ColumnEmbeddings embeddings) {
   return TrainingJobBuilder(std::move(data), std::move(options), std::move(embeddings)).make();
+}
+
+JobPreview preview_training_job(DataSet data, TrainingOptions options, std::uint32_t width) {
+  return TrainingJobBuilder(std::move(data), std::move(options), {.width = width}).preview();
 }
 
 }  // namespace gradmill::engine

@@ -1,22 +1,25 @@
 // Builds a training job from data and options. The same job can run locally or on a cluster.
 #pragma once
 
+#include <set>
 #include <vector>
 
 #include "base/blob.h"
+#include "base/blob_loader.h"
 #include "engine/embed/column_embeddings.h"
 #include "engine/options/training_options.h"
 #include "engine/read/data_set.h"
+#include "protocol/file_name.h"
 #include "protocol/job_specification.h"
 
 namespace gradmill::engine {
 
 struct TrainingJob {
   JobSpecification specification;
-  /// The serialised data shards and initial weights, which the job specification refers to by
-  /// digest.
-  std::vector<Blob> blobs;
-  table::Schema schema;  ///< The inferred schema, with notes and warnings for the user.
+  std::vector<Blob> blobs{};  ///< The job's inputs, except those that are stored or deferred.
+  table::Schema schema{};     ///< With notes and warnings for the user. Empty for a SourcePlan.
+  BlobLoader deferred_blobs = loader_of({});  ///< Builds the inputs that are too large to hold.
+  std::vector<FileRef> inputs{};              ///< The stored tables that the data comes from.
 };
 
 /// Builds a training job: infers the schema, fits the encoder, chooses the hyperparameters and
@@ -30,5 +33,17 @@ struct TrainingJob {
 [[nodiscard]] TrainingJob make_training_job(DataSet data,
                                             TrainingOptions options,
                                             ColumnEmbeddings embeddings = {});
+
+/// What is known about a job on a table before its texts are embedded.
+struct JobPreview {
+  std::set<std::string> texts;  ///< Those whose embeddings make_training_job() will need.
+  TableOrigin table;            ///< Only its fingerprint and validation rows are final.
+};
+
+/// Plans a job with embeddings of `width` floats. Most errors of make_training_job() occur here
+/// too.
+[[nodiscard]] JobPreview preview_training_job(DataSet data,
+                                              TrainingOptions options,
+                                              std::uint32_t width);
 
 }  // namespace gradmill::engine

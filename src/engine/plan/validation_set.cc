@@ -110,7 +110,8 @@ model::Rows select_validation_rows(DataSet& data,
     add_schema_warning(
         job.schema,
         "validation_outliers",
-        exclude_validation_outliers(data.training, training, table, rows, signature.encoder, plan));
+        exclude_validation_outliers(
+            data.training, training, table, rows, signature.encoder, job.specification.rounds()));
     plan.table.outliers_removed = rows.size() < all;
   }
   if (plan.table.encoder.empty() && needs_imputation(table, rows, signature)) {

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "base/error.h"
+#include "engine/read/data_set.h"
+#include "ml/config_names.h"
 #include "ml/parameter_bytes.h"
-#include "model/exchange/model_format.h"
-#include "protocol/rule_names.h"
 
 namespace gradmill::engine {
 namespace {
@@ -92,9 +92,9 @@ void copy_member(const ml::MemberSpec& from,
 
 }  // namespace
 
-WarmStart::WarmStart(TrainingOptions& options)
+WarmStart::WarmStart(const SharedBytes& file, TrainingOptions& options)
     : path_(options.init_from),
-      model_(exchange::read_model_file(path_, {std::string(name_of(options.rule.activation))})),
+      model_(decode_initial_model(file, options)),
       signature_(model::Signature::of(model_, path_)),
       networks_(heaviest_networks(model_.members)) {
   if (model_.backbone) {

@@ -19,7 +19,7 @@ class WarmStart {
   /// Reads the warm-start model file and updates `options` to match its task and architecture.
   /// Throws Error(kInvalidInput), naming the file, if it is unreadable or conflicts with explicit
   /// options.
-  explicit WarmStart(TrainingOptions& options);
+  WarmStart(const SharedBytes& file, TrainingOptions& options);
 
   [[nodiscard]] const model::Signature& signature() const { return signature_; }
   [[nodiscard]] const ml::Standardization& standardization() const {

@@ -6,6 +6,11 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/mapped_file.h"
+#include "ml/config_names.h"
+#include "model/exchange/model_format.h"
+#include "model/formats/npz_file.h"
+#include "model/signature.h"
 #include "table/read/formats/file_format.h"
 #include "table/read/read_table.h"
 
@@ -17,8 +22,7 @@ bool name_matches(const std::string& file, std::string_view prefix, std::string_
          file.ends_with(suffix);
 }
 
-void add_directory(const std::string& directory, DataFiles& files) {
-  const std::vector<std::string> all = table::list_table_files(directory);
+void add_directory(const std::vector<std::string>& all, DataFiles& files) {
   const auto has = [&](std::string_view prefix, std::string_view suffix) {
     return std::any_of(all.begin(), all.end(), [&](const std::string& file) {
       return name_matches(file, prefix, suffix);
@@ -37,24 +41,59 @@ void add_directory(const std::string& directory, DataFiles& files) {
   }
 }
 
+void check_not_onnx(const std::string& name) {
+  require_input(exchange::model_format_of(name) != exchange::ModelFormat::kOnnx,
+                name + ": ONNX is export-only; use a .safetensors or .npz file");
+}
+
 }  // namespace
 
-DataFiles find_data_files(const std::vector<std::string>& paths, const std::string& validation) {
+DataFiles find_data_files(const DataPaths& paths, const FileSystemOf& files_of) {
   DataFiles files;
-  for (const std::string& path : paths) {
-    if (std::error_code failure; std::filesystem::is_directory(path, failure)) {
-      add_directory(path, files);
+  for (const std::string& path : paths.training) {
+    if (files_of(path).is_directory(path)) {
+      add_directory(table::list_table_files(path, files_of(path)), files);
     } else {
       files.training.push_back(path);
     }
   }
   if (files.training.empty()) {
-    throw invalid_input(paths.front() + ": contains only validation files; add a training file");
+    throw invalid_input(paths.training.front() +
+                        ": contains only validation files; add a training file");
   }
-  if (!validation.empty()) {
-    files.validation = table::list_table_files(validation);
+  if (!paths.validation.empty()) {
+    files.validation = table::list_table_files(paths.validation, files_of(paths.validation));
   }
   return files;
+}
+
+SharedBytes local_initial_model(const std::string& path) {
+  check_not_onnx(path);
+  const std::string completed = path + ".safetensors";
+  return map_file(!table::local_files().is_regular_file(path) &&
+                          exchange::is_gradmill_model(completed)
+                      ? completed
+                      : path);
+}
+
+formats::ModelFile decode_initial_model(const SharedBytes& file, const TrainingOptions& options) {
+  const std::string& name = options.init_from;
+  check_not_onnx(name);
+  require_input(file != nullptr, name + ": is not among the job's files");
+  const formats::ImportOptions defaults = {std::string(name_of(options.rule.activation))};
+  return file->starts_with("PK\x03\x04") ? formats::decode_npz(*file, name, defaults)
+                                         : formats::decode_model(file, name, defaults);
+}
+
+table::ReadOptions read_options_for(const TrainingOptions& options,
+                                    const SharedBytes& initial_model) {
+  table::ReadOptions reading = options.reading;
+  if (initial_model != nullptr) {
+    const auto signature =
+        model::Signature::of(decode_initial_model(initial_model, options), options.init_from);
+    reading.format = reading.format.with_defaults(signature.encoder.header().format);
+  }
+  return reading;
 }
 
 DataSet read_data_set(DataFiles files, const table::ReadOptions& options) {

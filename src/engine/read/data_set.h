@@ -1,13 +1,26 @@
 // Locates and reads the training and validation data of a job.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "engine/options/training_options.h"
+#include "model/formats/model_file.h"
+#include "table/read/file_system.h"
 #include "table/table.h"
 
 namespace gradmill::engine {
+
+/// The files and directories that a user names.
+struct DataPaths {
+  std::vector<std::string> training;
+  std::string validation{};  ///< May be empty.
+};
+
+/// Returns the file system that a path belongs to.
+using FileSystemOf = std::function<const table::FileSystem&(const std::string& path)>;
 
 /// The paths of a job's data files, grouped by role.
 struct DataFiles {
@@ -21,15 +34,34 @@ struct DataFiles {
 /// Within a directory, files named "valid*" are validation data. If any files are named "train*",
 /// only those are training data. A non-empty `validation` path replaces the validation files found
 /// this way. Throws Error(kInvalidInput) if there is no training file.
-[[nodiscard]] DataFiles find_data_files(const std::vector<std::string>& paths,
-                                        const std::string& validation);
+[[nodiscard]] DataFiles find_data_files(
+    const DataPaths& paths,
+    const FileSystemOf& files_of = [](const std::string&) -> const table::FileSystem& {
+      return table::local_files();
+    });
 
 /// The parsed training table, the optional validation table, and the files that they came from.
 struct DataSet {
   DataFiles files;
-  table::Table training;
-  std::optional<table::Table> validation;
+  table::Table training{};
+  std::optional<table::Table> validation{};
+  /// Whether the last training column holds sample weights that the user supplied separately. The
+  /// model then does not list that column among its inputs.
+  bool has_appended_weights = false;
+  SharedBytes initial_model{};  ///< The model file of a warm start.
 };
+
+/// Maps the model file at `path`, to which .safetensors may be added. Throws Error(kInvalidInput).
+[[nodiscard]] SharedBytes local_initial_model(const std::string& path);
+
+/// Decodes DataSet::initial_model. Throws Error(kInvalidInput).
+[[nodiscard]] formats::ModelFile decode_initial_model(const SharedBytes& file,
+                                                      const TrainingOptions& options);
+
+/// Returns how to parse a job's tables. A warm start keeps the model's encoder, so its tables are
+/// parsed like the model's. `initial_model` may be null.
+[[nodiscard]] table::ReadOptions read_options_for(const TrainingOptions& options,
+                                                  const SharedBytes& initial_model);
 
 /// Parses the data files. Throws Error(kInvalidInput), naming the file, if one cannot be parsed.
 [[nodiscard]] DataSet read_data_set(DataFiles files, const table::ReadOptions& options = {});

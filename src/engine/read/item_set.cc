@@ -37,29 +37,6 @@ Item image_file_item(const std::string& path, std::string label) {
           }};
 }
 
-/// Returns the sorted paths of the images below `directory`, relative to it.
-std::vector<std::string> image_names_below(const std::string& directory) try {
-  namespace fs = std::filesystem;
-  std::vector<std::string> names;
-  // Data sets are often assembled from links. A cycle ends with the error ELOOP.
-  for (fs::recursive_directory_iterator
-           entry(directory, fs::directory_options::follow_directory_symlink),
-       end;
-       entry != end;
-       ++entry) {
-    std::string name = entry->path().lexically_relative(directory);
-    if (entry->path().filename().native().starts_with('.')) {
-      entry.disable_recursion_pending();
-    } else if (!entry->is_directory() && is_image_name(name)) {
-      names.push_back(std::move(name));
-    }
-  }
-  std::ranges::sort(names);
-  return names;
-} catch (const std::filesystem::filesystem_error& error) {
-  throw invalid_input(plain_line(directory) + ": cannot be read: " + error.code().message());
-}
-
 /// Returns the column with the earliest of `names`, or null. The case of letters is a tie-breaker.
 const table::Column* first_column_of(const table::Table& table,
                                      const std::vector<std::string>& names) {
@@ -150,14 +127,25 @@ std::string class_folder(std::string_view relative) {
   return slash == std::string_view::npos ? "" : std::string(relative.substr(0, slash));
 }
 
+ItemSet images_below(const std::string& directory, const table::FileSystem& files) {
+  ItemSet images;
+  if (files.is_directory(directory)) {
+    for (const std::string& name : files.list_recursively(directory)) {
+      if (is_image_name(name)) {
+        images.push_back(
+            image_file_item(std::filesystem::path(directory) / name, class_folder(name)));
+      }
+    }
+  }
+  return images;
+}
+
 ItemSet list_images(const std::vector<std::string>& paths) {
   ItemSet items;
   for (const std::string& path : paths) {
     std::error_code failure;
     if (std::filesystem::is_directory(path, failure)) {
-      for (const std::string& name : image_names_below(path)) {
-        items.push_back(image_file_item(std::filesystem::path(path) / name, class_folder(name)));
-      }
+      std::ranges::move(images_below(path, table::local_files()), std::back_inserter(items));
     } else if (failure) {
       throw invalid_input(plain_line(path) + ": cannot be read: " + failure.message());
     } else {

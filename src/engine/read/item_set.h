@@ -10,6 +10,7 @@
 
 #include "model/model.h"
 #include "table/read/byte_input.h"
+#include "table/read/file_system.h"
 
 namespace gradmill::engine {
 
@@ -29,6 +30,10 @@ using ItemSet = std::vector<Item>;
 [[nodiscard]] bool is_image_name(std::string_view relative);
 /// Returns the first folder of such a path, which is its class; empty if it has none.
 [[nodiscard]] std::string class_folder(std::string_view relative);
+
+/// Lists the images below `directory` in bytewise order; none if it is not a directory. Only the
+/// items of local files can be read.
+[[nodiscard]] ItemSet images_below(const std::string& directory, const table::FileSystem& files);
 
 /// Lists the given files, and the images below the given directories in bytewise order. The result
 /// may be empty. Throws Error(kInvalidInput) if a path does not exist.

@@ -38,22 +38,6 @@ std::vector<std::uint16_t> input_labels(const JobSpecification& specification,
   return labels;
 }
 
-std::string predictions_defect(const ServedModel& model,
-                               std::uint32_t rows,
-                               std::string_view bytes) {
-  const std::uint64_t expected = rows * model.layout.row_bytes();
-  if (bytes.size() != expected) {
-    return fmt::format(
-        "sent predictions of {} bytes; {} rows have {}", bytes.size(), rows, expected);
-  }
-  try {
-    check_predictions(unpacked(bytes, model.layout), rows, model);
-  } catch (const Error& error) {
-    return fmt::format("sent invalid predictions: {}", error.what());
-  }
-  return "";
-}
-
 /// Applies the label or RowMark of the row `merged.rows` of `all`, and counts that row.
 void merge_row(const PredictionPlan& plan,
                std::uint16_t label,
@@ -73,6 +57,22 @@ void merge_row(const PredictionPlan& plan,
 }
 
 }  // namespace
+
+std::string predictions_defect(const ServedModel& model,
+                               std::uint32_t rows,
+                               std::string_view bytes) {
+  const std::uint64_t expected = rows * model.layout.row_bytes();
+  if (bytes.size() != expected) {
+    return fmt::format(
+        "sent predictions of {} bytes; {} rows have {}", bytes.size(), rows, expected);
+  }
+  try {
+    check_predictions(unpacked(bytes, model.layout), rows, model);
+  } catch (const Error& error) {
+    return fmt::format("sent invalid predictions: {}", error.what());
+  }
+  return "";
+}
 
 BatchCutter::BatchCutter(std::span<const std::uint64_t> shard_rows)
     : bounds_(shard_rows.size() + 1) {

@@ -35,6 +35,11 @@ class BatchCutter {
   std::vector<std::uint64_t> bounds_;  // The first row of each shard, then the total.
 };
 
+/// Checks the output of a task on `rows` rows; see Task::verify.
+[[nodiscard]] std::string predictions_defect(const ServedModel& model,
+                                             std::uint32_t rows,
+                                             std::string_view bytes);
+
 /// Returns the task that predicts `batch`.
 [[nodiscard]] Task batch_task(const std::shared_ptr<const JobSpecification>& specification,
                               TaskKey key,

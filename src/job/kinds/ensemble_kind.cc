@@ -1,82 +1,67 @@
 #include "job/kinds/ensemble_kind.h"
 
-#include <algorithm>
-#include <chrono>
+#include <cmath>
 #include <map>
 #include <utility>
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "base/overload.h"
+#include "job/kinds/saved_fit.h"
+#include "job/kinds/training_state.h"
 #include "job/kinds/training_task.h"
 #include "job/planted.h"
 #include "job/task_output.h"
-#include "model/evaluation/trained_model.h"
+#include "model/evaluation/measurement.h"
 
 namespace gradmill::job {
 namespace {
 
 constexpr TaskKey fit_task_key(std::uint32_t fit) { return {1, fit}; }
 
-/// Appends the record of the next fit. The last fit of a stage determines the next stage.
-ModelState with_fit_record(const TrainingPlan& plan,
-                           ModelState state,
-                           std::string_view record,
-                           WeightDigests digests) {
-  std::string records;
-  records.reserve(state.weights.bytes->size() + record.size());
-  records.append(*state.weights.bytes).append(record);
-  state.stage.fits.erase(state.stage.fits.begin());
-  if (state.stage.fits.empty()) {
-    state.stage = ml::next_stage(plan.rule, plan.portfolio, ml::decode_fit_records(records));
+/// Returns the fits of all stages up to the first that `results` do not complete.
+ml::Stage replay_stages(const ml::Portfolio& portfolio, std::span<const Blob> results) {
+  const std::vector<ml::FitRecord> done = evaluation::fit_records(results);
+  ml::Stage all = {{}, ml::fit_count_max(portfolio)};
+  while (all.fits.size() <= done.size() && all.fits.size() < all.fit_count) {
+    const ml::Stage stage = ml::next_stage(portfolio, std::span(done).first(all.fits.size()));
+    all.fits.insert(all.fits.end(), stage.fits.begin(), stage.fits.end());
+    all.fit_count = stage.fit_count;
   }
-  if (state.stage.fits.empty() && digests == WeightDigests::kComputed) {
-    state.parameters = evaluation::parameters_digest(plan, records);
-  }
-  state.weights = unhashed_blob(std::move(records));
-  return state;
+  return all;
 }
 
+/// A fit is running, then finished, and then accepted, which makes it the job's output of that
+/// index.
 class EnsembleKind final : public Kind {
  public:
-  EnsembleKind(const TrainingSetup& setup, const DurableState& state)
-      : pipeline_(setup, state, [this](TimePoint now, Effects& effects) { advance(now, effects); }),
-        digests_(setup.digests),
-        stage_end_(pipeline_.rounds()) {
-    for (std::uint32_t fit = pipeline_.rounds(); fit < pipeline_.plan().rounds; ++fit) {
-      const auto entry = state.entries.find(fit_entry_key(fit));
-      if (entry != state.entries.end() && !planted("checkpoint-of-fit-ignored")) {
-        SavedFit saved = SavedFit::restore(entry->second);
-        if (saved.report) {
-          finished_[fit] = std::move(saved);
-        } else {
-          restored_checkpoints_[fit] = std::move(saved.data);
-        }
+  EnsembleKind(Definition definition, const DurableState& state)
+      : definition_(std::move(definition)), summary_(state.summary) {
+    for (std::uint32_t fit = 0; fit < summary_.round; ++fit) {
+      accepted_.push_back({state.outputs.at(fit), nullptr});
+    }
+    for (const auto& [fit, entry] : state.entries) {
+      if (!planted("checkpoint-of-fit-ignored")) {
+        SavedFit saved = SavedFit::restore(entry);
+        (saved.report ? finished_ : suspended_).emplace(fit, std::move(saved));
       }
     }
   }
 
   void handle(Event event, TimePoint now, Effects& effects) override {
-    if (!pipeline_.plan().records_fits) {
-      effects.outcome =
-          Outcome{false, "internal", "an earlier release started this job; submit it again"};
-      return;
-    }
-    std::visit(Overload{[&](Started&) { pipeline_.end_if_decided(effects); },
+    std::visit(Overload{[&](Started&) { start(now, effects); },
                         [&](TaskFinished& task) { finished(std::move(task), effects); },
                         [&](TaskCheckpointed& task) { checkpointed(task, now, effects); },
                         [&](TaskDiverged& task) { diverged(task.key.shard, effects); },
-                        [&](Committed&) { pipeline_.acknowledge(); },
+                        [&](Committed&) { ++acknowledged_; },
                         [](auto&) {}},
                event);
-    if (!pipeline_.is_closed()) {
-      advance(now, effects);
-    }
+    advance(effects);
   }
 
   [[nodiscard]] Progress progress() const override {
-    return {std::min(pipeline_.rounds() + 1, pipeline_.rounds_max()),
-            stage_size_ - static_cast<std::uint32_t>(running_.size())};
+    return {std::min(summary_.round + 1, summary_.rounds),
+            static_cast<std::uint32_t>(specs_.size() - running_.size())};
   }
 
   [[nodiscard]] std::string task_name(TaskKey key) const override {
@@ -90,55 +75,135 @@ class EnsembleKind final : public Kind {
     TimePoint not_before = TimePoint::min();
   };
 
-  /// Returns a fit of the current stage that has not joined the weights.
-  [[nodiscard]] ml::FitSpec spec_of(std::uint32_t fit) const {
-    return pipeline_.model().stage.fits.at(fit - pipeline_.rounds());
-  }
-
-  void advance(TimePoint now, Effects& effects) {
-    const std::uint32_t next = pipeline_.rounds();
-    if (next == first_diverged_) {
-      pipeline_.diverge(
-          fmt::format("the loss of {} is no longer finite", task_name(fit_task_key(next))),
-          effects);
+  void start(TimePoint now, Effects& effects) {
+    last_report_at_ = now;
+    if (accepted_.empty()) {
+      start_fits(ml::next_stage(definition_.specification->ensemble()->portfolio, {}), effects);
       return;
     }
-    if (next == stage_end_) {
-      start_stage(now, effects);
-    }
-    const auto result =
-        planted("member-joins-out-of-turn") ? finished_.begin() : finished_.find(next);
-    // Each round copies all weights, and the copy lives until it is durable.
-    if (result != finished_.end() && pipeline_.can_submit() && !pipeline_.is_store_behind(now)) {
-      join(next, std::move(result->second), now, effects);
-      finished_.erase(result);
-    }
+    const auto restore = [this, job = definition_.specification, refs = accepted_](
+                             const BlobLoader& load,
+                             const std::stop_token& /*stop*/) -> Continuation {
+      std::vector<Blob> results;
+      results.reserve(refs.size());
+      for (const Blob& result : refs) {
+        results.push_back({result.ref, share_bytes(std::string(*load(result.ref).bytes))});
+      }
+      return [this, results, stages = replay_stages(job->ensemble()->portfolio, results)](
+                 TimePoint /*then*/, Effects& later) {
+        is_computing_ = false;
+        accepted_ = results;
+        start_fits(stages, later);
+        advance(later);
+      };
+    };
+    effects.computations.push_back({restore});
+    is_computing_ = true;
   }
 
-  void start_stage(TimePoint now, Effects& effects) {
-    const std::uint32_t first = stage_end_;
-    stage_size_ = static_cast<std::uint32_t>(pipeline_.model().stage.fits.size());
-    stage_end_ = first + stage_size_;
-    pipeline_.start_timing(now);
-    for (std::uint32_t fit = first; fit < stage_end_; ++fit) {
-      if (finished_.contains(fit)) {
+  /// Appends a stage's fits, and starts those that have no result.
+  void start_fits(const ml::Stage& stage, Effects& effects) {
+    summary_.rounds = stage.fit_count;
+    for (const ml::FitSpec& spec : stage.fits) {
+      const auto fit = static_cast<std::uint32_t>(specs_.size());
+      specs_.push_back(spec);
+      if (fit < summary_.round || finished_.contains(fit)) {
         continue;
       }
-      Task task = fit_task(pipeline_.definition(), fit_task_key(fit), spec_of(fit));
-      if (auto checkpoint = restored_checkpoints_.extract(fit)) {
-        task.input.checkpoint = std::move(checkpoint.mapped());
+      Task& task = effects.tasks.emplace_back(fit_task(definition_, fit_task_key(fit), spec));
+      if (auto saved = suspended_.extract(fit)) {
+        task.input.checkpoint = std::move(saved.mapped().data);
       }
-      effects.tasks.push_back(std::move(task));
       running_.try_emplace(fit);
     }
   }
 
+  void advance(Effects& effects) {
+    const std::uint32_t next = summary_.round;
+    if (is_computing_) {
+      return;
+    }
+    if (next == summary_.rounds) {
+      effects.outcome = training_success("all members trained", summary_);
+    } else if (next == first_diverged_) {
+      effects.outcome =
+          divergence(fmt::format("the loss of fit {} is no longer finite", next + 1), summary_);
+    } else if (const auto found =
+                   planted("member-joins-out-of-turn") ? finished_.begin() : finished_.find(next);
+               found != finished_.end()) {
+      effects.computations.push_back(acceptance(std::move(finished_.extract(found).mapped())));
+      is_computing_ = true;
+    }
+  }
+
+  /// Validates the ensemble with the next fit. The last fit of a stage determines the next stage.
+  Computation acceptance(SavedFit fit) {
+    return {[this,
+             fit = std::move(fit),
+             job = definition_.specification,
+             earlier = accepted_,
+             planned = specs_.size()](const BlobLoader& load,
+                                      const std::stop_token& stop) -> Continuation {
+      const ml::Portfolio& portfolio = job->ensemble()->portfolio;
+      std::vector<Blob> results = earlier;
+      // The copy releases the cache space of the task's result.
+      results.push_back(make_blob(std::string(verified_bytes(fit.data))));
+      const ValidationResult validation = results.size() > ml::trial_count(portfolio)
+                                              ? evaluation::validate(*job, results, load, stop)
+                                              : ValidationResult();
+      std::optional<ml::Stage> stage;
+      if (results.size() == planned) {
+        stage = ml::next_stage(portfolio, evaluation::fit_records(results));
+      }
+      return [this, validation, stage, hashed = SavedFit{results.back(), fit.report}](
+                 TimePoint now, Effects& effects) {
+        if (!std::isfinite(validation.error.value_or(0))) {
+          effects.outcome =
+              divergence(fmt::format("the validation predictions are no longer finite after fit {}",
+                                     summary_.round + 1),
+                         summary_);
+          return;
+        }
+        if (stage) {
+          start_fits(*stage, effects);
+        }
+        accept(hashed, validation, now, effects);
+      };
+    }};
+  }
+
+  void accept(const SavedFit& result,
+              const ValidationResult& validation,
+              TimePoint now,
+              Effects& effects) {
+    const std::uint32_t fit = summary_.round++;
+    summary_.validation_error = validation.error;
+    summary_.rows_left_out = validation.rows_left_out;
+    accepted_.push_back(result.data);
+    Commit& commit = commit_entry(fit, std::nullopt, effects);
+    commit.outputs[fit] = result.data;
+    RoundReport& report = commit.report.emplace();
+    report.round = summary_.round;
+    report.validation_error = validation.error;
+    report.seconds = to_seconds(now - std::exchange(last_report_at_, now));
+    report.validate = validation.seconds;
+    TaskReport& task = report.tasks.emplace_back(result.report.value_or(TaskReport()));
+    task.candidate = specs_[fit].candidate;
+    task.fold = specs_[fit].fold;
+    is_computing_ = false;
+    advance(effects);
+  }
+
+  Commit& commit_entry(std::uint32_t fit, std::optional<Entry> entry, Effects& effects) {
+    ++commits_;
+    return effects.commits.emplace_back(Commit{summary_, {{fit, std::move(entry)}}});
+  }
+
   void checkpointed(const TaskCheckpointed& task, TimePoint now, Effects& effects) {
     CommitThrottle& throttle = running_.at(task.key.shard);
-    if (now >= throttle.not_before && pipeline_.is_durable(throttle.last_commit)) {
-      throttle.last_commit = pipeline_.commit_entry(
-          fit_entry_key(task.key.shard), SavedFit{task.checkpoint}.to_entry(), effects);
-      throttle.not_before = now + kCheckpointCommitInterval;
+    if (now >= throttle.not_before && throttle.last_commit <= acknowledged_) {
+      commit_entry(task.key.shard, SavedFit{task.checkpoint}.to_entry(), effects);
+      throttle = {commits_, now + kCheckpointCommitInterval};
     }
   }
 
@@ -146,18 +211,18 @@ class EnsembleKind final : public Kind {
     const std::uint32_t fit = task.key.shard;
     running_.erase(fit);
     finished_[fit] = {std::move(task.result.output), std::move(task.report)};
-    pipeline_.commit_entry(fit_entry_key(fit), finished_[fit].to_entry(), effects);
+    commit_entry(fit, finished_[fit].to_entry(), effects);
   }
 
   void diverged(std::uint32_t fit, Effects& effects) {
-    if (const ml::FitSpec spec = spec_of(fit); spec.candidate > 0) {
+    if (specs_[fit].candidate > 0) {
       finished({fit_task_key(fit),
-                {.output = unhashed_blob(ml::encode_fit_record({spec}))},
+                {.output = unhashed_blob(ml::encode_fit_record({specs_[fit]}))},
                 {.shard = fit, .node = ""}},
                effects);
       return;
     }
-    // The earlier fits still finish, so that the weights that are kept do not depend on timing.
+    // The earlier fits still finish, so that the members that are kept do not depend on timing.
     first_diverged_ = fit;
     for (auto later = running_.upper_bound(fit); later != running_.end(); ++later) {
       effects.cancelled.push_back(fit_task_key(later->first));
@@ -165,35 +230,26 @@ class EnsembleKind final : public Kind {
     running_.erase(running_.lower_bound(fit), running_.end());
   }
 
-  void join(std::uint32_t fit, SavedFit saved, TimePoint now, Effects& effects) {
-    RoundUpdate update;
-    update.aggregate =
-        [job = pipeline_.definition().specification, result = saved.data, digests = digests_](
-            const ModelState& before, const std::stop_token& /*stop*/) {
-          return with_fit_record(job->training(), before, verified_bytes(result), digests);
-        };
-    saved.report->candidate = spec_of(fit).candidate;
-    saved.report->fold = spec_of(fit).fold;
-    update.report.tasks.push_back(*std::move(saved.report));
-    update.obsolete_entry = fit_entry_key(fit);
-    pipeline_.submit(std::move(update), now, effects);
-  }
+  const Definition definition_;
+  Summary summary_;  // Its rounds are the accepted fits.
+  bool is_computing_ = false;
+  TimePoint last_report_at_{};
+  std::uint64_t commits_ = 0;
+  std::uint64_t acknowledged_ = 0;
+  std::optional<std::uint32_t> first_diverged_;
 
-  RoundPipeline pipeline_;
-  WeightDigests digests_;
-  std::uint32_t stage_end_;
-  std::uint32_t stage_size_ = 0;
-  // The maps are keyed by fit.
-  std::map<std::uint32_t, Blob> restored_checkpoints_;
+  // These containers, the entries and the outputs are indexed by fit.
+  std::vector<ml::FitSpec> specs_;               // Up to the end of the current stage.
+  std::map<std::uint32_t, SavedFit> suspended_;  // The checkpoints of an earlier run.
   std::map<std::uint32_t, CommitThrottle> running_;
   std::map<std::uint32_t, SavedFit> finished_;
-  std::optional<std::uint32_t> first_diverged_;
+  std::vector<Blob> accepted_;
 };
 
 }  // namespace
 
-std::unique_ptr<Kind> make_ensemble_kind(const TrainingSetup& setup, const DurableState& state) {
-  return std::make_unique<EnsembleKind>(setup, state);
+std::unique_ptr<Kind> make_ensemble_kind(const Definition& definition, const DurableState& state) {
+  return std::make_unique<EnsembleKind>(definition, state);
 }
 
 }  // namespace gradmill::job

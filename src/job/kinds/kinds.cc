@@ -1,53 +1,68 @@
 #include "job/kinds.h"
 
 #include <numeric>
-#include <utility>
 
+#include "base/overload.h"
 #include "job/kinds/ensemble_kind.h"
 #include "job/kinds/network_kind.h"
 #include "job/kinds/prediction_kind.h"
+#include "job/kinds/preparation_kind.h"
 #include "job/kinds/rounds_kind.h"
-#include "job/kinds/training_state.h"
+#include "ml/train_shard.h"
+#include "model/evaluation/validation_rows.h"
 
 namespace gradmill::job {
 
-Commit initial_commit(const Definition& definition, const Blob& weights) {
-  if (const PredictionPlan* const plan = definition.specification->prediction()) {
-    const std::uint64_t rows = std::accumulate(
-        definition.shard_rows.begin(), definition.shard_rows.end(), std::uint64_t{0});
-    return {.summary = {.kind = "prediction", .rows = rows, .batch_rows = plan->batch_rows}};
-  }
-  if (definition.specification->network() != nullptr) {
-    return initial_network_commit(weights);
-  }
-  const TrainingPlan& plan = definition.specification->training();
-  TrainingState state;
-  state.summary.kind = plan.rule.search > 0 ? "search"
-                       : plan.is_ensemble() ? "ensemble"
-                                            : "training";
-  state.summary.rounds = plan.rounds;
-  state.model.weights = weights;
-  if (plan.is_ensemble()) {
-    state.model.weights = make_blob(std::string(ml::kFitRecordsHeader));
-    state.model.stage = ml::next_stage(plan.rule, plan.portfolio, {});
-  }
-  state.result = state.model.weights;
-  return state.to_commit();
+RoundValidator make_validator(const Definition& definition,
+                              BlobLoader load,
+                              evaluation::ValidationCacheBudget& budget) {
+  const auto rows = std::make_shared<evaluation::ValidationRows>(
+      definition.specification, std::move(load), budget);
+  return [rows](std::uint32_t /*round*/, const Blob& weights, const std::stop_token& stop) {
+    return rows->validate(weights, stop);
+  };
+}
+
+Commit initial_commit(const Definition& definition, const BlobLoader& load) {
+  const Overload create = {
+      [&](const RoundsPlan& plan) {
+        TrainingState state;
+        state.summary = {.kind = "training", .rounds = plan.rounds};
+        state.result = state.model.weights =
+            plan.initial_weights ? load(*plan.initial_weights)
+                                 : make_blob(ml::initial_parameter_bytes(plan.rule));
+        return state.to_commit();
+      },
+      [](const EnsemblePlan& plan) {
+        return Commit{{.kind = plan.portfolio.search > 0 ? "search" : "ensemble",
+                       .rounds = ml::fit_count_max(plan.portfolio)}};
+      },
+      [](const SourcePlan& /*plan*/) { return Commit{{.kind = "training"}}; },
+      [&](const PredictionPlan& plan) {
+        const std::vector<std::uint64_t>& rows = definition.shard_rows;
+        return Commit{{.kind = "prediction",
+                       .rows = std::reduce(rows.begin(), rows.end()),
+                       .batch_rows = plan.batch_rows}};
+      },
+      [&](const NetworkPlan& plan) { return initial_network_commit(load(plan.fit)); }};
+  return std::visit(create, definition.specification->plan);
 }
 
 std::unique_ptr<Kind> make_kind(const Definition& definition,
                                 const DurableState& state,
-                                RoundValidator validate,
-                                WeightDigests digests) {
-  if (definition.specification->prediction() != nullptr) {
-    return make_prediction_kind(definition, state);
-  }
-  if (definition.specification->network() != nullptr) {
-    return make_network_kind(definition, state);
-  }
-  const TrainingSetup setup = {definition, std::move(validate), digests};
-  return definition.specification->is_ensemble() ? make_ensemble_kind(setup, state)
-                                                 : make_rounds_kind(setup, state);
+                                KindServices services) {
+  const Overload create = {
+      [&](const RoundsPlan&) {
+        return make_rounds_kind({definition, std::move(services.validate), services.digests},
+                                state);
+      },
+      [&](const EnsemblePlan&) { return make_ensemble_kind(definition, state); },
+      [&](const SourcePlan&) {
+        return make_preparation_kind(definition, state, std::move(services.preparer));
+      },
+      [&](const PredictionPlan&) { return make_prediction_kind(definition, state); },
+      [&](const NetworkPlan&) { return make_network_kind(definition, state); }};
+  return std::visit(create, definition.specification->plan);
 }
 
 }  // namespace gradmill::job

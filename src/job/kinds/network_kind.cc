@@ -7,7 +7,7 @@
 
 #include "base/json_text.h"
 #include "base/overload.h"
-#include "job/kinds/training_state.h"
+#include "job/kinds/saved_fit.h"
 #include "job/task_output.h"
 #include "ml/network/task.h"
 
@@ -16,7 +16,7 @@ namespace {
 
 /// Holds the bound on the task's output, so that resuming need not read the fit.
 constexpr std::uint32_t kNetworkBoundEntry = 0;
-constexpr std::uint32_t kNetworkCheckpointEntry = fit_entry_key(0);
+constexpr std::uint32_t kNetworkCheckpointEntry = 1;
 
 Summary network_summary(std::uint32_t round) {
   return {.kind = "network", .round = round, .rounds = 1};

@@ -20,17 +20,6 @@ bool is_short_aggregation(std::uint64_t weight_bytes, std::size_t results) {
   return weight_bytes <= kHashedBytesMax && weight_bytes * results <= kSummedBytesMax;
 }
 
-Outcome diverged_outcome(const std::string& cause, const Summary& summary) {
-  const std::uint32_t kept = summary.best_round > 0 ? summary.best_round : summary.round;
-  return {false,
-          "diverged",
-          fmt::format(
-              "{}; try a smaller learning rate, or --standardize if features have large values; {} "
-              "are kept",
-              cause,
-              kept == 0 ? "the initial weights" : fmt::format("the weights of round {}", kept))};
-}
-
 }  // namespace
 
 RoundPipeline::RoundPipeline(TrainingSetup setup,
@@ -45,13 +34,13 @@ bool RoundPipeline::can_submit() const {
 }
 
 bool RoundPipeline::is_store_behind(TimePoint now) const {
-  return !unsaved_.empty() && now - unsaved_.front().made_at > kStoreLagMax;
+  return !unsaved_.empty() && now - unsaved_.front() > kStoreLagMax;
 }
 
 void RoundPipeline::end_if_decided(Effects& effects) {
   effects.outcome = validated_.outcome(plan());
   if (!effects.outcome && divergence_ && unvalidated_.empty()) {
-    effects.outcome = diverged_outcome(*divergence_, validated_.summary);
+    effects.outcome = divergence(*divergence_, validated_.summary);
   }
   ended_ = effects.outcome.has_value();
 }
@@ -71,8 +60,7 @@ void RoundPipeline::submit(RoundUpdate update, TimePoint now, Effects& effects) 
   };
   effects.computations.push_back(
       {std::move(run),
-       !plan().is_ensemble() &&
-           is_short_aggregation(model().weights.ref.bytes, update.report.tasks.size())});
+       is_short_aggregation(model().weights.ref.bytes, update.report.tasks.size())});
   aggregating_ = std::move(update);
   submitted_at_ = now;
 }
@@ -88,13 +76,13 @@ void RoundPipeline::aggregated(const std::optional<ModelState>& next,
   update.report.round = rounds() + 1;
   update.report.seconds = to_seconds(now - std::exchange(round_started_, now));
   update.report.aggregate = to_seconds(now - submitted_at_);
-  unvalidated_.push_back({*next, std::move(update.report), update.obsolete_entry});
+  unvalidated_.push_back({*next, std::move(update.report)});
   advance(now, effects);
 }
 
 void RoundPipeline::advance(TimePoint now, Effects& effects) {
   while (!ended_ && !validating_ && !unvalidated_.empty()) {
-    if (is_validated(plan(), unvalidated_.front().report.round)) {
+    if (plan().validates(unvalidated_.front().report.round)) {
       start_validation(effects);
     } else {
       commit_round({}, now, effects);
@@ -139,30 +127,13 @@ void RoundPipeline::commit_round(const ValidationResult& validation,
   validated_.add_round(plan(), round.report, std::move(round.model), validation);
   Commit& commit = effects.commits.emplace_back(validated_.to_commit());
   commit.report = std::move(round.report);
-  if (round.obsolete_entry) {
-    commit.entries[*round.obsolete_entry] = std::nullopt;
-  }
-  unsaved_.push_back({++commits_, now});
+  unsaved_.push_back(now);
   end_if_decided(effects);
 }
 
 void RoundPipeline::diverge(std::string cause, Effects& effects) {
   divergence_ = std::move(cause);
   end_if_decided(effects);
-}
-
-std::uint64_t RoundPipeline::commit_entry(std::uint32_t key, Entry entry, Effects& effects) {
-  Commit& commit = effects.commits.emplace_back();
-  commit.summary = validated_.summary;
-  commit.entries[key] = std::move(entry);
-  return ++commits_;
-}
-
-void RoundPipeline::acknowledge() {
-  ++acknowledged_;
-  if (!unsaved_.empty() && is_durable(unsaved_.front().number)) {
-    unsaved_.pop_front();
-  }
 }
 
 }  // namespace gradmill::job

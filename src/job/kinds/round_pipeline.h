@@ -1,4 +1,4 @@
-// What all training jobs do with the results of their tasks: aggregate, validate and commit.
+// What training in rounds does with the results of its tasks: aggregate, validate and commit.
 #pragma once
 
 #include <cstdint>
@@ -24,8 +24,7 @@ struct TrainingSetup {
 struct RoundUpdate {
   /// Returns the next model, or nothing if its weights are not finite. Runs in a Computation.
   std::function<std::optional<ModelState>(const ModelState&, const std::stop_token&)> aggregate;
-  RoundReport report;                           ///< Only `tasks` and `missing` need to be set.
-  std::optional<std::uint32_t> obsolete_entry;  ///< Deleted by the round's commit.
+  RoundReport report;  ///< Only `tasks` and `missing` need to be set.
 };
 
 /// Takes a job's rounds through three stages, in order, and decides its outcome. Not thread-safe.
@@ -40,7 +39,7 @@ class RoundPipeline {
   RoundPipeline& operator=(const RoundPipeline&) = delete;
 
   [[nodiscard]] const Definition& definition() const { return setup_.definition; }
-  [[nodiscard]] const TrainingPlan& plan() const { return definition().specification->training(); }
+  [[nodiscard]] const RoundsPlan& plan() const { return *definition().specification->rounds(); }
   /// Returns the number of aggregated rounds.
   [[nodiscard]] std::uint32_t rounds() const {
     return validated_.summary.round + static_cast<std::uint32_t>(unvalidated_.size());
@@ -49,11 +48,10 @@ class RoundPipeline {
   [[nodiscard]] const ModelState& model() const {
     return unvalidated_.empty() ? validated_.model : unvalidated_.back().model;
   }
-  [[nodiscard]] std::uint32_t rounds_max() const {
-    return plan().is_ensemble() ? model().stage.fit_count : plan().rounds;
-  }
   /// Returns whether the job needs no further rounds.
-  [[nodiscard]] bool is_closed() const { return ended_ || divergence_ || rounds() == rounds_max(); }
+  [[nodiscard]] bool is_closed() const {
+    return ended_ || divergence_ || rounds() == plan().rounds;
+  }
   [[nodiscard]] bool can_submit() const;
   /// Returns whether the job should wait for the store, to bound its memory use and unsaved work.
   [[nodiscard]] bool is_store_behind(TimePoint now) const;
@@ -67,21 +65,13 @@ class RoundPipeline {
   /// Fails the job once the aggregated rounds are validated, unless they stop it early.
   void diverge(std::string cause, Effects& effects);
 
-  /// Commits an entry between rounds, and returns the commit's number for is_durable().
-  std::uint64_t commit_entry(std::uint32_t key, Entry entry, Effects& effects);
-  [[nodiscard]] bool is_durable(std::uint64_t commit) const { return commit <= acknowledged_; }
   /// Handles the Committed event.
-  void acknowledge();
+  void acknowledge() { unsaved_.pop_front(); }
 
  private:
   struct AggregatedRound {
     ModelState model;
     RoundReport report;
-    std::optional<std::uint32_t> obsolete_entry;
-  };
-  struct RoundCommit {
-    std::uint64_t number = 0;
-    TimePoint made_at{};
   };
 
   void aggregated(const std::optional<ModelState>& next, TimePoint now, Effects& effects);
@@ -97,9 +87,7 @@ class RoundPipeline {
   std::deque<AggregatedRound> unvalidated_;
   bool validating_ = false;  // The first of `unvalidated_`.
   TrainingState validated_;
-  std::deque<RoundCommit> unsaved_;
-  std::uint64_t commits_ = 0;
-  std::uint64_t acknowledged_ = 0;
+  std::deque<TimePoint> unsaved_;  // When each unacknowledged commit was made.
   std::optional<std::string> divergence_;
   bool ended_ = false;
 };

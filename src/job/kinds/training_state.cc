@@ -37,19 +37,6 @@ std::vector<double> restore_moment(const Entry& entry, TrainingBlob index) {
              : std::vector<double>();
 }
 
-/// Calls visit(name, member) for each scalar of a TaskReport.
-template <class Report, class Visitor>
-void visit_report_scalars(Report& report, const Visitor& visit) {
-  visit("shard", report.shard);
-  visit("node", report.node);
-  visit("transfer", report.transfer);
-  visit("compute", report.compute);
-  visit("wait", report.wait);
-  visit("epochs", report.epochs);
-  visit("loss", report.loss);
-  visit("attempts", report.attempts);
-}
-
 }  // namespace
 
 TrainingState TrainingState::restore(const DurableState& durable) {
@@ -61,25 +48,13 @@ TrainingState TrainingState::restore(const DurableState& durable) {
       ml::ServerState{restore_moment(entry, kFirstMoment), restore_moment(entry, kSecondMoment)});
   state.result = entry.blobs.at(kResultWeights);
   const auto document = parse_json(entry.document);
-  document.at("rows_left_out").get_to(state.rows_left_out);
   document.at("best_cost").get_to(state.best_cost);
   document.at("lowest_error").get_to(state.lowest_error);
-  state.model.stage.fit_count = state.summary.rounds;
-  for (const nlohmann::json& fit : document.value("fits", nlohmann::json::array())) {
-    state.model.stage.fits.push_back({fit.at(0).get<std::uint32_t>(),
-                                      fit.at(1).get<std::uint32_t>(),
-                                      fit.at(2).get<std::uint32_t>(),
-                                      fit.at(3).get<bool>()});
-  }
   return state;
 }
 
 Commit TrainingState::to_commit() const {
-  nlohmann::json document = {
-      {"rows_left_out", rows_left_out}, {"best_cost", best_cost}, {"lowest_error", lowest_error}};
-  for (const ml::FitSpec& fit : model.stage.fits) {
-    document["fits"].push_back({fit.candidate, fit.fold, fit.refit_epoch, fit.keeps_network});
-  }
+  const nlohmann::json document = {{"best_cost", best_cost}, {"lowest_error", lowest_error}};
   Entry entry = {.document = document.dump(), .blobs = {model.weights, result}};
   for (const std::vector<double>* moment : {&model.server->first, &model.server->second}) {
     if (!moment->empty()) {
@@ -92,26 +67,22 @@ Commit TrainingState::to_commit() const {
   return commit;
 }
 
-void TrainingState::add_round(const TrainingPlan& plan,
+void TrainingState::add_round(const RoundsPlan& plan,
                               const RoundReport& report,
                               ModelState next,
                               const ValidationResult& validation) {
   summary.round = report.round;
   summary.exact = summary.exact && (report.missing.empty() || planted("exact-flag-stays"));
   model = std::move(next);
-  if (plan.is_ensemble()) {
-    summary.rounds = model.stage.fit_count;
-    summary.parameters = model.parameters;
-  }
   if (validation.error) {
     summary.validation_error = validation.error;
     lowest_error = std::min(lowest_error, *validation.error);
     const std::pair rank = validation.rank();
-    const std::pair best(rows_left_out, best_cost);
+    const std::pair best(summary.rows_left_out, best_cost);
     if (summary.best_round == 0 || rank < best ||
         (planted("tie-takes-later-round") && rank == best)) {
       summary.best_round = plan.takes_best_round() ? summary.round : 0;
-      rows_left_out = rank.first;
+      summary.rows_left_out = rank.first;
       best_cost = rank.second;
     }
   }
@@ -120,11 +91,11 @@ void TrainingState::add_round(const TrainingPlan& plan,
   }
 }
 
-std::optional<Outcome> TrainingState::outcome(const TrainingPlan& plan) const {
+std::optional<Outcome> TrainingState::outcome(const RoundsPlan& plan) const {
   const std::uint32_t best = summary.best_round;
   std::string message;
   if (summary.round == summary.rounds) {
-    message = plan.is_ensemble() ? "all members trained" : "all rounds completed";
+    message = "all rounds completed";
     if (best > 0) {
       message +=
           fmt::format("; round {} has the {}",
@@ -143,40 +114,29 @@ std::optional<Outcome> TrainingState::outcome(const TrainingPlan& plan) const {
   if (best > 0 && plan.metric.empty() && lowest_error < best_cost) {
     message += " on the same number of rows";
   }
-  if (rows_left_out == 0) {
+  return training_success(message, summary);
+}
+
+Outcome training_success(const std::string& message, const Summary& summary) {
+  if (summary.rows_left_out == 0) {
     return Outcome{true, "succeeded", message};
   }
-  message += fmt::format("; validation rows skipped: {}; their values are too large for the model",
-                         rows_left_out);
-  return Outcome{true, "rows_left_out", message};
+  return {true,
+          "rows_left_out",
+          fmt::format("{}; validation rows skipped: {}; their values are too large for the model",
+                      message,
+                      summary.rows_left_out)};
 }
 
-SavedFit SavedFit::restore(const Entry& entry) {
-  const auto document = parse_json(entry.document);
-  if (document.empty()) {
-    return {entry.blobs.at(0)};
-  }
-  TaskReport task;
-  visit_report_scalars(task,
-                       [&](const char* name, auto& value) { document.at(name).get_to(value); });
-  for (const nlohmann::json& point : document.at("curve")) {
-    task.curve.push_back(
-        {point.at(0).get<std::uint32_t>(), point.at(1).get<double>(), point.at(2).get<double>()});
-  }
-  return {entry.blobs.at(0), std::move(task)};
-}
-
-Entry SavedFit::to_entry() const {
-  auto document = nlohmann::json::object();
-  if (report) {
-    visit_report_scalars(*report,
-                         [&](const char* name, const auto& value) { document[name] = value; });
-    nlohmann::json& curve = document["curve"] = nlohmann::json::array();
-    for (const ml::EpochMetrics& point : report->curve) {
-      curve.push_back({point.epoch, point.training_loss, point.validation_error});
-    }
-  }
-  return {.document = document.dump(), .blobs = {data}, .recomputable = true};
+Outcome divergence(const std::string& cause, const Summary& summary) {
+  const std::uint32_t kept = summary.best_round > 0 ? summary.best_round : summary.round;
+  return {false,
+          "diverged",
+          fmt::format(
+              "{}; try a smaller learning rate, or --standardize if features have large values; {} "
+              "are kept",
+              cause,
+              kept == 0 ? "the initial weights" : fmt::format("the weights of round {}", kept))};
 }
 
 }  // namespace gradmill::job

@@ -30,20 +30,20 @@ std::string training_result_defect(const ml::TrainingConfig& rule,
   return "";
 }
 
-std::string fit_result_defect(const ml::TrainingConfig& rule,
+std::string fit_result_defect(const ml::Learner& learner,
                               const ml::FitSpec& spec,
                               const TaskResult& result) {
-  if (!std::isfinite(result.loss) || result.epochs > rule.epochs) {
+  if (!std::isfinite(result.loss) || result.epochs > ml::kEpochsMax) {
     return "sent an invalid loss or number of epochs";
   }
-  const std::string defect = ml::fit_record_defect(*result.output.bytes, rule, spec);
+  const std::string defect = ml::fit_record_defect(*result.output.bytes, learner, spec);
   return defect.empty() ? "" : "sent an invalid result: " + defect;
 }
 
 }  // namespace
 
 Task training_task(const Definition& definition, TaskKey key, const Blob& weights) {
-  const TrainingPlan& plan = definition.specification->training();
+  const RoundsPlan& plan = *definition.specification->rounds();
   const std::shared_ptr<const ml::TrainingConfig> rule(definition.specification, &plan.rule);
   const std::uint64_t bytes = weights.ref.bytes;
   return {.key = key,
@@ -60,23 +60,21 @@ Task training_task(const Definition& definition, TaskKey key, const Blob& weight
 }
 
 Task fit_task(const Definition& definition, TaskKey key, const ml::FitSpec& spec) {
-  const TrainingPlan& plan = definition.specification->training();
-  const auto rule = std::make_shared<const ml::TrainingConfig>(
-      ml::candidate_rule(plan.rule, plan.portfolio, spec.candidate));
+  const EnsemblePlan& plan = *definition.specification->ensemble();
+  const ml::LearnerPtr learner = plan.portfolio.candidate(spec.candidate);
   Task task = {.key = key,
                .input = {.operation = Operation::kFit,
-                         .rule = rule,
+                         .learner = learner,
                          .weights = make_blob(ml::encode_fit_request({spec})),
-                         .shard = definition.specification->shards[key.shard]},
-               .rows = definition.shard_rows[key.shard],
-               .output_bytes_max =
-                   std::max(ml::checkpoint_bytes_max(*rule), ml::fit_record_bytes_max(*rule))};
-  task.verify = [rule, spec](const TaskResult& result) {
-    return fit_result_defect(*rule, spec, result);
+                         .shard = definition.specification->shards.front()},
+               .rows = definition.shard_rows.front(),
+               .output_bytes_max = ml::fit_record_bytes_max(*learner)};
+  task.verify = [learner, spec](const TaskResult& result) {
+    return fit_result_defect(*learner, spec, result);
   };
   if (plan.initial_weights) {
     task.prepare = [spec, ref = *plan.initial_weights](TaskInput& input, const BlobLoader& load) {
-      const std::uint64_t bytes = ml::network_bytes(*input.rule);
+      const std::uint64_t bytes = ref.bytes / input.learner->folds();
       const Blob members = load(ref);
       input.weights = make_blob(ml::encode_fit_request(
           {spec, std::string(members.bytes->substr(spec.fold * bytes, bytes))}));

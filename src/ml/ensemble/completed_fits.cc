@@ -34,18 +34,16 @@ HeldOut pooled_folds(const CandidateFits& fits, std::uint32_t folds) {
 
 }  // namespace
 
-std::uint32_t pilot_fold_count(const TrainingConfig& base, const Portfolio& portfolio) {
+std::uint32_t pilot_fold_count(const Portfolio& portfolio) {
   if (portfolio.is_temporal) {
     return 1;
   }
-  const bool has_choice = portfolio.listed() > 1 || portfolio.may_grow || base.search > 0;
-  return has_choice ? std::min(portfolio.pilot_folds, base.members) : base.members;
+  const bool has_choice = portfolio.listed() > 1 || portfolio.may_grow || portfolio.search > 0;
+  return has_choice ? std::min(portfolio.pilot_folds, portfolio.folds()) : portfolio.folds();
 }
 
-CompletedFits::CompletedFits(const TrainingConfig& base,
-                             const Portfolio& portfolio,
-                             std::span<const FitRecord> done)
-    : objective_(base.objective) {
+CompletedFits::CompletedFits(const Portfolio& portfolio, std::span<const FitRecord> done)
+    : objective_(portfolio.problem().objective) {
   std::set<std::uint32_t> diverged;
   for (const FitRecord& record : done) {
     const FitSpec& spec = record.spec;
@@ -54,19 +52,17 @@ CompletedFits::CompletedFits(const TrainingConfig& base,
       candidates_.erase(spec.candidate);
       continue;
     }
-    require_consistent_fits(
-        has_valid_shape(record, candidate_rule(base, portfolio, spec.candidate)));
     CandidateFits& fits = candidates_[spec.candidate];
     if (spec.refit_epoch > 0) {
-      require_consistent_fits(spec.keeps_network);
+      require_consistent_fits(spec.keeps_member);
       fits.refits.push_back(&record);
       continue;
     }
     if (spec.fold == fits.folds.size()) {  // Otherwise it repeats a search trial.
       fits.folds.push_back(&record);
     }
-    if (spec.keeps_network) {
-      fits.networks.push_back(&record);
+    if (spec.keeps_member) {
+      fits.members.push_back(&record);
     }
   }
 }

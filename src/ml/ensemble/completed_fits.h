@@ -11,22 +11,19 @@
 namespace gradmill::ml {
 
 /// Returns the number of folds on which a job compares its candidates.
-[[nodiscard]] std::uint32_t pilot_fold_count(const TrainingConfig& base,
-                                             const Portfolio& portfolio);
+[[nodiscard]] std::uint32_t pilot_fold_count(const Portfolio& portfolio);
 
 struct CandidateFits {
-  std::vector<const FitRecord*> folds{};     ///< The fits with held-out rows, indexed by fold.
-  std::vector<const FitRecord*> networks{};  ///< Those of them that kept their network.
-  std::vector<const FitRecord*> refits{};    ///< The fits on all rows.
+  std::vector<const FitRecord*> folds{};    ///< The fits with held-out rows, indexed by fold.
+  std::vector<const FitRecord*> members{};  ///< Those of them that kept their member.
+  std::vector<const FitRecord*> refits{};   ///< The fits on all rows.
 };
 
 /// Points into the records, which must outlive it. Omits every candidate that has diverged.
 class CompletedFits {
  public:
   /// Throws Error(kFailed) if the records do not belong to the job.
-  CompletedFits(const TrainingConfig& base,
-                const Portfolio& portfolio,
-                std::span<const FitRecord> done);
+  CompletedFits(const Portfolio& portfolio, std::span<const FitRecord> done);
 
   [[nodiscard]] const std::map<std::uint32_t, CandidateFits>& candidates() const {
     return candidates_;

@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <vector>
 
+#include "base/fields.h"
+
 namespace gradmill::ml {
 
 /// One point of a learning curve. All values are finite.
@@ -16,6 +18,10 @@ struct EpochMetrics {
 
   friend bool operator==(const EpochMetrics&, const EpochMetrics&) = default;
 };
+
+auto as_tuple(MaybeConst<EpochMetrics> auto& point) {
+  return std::tie(point.epoch, point.training_loss, point.validation_error);
+}
 
 /// The curve of a fit with more validations than this has every n-th.
 inline constexpr std::size_t kCurvePointsMax = 512;

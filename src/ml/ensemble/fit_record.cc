@@ -5,16 +5,20 @@
 #include <span>
 
 #include "ml/ensemble/byte_archive.h"
+#include "ml/learner.h"
 #include "ml/training/server_optimizer.h"
 
 namespace gradmill::ml {
 namespace {
 
+/// Starts a list of records.
+constexpr std::string_view kFitRecordsHeader = "GMFITS01";
+
 void archive_fit_spec(auto& archive, auto& spec) {
   archive.field(spec.candidate);
   archive.field(spec.fold);
   archive.field(spec.refit_epoch);
-  archive.field(spec.keeps_network);
+  archive.field(spec.keeps_member);
 }
 
 /// Lists all fields except the parameters, which are not copied when they are read.
@@ -25,6 +29,16 @@ void archive_fit_record(auto& archive, auto& record) {
   archive.field(record.held_out.truth);
   archive.field(record.held_out.weights);
   archive.field(record.held_out.outputs);
+}
+
+bool has_valid_shape(const HeldOut& held_out, const Problem& problem) {
+  const auto& [rows, truth, weights, outputs] = held_out;
+  const auto is_class = [&](double label) { return label >= 0 && label < problem.outputs; };
+  return outputs.size() == rows.size() * problem.outputs &&
+         (weights.empty() || weights.size() == rows.size()) &&
+         (has_classes(problem.objective)
+              ? truth.size() == rows.size() && std::ranges::all_of(truth, is_class)
+              : truth.size() == outputs.size());
 }
 
 bool has_valid_numbers(const HeldOut& held_out) {
@@ -72,40 +86,28 @@ std::vector<FitRecord> decode_fit_records(std::string_view bytes) {
   return records;
 }
 
-bool has_valid_shape(const FitRecord& record, const TrainingConfig& rule) {
-  const auto& [rows, truth, weights, outputs] = record.held_out;
-  const std::uint32_t width = rule.topology.outputs();
-  const auto is_class = [&](double label) { return label >= 0 && label < width; };
-  return record.parameters.size() == (record.spec.keeps_network ? network_bytes(rule) : 0) &&
-         outputs.size() == rows.size() * width &&
-         (weights.empty() || weights.size() == rows.size()) &&
-         (has_classes(rule.objective)
-              ? truth.size() == rows.size() && std::ranges::all_of(truth, is_class)
-              : truth.size() == outputs.size());
-}
-
 std::string fit_record_defect(std::string_view bytes,
-                              const TrainingConfig& rule,
+                              const Learner& learner,
                               const FitSpec& spec) try {
   const std::vector<FitRecord> records = decode_fit_records(bytes);
   if (bytes.starts_with(kFitRecordsHeader) || records.size() != 1 || records.front().spec != spec) {
     return "it belongs to another fit";
   }
   const FitRecord& record = records.front();
-  if (record.best_epoch == 0 || record.best_epoch > rule.epochs || !has_valid_shape(record, rule)) {
+  if (record.best_epoch == 0 || !has_valid_shape(record.held_out, learner.problem()) ||
+      !(spec.keeps_member ? learner.accepts(record.parameters) : record.parameters.empty())) {
     return "it does not match the hyperparameters";
   }
-  return has_valid_numbers(record.held_out) && all_finite(record.parameters, rule.precision)
-             ? ""
-             : "it is not finite";
+  return has_valid_numbers(record.held_out) ? "" : "it is not finite";
 } catch (const Error&) {
   return "it is malformed";
 }
 
-std::uint64_t fit_record_bytes_max(const TrainingConfig& rule) {
+std::uint64_t fit_record_bytes_max(const Learner& learner) {
   constexpr std::uint64_t kBytesPerValue =
       sizeof(std::uint32_t) + sizeof(float) + 2 * sizeof(double);
-  return encode_fit_record({}).size() + kHeldOutValuesMax * kBytesPerValue + network_bytes(rule);
+  return encode_fit_record({}).size() + kHeldOutValuesMax * kBytesPerValue +
+         learner.cost(1).bytes_max;
 }
 
 }  // namespace gradmill::ml

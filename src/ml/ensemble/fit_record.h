@@ -6,17 +6,17 @@
 #include <string_view>
 #include <vector>
 
-#include "ml/training_config.h"
-
 namespace gradmill::ml {
+
+class Learner;
 
 /// Identifies a fit within its job.
 struct FitSpec {
-  std::uint32_t candidate = 0;  ///< See candidate_rule().
+  std::uint32_t candidate = 0;  ///< See Portfolio::candidate().
   std::uint32_t fold = 0;       ///< The held-out fold, which is also added to the seed.
-  /// If positive, nothing is held out, and the result is the network after this epoch.
+  /// If positive, nothing is held out, and the result is the model after this epoch.
   std::uint32_t refit_epoch = 0;
-  bool keeps_network = true;  ///< A search trial returns only predictions.
+  bool keeps_member = true;  ///< A search trial returns only predictions.
 
   friend bool operator==(const FitSpec&, const FitSpec&) = default;
 };
@@ -41,28 +41,22 @@ struct FitRecord {
   FitSpec spec{};
   std::uint32_t best_epoch = 0;   ///< 0 if the fit diverged, and then nothing else is set.
   HeldOut held_out{};             ///< A classifier's outputs are logits.
-  std::string_view parameters{};  ///< See MemberSpec. Views the serialised record.
+  std::string_view parameters{};  ///< See Learner::member(). Views the serialised record.
 };
 
 [[nodiscard]] std::string encode_fit_request(const FitRequest& request);
 /// Throws Error(kInvalidInput) for malformed bytes.
 [[nodiscard]] FitRequest decode_fit_request(std::string_view bytes);
 
-/// The state of an ensemble job is this header, followed by the records of its fits in order.
-inline constexpr std::string_view kFitRecordsHeader = "GMFITS01";
-
 [[nodiscard]] std::string encode_fit_record(const FitRecord& record);
-/// Decodes concatenated records, with or without the header. `bytes` must outlive the result.
-/// Throws Error(kInvalidInput) for malformed bytes.
+/// Decodes one record, or the list of records that version 0.2 stored. `bytes` must outlive the
+/// result. Throws Error(kInvalidInput) for malformed bytes.
 [[nodiscard]] std::vector<FitRecord> decode_fit_records(std::string_view bytes);
 
-/// Returns whether the sizes and class indices of a record agree with `rule`.
-[[nodiscard]] bool has_valid_shape(const FitRecord& record, const TrainingConfig& rule);
-
-/// Returns why `bytes` cannot be the result of `spec` under `rule`, or an empty string.
+/// Returns why `bytes` cannot be the result of `spec` for `learner`, or an empty string.
 [[nodiscard]] std::string fit_record_defect(std::string_view bytes,
-                                            const TrainingConfig& rule,
+                                            const Learner& learner,
                                             const FitSpec& spec);
-[[nodiscard]] std::uint64_t fit_record_bytes_max(const TrainingConfig& rule);
+[[nodiscard]] std::uint64_t fit_record_bytes_max(const Learner& learner);
 
 }  // namespace gradmill::ml

@@ -196,7 +196,7 @@ class MemberTraining {
          .best_epoch = state_.best_epoch,
          .held_out =
              predict_fold<T>(rule_, samples_, rows_.held_out, trainer_.kernel(), block.data()),
-         .parameters = spec_.keeps_network ? std::string_view(parameters) : std::string_view()});
+         .parameters = spec_.keeps_member ? std::string_view(parameters) : std::string_view()});
     return result;
   }
 

@@ -7,35 +7,32 @@
 
 #include "ml/ensemble/completed_fits.h"
 #include "ml/ensemble/ensemble_selection.h"
-#include "ml/ensemble/search.h"
+#include "ml/topology.h"
 
 namespace gradmill::ml {
 namespace {
 
 /// A listed candidate with less weight in the pilot ensemble is not worth its remaining folds.
 constexpr double kFinalistWeightMin = 3.0 / 16;
-/// The limit on the fit_work() of a grown candidate.
+/// The limit on the work of a fit of a grown candidate.
 constexpr double kGrownWorkMax = 4e11;
 
-std::uint32_t searched_finalists_max(const TrainingConfig& base) {
-  return std::min((base.search + 3) / 4, 4U);
+std::uint32_t searched_finalists_max(const Portfolio& portfolio) {
+  return std::min((portfolio.search + 3) / 4, 4U);
 }
 
-/// Returns the number of fits that complete a candidate that has networks for `folds` folds.
-std::uint32_t remaining_fit_count(const TrainingConfig& base,
-                                  const Portfolio& portfolio,
-                                  std::uint32_t folds) {
-  return base.members - (portfolio.is_temporal ? 0 : folds);
+/// Returns the number of fits that complete a candidate that has members for `folds` folds.
+std::uint32_t remaining_fit_count(const Portfolio& portfolio, std::uint32_t folds) {
+  return portfolio.folds() - (portfolio.is_temporal ? 0 : folds);
 }
 
-/// Search trials come first, because every later round has to copy the networks of earlier fits.
-std::vector<FitSpec> pilot_fits(const TrainingConfig& base, const Portfolio& portfolio) {
-  const std::uint32_t folds = pilot_fold_count(base, portfolio);
+/// Search trials come first, so that every later fit adds to the model.
+std::vector<FitSpec> pilot_fits(const Portfolio& portfolio) {
+  const std::uint32_t folds = pilot_fold_count(portfolio);
   const std::uint32_t listed = portfolio.listed();
   std::vector<FitSpec> fits;
-  for (std::uint32_t n = 0; n < base.search * folds; ++n) {
-    fits.push_back(
-        {.candidate = 2 * listed + n / folds, .fold = n % folds, .keeps_network = false});
+  for (std::uint32_t n = 0; n < portfolio.search * folds; ++n) {
+    fits.push_back({.candidate = 2 * listed + n / folds, .fold = n % folds, .keeps_member = false});
   }
   for (std::uint32_t n = 0; n < listed * folds; ++n) {
     fits.push_back({.candidate = n % listed, .fold = n / listed});
@@ -46,51 +43,44 @@ std::vector<FitSpec> pilot_fits(const TrainingConfig& base, const Portfolio& por
 /// The decisions that follow the pilot fits.
 class PilotResults {
  public:
-  PilotResults(const TrainingConfig& base,
-               const Portfolio& portfolio,
-               std::span<const FitRecord> done)
-      : base_(base),
-        portfolio_(portfolio),
-        folds_(pilot_fold_count(base, portfolio)),
-        history_(base, portfolio, done),
+  PilotResults(const Portfolio& portfolio, std::span<const FitRecord> done)
+      : portfolio_(portfolio),
+        folds_(pilot_fold_count(portfolio)),
+        history_(portfolio, done),
         listed_(history_.compare(survivors(0, portfolio.listed()), folds_)) {}
 
   /// Returns the larger version of the best listed candidate, if that candidate seems to underfit.
   [[nodiscard]] std::optional<std::uint32_t> candidate_to_grow() const {
-    constexpr double kStillImproving = 0.9;
     const std::uint32_t best =
         std::ranges::min(listed_.candidates, {}, &CandidateResult::loss).candidate;
-    const TrainingConfig rule = candidate_rule(base_, portfolio_, best);
-    double best_epochs = 0;
+    const std::vector<const FitRecord*>& fits = history_.candidates().at(best).folds;
     std::uint64_t rows = 0;
-    for (const FitRecord* fit : history_.candidates().at(best).folds) {
-      best_epochs += fit->best_epoch;
+    for (const FitRecord* fit : fits) {
       for (const std::uint64_t row : fit->held_out.rows) {
         rows = std::max(rows, row + 1);
       }
     }
-    // If the candidate with sparse inputs wins, the table is limited by noise, not by capacity.
-    const bool underfits =
-        rule.input_l1 == 0 && best_epochs >= kStillImproving * rule.epochs * folds_;
     const std::uint32_t grown = portfolio_.listed() + best;
+    const LearnerPtr larger = portfolio_.candidate(grown);
     const bool is_affordable =
-        fit_work(grown_rule(rule), rows) <= kGrownWorkMax && fits_in_model({grown});
-    return underfits && is_affordable ? std::optional(grown) : std::nullopt;
+        larger != nullptr && larger->cost(rows).work <= kGrownWorkMax && fits_in_model({grown});
+    return portfolio_.candidate(best)->underfits(fits) && is_affordable ? std::optional(grown)
+                                                                        : std::nullopt;
   }
 
   /// Returns the fits that complete the finalists, fold by fold.
   [[nodiscard]] std::vector<FitSpec> final_fits() const {
     std::vector<std::uint32_t> finalists = default_finalists();
-    if (base_.search > 0) {
+    if (portfolio_.search > 0) {
       add_searched_finalists(finalists);
     }
     std::vector<FitSpec> fits;
-    for (std::uint32_t fold = 0; fold < base_.members; ++fold) {
+    for (std::uint32_t fold = 0; fold < portfolio_.folds(); ++fold) {
       for (const std::uint32_t candidate : finalists) {
         const CandidateFits& done = history_.candidates().at(candidate);
         if (portfolio_.is_temporal) {
           fits.push_back({candidate, fold, done.folds.front()->best_epoch});
-        } else if (fold >= done.networks.size()) {
+        } else if (fold >= done.members.size()) {
           fits.push_back({candidate, fold});
         }
       }
@@ -110,16 +100,17 @@ class PilotResults {
   [[nodiscard]] bool fits_in_model(const std::vector<std::uint32_t>& candidates) const {
     std::uint64_t size = 0;
     for (const std::uint32_t candidate : candidates) {
-      size += member_spec(candidate_rule(base_, portfolio_, candidate)).parameter_size();
+      size += portfolio_.candidate(candidate)->cost(1).parameters;
     }
-    return size * base_.members <= kParametersMax;
+    return size * portfolio_.folds() <= kParametersMax;
   }
 
   /// Returns the grown candidate if it is clearly the best, or else the useful listed candidates.
   [[nodiscard]] std::vector<std::uint32_t> default_finalists() const {
     constexpr double kClearlyLower = 0.95;
     const auto first_fold_loss = [&](const std::vector<std::uint32_t>& candidates) {
-      return held_out_loss(history_.compare(candidates, 1).out_of_fold, base_.objective);
+      return held_out_loss(history_.compare(candidates, 1).out_of_fold,
+                           portfolio_.problem().objective);
     };
     const std::uint32_t listed = portfolio_.listed();
     if (std::vector<std::uint32_t> grown = survivors(listed, 2 * listed);
@@ -141,7 +132,7 @@ class PilotResults {
   /// Appends the searched candidates with the most weight in an ensemble of all pilots.
   void add_searched_finalists(std::vector<std::uint32_t>& finalists) const {
     const std::uint32_t first = 2 * portfolio_.listed();
-    std::vector<std::uint32_t> pilots = survivors(0, first + base_.search);
+    std::vector<std::uint32_t> pilots = survivors(0, first + portfolio_.search);
     std::erase_if(pilots, [&](std::uint32_t n) { return n >= portfolio_.listed() && n < first; });
     std::vector<CandidateResult> ranked = history_.compare(pilots, folds_).candidates;
     std::erase_if(
@@ -149,7 +140,7 @@ class PilotResults {
     std::stable_sort(ranked.begin(), ranked.end(), [](const auto& a, const auto& b) {
       return a.weight > b.weight;
     });
-    ranked.resize(std::min<std::size_t>(ranked.size(), searched_finalists_max(base_)));
+    ranked.resize(std::min<std::size_t>(ranked.size(), searched_finalists_max(portfolio_)));
     for (const CandidateResult& result : ranked) {
       finalists.push_back(result.candidate);
       if (!fits_in_model(finalists)) {
@@ -158,7 +149,6 @@ class PilotResults {
     }
   }
 
-  const TrainingConfig& base_;
   const Portfolio& portfolio_;
   const std::uint32_t folds_;
   const CompletedFits history_;
@@ -167,40 +157,29 @@ class PilotResults {
 
 }  // namespace
 
-TrainingConfig candidate_rule(const TrainingConfig& base,
-                              const Portfolio& portfolio,
-                              std::uint32_t candidate) {
-  const std::uint32_t listed = portfolio.listed();
-  if (candidate >= 2 * listed) {
-    return varied_rule(base, portfolio, candidate - 2 * listed);
-  }
-  if (candidate >= listed) {
-    return grown_rule(candidate_rule(base, portfolio, candidate - listed));
-  }
-  TrainingConfig rule = candidate == 0 ? base : portfolio.alternatives[candidate - 1];
-  rule.seed = base.seed;
-  rule.search = 0;
-  return rule;
+LearnerPtr Portfolio::candidate(std::uint32_t index) const {
+  const LearnerPtr& origin = candidates[index % listed()];
+  return index < listed()       ? origin
+         : index < 2 * listed() ? origin->larger()
+                                : origin->variation(index - 2 * listed(), candidates);
 }
 
-std::uint32_t trial_count(const TrainingConfig& base, const Portfolio& portfolio) {
-  return base.search * pilot_fold_count(base, portfolio);
+std::uint32_t trial_count(const Portfolio& portfolio) {
+  return portfolio.search * pilot_fold_count(portfolio);
 }
 
-std::uint32_t fit_count_max(const TrainingConfig& base, const Portfolio& portfolio) {
-  const std::uint32_t folds = pilot_fold_count(base, portfolio);
-  std::uint32_t later = portfolio.listed() * remaining_fit_count(base, portfolio, folds);
+std::uint32_t fit_count_max(const Portfolio& portfolio) {
+  const std::uint32_t folds = pilot_fold_count(portfolio);
+  std::uint32_t later = portfolio.listed() * remaining_fit_count(portfolio, folds);
   if (portfolio.may_grow) {
-    later = 1 + std::max(later, remaining_fit_count(base, portfolio, 1));
+    later = 1 + std::max(later, remaining_fit_count(portfolio, 1));
   }
-  return (base.search + portfolio.listed()) * folds + later +
-         searched_finalists_max(base) * base.members;
+  return (portfolio.search + portfolio.listed()) * folds + later +
+         searched_finalists_max(portfolio) * portfolio.folds();
 }
 
-Stage next_stage(const TrainingConfig& base,
-                 const Portfolio& portfolio,
-                 std::span<const FitRecord> done) {
-  Stage pilots = {pilot_fits(base, portfolio), fit_count_max(base, portfolio)};
+Stage next_stage(const Portfolio& portfolio, std::span<const FitRecord> done) {
+  Stage pilots = {pilot_fits(portfolio), fit_count_max(portfolio)};
   if (done.empty()) {
     return pilots;
   }
@@ -211,7 +190,7 @@ Stage next_stage(const TrainingConfig& base,
   if (!follows_pilots && !follows_growth) {
     return {{}, count};
   }
-  const PilotResults results(base, portfolio, done);
+  const PilotResults results(portfolio, done);
   if (follows_pilots && portfolio.may_grow) {
     if (const std::optional<std::uint32_t> grown = results.candidate_to_grow()) {
       return {{FitSpec{*grown}}, pilots.fit_count};
@@ -222,40 +201,28 @@ Stage next_stage(const TrainingConfig& base,
   return last;
 }
 
-double fit_work(const TrainingConfig& rule, std::uint64_t rows) {
-  constexpr double kFlopPerEmbeddingValue = 6;
-  double tokens = 0;
-  for (const InputField& field : rule.inputs.fields) {
-    tokens += field.encoding == InputEncoding::kBag         ? field.width / 2.0
-              : field.encoding == InputEncoding::kEmbedding ? 1
-                                                            : 0;
-  }
-  const double per_row =
-      pass_flop(rule.topology) + kFlopPerEmbeddingValue * tokens * rule.topology.units[1];
-  const double trained_share = rule.members > 0 ? 1 - 1.0 / rule.members : 1;
-  return per_row * trained_share * static_cast<double>(rows) * rule.epochs;
-}
-
-double job_work_max(const TrainingConfig& base, const Portfolio& portfolio, std::uint64_t rows) {
+double job_work_max(const Portfolio& portfolio, std::uint64_t rows) {
   const auto sum_of_largest = [&](std::uint32_t first, std::uint32_t count, std::uint32_t taken) {
     std::vector<double> work(count);
     for (std::uint32_t n = 0; n < count; ++n) {
-      work[n] = fit_work(candidate_rule(base, portfolio, first + n), rows);
+      const LearnerPtr learner = portfolio.candidate(first + n);
+      work[n] = learner == nullptr ? 0 : learner->cost(rows).work;
     }
     std::sort(work.begin(), work.end(), std::greater<>());
     return std::accumulate(work.begin(), work.begin() + taken, 0.0);
   };
   const std::uint32_t listed = portfolio.listed();
-  const std::uint32_t folds = pilot_fold_count(base, portfolio);
+  const std::uint32_t folds = pilot_fold_count(portfolio);
   const double of_listed = sum_of_largest(0, listed, listed);
   const double of_grown =
       portfolio.may_grow ? std::min(kGrownWorkMax, sum_of_largest(listed, listed, 1)) : 0;
   const double of_pilots =
-      folds * (of_listed + sum_of_largest(2 * listed, base.search, base.search));
+      folds * (of_listed + sum_of_largest(2 * listed, portfolio.search, portfolio.search));
   const double of_finalists =
-      std::max(of_listed * remaining_fit_count(base, portfolio, folds),
-               of_grown * remaining_fit_count(base, portfolio, 1)) +
-      base.members * sum_of_largest(2 * listed, base.search, searched_finalists_max(base));
+      std::max(of_listed * remaining_fit_count(portfolio, folds),
+               of_grown * remaining_fit_count(portfolio, 1)) +
+      portfolio.folds() *
+          sum_of_largest(2 * listed, portfolio.search, searched_finalists_max(portfolio));
   return of_pilots + of_grown + of_finalists;
 }
 

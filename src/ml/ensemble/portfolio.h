@@ -11,42 +11,37 @@
 #include <vector>
 
 #include "ml/ensemble/fit_record.h"
-#include "ml/member_spec.h"
-#include "ml/training_config.h"
+#include "ml/learner.h"
 
 namespace gradmill::ml {
 
-/// The choices of an ensemble job besides its `base` rule, which is candidate 0.
+/// The candidates of an ensemble job, and how they are compared.
 struct Portfolio {
-  /// Further candidates. They share the base rule's rows, folds, objective, activation, precision
-  /// and standardisation.
-  std::vector<TrainingConfig> alternatives{};
+  std::vector<LearnerPtr> candidates{};  ///< At least one. They share their problem and folds.
+  std::uint32_t search = 0;              ///< The number of random variations to try.
   std::uint32_t pilot_folds = 1;
   bool may_grow = false;
   /// Fold 0 has the latest rows and is the only one held out. Members are refitted on all rows.
   bool is_temporal = false;
 
-  /// Returns the number of listed candidates: the base rule and the alternatives.
   [[nodiscard]] std::uint32_t listed() const {
-    return static_cast<std::uint32_t>(alternatives.size()) + 1;
+    return static_cast<std::uint32_t>(candidates.size());
   }
+  [[nodiscard]] std::uint32_t folds() const { return candidates.front()->folds(); }
+  [[nodiscard]] const Problem& problem() const { return candidates.front()->problem(); }
 
-  friend bool operator==(const Portfolio&, const Portfolio&) = default;
+  /// With n listed candidates, [0, n) are those, [n, 2n) their larger versions, and the next
+  /// `search` are variations of each in turn. Returns null if the learner offers no such candidate.
+  [[nodiscard]] LearnerPtr candidate(std::uint32_t index) const;
 };
 
-inline constexpr std::size_t kAlternativesMax = 7;
-
-/// With n listed candidates, [0, n) are those, [n, 2n) their larger versions, and the next
-/// `base.search` are random variations that depend only on their number.
-[[nodiscard]] TrainingConfig candidate_rule(const TrainingConfig& base,
-                                            const Portfolio& portfolio,
-                                            std::uint32_t candidate);
+inline constexpr std::size_t kListedCandidatesMax = 8;
 
 /// Returns an upper bound on a job's fits. It is exact for one candidate that may not grow.
-[[nodiscard]] std::uint32_t fit_count_max(const TrainingConfig& base, const Portfolio& portfolio);
+[[nodiscard]] std::uint32_t fit_count_max(const Portfolio& portfolio);
 
-/// Returns the number of search trials. They are a job's first fits, and keep no network.
-[[nodiscard]] std::uint32_t trial_count(const TrainingConfig& base, const Portfolio& portfolio);
+/// Returns the number of search trials. They are a job's first fits, and keep no member.
+[[nodiscard]] std::uint32_t trial_count(const Portfolio& portfolio);
 
 /// Fits that are independent of each other.
 struct Stage {
@@ -57,9 +52,7 @@ struct Stage {
 
 /// Returns the next stage, given the results of all earlier stages in order. A candidate is dropped
 /// if one of its fits has diverged, which must not be the case for candidate 0.
-[[nodiscard]] Stage next_stage(const TrainingConfig& base,
-                               const Portfolio& portfolio,
-                               std::span<const FitRecord> done);
+[[nodiscard]] Stage next_stage(const Portfolio& portfolio, std::span<const FitRecord> done);
 
 struct CandidateResult {
   std::uint32_t candidate = 0;
@@ -74,29 +67,17 @@ struct Selection {
   HeldOut out_of_fold{};  ///< Of the weighted ensemble. A classifier's outputs are probabilities.
 };
 
-/// Weights the candidates. An unfinished job uses those with the most trained networks.
+/// Weights the candidates. An unfinished job uses those with the most trained members.
 /// Throws Error(kFailed) if the records do not belong to the job.
-[[nodiscard]] Selection select_ensemble(const TrainingConfig& base,
-                                        const Portfolio& portfolio,
+[[nodiscard]] Selection select_ensemble(const Portfolio& portfolio,
                                         std::span<const FitRecord> done);
 
-struct Ensemble {
-  std::vector<MemberSpec> members{};  ///< Empty if no fit has kept its network yet.
-  std::string parameters{};           ///< Concatenated, with temperatures in the last layers.
-};
+/// Collects the members of the candidates to which `selection` gives weight.
+[[nodiscard]] std::vector<WeightedMember> assemble_ensemble(const Portfolio& portfolio,
+                                                            std::span<const FitRecord> done,
+                                                            const Selection& selection);
 
-/// Collects the networks of the candidates to which `selection` gives weight.
-[[nodiscard]] Ensemble assemble_ensemble(const TrainingConfig& base,
-                                         const Portfolio& portfolio,
-                                         std::span<const FitRecord> done,
-                                         const Selection& selection);
-
-/// Estimates the floating-point operations of one fit on `rows` rows, without early stopping.
-[[nodiscard]] double fit_work(const TrainingConfig& rule, std::uint64_t rows);
-
-/// Returns an upper bound on the summed fit_work() of a job, whichever candidates it selects.
-[[nodiscard]] double job_work_max(const TrainingConfig& base,
-                                  const Portfolio& portfolio,
-                                  std::uint64_t rows);
+/// Returns an upper bound on the summed FitCost::work of a job, whichever candidates it selects.
+[[nodiscard]] double job_work_max(const Portfolio& portfolio, std::uint64_t rows);
 
 }  // namespace gradmill::ml

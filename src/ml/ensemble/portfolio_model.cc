@@ -5,17 +5,16 @@
 
 #include "ml/ensemble/completed_fits.h"
 #include "ml/ensemble/portfolio.h"
-#include "ml/parameter_bytes.h"
 
 namespace gradmill::ml {
 namespace {
 
-/// Returns the candidates with the most refits or, if there are none, with the most networks.
+/// Returns the candidates with the most refits or, if there are none, with the most members.
 std::vector<std::uint32_t> most_trained_candidates(const CompletedFits& history) {
   std::vector<std::uint32_t> leaders;
   std::pair<std::size_t, std::size_t> most = {0, 1};
   for (const auto& [candidate, fits] : history.candidates()) {
-    const std::pair trained(fits.refits.size(), fits.refits.empty() ? fits.networks.size() : 0);
+    const std::pair trained(fits.refits.size(), fits.refits.empty() ? fits.members.size() : 0);
     if (trained > most) {
       most = trained;
       leaders.clear();
@@ -27,27 +26,15 @@ std::vector<std::uint32_t> most_trained_candidates(const CompletedFits& history)
   return leaders;
 }
 
-template <class T>
-std::string with_scaled_outputs(std::string_view bytes, const Topology& topology, double factor) {
-  std::vector<T> parameters = parameters_from<T>(bytes);
-  const LayerView last = layer_views(topology).back();
-  for (std::size_t n = last.weight; n < last.bias + last.out; ++n) {
-    parameters[n] = static_cast<T>(parameters[n] * factor);
-  }
-  return bytes_from<T>(parameters);
-}
-
 }  // namespace
 
-Selection select_ensemble(const TrainingConfig& base,
-                          const Portfolio& portfolio,
-                          std::span<const FitRecord> done) {
-  const CompletedFits history(base, portfolio, done);
+Selection select_ensemble(const Portfolio& portfolio, std::span<const FitRecord> done) {
+  const CompletedFits history(portfolio, done);
   Selection selection;
   if (const std::vector<std::uint32_t> leaders = most_trained_candidates(history);
       !leaders.empty()) {
     const std::size_t folds =
-        portfolio.is_temporal ? 1 : history.candidates().at(leaders.front()).networks.size();
+        portfolio.is_temporal ? 1 : history.candidates().at(leaders.front()).members.size();
     selection = history.compare(leaders, static_cast<std::uint32_t>(folds));
   }
   const std::vector<CandidateResult> weighted = std::exchange(selection.candidates, {});
@@ -55,38 +42,35 @@ Selection select_ensemble(const TrainingConfig& base,
     const auto found = std::ranges::find(weighted, candidate, &CandidateResult::candidate);
     CandidateResult result = found == weighted.end() ? CandidateResult{candidate} : *found;
     const auto folds = static_cast<std::uint32_t>(fits.folds.size());
-    if (const std::uint32_t pilots = std::min(folds, pilot_fold_count(base, portfolio));
+    if (const std::uint32_t pilots = std::min(folds, pilot_fold_count(portfolio));
         result.folds != pilots) {
       result.loss = history.compare({candidate}, pilots).candidates.front().loss;
     }
     result.folds = folds;
-    result.loss = has_classes(base.objective) ? result.loss : std::sqrt(result.loss);
+    result.loss = has_classes(portfolio.problem().objective) ? result.loss : std::sqrt(result.loss);
     selection.candidates.push_back(result);
   }
   return selection;
 }
 
-Ensemble assemble_ensemble(const TrainingConfig& base,
-                           const Portfolio& portfolio,
-                           std::span<const FitRecord> done,
-                           const Selection& selection) {
-  const CompletedFits history(base, portfolio, done);
-  const auto scale = base.precision == Precision::kFloat ? &with_scaled_outputs<float>
-                                                         : &with_scaled_outputs<double>;
-  Ensemble ensemble;
+std::vector<WeightedMember> assemble_ensemble(const Portfolio& portfolio,
+                                              std::span<const FitRecord> done,
+                                              const Selection& selection) {
+  const CompletedFits history(portfolio, done);
+  std::vector<WeightedMember> members;
   for (const CandidateResult& result : selection.candidates) {
     if (result.weight == 0) {
       continue;
     }
-    MemberSpec member = member_spec(candidate_rule(base, portfolio, result.candidate));
-    member.weight = result.weight;  // All weighted candidates have equally many networks.
+    const LearnerPtr learner = portfolio.candidate(result.candidate);
     const CandidateFits& fits = history.candidates().at(result.candidate);
-    for (const FitRecord* fit : fits.refits.empty() ? fits.networks : fits.refits) {
-      ensemble.members.push_back(member);
-      ensemble.parameters += scale(fit->parameters, member.topology, result.inverse_temperature);
+    for (const FitRecord* fit : fits.refits.empty() ? fits.members : fits.refits) {
+      // All weighted candidates have equally many members.
+      members.push_back(
+          {learner->member(fit->parameters, result.inverse_temperature), result.weight});
     }
   }
-  return ensemble;
+  return members;
 }
 
 }  // namespace gradmill::ml

@@ -2,39 +2,16 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
-#include <stop_token>
 #include <string>
 #include <string_view>
 
+#include "ml/ensemble/fit_control.h"
 #include "ml/ensemble/fit_progress.h"
 #include "ml/samples.h"
 #include "ml/training/training_result.h"
 #include "ml/training_config.h"
 
 namespace gradmill::ml {
-
-/// Controls a running fit. Nothing here affects the trained weights.
-struct FitControl {
-  int threads = 1;
-  std::stop_token stop{};  ///< Cancels the fit, possibly within a step.
-  /// Requests a checkpoint after the current step. Every call takes at least one step.
-  std::stop_token yield{};
-  /// If set, is called on the calling thread after each epoch, and within long epochs after a fixed
-  /// amount of work (roughly 0.1 s).
-  std::function<void(const FitProgress&)> on_progress{};
-};
-
-struct FitResult {
-  /// Non-empty if the fit yielded: its weights, optimiser state, position, early-stopping state and
-  /// curve, followed by a checksum. It does not depend on the CPU or the thread count.
-  std::string checkpoint;
-  /// Valid unless the fit yielded. `delta` is an encoded FitRecord, and `epochs` and `loss`
-  /// describe the epoch that was kept. A cancelled fit returns its best epoch so far; `delta` is
-  /// empty if there is none, or if the fit diverged.
-  TrainingResult training;
-  FitProgress progress;
-};
 
 /// Runs the fit that `request`, an encoded FitRequest, describes, with its candidate's `rule`.
 /// Resumes from `checkpoint` unless that is empty. The result is bit-identical wherever and however
@@ -50,8 +27,5 @@ struct FitResult {
 
 /// Returns an upper bound on the size of any checkpoint of a fit under `rule`.
 [[nodiscard]] std::uint64_t checkpoint_bytes_max(const TrainingConfig& rule);
-
-/// Returns whether `checkpoint` matches its own checksum.
-[[nodiscard]] bool is_intact_checkpoint(std::string_view checkpoint);
 
 }  // namespace gradmill::ml

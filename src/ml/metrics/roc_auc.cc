@@ -7,8 +7,6 @@
 namespace gradmill::ml {
 namespace {
 
-constexpr std::size_t kComparedAtOnce = 16'384;
-
 /// A branchless std::lower_bound() for a non-empty range, which avoids mispredictions. See Khuong
 /// and Morin, Array Layouts for Comparison-Based Searching, 2017.
 std::size_t count_below(std::span<const float> sorted, float value) {
@@ -31,42 +29,21 @@ double count_above(std::span<const float> sorted, float value) {
 
 }  // namespace
 
-bool RocAuc::is_done() const {
-  return positives_.empty() || negatives_.empty() ||
-         compared_ == std::max(positives_.size(), negatives_.size());
-}
-
-bool RocAuc::advance() {
-  if (is_done()) {
-    return false;
-  }
-  std::vector<float>& fewer = has_fewer_positives() ? positives_ : negatives_;
-  const std::vector<float>& more = has_fewer_positives() ? negatives_ : positives_;
-  if (!is_sorted_) {
-    std::sort(fewer.begin(), fewer.end());
-    is_sorted_ = true;
-  }
-  const std::size_t end = std::min(more.size(), compared_ + kComparedAtOnce);
-  for (; compared_ < end; ++compared_) {
-    won_by_fewer_ += count_above(fewer, more[compared_]);
-  }
-  return !is_done();
-}
-
 std::optional<double> RocAuc::value() const {
-  if (!is_done()) {
-    RocAuc rest = *this;
-    while (rest.advance()) {
-    }
-    return rest.value();
-  }
   if (positives_.empty() || negatives_.empty()) {
     return std::nullopt;
   }
+  const bool has_fewer_positives = positives_.size() <= negatives_.size();
+  std::vector<float> fewer = has_fewer_positives ? positives_ : negatives_;
+  std::sort(fewer.begin(), fewer.end());
+  double won_by_fewer = 0;
+  for (const float score : has_fewer_positives ? negatives_ : positives_) {
+    won_by_fewer += count_above(fewer, score);
+  }
   const auto positives = static_cast<double>(positives_.size());
   const auto negatives = static_cast<double>(negatives_.size());
-  return (has_fewer_positives() ? won_by_fewer_ : positives * negatives - won_by_fewer_) /
-         positives / negatives;
+  return (has_fewer_positives ? won_by_fewer : positives * negatives - won_by_fewer) / positives /
+         negatives;
 }
 
 std::optional<double> RocAuc::null_standard_error() const {

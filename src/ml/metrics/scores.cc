@@ -91,13 +91,6 @@ ClassCurves Scores::curves(std::size_t positive) const {
       roc.positive_scores(), roc.negative_scores(), static_cast<double>(sampled_every_));
 }
 
-bool Scores::advance_auc() {
-  if (ranked_ < classes_.size() && !classes_[ranked_].roc.advance()) {
-    ++ranked_;
-  }
-  return ranked_ < classes_.size();
-}
-
 Metrics Scores::metrics() const {
   return rows_ == 0
              ? Metrics()

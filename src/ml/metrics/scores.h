@@ -35,10 +35,6 @@ class Scores {
   /// entry per target.
   void add(std::span<const double> targets, std::span<const double> predicted);
 
-  /// Performs a bounded part of the AUC computation, so that a later metrics() call is fast. Call
-  /// it, optionally, after adding the last row. Returns true while work remains.
-  [[nodiscard]] bool advance_auc();
-
   [[nodiscard]] std::uint64_t rows() const { return rows_; }
   [[nodiscard]] const Confusions& confusions() const { return confusions_; }
 
@@ -89,7 +85,6 @@ class Scores {
   std::uint64_t rows_with_probabilities_ = 0;
   WeightedMean log_loss_;
   std::vector<ClassCounts> classes_;
-  std::size_t ranked_ = 0;  // Number of classes whose AUC is complete.
   std::vector<TargetSums> targets_;
   Confusions confusions_;
   std::vector<std::pair<double, double>> examples_;

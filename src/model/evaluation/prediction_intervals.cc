@@ -109,18 +109,18 @@ std::size_t coverage_percent(double coverage) {
 
 }  // namespace
 
-bool supports_intervals(const ml::TrainingConfig& rule) {
-  return !ml::has_classes(rule.objective) && rule.output.link != ml::Link::kLogit &&
-         rule.topology.outputs() <= kResidualBinsMax;
+bool supports_intervals(const ml::Problem& problem) {
+  return !ml::has_classes(problem.objective) && !problem.is_multi_label &&
+         problem.outputs <= kResidualBinsMax;
 }
 
-std::string residual_quantiles(const ml::TrainingConfig& rule,
+std::string residual_quantiles(const ml::Problem& problem,
                                std::span<const double> actual,
                                std::span<const double> predicted) {
-  if (!supports_intervals(rule) || actual.empty()) {
+  if (!supports_intervals(problem) || actual.empty()) {
     return "";
   }
-  const std::size_t targets = rule.topology.outputs();
+  const std::size_t targets = problem.outputs;
   ResidualTable table;
   for (std::size_t target = 0; target < targets; ++target) {
     std::vector<HeldOutResidual> residuals;

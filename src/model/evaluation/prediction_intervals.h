@@ -9,7 +9,6 @@
 #include <string>
 #include <vector>
 
-#include "ml/training_config.h"
 #include "model/formats/model_file.h"
 
 namespace gradmill::evaluation {
@@ -17,12 +16,12 @@ namespace gradmill::evaluation {
 /// The key of a model's metadata that holds the result of residual_quantiles().
 inline constexpr const char* kResidualQuantilesKey = "residual_quantiles";
 
-/// Returns whether models trained with `rule` have intervals: regressors of up to 100 targets.
-[[nodiscard]] bool supports_intervals(const ml::TrainingConfig& rule);
+/// Returns whether models of `problem` have intervals: regressors of up to 100 targets.
+[[nodiscard]] bool supports_intervals(const ml::Problem& problem);
 
 /// Summarises predictions for held-out rows as JSON of at most 250 kB. `actual` and `predicted` are
 /// row-major [rows, targets]. Returns an empty string without rows or unless supports_intervals().
-[[nodiscard]] std::string residual_quantiles(const ml::TrainingConfig& rule,
+[[nodiscard]] std::string residual_quantiles(const ml::Problem& problem,
                                              std::span<const double> actual,
                                              std::span<const double> predicted);
 

@@ -10,10 +10,9 @@
 #include "base/formats/strict_json.h"
 #include "base/number_text.h"
 #include "base/plain_text.h"
+#include "ml/config_names.h"
 #include "model/evaluation/prediction_intervals.h"
-#include "model/evaluation/trained_network.h"
 #include "protocol/model_metadata.h"
-#include "protocol/rule_names.h"
 
 namespace gradmill::evaluation {
 namespace {
@@ -34,27 +33,27 @@ std::string unreliable_score_warning() {
 }
 
 /// Names the constant prediction that a model has to beat.
-std::string baseline_name(const ml::TrainingConfig& rule) {
-  if (ml::has_classes(rule.objective)) {
+std::string baseline_name(const ml::Problem& problem) {
+  if (ml::has_classes(problem.objective)) {
     return "majority class";
   }
-  return rule.output.link == ml::Link::kLogit ? "label frequencies" : "mean";
+  return problem.is_multi_label ? "label frequencies" : "mean";
 }
 
 /// Returns the targets' training means if validation is by time, and nothing otherwise. The mean of
 /// the later rows would be an unfair baseline, because no forecast can know it.
-std::span<const double> baseline_means(const TrainingPlan& plan) {
-  const std::span<const double> means = plan.rule.standardization.mean;
-  const std::size_t features = ml::row_width(plan.rule);
+std::span<const double> baseline_means(const TrainingPlan& plan, const ml::Problem& problem) {
+  const std::span<const double> means = problem.standardization.mean;
+  const std::size_t features = problem.row_width;
   if (!plan.table.split.starts_with("time ") || means.size() <= features) {
     return {};
   }
   return means.subspan(features);
 }
 
-std::string hyperparameters_text(const TrainingPlan& plan) {
+std::string hyperparameters_text(const JobSpecification& specification) {
   std::string text;
-  for (const auto& [name, value] : hyperparameters(plan)) {
+  for (const auto& [name, value] : hyperparameters(specification)) {
     text.append(text.empty() ? "" : ", ").append(name).append(" ").append(value);
   }
   return text;
@@ -102,41 +101,40 @@ bool ranks_rare_classes_well(const ml::Scores& scores,
 }
 
 std::string poor_model_warning(const std::string& message,
-                               const TrainingPlan& plan,
+                               const JobSpecification& specification,
                                double baseline_error) {
   constexpr double kRare = 0.2;
-  if (plan.rule.optimizer == ml::Optimizer::kGd && plan.rule.min_loss_change > 0) {
+  const RoundsPlan* const rounds = specification.rounds();
+  if (rounds != nullptr && rounds->rule.optimizer == ml::Optimizer::kGd &&
+      rounds->rule.min_loss_change > 0) {
     return encoded_warning(
         "poor_model",
         message,
         {"min_loss_change", "0", "try more rounds, or {} so that tasks do not stop early"});
   }
-  if (!plan.is_ensemble()) {
+  if (rounds != nullptr) {
     return encoded_warning("poor_model", message + "; try the default hyperparameters");
   }
-  const bool has_rare_classes = ml::has_classes(plan.rule.objective) && baseline_error < kRare;
-  return has_rare_classes && plan.metric.empty()
+  const bool has_rare_classes =
+      ml::has_classes(specification.objective()) && baseline_error < kRare;
+  return has_rare_classes && specification.training().metric.empty()
              ? encoded_warning(
                    "poor_model", message, {"class_weight", "balanced", "for rare classes try {}"})
              : encoded_warning("poor_model",
                                message + "; check that the features are related to the label");
 }
 
-std::string candidates_text(const TrainingPlan& plan,
+std::string candidates_text(const ml::Portfolio& portfolio,
                             std::span<const ml::CandidateResult> candidates) {
-  nlohmann::json list = nlohmann::json::array();
+  auto list = nlohmann::ordered_json::array();
   for (const ml::CandidateResult& result : candidates) {
-    const ml::TrainingConfig rule = ml::candidate_rule(plan.rule, plan.portfolio, result.candidate);
-    const std::vector<std::uint32_t>& units = rule.topology.units;
+    const ml::LearnerPtr learner = portfolio.candidate(result.candidate);
     list.push_back({{"candidate", result.candidate + 1},
-                    {"hidden", std::vector(units.begin() + 1, units.end() - 1)},
-                    {"epochs", rule.epochs},
-                    {"learning_rate", rule.learning_rate},
-                    {"dropout", rule.dropout},
-                    {"link", ml::kLinkNames.at(static_cast<std::size_t>(rule.output.link))},
+                    {"learner", learner->name()},
                     {"folds", result.folds},
                     {"loss", result.loss},
                     {"weight", result.weight}});
+    list.back().update(learner->summary());
   }
   return list.dump();
 }
@@ -145,13 +143,11 @@ std::string candidates_text(const TrainingPlan& plan,
 std::map<std::string, std::string> job_metadata(const JobSpecification& specification,
                                                 const Outcome& outcome) {
   const TrainingPlan& plan = specification.training();
-  const ml::TrainingConfig& rule = plan.rule;
   std::map<std::string, std::string> metadata;
   metadata["job"] = outcome.job;
   metadata["round"] = std::to_string(outcome.round);
-  metadata["optimizer"] = name_of(rule.optimizer);
-  metadata["hyperparameters"] = hyperparameters_text(plan);
-  metadata["seed"] = std::to_string(rule.seed);
+  metadata["hyperparameters"] = hyperparameters_text(specification);
+  metadata["seed"] = std::to_string(specification.learner()->seed());
   metadata["data_sha256"] = data_digest(specification).hex();
   metadata["validation_error"] =
       outcome.validation_error ? number_text(*outcome.validation_error) : "unknown";
@@ -161,8 +157,8 @@ std::map<std::string, std::string> job_metadata(const JobSpecification& specific
   if (!plan.table.encoder.empty()) {
     metadata["encoder"] = plan.table.encoder;
   }
-  if (ml::has_classes(rule.objective)) {
-    metadata["labels"] = nlohmann::json(labels_of(plan)).dump();
+  if (ml::has_classes(specification.objective())) {
+    metadata["labels"] = nlohmann::json(labels_of(specification)).dump();
   }
   if (!plan.table.warnings.empty()) {
     metadata["warnings"] = nlohmann::json(plan.table.warnings)
@@ -180,51 +176,35 @@ std::map<std::string, std::string> job_metadata(const JobSpecification& specific
   return metadata;
 }
 
-formats::ModelFile model_from(const JobSpecification& specification,
-                              const Outcome& outcome,
-                              TrainedNetwork trained) {
-  const TrainingPlan& plan = specification.training();
-  formats::ModelFile model = {
-      ml::problem_of(plan.rule), std::move(trained.members), job_metadata(specification, outcome)};
-  if (trained.candidates.size() > 1) {
-    model.metadata["candidates"] = candidates_text(plan, trained.candidates);
-  }
-  const ml::HeldOut& held_out = trained.out_of_fold;
-  const std::string residuals =
-      plan.records_fits ? residual_quantiles(plan.rule, held_out.truth, held_out.outputs)
-                        : outcome.residuals;
-  if (!residuals.empty()) {
-    model.metadata[kResidualQuantilesKey] = residuals;
-  }
-  return model;
-}
-
 }  // namespace
 
-std::vector<std::string> labels_of(const TrainingPlan& plan) {
-  return ml::has_classes(plan.rule.objective) && plan.table.labels.empty()
-             ? formats::numbered_labels(plan.rule.topology.classes())
-             : plan.table.labels;
+std::vector<std::string> labels_of(const JobSpecification& specification) {
+  const std::vector<std::string>& labels = specification.training().table.labels;
+  return labels.empty() ? formats::numbered_labels(specification.learner()->problem().class_count())
+                        : labels;
 }
 
 formats::ModelFile trained_model(const JobSpecification& specification,
                                  const Outcome& outcome,
-                                 std::string_view weights) {
-  TrainedNetwork trained = trained_network(specification.training(), outcome.round, weights);
-  if (trained.members.empty()) {
-    throw Error(ErrorCode::kNotFound, "the search ended before it produced a model");
+                                 const TrainedMembers& trained) {
+  formats::ModelFile model = {
+      specification.learner()->problem(), trained.members, job_metadata(specification, outcome)};
+  const EnsemblePlan* const ensemble = specification.ensemble();
+  if (ensemble != nullptr && trained.selection.candidates.size() > 1) {
+    model.metadata["candidates"] =
+        candidates_text(ensemble->portfolio, trained.selection.candidates);
   }
-  return model_from(specification, outcome, std::move(trained));
+  const ml::HeldOut& held_out =
+      ensemble != nullptr ? trained.selection.out_of_fold : outcome.validation_sample;
+  if (std::string residuals = residual_quantiles(model.problem, held_out.truth, held_out.outputs);
+      !residuals.empty()) {
+    model.metadata[kResidualQuantilesKey] = std::move(residuals);
+  }
+  return model;
 }
 
 formats::ModelFile untrained_model(const JobSpecification& specification) {
-  return model_from(specification, {}, untrained_network(specification.training()));
-}
-
-Digest parameters_digest(const TrainingPlan& plan, std::string_view weights) {
-  return plan.records_fits
-             ? ml::parameters_digest(trained_network(plan, plan.rounds, weights).members)
-             : sha256(weights);
+  return trained_model(specification, {}, untrained_members(specification));
 }
 
 void check_model_fits_file(const JobSpecification& specification) {
@@ -234,13 +214,14 @@ void check_model_fits_file(const JobSpecification& specification) {
   // Reserve header space for the metrics, the residuals and the layers that a search may choose.
   constexpr std::size_t kSpareBytes = 512U << 10U;
   const TrainingPlan& plan = specification.training();
-  Outcome last = {.job = std::string(kSpareBytes, ' '), .round = plan.rounds};
+  Outcome last = {.job = std::string(kSpareBytes, ' ')};
   if (plan.table.labels.size() <= kClassesNamed) {
     for (const std::string& label : plan.table.labels) {
       last.metrics[std::string(kF1Of) + label] = 0;
     }
   }
-  const formats::ModelFile model = model_from(specification, last, untrained_network(plan));
+  const formats::ModelFile model =
+      trained_model(specification, last, untrained_members(specification));
   try {
     static_cast<void>(formats::encode_model_header(model));
   } catch (const Error&) {
@@ -316,15 +297,18 @@ std::string stored_selection_metric(const formats::ModelFile& model, ml::Objecti
   return "";
 }
 
-std::string quality_warning(const TrainingPlan& plan,
+std::string quality_warning(const JobSpecification& specification,
                             const ml::Scores& scores,
                             const Metrics& metrics,
                             std::span<const double> errors) {
-  const bool has_classes = ml::has_classes(plan.rule.objective);
-  const Metrics baseline = scores.baseline(baseline_means(plan));
-  const Metric& error = metric_by_name("", plan.rule.objective);
+  const TrainingPlan& plan = specification.training();
+  const RoundsPlan* const rounds = specification.rounds();
+  const ml::Problem problem = specification.learner()->problem();
+  const bool has_classes = ml::has_classes(specification.objective());
+  const Metrics baseline = scores.baseline(baseline_means(plan, problem));
+  const Metric& error = metric_by_name("", specification.objective());
   const double baseline_error = value_of(error, baseline).value_or(0);
-  if (has_classes && plan.rule.topology.classes() == 1) {
+  if (has_classes && problem.outputs == 1) {
     return encoded_warning(
         "constant_label",
         "the model has only one class",
@@ -343,15 +327,16 @@ std::string quality_warning(const TrainingPlan& plan,
   }
   constexpr double kFar = 0.2;  // Tolerated deterioration, as a fraction of the baseline error.
   const auto best = std::min_element(errors.begin(), errors.end());
-  if (!plan.is_ensemble() && (plan.metric.empty() || !plan.takes_best_round()) && !errors.empty() &&
+  if (rounds != nullptr && (plan.metric.empty() || !rounds->takes_best_round()) &&
+      !errors.empty() &&
       errors.back() - *best > kFar * std::max(baseline_error, *best) +
                                   chance_margin(error, baseline_error, scores.rows())) {
     return encoded_warning(
         "unstable_training",
         "training ended far worse than its best round: final validation error " +
             rounded_text(errors.back()) + ", best " + rounded_text(*best) +
-            (plan.takes_best_round() ? " (the best round is kept)" : ""),
-        plan.takes_best_round()
+            (rounds->takes_best_round() ? " (the best round is kept)" : ""),
+        rounds->takes_best_round()
             ? Remedy{.option = "learning_rate", .advice = "a smaller {} may help"}
             : Remedy{.option = "early_stop",
                      .advice = "use {} to keep the best round; a smaller learning rate may help"});
@@ -359,18 +344,18 @@ std::string quality_warning(const TrainingPlan& plan,
   if (!has_classes && value_of(error, metrics) > 10 * baseline_error) {
     return encoded_warning(
         "poor_model",
-        "the model is far worse than always guessing the " + baseline_name(plan.rule),
+        "the model is far worse than always guessing the " + baseline_name(problem),
         {.option = "learning_rate",
          .advice =
              "try a smaller {}, and check that the validation data resembles the training data"});
   }
-  const Metric& asked = metric_by_name(plan.metric, plan.rule.objective);
+  const Metric& asked = metric_by_name(plan.metric, specification.objective());
   const Metric& metric = has_classes && value_of(asked, metrics) ? asked : error;
   const double baseline_value = *value_of(metric, baseline);
   const double reached = value_of(metric, metrics).value_or(baseline_value);
   const double gain = metric.cost(baseline_value) - metric.cost(reached);
   const bool seems_better = gain > chance_margin(metric, baseline_value, scores.rows());
-  if (seems_better && (!plan.validation.empty() || !plan.is_ensemble() ||
+  if (seems_better && (!plan.validation.empty() || rounds != nullptr ||
                        gain > out_of_fold_margin(metric, baseline_value, scores.rows()))) {
     return "";
   }
@@ -381,10 +366,10 @@ std::string quality_warning(const TrainingPlan& plan,
   }
   return poor_model_warning(
       std::string(seems_better ? "with so few rows, the model may be" : "the model is") +
-          " no better than always guessing the " + baseline_name(plan.rule) + ": " +
+          " no better than always guessing the " + baseline_name(problem) + ": " +
           std::string(metric.name) + ' ' + rounded_text(reached) + " versus " +
           rounded_text(baseline_value),
-      plan,
+      specification,
       baseline_error);
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "ml/metrics/scores.h"
+#include "model/evaluation/trained_members.h"
 #include "model/formats/model_file.h"
 #include "protocol/job_specification.h"
 
@@ -22,24 +23,19 @@ struct Outcome {
   std::uint32_t round = 0;
   std::optional<double> validation_error{};
   Metrics metrics{};
-  std::string residuals{};  ///< See Measurement::validation_residuals().
+  ml::HeldOut validation_sample{};  ///< See Measurement::sample.
 };
 
 /// Returns the class labels by class index, or an empty list for regression.
-[[nodiscard]] std::vector<std::string> labels_of(const TrainingPlan& plan);
+[[nodiscard]] std::vector<std::string> labels_of(const JobSpecification& specification);
 
-/// Builds the model file for a job's `weights` after round `outcome.round`. Client and coordinator
-/// both use it, so they write identical files. Throws Error(kNotFound) if the job has not kept a
-/// network yet, and the errors of trained_network().
+/// Builds the model file of a job, without its backbone.
 [[nodiscard]] formats::ModelFile trained_model(const JobSpecification& specification,
                                                const Outcome& outcome,
-                                               std::string_view weights);
+                                               const TrainedMembers& trained);
 
 /// Builds a model file without parameters, for checks before training.
 [[nodiscard]] formats::ModelFile untrained_model(const JobSpecification& specification);
-
-/// Returns the SHA-256 of the parameters of the model that a job's `weights` stand for.
-[[nodiscard]] Digest parameters_digest(const TrainingPlan& plan, std::string_view weights);
 
 /// Throws Error(kInvalidInput) if the job's class labels and encoder, once escaped, would together
 /// exceed the size limit of a model header. The job must have passed check_specification().
@@ -74,7 +70,7 @@ void check_model_fits_file(const JobSpecification& specification);
 /// With imbalanced classes, an AUC clearly above chance counts as beating the baseline. `metrics`
 /// is scores.metrics(); `errors` holds the error of each validated round, in order.
 /// A warning is encoded for storage; see decode_diagnostic().
-[[nodiscard]] std::string quality_warning(const TrainingPlan& plan,
+[[nodiscard]] std::string quality_warning(const JobSpecification& specification,
                                           const ml::Scores& scores,
                                           const Metrics& metrics,
                                           std::span<const double> errors);

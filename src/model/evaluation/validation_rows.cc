@@ -6,6 +6,9 @@
 #include <limits>
 #include <utility>
 
+#include "base/stop.h"
+#include "base/time.h"
+#include "ml/evaluator.h"
 #include "ml/inputs/sample_blocks.h"
 #include "ml/topology.h"
 #include "model/formats/shard_blob.h"
@@ -29,7 +32,7 @@ std::uint32_t rows_per_chunk(const ml::Topology& topology) {
 }  // namespace
 
 void ValidationRows::split_into_chunks() {
-  const std::uint32_t chunk_rows = rows_per_chunk(specification_->training().rule.topology);
+  const std::uint32_t chunk_rows = rows_per_chunk(specification_->rounds()->rule.topology);
   std::vector<Chunk> chunks;
   for (const BlobRef& ref : specification_->training().validation) {
     shard_ = load_(ref);
@@ -58,7 +61,7 @@ std::shared_ptr<const ml::Samples> ValidationRows::chunk(std::size_t number) {
   }
   const formats::ShardView shard = formats::view_shard(*shard_.bytes);
   auto samples = std::make_shared<const ml::Samples>(ml::prepare_samples(
-      formats::decode_rows(shard, chunk.first, chunk.count), specification_->training().rule));
+      formats::decode_rows(shard, chunk.first, chunk.count), specification_->rounds()->rule));
   if (budget_.try_reserve(cached_bytes_, samples->bytes())) {
     cached_bytes_ += samples->bytes();
     chunk.cached = samples;
@@ -66,63 +69,27 @@ std::shared_ptr<const ml::Samples> ValidationRows::chunk(std::size_t number) {
   return samples;
 }
 
-std::vector<ml::EvaluatedRow> ValidationPass::next() {
-  const std::shared_ptr<const ml::Samples> samples = rows_->chunk(chunk_);
-  ++chunk_;
-  if (samples == nullptr) {
-    return {};
+ValidationResult ValidationRows::validate(const Blob& weights, const std::stop_token& stop) {
+  const RoundsPlan& plan = *specification_->rounds();
+  if (!plan.metric.empty()) {  // The faster path below computes only the error.
+    return evaluation::validate(*specification_, {&weights, 1}, load_, stop);
   }
-  if (!network_) {
-    network_.emplace(rows_->specification().training().rule, *weights_.bytes, 1);
+  const TimePoint start = TimePoint::clock::now();
+  ml::Evaluator network(plan.rule, *weights.bytes, 1);
+  ValidationResult result;
+  std::uint64_t scored = 0;
+  double errors = 0;
+  for (std::size_t n = 0; const std::shared_ptr<const ml::Samples> samples = chunk(n); ++n) {
+    throw_if_stopped(stop);
+    std::vector<ml::EvaluatedRow> rows = network.evaluate(*samples);
+    result.rows_left_out +=
+        std::erase_if(rows, [](const auto& row) { return !std::isfinite(row.error); });
+    scored += rows.size();
+    errors += ml::errors_of(rows);
   }
-  return network_->evaluate(*samples);
-}
-
-Validator::Validator(std::uint32_t round,
-                     const Blob& weights,
-                     const std::shared_ptr<ValidationRows>& rows)
-    : plan_(rows->specification().training()),
-      is_due_(is_validated(plan_, round)),
-      pass_(rows, weights),
-      measurement_(rows->measurement(round, weights)) {}
-
-bool Validator::advance() {
-  if (!is_due_) {
-    return false;
-  }
-  using Clock = std::chrono::steady_clock;
-  const Clock::time_point start = Clock::now();
-  const bool has_more = needs_outputs() ? measurement_.advance() : count_errors();
-  seconds_ += std::chrono::duration<double>(Clock::now() - start).count();
-  return has_more;
-}
-
-bool Validator::count_errors() {
-  std::vector<ml::EvaluatedRow> rows = pass_.next();
-  const bool has_more = !rows.empty();
-  rows_left_out_ += std::erase_if(rows, [](const auto& row) { return !std::isfinite(row.error); });
-  rows_ += rows.size();
-  errors_ += ml::errors_of(rows);
-  return has_more;
-}
-
-ValidationResult Validator::result() const {
-  if (!is_due_) {
-    return {};
-  }
-  if (needs_outputs()) {
-    const Metrics metrics = measurement_.scores().metrics();
-    const Metric& metric = metric_by_name(plan_.metric, plan_.rule.objective);
-    const std::optional<double> value = value_of(metric, metrics);
-    return {.error = value_of(metric_by_name("", plan_.rule.objective), metrics)
-                         .value_or(std::numeric_limits<double>::quiet_NaN()),
-            .seconds = seconds_,
-            .rows_left_out = measurement_.rows_left_out(),
-            .cost = value ? std::optional(metric.cost(*value)) : std::nullopt};
-  }
-  return {.error = ml::metric_of(plan_.rule.objective, errors_, rows_),
-          .seconds = seconds_,
-          .rows_left_out = rows_left_out_};
+  result.error = ml::metric_of(plan.rule.objective, errors, scored);
+  result.seconds = to_seconds(TimePoint::clock::now() - start);
+  return result;
 }
 
 }  // namespace gradmill::evaluation

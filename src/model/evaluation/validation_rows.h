@@ -1,4 +1,4 @@
-// Per-round validation, split into short chunks that a thread can interleave with other work.
+// Validates the rounds of a job with a RoundsPlan.
 #pragma once
 
 #include <cstddef>
@@ -10,7 +10,6 @@
 
 #include "base/blob.h"
 #include "base/blob_loader.h"
-#include "ml/evaluator.h"
 #include "ml/samples.h"
 #include "model/evaluation/measurement.h"
 #include "protocol/job_specification.h"
@@ -58,12 +57,8 @@ class ValidationRows {
   ValidationRows& operator=(const ValidationRows&) = delete;
   ~ValidationRows() { budget_.release(cached_bytes_); }
 
-  [[nodiscard]] const JobSpecification& specification() const { return *specification_; }
-  /// Creates an incremental evaluation of all validation metrics for the model `weights` from
-  /// training round `round`.
-  [[nodiscard]] Measurement measurement(std::uint32_t round, Blob weights) const {
-    return {specification_, load_, round, std::move(weights)};
-  }
+  /// Validates a round's weights. Throws like measure().
+  [[nodiscard]] ValidationResult validate(const Blob& weights, const std::stop_token& stop);
   /// Returns the chunk of preprocessed validation rows with index `number`, or null past the end.
   /// Evaluating a chunk takes about a millisecond. Errors of the loader propagate.
   [[nodiscard]] std::shared_ptr<const ml::Samples> chunk(std::size_t number);
@@ -83,50 +78,6 @@ class ValidationRows {
   ValidationCacheBudget& budget_;
   std::vector<Chunk> chunks_;
   std::uint64_t cached_bytes_ = 0;
-};
-
-/// One forward pass over a job's validation rows, chunk by chunk. Not thread-safe.
-class ValidationPass {
- public:
-  ValidationPass(std::shared_ptr<ValidationRows> rows, Blob weights)
-      : rows_(std::move(rows)), weights_(std::move(weights)) {}
-  /// Evaluates the next chunk of validation rows and returns its per-row results, or an empty
-  /// vector at the end.
-  [[nodiscard]] std::vector<ml::EvaluatedRow> next();
-
- private:
-  const std::shared_ptr<ValidationRows> rows_;
-  const Blob weights_;
-  std::optional<ml::Evaluator> network_;
-  std::size_t chunk_ = 0;
-};
-
-/// Incrementally computes the validation error and the model selection metric after one training
-/// round. Does nothing if the job is configured to skip validation in that round. Not thread-safe.
-class Validator {
- public:
-  Validator(std::uint32_t round, const Blob& weights, const std::shared_ptr<ValidationRows>& rows);
-
-  /// Evaluates the model on validation rows for about one millisecond. Returns true while work
-  /// remains. Errors of the loader propagate, and the call can then be repeated.
-  [[nodiscard]] bool advance();
-  /// Returns a training round's validation result. Call only after advance() has returned false.
-  [[nodiscard]] ValidationResult result() const;
-
- private:
-  [[nodiscard]] bool count_errors();
-  /// Returns whether validation needs all class probabilities or predicted values, as it does for
-  /// an ensemble or a user-selected metric. Otherwise a faster path computes only the error.
-  [[nodiscard]] bool needs_outputs() const { return plan_.is_ensemble() || !plan_.metric.empty(); }
-
-  const TrainingPlan& plan_;
-  const bool is_due_;
-  ValidationPass pass_;
-  Measurement measurement_;
-  std::uint64_t rows_ = 0;  // Number of rows scored so far.
-  std::uint64_t rows_left_out_ = 0;
-  double errors_ = 0;
-  double seconds_ = 0;
 };
 
 }  // namespace gradmill::evaluation

@@ -102,4 +102,10 @@ void attach_backbone(ModelFile& head,
   }
 }
 
+void detach_backbone(ModelFile& model) {
+  model.backbone.reset();
+  model.metadata.erase("backbone");
+  model.metadata.erase("text_columns");
+}
+
 }  // namespace gradmill::formats

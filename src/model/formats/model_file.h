@@ -93,4 +93,7 @@ void attach_backbone(ModelFile& head,
                      const ModelFile& pretrained,
                      const std::vector<std::string>& text_columns);
 
+/// Reverses attach_backbone().
+void detach_backbone(ModelFile& model);
+
 }  // namespace gradmill::formats

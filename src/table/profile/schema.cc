@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -420,6 +421,29 @@ void normalize_dates(Table& table, const Schema& schema) {
                  : Cell();
     }
     column.cells = Cells(cells);
+  }
+}
+
+void erase_ignored_values(Table& table, const Table& training, const SchemaOptions& options) {
+  const std::set<std::string> roles = {options.label, options.weight, options.group, options.time};
+  for (const std::string& given : options.ignored) {
+    const std::size_t position = find_column(training, given, "ignore");
+    const std::string name = to_lower_ascii(training.columns[position].name);
+    if (roles.contains(training.columns[position].name) ||
+        roles.contains(std::to_string(position + 1))) {
+      continue;
+    }
+    const bool has_exact_name =
+        std::ranges::count(table.columns, training.columns[position].name, &Column::name) > 0;
+    for (std::size_t n = 0; n < table.columns.size(); ++n) {
+      Column& column = table.columns[n];
+      const bool is_ignored = !table.has_header || !training.has_header ? n == position
+                              : has_exact_name ? column.name == training.columns[position].name
+                                               : to_lower_ascii(column.name) == name;
+      if (is_ignored) {
+        column = {column.name, Cells(std::vector<Cell>(column.cells.size())), {}};
+      }
+    }
   }
 }
 

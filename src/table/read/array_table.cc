@@ -200,7 +200,7 @@ bool is_array_file(std::string_view start) {
   return start.starts_with("\x93NUMPY") || is_npz_file(start) || formats::has_idx_magic(start);
 }
 
-std::optional<std::string> find_label_file(const std::string& path) {
+std::optional<std::string> find_label_file(const std::string& path, const FileSystem& file_system) {
   std::filesystem::path file = path;
   std::string name = file.extension() == ".gz" ? file.stem() : file.filename();
   const std::string start = to_lower_ascii(name.substr(0, 2));
@@ -212,22 +212,24 @@ std::optional<std::string> find_label_file(const std::string& path) {
     return std::nullopt;
   }
   for (const char* const ending : {"", ".gz"}) {
-    std::error_code failure;
-    if (std::filesystem::exists(file.replace_filename(name + ending), failure)) {
+    if (file_system.is_regular_file(file.replace_filename(name + ending))) {
       return file;
     }
   }
   return std::nullopt;
 }
 
-Table read_array_table(ByteInput& input, const std::string& path, bool needs_labels) {
+Table read_array_table(ByteInput& input,
+                       const std::string& path,
+                       bool needs_labels,
+                       const FileSystem& file_system) {
   if (is_npz_file(input.start())) {
     return NpzReader(input.as_file(), input.name()).read();
   }
   const bool is_idx = formats::has_idx_magic(input.start());
   Table table = {.columns = read_array(input)};
-  if (const std::optional<std::string> file = find_label_file(path)) {
-    ByteInput labels(*file);
+  if (const std::optional<std::string> file = find_label_file(path, file_system)) {
+    ByteInput labels = file_system.open(*file);
     append_labels(table, read_array(labels), labels.name());
   } else if (is_idx && table.columns.size() == 1) {
     throw invalid_input(input.name() + ": contains only labels; pass the image file instead");

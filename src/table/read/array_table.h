@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "table/read/byte_input.h"
+#include "table/read/file_system.h"
 #include "table/table.h"
 
 namespace gradmill::table {
@@ -16,13 +17,17 @@ namespace gradmill::table {
 /// Finds the label file that accompanies the feature file `path` in the same directory, such as
 /// y_train.npy for X_train.npy or train-labels-idx1-ubyte for train-images-idx3-ubyte. The label
 /// file may be gzipped. Returns nullopt if it does not exist.
-[[nodiscard]] std::optional<std::string> find_label_file(const std::string& path);
+[[nodiscard]] std::optional<std::string> find_label_file(const std::string& path,
+                                                         const FileSystem& file_system);
 
 /// Reads an array file into a table with numbered columns: features first, then labels. An .npz
 /// archive that contains only vectors yields one named column per vector.
 ///
 /// `path` is used to find an accompanying label file and may be empty. Throws Error(kInvalidInput)
 /// if the input is malformed, or if `needs_labels` is set and IDX images have no label file.
-[[nodiscard]] Table read_array_table(ByteInput& input, const std::string& path, bool needs_labels);
+[[nodiscard]] Table read_array_table(ByteInput& input,
+                                     const std::string& path,
+                                     bool needs_labels,
+                                     const FileSystem& file_system);
 
 }  // namespace gradmill::table

@@ -33,19 +33,21 @@ std::vector<std::string> files_ending(const std::vector<std::string>& files,
 }
 
 /// Selects the array files. Label files are skipped because they are read with their features.
-std::vector<std::string> array_files(const std::vector<std::string>& files) {
+std::vector<std::string> array_files(const std::vector<std::string>& files,
+                                     const FileSystem& file_system) {
   std::vector<std::string> arrays = files_ending(files, {".npy", ".npz", "idx3-ubyte"});
   for (const std::string& file : files) {
-    std::erase(arrays, find_label_file(file).value_or(""));
+    std::erase(arrays, find_label_file(file, file_system).value_or(""));
   }
   return arrays;
 }
 
 /// Selects the files of the first format that is present, because others are usually copies.
-std::vector<std::string> files_of_one_format(const std::vector<std::string>& all) {
+std::vector<std::string> files_of_one_format(const std::vector<std::string>& all,
+                                             const FileSystem& file_system) {
   for (const std::vector<std::string>& files :
        {files_ending(all, {".csv", ".tsv", ".txt", ".data", ".dat"}),
-        array_files(all),
+        array_files(all, file_system),
         files_ending(all, {".parquet"}),
         files_ending(all, {".arrow", ".arrows", ".feather"}),
         files_ending(all, {".jsonl", ".ndjson"}),
@@ -60,14 +62,15 @@ std::vector<std::string> files_of_one_format(const std::vector<std::string>& all
 FileTable read_file_table(ByteInput input,
                           const std::string& path,
                           const ReadOptions& options,
-                          RawRows* raw = nullptr) {
+                          RawRows* raw = nullptr,
+                          const FileSystem& file_system = local_files()) {
   if (!is_array_file(input.start())) {
     return read_any_format(input, options, raw);
   }
   options.reject_explicit({"delimiter", "decimal", "header", "encoding", "sheet"}, input.name());
   FileTable file;
   file.name = input.name();
-  file.table = read_array_table(input, path, options.expected.empty());
+  file.table = read_array_table(input, path, options.expected.empty(), file_system);
   return file;
 }
 
@@ -80,34 +83,24 @@ void check_is_text(ByteInput& input) {
 
 }  // namespace
 
-std::vector<std::string> list_table_files(const std::string& path) {
-  namespace fs = std::filesystem;
-  std::error_code failure;
-  if (!fs::is_directory(path, failure)) {
+std::vector<std::string> list_table_files(const std::string& path, const FileSystem& file_system) {
+  if (!file_system.is_directory(path)) {
     return {path};
   }
-  std::vector<std::string> all;
-  for (fs::directory_iterator entry(path, failure), end; !failure && entry != end;
-       entry.increment(failure)) {
-    // If both data.csv and data.csv.gz exist, read the rows only once.
-    const bool is_copy =
-        (entry->path().extension() == ".gz" || entry->path().extension() == ".zip") &&
-        fs::exists(fs::path(entry->path()).replace_extension(), failure);
-    if (!is_copy) {
-      all.push_back(entry->path());
-    }
-  }
-  if (failure) {
-    throw invalid_input(plain_line(path) + ": cannot be read: " + failure.message());
-  }
-  std::vector<std::string> files = files_of_one_format(all);
+  std::vector<std::string> all = file_system.list(path);
+  // If both data.csv and data.csv.gz exist, read the rows only once.
+  std::erase_if(all, [&](std::filesystem::path file) {
+    return (file.extension() == ".gz" || file.extension() == ".zip") &&
+           file_system.is_regular_file(file.replace_extension());
+  });
+  std::vector<std::string> files = files_of_one_format(all, file_system);
   if (files.empty()) {
     throw invalid_input(plain_line(path) +
                         ": contains no table files; expected .csv, .tsv, .txt, .data, " +
                         ".dat, .parquet, .arrow, .jsonl, .xlsx, .npy, .npz or idx3-ubyte");
   }
   for (const std::string& file : files) {
-    if (!fs::is_regular_file(file, failure)) {  // Skipping it would silently change the model.
+    if (!file_system.is_regular_file(file)) {  // Skipping it would silently change the model.
       throw invalid_input(plain_line(file) + ": is not a regular file, or is a broken link");
     }
   }
@@ -115,11 +108,17 @@ std::vector<std::string> list_table_files(const std::string& path) {
   return files;
 }
 
-Table read_table(std::span<const std::string> files, const ReadOptions& options) {
+Table read_table(std::span<const std::string> files,
+                 const ReadOptions& options,
+                 const FileSystem& file_system) {
   std::vector<FileTable> tables;
   ReadOptions of_next = options;
   for (const std::string& file : files) {
-    tables.push_back(read_file_table(ByteInput(file), file, of_next));
+    ByteInput input = file_system.open(file);
+    if (input.bytes_max() != UINT64_MAX) {  // The readers of arrays cannot enforce a limit.
+      check_is_text(input);
+    }
+    tables.push_back(read_file_table(std::move(input), file, of_next, nullptr, file_system));
     of_next.format.prefers_decimal_comma |= tables.back().decimal == ',';
   }
   return join_files(std::move(tables), options);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "table/read/byte_input.h"
+#include "table/read/file_system.h"
 #include "table/read/raw_rows.h"
 #include "table/read/read_options.h"
 #include "table/table.h"
@@ -16,13 +17,16 @@ namespace gradmill::table {
 /// Expands `path` to a list of table files. A directory yields its files with a supported extension
 /// in natural order (part2 before part10); any other path, including "-", is returned as is. Throws
 /// Error(kInvalidInput) if a directory is unreadable or contains no table files.
-[[nodiscard]] std::vector<std::string> list_table_files(const std::string& path);
+[[nodiscard]] std::vector<std::string> list_table_files(
+    const std::string& path, const FileSystem& file_system = local_files());
 
 /// Reads `files` ("-" is standard input) and concatenates their rows. The format, dialect and
 /// header of each file are detected unless `options` specifies them. Files with headers may order
 /// their columns differently. Throws Error(kInvalidInput) with a one-line message that names the
 /// file and the problem.
-[[nodiscard]] Table read_table(std::span<const std::string> files, const ReadOptions& options = {});
+[[nodiscard]] Table read_table(std::span<const std::string> files,
+                               const ReadOptions& options = {},
+                               const FileSystem& file_system = local_files());
 
 /// Parses a table from the uncompressed file contents `text`, like read_table(). `name` is the file
 /// name to use in messages.

@@ -58,25 +58,10 @@ const std::map<std::string, std::set<std::string>> kServed = {
       "revokeCredential"}},
     {"node viewer operator admin", {"hello", "enroll", "renewCertificate"}},
     {"viewer operator admin",
-     {"explainJob",
-      "followJob",
-      "getBlob",
-      "getCoordinator",
-      "getJob",
-      "getModel",
-      "getScheduling",
-      "jobLogs",
-      "jobPredictions",
-      "jobStatistics",
-      "listFaults",
-      "listFiles",
-      "listFileVersions",
-      "listJobs",
-      "listModels",
-      "listNodes",
-      "modelStatistics",
-      "predict",
-      "servedModel"}},
+     {"explainJob",    "followJob",     "getBlob",         "getCoordinator",   "getJob",
+      "getModel",      "getScheduling", "jobLogs",         "jobModel",         "jobPredictions",
+      "jobStatistics", "listFaults",    "listFiles",       "listFileVersions", "listJobs",
+      "listModels",    "listNodes",     "modelStatistics", "predict",          "servedModel"}},
     {"operator admin",
      {"addNode",       "collectGarbage", "commitFiles",  "controlJob",    "deleteFiles",
       "deleteJob",     "deleteModel",    "getFileChunk", "getFiles",      "importModel",
@@ -239,10 +224,10 @@ TEST_F(Roles, AreNotCheckedWithoutTls) {
 }
 
 TEST_F(Roles, AViewerGetsModelsAndResultsAndNoData) {
-  specification_.training().rounds = 1;
+  specification_.rounds()->rounds = 1;
   submit("trained", specification_);
   const BlobRef weights = result_of(finish("trained"));
-  const ml::TrainingConfig& rule = specification_.training().rule;
+  const ml::TrainingConfig& rule = specification_.rounds()->rule;
   const Blob file =
       make_blob(formats::file_bytes(formats::mlp_model(rule, ml::initial_parameter_bytes(rule))));
   coordinator_->blobs().put(file);
@@ -299,7 +284,7 @@ TEST_F(Roles, NoCallerOccupiesAllConnections) {
 TEST_F(Roles, AViewersDownloadDoesNotMarkAResultAsFetched) {
   submit("older", specification_);
   static_cast<void>(finish("older"));
-  specification_.training().rule.seed = 7;
+  specification_.rounds()->rule.seed = 7;
   submit("newer", specification_);
   const BlobRef weights = result_of(finish("newer"));
   const auto first_to_go = [&] {

@@ -36,7 +36,7 @@ class Bounds : public testing::Test {
   static StoredJob ended_job(const std::string& id) {
     StoredJob job;
     auto specification = std::make_shared<JobSpecification>();
-    specification->training().rounds = 1;
+    specification->rounds()->rounds = 1;
     specification->shards.push_back(make_blob("shard").ref);
     job.id = id;
     job.definition = {specification, {10}};
@@ -78,7 +78,7 @@ TEST_F(Bounds, RejectsAJobAtTheModelLimit) {
   }
   start({}, std::move(state));
   JobSpecification job = *ended_job("job").definition.specification;
-  job.training().rule = {.topology = {{2, 2, 2}}, .learning_rate = 1, .epochs = 1};
+  job.rounds()->rule = {.topology = {{2, 2, 2}}, .learning_rate = 1, .epochs = 1};
   job.training().validation = job.shards;
   EXPECT_THAT(coordinator_->submissions().submit("job", job, {.model = "m0"}), SizeIs(1))
       << "its shard";
@@ -90,7 +90,7 @@ TEST_F(Bounds, RejectsAJobWhoseModelFileWouldBeTooLarge) {
   start({}, store_.load());
   const auto job_with = [&](std::uint32_t classes, char letter) {
     JobSpecification job = *ended_job("job").definition.specification;
-    TrainingPlan& plan = job.training();
+    RoundsPlan& plan = *job.rounds();
     plan.rule = {.topology = {{2, 2, classes}}, .learning_rate = 1, .epochs = 1};
     plan.validation = job.shards;
     plan.table.encoder = std::string(kEncoderBytesMax, '"');

@@ -34,7 +34,7 @@ class ConcurrencyTest : public ServiceTest {
   }
   /// Returns once the finalization of a job is blocked on reading its weights from the store.
   void block_finalization() {
-    start("load-balancing", {{0, Fault::kNone}});
+    store_->blob_reads = 0;
     store_->held_blobs = true;
     submit("slow", specification_, {.model = "m"});
     await_status("slow",
@@ -43,8 +43,13 @@ class ConcurrencyTest : public ServiceTest {
 };
 
 TEST_F(ConcurrencyTest, OtherJobsFinishWhileAModelVersionIsBuilt) {
+  start("load-balancing", {{0, Fault::kNone}});
+  JobSpecification quick = specification_;
+  quick.rounds()->rule.seed = 7;
+  submit("caches-the-weights", quick);
+  finish("caches-the-weights");
   block_finalization();
-  submit("quick", specification_);
+  submit("quick", quick);
   EXPECT_EQ(finish("quick").state, wire::JobState::SUCCEEDED);
   EXPECT_EQ(now("slow").state, wire::JobState::RUNNING);
   EXPECT_THAT(coordinator_->models().champions(), IsEmpty());
@@ -53,6 +58,7 @@ TEST_F(ConcurrencyTest, OtherJobsFinishWhileAModelVersionIsBuilt) {
 }
 
 TEST_F(ConcurrencyTest, RegistersTheModelOnceAfterARestartDuringFinalization) {
+  start("load-balancing", {{0, Fault::kNone}});
   block_finalization();
   std::jthread stopper([&] { coordinator_->stop(); });
   EXPECT_THROW(finish("slow"), Error) << "the shutdown ends the long poll";
@@ -66,7 +72,7 @@ TEST_F(ConcurrencyTest, RegistersTheModelOnceAfterARestartDuringFinalization) {
 TEST_F(ConcurrencyTest, ChangesAreDurableWhileManyJobsAreDeleted) {
   start("load-balancing", {{0, Fault::kNone}});
   constexpr std::size_t kJobs = 40;
-  specification_.training().rounds = 1;
+  specification_.rounds()->rounds = 1;
   for (std::size_t job = 0; job < kJobs; ++job) {
     submit(std::to_string(job), specification_);
     static_cast<void>(finish(std::to_string(job)));
@@ -196,7 +202,7 @@ TEST_F(ConcurrencyTest, ASubmissionThatTheLastCommitMakesDurableIsAccepted) {
 TEST_F(ConcurrencyTest, RejectedChangesNeverTakeEffect) {
   start("load-balancing", {{0, Fault::kNone}});
   JobSpecification endless = specification_;
-  endless.training().rounds = 1'000'000;
+  endless.rounds()->rounds = 1'000'000;
   submit("job", endless);
   await_status("job", [](const wire::JobStatus& status) { return status.round >= 2; });
   store_->full = true;

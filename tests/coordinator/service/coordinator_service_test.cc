@@ -52,8 +52,8 @@ TEST_F(ServiceTest, WeightsAreIndependentOfPolicyAndFaults) {
 TEST_F(ServiceTest, DetailsAndListAgreeOnTheLastFinishedRound) {
   start("load-balancing", {{0, Fault::kNone}});
   JobSpecification endless = specification_;
-  endless.training().rule.epochs = ml::kEpochsMax;
-  endless.training().rule.min_loss_change = 0;
+  endless.rounds()->rule.epochs = ml::kEpochsMax;
+  endless.rounds()->rule.min_loss_change = 0;
   submit("running", endless);
   EXPECT_EQ(coordinator_->jobs().details("running").status.round, 0);
   EXPECT_EQ(coordinator_->jobs().list(1)[0].round, 0);
@@ -68,7 +68,7 @@ TEST_F(ServiceTest, RateLimitsRoundsOnlyInTheProcessLog) {
   start_log("coordinator");
   testing::internal::CaptureStderr();
   start("load-balancing", {{0, Fault::kNone}});
-  specification_.training().rounds = 20;
+  specification_.rounds()->rounds = 20;
   submit("job", specification_);
   ASSERT_EQ(finish("job").state, wire::JobState::SUCCEEDED);
   EXPECT_TRUE(coordinator_->jobs().logs("job", 0, seconds(1)).ended);  // All events are durable.
@@ -143,8 +143,8 @@ TEST_F(ServiceTest, FailsAJobThatGetsOnlyInvalidResults) {
 }
 
 TEST_F(ServiceTest, ServerOptimizerIsIndependentOfFaults) {
-  specification_.training().server = {ml::ServerOptimizer::kAdam, 0.1, 0.9};
-  specification_.training().rounds = 12;
+  specification_.rounds()->server = {ml::ServerOptimizer::kAdam, 0.1, 0.9};
+  specification_.rounds()->rounds = 12;
   std::optional<BlobRef> expected;
   for (const Fault fault : {Fault::kNone, Fault::kDead, Fault::kBreaksEveryThirdCall}) {
     reset();
@@ -161,10 +161,10 @@ TEST_F(ServiceTest, ServerOptimizerIsIndependentOfFaults) {
 
 TEST_F(ServiceTest, ValidatesEveryNthAndTheLastRound) {
   start("load-balancing", {{0, Fault::kNone}, {0, Fault::kNone}});
-  specification_.training().rounds = 5;
+  specification_.rounds()->rounds = 5;
   submit("every", specification_);
   const wire::JobStatus all = finish("every");
-  specification_.training().validate_every = 2;
+  specification_.rounds()->validate_every = 2;
   submit("some", specification_);
   const wire::JobStatus some = finish("some");
   ASSERT_EQ(some.state, wire::JobState::SUCCEEDED) << some.message;
@@ -179,8 +179,8 @@ TEST_F(ServiceTest, ValidatesEveryNthAndTheLastRound) {
 
 TEST_F(ServiceTest, EarlyStopReturnsTheBestRound) {
   start("load-balancing", {{0, Fault::kNone}, {0, Fault::kNone}});
-  specification_.training().rule.learning_rate = 0.02;  // Far too large: the error rises and falls.
-  specification_.training().rounds = 60;
+  specification_.rounds()->rule.learning_rate = 0.02;  // Far too large: the error rises and falls.
+  specification_.rounds()->rounds = 60;
   submit("every", specification_);
   const wire::JobStatus all = finish("every");
   ASSERT_EQ(all.state, wire::JobState::SUCCEEDED) << all.message;
@@ -191,15 +191,15 @@ TEST_F(ServiceTest, EarlyStopReturnsTheBestRound) {
     ++last;
     best = all.finished[last].validation_error < all.finished[best].validation_error ? last : best;
   }
-  specification_.training().early_stop = 3;
+  specification_.rounds()->early_stop = 3;
   submit("early", specification_);
   const wire::JobStatus early = finish("early");
   ASSERT_EQ(early.state, wire::JobState::SUCCEEDED) << early.message;
   EXPECT_EQ(early.finished.size(), last + 1);
   EXPECT_EQ(early.best_round, static_cast<std::int32_t>(best + 1));
   EXPECT_EQ(coordinator_->results().get_blob(result_of(early)).ref, result_of(early));
-  specification_.training().early_stop = 0;
-  specification_.training().rounds = static_cast<std::uint32_t>(early.best_round);
+  specification_.rounds()->early_stop = 0;
+  specification_.rounds()->rounds = static_cast<std::uint32_t>(early.best_round);
   submit("best", specification_);
   EXPECT_EQ(result_of(finish("best")), result_of(early));
 }
@@ -210,13 +210,13 @@ TEST_F(ServiceTest, ADivergingJobKeepsItsLastGoodWeights) {
     std::vector<std::pair<double, Fault>> nodes(two ? 2 : 1, {0, Fault::kNone});
     start("load-balancing", nodes);
     JobSpecification good = specification_;
-    good.training().rule.learning_rate = 1e30;
-    good.training().rule.epochs = 1;
-    good.training().rounds = 1;
+    good.rounds()->rule.learning_rate = 1e30;
+    good.rounds()->rule.epochs = 1;
+    good.rounds()->rounds = 1;
     submit("good", good);
     const wire::JobStatus before = finish("good");
     ASSERT_EQ(before.state, wire::JobState::SUCCEEDED) << before.message;
-    good.training().rounds = 9;
+    good.rounds()->rounds = 9;
     submit("job", good);
     const wire::JobStatus status = finish("job");
     EXPECT_EQ(status.state, wire::JobState::FAILED);
@@ -252,8 +252,8 @@ TEST_F(ServiceTest, QueuesAndCancelsJobs) {
   options_.scheduler.running_jobs_max = 1;
   start("load-balancing", {{0, Fault::kNone}});
   JobSpecification endless = specification_;
-  endless.training().rule.epochs = ml::kEpochsMax;
-  endless.training().rule.min_loss_change = 0;
+  endless.rounds()->rule.epochs = ml::kEpochsMax;
+  endless.rounds()->rule.min_loss_change = 0;
   submit("first", endless);
   submit("second", endless);
   EXPECT_EQ(coordinator_->jobs().follow({.job = "second"}, milliseconds(0)).ahead, 1);
@@ -268,8 +268,8 @@ TEST_F(ServiceTest, RefusesJobsBeyondItsLimits) {
   options_.jobs_max = 1;
   start("load-balancing", {{0, Fault::kNone}});
   JobSpecification endless = specification_;
-  endless.training().rule.epochs = ml::kEpochsMax;
-  endless.training().rule.min_loss_change = 0;
+  endless.rounds()->rule.epochs = ml::kEpochsMax;
+  endless.rounds()->rule.min_loss_change = 0;
   submit("first", endless);
   const auto code_of = [&](const JobSpecification& specification) {
     try {
@@ -291,8 +291,8 @@ TEST_F(ServiceTest, FollowBatchesUpdatesButReportsTheEndAtOnce) {
   using Clock = std::chrono::steady_clock;
   start("load-balancing", {{0, Fault::kNone}});
   JobSpecification endless = specification_;
-  endless.training().rule.epochs = ml::kEpochsMax;
-  endless.training().rule.min_loss_change = 0;
+  endless.rounds()->rule.epochs = ml::kEpochsMax;
+  endless.rounds()->rule.min_loss_change = 0;
   submit("job", endless);
   JobQuery query{.job = "job", .gather = seconds(60)};
   query.version =
@@ -313,7 +313,7 @@ TEST_F(ServiceTest, RejectsConflictingIdsAndInvalidSpecifications) {
   submit("job", specification_);
   EXPECT_TRUE(coordinator_->submissions().submit("job", specification_).empty());
   JobSpecification other = specification_;
-  other.training().rounds = 4;
+  other.rounds()->rounds = 4;
   EXPECT_THROW(static_cast<void>(coordinator_->submissions().submit("job", other)), Error);
   EXPECT_THROW(static_cast<void>(coordinator_->submissions().submit("bad id", specification_)),
                Error);
@@ -323,23 +323,23 @@ TEST_F(ServiceTest, RejectsConflictingIdsAndInvalidSpecifications) {
     EXPECT_THROW(static_cast<void>(coordinator_->submissions().submit("new", wrong)), Error);
   };
   const double nan = std::numeric_limits<double>::quiet_NaN();
-  refuses([](JobSpecification& job) { job.training().rule.learning_rate = -1; });
-  refuses([](JobSpecification& job) { job.training().rule.epochs = 0; });
-  refuses([](JobSpecification& job) { job.training().rule.steps_per_round = 1; });
-  refuses([](JobSpecification& job) { job.training().rule.batch_size = 16; });
-  refuses([](JobSpecification& job) { job.training().rule.optimizer = ml::Optimizer::kSgd; });
-  refuses([](JobSpecification& job) { job.training().rule.momentum = 1; });
-  refuses([&](JobSpecification& job) { job.training().rule.momentum = nan; });
-  refuses([](JobSpecification& job) { job.training().rule.weight_decay = -1; });
-  refuses([&](JobSpecification& job) { job.training().rule.label_smoothing = nan; });
-  refuses([](JobSpecification& job) { job.training().rule.standardization.mean = {0, 0, 0}; });
+  refuses([](JobSpecification& job) { job.rounds()->rule.learning_rate = -1; });
+  refuses([](JobSpecification& job) { job.rounds()->rule.epochs = 0; });
+  refuses([](JobSpecification& job) { job.rounds()->rule.steps_per_round = 1; });
+  refuses([](JobSpecification& job) { job.rounds()->rule.batch_size = 16; });
+  refuses([](JobSpecification& job) { job.rounds()->rule.optimizer = ml::Optimizer::kSgd; });
+  refuses([](JobSpecification& job) { job.rounds()->rule.momentum = 1; });
+  refuses([&](JobSpecification& job) { job.rounds()->rule.momentum = nan; });
+  refuses([](JobSpecification& job) { job.rounds()->rule.weight_decay = -1; });
+  refuses([&](JobSpecification& job) { job.rounds()->rule.label_smoothing = nan; });
+  refuses([](JobSpecification& job) { job.rounds()->rule.standardization.mean = {0, 0, 0}; });
   refuses([](JobSpecification& job) {
-    job.training().rule.standardization = {{0, 0, 0}, {1, 1, 0}};
+    job.rounds()->rule.standardization = {{0, 0, 0}, {1, 1, 0}};
   });
-  refuses([](JobSpecification& job) { job.training().server.learning_rate = 0; });
-  refuses([](JobSpecification& job) { job.training().server.momentum = 0.5; });
+  refuses([](JobSpecification& job) { job.rounds()->server.learning_rate = 0; });
+  refuses([](JobSpecification& job) { job.rounds()->server.momentum = 0.5; });
   refuses([](JobSpecification& job) {
-    job.training().server = {ml::ServerOptimizer::kMomentum, 1, 1};
+    job.rounds()->server = {ml::ServerOptimizer::kMomentum, 1, 1};
   });
   EXPECT_THROW(static_cast<void>(coordinator_->jobs().follow({.job = "nobody"}, milliseconds(0))),
                Error);
@@ -354,7 +354,7 @@ TEST_F(ServiceTest, NamesAShardThatDoesNotMatchTheModel) {
     coordinator_->blobs().put(blob);
   }
   JobSpecification wrong = specification_;
-  wrong.training().rule.topology.units = {4, 4, 3};
+  wrong.rounds()->rule.topology.units = {4, 4, 3};
   try {
     static_cast<void>(coordinator_->submissions().submit("job", wrong));
     FAIL();

@@ -12,6 +12,7 @@
 #include <wire/coordinator_types.h>
 
 #include "coordinator/service/service_fixture.h"
+#include "protocol/specification_codec.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -35,10 +36,10 @@ class DurabilityTest : public ServiceTest {
   /// Returns a job of many short rounds, which spans many commits.
   JobSpecification many_rounds() const {
     JobSpecification many = specification_;
-    many.training().rounds = 300;
-    many.training().rule.epochs = kEpochsOfShortTask;
-    many.training().rule.min_loss_change = 0;
-    many.training().server = {ml::ServerOptimizer::kMomentum, 0.5, 0.5};
+    many.rounds()->rounds = 300;
+    many.rounds()->rule.epochs = kEpochsOfShortTask;
+    many.rounds()->rule.min_loss_change = 0;
+    many.rounds()->server = {ml::ServerOptimizer::kMomentum, 0.5, 0.5};
     return many;
   }
 
@@ -96,7 +97,7 @@ TEST_F(DurabilityTest, AJobResumesBitIdenticallyAfterARestart) {
 
 TEST_F(DurabilityTest, ReportsOnlyDurableRounds) {
   start("load-balancing", {{0, Fault::kNone}});
-  specification_.training().rounds = kRoundsMax;
+  specification_.rounds()->rounds = kRoundsMax;
   submit("job", specification_);
   await_rounds("job", 5);
   store_->full = true;
@@ -134,8 +135,8 @@ TEST_F(DurabilityTest, QueueOrderSurvivesARestart) {
   options_.scheduler.running_jobs_max = 1;
   start("load-balancing", {{0, Fault::kNone}});
   JobSpecification endless = specification_;
-  endless.training().rule.epochs = ml::kEpochsMax;
-  endless.training().rule.min_loss_change = 0;
+  endless.rounds()->rule.epochs = ml::kEpochsMax;
+  endless.rounds()->rule.min_loss_change = 0;
   for (const char* const job : {"runs", "resumed", "next"}) {
     submit(job, endless);
   }
@@ -156,8 +157,8 @@ TEST_F(DurabilityTest, QueueOrderSurvivesARestart) {
 TEST_F(DurabilityTest, RestoredJobsCountTowardsALoweredLimit) {
   start("load-balancing", {{0, Fault::kNone}});
   JobSpecification endless = specification_;
-  endless.training().rule.epochs = ml::kEpochsMax;
-  endless.training().rule.min_loss_change = 0;
+  endless.rounds()->rule.epochs = ml::kEpochsMax;
+  endless.rounds()->rule.min_loss_change = 0;
   for (const char* const job : {"one", "two", "three"}) {
     submit(job, endless);
   }
@@ -206,7 +207,7 @@ TEST_F(DurabilityTest, FetchedJobsExpireFirst) {
   options_.scheduler.retention.jobs = 2;
   start("load-balancing", {{0, Fault::kNone}});
   JobSpecification other = specification_;
-  other.training().rule.seed = 7;
+  other.rounds()->rule.seed = 7;
   submit("first", specification_);
   submit("second", other);
   for (const char* const job : {"first", "second"}) {
@@ -255,7 +256,8 @@ TEST_F(DurabilityTest, ListsShowsLogsAndDeletesJobs) {
   EXPECT_TRUE(all[1].__isset.validation_error);
   EXPECT_GE(all[1].ended, all[1].submitted);
   EXPECT_THAT(coordinator_->jobs().list(1), SizeIs(1));
-  EXPECT_EQ(coordinator_->jobs().details("first").specification.training.rounds, 3);
+  EXPECT_EQ(coordinator_->jobs().details("first").specification,
+            encode_specification(specification_));
   const wire::JobLogsResponse log = coordinator_->jobs().logs("first", 0, seconds(1));
   EXPECT_TRUE(log.ended);
   std::vector<std::string> events;

@@ -54,19 +54,23 @@ class DurableRegistryTest : public testing::Test {
   DurableRegistryTest() {
     spdlog::set_level(spdlog::level::off);
     auto specification = std::make_shared<JobSpecification>();
-    specification->training().rule.topology.units = {2, 3, 2};
-    specification->training().rounds = 2;
+    specification->rounds()->rule.topology.units = {2, 3, 2};
+    specification->rounds()->rounds = 2;
     specification->shards = {rows_.ref};
     specification->training().validation = {rows_.ref};
-    trained_.model = "letters";
     trained_.specification = specification;
     trained_.round = 2;
-    weights_ = weights_of(specification->training().rule.topology);
-    trained_.weights = weights_.ref;
+    weights_ = weights_of(specification->rounds()->rule.topology);
+    trained_.results = {weights_.ref};
     trained_.errors = {{1, 0.75}, {2, 0.5}};
   }
 
-  ModelAdded build() { return trained_version(trained_, loader_of({rows_, weights_}), {}).value(); }
+  ModelAdded build() {
+    return trained_version(trained_,
+                           job::assemble_model(trained_, loader_of({rows_, weights_})),
+                           {.model = "letters"},
+                           {});
+  }
 
   /// Returns the record of a job's success, with its model version attached.
   Record success_of(const std::string& job) {
@@ -88,7 +92,7 @@ class DurableRegistryTest : public testing::Test {
 
   const Blob rows_ = rows_blob();
   Blob weights_;
-  TrainedJob trained_;
+  job::TrainingOutputs trained_{"", {}, {}, {}};
   MemoryStore store_;
   BlobRepository blobs_{store_};
   DurableRegistry registry_{blobs_};
@@ -179,11 +183,6 @@ TEST_F(DurableRegistryTest, NamesTheVersionWhoseFileIsLost) {
 
 using ModelBuildingTest = DurableRegistryTest;
 
-TEST_F(ModelBuildingTest, MeasuresTheErrorOfARoundThatWasNotValidated) {
-  trained_.errors.clear();
-  EXPECT_EQ(build().version.lineage.validation_error, 0.5);
-}
-
 TEST_F(ModelBuildingTest, WarnsIfTheLastRoundIsFarWorseThanTheBest) {
   trained_.errors = {{1, 0}, {2, 1}};
   EXPECT_NE(build().version.lineage.warning.find("far worse than its best"), std::string::npos);
@@ -206,7 +205,7 @@ TEST_F(ModelBuildingTest, RecordsTheErrorAndConfusionMatrixOfItsRound) {
 TEST_F(ModelBuildingTest, SubsamplesLongErrorHistories) {
   trained_.errors.clear();
   for (std::uint32_t round = 1; round <= 25'001; ++round) {
-    trained_.errors.push_back({round, 0.5});
+    trained_.errors[round] = 0.5;
   }
   const auto errors = build().version.lineage.errors;
   EXPECT_LE(errors.size(), 10'000U);

@@ -6,6 +6,8 @@
 #include <gtest/gtest.h>
 
 #include "coordinator/service/service_fixture.h"
+#include "ml/mlp/mlp_learner.h"
+#include "model/formats/model_file.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -30,17 +32,14 @@ class EnsembleJobs : public ServiceTest {
 
   /// Returns an ensemble of two members.
   [[nodiscard]] JobSpecification ensemble(std::uint32_t epochs) const {
-    JobSpecification job = specification_;
-    job.shards.assign(2, blobs_.front().ref);
-    job.training().rounds = 2;
-    job.training().records_fits = true;
-    ml::TrainingConfig& rule = job.training().rule;
+    ml::TrainingConfig rule = specification_.rounds()->rule;
     rule.topology.units = {3, 32, 32, 3};
     rule.members = 2;
     rule.optimizer = ml::Optimizer::kSgd;
     rule.batch_size = 1;
     rule.epochs = epochs;
-    return job;
+    return {EnsemblePlan{specification_.training(), ml::mlp_portfolio({&rule, 1})},
+            {blobs_.front().ref}};
   }
 
   const std::shared_ptr<YieldCounter> counter_ = std::make_shared<YieldCounter>();
@@ -74,6 +73,17 @@ TEST_F(EnsembleJobs, KeepTheirLearningCurvesAcrossARestart) {
   for (const wire::RoundReport& member : status.finished) {
     EXPECT_EQ(member.tasks.at(0).curve.size(), 3U);
   }
+}
+
+TEST_F(EnsembleJobs, KeepTheirModelWithoutRegisteringIt) {
+  submit("job", ensemble(3));
+  const wire::JobStatus status = finish("job");
+  start_coordinator("load-balancing", {});
+  const Blob file = coordinator_->results().get_blob(
+      wire::blob_from(coordinator_->results().model("job").file, "the model"));
+  const formats::ModelFile assembled = formats::decode_model(file.bytes, "the model");
+  EXPECT_EQ(assembled.members.size(), 2U);
+  EXPECT_EQ(wire::to_wire(ml::parameters_digest(assembled.members)), status.parameters_sha256);
 }
 
 }  // namespace

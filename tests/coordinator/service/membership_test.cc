@@ -55,8 +55,8 @@ class MembershipTest : public ServiceTest {
 
   JobSpecification endless() const {
     JobSpecification job = specification_;
-    job.training().rule.epochs = ml::kEpochsMax;
-    job.training().rule.min_loss_change = 0;
+    job.rounds()->rule.epochs = ml::kEpochsMax;
+    job.rounds()->rule.min_loss_change = 0;
     return job;
   }
 };
@@ -112,7 +112,7 @@ TEST_F(MembershipTest, ANodeWithTwoNamesIsTakenOutByEither) {
   const Address first{"node", 1};
   const Address second{"name", 1};
   JobSpecification long_rounds = specification_;
-  long_rounds.training().rounds = 100'000;
+  long_rounds.rounds()->rounds = 100'000;
   submit("job", long_rounds);
   start_coordinator("load-balancing", {first, second});
   const auto is_known = [&] {
@@ -181,7 +181,7 @@ TEST_F(MembershipTest, ARefusedConnectionFailsTheNodeImmediately) {
 
 TEST_F(MembershipTest, ANodeThatLeavesHasNotFailed) {
   start("load-balancing", {{0, Fault::kNone}, {0, Fault::kNone}});
-  specification_.training().rounds = 200;
+  specification_.rounds()->rounds = 200;
   submit("job", specification_);
   nodes_[0]->worker.leave(std::chrono::milliseconds(0));
   const Address address{"node", 1};

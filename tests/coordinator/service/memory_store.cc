@@ -127,12 +127,17 @@ void MemoryStore::keep(const JobAdded& record) {
     return;
   }
   jobs_.push_back({record.job, record.definition, record.options, record.submitted_ms});
+  jobs_.back().digest = record.digest;
   keep(JobCommitted{record.job, record.initial});
 }
 
 void MemoryStore::keep(const JobCommitted& record) {
   StoredJob& job = *find(record.job);
   job.durable.apply(record.commit);
+  if (record.commit.successor) {
+    job.definition = record.commit.successor->definition;
+    outputs_.erase(record.job);
+  }
   job.tallies = record.tallies;
   for (const auto& [key, output] : record.commit.outputs) {
     // A copy, because the original may pin space in the coordinator's cache.

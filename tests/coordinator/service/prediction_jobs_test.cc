@@ -21,7 +21,7 @@ namespace {
 class PredictionJobs : public ServiceTest {
  protected:
   PredictionJobs() {
-    const ml::TrainingConfig& rule = specification_.training().rule;
+    const ml::TrainingConfig& rule = specification_.rounds()->rule;
     file_ =
         make_blob(formats::file_bytes(formats::mlp_model(rule, ml::initial_parameter_bytes(rule))));
     job_.shards = specification_.shards;

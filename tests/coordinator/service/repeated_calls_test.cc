@@ -20,7 +20,7 @@ class RepeatedCalls : public ServiceTest {
   RepeatedCalls() { start("load-balancing", {{0, Fault::kNone}}); }
 
   void train(const std::string& id, const std::string& model, std::uint64_t seed = 1) {
-    specification_.training().rule.seed = seed;
+    specification_.rounds()->rule.seed = seed;
     for (const Blob& blob : blobs_) {
       coordinator_->blobs().put(blob);
     }
@@ -173,7 +173,7 @@ TEST_F(RepeatedCalls, DoNotUndoLaterSettings) {
 TEST_F(RepeatedCalls, RememberNoOpsAcrossARestart) {
   train("a", "m", 1);
   train("b", "m", 2);
-  specification_.training().rounds = 100'000;
+  specification_.rounds()->rounds = 100'000;
   submit("job", specification_);
   const Address node{"node", 1};
   const auto ask_for_what_is = [&] {
@@ -196,7 +196,7 @@ TEST_F(RepeatedCalls, RememberNoOpsAcrossARestart) {
 }
 
 TEST_F(RepeatedCalls, RememberOverlappingCommandsAcrossARestart) {
-  specification_.training().rounds = 100'000;
+  specification_.rounds()->rounds = 100'000;
   submit("job", specification_);
   store_->held = true;
   coordinator_->jobs().control("job", JobCommand::kPause, milliseconds(0));
@@ -228,7 +228,7 @@ TEST_F(RepeatedCalls, RememberSupersededCommandsAcrossARestart) {
 }
 
 TEST_F(RepeatedCalls, DoNotUndoLaterCommands) {
-  specification_.training().rounds = 100'000;
+  specification_.rounds()->rounds = 100'000;
   submit("job", specification_);
   coordinator_->jobs().control("job", JobCommand::kPause, seconds(5), "pause");
   ASSERT_EQ(coordinator_->jobs().details("job").status.state, wire::JobState::PAUSED);

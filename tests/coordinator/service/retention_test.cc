@@ -30,8 +30,8 @@ std::vector<std::string> retained_ids(const Scheduler& scheduler) {
 StoredJob stored_job(const std::string& id, JobState state, std::int64_t ended_ms) {
   StoredJob job;
   auto specification = std::make_shared<JobSpecification>();
-  specification->training().rule.topology.units = {2, 2};
-  specification->training().rounds = 5;
+  specification->rounds()->rule.topology.units = {2, 2};
+  specification->rounds()->rounds = 5;
   specification->shards.push_back(make_blob("shard").ref);
   job.id = id;
   job.definition = {specification, {10}};

@@ -23,6 +23,7 @@
 #include "model/formats/shard_blob.h"
 #include "sanitized.h"
 #include "wire/status_convert.h"
+#include "wire/task_convert.h"
 #include "wire/wire_convert.h"
 
 namespace gradmill::coordinator {
@@ -53,7 +54,7 @@ struct InProcessNode {
   std::atomic<bool> is_hanging = false;
 };
 
-/// Calls the worker directly, without serialization.
+/// Calls the worker directly, without sockets.
 class InProcessLink final : public NodeLink {
  public:
   InProcessLink(InProcessNode& node, Fence fence) : node_(node), fence_(std::move(fence)) {}
@@ -76,7 +77,10 @@ class InProcessLink final : public NodeLink {
       interrupted_.wait(false);
     }
     check();
-    return with_fault(node_.worker.run(fence_, request, wait));
+    // As on a real node, a learner is created from its name and settings.
+    const TaskRequest received =
+        request.input.learner == nullptr ? request : wire::request_from(wire::to_wire(request));
+    return with_fault(node_.worker.run(fence_, received, wait));
   }
   TaskResponse poll_task(const TaskId& task, bool yield, std::chrono::milliseconds wait) override {
     check();
@@ -157,10 +161,10 @@ class ServiceTest : public testing::Test {
  protected:
   ServiceTest() {
     spdlog::set_level(spdlog::level::off);
-    specification_.training().rule.topology.units = {3, 4, 3};
-    specification_.training().rule.learning_rate = 0.001;
-    specification_.training().rule.epochs = 4;
-    specification_.training().rounds = 3;
+    specification_.rounds()->rule.topology.units = {3, 4, 3};
+    specification_.rounds()->rule.learning_rate = 0.001;
+    specification_.rounds()->rule.epochs = 4;
+    specification_.rounds()->rounds = 3;
     for (unsigned n = 0; n < 7; ++n) {
       blobs_.push_back(shard(n));
       specification_.shards.push_back(blobs_.back().ref);

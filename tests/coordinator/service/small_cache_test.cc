@@ -118,7 +118,7 @@ TEST_F(SmallCache, ValidationWaitsOutAnOutage) {
 
 TEST_F(SmallCache, ConcurrentPausesAndResumesLeaveOtherJobsUnaffected) {
   JobSpecification endless = specification_;
-  endless.training().rounds = 1'000'000;
+  endless.rounds()->rounds = 1'000'000;
   submit("job", endless);
   std::vector<std::jthread> clients;
   for (const JobCommand command : {JobCommand::kPause, JobCommand::kResume}) {

@@ -76,7 +76,6 @@ class StatusReport : public testing::Test {
     job_.definition = {specification_, {10'000}};
     job_.durable.summary.round = 1;
     job_.durable.summary.rounds = 4;
-    rule_.epochs = 90;
   }
 
   [[nodiscard]] wire::JobStatus status(bool with_curves = false) const {
@@ -85,7 +84,6 @@ class StatusReport : public testing::Test {
   }
 
   std::shared_ptr<JobSpecification> specification_ = std::make_shared<JobSpecification>();
-  ml::TrainingConfig& rule_ = specification_->training().rule;
   Job job_;
   JobActivity activity_;
 };
@@ -103,7 +101,7 @@ TEST_F(StatusReport, ProgressCountsPredictedRows) {
 }
 
 TEST_F(StatusReport, IncludesUnfinishedFits) {
-  rule_.members = 4;
+  specification_->plan.emplace<EnsemblePlan>();
   activity_.fits = {{{1, 1}, "node:1", {0.5, {{1, 0.9, 0.4}, {2, 0.7, 0.3}}}}, {{1, 2}, "", {1}}};
   const wire::JobStatus brief = status();
   EXPECT_DOUBLE_EQ(brief.progress, 2.5 / 4);

@@ -5,7 +5,6 @@
 #include <gtest/gtest.h>
 
 #include "coordinator/store/records.h"
-#include "ml/other_value.h"
 #include "protocol/portfolio_job.h"
 
 namespace gradmill::coordinator::storage {
@@ -55,31 +54,6 @@ TEST(StoreCodec, RealNumbersAreExact) {
   EXPECT_TRUE(std::isnan(deserialize<RoundReport>(serialize(report)).seconds));
   for (const char* const seconds : {R"("much")", "true", "[]", "1e999"}) {
     EXPECT_THROW(report_with("seconds", seconds), Error) << seconds;
-  }
-}
-
-TEST(StoreCodec, StoresEveryHyperparameter) {
-  for (const ml::Hyperparameter& parameter : ml::hyperparameters()) {
-    JobSpecification job;
-    TrainingPlan& plan = job.training();
-    plan.rule = {.topology = {{2, 3}},
-                 .optimizer = ml::Optimizer::kMomentum,
-                 .learning_rate = 1,
-                 .steps_per_round = 1,
-                 .batch_size = 1};
-    ml::set_other_value(parameter, plan.rule);
-    plan.rounds = plan.is_ensemble() ? ml::fit_count_max(plan.rule, {}) : 1;
-    job.shards.assign(plan.rounds, {sha256("shard"), 1});
-    if (!plan.is_ensemble()) {
-      plan.validation = job.shards;
-    }
-    JobAdded record;
-    record.definition.specification = std::make_shared<const JobSpecification>(job);
-    if (parameter.applies_to(plan.rule.optimizer)) {
-      EXPECT_EQ(deserialize<JobAdded>(serialize(record)).definition.specification->training().rule,
-                plan.rule)
-          << parameter.name;
-    }
   }
 }
 

@@ -101,6 +101,34 @@ TEST_P(StoreContract, KeepsEntriesUntilDeletedOrTheJobEnds) {
   EXPECT_FALSE(leader_->has(make_blob("fit 1")));
 }
 
+TEST_P(StoreContract, ASuccessorReplacesTheDefinitionAndReleasesEarlierBlobs) {
+  const JobAdded submitted = added_with("a", large_blob(1));
+  const JobCommitted stage = predicted("a", 8, 4);
+  commit({submitted, fitted("a", 3), stage});
+
+  const JobAdded planned = added_with("a", large_blob(2));
+  JobCommitted change = {"a", planned.initial};
+  change.commit.successor = {planned.definition};
+  {
+    const BlobPin pin = jobs().put_blobs(inputs_of(planned));
+    commit({fitted("a", 4), change});
+  }
+  commit({fitted("a", 4), change, finished("a", 1)});  // The acknowledgement was lost.
+  jobs().collect_garbage();
+
+  const StoredJob job = restart().jobs.at(0);
+  EXPECT_THAT(job.definition.specification->shards, ElementsAre(large_blob(2).ref));
+  EXPECT_EQ(job.digest, submitted.digest);
+  EXPECT_EQ(job.durable.summary.round, 1U);
+  EXPECT_THAT(job.durable.entries, ElementsAre(testing::Key(0U)));
+  EXPECT_THAT(job.durable.outputs, ElementsAre(testing::Key(job::kWeightsOutput)));
+  EXPECT_TRUE(leader_->has(large_blob(2)));
+  for (const Blob& earlier :
+       {large_blob(1), make_blob("fit 3"), make_blob("fit 4"), stage.commit.outputs.at(8)}) {
+    EXPECT_FALSE(leader_->has(earlier));
+  }
+}
+
 TEST_P(StoreContract, KeepsPredictionsAndTheirDeletedModel) {
   commit({registered("letters", 3),
           predicting("p"),
@@ -149,7 +177,7 @@ TEST_P(StoreContract, AReusedJobIdStartsAfresh) {
   commit({finished("a", 2), JobRemoved{"a"}, logged("a", 2), ResultTaken{"a"}, added("a", 2)});
   const StoredJob job = restart().jobs.at(0);
   EXPECT_EQ(job.state, JobState::kPending);
-  EXPECT_EQ(job.definition.specification->training().rule.seed, 2U);
+  EXPECT_EQ(job.definition.specification->rounds()->rule.seed, 2U);
   EXPECT_EQ(job.durable.summary.round, 0U);
   EXPECT_THAT(jobs().events("a", 0, 9), IsEmpty());
 }

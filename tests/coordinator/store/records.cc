@@ -26,20 +26,20 @@ Blob large_blob(std::uint32_t seed) {
 
 JobSpecification specification(std::uint64_t seed) {
   JobSpecification job;
-  job.training().rule.topology.units = {2, 3, 2};
-  job.training().rule.optimizer = ml::Optimizer::kAdam;
-  job.training().rule.learning_rate = 0.1;
-  job.training().rule.steps_per_round = 7;
-  job.training().rule.batch_size = 3;
-  job.training().rule.schedule = ml::Schedule::kOneCycle;
-  job.training().rule.seed = seed;
-  job.training().rule.standardization = {{0.25, -1e-300}, {1.0 / 3, 2}};
-  job.training().server = {ml::ServerOptimizer::kMomentum, 0.7, 0.9};
-  job.training().rounds = 100;
-  job.training().validate_every = 2;
-  job.training().early_stop = 5;
-  job.training().quorum = 1;
-  job.training().round_deadline = std::chrono::milliseconds(1500);
+  job.rounds()->rule.topology.units = {2, 3, 2};
+  job.rounds()->rule.optimizer = ml::Optimizer::kAdam;
+  job.rounds()->rule.learning_rate = 0.1;
+  job.rounds()->rule.steps_per_round = 7;
+  job.rounds()->rule.batch_size = 3;
+  job.rounds()->rule.schedule = ml::Schedule::kOneCycle;
+  job.rounds()->rule.seed = seed;
+  job.rounds()->rule.standardization = {{0.25, -1e-300}, {1.0 / 3, 2}};
+  job.rounds()->server = {ml::ServerOptimizer::kMomentum, 0.7, 0.9};
+  job.rounds()->rounds = 100;
+  job.rounds()->validate_every = 2;
+  job.rounds()->early_stop = 5;
+  job.rounds()->quorum = 1;
+  job.rounds()->round_deadline = std::chrono::milliseconds(1500);
   const std::vector<Blob> all = blobs();
   job.shards = {all[0].ref, all[1].ref};
   job.training().validation = {all[2].ref};
@@ -60,6 +60,7 @@ JobAdded added(const std::string& job, std::uint64_t seed) {
   record.initial.entries[0] = job::Entry{"{}", {weights(0)}};
   record.initial.outputs[job::kWeightsOutput] = weights(0);
   record.blob_pin = pin_inputs(blobs());
+  record.digest = job_digest(*record.definition.specification);
   record.submitted_ms = 1234567890123;
   return record;
 }

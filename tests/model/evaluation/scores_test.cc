@@ -67,10 +67,10 @@ std::string warning_with(int alarms, const std::string& metric, const std::vecto
   for (int n = 0; n < 100; ++n) {
     scores.add(n < 10 ? 1 : 0, n < 10 + alarms ? 1 : 0, {});
   }
-  TrainingPlan plan;
+  RoundsPlan plan;
   plan.metric = metric;
   plan.rule.topology.units = {1, 2};
-  return quality_warning(plan, scores, scores.metrics(), errors);
+  return quality_warning({plan, {}}, scores, scores.metrics(), errors);
 }
 
 TEST(QualityWarning, UsesTheSelectionMetric) {
@@ -95,9 +95,9 @@ std::string warning_for_auc(int positives, double auc, std::uint32_t constant = 
     scores.add(n < negatives ? 0 : 1, constant, std::vector{1 - probability, probability});
   }
   EXPECT_NEAR(scores.metrics().at("auc"), auc, 0.01);
-  TrainingPlan plan;
+  RoundsPlan plan;
   plan.rule.topology.units = {1, 2};
-  return quality_warning(plan, scores, scores.metrics(), {});
+  return quality_warning({plan, {}}, scores, scores.metrics(), {});
 }
 
 TEST(QualityWarning, AcceptsAGoodAucOnARareClass) {

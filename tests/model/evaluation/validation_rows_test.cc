@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdint>
-#include <ctime>
 #include <memory>
 #include <string>
 #include <vector>
@@ -11,6 +10,7 @@
 #include <gtest/gtest.h>
 
 #include "base/error.h"
+#include "ml/evaluator.h"
 #include "ml/parameter_bytes.h"
 #include "ml/train_shard.h"
 #include "model/formats/shard_blob.h"
@@ -41,22 +41,22 @@ class ValidationRowsTest : public testing::Test {
   /// Creates a job whose validation rows span several chunks.
   ValidationRowsTest() {
     auto specification = std::make_shared<JobSpecification>();
-    specification->training().rule.topology.units = {3, 700, 700, 3};
-    specification->training().rounds = 1;
+    specification->rounds()->rule.topology.units = {3, 700, 700, 3};
+    specification->rounds()->rounds = 1;
     for (const std::uint32_t rows : {500U, 1U, 90U}) {
       const Blob shard = shard_of(rows, rows);
       blobs_.push_back(shard);
       specification->training().validation.push_back(shard.ref);
     }
     specification_ = specification;
-    weights_ = make_blob(ml::initial_parameter_bytes(specification->training().rule));
+    weights_ = make_blob(ml::initial_parameter_bytes(specification->rounds()->rule));
   }
 
   std::shared_ptr<ValidationRows> rows(ValidationCacheBudget& budget) {
     return std::make_shared<ValidationRows>(specification_, loader_of(blobs_), budget);
   }
   [[nodiscard]] double errors() {
-    const ml::TrainingConfig& rule = specification_->training().rule;
+    const ml::TrainingConfig& rule = specification_->rounds()->rule;
     ml::Evaluator evaluator(rule, *weights_.bytes, 1);
     double errors = 0;
     for (const BlobRef& ref : specification_->training().validation) {
@@ -77,35 +77,23 @@ TEST_F(ValidationRowsTest, ChunkedErrorMatchesASinglePass) {
     ValidationCacheBudget budget(bytes);
     const auto cached = rows(budget);
     for (int round = 0; round < 2; ++round) {
-      Validator validator(1, weights_, cached);
-      int parts = 1;
-      while (validator.advance()) {
-        ++parts;
-      }
-      EXPECT_GT(parts, 4);
-      EXPECT_EQ(validator.result().error, expected) << bytes;
+      EXPECT_EQ(cached->validate(weights_, {}).error, expected) << bytes;
     }
+    EXPECT_NE(cached->chunk(3), nullptr);
   }
 }
 
-TEST(ValidatorTest, ResultIsCheapAfterAdvancing) {
-  const Blob shard = shard_of(1'000'000, 0);
-  const BlobLoader blobs = loader_of({shard});
-  auto job = std::make_shared<JobSpecification>();
-  job->training().rule.topology.units = {3, 3};
-  job->training().rounds = 1;
-  job->training().metric = "auc";
-  job->training().validation = {shard.ref};
+TEST_F(ValidationRowsTest, ComputesTheSelectionMetricAndCanBeCancelled) {
+  const std::stop_source stop;
+  stop.request_stop();
   ValidationCacheBudget budget(kPlenty);
-  Validator validator(1,
-                      make_blob(ml::initial_parameter_bytes(job->training().rule)),
-                      std::make_shared<ValidationRows>(job, blobs, budget));
-  const std::clock_t start = std::clock();
-  while (validator.advance()) {
+  for (const std::string metric : {"", "auc"}) {
+    const auto job = std::make_shared<JobSpecification>(*specification_);
+    job->training().metric = metric;
+    ValidationRows validation(job, loader_of(blobs_), budget);
+    EXPECT_THROW(static_cast<void>(validation.validate(weights_, stop.get_token())), Error);
+    EXPECT_EQ(validation.validate(weights_, {}).cost.has_value(), !metric.empty());
   }
-  const std::clock_t end = std::clock();
-  EXPECT_TRUE(validator.result().cost);
-  EXPECT_LT((std::clock() - end) * 25, end - start);
 }
 
 // With y = 2x, the second row's prediction and the third row's target overflow a float.
@@ -120,17 +108,13 @@ TEST(ValidatorTest, SkipsNonFiniteRegressionRows) {
   const BlobLoader blobs = loader_of({blob});
   const auto validation_of = [&](const std::vector<float>& weights) {
     auto job = std::make_shared<JobSpecification>();
-    job->training().rule.topology.units = {1, 1};
-    job->training().rule.objective = ml::Objective::kSquaredError;
-    job->training().rounds = 1;
+    job->rounds()->rule.topology.units = {1, 1};
+    job->rounds()->rule.objective = ml::Objective::kSquaredError;
+    job->rounds()->rounds = 1;
     job->training().validation = {blob.ref};
     ValidationCacheBudget budget(kPlenty);
-    Validator validator(1,
-                        make_blob(ml::bytes_from<float>(weights)),
-                        std::make_shared<ValidationRows>(job, blobs, budget));
-    while (validator.advance()) {
-    }
-    return validator.result();
+    return ValidationRows(job, blobs, budget)
+        .validate(make_blob(ml::bytes_from<float>(weights)), {});
   };
   const ValidationResult some = validation_of({2, 0});
   EXPECT_EQ(some.error, std::sqrt((9.0 + 0) / 2));

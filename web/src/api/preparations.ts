@@ -1,9 +1,8 @@
-// Long-running imports and feature extractions.
+// Long-running imports.
 import { useEffect, useRef, useState } from "preact/hooks";
-import { api, Problem, unwrap, type Api, type paths } from "./client";
+import { api, Problem, unwrap, type Api } from "./client";
 
 type Preparation = Api["Preparation"];
-export type HeadTraining = paths["/api/v1/preparations:train"]["post"]["requestBody"]["content"]["application/json"];
 
 /**
  * `follow` polls a preparation and updates `running`. It throws Problem on failure, and returns
@@ -27,7 +26,12 @@ export function usePreparation() {
     if (status.state === "failed") throw new Problem(400, status.message);
     return isMounted.current ? status : undefined;
   };
-  const train = async (body: HeadTraining) =>
-    (await follow(await unwrap(api.POST("/api/v1/preparations:train", { body }))))?.job;
-  return { running, follow, train };
+  /** Returns the name under which a job finds a backbone. A missing hub model is imported first. */
+  const ensureBackbone = async (source: string) => {
+    if (!source.startsWith("hf:")) return source;
+    const { models } = await unwrap(api.GET("/api/v1/models", { params: { query: { limit: 1000 } } }));
+    if (models.some(({ backbone, job_id }) => backbone?.source === source && !job_id)) return source;
+    return (await follow(await unwrap(api.POST("/api/v1/preparations:import", { body: { source } }))))?.model;
+  };
+  return { running, follow, ensureBackbone };
 }

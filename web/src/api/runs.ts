@@ -1,5 +1,6 @@
 // Loads training runs. A run is a job and the model version that it registered.
-import { api, jobParams, modelParams, unwrap, type Api, type Problem } from "./client";
+import { api, modelParams, unwrap, type Api, type Problem } from "./client";
+import { loadSpecification, type TrainingPlan } from "./specification";
 
 type Job = Api["JobStatus"];
 
@@ -7,7 +8,7 @@ type Job = Api["JobStatus"];
 export interface Run {
   name: string;
   job?: Job;
-  plan?: Api["TrainingPlan"];
+  plan?: TrainingPlan;
   model?: Api["ModelDetails"];
   columns?: Api["ModelColumns"];
 }
@@ -31,9 +32,8 @@ export async function followJob(job_id: string, before?: Job, with_tasks = hasFi
 
 async function loadJob(id: string, before?: Run) {
   const job = await followJob(id, before?.job);
-  if (job.job_digest === before?.job?.job_digest) return { job, plan: before.plan };
-  const { specification } = await unwrap(api.GET("/api/v1/jobs/{job_id}/specification", jobParams(id)));
-  return { job, plan: specification.training ?? undefined };
+  if (job.job_digest === before?.job?.job_digest && job.stage === before.job.stage) return { job, plan: before.plan };
+  return { job, plan: (await loadSpecification(id)).training };
 }
 
 async function loadModel(version: string) {

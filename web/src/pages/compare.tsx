@@ -3,6 +3,7 @@ import type { ComponentChildren as Children } from "preact";
 import { useState } from "preact/hooks";
 import { useQuery } from "../api/hooks";
 import { hasFits, runOfJob, runOfModel, type Run } from "../api/runs";
+import { hyperparametersOf, settingsOf } from "../api/specification";
 import { byEpoch, errorByRound, errorMetric, leadingCurve } from "../curves";
 import { higherIsBetter, metricName, metricValue } from "../metrics";
 import { Card, ErrorMessage, Pager, Title, useSlice, Warning } from "../parts/basics";
@@ -16,9 +17,10 @@ const keysOf = (records: object[]) => [...new Set(records.flatMap(Object.keys))]
 
 /** Returns the hyperparameters of the model or, if there is none, of the job's first candidate. */
 function parametersOf({ job, plan, model, columns }: Run): Record<string, string> {
+  const settings = settingsOf(plan);
   const rule = model
     ? model.hyperparameters.map(({ name, value }) => [name, value] as const)
-    : Object.entries({ optimizer: plan?.rule.optimizer, schedule: plan?.rule.schedule, ...plan?.rule.numbers });
+    : hyperparametersOf(settings);
   const all = {
     "job type": job?.kind,
     data: model?.inputs
@@ -30,9 +32,9 @@ function parametersOf({ job, plan, model, columns }: Run): Record<string, string
     "validation split": (model ?? plan)?.split,
     "selection metric": metricName((model ?? plan)?.metric ?? ""),
     members: model?.members,
-    topology: model?.member_groups.map((group) => group.topology).join(", ") ?? plan?.rule.units.join("-"),
-    ...(model ? model.member_groups[0]?.properties : { activation: plan?.rule.activation }),
-    seed: (model ?? plan?.rule)?.seed,
+    topology: model?.member_groups.map((group) => group.topology).join(", ") ?? settings.units?.join("-"),
+    ...(model ? model.member_groups[0]?.properties : { activation: settings.activation }),
+    seed: (model ?? settings).seed,
     ...Object.fromEntries(rule.map(([name, value]) => [name.replace(/_/g, " "), value])),
     ...Object.fromEntries(columns?.columns.map(({ name, type }) => [`feature ${name}`, type]) ?? []),
   };

@@ -3,6 +3,7 @@ import { useEffect, useState } from "preact/hooks";
 import { api, unwrap, jobParams, modelParams, type Api } from "../api/client";
 import { useAction, useQuery, useMayOperate } from "../api/hooks";
 import { followJob, hasFits } from "../api/runs";
+import { loadSpecification } from "../api/specification";
 import { loadStored } from "../api/storage";
 import { errorByRound, errorMetric } from "../curves";
 import { metricName, metricValue } from "../metrics";
@@ -98,13 +99,24 @@ function Result({ version, champion }: { version: string; champion: number }) {
   );
 }
 
-const useSpecification = (job: Job) =>
-  useQuery(() => unwrap(api.GET("/api/v1/jobs/{job_id}/specification", jobParams(job.job_id))), [job.job_digest]).data;
+const useSpecification = (job: Job) => useQuery(() => loadSpecification(job.job_id), [job.job_digest, job.stage]).data;
+
+/** Shows the warnings about the data that the job has read, except those that its result shows. */
+function DataWarnings({ job }: Props) {
+  const plan = useSpecification(job)?.training;
+  const { data } = useQuery(
+    async () => (plan?.schema ? unwrap(api.GET("/api/v1/jobs/{job_id}/schema", jobParams(job.job_id))) : undefined),
+    [plan?.schema],
+  );
+  if (!plan?.schema || !data) return null;
+  const inModel = job.registered ? plan.warnings.map((text) => JSON.parse(text).code) : [];
+  return <>{data.warnings.map((warning) => !inModel.includes(warning.code) && <Warning text={warning} />)}</>;
+}
 
 function Curves({ job }: Props) {
   const data = useSpecification(job);
   if (!data) return null;
-  const metric = errorMetric(data.specification.training);
+  const metric = errorMetric(data.training);
   if (hasFits(job)) return <LearningCurves job={job} metric={metric} />;
   return (
     <div class="pair">
@@ -171,15 +183,15 @@ function Output({ job }: Props) {
   const { rows_done, accuracy, model, version } = job.prediction!;
   const [misclassified, setMisclassified] = useState(false);
   const details = useSpecification(job);
-  const plan = details?.specification.prediction;
+  const plan = details?.prediction;
   // Only operators may see a job's input data.
   const mayOperate = useMayOperate();
   const hasTable =
     mayOperate &&
     job.state === "succeeded" &&
     details?.stored_files === 1 &&
-    (plan?.backbone?.input ?? "text-table") === "text-table";
-  const showsItems = mayOperate && !!plan?.backbone && plan.backbone.input !== "text-table" && plan.labels.length > 0;
+    (plan?.backbone?.input ?? "text_table") === "text_table";
+  const showsItems = mayOperate && !!plan?.backbone && plan.backbone.input !== "text_table" && plan.labels.length > 0;
   return (
     <Card title="Output">
       <KeyValues
@@ -321,9 +333,11 @@ export function JobPage({ id }: { id: string }) {
       {loadStored<Api["Diagnostic"][]>(`warnings of ${id}`)?.map((text) => (
         <Warning text={text} />
       ))}
-      {job.state === "failed" && <ErrorMessage error={job} />}
+      {mayOperate && job.stage === "fitting" && <DataWarnings job={job} />}
+      {job.state === "failed" && <ErrorMessage error={{ message: job.message, diagnostic: job.cause }} />}
+      {job.reason === "upgraded" && <Warning text={job.message} />}
       {job.registered && <Result version={job.registered} champion={job.champion} />}
-      {job.prediction ? <Output job={job} /> : <Curves job={job} />}
+      {job.prediction ? <Output job={job} /> : job.stage === "fitting" && <Curves job={job} />}
       <Timeline job={id} isLive={job.state === "running"} />
       <Collapsible title="Task placement">
         <Placement job={job} />

@@ -278,10 +278,9 @@ export function TrainPage({ id }: { id: string }) {
       data_id: id,
       ...overrides,
     };
-    const job = textBackbone
-      ? await preparation.train({ training, backbone: textBackbone })
-      : await unwrap(api.POST("/api/v1/jobs", { body: training }));
-    if (!job) return;
+    const imported = await preparation.ensureBackbone(textBackbone);
+    if (imported === undefined) return;
+    await unwrap(api.POST("/api/v1/jobs", { body: { ...training, backbone: imported || undefined } }));
     saveStored(`table of ${job_id}`, id);
     location.hash = link("jobs", job_id);
   };

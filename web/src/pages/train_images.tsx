@@ -1,11 +1,11 @@
 // The second step of training on images: review the classes, choose a backbone and start.
-import type { Training } from "../api/client";
+import { api, unwrap, type Training } from "../api/client";
 import { useAction, useQuery } from "../api/hooks";
 import { countClasses } from "../api/image_sets";
 import { usePreparation } from "../api/preparations";
 import { saveStored, useStoredState } from "../api/storage";
 import { Card, ErrorMessage, Form, Pager, Table, Title, useSlice } from "../parts/basics";
-import { BackboneSelect, PreparationProgress } from "../parts/pretrained";
+import { BackboneSelect, IMAGE_BACKBONE, PreparationProgress } from "../parts/pretrained";
 import { TrainingOptions } from "../parts/training_options";
 import { baseName, link, number } from "../text";
 
@@ -24,18 +24,17 @@ export function TrainImagesPage({ id }: { id: string }) {
   const action = useAction();
   const preparation = usePreparation();
   const train = async (model: string) => {
-    const job = await preparation.train({
-      backbone,
-      training: {
-        ...options,
-        model,
-        data_id: `${id}train/`,
-        validation_id: validation?.size ? `${id}validation/` : "",
-      },
-    });
-    if (!job) return;
+    const imported = await preparation.ensureBackbone(backbone || IMAGE_BACKBONE);
+    if (!imported) return;
+    const body = {
+      ...options,
+      model,
+      backbone: imported,
+      data_id: `${id}train/`,
+      validation_id: validation?.size ? `${id}validation/` : "",
+    };
+    const job = await unwrap(api.POST("/api/v1/jobs", { body }));
     saveStored(`table of ${job.job_id}`, id);
-    saveStored(`warnings of ${job.job_id}`, job.warnings);
     location.hash = link("jobs", job.job_id);
   };
   return (

@@ -2,21 +2,18 @@
 import { api, unwrap, type Api } from "../api/client";
 import { useAction, useQuery } from "../api/hooks";
 import { usePreparation } from "../api/preparations";
-import { link, number, sentence } from "../text";
+import { link, sentence } from "../text";
 import { Card, ErrorMessage, Form, Select } from "./basics";
 
+export const IMAGE_BACKBONE = "hf:facebook/dinov2-small";
 export const TEXT_BACKBONE = "hf:Xenova/all-MiniLM-L6-v2";
 
 export function PreparationProgress({ of }: { of?: Api["Preparation"] }) {
   if (!of) return null;
   return (
     <p class="row" role="status">
-      {of.items > 0 ? (
-        <progress key="items" aria-label="Preparation" value={of.items_done} max={of.items} />
-      ) : (
-        <progress key="unknown" aria-label="Preparation" />
-      )}
-      {sentence(of.message)} {of.items > 0 && `${number(of.items_done)} of ${number(of.items)} done.`}
+      <progress aria-label="Preparation" />
+      {sentence(of.message)}
     </p>
   );
 }

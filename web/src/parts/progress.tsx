@@ -3,17 +3,29 @@ import type { Api } from "../api/client";
 import { duration, number } from "../text";
 import { KeyValues, Table } from "./basics";
 
-type Job = Pick<Api["JobSummary"], "job_id" | "kind" | "state" | "prediction" | "round" | "rounds" | "seconds"> & {
+type Job = Pick<
+  Api["JobSummary"],
+  "job_id" | "kind" | "state" | "prediction" | "round" | "rounds" | "seconds" | "stage" | "items" | "items_done"
+> & {
   progress?: number;
 };
 
+const isEmbedding = (job: Job) => job.stage === "embedding";
 export const stepOf = (job: Job) =>
-  ({ prediction: "row", ensemble: "fit", search: "fit", network: "fit" })[job.kind] ?? "round";
+  isEmbedding(job)
+    ? "embedding"
+    : ({ prediction: "row", ensemble: "fit", search: "fit", network: "fit" }[job.kind] ?? "round");
 const countsOf = (job: Job) =>
-  job.prediction ? [job.prediction.rows_done, job.prediction.rows] : [job.round, job.rounds];
+  job.prediction
+    ? [job.prediction.rows_done, job.prediction.rows]
+    : isEmbedding(job)
+      ? [job.items_done, job.items]
+      : [job.round, job.rounds];
 /** Counts the finished steps, including the finished parts of running fits if `job` reports them. */
 const workDone = (job: Job) =>
-  job.progress != null && job.state !== "succeeded" ? job.progress * countsOf(job)[1] : countsOf(job)[0];
+  job.progress != null && job.state !== "succeeded" && !isEmbedding(job)
+    ? job.progress * countsOf(job)[1]
+    : countsOf(job)[0];
 
 // Progress samples by job ID. A rate based on submission time would include paused and queued time.
 const seen = new Map<string, { at: number; done: number }[]>();
@@ -46,6 +58,13 @@ export function timeText(job: Job) {
 }
 
 export function Progress({ job }: { job: Job }) {
+  if (job.stage === "reading" || job.stage === "encoding")
+    return (
+      <span class="progress">
+        <progress key="unknown" aria-label="Progress" {...(job.state !== "running" && { value: 0 })} />
+        {job.stage} the data
+      </span>
+    );
   const [done, all] = countsOf(job);
   return (
     <span class="progress">

@@ -44,8 +44,8 @@ void Timeline::attempt_started(const StartAttempt& attempt, const Address& node)
     // Evict idle jobs first, so that a stream of short jobs cannot hide a long task.
     jobs_.erase(std::ranges::min_element(jobs_, {}, [](const auto& entry) {
       const std::deque<Entry>& attempts = entry.second.attempts;
-      const bool is_running = std::ranges::any_of(attempts, [](const Entry& entry) {
-        return entry.span.outcome == wire::TaskSpanOutcome::RUNNING;
+      const bool is_running = std::ranges::any_of(attempts, [](const Entry& listed) {
+        return listed.span.outcome == wire::TaskSpanOutcome::RUNNING;
       });
       return std::pair(is_running, attempts.back().span.start);
     }));

@@ -4,6 +4,7 @@
 #include "coordinator/api/job_submission.h"
 #include "coordinator/api/routes/routes.h"
 #include "coordinator/api/stored_items.h"
+#include "coordinator/api/training.h"
 #include "coordinator/service/file_report.h"
 #include "coordinator/service/file_stream.h"
 #include "engine/plan/folds.h"
@@ -111,19 +112,6 @@ wire::Nothing delete_data(Call& call, const wire::DataRequest& request) {
   return {};
 }
 
-wire::JobAccepted train_data(Call& call, const wire::TrainDataRequest& request) {
-  engine::TrainingOptions settings = training_options_in(request);
-  Submission submission = submission_of(request);
-  call.subject = submission.id;
-  StoredTables tables(call.backend.uploads, call.caller(), request);
-  submission.options.model = model_name_in(request);
-  submission.options.inputs = tables.inputs();
-  submission.reservation = &tables.reservation();
-  return submit_training(call.backend.coordinator,
-                         submission,
-                         engine::make_training_job(tables.read(settings.reading), settings));
-}
-
 /// Returns the model reference or, for a resubmission, the version that it first resolved to.
 std::string reference_for(const Call& call, const wire::PredictDataRequest& request) try {
   const wire::GetJobResponse first = call.backend.coordinator.jobs().details(request.job_id);
@@ -202,6 +190,10 @@ wire::JobAccepted accept_once(Call& call, const Request& request) {
   }
 }
 
+wire::JobAccepted train_data(Call& call, const wire::TrainDataRequest& request) {
+  return await_plan(call, accept_once<wire::TrainDataRequest, submit_training>(call, request));
+}
+
 }  // namespace
 
 Routes data_routes() {
@@ -231,13 +223,15 @@ Routes data_routes() {
             "deleteData",
             "Delete a table, keeping its jobs and models.",
             delete_data),
-      route("POST /api/v1/jobs",
-            "submitJob",
-            "Train a model on a table.",
-            accept_once<wire::TrainDataRequest, train_data>)
+      route(
+          "POST /api/v1/jobs", "submitJob", "Train a model on stored tables or images.", train_data)
           .needing("data_id")
           .failing(404)
           .failing(503),
+      route("GET /api/v1/jobs/{job_id}/schema",
+            "jobTable.schema",
+            "Describe the data that a training job has read, with its notes and warnings.",
+            job_schema),
       route("POST /api/v1/jobs:predict",
             "submitJob.prediction",
             "Start a batch prediction job on a table, a text file or a folder of images.",

@@ -7,6 +7,7 @@
 #include "coordinator/api/model_data.h"
 #include "coordinator/api/routes/routes.h"
 #include "model/explanation/importance.h"
+#include "protocol/specification_codec.h"
 
 namespace gradmill::coordinator::web {
 namespace {
@@ -14,8 +15,9 @@ namespace {
 wire::Residuals residuals(Call& call, const wire::GetJobRequest& request) {
   constexpr std::uint64_t kSampleRows = 1000;
   const wire::GetJobResponse job = call.backend.coordinator.jobs().details(request.job_id);
-  if (job.status.state != wire::JobState::SUCCEEDED ||
-      job.specification.training.rule.objective != wire::Objective::SQUARED_ERROR) {
+  const JobSpecification specification = decode_specification(job.specification);
+  if (job.status.state != wire::JobState::SUCCEEDED || !specification.is_training() ||
+      ml::has_classes(specification.objective())) {
     throw invalid_input("job '" + request.job_id +
                         "' is not a successfully completed regression job");
   }

@@ -6,6 +6,7 @@
 #include "model/pretrained/runtime.h"
 #include "protocol/row_mark.h"
 #include "wire/job_convert.h"
+#include "wire/prediction_convert.h"
 
 namespace gradmill::coordinator::web {
 namespace {
@@ -22,7 +23,7 @@ class JobInput {
   JobInput(Coordinator& coordinator, const std::string& id)
       : blobs_(coordinator.blobs()),
         job_(coordinator.jobs().details(id)),
-        specification_(wire::specification_from(job_.specification)) {
+        specification_(decode_specification(job_.specification)) {
     if (specification_.prediction() == nullptr || !plan().model.backbone) {
       throw invalid_input("job '" + id + "' is not a prediction job on images or texts");
     }
@@ -32,7 +33,7 @@ class JobInput {
     return std::get<PredictionPlan>(specification_.plan);
   }
   [[nodiscard]] wire::InputKind::type kind() const {
-    return job_.specification.prediction.backbone.input;
+    return wire::to_wire(plan().model.backbone.value_or(BackboneInfo())).input;
   }
   [[nodiscard]] std::int64_t submitted_ms() const { return job_.status.submitted; }
 

@@ -7,6 +7,7 @@
 #include "engine/predict/prediction_writer.h"
 #include "protocol/model_name.h"
 #include "table/read/read_table.h"
+#include "wire/job_convert.h"
 #include "wire/prediction_convert.h"
 
 namespace gradmill::coordinator::web {
@@ -47,11 +48,11 @@ SharedBytes predicted_table(const Call& call,
 
 http::Response download_job_table(Call& call, const wire::GetJobRequest& request) {
   const wire::GetJobResponse job = call.backend.coordinator.jobs().details(request.job_id);
-  if (!job.specification.__isset.prediction || job.status.state != wire::JobState::SUCCEEDED) {
+  if (!job.status.__isset.prediction || job.status.state != wire::JobState::SUCCEEDED) {
     throw invalid_input("job '" + request.job_id +
                         "' is not a successfully completed prediction job");
   }
-  const ServedModel served = wire::plan_from(job.specification.prediction).model;
+  const ServedModel served = wire::prediction_plan_of(job).model;
   const std::vector<FileRef> inputs = call.backend.coordinator.jobs().inputs(request.job_id);
   if (inputs.size() != 1 || engine::takes_items(served)) {
     throw invalid_input(

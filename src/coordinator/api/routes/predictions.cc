@@ -243,11 +243,10 @@ table::Header job_output_header(const Call& call, const ServedModel& version) {
 
 http::Response job_output(Call& call, const wire::JobOutputRequest& request) {
   const wire::GetJobResponse job = call.backend.coordinator.jobs().details(request.job_id);
-  if (!job.specification.__isset.prediction) {
+  if (!job.status.__isset.prediction) {
     throw invalid_input("job '" + request.job_id + "' is not a prediction job");
   }
-  const auto version =
-      std::make_shared<ServedModel>(wire::plan_from(job.specification.prediction).model);
+  const auto version = std::make_shared<ServedModel>(wire::prediction_plan_of(job).model);
   const TableModel model = describe_outputs(version, job_output_header(call, *version));
   const auto rows = static_cast<std::uint32_t>(std::clamp<std::uint64_t>(
       kResponseBytesMax / model.json_row_bytes, 1, wire::rows_max_from(request.rows_max)));

@@ -41,7 +41,7 @@ inline constexpr std::array kDocumentTables = {
 }  // namespace schema
 
 /// The number of migrations.
-inline constexpr std::int64_t kSchemaVersion = 3;
+inline constexpr std::int64_t kSchemaVersion = 4;
 
 /// Throws Error(kInvalidInput) if `version` is newer than kSchemaVersion.
 void check_schema_version(const DatabaseName& name, std::int64_t version);

@@ -1,0 +1,143 @@
+#include "client/files/cluster_training.h"
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <vector>
+
+#include <fmt/core.h>
+
+#include "client/files/download.h"
+#include "client/link/lookups.h"
+#include "engine/embed/backbone_source.h"
+#include "protocol/model_name.h"
+#include "table/table_codec.h"
+#include "wire/description.h"
+#include "wire/job_convert.h"
+#include "wire/prediction_convert.h"
+#include "wire/wire_convert.h"
+
+namespace gradmill::client {
+namespace {
+
+/// Looks up a model reference, or the imported version of an hf: source.
+std::optional<ServedModel> find_registered(CoordinatorClient& link,
+                                           const std::string& backbone) try {
+  if (!backbone.starts_with("hf:")) {
+    return find_served_model(link, backbone);
+  }
+  for (const wire::ModelSummary& version : find_models(link, "")) {
+    if (engine::matches_hub_source(backbone, version.backbone.source, version.backbone.revision) &&
+        version.job_id.empty()) {
+      return find_served_model(link, version_reference(version.model, version.version));
+    }
+  }
+  return std::nullopt;
+} catch (const Error& error) {
+  if (error.code() != ErrorCode::kNotFound && error.code() != ErrorCode::kInvalidInput) {
+    throw;
+  }
+  return std::nullopt;
+}
+
+/// Returns the version of model `name` whose model file is `file`, if there is one.
+std::optional<ServedModel> find_version_with_file(CoordinatorClient& link,
+                                                  const std::string& name,
+                                                  const BlobRef& file) {
+  if (find_registered(link, name)) {
+    for (const wire::ModelSummary& version : find_models(link, name)) {
+      ServedModel served = find_served_model(link, version_reference(name, version.version));
+      if (served.file == file) {
+        return served;
+      }
+    }
+  }
+  return std::nullopt;
+}
+
+std::vector<engine::StoredFile> open_stored_files(CoordinatorClient& link,
+                                                  const std::vector<FileDownload>& files) {
+  std::vector<engine::StoredFile> opened;
+  for (const wire::FileManifest& manifest : fetch_manifests(link, files)) {
+    opened.push_back({{manifest.file.name, manifest.file.version}, {}});
+    for (const wire::FileExtent& extent : manifest.extents) {
+      opened.back().content.push_back({wire::blob_from(extent.chunk, "a file's chunk"),
+                                       static_cast<std::uint64_t>(extent.offset),
+                                       static_cast<std::uint64_t>(extent.bytes)});
+    }
+  }
+  return opened;
+}
+
+/// Returns the file `name`, or else the registered model of that name.
+SharedBytes find_initial_model(CoordinatorClient& link, const std::string& name) try {
+  return engine::local_initial_model(name);
+} catch (const Error& as_file) {
+  std::optional<ServedModel> registered;
+  try {
+    registered = find_registered(link, name);
+  } catch (const Error& as_model) {
+    if (as_model.code() != ErrorCode::kUnreachable) {
+      throw;
+    }
+    throw invalid_input(std::string(as_file.what()) +
+                        "; the registry could not be searched: " + as_model.what());
+  }
+  if (!registered) {
+    throw;
+  }
+  return link.get_blob(registered->file).bytes;
+}
+
+}  // namespace
+
+ServedModel resolve_backbone(CoordinatorClient& link,
+                             const std::string& backbone,
+                             const model::ImportOptions& options) {
+  if (const auto registered = find_registered(link, backbone)) {
+    return *registered;
+  }
+  const Blob file = engine::local_backbone(backbone, options).file;
+  const std::string name = engine::backbone_model_name(backbone);
+  if (const auto registered = find_version_with_file(link, name, file.ref)) {
+    return *registered;
+  }
+  const auto imported = link.call_with_blob(file, &Service::importModel, [&](auto& request) {
+    request.model = name;
+    request.file = wire::to_wire(file.ref);
+  });
+  const std::string reference = version_reference(name, imported.version);
+  if (options.on_message) {
+    options.on_message("the backbone is registered as " + reference);
+  }
+  return find_served_model(link, reference);
+}
+
+engine::Resolvers cluster_resolvers(CoordinatorClient& link, const model::ImportOptions& options) {
+  engine::Resolvers resolvers;
+  resolvers.stored_file = [&link](const FileRef& file) {
+    return open_stored_files(link, {{file, ""}}).front();
+  };
+  resolvers.stored_directory = [&link](const std::string& prefix) {
+    return open_stored_files(link, directory_downloads(link, {.prefix = prefix}, ""));
+  };
+  resolvers.backbone = [&link, options](const std::string& name) {
+    return engine::registered_backbone(resolve_backbone(link, name, options));
+  };
+  resolvers.initial_model = std::bind_front(find_initial_model, std::ref(link));
+  return resolvers;
+}
+
+engine::TrainingJob fetch_plan(CoordinatorClient& link, const std::string& id) {
+  engine::TrainingJob planned = {decode_specification(find_job(link, id).specification)};
+  const std::optional<BlobRef> schema = planned.specification.is_training()
+                                            ? planned.specification.training().table.schema
+                                            : std::nullopt;
+  if (!schema) {
+    throw mismatched_response();
+  }
+  planned.schema = table::decode_schema(*link.get_blob(*schema).bytes);
+  return planned;
+}
+
+}  // namespace gradmill::client

@@ -1,0 +1,138 @@
+#include "coordinator/api/training.h"
+
+#include <filesystem>
+
+#include "coordinator/api/backbones.h"
+#include "coordinator/api/job_submission.h"
+#include "engine/pipeline/submission.h"
+#include "protocol/model_name.h"
+#include "table/read/formats/file_format.h"
+#include "table/table_codec.h"
+#include "wire/job_convert.h"
+#include "wire/schema_convert.h"
+
+namespace gradmill::coordinator::web {
+namespace {
+
+/// Returns the name under which to register the model, by default that of its file or folder.
+std::string model_name_in(const wire::TrainDataRequest& request) {
+  std::string name = request.model;
+  if (name.empty()) {
+    const std::string& data = request.data_id;
+    const std::filesystem::path path =
+        parse_file_ref(data.substr(0, data.find_last_not_of('/') + 1)).name;
+    name = std::filesystem::path(table::uncompressed_name(path)).stem();
+    std::replace(name.begin(), name.end(), '@', '_');
+    name.erase(0, name.find_first_not_of("-."));
+    name = name.empty() ? "model" : name;
+  }
+  check_model_name(name);
+  return name;
+}
+
+/// The scheme keeps a caller's name from being taken as a path on this machine.
+std::string stored_path(const std::string& name) {
+  return name.starts_with(kStoreScheme) ? name : std::string(kStoreScheme) + name;
+}
+
+engine::Resolvers coordinator_resolvers(Call& call) {
+  Backend& backend = call.backend;
+  engine::Resolvers resolvers;
+  resolvers.stored_file = [&backend](const FileRef& ref) {
+    const FileManifest file = backend.uploads.open(std::string(kStoreScheme) + ref.text());
+    return engine::StoredFile{file.info.ref(), file.extents};
+  };
+  resolvers.stored_directory = [&files = backend.files](const std::string& prefix) {
+    std::vector<engine::StoredFile> all;
+    for (auto page = files.list(prefix, "", kFilesPerCallMax); !page.empty();
+         page = files.list(prefix, page.back().name, kFilesPerCallMax)) {
+      for (const FileVersion& file : page) {
+        all.push_back({file.ref(), files.open(file.ref()).extents});
+      }
+    }
+    return all;
+  };
+  resolvers.backbone = [&backend](const std::string& name) {
+    return engine::registered_backbone(*backend.predictor.served(
+        resolve_backbone(backend.coordinator, backend.preparations, name)));
+  };
+  resolvers.initial_model = [&backend](const std::string& name) {
+    BlobRepository& blobs = backend.coordinator.blobs();
+    if (!name.starts_with(kStoreScheme)) {
+      return blobs.get(backend.coordinator.models().resolve(name)->file).bytes;
+    }
+    return share_bytes(ExtentReader(std::bind_front(&BlobRepository::get, &blobs))
+                           .read(backend.uploads.open(name).extents, UINT64_MAX));
+  };
+  resolvers.limits = {backend.uploads.bytes_max(), kEncodedBytesMax};
+  return resolvers;
+}
+
+std::optional<wire::TableSchema> stored_schema(Coordinator& coordinator, const std::string& job) {
+  const auto planned = coordinator.results().outputs(job).specification;
+  const std::optional<BlobRef> schema =
+      planned->is_training() ? planned->training().table.schema : std::nullopt;
+  if (!schema) {
+    return std::nullopt;
+  }
+  return wire::to_wire(table::decode_schema(*coordinator.blobs().get(*schema).bytes));
+}
+
+}  // namespace
+
+wire::JobAccepted submit_training(Call& call, const wire::TrainDataRequest& request) {
+  const engine::TrainingOptions options = engine::parse_training_options(request.options);
+  Submission submission = submission_of(request);
+  wire::JobAccepted accepted;
+  accepted.job_id = call.subject = submission.id;
+  const engine::DataPaths paths = {
+      {stored_path(request.data_id)},
+      request.validation_id.empty() ? "" : stored_path(request.validation_id)};
+  const engine::TrainingJob job =
+      engine::create_training_job(paths, options, coordinator_resolvers(call));
+  submission.options.model = model_name_in(request);
+  submission.options.inputs = job.inputs;
+  if (options.init_from.starts_with(kStoreScheme)) {
+    submission.options.inputs.push_back(call.backend.uploads.open(options.init_from).info.ref());
+  }
+  submission.options.inputs.resize(std::min(submission.options.inputs.size(), kFilesPerCallMax));
+  submit_job(call.backend.coordinator, submission, job.specification, job.blobs);
+  return accepted;
+}
+
+wire::JobAccepted await_plan(Call& call, wire::JobAccepted accepted) {
+  constexpr std::chrono::seconds kWaitMax{30};
+  const TimePoint deadline = TimePoint::clock::now() + kWaitMax;
+  Coordinator& coordinator = call.backend.coordinator;
+  wire::JobStatus status;
+  try {
+    do {
+      status = coordinator.jobs().follow(
+          {accepted.job_id, static_cast<std::uint64_t>(status.revision), kRoundsMax},
+          std::chrono::seconds(1));
+    } while (status.state == wire::JobState::RUNNING && status.stage == "reading" &&
+             TimePoint::clock::now() < deadline);
+    if (const std::optional<wire::TableSchema> schema =
+            stored_schema(coordinator, accepted.job_id)) {
+      accepted.notes = schema->notes;
+      accepted.warnings = schema->warnings;
+    }
+  } catch (const Error&) {
+    // The job is durable, even if it has since been deleted or the leader is stopping.
+  }
+  if (status.state == wire::JobState::FAILED && status.stage != "fitting") {
+    throw wire::job_error(status);
+  }
+  return accepted;
+}
+
+wire::TableSchema job_schema(Call& call, const wire::GetJobRequest& request) {
+  if (std::optional<wire::TableSchema> schema =
+          stored_schema(call.backend.coordinator, request.job_id)) {
+    return *std::move(schema);
+  }
+  throw Error(ErrorCode::kNotFound,
+              "job " + request.job_id + " has not read any training data on the coordinator");
+}
+
+}  // namespace gradmill::coordinator::web

@@ -1,0 +1,21 @@
+// Starts training jobs for HTTP clients, which can name only stored files and registered models.
+#pragma once
+
+#include <wire/web_types.h>
+
+#include "coordinator/api/route.h"
+
+namespace gradmill::coordinator::web {
+
+/// Queues a job durably, without reading its data. Throws like submit_job().
+[[nodiscard]] wire::JobAccepted submit_training(Call& call, const wire::TrainDataRequest& request);
+
+/// Waits while a running job reads its data, and adds its notes and warnings if it then has a plan.
+/// Throws the job's error if it has failed instead.
+[[nodiscard]] wire::JobAccepted await_plan(Call& call, wire::JobAccepted accepted);
+
+/// Describes the data that a job has read. Throws Error(kNotFound) if the job has not been planned
+/// yet, or if its client has read the data.
+[[nodiscard]] wire::TableSchema job_schema(Call& call, const wire::GetJobRequest& request);
+
+}  // namespace gradmill::coordinator::web

@@ -1,0 +1,234 @@
+#include "engine/pipeline/submission.h"
+
+#include <algorithm>
+
+#include "base/mapped_file.h"
+#include "base/spilled_bytes.h"
+#include "engine/embed/head_training.h"
+#include "table/read/array_table.h"
+#include "table/read/formats/file_format.h"
+#include "table/read/read_table.h"
+#include "table/table_codec.h"
+
+namespace gradmill::engine {
+namespace {
+
+/// Holds the intermediate state of create_training_job().
+class JobCreator {
+ public:
+  JobCreator(const TrainingOptions& options, const Resolvers& resolvers)
+      : options_(options), resolvers_(resolvers) {}
+
+  TrainingJob operator()(DataPaths paths) {
+    for (std::string& path : paths.training) {
+      open_if_stored(path);
+    }
+    open_if_stored(paths.validation);
+    const BlobFiles stored(stored_);
+    const auto files_of = [&](const std::string& path) -> const table::FileSystem& {
+      return is_stored(path) ? static_cast<const table::FileSystem&>(stored) : table::local_files();
+    };
+    if (std::optional<ImageSet> images =
+            find_image_set(paths, !options_.columns.label.empty(), files_of)) {
+      return (*this)(*std::move(images));
+    }
+    manifest_.files = find_data_files(paths, files_of);
+    resolvers_.check_files(manifest_.files);
+    const table::ReadOptions reading = read_options_for(options_, initial_model());
+    if (stored_.empty()) {
+      return (*this)(read_data_set(manifest_.files, reading));
+    }
+    manifest_.parsed_training = add_files(manifest_.files.training, reading, files_of);
+    manifest_.parsed_validation = add_files(manifest_.files.validation, reading, files_of);
+    if (!options_.backbone.empty()) {
+      add_backbone(options_.backbone, InputKind::kText);
+    }
+    return source_job();
+  }
+
+  TrainingJob operator()(DataSet data) {
+    if (options_.backbone.empty()) {
+      data.initial_model = initial_model();
+      return make_training_job(std::move(data), options_);
+    }
+    add_backbone(options_.backbone, InputKind::kText);
+    if (!options_.columns.ignored.empty()) {
+      const TableOrigin origin =
+          preview_training_job(data, options_, plan_.backbone_info.embedding).table;
+      manifest_.fingerprint = origin.fingerprint;
+      manifest_.validation_rows = origin.validation_rows;
+    }
+    manifest_.files = data.files;
+    manifest_.has_appended_weights = data.has_appended_weights;
+    if (data.validation) {
+      table::erase_ignored_values(*data.validation, data.training, options_.columns);
+      manifest_.parsed_validation = add_table(*data.validation);
+    }
+    table::erase_ignored_values(data.training, data.training, options_.columns);
+    manifest_.parsed_training = add_table(data.training);
+    return source_job();
+  }
+
+  TrainingJob operator()(ImageSet images) {
+    check_image_set(images, options_);
+    add_backbone(options_.backbone.empty() ? default_image_backbone() : options_.backbone,
+                 InputKind::kImage);
+    for (ItemSet* const part : {&images.training, &images.validation}) {
+      manifest_.unlabelled_images +=
+          std::erase_if(*part, [](const Item& image) { return image.label.empty(); });
+    }
+    manifest_.training_images = images.training.size();
+    ItemSet all = std::move(images.training);
+    std::ranges::move(images.validation, std::back_inserter(all));
+
+    ItemSet local = all;
+    std::erase_if(local, [&](const Item& image) { return stored_.contains(image.name); });
+    const PackedItems packed = pack_items(local);
+    job_.deferred_blobs = packed.load;
+    auto next_local = packed.contents.begin();
+    for (const Item& image : all) {
+      manifest_.images.push_back(
+          {image.name,
+           image.label,
+           stored_.contains(image.name) ? stored_.at(image.name) : *next_local++});
+    }
+    return source_job();
+  }
+
+ private:
+  [[nodiscard]] bool is_stored(const std::string& path) const {
+    return resolvers_.stored_file && path.starts_with(kStoreScheme);
+  }
+
+  /// Pins the versions of the files at a stored path, and makes the path canonical.
+  void open_if_stored(std::string& path) {
+    if (!is_stored(path)) {
+      return;
+    }
+    const auto add = [this](const std::string& name, StoredFile file) {
+      versions_[name] = file.version;
+      stored_[name] = std::move(file.content);
+    };
+    const std::string scheme(kStoreScheme);
+    const FileRef wanted = parse_file_ref(path.substr(0, path.find_last_not_of('/') + 1));
+    try {
+      if (!path.ends_with('/') || wanted.version != 0) {
+        const StoredFile file = resolvers_.stored_file(wanted);
+        path = scheme + file.version.text();
+        add(path, file);
+        return;
+      }
+    } catch (const Error& error) {
+      if (error.code() != ErrorCode::kNotFound || wanted.version != 0) {
+        throw;
+      }
+    }
+    path = scheme + wanted.name;
+    for (const StoredFile& file : resolvers_.stored_directory(wanted.name + '/')) {
+      add(scheme + file.version.name, file);
+    }
+    if (!BlobFiles(stored_).is_directory(path)) {
+      throw Error(
+          ErrorCode::kNotFound,
+          "no such stored file or directory " + quoted_value(path, 200) + "; see gradmill file ls");
+    }
+  }
+
+  const SharedBytes& initial_model() {
+    if (initial_model_ == nullptr && !options_.init_from.empty()) {
+      initial_model_ = resolvers_.initial_model(options_.init_from);
+    }
+    return initial_model_;
+  }
+
+  BlobRef add_blob(const SharedBytes& bytes) {
+    return job_.blobs.emplace_back(Blob{{sha256(*bytes), bytes->size()}, bytes}).ref;
+  }
+
+  BlobRef add_table(const table::Table& rows) {
+    return add_blob(share_or_spill(table::encode_table(rows)));
+  }
+
+  void add_file(const std::string& path) {
+    FileContent& content = manifest_.contents[path];
+    if (is_stored(path)) {
+      content = stored_.at(path);
+      job_.inputs.push_back(versions_.at(path));
+      return;
+    }
+    table::ByteInput input(path);
+    for (std::string chunk; input.read(chunk) || !chunk.empty();) {
+      while (chunk.size() < kFileChunkBytesMax && input.read(chunk)) {
+      }
+      const BlobRef ref = add_blob(share_or_spill(std::exchange(chunk, {})));
+      content.push_back({ref, 0, ref.bytes});
+    }
+  }
+
+  /// Adds the files of one table. Local files with ignored columns must be parsed first; the result
+  /// is then that table.
+  std::optional<BlobRef> add_files(const std::vector<std::string>& paths,
+                                   const table::ReadOptions& reading,
+                                   const FileSystemOf& files_of) {
+    const auto stored = std::ranges::count_if(paths, std::bind_front(&JobCreator::is_stored, this));
+    if (options_.columns.ignored.empty() || stored == std::ssize(paths)) {
+      for (const std::string& path : paths) {
+        add_file(path);
+        if (const std::optional<std::string> labels = table::find_label_file(path, files_of(path));
+            labels && !table::has_table_extension(path)) {
+          add_file(*labels);
+        }
+      }
+      return std::nullopt;
+    }
+    if (stored > 0) {
+      throw Error(
+          ErrorCode::kInvalidInput,
+          Diagnostic{.code = "not_applicable",
+                     .option = "ignore",
+                     .message = "needs training files that are either all stored or all local"});
+    }
+    table::Table rows = table::read_table(paths, reading);
+    table::erase_ignored_values(rows, rows, options_.columns);
+    return add_table(rows);
+  }
+
+  void add_backbone(const std::string& backbone_name, InputKind input) {
+    const Backbone backbone = resolvers_.backbone(backbone_name);
+    check_backbone_input(backbone.info, input);
+    plan_.backbone = backbone.file.ref;
+    plan_.backbone_info = backbone.info;
+    if (backbone.file.bytes != nullptr) {
+      job_.blobs.push_back(backbone.file);
+    }
+  }
+
+  TrainingJob source_job() {
+    if (initial_model() != nullptr) {
+      manifest_.initial_model = add_blob(initial_model_);
+    }
+    manifest_.limits = resolvers_.limits;
+    plan_.manifest = add_blob(share_bytes(manifest_.encode()));
+    job_.specification = {std::move(plan_), manifest_.blobs()};
+    return std::move(job_);
+  }
+
+  const TrainingOptions& options_;
+  const Resolvers& resolvers_;
+  FileContents stored_;                      // All stored files at the input's paths.
+  std::map<std::string, FileRef> versions_;  // Of these files.
+  SharedBytes initial_model_;
+  SourcePlan plan_ = {.options = options_.values};
+  Manifest manifest_;
+  TrainingJob job_;
+};
+
+}  // namespace
+
+TrainingJob create_training_job(TrainingInput input,
+                                const TrainingOptions& options,
+                                const Resolvers& resolvers) {
+  return std::visit(JobCreator(options, resolvers), std::move(input));
+}
+
+}  // namespace gradmill::engine

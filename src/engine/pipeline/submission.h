@@ -1,0 +1,53 @@
+// Turns data and options into a training job. Every interface starts a training here.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "engine/embed/backbone_source.h"
+#include "engine/plan/training_job.h"
+#include "engine/read/image_set.h"
+#include "engine/read/manifest.h"
+#include "protocol/file_name.h"
+
+namespace gradmill::engine {
+
+/// Paths of files and directories, a parsed table, or images. The images must outlive the job.
+using TrainingInput = std::variant<DataPaths, DataSet, ImageSet>;
+
+/// A version of a file in the cluster's store.
+struct StoredFile {
+  FileRef version;
+  FileContent content;
+};
+
+/// Looks up the names that a user gives. The defaults know only this machine. The functions throw
+/// Error(kNotFound), and the errors of the store or the network.
+struct Resolvers {
+  /// Opens a stored file. If it is unset, paths that start with `store:` are ordinary paths.
+  std::function<StoredFile(const FileRef&)> stored_file{};
+  /// Opens the newest version of each stored file whose name starts with `prefix`.
+  std::function<std::vector<StoredFile>(const std::string& prefix)> stored_directory{};
+  std::function<Backbone(const std::string&)> backbone = [](const std::string& source) {
+    return local_backbone(source, {});
+  };
+  /// Returns the model file of a warm start.
+  std::function<SharedBytes(const std::string&)> initial_model = local_initial_model;
+  /// Called with the tables that will be read, so that an interface can reject them early.
+  std::function<void(const DataFiles&)> check_files = [](const DataFiles&) {};
+  DataLimits limits{};
+};
+
+/// Creates a job that either executor takes to a model without further help from the caller.
+///
+/// A table on this machine is planned and encoded here, so only its features and labels leave it.
+/// Stored data, and data that needs embeddings, give a job with a SourcePlan, which runs those
+/// stages itself. Stored data is never read, and the ignored columns of local tables are never
+/// included. Throws Error(kInvalidInput), and the errors of `resolvers`.
+[[nodiscard]] TrainingJob create_training_job(TrainingInput input,
+                                              const TrainingOptions& options,
+                                              const Resolvers& resolvers = {});
+
+}  // namespace gradmill::engine

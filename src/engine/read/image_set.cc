@@ -1,0 +1,69 @@
+#include "engine/read/image_set.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <set>
+
+#include "base/error.h"
+
+namespace gradmill::engine {
+namespace {
+
+/// Returns whether a directory directly contains a visible file that is not an image.
+bool may_hold_tables(const std::string& directory, const table::FileSystem& files) {
+  return std::ranges::any_of(files.list(directory), [&](const std::string& path) {
+    const std::string name = std::filesystem::path(path).filename();
+    return files.is_regular_file(path) && !name.starts_with('.') && !is_image_name(name);
+  });
+}
+
+ImageSet images_of_directory(const std::filesystem::path& directory,
+                             const table::FileSystem& files) {
+  ImageSet images = {images_below(directory / "train", files)};
+  if (class_count(images.training) < 2) {
+    return {images_below(directory, files)};
+  }
+  for (const char* const name : {"validation", "valid", "val"}) {
+    std::ranges::move(images_below(directory / name, files), std::back_inserter(images.validation));
+  }
+  return images;
+}
+
+}  // namespace
+
+std::size_t class_count(const ItemSet& images) {
+  std::set<std::string> classes;
+  for (const Item& image : images) {
+    classes.insert(image.label);
+  }
+  return classes.size() - classes.count("");
+}
+
+std::optional<ImageSet> find_image_set(const DataPaths& paths,
+                                       bool has_label_column,
+                                       const FileSystemOf& files_of) {
+  ImageSet all;
+  for (const std::string& path : paths.training) {
+    ImageSet images = images_of_directory(path, files_of(path));
+    // Image collections often include a licence file, and tables a folder of plots.
+    const bool is_collection = class_count(images.training) > 1 && !has_label_column;
+    if (images.training.empty() || (!is_collection && may_hold_tables(path, files_of(path)))) {
+      return std::nullopt;
+    }
+    std::ranges::move(images.training, std::back_inserter(all.training));
+    std::ranges::move(images.validation, std::back_inserter(all.validation));
+  }
+  if (!paths.validation.empty()) {
+    all.validation = images_below(paths.validation, files_of(paths.validation));
+    if (all.validation.empty()) {
+      throw Error(ErrorCode::kInvalidInput,
+                  Diagnostic{.code = "invalid_value",
+                             .option = "validation",
+                             .message = paths.validation +
+                                        " must be a directory with a folder of images per class"});
+    }
+  }
+  return all;
+}
+
+}  // namespace gradmill::engine

@@ -1,0 +1,27 @@
+// Locates the labelled images of a job.
+#pragma once
+
+#include <optional>
+
+#include "engine/read/data_set.h"
+#include "engine/read/item_set.h"
+
+namespace gradmill::engine {
+
+struct ImageSet {
+  ItemSet training{};
+  ItemSet validation{};
+};
+
+/// Lists the images at `paths`, or returns nullopt if they are tables. A directory holds either
+/// class folders, or train/ and optionally validation/, valid/ or val/ with class folders inside.
+/// If it also has other files, `has_label_column` decides for tables. Throws Error(kInvalidInput)
+/// if the validation path has no images.
+[[nodiscard]] std::optional<ImageSet> find_image_set(const DataPaths& paths,
+                                                     bool has_label_column,
+                                                     const FileSystemOf& files_of);
+
+/// Returns the number of distinct labels, without the empty label.
+[[nodiscard]] std::size_t class_count(const ItemSet& images);
+
+}  // namespace gradmill::engine

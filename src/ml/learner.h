@@ -1,0 +1,115 @@
+// The interface between a learning algorithm and the code that schedules, stores, selects and
+// reports its fits.
+#pragma once
+
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <nlohmann/json_fwd.hpp>
+
+#include "ml/ensemble/fit_control.h"
+#include "ml/ensemble/fit_record.h"
+#include "ml/member.h"
+#include "ml/problem.h"
+#include "ml/shard.h"
+
+namespace gradmill::ml {
+
+class Learner;
+using LearnerPtr = std::shared_ptr<const Learner>;
+
+/// The names and values of hyperparameters, in the order in which they are displayed.
+using HyperparameterValues = std::vector<std::pair<std::string, std::string>>;
+
+/// A shard in a learner's own memory layout. Executors cache it between fits.
+struct LearnerData {
+  std::shared_ptr<const void> rows;
+  std::uint64_t bytes = 0;  ///< Its memory use, excluding `borrowed`.
+  SharedBytes borrowed{};   ///< BorrowedShard::owner, if `rows` reads the features in place.
+};
+
+/// What a fit needs, for choosing candidates and for bounding messages.
+struct FitCost {
+  double work = 0;               ///< Floating-point operations, without early stopping.
+  std::uint64_t parameters = 0;  ///< An upper bound on the values in the fitted member.
+  std::uint64_t bytes_max = 0;   ///< An upper bound on its parameter bytes and on any checkpoint.
+};
+
+/// A learning algorithm with all its hyperparameters, like an unfitted scikit-learn estimator. Each
+/// candidate of an ensemble is a Learner. Immutable and thread-safe.
+class Learner {
+ public:
+  Learner(Problem problem, std::uint32_t folds, std::uint64_t seed)
+      : problem_(std::move(problem)), folds_(folds), seed_(seed) {}
+  virtual ~Learner() = default;
+
+  [[nodiscard]] const Problem& problem() const { return problem_; }
+  /// Returns the number of cross-validation folds; see Shard::blocks.
+  [[nodiscard]] std::uint32_t folds() const { return folds_; }
+  [[nodiscard]] std::uint64_t seed() const { return seed_; }
+
+  /// Returns the name under which the algorithm is registered, such as "mlp".
+  [[nodiscard]] virtual std::string_view name() const = 0;
+  /// Returns the object from which the registered LearnerFactory creates an equal learner.
+  [[nodiscard]] virtual nlohmann::json settings() const = 0;
+  /// Returns the hyperparameters that have an effect.
+  [[nodiscard]] virtual HyperparameterValues hyperparameters() const = 0;
+  /// Returns an object with the few values that tell candidates apart in a table.
+  [[nodiscard]] virtual nlohmann::ordered_json summary() const = 0;
+  [[nodiscard]] virtual FitCost cost(std::uint64_t rows) const = 0;
+
+  /// Converts a shard that matches problem().
+  [[nodiscard]] virtual LearnerData prepare(const BorrowedShard& shard) const = 0;
+  /// Learners with equal keys can share the result of prepare().
+  [[nodiscard]] virtual std::string data_key() const { return std::string(name()); }
+  /// Trains on all folds but the one that `request` holds out, and resumes from `checkpoint` unless
+  /// that is empty. The result must be bit-identical on every machine, wherever the fit yields.
+  /// Throws Error(kInvalidInput) if the arguments are inconsistent.
+  [[nodiscard]] virtual FitResult fit(const LearnerData& data,
+                                      const FitRequest& request,
+                                      std::string_view checkpoint,
+                                      const FitControl& control) const = 0;
+
+  /// Returns whether untrusted bytes could be the FitRecord::parameters of a fit.
+  [[nodiscard]] virtual bool accepts(std::string_view parameters) const = 0;
+  /// Creates the model of a fit, with a classifier's logits multiplied by `inverse_temperature`.
+  /// Without parameters, the member only describes such a model, for checks before training.
+  [[nodiscard]] virtual MemberPtr member(std::string_view parameters,
+                                         double inverse_temperature) const = 0;
+
+  // A learner may offer further candidates.
+
+  /// Returns whether the learning curves of these fits suggest that larger() would do better.
+  [[nodiscard]] virtual bool underfits(std::span<const FitRecord* const> /*fits*/) const {
+    return false;
+  }
+  /// Returns a candidate with more capacity, or null.
+  [[nodiscard]] virtual LearnerPtr larger() const { return nullptr; }
+  /// Returns trial `number` of a random search around this candidate, or null. It must depend only
+  /// on the arguments. `listed` are all candidates of the job.
+  [[nodiscard]] virtual LearnerPtr variation(std::uint32_t /*number*/,
+                                             std::span<const LearnerPtr> /*listed*/) const {
+    return nullptr;
+  }
+
+ private:
+  Problem problem_;
+  std::uint32_t folds_;
+  std::uint64_t seed_;
+};
+
+/// Creates a learner from untrusted settings. Throws Error(kInvalidInput) or a JSON exception.
+using LearnerFactory = LearnerPtr (*)(const nlohmann::json& settings);
+
+/// Lets jobs have candidates of the algorithm `name`. "mlp" is built in. Thread-safe.
+void register_learner(const std::string& name, LearnerFactory factory);
+
+/// Convert a learner to and from {"learner": NAME, "settings": …}; see base/json_codec.h.
+[[nodiscard]] nlohmann::json write_json(const LearnerPtr& learner);
+void read_json(const nlohmann::json& source, LearnerPtr& learner);
+
+}  // namespace gradmill::ml

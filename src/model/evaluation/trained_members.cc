@@ -1,0 +1,39 @@
+#include "model/evaluation/trained_members.h"
+
+#include <algorithm>
+#include <iterator>
+
+namespace gradmill::evaluation {
+
+std::vector<ml::FitRecord> fit_records(std::span<const Blob> results) {
+  std::vector<ml::FitRecord> records;
+  for (const Blob& result : results) {
+    std::ranges::move(ml::decode_fit_records(*result.bytes), std::back_inserter(records));
+  }
+  return records;
+}
+
+TrainedMembers trained_members(const JobSpecification& specification,
+                               std::span<const Blob> results) {
+  const EnsemblePlan* const plan = specification.ensemble();
+  if (plan == nullptr) {
+    return {{ml::WeightedMember{specification.learner()->member(*results.front().bytes, 1)}}};
+  }
+  const std::vector<ml::FitRecord> fits = fit_records(results);
+  TrainedMembers trained = {.selection = ml::select_ensemble(plan->portfolio, fits)};
+  trained.members = ml::assemble_ensemble(plan->portfolio, fits, trained.selection);
+  return trained;
+}
+
+TrainedMembers untrained_members(const JobSpecification& specification) {
+  const EnsemblePlan* const plan = specification.ensemble();
+  TrainedMembers untrained;
+  for (const ml::LearnerPtr& learner :
+       plan != nullptr ? plan->portfolio.candidates : std::vector{specification.learner()}) {
+    untrained.members.insert(
+        untrained.members.end(), std::max(1U, learner->folds()), {learner->member("", 1)});
+  }
+  return untrained;
+}
+
+}  // namespace gradmill::evaluation

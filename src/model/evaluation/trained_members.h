@@ -1,0 +1,29 @@
+// The select stage: turns the results of a job's tasks into the members of a model.
+#pragma once
+
+#include <span>
+#include <vector>
+
+#include "base/blob.h"
+#include "ml/ensemble/portfolio.h"
+#include "protocol/job_specification.h"
+
+namespace gradmill::evaluation {
+
+struct TrainedMembers {
+  std::vector<ml::WeightedMember> members{};  ///< Empty while a search has only run trials.
+  ml::Selection selection{};                  ///< Empty for training in rounds.
+};
+
+/// Decodes the fit records in `results`, which must outlive them. Throws Error(kInvalidInput).
+[[nodiscard]] std::vector<ml::FitRecord> fit_records(std::span<const Blob> results);
+
+/// `results` are the weights of a round, or the records of an ensemble's leading fits. Throws Error
+/// if they cannot belong to the job.
+[[nodiscard]] TrainedMembers trained_members(const JobSpecification& specification,
+                                             std::span<const Blob> results);
+
+/// Returns members without parameters: each listed candidate, once per fold.
+[[nodiscard]] TrainedMembers untrained_members(const JobSpecification& specification);
+
+}  // namespace gradmill::evaluation

@@ -1,0 +1,152 @@
+#include "protocol/specification_codec.h"
+
+#include "base/json_codec.h"
+#include "base/overload.h"
+#include "ml/config_fields.h"
+#include "protocol/specification_check.h"
+
+namespace gradmill {
+
+// Stores hold these keys, so changing one needs a migration. Adding one does not.
+
+void visit_fields(MaybeConst<SourcePlan> auto& plan, const auto& field) {
+  field("options", plan.options);
+  field("manifest", plan.manifest);
+  field("backbone", plan.backbone);
+  field("backbone_info", plan.backbone_info);
+  field("runtime", plan.runtime);
+}
+
+void visit_training_fields(auto& plan, const auto& field) {
+  field("validation", plan.validation);
+  field("initial_weights", plan.initial_weights);
+  field("metric", plan.metric);
+  field("encoder", plan.table.encoder);
+  field("labels", plan.table.labels);
+  field("validation_rows", plan.table.validation_rows);
+  field("outliers_removed", plan.table.outliers_removed);
+  field("backbone", plan.table.backbone);
+  field("text_columns", plan.table.text_columns);
+  field("warnings", plan.table.warnings);
+  field("suspects_leak", plan.table.suspects_leak);
+  field("split", plan.table.split);
+  field("table_fingerprint", plan.table.fingerprint);
+  field("schema", plan.table.schema);
+}
+
+void visit_fields(MaybeConst<RoundsPlan> auto& plan, const auto& field) {
+  visit_training_fields(plan, field);
+  field("network", plan.rule);
+  field("rounds", plan.rounds);
+  field("validate_every", plan.validate_every);
+  field("early_stop", plan.early_stop);
+  field("quorum", plan.quorum);
+  field("round_deadline_ms", plan.round_deadline);
+  field("keep_best", plan.keep_best);
+  field("server_optimizer", plan.server.optimizer);
+  for (const ml::ServerHyperparameter& parameter : ml::kServerHyperparameters) {
+    field(ml::api_name(parameter.name), plan.server.*parameter.field);
+  }
+}
+
+void visit_fields(MaybeConst<EnsemblePlan> auto& plan, const auto& field) {
+  visit_training_fields(plan, field);
+  field("candidates", plan.portfolio.candidates);
+  field("search", plan.portfolio.search);
+  field("pilot_folds", plan.portfolio.pilot_folds);
+  field("may_grow", plan.portfolio.may_grow);
+  field("is_temporal", plan.portfolio.is_temporal);
+}
+
+void visit_fields(MaybeConst<PredictionPlan> auto& plan, const auto& field) {
+  field("model", plan.model.model);
+  field("version", plan.model.version);
+  field("file", plan.model.file);
+  field("features", plan.model.features);
+  field("labels", plan.model.labels);
+  field("regression_targets", plan.model.layout.target_count);
+  field("probabilities", plan.model.layout.probabilities);
+  field("embedding", plan.model.layout.embedding);
+  field("has_encoder", plan.model.has_encoder);
+  field("backbone", plan.model.backbone);
+  field("batch_rows", plan.batch_rows);
+  field("labelled", plan.labelled);
+  field("row_details", plan.row_details);
+}
+
+void visit_fields(MaybeConst<NetworkPlan> auto& plan, const auto& field) { field("fit", plan.fit); }
+
+namespace {
+
+/// In the order of the alternatives of JobSpecification::plan.
+constexpr std::array kPlanKeys = {"rounds", "ensemble", "source", "prediction", "network"};
+
+template <std::size_t kIndex = 0>
+void read_plan(const nlohmann::json& source, JobSpecification& specification) {
+  if constexpr (kIndex == kPlanKeys.size()) {
+    throw invalid_input("the job has no plan");
+  } else if (source.contains(kPlanKeys[kIndex])) {
+    JsonMapping::read(source.at(kPlanKeys[kIndex]), specification.plan.emplace<kIndex>());
+  } else {
+    read_plan<kIndex + 1>(source, specification);
+  }
+}
+
+}  // namespace
+
+nlohmann::json write_json(const JobSpecification& specification) {
+  const auto write = [](const auto& plan) { return JsonMapping::write(plan); };
+  return {{"shards", write(specification.shards)},
+          {kPlanKeys.at(specification.plan.index()), std::visit(write, specification.plan)}};
+}
+
+void read_json(const nlohmann::json& source, JobSpecification& specification) {
+  JsonMapping::read(source.at("shards"), specification.shards);
+  if (source.size() != 2) {
+    throw invalid_input("a job must have exactly one plan");
+  }
+  read_plan(source, specification);
+  check_specification(specification);
+}
+
+nlohmann::json write_json(const std::shared_ptr<const JobSpecification>& specification) {
+  return write_json(*specification);
+}
+
+void read_json(const nlohmann::json& source,
+               std::shared_ptr<const JobSpecification>& specification) {
+  const auto parsed = std::make_shared<JobSpecification>();
+  read_json(source, *parsed);
+  specification = parsed;
+}
+
+std::string encode_specification(const JobSpecification& specification) {
+  return encode_json(specification);
+}
+
+JobSpecification decode_specification(std::string_view text) {
+  return decode_json<JobSpecification>(text);
+}
+
+Digest job_digest(JobSpecification specification) {
+  // These fields do not affect the result, and may differ when the same job is submitted again.
+  std::visit(Overload{[](TrainingPlan& plan) {
+                        plan.table.warnings.clear();
+                        plan.table.fingerprint.clear();
+                        plan.table.validation_rows = {};
+                      },
+                      [](SourcePlan& plan) { plan.runtime.clear(); },
+                      [](PredictionPlan& plan) {
+                        plan.batch_rows = 0;
+                        plan.model.model.clear();
+                        plan.model.version = 0;
+                      },
+                      [](NetworkPlan& /*plan*/) {}},
+             specification.plan);
+  if (RoundsPlan* const plan = specification.rounds(); plan != nullptr && !plan->keep_best) {
+    plan->validate_every = 1;
+  }
+  return sha256(encode_specification(specification));
+}
+
+}  // namespace gradmill

@@ -1,0 +1,34 @@
+// Decodes the input as each document of a job. Whatever is accepted must survive a round trip.
+#include <functional>
+
+#include "engine/read/manifest.h"
+#include "fuzz/target.h"
+#include "protocol/specification_codec.h"
+#include "table/table_codec.h"
+
+namespace gradmill::fuzz {
+namespace {
+
+void check_round_trip(std::string_view input, const auto& decode, const auto& encode) {
+  std::string encoded;
+  try {
+    encoded = encode(decode(input));
+  } catch (const Error& error) {
+    GRADMILL_CHECK(error.code() == ErrorCode::kInvalidInput);
+    return;
+  }
+  GRADMILL_CHECK(encode(decode(encoded)) == encoded);
+}
+
+}  // namespace
+}  // namespace gradmill::fuzz
+
+int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  using namespace gradmill;
+  const std::string_view input = fuzz::text_of(data, size);
+  fuzz::check_round_trip(input, decode_specification, encode_specification);
+  fuzz::check_round_trip(input, engine::Manifest::decode, std::mem_fn(&engine::Manifest::encode));
+  fuzz::check_round_trip(input, table::decode_table, table::encode_table);
+  fuzz::check_round_trip(input, table::decode_schema, table::encode_schema);
+  return 0;
+}
