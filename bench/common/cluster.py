@@ -24,7 +24,8 @@ class Training(NamedTuple):
 class Cluster:
     """A context manager that runs a new coordinator and its nodes on free ports."""
 
-    def __init__(self, nodes: int = 2) -> None:
+    def __init__(self, nodes: int = 2, programs: Path = BIN) -> None:
+        self.programs = programs
         self.nodes = nodes
         self.servers: list[subprocess.Popen[str]] = []
         self.folder = tempfile.TemporaryDirectory(prefix="gradmill-bench-")
@@ -52,7 +53,7 @@ class Cluster:
         log = Path(self.folder.name, f"log-{len(self.servers)}")
         try:
             with log.open("w") as stream:
-                server = subprocess.Popen([BIN / command[0], *command[1:]], stderr=stream,
+                server = subprocess.Popen([self.programs / command[0], *command[1:]], stderr=stream,
                                           stdout=stream, text=True)
         except OSError as error:
             raise Failed(str(error)) from error
@@ -67,11 +68,11 @@ class Cluster:
 
     def client(self, *words: str) -> str:
         """Runs a client command and returns its output."""
-        return run([str(BIN / "client"), *words, "--coordinator", ":".join(self.address)]).stdout
+        return run([str(self.programs / "client"), *words, "--coordinator", ":".join(self.address)]).stdout
 
     def train(self, *options: str, timeout: float = 120) -> Training:
         """Runs the client on the letters."""
-        command = [BIN / "client", *self.address, "data/letters", *options, "--format", "json"]
+        command = [self.programs / "client", *self.address, "data/letters", *options, "--format", "json"]
         start = time.perf_counter()
         client = subprocess.Popen(command, cwd=ROOT, stderr=subprocess.PIPE, text=True,
                                   stdout=subprocess.DEVNULL)
