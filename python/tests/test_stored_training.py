@@ -51,6 +51,8 @@ def assert_same_as_local(cluster, arguments):
     [
         "store:reviews.csv",
         "store:data",
+        "store:data/train_1.txt data/train_2.txt --validation data/train_2.txt",
+        "store:reviews.csv reviews.csv --ignore age",
         "store:data/train_1.txt data/train_2.txt",
         "data/train_1.txt --validation store:data/validate_1.txt",
         "store:reviews.csv --backbone text.safetensors --ignore age",
@@ -101,3 +103,17 @@ def test_the_client_reads_a_format_whose_extra_the_coordinator_lacks(cluster):
     assert len(cluster.json("job list")) == jobs + 1
     inputs = cluster.json(f"model show {report['registered']}")["inputs"]
     assert inputs == [{"name": "columnar.parquet", "version": 1}]
+
+
+def test_ignore_refers_to_the_columns_of_the_stored_training_table(cluster):
+    swapped = make_reviews("public")[["review", "age", "note", "label"]]
+    swapped.to_csv(cluster.directory / "swapped.csv", index=False)
+    command = f"train store:reviews.csv --validation swapped.csv --ignore 1 {SMALL}"
+    assert (
+        cluster.json(command)["metrics"] == cluster.json(command.replace("store:", ""))["metrics"]
+    )
+
+
+def test_an_ignored_group_column_is_not_uploaded_for_a_backbone(cluster):
+    command = "train reviews.csv --backbone text.safetensors --ignore age --group age"
+    cluster.assert_fails("would upload it", "gradmill", *command.split(), code=2)

@@ -59,9 +59,9 @@ TEST_F(CreateTrainingJob, OmitsIgnoredColumnsOfTablesThatNeedEmbeddings) {
   expect_ignored_values_stay_local({{local_.path()}, local_.path()}, {{"backbone", "encoder"}});
 }
 
-TEST_F(CreateTrainingJob, OmitsIgnoredColumnsBesideAStoredTable) {
-  expect_ignored_values_stay_local({{"store:t.csv"}, local_.path()}, {});
-  expect_ignored_values_stay_local({{local_.path()}, "store:t.csv"}, {});
+TEST_F(CreateTrainingJob, RefusesToUploadIgnoredColumnsBesideAStoredTable) {
+  EXPECT_THROW(static_cast<void>(create({{"store:t.csv"}, local_.path()}, {{"ignore", "1"}})),
+               Error);
 }
 
 TEST_F(CreateTrainingJob, StoredAndLocalDataGiveBitIdenticalModels) {

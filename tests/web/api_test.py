@@ -354,6 +354,16 @@ class Lists(Case):
                 seen += page[kind]
             self.assertCountEqual([response[key] for response in seen], wanted)
 
+    def test_viewers_do_not_see_the_cells_that_a_failed_job_quotes(self):
+        self.start(nodes=0)
+        self.add_user("admin")
+        viewer = self.add_user("viewer")
+        data = self.ok("POST data?name=t.csv", b"x,y\n1,secret\n2,secret\n3,secrets\n4,secrets\n", {"Content-Type": "text/csv"})["data_id"]
+        self.refused(400, "secret", "POST jobs", {"job_id": "bad", "data_id": data, "task": "regression", "share": 2})
+        self.assertIn("secret", self.ok("GET jobs/bad")["message"])
+        for path in ("jobs", "jobs/bad", "jobs/bad/logs", "jobs/bad/specification"):
+            self.assertNotIn("secret", str(self.ok("GET " + path, headers=viewer)))
+
     def test_a_table_is_kept_whole_or_not_at_all_and_no_other_file_is_touched(self):
         self.start(nodes=0)
         table = fruit()

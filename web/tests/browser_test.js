@@ -432,6 +432,6 @@ describe("the web UI", () => {
 
   it("shows the API reference without authentication", async () => {
     await follow("API");
-    await see("Train a model on a table");
+    await see("Train a model on stored tables");
   });
 });

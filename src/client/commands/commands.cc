@@ -283,9 +283,9 @@ std::vector<std::string*> input_paths(Request& request) {
   };
   return std::visit(
       Overload{[&](TrainRequest& train) {
-                 // A job on a cluster reads stored data itself.
-                 return train.is_local ? all(train.tables, {&train.validation, &train.init_from})
-                                       : Paths{&train.init_from};
+                 return reads_data_here(train)
+                            ? all(train.tables, {&train.validation, &train.init_from})
+                            : Paths{&train.init_from};
                },
                [&](PredictRequest& predict) { return all(predict.tables, {&predict.model}); },
                [&](EmbedRequest& embed) { return all(embed.paths, {&embed.model}); },

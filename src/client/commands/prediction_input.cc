@@ -161,7 +161,9 @@ engine::PredictionInput read_input(const InputArguments& arguments,
                                    const model::Signature& signature,
                                    const Console& console) {
   for (const std::string& path : arguments.paths) {
-    check_not_input_file("--output", arguments.output, path);
+    if (!engine::takes_items(model)) {
+      check_not_input_file("--output", arguments.output, path);
+    }
   }
   reject_item_options(arguments.items, arguments.output, model);
   const bool takes_images = model.backbone && model.backbone->input == InputKind::kImage;

@@ -392,4 +392,13 @@ int run(const TrainRequest& request, CoordinatorClient& link, const Console& con
   return TrainCommand(request, link, console).run();
 }
 
+bool reads_data_here(const TrainRequest& request) {
+  const auto is_local = [](const std::string& path) {
+    return !path.empty() && !is_store_path(path);
+  };
+  return request.is_local ||
+         (!request.columns.ignored.empty() &&
+          (is_local(request.validation) || std::ranges::any_of(request.tables, is_local)));
+}
+
 }  // namespace gradmill::client

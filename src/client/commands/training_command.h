@@ -13,4 +13,8 @@ namespace gradmill::client {
 /// cannot be submitted or followed.
 [[nodiscard]] int run(const TrainRequest& request, CoordinatorClient& link, const Console& console);
 
+/// Returns whether stored tables must be downloaded. A job on a cluster reads them itself, unless
+/// they are joined with local tables whose ignored columns must stay on this machine.
+[[nodiscard]] bool reads_data_here(const TrainRequest& request);
+
 }  // namespace gradmill::client

@@ -9,7 +9,8 @@
 namespace gradmill::client {
 
 inline constexpr const char* kTablesHelp =
-    "one or more tables (CSV, TSV, .gz, NumPy, IDX) or a directory; - reads stdin";
+    "one or more tables (CSV, Parquet, Excel, JSON Lines, NumPy, IDX) or a directory; - reads "
+    "stdin";
 
 /// Declares `option` and its aliases.
 void add_table_option(program::CommandLine& line, const engine::Option& option);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "coordinator/service/status_report.h"
 #include "wire/garbage_convert.h"
 #include "wire/job_convert.h"
 #include "wire/prediction_convert.h"
@@ -51,6 +52,9 @@ void JobHandler::followJob(wire::JobStatus& response, const wire::FollowJobReque
     query.gather = std::chrono::milliseconds{std::max(request.gather_ms, 0)};
     return coordinator_.jobs().follow(query, session_.long_poll(request.wait_ms).time());
   });
+  if (!session_.may_own_results()) {
+    redact_for_viewer(response);
+  }
 }
 
 void JobHandler::controlJob(wire::ControlJobResponse& response,
@@ -75,6 +79,9 @@ void JobHandler::listJobs(wire::ListJobsResponse& response, const wire::ListJobs
 
 void JobHandler::getJob(wire::GetJobResponse& response, const wire::GetJobRequest& request) {
   response = wire::translate([&] { return coordinator_.jobs().details(request.job_id); });
+  if (!session_.may_own_results()) {
+    redact_for_viewer(response.status);
+  }
 }
 
 void JobHandler::jobModel(wire::JobModelResponse& response, const wire::GetJobRequest& request) {

@@ -37,7 +37,11 @@ ordered_json with_current_names(const ordered_json& fields) {
     } else if (name == "balanced" && value.is_boolean()) {
       add("class_weight", value.get<bool>() ? "balanced" : "");
     } else {
-      add(name == "budget_seconds" ? "budget" : name, value);
+      add(name == "budget_seconds" ? "budget"
+          : name == "validation"   ? "validation_id"
+          : name == "share"        ? "weight"
+                                   : name,
+          value);
     }
   }
   return renamed;

@@ -12,7 +12,6 @@
 
 #include <fmt/format.h>
 
-#include "base/diagnostic.h"
 #include "base/number_text.h"
 #include "coordinator/scheduler/attempts.h"
 #include "job/planted.h"
@@ -153,7 +152,7 @@ void complete_transition(ClusterState& state, JobEntry& job) {
                    {.warning = job.state == JobState::kFailed,
                     .event = std::string(name_of(job.state)),
                     .reason = job.end.reason,
-                    .message = decode_diagnostic(job.end.message).text()});
+                    .message = job.end.public_message()});
   if (has_ended(job.state)) {
     job.end_visible_ms = state.wall_ms(state.now);
     job.durable.entries.clear();

@@ -41,6 +41,14 @@ struct EndReason {
   /// A code, such as succeeded, cancelled, no_capacity, shard_failed, poison_shard or internal.
   std::string reason;
   std::string message;
+
+  /// Returns the message for everyone who may see jobs. A message about bad data may quote its
+  /// cells.
+  [[nodiscard]] std::string public_message() const {
+    return reason == kInvalidInputReason
+               ? "the data or the options are invalid; operators see the cause in the job's details"
+               : message;
+  }
 };
 
 /// A job was submitted. Its input blobs are already in the store.

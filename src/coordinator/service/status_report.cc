@@ -76,7 +76,7 @@ Report report_job(const Job& job) {
         static_cast<double>(std::max<std::int64_t>(job.ended_ms - job.submitted_ms, 0)) / 1000);
   }
   report.reason = job.end.reason;
-  report.message = decode_diagnostic(job.end.message).text();
+  report.message = job.end.public_message();
   return report;
 }
 
@@ -221,7 +221,8 @@ wire::JobStatus report_status(const Job& job,
   report.metrics = summary.metrics;
   wire::set_quality_warning(report, summary.quality_warning);
   if (job.state == JobState::kFailed) {
-    report.__set_cause(wire::to_wire(decode_diagnostic(job.end.message)));
+    report.message = decode_diagnostic(job.end.message).text();
+    report.__set_cause(wire::to_wire(job_error(job.end.reason, job.end.message).diagnostic()));
   }
   const std::vector<std::pair<std::string, NodeTally>> nodes(tallies.begin(), tallies.end());
   static_cast<void>(wire::fill(report.nodes, budget, nodes, 0, report_tally));
@@ -315,6 +316,13 @@ wire::JobEvent report_event(const JobEvent& event) {
 std::string pending_command(const Job& job) {
   static constexpr std::array<const char*, 3> kNames = {"cancel", "pause", "resume"};
   return job.command ? kNames.at(static_cast<std::size_t>(*job.command)) : "";
+}
+
+void redact_for_viewer(wire::JobStatus& status) {
+  if (status.reason == kInvalidInputReason) {
+    status.message = EndReason{status.reason, ""}.public_message();
+    status.cause = wire::to_wire(Diagnostic{.code = status.cause.code, .message = status.message});
+  }
 }
 
 }  // namespace gradmill::coordinator

@@ -49,4 +49,7 @@ void add_rounds(wire::JobStatus& to,
 /// Returns the command in progress: "cancel", "pause", "resume" or an empty string.
 [[nodiscard]] std::string pending_command(const Job& job);
 
+/// Removes what only operators may see; see EndReason::public_message().
+void redact_for_viewer(wire::JobStatus& status);
+
 }  // namespace gradmill::coordinator

@@ -56,6 +56,11 @@ void upgrade_job(SqlConnection& sql, const Document& row, const VersionsByJob& v
   if (document.at("specification").contains("training")) {
     split_training_plan(document);
   }
+  if (document.at("specification").contains("prediction")) {  // RPC dropped this field.
+    nlohmann::json& plan = document["specification"]["prediction"];
+    plan["has_encoder"] =
+        plan.at("backbone").is_null() || plan["backbone"].at("input") == "text_table";
+  }
   auto job = deserialize<JobAdded>(document.dump());
   auto progress = deserialize<JobProgress>(schema::kProgress.get(sql, row.name).value_or(""));
   job.digest = job_digest(*job.definition.specification);

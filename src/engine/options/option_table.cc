@@ -129,7 +129,7 @@ std::vector<Option> column_rows() {
        .type = OptionType::kMapping,
        .help = "override column types: NAME=category,NAME=number,NAME=text",
        .is_common = true,
-       .scopes = {&scope::kTables},
+       .scopes = {&scope::kTables, &scope::kNewWeights},
        .store = store_column_types},
       {.name = "task",
        .type = OptionType::kChoice,

@@ -34,12 +34,11 @@ class JobCreator {
     }
     manifest_.files = find_data_files(paths, files_of);
     resolvers_.check_files(manifest_.files);
-    const table::ReadOptions reading = read_options_for(options_, initial_model());
     if (stored_.empty()) {
-      return (*this)(read_data_set(manifest_.files, reading));
+      return (*this)(read_data_set(manifest_.files, read_options_for(options_, initial_model())));
     }
-    manifest_.parsed_training = add_files(manifest_.files.training, reading, files_of);
-    manifest_.parsed_validation = add_files(manifest_.files.validation, reading, files_of);
+    add_files(manifest_.files.training, files_of);
+    add_files(manifest_.files.validation, files_of);
     if (!options_.backbone.empty()) {
       add_backbone(options_.backbone, InputKind::kText);
     }
@@ -52,19 +51,14 @@ class JobCreator {
       return make_training_job(std::move(data), options_);
     }
     add_backbone(options_.backbone, InputKind::kText);
-    if (!options_.columns.ignored.empty()) {
-      const TableOrigin origin =
-          preview_training_job(data, options_, plan_.backbone_info.embedding).table;
-      manifest_.fingerprint = origin.fingerprint;
-      manifest_.validation_rows = origin.validation_rows;
+    if (resolvers_.stored_file && !options_.columns.ignored.empty()) {
+      erase_ignored_columns(data);
     }
     manifest_.files = data.files;
     manifest_.has_appended_weights = data.has_appended_weights;
     if (data.validation) {
-      table::erase_ignored_values(*data.validation, data.training, options_.columns);
       manifest_.parsed_validation = add_table(*data.validation);
     }
-    table::erase_ignored_values(data.training, data.training, options_.columns);
     manifest_.parsed_training = add_table(data.training);
     return source_job();
   }
@@ -150,12 +144,18 @@ class JobCreator {
   }
 
   void add_file(const std::string& path) {
+    if (manifest_.contents.contains(path)) {
+      return;
+    }
     FileContent& content = manifest_.contents[path];
     if (is_stored(path)) {
       content = stored_.at(path);
       job_.inputs.push_back(versions_.at(path));
       return;
     }
+    // Only the header of the first training file says which columns an option means.
+    require_input(options_.columns.ignored.empty(),
+                  path + ": to ignore columns, the tables must be all stored or all local");
     table::ByteInput input(path);
     for (std::string chunk; input.read(chunk) || !chunk.empty();) {
       while (chunk.size() < kFileChunkBytesMax && input.read(chunk)) {
@@ -165,32 +165,25 @@ class JobCreator {
     }
   }
 
-  /// Adds the files of one table. Local files with ignored columns must be parsed first; the result
-  /// is then that table.
-  std::optional<BlobRef> add_files(const std::vector<std::string>& paths,
-                                   const table::ReadOptions& reading,
-                                   const FileSystemOf& files_of) {
-    const auto stored = std::ranges::count_if(paths, std::bind_front(&JobCreator::is_stored, this));
-    if (options_.columns.ignored.empty() || stored == std::ssize(paths)) {
-      for (const std::string& path : paths) {
-        add_file(path);
-        if (const std::optional<std::string> labels = table::find_label_file(path, files_of(path));
-            labels && !table::has_table_extension(path)) {
-          add_file(*labels);
-        }
+  void add_files(const std::vector<std::string>& paths, const FileSystemOf& files_of) {
+    for (const std::string& path : paths) {
+      add_file(path);
+      if (const std::optional<std::string> labels = table::find_label_file(path, files_of(path));
+          labels && !table::has_table_extension(path)) {
+        add_file(*labels);
       }
-      return std::nullopt;
     }
-    if (stored > 0) {
-      throw Error(
-          ErrorCode::kInvalidInput,
-          Diagnostic{.code = "not_applicable",
-                     .option = "ignore",
-                     .message = "needs training files that are either all stored or all local"});
+  }
+
+  void erase_ignored_columns(DataSet& data) {
+    const JobPreview preview = preview_training_job(data, options_, plan_.backbone_info.embedding);
+    manifest_.fingerprint = preview.table.fingerprint;
+    manifest_.validation_rows = preview.table.validation_rows;
+    if (data.validation) {
+      table::erase_ignored_values(
+          *data.validation, data.training, preview.schema, options_.columns);
     }
-    table::Table rows = table::read_table(paths, reading);
-    table::erase_ignored_values(rows, rows, options_.columns);
-    return add_table(rows);
+    table::erase_ignored_values(data.training, data.training, preview.schema, options_.columns);
   }
 
   void add_backbone(const std::string& backbone_name, InputKind input) {

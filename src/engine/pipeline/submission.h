@@ -26,7 +26,7 @@ struct StoredFile {
 /// Looks up the names that a user gives. The defaults know only this machine. The functions throw
 /// Error(kNotFound), and the errors of the store or the network.
 struct Resolvers {
-  /// Opens a stored file. If it is unset, paths that start with `store:` are ordinary paths.
+  /// Opens a stored file. It is set exactly if the job will run on a cluster.
   std::function<StoredFile(const FileRef&)> stored_file{};
   /// Opens the newest version of each stored file whose name starts with `prefix`.
   std::function<std::vector<StoredFile>(const std::string& prefix)> stored_directory{};
@@ -44,8 +44,8 @@ struct Resolvers {
 ///
 /// A table on this machine is planned and encoded here, so only its features and labels leave it.
 /// Stored data, and data that needs embeddings, give a job with a SourcePlan, which runs those
-/// stages itself. Stored data is never read, and the ignored columns of local tables are never
-/// included. Throws Error(kInvalidInput), and the errors of `resolvers`.
+/// stages itself. Stored data is never read, and the ignored columns of local tables never
+/// reach a cluster. Throws Error(kInvalidInput), and the errors of `resolvers`.
 [[nodiscard]] TrainingJob create_training_job(TrainingInput input,
                                               const TrainingOptions& options,
                                               const Resolvers& resolvers = {});

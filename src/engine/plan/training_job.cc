@@ -102,7 +102,7 @@ class TrainingJobBuilder {
     if (data_.validation) {
       all.merge(cell_values(*data_.validation, signature_.text_columns));
     }
-    return {std::move(all), plan().table};
+    return {std::move(all), plan().table, std::move(job_.schema)};
   }
 
  private:

@@ -38,6 +38,7 @@ struct TrainingJob {
 struct JobPreview {
   std::set<std::string> texts;  ///< Those whose embeddings make_training_job() will need.
   TableOrigin table;            ///< Only its fingerprint and validation rows are final.
+  table::Schema schema;
 };
 
 /// Plans a job with embeddings of `width` floats. Most errors of make_training_job() occur here

@@ -57,7 +57,7 @@ std::optional<ImageSet> find_image_set(const DataPaths& paths,
     all.validation = images_below(paths.validation, files_of(paths.validation));
     if (all.validation.empty()) {
       throw Error(ErrorCode::kInvalidInput,
-                  Diagnostic{.code = "invalid_value",
+                  Diagnostic{.code = "invalid_option",
                              .option = "validation",
                              .message = paths.validation +
                                         " must be a directory with a folder of images per class"});

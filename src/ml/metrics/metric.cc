@@ -18,11 +18,16 @@ const Metric& metric_by_name(std::string_view name, ml::Objective objective) {
     }
     known += (known.empty() ? "" : ", ") + std::string(metric.name);
   }
-  throw invalid_input(fmt::format(
-      "the metric {} is not available for {}; choose one of: {}",
-      quoted_value(name, 64),
-      ml::has_classes(objective) ? "classification" : "multi-label classification or regression",
-      known));
+  throw Error(
+      ErrorCode::kInvalidInput,
+      Diagnostic{.code = "inapplicable_option",
+                 .option = "metric",
+                 .message = fmt::format("the metric {} is not available for {}; choose one of: {}",
+                                        quoted_value(name, 64),
+                                        ml::has_classes(objective)
+                                            ? "classification"
+                                            : "multi-label classification or regression",
+                                        known)});
 }
 
 std::optional<double> value_of(const Metric& metric, const Metrics& metrics) {

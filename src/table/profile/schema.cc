@@ -424,13 +424,24 @@ void normalize_dates(Table& table, const Schema& schema) {
   }
 }
 
-void erase_ignored_values(Table& table, const Table& training, const SchemaOptions& options) {
-  const std::set<std::string> roles = {options.label, options.weight, options.group, options.time};
+void erase_ignored_values(Table& table,
+                          const Table& training,
+                          const Schema& schema,
+                          const SchemaOptions& options) {
   for (const std::string& given : options.ignored) {
     const std::size_t position = find_column(training, given, "ignore");
     const std::string name = to_lower_ascii(training.columns[position].name);
-    if (roles.contains(training.columns[position].name) ||
-        roles.contains(std::to_string(position + 1))) {
+    if (schema.group == position || schema.time == position) {
+      throw Error(
+          ErrorCode::kInvalidInput,
+          Diagnostic{.code = "conflicting_options",
+                     .option = "ignore",
+                     .column = training.columns[position].name,
+                     .message = "column " + formats::in_quotes(training.columns[position].name) +
+                                " decides the validation split, so a job with a backbone would "
+                                "upload it; train on a stored table, or without the cluster"});
+    }
+    if (schema.columns[position].is_used || schema.weight == position) {
       continue;
     }
     const bool has_exact_name =

@@ -90,9 +90,12 @@ struct Schema {
 /// converts dates that were read as numbers to text, which the encoder expects.
 void normalize_dates(Table& table, const Schema& schema);
 
-/// Replaces the values of the ignored columns with missing values, unless an option gives such a
-/// column another role. The options refer to the columns of `training`, which may be `table`
-/// itself. Throws Error(kInvalidInput) for an unknown column.
-void erase_ignored_values(Table& table, const Table& training, const SchemaOptions& options);
+/// Replaces the values of the ignored columns with missing values, except for labels and sample
+/// weights. `schema` and `options` describe `training`, which may be `table` itself. Throws
+/// Error(kInvalidInput) if such a column decides the validation split.
+void erase_ignored_values(Table& table,
+                          const Table& training,
+                          const Schema& schema,
+                          const SchemaOptions& options);
 
 }  // namespace gradmill::table

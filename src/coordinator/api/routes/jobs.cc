@@ -1,5 +1,6 @@
 #include "base/number.h"
 #include "coordinator/api/routes/routes.h"
+#include "coordinator/service/status_report.h"
 
 namespace gradmill::coordinator::web {
 namespace {
@@ -31,6 +32,22 @@ wire::ControlJobResponse control(Call& call, const wire::JobChangeRequest& reque
       request.job_id, kCommand, std::chrono::seconds(1), wire::call_from(request.call_id));
 }
 
+wire::JobStatus job_status(Call& call, const wire::FollowJobRequest& request) {
+  wire::JobStatus job = call.invoke(&Service::followJob, request);
+  if (call.principal.role == Role::VIEWER) {
+    redact_for_viewer(job);
+  }
+  return job;
+}
+
+wire::GetJobResponse job_details(Call& call, const wire::GetJobRequest& request) {
+  wire::GetJobResponse job = call.invoke(&Service::getJob, request);
+  if (call.principal.role == Role::VIEWER) {
+    redact_for_viewer(job.status);
+  }
+  return job;
+}
+
 wire::Timeline timeline(Call& call, const wire::TimelineRequest& request) {
   return call.backend.timeline.recent(request.job_id, limit_of(request.limit));
 }
@@ -43,11 +60,11 @@ Routes job_routes() {
       route("GET /api/v1/jobs/{job_id}",
             "followJob",
             "Get a job's status and round reports.",
-            &Service::followJob),
+            job_status),
       route("GET /api/v1/jobs/{job_id}/specification",
             "getJob",
             "Get a job's specification.",
-            &Service::getJob),
+            job_details),
       route(
           "GET /api/v1/jobs/{job_id}/logs", "jobLogs", "Get a job's event log.", &Service::jobLogs),
       route("GET /api/v1/jobs/{job_id}/explanation",
