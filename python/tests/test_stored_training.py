@@ -116,4 +116,4 @@ def test_ignore_refers_to_the_columns_of_the_stored_training_table(cluster):
 
 def test_an_ignored_group_column_is_not_uploaded_for_a_backbone(cluster):
     command = "train reviews.csv --backbone text.safetensors --ignore age --group age"
-    cluster.assert_fails("would upload it", "gradmill", *command.split(), code=2)
+    assert "would upload it" in cluster.text(command, code=2).stderr

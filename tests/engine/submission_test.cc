@@ -56,7 +56,8 @@ TEST_F(CreateTrainingJob, OmitsIgnoredColumnsOfALocalTable) {
 }
 
 TEST_F(CreateTrainingJob, OmitsIgnoredColumnsOfTablesThatNeedEmbeddings) {
-  expect_ignored_values_stay_local({{local_.path()}, local_.path()}, {{"backbone", "encoder"}});
+  expect_ignored_values_stay_local({{local_.path()}, local_.path()},
+                                   {{"backbone", "encoder"}, {"as", "size=text"}});
 }
 
 TEST_F(CreateTrainingJob, RefusesToUploadIgnoredColumnsBesideAStoredTable) {

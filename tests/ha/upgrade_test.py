@@ -83,6 +83,8 @@ class Upgrade(unittest.TestCase):
         self.assertEqual(len(client("job", "follow", "rounds")["rounds"]), 3)
         self.assertEqual([row["label"] for row in client("job", "output", "predict")["predictions"]],
                          [row["label"] for row in expected["predictions"]["late@1"]])
+        client("job", "output", "predict", "--output", "output.csv")
+        self.assertIn("late", rows_of(self.place.directory / "output.csv")[0])
         for model, predictions in expected["predictions"].items():
             self.assertEqual(client("predict", model, VERSION_02 / "orders.csv")["predictions"], predictions)
 

@@ -356,7 +356,7 @@ class Lists(Case):
 
     def test_viewers_do_not_see_the_cells_that_a_failed_job_quotes(self):
         self.start(nodes=0)
-        self.add_user("admin")
+        self.headers = self.add_user("admin")
         viewer = self.add_user("viewer")
         data = self.ok("POST data?name=t.csv", b"x,y\n1,secret\n2,secret\n3,secrets\n4,secrets\n", {"Content-Type": "text/csv"})["data_id"]
         self.refused(400, "secret", "POST jobs", {"job_id": "bad", "data_id": data, "task": "regression", "share": 2})
