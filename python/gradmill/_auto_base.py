@@ -57,7 +57,8 @@ class AutoEstimator(BaseEstimator, ABC):
         self.n_jobs = n_jobs
         self.cluster = cluster
         self.verbose = verbose
-        vars(self).update(options)
+        for name, value in options.items():
+            setattr(self, name, value)
 
     def fit(
         self,

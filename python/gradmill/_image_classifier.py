@@ -67,7 +67,8 @@ class ImageClassifier(ItemModel, ClassifierMixin, BaseEstimator):
         self.n_jobs = n_jobs
         self.cluster = cluster
         self.verbose = verbose
-        vars(self).update(options)
+        for name, value in options.items():
+            setattr(self, name, value)
 
     def fit(self, X: Any, y: Any = None, *, X_val: Any = None, y_val: Any = None) -> Self:
         """Embed the images and train the head. Unreadable images are skipped with a warning.

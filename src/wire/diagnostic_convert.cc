@@ -27,6 +27,7 @@ std::vector<Diagnostic> to_wire(const Diagnostics& diagnostics) {
 
 std::vector<Diagnostic> decode_to_wire(const std::vector<std::string>& encoded) {
   std::vector<Diagnostic> converted;
+  converted.reserve(encoded.size());
   for (const std::string& text : encoded) {
     converted.push_back(to_wire(decode_diagnostic(text)));
   }

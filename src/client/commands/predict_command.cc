@@ -116,7 +116,7 @@ class ModelRunner {
   }
 
  private:
-  void load(formats::ModelFile file) {
+  void load(const formats::ModelFile& file) {
     if (coverage_) {
       intervals_.emplace(file, *coverage_);
     }
@@ -169,10 +169,14 @@ std::size_t class_of(const Threshold& threshold, const std::vector<std::string>&
                                  : model::find_class_index(labels, threshold.label, "threshold");
 }
 
+struct SavedOutput {
+  std::string path;
+  std::size_t rows = 0;
+};
+
 void show_saved_predictions(const PredictRequest& request,
                             const ServedModel& model,
-                            const std::string& path,
-                            std::size_t rows,
+                            const SavedOutput& saved,
                             const Metrics& metrics,
                             const Diagnostics& warnings,
                             const Console& console) {
@@ -180,18 +184,18 @@ void show_saved_predictions(const PredictRequest& request,
     wire::PredictionsWritten shown;
     shown.model = model.model;
     shown.version = model.version;
-    shown.output = path;
+    shown.output = saved.path;
     shown.warnings = wire::to_wire(warnings);
-    shown.rows = static_cast<std::int64_t>(rows);
+    shown.rows = static_cast<std::int64_t>(saved.rows);
     nlohmann::ordered_json json = wire::to_json(shown);
     json["metrics"] = metrics_to_json(metrics);
     write_json(console.out, json);
   } else {
-    console.print_line(rows,
+    console.print_line(saved.rows,
                        model.layout.embedding > 0 ? " embeddings by " : " predictions by ",
                        reference_of(model),
                        " saved to ",
-                       path);
+                       saved.path);
   }
 }
 
@@ -253,7 +257,7 @@ int predict_input(const PredictRequest& request,
   }
   if (names_file(request.output)) {
     const std::string path = save_output(request.output, link, console, file);
-    show_saved_predictions(request, model, path, input.rows(), metrics, warnings, console);
+    show_saved_predictions(request, model, {path, input.rows()}, metrics, warnings, console);
   }
   console.warn(writer.warnings());
   if (!metrics.empty()) {

@@ -43,6 +43,28 @@ void add_http_options(program::CommandLine& line) {
               "maximum size of an uploaded table, before and after decompression");
 }
 
+void add_limit_options(program::CommandLine& line) {
+  line.option("--keep-jobs",
+              "N",
+              std::nullopt,
+              "finished jobs to keep, plus N / 10 if all have unfetched results (default: 200, "
+              "or the largest value ever used with this store)")
+      .option("--max-jobs", "N", "1000", "maximum running, queued and paused jobs")
+      .option(
+          "--max-running-jobs", "N", "16", "maximum running jobs per priority; others are queued")
+      .option("--max-batch-size", "ROWS", "4096", "maximum rows per batch of online predictions")
+      .option("--max-batch-delay",
+              "TIME",
+              "0ms",
+              "maximum time to wait for a batch to fill while all nodes are busy")
+      .option("--max-queued-rows", "N", "1048576", "maximum queued prediction rows per model")
+      .option("--max-queued-requests",
+              "N",
+              "1024",
+              "maximum queued prediction requests per model; more are rejected")
+      .option("--max-clients", "N", "256", "maximum concurrent RPC connections");
+}
+
 program::CommandLine command_line() {
   program::CommandLine line(program::invoked_name("coordinator", "gradmill-coordinator"),
                             "Accept jobs from clients and schedule their tasks on compute nodes.");
@@ -84,27 +106,9 @@ program::CommandLine command_line() {
       .option(
           "--failed-after", "TIME", "5s", "reassign the tasks of a node that is silent this long")
       .option("--forget-after", "TIME", "10min", "remove a joined node that is gone this long")
-      .flag("--forget-joined", "at start-up, forget all joined nodes; running nodes join again")
-      .option("--keep-jobs",
-              "N",
-              std::nullopt,
-              "finished jobs to keep, plus N / 10 if all have unfetched results (default: 200, "
-              "or the largest value ever used with this store)")
-      .option("--max-jobs", "N", "1000", "maximum running, queued and paused jobs")
-      .option(
-          "--max-running-jobs", "N", "16", "maximum running jobs per priority; others are queued")
-      .option("--max-batch-size", "ROWS", "4096", "maximum rows per batch of online predictions")
-      .option("--max-batch-delay",
-              "TIME",
-              "0ms",
-              "maximum time to wait for a batch to fill while all nodes are busy")
-      .option("--max-queued-rows", "N", "1048576", "maximum queued prediction rows per model")
-      .option("--max-queued-requests",
-              "N",
-              "1024",
-              "maximum queued prediction requests per model; more are rejected")
-      .option("--max-clients", "N", "256", "maximum concurrent RPC connections")
-      .option("--seed", "N", "1", "random seed for the scheduling policy and injected faults")
+      .flag("--forget-joined", "at start-up, forget all joined nodes; running nodes join again");
+  add_limit_options(line);
+  line.option("--seed", "N", "1", "random seed for the scheduling policy and injected faults")
       .flag("--enable-fault-injection", "allow clients to inject faults; see gradmill help fault");
   add_http_options(line);
   add_auto_tls_options(line);

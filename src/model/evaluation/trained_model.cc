@@ -176,6 +176,17 @@ std::map<std::string, std::string> job_metadata(const JobSpecification& specific
   return metadata;
 }
 
+std::string unstable_training_warning(double last, double best, bool keeps_best) {
+  return encoded_warning(
+      "unstable_training",
+      "training ended far worse than its best round: final validation error " + rounded_text(last) +
+          ", best " + rounded_text(best) + (keeps_best ? " (the best round is kept)" : ""),
+      keeps_best
+          ? Remedy{.option = "learning_rate", .advice = "a smaller {} may help"}
+          : Remedy{.option = "early_stop",
+                   .advice = "use {} to keep the best round; a smaller learning rate may help"});
+}
+
 }  // namespace
 
 std::vector<std::string> labels_of(const JobSpecification& specification) {
@@ -331,15 +342,7 @@ std::string quality_warning(const JobSpecification& specification,
       !errors.empty() &&
       errors.back() - *best > kFar * std::max(baseline_error, *best) +
                                   chance_margin(error, baseline_error, scores.rows())) {
-    return encoded_warning(
-        "unstable_training",
-        "training ended far worse than its best round: final validation error " +
-            rounded_text(errors.back()) + ", best " + rounded_text(*best) +
-            (rounds->takes_best_round() ? " (the best round is kept)" : ""),
-        rounds->takes_best_round()
-            ? Remedy{.option = "learning_rate", .advice = "a smaller {} may help"}
-            : Remedy{.option = "early_stop",
-                     .advice = "use {} to keep the best round; a smaller learning rate may help"});
+    return unstable_training_warning(errors.back(), *best, rounds->takes_best_round());
   }
   if (!has_classes && value_of(error, metrics) > 10 * baseline_error) {
     return encoded_warning(

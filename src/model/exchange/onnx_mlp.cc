@@ -166,12 +166,13 @@ class MlpExporter final : public MemberExporter {
       const std::string layer = prefix + "layers." + std::to_string(n);
       const std::string weight = constant(tensors[2 * n]);
       const std::string bias = constant(tensors[2 * n + 1]);
-      last = graph_.node("Gemm", layer + ".sums", {last, weight, bias}, {{"transB", 1}});
+      const auto name = [&layer](const char* suffix) { return layer + suffix; };
+      last = graph_.node("Gemm", name(".sums"), {last, weight, bias}, {{"transB", 1}});
       if (n == 0 && !inputs.embedded.empty()) {
-        last = graph_.node("Add", layer + ".embedded", {last, inputs.embedded});
+        last = graph_.node("Add", name(".embedded"), {last, inputs.embedded});
       }
       if (n + 1 < layers && activation != nullptr) {
-        last = graph_.node(activation, layer + ".units", {last});
+        last = graph_.node(activation, name(".units"), {last});
       }
     }
     return last;
