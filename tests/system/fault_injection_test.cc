@@ -3,6 +3,7 @@
 #include <signal.h>
 
 #include <algorithm>
+#include <future>
 #include <string>
 #include <vector>
 
@@ -108,16 +109,21 @@ TEST_P(FaultPreset, EveryJobSucceedsOrFailsWithAReason) {
 INSTANTIATE_TEST_SUITE_P(All, FaultPreset, testing::Values("low", "mid", "high"));
 
 TEST_F(FaultInjection, ANodeCrashesAsTheTaskBegins) {
-  Cluster cluster(enabled());
+  // With a second node, the scheduler might never give this one a third task.
+  Cluster::Options options = enabled();
+  options.load = {"0"};
+  options.coordinator_options = {kEnable, "--capacity-timeout", "1min"};
+  Cluster cluster(options);
   set(cluster, {cluster.node_address(0), "--crash-after", "3"});
-  EXPECT_EQ(hash_of(cluster.train(short_job())), undisturbed_);
-  EXPECT_EQ(cluster.node(0).wait(seconds(10)), 128 + SIGKILL);
+  auto training = std::async(std::launch::async, [&] { return cluster.train(short_job()); });
+  EXPECT_EQ(cluster.node(0).wait(seconds(30)), 128 + SIGKILL);
   EXPECT_EQ(cluster.stats(0).at("tasks"), 2);
   EXPECT_NE(faults_of(cluster, cluster.node_address(0)).at("problem"), "");
   const Ended refused = cluster.client({"fault", "set", cluster.node_address(0), "mid"});
   EXPECT_EQ(refused.code, 4) << refused.err;
   cluster.restart_node(0);
   EXPECT_EQ(faults_of(cluster, cluster.node_address(0)).at("faults").at("crash_after"), 0);
+  EXPECT_EQ(hash_of(training.get()), undisturbed_);
 }
 
 TEST_F(FaultInjection, CoordinatorFaultsAffectClientCalls) {
