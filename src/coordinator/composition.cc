@@ -375,6 +375,9 @@ class Application {
     if (services_) {
       services_->coordinator.stop();
       services_->predictor.stop();
+      if (services_->site) {
+        services_->site->stop();
+      }
     }
     election_.resign();
     autoscaler_.reset();

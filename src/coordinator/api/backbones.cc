@@ -1,8 +1,6 @@
 #include "coordinator/api/backbones.h"
 
 #include <algorithm>
-#include <chrono>
-#include <thread>
 
 #include <fmt/core.h>
 
@@ -42,13 +40,9 @@ std::string resolve_backbone(Coordinator& coordinator,
       return version_reference(summary.model, static_cast<std::uint32_t>(summary.version));
     }
   }
-  wire::Preparation status =
-      start_hub_import(coordinator, imports, backbone, engine::backbone_model_name(backbone));
-  for (; status.state == wire::PreparationState::RUNNING;
-       status = imports.status(status.preparation_id)) {
-    coordinator.check_serving();
-    std::this_thread::sleep_for(std::chrono::milliseconds(100));
-  }
+  const wire::Preparation status = imports.wait(
+      start_hub_import(coordinator, imports, backbone, engine::backbone_model_name(backbone))
+          .preparation_id);
   require_input(status.state == wire::PreparationState::SUCCEEDED, status.message);
   return status.model;
 }

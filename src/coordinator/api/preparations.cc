@@ -34,6 +34,26 @@ wire::Preparation Preparations::start(Work work) {
 
 wire::Preparation Preparations::status(const std::string& id) const {
   const std::lock_guard lock(mutex_);
+  return find(id);
+}
+
+wire::Preparation Preparations::wait(const std::string& id) const {
+  std::unique_lock lock(mutex_);
+  ended_.wait(lock,
+              [&] { return is_stopped_ || find(id).state != wire::PreparationState::RUNNING; });
+  if (is_stopped_) {
+    throw Error(ErrorCode::kUnavailable, "the coordinator is shutting down");
+  }
+  return find(id);
+}
+
+void Preparations::stop() {
+  const std::lock_guard lock(mutex_);
+  is_stopped_ = true;
+  ended_.notify_all();
+}
+
+const wire::Preparation& Preparations::find(const std::string& id) const {
   for (const Entry& entry : entries_) {
     if (entry.status.preparation_id == id) {
       return entry.status;
@@ -62,6 +82,7 @@ void Preparations::run(const Work& work,
   const std::lock_guard lock(mutex_);
   result.preparation_id = published.preparation_id;
   published = result;
+  ended_.notify_all();
 }
 
 }  // namespace gradmill::coordinator::web

@@ -1,6 +1,7 @@
 // Runs operations that take too long for one HTTP request.
 #pragma once
 
+#include <condition_variable>
 #include <functional>
 #include <list>
 #include <mutex>
@@ -29,6 +30,11 @@ class Preparations {
   [[nodiscard]] wire::Preparation start(Work work);
   /// Throws Error(kNotFound).
   [[nodiscard]] wire::Preparation status(const std::string& id) const;
+  /// Blocks until a preparation has ended, and returns its status. Throws Error(kNotFound), or
+  /// Error(kUnavailable) after stop().
+  [[nodiscard]] wire::Preparation wait(const std::string& id) const;
+  /// Ends all current and future calls of wait().
+  void stop();
 
  private:
   struct Entry {
@@ -36,9 +42,13 @@ class Preparations {
     std::jthread thread;
   };
 
+  /// Requires the lock. Throws Error(kNotFound).
+  [[nodiscard]] const wire::Preparation& find(const std::string& id) const;
   void run(const Work& work, const std::stop_token& stop, wire::Preparation& published);
 
-  mutable std::mutex mutex_;  // Guards the entries.
+  mutable std::mutex mutex_;  // Guards the members below.
+  mutable std::condition_variable ended_;
+  bool is_stopped_ = false;
   std::list<Entry> entries_;  // Oldest first.
 };
 

@@ -168,6 +168,8 @@ class Site final : public http::Handler {
     return problem_response(request, refusal);
   }
 
+  void stop() override { backend_.preparations.stop(); }
+
  private:
   /// Limits a caller's requests in flight, because a busy connection is never evicted.
   std::shared_ptr<void> admit_request(const Call& call) {

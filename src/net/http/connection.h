@@ -26,6 +26,8 @@ class Handler {
   /// Builds the response for an HttpError from the parser or handler. `request` may be incomplete.
   [[nodiscard]] virtual Response error_response(const Request& request,
                                                 const HttpError& error) const = 0;
+  /// Wakes the requests that are waiting for long work, so that the server can drain. Thread-safe.
+  virtual void stop() {}
 };
 
 /// Returns the callbacks that make an rpc::Server serve HTTP. `handler` is called once for each
