@@ -155,6 +155,18 @@ describe("images and texts in the web UI", () => {
     assert.equal(await card("Stored files").locator("tbody tr").count(), 2);
   });
 
+  it("lists a stored folder named train with its own classes, and reports skipped files", async () => {
+    cpSync(local("images"), local("train"), { recursive: true });
+    cpSync(local("bad/corrupt.jpg"), local("train/red/clip.mov"));
+    await follow("Train");
+    await dropFolders(local("train"));
+    await see("clip.mov");
+    await follow("Choose other data");
+    await follow("images/train/");
+    await row("green 8 2").waitFor();
+    await follow("Choose other data");
+  });
+
   it("trains on a table of texts and lists the texts of a job", async () => {
     const rows = Array.from(
       { length: 80 },

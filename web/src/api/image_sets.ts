@@ -1,5 +1,6 @@
 // Stores folders of images as images/NAME/train/CLASS/FILE and images/NAME/validation/CLASS/FILE.
 import { listFiles, putFile } from "./files";
+import { loadStored, saveStored } from "./storage";
 
 /** A chosen file, with the segments of its path from the chosen folder on. */
 export interface ChosenFile {
@@ -12,10 +13,29 @@ const VALIDATION = /^(val|valid|validation|test)$/i;
 const HOLD_OUT_EVERY = 5;
 const PARALLEL_UPLOADS = 4;
 
-export const isImageName = (name: string) => /\.(jpe?g|png|webp|gif|bmp|tiff?)$/i.test(name) && !/(^|\/)\./.test(name);
+const isHidden = (name: string) => /(^|\/)\./.test(name);
+const isAnnotation = (name: string) => /\.(txt|md|csv|json|xml|db)$/i.test(name);
+export const isImageName = (name: string) =>
+  /\.(jpe?g|jfif|png|webp|avif|hei[cf]|gif|bmp|tiff?)$/i.test(name) && !isHidden(name);
 
-/** Returns the prefix of the image set that a stored training image belongs to. */
-export const imageSetOf = (name: string) => name.match(/^(.+?\/)train\/[^/]+\//)?.[1];
+/** Returns whether a file is named like an image, or the browser can decode it. */
+async function isImage(file: File) {
+  if (isImageName(file.name)) return true;
+  try {
+    (await createImageBitmap(file)).close();
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Returns the files that this browser left out when it uploaded the set at `prefix`. */
+export const skippedFiles = (prefix: string) => loadStored<{ count: number; example: string }>(`skipped ${prefix}`);
+
+/** Returns the prefix of the image set that a stored image belongs to. A set or a class may be named "train". */
+export const imageSetOf = (name: string) =>
+  (name.match(/^(images\/[^/]+\/)(train|validation)\/[^/]+\//) ??
+    name.match(/^(.+?\/)train\/(?!(train|validation|valid|val|test)\/[^/]+\/)[^/]+\//))?.[1];
 
 /** Lists the files of dropped entries recursively. */
 export async function filesBelow(entries: FileSystemEntry[]): Promise<ChosenFile[]> {
@@ -37,9 +57,7 @@ export async function filesBelow(entries: FileSystemEntry[]): Promise<ChosenFile
 
 /** Returns the set's name and each image's path in the set. Throws unless there are two classes. */
 function arrange(chosen: ChosenFile[]) {
-  const found = chosen
-    .filter(({ path }) => isImageName(path.join("/")))
-    .sort((a, b) => (a.path.join("/") < b.path.join("/") ? -1 : 1));
+  const found = chosen.sort((a, b) => (a.path.join("/") < b.path.join("/") ? -1 : 1));
   const roots = new Set(found.map(({ path }) => path[0]));
   const images = found.map(({ path, file }) => ({ path: roots.size === 1 ? path.slice(1) : path, file }));
   const below = (folder: RegExp) =>
@@ -64,11 +82,19 @@ function arrange(chosen: ChosenFile[]) {
 
 /** Uploads the images and returns the prefix of their set. */
 export async function uploadImageSet(chosen: ChosenFile[], onProgress: (share: number) => void) {
-  const { name, files } = arrange(chosen);
+  const images: ChosenFile[] = [];
+  const skipped: ChosenFile[] = [];
+  for (const entry of chosen.filter(({ path }) => !isHidden(path.join("/"))))
+    ((await isImage(entry.file)) ? images : skipped).push(entry);
+  const { name, files } = arrange(images);
   // Merging with an earlier upload could put an image into both the training and validation sets.
   let prefix = `images/${name}/`;
   for (let n = 2; (await listFiles({ prefix, cursor: "", limit: 1 })).files.length; ++n)
     prefix = `images/${name}-${n}/`;
+  saveStored(
+    `skipped ${prefix}`,
+    skipped.length ? { count: skipped.length, example: skipped[0].path.join("/") } : null,
+  );
   const queue = [...files];
   const send = async () => {
     for (let next; (next = queue.pop());) {
@@ -80,14 +106,14 @@ export async function uploadImageSet(chosen: ChosenFile[], onProgress: (share: n
   return prefix;
 }
 
-/** Counts the stored images in each class folder below `prefix`. */
+/** Counts the stored images in each class folder below `prefix`. The job checks their content. */
 export async function countClasses(prefix: string) {
   const counts = new Map<string, number>();
   for (let cursor: string | null = ""; cursor !== null;) {
     const page = await listFiles({ prefix, cursor, limit: 1000 });
     for (const { name } of page.files) {
       const [label, ...rest] = name.slice(prefix.length).split("/");
-      if (rest.length && isImageName(name)) counts.set(label, (counts.get(label) ?? 0) + 1);
+      if (rest.length && !isHidden(name) && !isAnnotation(name)) counts.set(label, (counts.get(label) ?? 0) + 1);
     }
     cursor = page.next_cursor;
   }

@@ -1,7 +1,7 @@
 // The second step of training on images: review the classes, choose a backbone and start.
 import { api, unwrap, type Training } from "../api/client";
 import { useAction, useQuery } from "../api/hooks";
-import { countClasses } from "../api/image_sets";
+import { countClasses, skippedFiles } from "../api/image_sets";
 import { usePreparation } from "../api/preparations";
 import { saveStored, useStoredState } from "../api/storage";
 import { Card, ErrorMessage, Form, Pager, Table, Title, useSlice } from "../parts/basics";
@@ -21,6 +21,7 @@ export function TrainImagesPage({ id }: { id: string }) {
   const classes = useSlice([...(training?.keys() ?? [])], 20);
   const [backbone, setBackbone] = useStoredState(`backbone ${id}`, "");
   const [options, setOptions] = useStoredState<Training>(`training options ${id}`, {});
+  const skipped = skippedFiles(prefix);
   const action = useAction();
   const preparation = usePreparation();
   const train = async (model: string) => {
@@ -71,6 +72,11 @@ export function TrainImagesPage({ id }: { id: string }) {
         <ErrorMessage error={error ?? action.error} />
       </Card>
       <Card title="Classes" hint={`The images are stored below ${prefix}`}>
+        {skipped && (
+          <p>
+            Files not uploaded because they are not images: {number(skipped.count)}, e.g. {skipped.example}
+          </p>
+        )}
         <Table
           name="Images per class"
           rows={classes.some}
