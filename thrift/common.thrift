@@ -178,13 +178,15 @@ struct BackboneInfo {
 
 /**
  * A batch of unstandardised feature rows to predict. The features of one call are limited to 8 MiB
- * minus 4 KiB, and so are its predictions.
+ * minus 4 KiB, and so are its predictions. A single item may have up to 64 MiB; see `uploaded`.
  */
 struct Rows {
   1: ElementType elements,
   2: i32 rows,      // Number of rows, at least 1.
   3: i32 features,  // Number of features per row.
-  4: binary values  // The feature values in row-major order.
+  4: binary values,  // The feature values in row-major order.
+  5: optional BlobRef uploaded  // Replaces `values` with the blob that putRows has just received on
+                                // the same connection.
 }
 
 /** The network architecture and hyperparameters that determine a task's weight update. */

@@ -872,7 +872,8 @@ struct ServedModelResponse {
                            // features.
   9: bool is_fallback,     // True if the newest version was chosen because the request gave only a
                            // name and the model has no champion.
-  10: optional common.BackboneInfo backbone,  // Set if the model has a pretrained network.
+  10: optional common.BackboneInfo backbone,  // Set if the model has a pretrained network. Each
+                           // row's values then end with a 32-bit float: 0, or a warning's code.
   11: i32 embedding        // If positive, a prediction is this many 32-bit floats, without a class.
 }
 
@@ -1104,6 +1105,11 @@ service CoordinatorService {
               3: common.NotFound missing, 4: common.Unavailable unavailable,
               5: common.NotAllowed refused),
   ServedModelResponse servedModel(1: ServedModelRequest request)
+      throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
+              3: common.NotFound missing, 4: common.Unavailable unavailable,
+              5: common.NotAllowed refused),
+  // Uploads the values of Rows that exceed one call. The connection keeps them until they are used.
+  common.PutBlobResponse putRows(1: common.PutBlobRequest request)
       throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
               3: common.NotFound missing, 4: common.Unavailable unavailable,
               5: common.NotAllowed refused),

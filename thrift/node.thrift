@@ -27,6 +27,7 @@ enum Operation {
   FIT = 2,          // An ensemble member or a search trial. Can yield and resume.
   PREDICT = 3,      // Predictions for a batch of rows.
   EMBED = 5,        // Like PREDICT, but returns the embeddings of the model's backbone.
+  EMBED_WHOLE = 6,  // Like EMBED, but images are not cropped.
   FIT_NETWORK = 4   // The fit of a NetworkPlan, which `weights` refers to. Can yield and resume.
 }
 
@@ -203,6 +204,11 @@ service NodeService {
               3: common.NotFound missing, 4: common.Unavailable unavailable,
               5: common.NotAllowed refused),
   PredictRowsResponse predictRows(1: PredictRowsRequest request)
+      throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
+              3: common.Unavailable unavailable, 4: common.NotFound missing,
+              5: common.NotAllowed refused),
+  // Uploads the values of Rows that exceed one call. The connection keeps them until they are used.
+  common.PutBlobResponse putRows(1: common.PutBlobRequest request)
       throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
               3: common.Unavailable unavailable, 4: common.NotFound missing,
               5: common.NotAllowed refused),

@@ -25,14 +25,16 @@ class OnnxLoop:
         with open(model, "rb") as file:
             backbone = model_file.read(file.fileno())
         settings = backbone.description["preprocessing"]
-        self.transform = ImageTransform(**{key: settings[key] for key in vars(ImageTransform())})
+        self.transform = ImageTransform(
+            **{key: settings[key] for key in settings.keys() & vars(ImageTransform())}
+        )
         options = onnxruntime.SessionOptions()
         options.intra_op_num_threads = 1
         self.session = onnxruntime.InferenceSession(backbone.graph, options)
 
     def __call__(self, batch):
         inputs = (
-            {"pixel_values": self.transform(Path(path).read_bytes())} for path in batch["item"]
+            {"pixel_values": self.transform(Path(path).read_bytes())[0]} for path in batch["item"]
         )
         return {"class": np.array([self.session.run(["logits"], x)[0].argmax() for x in inputs])}
 

@@ -195,6 +195,7 @@ class Client(BaseClient):
         """Like `PretrainedModel.embed`, but run a job on the cluster's nodes."""
         handle = self._handle()
         result = handle.embed(reference, read_items(X, handle.model_input(reference)))
+        warn_all(result.warnings)
         warn_row_errors(result.errors)
         return result.values.astype(np.float32)
 

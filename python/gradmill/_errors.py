@@ -9,7 +9,9 @@ class InvalidInputError(Exception):
     """An item or a model is at fault, so a retry cannot succeed."""
 
     def __init__(
-        self, message: str, reason: Literal["", "too_large", "not_finite", "several_sheets"] = ""
+        self,
+        message: str,
+        reason: Literal["", "too_large", "not_finite", "pixel_range", "several_sheets"] = "",
     ) -> None:
         super().__init__(message)
         self.reason = reason

@@ -138,13 +138,20 @@ class ImageClassifier(ItemModel, ClassifierMixin, BaseEstimator):
 
 def _split_directory(root: Path) -> tuple[Path, list[_core.InputItem]]:
     """Return the training directory and the validation images, as `gradmill train` finds them."""
-
-    def images(name: str) -> list[_core.InputItem]:
-        return _core.list_image_folders(str(root / name)) if (root / name).is_dir() else []
-
-    if len({image.label for image in images("train") if image.label}) < 2:
+    training = _core.list_image_folders(str(root / "train"))[0] if (root / "train").is_dir() else []
+    if len({image.label for image in training if image.label}) < 2:
         return root, []  # "train" may be the name of a class.
-    return root / "train", images("validation") + images("valid") + images("val")
+    validation = []
+    for name in "validation", "valid", "val":
+        if (root / name).is_dir():
+            validation += _list_images(root / name)
+    return root / "train", validation
+
+
+def _list_images(directory: str | os.PathLike[str]) -> list[_core.InputItem]:
+    images, skipped = _core.list_image_folders(os.fspath(directory))
+    warn_all(skipped, stacklevel=4)
+    return images
 
 
 def _labelled_images(X: Any, y: Any) -> tuple[list[_core.InputItem], NDArray[Any]]:
@@ -153,7 +160,7 @@ def _labelled_images(X: Any, y: Any) -> tuple[list[_core.InputItem], NDArray[Any
         raise ValueError("pass a directory with a folder per class, or a list of images and labels")
     if y is None:
         os.stat(X)  # Raises the OSError that Python users expect.
-        images = _core.list_image_folders(os.fspath(X))
+        images = _list_images(X)
         return images, parse_labels([image.label for image in images if image.label])
     images, labels = read_items(X, _core.ModelInput.image), check_labels(y)
     if len(images) != len(labels):

@@ -8,7 +8,7 @@ from numpy.typing import NDArray
 from sklearn.exceptions import NotFittedError
 
 from gradmill import _core
-from gradmill._diagnostics import raise_row_error, warn_row_errors
+from gradmill._diagnostics import raise_row_error, warn_all, warn_row_errors
 from gradmill._items import read_items
 from gradmill._labels import match_classes
 from gradmill._threads import thread_count
@@ -45,6 +45,7 @@ class ItemModel:
         model = self._fitted_model()
         items = read_items(X, model.input)
         result = model.predict_items(items, thread_count(self.n_jobs))
+        warn_all(result.warnings)
         raise_row_error({row: _with_path(items[row], why) for row, why in result.errors.items()})
         return np.asarray(self.classes_[self._class_of_output[result.classes]])
 
@@ -63,6 +64,7 @@ class ItemModel:
         """
         model = self._fitted_model()
         result = model.predict_items(read_items(X, model.input), thread_count(self.n_jobs))
+        warn_all(result.warnings)
         warn_row_errors(result.errors)
         probabilities = np.zeros((len(result.values), len(self.classes_)), dtype=np.float32)
         probabilities[:, self._class_of_output] = result.values
@@ -83,6 +85,7 @@ class ItemModel:
         """
         model = self._fitted_model()
         result = model.embed(read_items(X, model.input), thread_count(self.n_jobs))
+        warn_all(result.warnings)
         warn_row_errors(result.errors)
         return result.values.astype(np.float32)
 

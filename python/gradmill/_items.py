@@ -10,6 +10,8 @@ from gradmill import _core
 from gradmill._columns import format_object
 
 _PNG_MODES = {"1", "L", "LA", "I;16", "P", "RGB", "RGBA"}
+_TIFF_MODES = {"F", "I", "I;16B", "I;16L"}  # A conversion to RGB would clip their values.
+_ORIENTATION_TAG = 274
 
 
 def is_item_list(X: Any) -> bool:
@@ -47,8 +49,13 @@ def _image_item(image: Any) -> _core.InputItem:
         )
     # Lossless and with the EXIF rotation, so that an image gives the same result as its file.
     file = io.BytesIO()
-    pixels = image if image.mode in _PNG_MODES else image.convert("RGB")
-    pixels.save(file, "PNG", compress_level=1, exif=image.getexif())
+    if image.mode in _TIFF_MODES:
+        image.load()  # Loading a TIFF file applies its rotation and removes the tag.
+        rotation = {_ORIENTATION_TAG: image.getexif().get(_ORIENTATION_TAG, 1)}
+        image.save(file, "TIFF", tiffinfo=rotation)
+    else:
+        pixels = image if image.mode in _PNG_MODES else image.convert("RGB")
+        pixels.save(file, "PNG", compress_level=1, exif=image.getexif())
     return _core.InputItem.of_bytes(file.getvalue())
 
 

@@ -5,6 +5,7 @@
 #include <string>
 
 #include <nanobind/stl/filesystem.h>
+#include <nanobind/stl/pair.h>
 #include <nanobind/stl/string.h>
 #include <nanobind/stl/vector.h>
 
@@ -28,7 +29,14 @@ void bind_items(nb::module_& module) {
       .def_ro("path", &InputItem::path)
       .def_rw("label", &InputItem::label);
 
-  module.def("list_image_folders", &list_image_folders, nb::call_guard<nb::gil_scoped_release>());
+  module.def(
+      "list_image_folders",
+      [](const std::string& directory) {
+        std::pair<std::vector<InputItem>, std::vector<Diagnostic>> listed;
+        listed.first = list_image_folders(directory, &listed.second);
+        return listed;
+      },
+      nb::call_guard<nb::gil_scoped_release>());
 }
 
 }  // namespace gradmill::python

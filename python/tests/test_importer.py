@@ -59,19 +59,19 @@ def test_identity_is_stable_and_covers_preprocessing(source, tmp_path):
 
 def test_graph_in_a_subdirectory_that_ends_in_softmax(source):
     item = tiny.image_bytes("blue")
-    expected = load(source).classify(item)
+    expected = load(source).classify(item).values
     model = onnx.load(source / "model.onnx")
     model.graph.node.append(onnx.helper.make_node("Softmax", ["logits"], ["probabilities"]))
     model.graph.output[0].name = "probabilities"
     (source / "onnx").mkdir()
     onnx.save(model, source / "onnx/other.onnx")
-    assert np.array_equal(load(source / "onnx/other.onnx").classify(item), expected)
+    assert np.array_equal(load(source / "onnx/other.onnx").classify(item).values, expected)
 
 
 def test_bare_graph(source, tmp_path, capsys):
     backbone, labels = assemble(shutil.copy(source / "model.onnx", str(tmp_path)), None)
     assert labels == ["0", "1", "2"]
-    assert Network(backbone).classify(tiny.image_bytes("green")).argmax() == 1
+    assert Network(backbone).classify(tiny.image_bytes("green")).values.argmax() == 1
     assert "assuming ImageNet preprocessing" in capsys.readouterr().out
 
 
@@ -83,7 +83,7 @@ def test_sentence_transformers_settings(tmp_path):
     pooling.parent.mkdir()
     for mode, expected in ("mean_tokens", 0.5), ("cls_token", 0):
         pooling.write_text(json.dumps({f"pooling_mode_{mode}": True}))
-        assert load(source).embed(b"good bad bad")[0] == expected
+        assert load(source).embed(b"good bad bad").values[0] == expected
     update(pooling, pooling_mode_max_tokens=True)
     with pytest.raises(InvalidInputError, match="pooling mode"):
         load(source)
@@ -170,7 +170,7 @@ DINOV2_WEIGHTS = {
 
 
 def test_dinov2_needs_no_pytorch(dinov2):
-    assert load(dinov2).embed(tiny.image_bytes("red")) == pytest.approx([10 - 2, 20 + 3])
+    assert load(dinov2).embed(tiny.image_bytes("red")).values == pytest.approx([10 - 2, 20 + 3])
 
 
 @pytest.mark.parametrize(

@@ -101,7 +101,7 @@ def test_paths_bytes_and_pil_images_agree(colours, tmp_path, mode, format):
 
 
 def test_an_unreadable_image_affects_only_its_row(colours):
-    images = [UNSEEN[0], b"corrupt", bytes(9 << 20), UNSEEN[1]]
+    images = [UNSEEN[0], b"corrupt", bytes(65 << 20), UNSEEN[1]]
     for method in colours.predict_proba, colours.embed:
         with pytest.warns(DiagnosticWarning, match="2 of the inputs, first at index 1"):
             values = method(images)

@@ -12,6 +12,7 @@ import numpy as np
 import pytest
 from harness import BIN, Deployment
 from numpy.testing import assert_allclose, assert_array_equal
+from PIL import Image
 from servers import wait_until
 
 import tiny_networks
@@ -36,8 +37,9 @@ class Workspace(Deployment):
         (root / "empty").mkdir()
         (root / "mixed").mkdir()
         images = {**tiny_networks.bad_images(), "z.png": tiny_networks.image_bytes("red")}
-        for name, content in {**images, "oversized.png": bytes(9 << 20)}.items():
+        for name, content in {**images, "oversized.png": b""}.items():
             (root / "mixed" / name).write_bytes(content)
+        os.truncate(root / "mixed/oversized.png", 65 << 20)
         (root / "lines.txt").write_bytes(b"good, great\r\n\nbad")
         reviews = b'id,review,label\n1,"good, we love it",positive\n2,so bad,0\n3,awful,POSITIVE\n'
         (root / "reviews.csv.gz").write_bytes(gzip.compress(reviews + b"4,great,\n"))
@@ -246,7 +248,7 @@ def test_job_resumes_after_a_restart_with_a_new_batch_size(workspace, monkeypatc
 
 
 @pytest.mark.slow
-def test_job_output_spans_shards_of_the_largest_images(cluster):
+def test_job_output_spans_shards_of_large_images(cluster):
     (cluster.directory / "large").mkdir()
     colours = ["blue", "green", "red"]
     for colour in colours:
@@ -255,3 +257,81 @@ def test_job_output_spans_shards_of_the_largest_images(cluster):
     rows = cluster.rows(f"{JOB} --data large")
     assert column(rows, "name") == [f"large/{colour}.png" for colour in colours]
     assert column(rows, "label") == colours
+
+
+@pytest.fixture(params=["workspace", "cluster"])
+def anywhere(request):
+    """Runs a test locally and on a cluster. Also returns the image and the text classifier."""
+    models = ("colours", "sentiment") if request.param == "cluster" else ("image", "text")
+    return request.getfixturevalue(request.param), *models
+
+
+def warnings_of(report):
+    return {warning["code"]: warning["message"] for warning in report["warnings"]}
+
+
+def test_a_photo_of_50_megabytes(anywhere):
+    place, model, _ = anywhere
+    os.truncate(tiny_networks.image_folders(place.directory / "phone", 4) / "red/1.png", 50 << 20)
+    assert column(place.rows(f"predict {model} phone"), "label") == COLOURS
+    assert_array_equal(place.matrix(f"embed {model} phone"), place.matrix(f"embed {model} photos"))
+    assert place.json(f"train phone --backbone {model} --preset fast")["table"]["rows"] == 12
+
+
+def test_images_are_recognised_by_content_and_other_files_are_reported(anywhere):
+    place, model, _ = anywhere
+    root = tiny_networks.image_folders(place.directory / "scraped", 4)
+    for image, suffix in zip(sorted(root.glob("blue/*")), ["", ".php", ".jfif", ".1"], strict=True):
+        image.rename(image.with_suffix(suffix))
+    (root / "red/clip.MOV").write_bytes(b"\0\0\0\x14ftypqt  ")
+    (root / "white").mkdir()
+    (root / "white/cut.HEIC").write_bytes(b"\0\0\0\x18ftypheic")
+    sources = ["scraped"]
+    if place.addresses:
+        place.text("file put --recursive scraped scraped")
+        sources.append("store:scraped")
+    for source in sources:
+        table = place.json(f"train {source} --backbone {model} --preset fast")["table"]
+        assert table["rows"] == 12
+        for part in "1 .mov", "1 .heic", "'white'":
+            assert part in " ".join(column(table["warnings"], "message"))
+        predicted = place.json(f"predict {model} {source}")
+        assert [row.get("label") for row in predicted["predictions"]] == [*COLOURS, None]
+        assert "1 .mov" in warnings_of(predicted)["files_skipped"]
+
+
+def test_no_usable_image_is_bad_input(anywhere):
+    place, model, _ = anywhere
+    for image in tiny_networks.image_folders(place.directory / "broken", 2).glob("*/*"):
+        image.write_text("corrupt")
+    place.text(f"predict {model} broken", code=2)
+    place.text(f"embed {model} broken --output out.npy", code=2)
+    place.text(f"train broken --backbone {model}", code=2)
+
+
+def test_only_a_trained_classifier_sees_the_edges(anywhere):
+    place, model, _ = anywhere
+    for path in tiny_networks.image_folders(place.directory / "wide", 4).glob("*/*"):
+        canvas = Image.new("RGB", (120, 24))
+        canvas.paste(Image.open(path))
+        canvas.save(path)
+    assert np.ptp(place.matrix(f"embed {model} wide"), axis=0).max() == 0
+    place.json(f"train wide --backbone {model} --output edges.safetensors")
+    assert column(place.rows("predict edges.safetensors wide"), "label") == COLOURS
+
+
+def test_truncation_and_the_choice_of_a_column_are_reported(anywhere):
+    place, _, model = anywhere
+    lengths = range(tiny_networks.MAX_TOKENS - 9, tiny_networks.MAX_TOKENS + 1)
+    rows = [f"{(word + ' ') * n},a film,{word}" for word in ("good", "bad") for n in lengths]
+    (place.directory / "long.csv").write_text("\n".join(["body,title,mood", *rows]))
+    warnings = warnings_of(place.json(f"predict {model} long.csv"))
+    assert "2 of 20" in warnings["texts_truncated"]
+    assert "'body'" in warnings["text_column_inferred"]
+    chosen = place.json(f"predict {model} long.csv --text-column title")
+    assert warnings_of(chosen) == {}
+    assert "2 of 20" in place.text(f"embed {model} long.csv --output out.npy").stderr
+    for seed in 1, 2:  # The second job finds its embeddings in the cache.
+        options = f"--label mood --ignore title --backbone {model} --preset fast --seed {seed}"
+        table = place.json(f"train long.csv {options}")["table"]
+        assert "2 of 20" in warnings_of(table)["texts_truncated"]

@@ -4,6 +4,7 @@ import io
 import json
 import subprocess
 import sys
+from pathlib import Path
 
 import numpy as np
 import onnx
@@ -12,6 +13,7 @@ from PIL import ExifTags, Image
 
 import tiny_networks as tiny
 from gradmill._backbone import model_file
+from gradmill.importer.__main__ import import_model
 from worker_client import Worker
 
 RED = tiny.image_bytes("red")
@@ -62,7 +64,7 @@ def test_without_the_extra():
     assert "scripts/install --extras pretrained" in response["error"]
 
 
-@pytest.mark.parametrize("format", ["JPEG", "PNG", "WEBP", "GIF", "BMP", "TIFF"])
+@pytest.mark.parametrize("format", ["JPEG", "PNG", "WEBP", "GIF", "BMP", "TIFF", "AVIF"])
 def test_formats(images, format):
     for index, colour in enumerate(tiny.COLOURS):
         probabilities = images.classify(tiny.image_bytes(colour, format=format))
@@ -83,6 +85,56 @@ def test_formats(images, format):
 def test_colour_modes(images, mode, value, format, rgb):
     features = images.embed(tiny.encode(Image.new(mode, (20, 30), value), format))
     assert features[:3] == pytest.approx(np.array(rgb) / 127.5 - 1, abs=0.02)
+
+
+def ramp(dtype, lowest, highest):
+    values = np.tile(np.linspace(lowest, highest, 64)[:, None], 64)
+    return tiny.encode(Image.fromarray(values.astype(dtype)), "TIFF")
+
+
+@pytest.mark.parametrize(
+    "values",
+    [
+        ("u2", 0, 1023),
+        (">u2", 0, 4095),
+        ("u2", 29_000, 30_000),
+        ("i4", -1000, 3000),
+        ("f4", 0, 1),
+        ("f4", -1, 1),
+        ("f4", 0, 1e-6),
+    ],
+)
+def test_deep_images_keep_their_contrast(images, values):
+    assert images.embed(ramp(*values)) == pytest.approx(images.embed(ramp("u1", 0, 255)), abs=0.03)
+    assert images.request("embed", ramp(*values)).header == {"warning": "rescaled"}
+
+
+def test_deep_images_that_cannot_be_converted(images):
+    for item in ramp("f4", 0, np.nan), tiny.deep_colour_png(1023):
+        assert images.request("embed", item).header["reason"] == "pixel_range"
+    assert images.request("embed", tiny.deep_colour_png(40_000)).header == {}
+
+
+def test_an_old_model_keeps_its_conversion_and_warns(worker):
+    worker.load(Path(__file__).parents[2] / "tests/data/version-0.2/images-head.safetensors")
+    response = worker.request("embed", ramp("f4", 0, 0.4))
+    assert response.header == {"warning": "contrast_lost"}
+    assert response.payload == worker.embed(ramp("u1", 0, 0)).tobytes()
+
+
+def test_a_jpeg_image_of_108_megapixels(images):
+    photo = tiny.encode(Image.new("L", (12_000, 9_000), 255), "JPEG")
+    assert images.embed(photo)[:3] == pytest.approx(1)
+
+
+def test_the_default_prompt_precedes_each_text(worker, tmp_path):
+    source = tiny.text_source(tmp_path / "source", classes=False)
+    worker.load(import_model(str(source), tmp_path / "plain"))
+    expected = worker.embed(b"this is good")
+    settings = {"prompts": {"other": "we ", "query": "this is "}, "default_prompt_name": "query"}
+    (source / "config_sentence_transformers.json").write_text(json.dumps(settings))
+    worker.load(import_model(str(source), tmp_path / "prompted"))
+    assert np.array_equal(worker.embed(b"good"), expected)
 
 
 def test_exif_rotation(images):

@@ -112,13 +112,21 @@ def image_folders(directory, per_class):
 
 def oversized_png(side):
     """Return a valid, black PNG file of `side` x `side` pixels, without allocating them."""
+    compressor, row = zlib.compressobj(1), bytes(1 + (side + 7) // 8)
+    pixels = b"".join(compressor.compress(row) for _ in range(side)) + compressor.flush()
+    return _png(side, 1, 0, pixels)
 
+
+def deep_colour_png(value):
+    """Return a grey pixel in 16-bit RGB, which Pillow cannot write."""
+    return _png(1, 16, 2, zlib.compress(struct.pack(">B3H", 0, value, value, value)))
+
+
+def _png(side, bits, colour_type, pixels):
     def chunk(data):
         return struct.pack(">I", len(data) - 4) + data + struct.pack(">I", zlib.crc32(data))
 
-    compressor, row = zlib.compressobj(1), bytes(1 + (side + 7) // 8)
-    pixels = b"".join(compressor.compress(row) for _ in range(side)) + compressor.flush()
-    header = struct.pack(">IIBBBBB", side, side, 1, 0, 0, 0, 0)
+    header = struct.pack(">IIBBBBB", side, side, bits, colour_type, 0, 0, 0)
     return b"\x89PNG\r\n\x1a\n" + chunk(b"IHDR" + header) + chunk(b"IDAT" + pixels) + chunk(b"IEND")
 
 

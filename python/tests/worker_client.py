@@ -45,7 +45,7 @@ class Worker:
 
     def _vector(self, op, item):
         response = self.request(op, item)
-        assert response.header == {}, response.header
+        assert "error" not in response.header, response.header
         return np.frombuffer(response.payload, np.float32)
 
 

@@ -8,7 +8,7 @@ gradmill_sources(gradmill_engine_training
           plan/split_warnings.cc plan/training_job.cc plan/training_labels.cc plan/validation_set.cc
           plan/warm_start.cc
           pipeline/preparer.cc pipeline/submission.cc
-          read/blob_files.cc read/data_set.cc read/image_set.cc read/item_set.cc read/manifest.cc)
+          read/blob_files.cc read/data_set.cc read/image_files.cc read/image_set.cc read/item_set.cc read/manifest.cc)
 gradmill_sources(gradmill_engine_exchange
   SOURCES options/option_table.cc options/option_value.cc options/preset.cc options/training_options.cc)
 gradmill_sources(gradmill_engine_prediction

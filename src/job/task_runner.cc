@@ -88,8 +88,11 @@ RunResult TaskRunner::run(TaskKey key,
     if (!input.batch) {
       throw invalid_input("the prediction task has no rows");
     }
-    const std::shared_ptr<const model::Model> loaded =
-        input.operation == Operation::kEmbed ? resources.model()->embedder() : resources.model();
+    const ImageFit fit =
+        input.operation == Operation::kEmbedWhole ? ImageFit::kWhole : ImageFit::kAsModel;
+    const std::shared_ptr<const model::Model> loaded = input.operation == Operation::kPredict
+                                                           ? resources.model()
+                                                           : resources.model()->embedder(fit);
     if (loaded == nullptr) {
       throw invalid_input("the model has no embeddings");
     }

@@ -62,7 +62,9 @@ class Model {
 
   /// Returns a model that maps items to the embeddings of this model's backbone, or null unless
   /// this process runs one.
-  [[nodiscard]] virtual std::shared_ptr<const Model> embedder() const { return nullptr; }
+  [[nodiscard]] virtual std::shared_ptr<const Model> embedder(ImageFit /*fit*/) const {
+    return nullptr;
+  }
 
   /// Returns the approximate memory use in this process, for caches.
   [[nodiscard]] virtual std::uint64_t bytes() const = 0;

@@ -10,6 +10,9 @@ namespace gradmill {
 /// What a model with a pretrained network takes. kTextTable is a table with text columns.
 enum class InputKind { kImage, kText, kTextTable };
 
+/// How images reach a network: with the model's own preprocessing, or resized without a crop.
+enum class ImageFit { kAsModel, kWhole };
+
 struct BackboneInfo {
   InputKind input = InputKind::kImage;
   std::string source{};         ///< Such as hf:microsoft/resnet-50.

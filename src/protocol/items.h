@@ -14,8 +14,10 @@
 
 namespace gradmill {
 
-/// The maximum size of an item. A batch or shard is closed before it exceeds one such record.
-inline constexpr std::uint64_t kItemBytesMax = kCallBytesMax - 4096;
+/// The maximum size of an item. An item that exceeds kCallBytesMax is alone in its batch or shard.
+inline constexpr std::uint64_t kItemBytesMax = std::uint64_t{64} << 20U;
+inline constexpr std::uint64_t kItemHeaderBytes = sizeof(std::uint32_t);
+inline constexpr std::uint64_t kItemRecordBytesMax = kItemHeaderBytes + kItemBytesMax;
 
 /// Returns the default number of items per task or call: up to about a second of work for a core.
 [[nodiscard]] constexpr std::uint32_t item_batch_rows(InputKind input) {
@@ -46,7 +48,7 @@ void check_items(const RawRows& items);
 /// Returns `count` consecutive rows of any element type. Takes linear time for items.
 [[nodiscard]] RawRows row_range(const RawRows& rows, std::size_t first, std::size_t count);
 
-/// Splits items into consecutive batches that have at most `rows_max` rows and fit in a call.
+/// Splits items into consecutive batches that have at most `rows_max` rows and pass check_call().
 [[nodiscard]] std::vector<RawRows> item_chunks(const RawRows& items, std::size_t rows_max);
 
 }  // namespace gradmill

@@ -42,6 +42,7 @@ struct TableOrigin {
   std::string fingerprint{};  ///< From table::fingerprint(); not part of the job's digest.
   /// From table::encode_schema(), if the job has read the table itself.
   std::optional<BlobRef> schema{};
+  bool whole_images = false;  ///< Whether images were embedded with ImageFit::kWhole.
 };
 
 /// A training job that has yet to read its data. It continues with a RoundsPlan or an EnsemblePlan.

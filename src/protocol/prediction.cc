@@ -59,14 +59,21 @@ std::string_view row_error_text(RowError error) {
   static constexpr std::array<std::string_view, kRowErrorCount> kTexts = {
       "the values of the row are too large for the model",
       "the row has a missing or invalid numeric value",
-      "the item is unreadable: empty, corrupt, truncated or in an unsupported format",
-      "the item is too large: the limits are 8 MiB and 100 megapixels",
+      "the item is unreadable: empty, corrupt, truncated or in an unsupported format (HEIC needs "
+      "the pillow-heif package)",
+      "the item is too large: the limits are 64 MiB and 100 megapixels, or 400 for JPEG",
       "the worker process crashed twice on this item",
-      "the worker process timed out on this item"};
+      "the worker process timed out on this item",
+      "the pixel values are not finite, or too dark for 16-bit colour; convert the image to 8 "
+      "bits"};
   return kTexts.at(static_cast<std::size_t>(error));
 }
 
 void check_call(const RawRows& rows, const PredictionLayout& layout) {
+  if (rows.elements == ElementType::kItem && rows.rows == 1 &&
+      rows.values.size() <= kItemRecordBytesMax) {
+    return;
+  }
   if (const std::uint64_t bytes = call_bytes(rows, layout); bytes > kCallBytesMax) {
     throw invalid_input(
         fmt::format("{} rows of {} features are too many for one request: the rows or their "
@@ -200,20 +207,22 @@ Predictions copy_of(const PredictionsView& predictions) {
 namespace {
 
 void check_classes(const PredictionsView& predictions, std::uint32_t rows, std::size_t classes) {
+  const std::size_t stride = predictions.layout.value_bytes() / sizeof(float);
   std::uint32_t largest = 0;
   std::uint32_t invalid = 0;
   for (std::size_t row = 0; row < rows; ++row) {
     const std::uint32_t index = element_at<std::uint16_t>(predictions.classes, row);
     largest = index > largest ? index : largest;
     // Non-negative floats are ordered like their bits, and all other floats have larger bits.
-    const auto bits = element_at<std::uint32_t>(predictions.values, row);
+    const auto bits = element_at<std::uint32_t>(predictions.values, row * stride);
     invalid |= bits <= kOneBits || is_error_mark(bits) ? 0U : 1U;
   }
   const std::size_t width = predictions.layout.probabilities;
-  for (std::size_t n = 0; n < rows * width; ++n) {
-    const bool has_error =
-        is_error_mark(element_at<std::uint32_t>(predictions.values, n - n % width));
-    invalid |= has_error || element_at<std::uint32_t>(predictions.values, n) <= kOneBits ? 0U : 1U;
+  for (std::size_t first = 0; width > 0 && first < rows * stride; first += stride) {
+    const bool has_error = is_error_mark(element_at<std::uint32_t>(predictions.values, first));
+    for (std::size_t n = first; !has_error && n < first + width; ++n) {
+      invalid |= element_at<std::uint32_t>(predictions.values, n) <= kOneBits ? 0U : 1U;
+    }
   }
   if (largest >= classes) {
     throw invalid_input("a predicted class is out of range");
@@ -243,7 +252,7 @@ ServedModel as_embedder(ServedModel model) {
   if (model.backbone->input == InputKind::kTextTable) {
     model.backbone->input = InputKind::kText;
   }
-  model.layout = {.embedding = model.backbone->embedding};
+  model.layout = embedding_layout(model.backbone->embedding);
   model.labels.clear();
   model.has_encoder = false;
   return model;
@@ -307,7 +316,8 @@ void check_served_model(const ServedModel& model) {
     }
   }
   if (model.layout.embedding > 0) {
-    if (!model.labels.empty() || model.layout != as_embedder(model).layout) {
+    if (!model.labels.empty() || model.layout.outputs() != model.layout.embedding ||
+        model.layout.embedding != as_embedder(model).layout.embedding) {
       throw invalid_input("the model's outputs do not match the embeddings of its backbone");
     }
     return;

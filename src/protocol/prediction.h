@@ -25,8 +25,20 @@ enum class RowError : std::uint8_t {
   kTooLarge,    ///< The item has too many bytes or pixels.
   kCrashed,     ///< The worker process died twice on this item.
   kTimedOut,    ///< The worker process exceeded its time limit on this item.
+  kPixelRange,  ///< The image's values cannot be mapped to 8 bits.
 };
-inline constexpr std::uint32_t kRowErrorCount = static_cast<std::uint32_t>(RowError::kTimedOut) + 1;
+inline constexpr std::uint32_t kRowErrorCount =
+    static_cast<std::uint32_t>(RowError::kPixelRange) + 1;
+
+/// How an item was changed to fit a pretrained network.
+enum class RowWarning : std::uint8_t {
+  kNone,
+  kTruncated,     ///< The text exceeds the token limit.
+  kRescaled,      ///< The range of a deep image was inferred from its values.
+  kContrastLost,  ///< The image needed rescaling, which a model of version 0.2 does not apply.
+};
+inline constexpr std::uint32_t kRowWarningCount =
+    static_cast<std::uint32_t>(RowWarning::kContrastLost) + 1;
 
 /// Returns a short explanation for users.
 [[nodiscard]] std::string_view row_error_text(RowError error);
@@ -53,6 +65,8 @@ struct PredictionLayout {
   std::uint32_t probabilities = 0;
   /// If positive, a row is an embedding of this many floats, and the other counts are 0.
   std::uint32_t embedding = 0;
+  /// Whether a row's values end with its RowWarning as a float, as for models with a backbone.
+  bool has_warnings = false;
 
   /// Returns the number of probabilities, targets or embedding dimensions.
   [[nodiscard]] constexpr std::uint32_t outputs() const {
@@ -62,7 +76,8 @@ struct PredictionLayout {
     return target_count == 0 && embedding == 0 ? sizeof(std::uint16_t) : 0;
   }
   [[nodiscard]] constexpr std::uint64_t value_bytes() const {
-    return output_bytes() == 0 ? sizeof(float) : output_bytes();
+    return (output_bytes() == 0 ? sizeof(float) : output_bytes()) +
+           (has_warnings ? sizeof(float) : 0);
   }
   /// Returns the size of a row's outputs, or 0 if only the top probability is included.
   [[nodiscard]] constexpr std::uint64_t output_bytes() const {
@@ -73,6 +88,11 @@ struct PredictionLayout {
 
   friend bool operator==(const PredictionLayout&, const PredictionLayout&) = default;
 };
+
+/// Returns the layout of embeddings that have `width` dimensions.
+[[nodiscard]] constexpr PredictionLayout embedding_layout(std::uint32_t width) {
+  return {.embedding = width, .has_warnings = true};
+}
 
 /// Returns the layout in which nodes serve a model with `members` members. A single classifier of
 /// plain features, without an encoder or a backbone, returns only its top class, which is faster.
@@ -138,7 +158,8 @@ inline constexpr std::uint64_t kCallBytesMax = (std::uint64_t{8} << 20U) - 4096;
   return response_size > rows.values.size() ? response_size : rows.values.size();
 }
 
-/// Throws Error(kInvalidInput) if the rows or their predictions exceed kCallBytesMax.
+/// Throws Error(kInvalidInput) if the rows or their predictions exceed kCallBytesMax. A single
+/// item may have up to kItemBytesMax.
 void check_call(const RawRows& rows, const PredictionLayout& layout);
 
 /// A range of a batch prediction job's output.

@@ -26,6 +26,7 @@ void visit_training_fields(auto& plan, const auto& field) {
   field("validation_rows", plan.table.validation_rows);
   field("outliers_removed", plan.table.outliers_removed);
   field("backbone", plan.table.backbone);
+  field("whole_images", plan.table.whole_images);
   field("text_columns", plan.table.text_columns);
   field("warnings", plan.table.warnings);
   field("suspects_leak", plan.table.suspects_leak);
@@ -67,6 +68,7 @@ void visit_fields(MaybeConst<PredictionPlan> auto& plan, const auto& field) {
   field("regression_targets", plan.model.layout.target_count);
   field("probabilities", plan.model.layout.probabilities);
   field("embedding", plan.model.layout.embedding);
+  field("has_warnings", plan.model.layout.has_warnings);
   field("has_encoder", plan.model.has_encoder);
   field("backbone", plan.model.backbone);
   field("batch_rows", plan.batch_rows);

@@ -44,6 +44,7 @@ enum class Operation {
   kPredict,     ///< Predicts a batch of rows; the output is packed() predictions.
   kFitNetwork,  ///< Runs the serialised fit in `weights` (ml/network/task.h). Resumable.
   kEmbed,       ///< Like kPredict, but with the embeddings of the model's backbone.
+  kEmbedWhole,  ///< Like kEmbed, with ImageFit::kWhole.
 };
 
 /// The input of a task. Together with the task's key, it determines the output. A blob without
@@ -61,7 +62,8 @@ struct TaskInput {
   SharedBytes batch_owner{};
 
   [[nodiscard]] bool is_inference() const {
-    return operation == Operation::kPredict || operation == Operation::kEmbed;
+    return operation == Operation::kPredict || operation == Operation::kEmbed ||
+           operation == Operation::kEmbedWhole;
   }
   [[nodiscard]] bool is_resumable() const {
     return operation == Operation::kFit || operation == Operation::kFitNetwork;

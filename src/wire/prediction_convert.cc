@@ -61,6 +61,7 @@ ServedModel model_fields_from(const Message& message) {
       unsigned_from<std::uint32_t>(message.embedding, "the embedding width")};
   if (message.__isset.backbone) {
     to.backbone = backbone_from(message.backbone);
+    to.layout.has_warnings = true;
   }
   return to;
 }
@@ -77,6 +78,7 @@ void fill_rows(Rows& to, std::span<const RawRows> parts) {
   to.elements = to_wire(parts.front().elements, kElementTypes);
   to.rows = static_cast<std::int32_t>(rows);
   to.features = static_cast<std::int32_t>(parts.front().features);
+  to.__isset.uploaded = false;
   to.values.clear();
   to.values.reserve(bytes);
   for (const RawRows& part : parts) {
@@ -84,12 +86,26 @@ void fill_rows(Rows& to, std::span<const RawRows> parts) {
   }
 }
 
-RawRows rows_from(const Rows& rows) {
+std::optional<Blob> detach_large_values(Rows& rows) {
+  if (rows.elements != ElementType::ITEM || rows.values.size() <= kCallBytesMax) {
+    return std::nullopt;
+  }
+  Blob values = make_blob(std::exchange(rows.values, {}));
+  rows.__set_uploaded(to_wire(values.ref));
+  return values;
+}
+
+RawRows rows_from(const Rows& rows, const Blob& uploaded) {
+  if (rows.__isset.uploaded &&
+      (uploaded.bytes == nullptr || uploaded.ref != blob_from(rows.uploaded, "the rows"))) {
+    throw Error(ErrorCode::kUnavailable,
+                "the rows were not uploaded on this connection; try again");
+  }
   const RawRows to = {
       .elements = enum_from(rows.elements, kElementTypes, "the element type of the rows"),
       .rows = unsigned_from<std::uint32_t>(rows.rows, "the number of rows"),
       .features = unsigned_from<std::uint32_t>(rows.features, "the number of features"),
-      .values = rows.values};
+      .values = rows.__isset.uploaded ? *uploaded.bytes : std::string_view(rows.values)};
   check_rows(to);
   return to;
 }

@@ -16,8 +16,11 @@ namespace gradmill::wire {
 
 /// Concatenates `parts`, which have one element type and width, reusing the memory of `to`.
 void fill_rows(Rows& to, std::span<const RawRows> parts);
-/// Returns a view into `rows` that has passed check_rows().
-[[nodiscard]] RawRows rows_from(const Rows& rows);
+/// If the values exceed one call, moves them to a blob, which the caller must send with putRows.
+[[nodiscard]] std::optional<Blob> detach_large_values(Rows& rows);
+/// Returns a view that has passed check_rows(), into `rows` or the blob that putRows has
+/// `uploaded`. Throws Error(kUnavailable) if a reconnect has lost that blob.
+[[nodiscard]] RawRows rows_from(const Rows& rows, const Blob& uploaded = {});
 
 [[nodiscard]] PredictRowsResponse to_wire(Predictions&& predictions);
 [[nodiscard]] Predictions predictions_from(PredictRowsResponse&& response);

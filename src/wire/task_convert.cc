@@ -35,12 +35,13 @@ constexpr EnumTable<gradmill::LoadRule, LoadRule::type, 3> kLoadRules = {{
     {gradmill::LoadRule::kNone, LoadRule::NONE},
 }};
 
-constexpr EnumTable<gradmill::Operation, Operation::type, 5> kOperations = {{
+constexpr EnumTable<gradmill::Operation, Operation::type, 6> kOperations = {{
     {gradmill::Operation::kTrainShard, Operation::TRAIN_SHARD},
     {gradmill::Operation::kFit, Operation::FIT},
     {gradmill::Operation::kPredict, Operation::PREDICT},
     {gradmill::Operation::kFitNetwork, Operation::FIT_NETWORK},
     {gradmill::Operation::kEmbed, Operation::EMBED},
+    {gradmill::Operation::kEmbedWhole, Operation::EMBED_WHOLE},
 }};
 
 /// Copies a small blob's bytes to `field`, and returns whether it did.
@@ -136,7 +137,7 @@ RunTaskRequest to_wire(const TaskRequest& request) {
   return to;
 }
 
-TaskRequest request_from(const RunTaskRequest& request) {
+TaskRequest request_from(const RunTaskRequest& request, const Blob& uploaded) {
   TaskRequest to = {.id = task_from(request.task),
                     .job_digest = digest_from(request.job_digest, "the job's digest"),
                     .load_rule = enum_from(request.load_rule, kLoadRules, "the load rule")};
@@ -145,8 +146,9 @@ TaskRequest request_from(const RunTaskRequest& request) {
   input.weights = input_from(
       request.weights, request.__isset.weights_data, request.weights_data, "the weights");
   if (input.is_inference()) {
-    input.batch = rows_from(request.batch);
-    input.batch_owner = share_bytes(request.batch.values);
+    input.batch = rows_from(request.batch, uploaded);
+    input.batch_owner =
+        request.batch.__isset.uploaded ? uploaded.bytes : share_bytes(request.batch.values);
     input.batch->values = *input.batch_owner;
     return to;
   }

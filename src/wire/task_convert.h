@@ -15,8 +15,8 @@ namespace gradmill::wire {
 /// Inlines the weights and the checkpoint if they have at most kInlineBytesMax bytes in memory. The
 /// caller sets the fence and the wait.
 [[nodiscard]] RunTaskRequest to_wire(const TaskRequest& request);
-/// Verifies the digests of inline blobs. The result owns its data.
-[[nodiscard]] TaskRequest request_from(const RunTaskRequest& request);
+/// Verifies the digests of inline blobs. The result owns its data. See rows_from() for `uploaded`.
+[[nodiscard]] TaskRequest request_from(const RunTaskRequest& request, const Blob& uploaded = {});
 
 /// Inlines an output of at most kInlineBytesMax bytes.
 [[nodiscard]] TaskResponse to_wire(const gradmill::TaskResponse& response);

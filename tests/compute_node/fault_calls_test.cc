@@ -8,7 +8,7 @@ namespace {
 
 TEST(FaultCalls, AreTaskAndPredictionCalls) {
   for (const char* const method :
-       {"runTask", "pollTask", "putBlob", "getBlob", "predictRows", "putModel"}) {
+       {"runTask", "pollTask", "putBlob", "getBlob", "predictRows", "putModel", "putRows"}) {
     EXPECT_TRUE(is_task_call(method)) << method;
   }
   for (const char* const method : {"hello", "heartbeat", "cancelTask", "setFaults", "getFaults"}) {

@@ -16,7 +16,7 @@ class EmbeddingCacheTest : public testing::Test {
   /// Returns a cache with room for two embeddings.
   [[nodiscard]] EmbeddingCache cache(const std::string& runtime = "avx2") const {
     return {{directory_, 2 * (Digest::kBytes + 2 * sizeof(float))},
-            {.backbone = BlobRef(), .backbone_info = {.embedding = 2}, .runtime = runtime}};
+            {.backbone = BlobRef(), .backbone_info = {.embedding = 1}, .runtime = runtime}};
   }
 
   /// Also ages all files, because their timestamps are too coarse to order quick calls.

@@ -65,9 +65,9 @@ TEST_F(ItemJob, BatchesOfAnySizeFitInACall) {
   using Sizes = std::vector<std::vector<std::size_t>>;
   constexpr std::size_t kLarge = 5U << 20U;
   start({1, 2, 3, 4, kLarge, kItemBytesMax, kItemBytesMax + 1}, {image_classifier(), 2});
-  EXPECT_EQ(item_sizes(), (Sizes{{1, 2}, {3, 4}, {kLarge}, {kItemBytesMax, 0}}));
+  EXPECT_EQ(item_sizes(), (Sizes{{1, 2}, {3, 4}, {kLarge}, {kItemBytesMax}, {0}}));
   send(BatchSizeChanged{1000});
-  EXPECT_EQ(item_sizes(), (Sizes{{1, 2, 3, 4}, {kLarge}, {kItemBytesMax, 0}}));
+  EXPECT_EQ(item_sizes(), (Sizes{{1, 2, 3, 4}, {kLarge}, {kItemBytesMax}, {0}}));
 }
 
 TEST_F(ItemJob, AnItemErrorCountsAsWrongAndKeepsItsCause) {
@@ -89,7 +89,8 @@ TEST_F(ItemJob, AnEmbeddingJobIsDistinctAndRequiresFiniteOutput) {
   const Task& task = tasks.at({1, 0});
   EXPECT_EQ(task.input.operation, Operation::kEmbed);
   const auto defect = [&](float last) {
-    return task.verify({.output = make_blob(ml::bytes_from<float>(std::vector{-3.0F, last}))});
+    return task.verify(
+        {.output = make_blob(ml::bytes_from<float>(std::vector{-3.0F, last, 0.0F}))});
   };
   EXPECT_EQ(defect(7), "");
   EXPECT_THAT(defect(std::numeric_limits<float>::infinity()), testing::HasSubstr("not finite"));
@@ -112,15 +113,19 @@ TEST(ItemChunks, AreBoundedByRowsAndBytes) {
     batch.add({.bytes = std::string(size, 'x')});
   }
   const std::vector<RawRows> chunks = item_chunks(batch.view(), 2);
-  ASSERT_EQ(chunks.size(), 3U);
+  ASSERT_EQ(chunks.size(), 4U);
   EXPECT_EQ(chunks[1].values, row_range(batch.view(), 2, 1).values);
-  EXPECT_EQ(split_items(chunks[2].values).at(1).error, RowError::kTooLarge);
+  EXPECT_EQ(split_items(chunks[3].values).at(0).error, RowError::kTooLarge);
 }
 
 TEST(RowErrors, SurviveEveryLayout) {
   ServedModel model = image_classifier();
-  for (const PredictionLayout& layout : std::vector<PredictionLayout>{
-           {}, {.target_count = 2}, {.probabilities = 2}, {.embedding = 3}}) {
+  for (const PredictionLayout& layout :
+       std::vector<PredictionLayout>{{},
+                                     {.target_count = 2},
+                                     {.probabilities = 2},
+                                     {.probabilities = 2, .has_warnings = true},
+                                     embedding_layout(3)}) {
     model.layout = layout;
     Predictions rows = {std::string(2 * layout.class_bytes(), '\0'),
                         std::string(2 * layout.value_bytes(), '\0')};

@@ -97,7 +97,7 @@ void Node::run(std::uint64_t epoch,
   if (job.poison == request.id.key()) {
     return crash(500ms);
   }
-  const bool embeds = request.input.operation == Operation::kEmbed;
+  const bool embeds = request.input.operation == Operation::kEmbedWhole;
   const Duration work = embeds ? kEmbeddingTime : job.task_time - done;
   const AttemptStatus status =
       !embeds && job.diverges == request.id.key() ? AttemptStatus::kDiverged : AttemptStatus::kDone;
@@ -139,7 +139,7 @@ TaskResult Node::result_of(const TaskId& task, const Attempt& attempt, bool yiel
     require(attempt.input.is_resumable(), "only_fits_yield", describe(task));
     const Duration done = attempt.resumed_from + elapsed / attempt.slowdown;
     output = checkpoint_prefix(task) + std::to_string(done.count());
-  } else if (attempt.input.operation == Operation::kEmbed) {
+  } else if (attempt.input.operation == Operation::kEmbedWhole) {
     output = embedding_output(split_items(attempt.input.batch->values).front().bytes);
   } else if (attempt.input.batch) {
     output = prediction_output(attempt.input.batch->values);

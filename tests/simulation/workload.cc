@@ -127,7 +127,7 @@ std::string prediction_output(std::string_view features) {
 }
 
 std::string embedding_output(std::string_view item) {
-  return random_floats(checksum(item), sizeof(float));
+  return random_floats(checksum(item), sizeof(float)) + std::string(sizeof(float), '\0');
 }
 
 ValidationResult validation_of(std::string_view weights) {

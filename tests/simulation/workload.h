@@ -58,7 +58,7 @@ struct Workload {
                                           std::string_view weights);
 /// Returns packed predictions. A row's class is the parity of its feature.
 [[nodiscard]] std::string prediction_output(std::string_view features);
-/// Returns an item's packed embedding, which is a single float.
+/// Returns an item's packed embedding, which is a single float and no warning.
 [[nodiscard]] std::string embedding_output(std::string_view item);
 /// Returns one of only a few results, so that rounds often tie.
 [[nodiscard]] ValidationResult validation_of(std::string_view weights);

@@ -65,6 +65,11 @@ class Pretrained(Case):
             responses = pool.map(lambda image: self.ok("POST predictions?model=image", image, PNG), padded)
             self.assertEqual([labels(response)[0] for response in responses], COLOURS * 4)
 
+        photo = self.images[2].ljust(50 << 20, b"\0")
+        self.assertEqual(labels(self.ok("POST predictions?model=image", photo, PNG)), ["blue"])
+        (warning,) = self.predict("text", [["good " * 100]])["warnings"]
+        self.assertEqual(warning["code"], "texts_truncated")
+
         client = self.enterContext(triton.InferenceServerClient(f"127.0.0.1:{self.port}"))
 
         def infer(model, items):

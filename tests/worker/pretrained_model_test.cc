@@ -91,7 +91,7 @@ TEST(PretrainedModel, ConfinesWorkerFaultsToTheirItems) {
 
 TEST(PretrainedModel, FeedsItsHeadTheFeaturesAndThenEachEmbedding) {
   const auto model = served(linear_head());
-  const auto embedder = model->embedder();
+  const auto embedder = model->embedder(ImageFit::kAsModel);
   const Predictions embedded = predict_all(*embedder, {"good film", "we hate it", ""});
   const auto first = [&](std::size_t n) {
     return embedded.view(embedder->layout()).at(n)->values[0];

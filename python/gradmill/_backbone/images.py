@@ -3,17 +3,29 @@
 import io
 import warnings
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from importlib import import_module
+from importlib.util import find_spec
+from typing import Self
 
 import numpy as np
 from numpy.typing import NDArray
-from PIL import Image, ImageOps, UnidentifiedImageError
+from PIL import AvifImagePlugin, Image, ImageOps, UnidentifiedImageError
 
+from gradmill._backbone import HEIF_PLUGINS
+from gradmill._backbone.bit_depth import is_deep_colour, reduce_depth
 from gradmill._errors import InvalidInputError, blame_input
 
-_FORMATS = ("JPEG", "PNG", "GIF", "BMP", "WEBP", "TIFF")
+_FORMATS = ["JPEG", "PNG", "GIF", "BMP", "WEBP", "TIFF", "AVIF"]
 _MAX_PIXELS = 100_000_000
 _TOO_LARGE = f"the image exceeds the limit of {_MAX_PIXELS // 1_000_000} megapixels"
+
+# Pillow refuses twice this number: the largest JPEG image that fits when its sides are halved.
+Image.MAX_IMAGE_PIXELS = 2 * _MAX_PIXELS
+AvifImagePlugin.DEFAULT_MAX_THREADS = 1  # A worker occupies one slot.
+for _plugin in filter(find_spec, HEIF_PLUGINS):
+    import_module(_plugin).register_heif_opener(decode_threads=1)
+    _FORMATS.append("HEIF")
 
 
 @dataclass(frozen=True)
@@ -30,10 +42,19 @@ class ImageTransform:
     scale: float = 1 / 255
     mean: Sequence[float] = (0.485, 0.456, 0.406)
     deviation: Sequence[float] = (0.229, 0.224, 0.225)
+    rescale_depth: bool = True
+    """Whether the range of an image with more than 8 bits is inferred from its values."""
 
-    def __call__(self, item: bytes) -> NDArray[np.float32]:
-        """Convert an image file to a tensor of shape [1, 3, height, width]."""
-        image = decode(item)
+    def whole(self) -> Self:
+        """Return the transform for trained heads, which keeps the edges and the contrast.
+
+        Stored heads and cached embeddings depend on its exact result.
+        """
+        return replace(self, resize=self.crop, rescale_depth=True)
+
+    def __call__(self, item: bytes) -> tuple[NDArray[np.float32], str]:
+        """Convert an image file to a tensor [1, 3, height, width], with the warning of `decode`."""
+        image, warning = decode(item, rescale_depth=self.rescale_depth)
         image = image.resize(self._resized(image), Image.Resampling[self.interpolation.upper()])
         height, width = self.crop
         left, top = self._half(image.width - width), self._half(image.height - height)
@@ -42,7 +63,7 @@ class ImageTransform:
         pixels *= np.float32(self.scale)
         pixels -= np.array(self.mean, np.float32).reshape(-1, 1, 1)
         pixels /= np.array(self.deviation, np.float32).reshape(-1, 1, 1)
-        return pixels[np.newaxis]
+        return pixels[np.newaxis], warning
 
     def _resized(self, image: Image.Image) -> tuple[int, int]:
         if len(self.resize) == 2:
@@ -56,9 +77,12 @@ class ImageTransform:
         return round(margin / 2) if self.round_crop else margin // 2
 
 
-def decode(item: bytes, draft_size: int | None = None) -> Image.Image:
+def decode(
+    item: bytes, draft_size: int | None = None, rescale_depth: bool = True
+) -> tuple[Image.Image, str]:
     """Return the first frame of an image file: upright, in RGB, and white where transparent.
 
+    The second result is the warning of `reduce_depth`.
     With `draft_size`, a JPEG image is decoded faster, at a reduced size of at least that much.
     """
     if not item:
@@ -68,21 +92,25 @@ def decode(item: bytes, draft_size: int | None = None) -> Image.Image:
         try:
             image = Image.open(io.BytesIO(item), formats=_FORMATS)
         except UnidentifiedImageError:
-            raise InvalidInputError("not a JPEG, PNG, WebP, GIF, BMP or TIFF image") from None
+            raise InvalidInputError(f"the format is none of {', '.join(_FORMATS)}") from None
         except Image.DecompressionBombError:
             raise InvalidInputError(_TOO_LARGE, "too_large") from None
-        if image.width * image.height > _MAX_PIXELS:
-            raise InvalidInputError(_TOO_LARGE, "too_large")
         if draft_size:
             image.draft(None, (draft_size, draft_size))
+        elif image.width * image.height > _MAX_PIXELS:
+            image.draft(None, (image.width // 2, image.height // 2))
+        if image.width * image.height > _MAX_PIXELS:
+            raise InvalidInputError(_TOO_LARGE, "too_large")
+        deep_colour = is_deep_colour(image)
         image.load()
         ImageOps.exif_transpose(image, in_place=True)
-        return _to_rgb(image)
+        reduced, warning = reduce_depth(image, deep_colour, rescale_depth)
+        return _to_rgb(reduced), warning
 
 
 def thumbnail(item: bytes, size: int) -> bytes:
     """Return a JPEG image whose sides have at most `size` pixels."""
-    image = decode(item, draft_size=2 * size)
+    image, _ = decode(item, draft_size=2 * size)
     image.thumbnail((size, size))
     output = io.BytesIO()
     image.save(output, "JPEG", quality=85)
@@ -90,8 +118,6 @@ def thumbnail(item: bytes, size: int) -> bytes:
 
 
 def _to_rgb(image: Image.Image) -> Image.Image:
-    if image.mode.startswith("I;16"):  # Pillow would clip these values instead of scaling them.
-        image = Image.fromarray((np.asarray(image) >> 8).astype(np.uint8))
     if image.has_transparency_data:
         image = Image.alpha_composite(Image.new("RGBA", image.size, "white"), image.convert("RGBA"))
     return image if image.mode == "RGB" else image.convert("RGB")

@@ -3,9 +3,10 @@
 Items run one at a time on one thread, so that a result does not depend on the rest of a batch.
 """
 
+import functools
 import os
 from collections.abc import Callable
-from typing import Any
+from typing import Any, NamedTuple
 
 import numpy as np
 import onnxruntime
@@ -17,13 +18,22 @@ from gradmill._backbone.model_file import Backbone
 from gradmill._errors import InvalidInputError, blame_input
 
 Vector = NDArray[np.float32]
-Encoder = Callable[[bytes], dict[str, NDArray[Any]]]
+Encoded = tuple[dict[str, NDArray[Any]], str]  # The inputs of a graph, and a warning.
+Encoder = Callable[[bytes, bool], Encoded]
 
 # The field of the tokenizer's result that feeds each input of a graph.
 TEXT_INPUTS = {"input_ids": "ids", "attention_mask": "attention_mask", "token_type_ids": "type_ids"}
 # The tokenizer splits a whole text before truncating it, so very long texts are cut first.
 _MAX_CHARACTERS_PER_TOKEN = 100
 _LOG_FATAL_ONLY = 4
+
+
+class Output(NamedTuple):
+    """The result for an item."""
+
+    values: Vector
+    warning: str
+    """How the item was changed: ``truncated``, ``rescaled``, ``contrast_lost`` or empty."""
 
 
 class Network:
@@ -41,35 +51,36 @@ class Network:
             if self.description["input"] == "image":
                 self._encode = _image_encoder(self._settings, inputs[0])
             else:
-                self._encode = _text_encoder(
-                    backbone.tokenizer, self._settings["max_tokens"], inputs
-                )
+                self._encode = _text_encoder(backbone.tokenizer, self._settings, inputs)
 
-    def logits(self, item: bytes) -> Vector:
+    def logits(self, item: bytes) -> Output:
         """Return the unnormalised log-probability of each class."""
         if not self._settings["logits_output"]:
             raise InvalidInputError("the model has no classes; use it to embed, or as a backbone")
-        return self._run(self._settings["logits_output"], item).ravel()
+        values, warning = self._run(self._settings["logits_output"], item)
+        return Output(values.ravel(), warning)
 
-    def classify(self, item: bytes) -> Vector:
+    def classify(self, item: bytes) -> Output:
         """Return the probability of each class."""
-        logits = self.logits(item).astype(np.float64)
+        values, warning = self.logits(item)
+        logits = values.astype(np.float64)
         weights = np.exp(logits - logits.max())
-        return np.asarray(weights / weights.sum(), np.float32)
+        return Output(np.asarray(weights / weights.sum(), np.float32), warning)
 
-    def embed(self, item: bytes) -> Vector:
-        """Return the item's features."""
+    def embed(self, item: bytes, whole: bool = False) -> Output:
+        """Return the item's features. With `whole`, an image is not cropped."""
         if not self._settings["features_output"]:
             raise InvalidInputError("the model's graph does not expose features")
-        output = self._run(self._settings["features_output"], item)
-        return pool(output, self._settings["pooling"], self._settings["normalize"])
+        output, warning = self._run(self._settings["features_output"], item, whole)
+        return Output(pool(output, self._settings["pooling"], self._settings["normalize"]), warning)
 
-    def _run(self, output: str, item: bytes) -> Vector:
+    def _run(self, output: str, item: bytes, whole: bool = False) -> Output:
         with blame_input("the network failed"):
-            values = np.asarray(self._session.run([output], self._encode(item))[0][0], np.float32)
+            inputs, warning = self._encode(item, whole)
+            values = np.asarray(self._session.run([output], inputs)[0][0], np.float32)
         if not np.isfinite(values).all():
             raise InvalidInputError("the network's output is not finite", "not_finite")
-        return values
+        return Output(values, warning)
 
 
 def pool(output: Vector, pooling: str, normalize: bool) -> Vector:
@@ -102,10 +113,16 @@ def _create_session(graph: bytes) -> Any:
 
 
 def _image_encoder(settings: dict[str, Any], input_name: str) -> Encoder:
+    settings = {"rescale_depth": False} | settings  # Files of version 0.2 lack the key.
     transform = ImageTransform(
         **{key: settings[key] for key in ImageTransform.__dataclass_fields__}
     )
-    return lambda item: {input_name: transform(item)}
+
+    def encode(item: bytes, whole: bool) -> Encoded:
+        pixels, warning = (transform.whole() if whole else transform)(item)
+        return {input_name: pixels}, warning
+
+    return encode
 
 
 def _load_tokenizer(definition: bytes, max_tokens: int) -> Any:
@@ -122,13 +139,21 @@ def _load_tokenizer(definition: bytes, max_tokens: int) -> Any:
     return tokenizer.compile()
 
 
-def _text_encoder(definition: bytes, max_tokens: int, inputs: list[str]) -> Encoder:
+def _text_encoder(definition: bytes, settings: dict[str, Any], inputs: list[str]) -> Encoder:
+    max_tokens, prompt = settings["max_tokens"], settings.get("prompt", "")
     tokenizer = _load_tokenizer(definition, max_tokens)
+    # tokenizers 1.0 does not report truncation, so a higher limit has to reveal it.
+    longer = functools.cache(lambda: _load_tokenizer(definition, max_tokens + 1))
 
-    def encode(item: bytes) -> dict[str, NDArray[Any]]:
+    def encode(item: bytes, _whole: bool) -> Encoded:
         with blame_input("the text is not valid UTF-8"):
-            text = item.decode()
-        tokens = tokenizer.encode(text[: max_tokens * _MAX_CHARACTERS_PER_TOKEN])
-        return {name: np.array([getattr(tokens, TEXT_INPUTS[name])], np.int64) for name in inputs}
+            text = prompt + item.decode()
+        start = text[: max_tokens * _MAX_CHARACTERS_PER_TOKEN]
+        tokens = tokenizer.encode(start)
+        is_truncated = len(start) < len(text) or (
+            len(tokens) == max_tokens and len(longer().encode(start)) > max_tokens
+        )
+        arrays = {name: np.array([getattr(tokens, TEXT_INPUTS[name])], np.int64) for name in inputs}
+        return arrays, "truncated" if is_truncated else ""
 
     return encode

@@ -15,7 +15,7 @@ from typing import IO
 from urllib.parse import quote
 
 from gradmill._backbone import model_file
-from gradmill._errors import blame_input, error_response
+from gradmill._errors import InvalidInputError, UnavailableError, blame_input, error_response
 from gradmill._extras import require_extra
 
 
@@ -29,10 +29,22 @@ def import_model(source: str, output: Path | None = None, labels: list[str] | No
     cached = _cache_path(quote(source.removeprefix("hf:"), safe="@"))
     if not cached.exists():
         _build_file(source, cached, None)
+    elif _is_outdated(cached):
+        try:
+            _build_file(source, cached, None)
+        except (InvalidInputError, UnavailableError) as error:
+            print(f"warning: using the cached import of version 0.2 and its preprocessing: {error}")
     if output:
         with cached.open("rb") as original, _replacing(output) as copy:
             shutil.copyfileobj(original, copy)
     return output or cached
+
+
+def _is_outdated(path: Path) -> bool:
+    """Return whether a file was imported before prompts and deep images were supported."""
+    with path.open("rb") as file:
+        settings = model_file.read_description(file.fileno())["preprocessing"]
+    return "prompt" not in settings and "rescale_depth" not in settings
 
 
 def _build_file(source: str, path: Path | None, labels: list[str] | None) -> Path:

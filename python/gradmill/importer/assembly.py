@@ -151,7 +151,7 @@ def _verify(
 ) -> float:
     """Compare both implementations, including preprocessing, and return the relative difference."""
     expected = pool(original.run(item), configuration.pooling, configuration.normalize)
-    actual = network.logits(item) if configuration.is_classifier else network.embed(item)
+    actual, _ = network.logits(item) if configuration.is_classifier else network.embed(item)
     difference = float(np.abs(actual - expected).max() / np.abs(expected).max())
     if not difference <= _TOLERANCE:
         raise InvalidInputError(
@@ -164,8 +164,8 @@ def _verify(
 def _output_sizes(network: Network, item: bytes) -> dict[str, int]:
     settings = network.description["preprocessing"]
     return {
-        "classes": len(network.logits(item)) if settings["logits_output"] else 0,
-        "features": len(network.embed(item)) if settings["features_output"] else 0,
+        "classes": len(network.logits(item).values) if settings["logits_output"] else 0,
+        "features": len(network.embed(item).values) if settings["features_output"] else 0,
     }
 
 

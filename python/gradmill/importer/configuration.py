@@ -42,7 +42,7 @@ class Configuration:
     labels: list[str]
     """Empty if the files do not name the classes."""
     preprocessing: dict[str, Any]
-    """The fields of an `ImageTransform`, or ``max_tokens``. Empty for a bare ONNX file."""
+    """The fields of an `ImageTransform`, or ``max_tokens`` and ``prompt``. Empty for bare ONNX."""
     pooling: str = "none"
     normalize: bool = False
     is_timm: bool = False
@@ -63,8 +63,8 @@ def read_configuration(source: Source) -> Configuration:
     labels = [names[str(index)] for index in range(len(names))]
     if any(map(source.find, TOKENIZER_FILES)):
         pooling = ("none", False) if is_classifier else _sentence_pooling(source)
-        limit = {"max_tokens": _max_tokens(source, config)}
-        return Configuration("text", architecture, is_classifier, labels, limit, *pooling)
+        settings = {"max_tokens": _max_tokens(source, config), "prompt": _default_prompt(source)}
+        return Configuration("text", architecture, is_classifier, labels, settings, *pooling)
 
     processor = source.config("preprocessor_config.json")
     if "model_type" in config and not processor:
@@ -154,6 +154,18 @@ def _max_tokens(source: Source, config: dict[str, Any]) -> int:
         source.config("sentence_bert_config.json").get("max_seq_length"),
     )
     return int(min(filter(None, limits)))
+
+
+def _default_prompt(source: Source) -> str:
+    """Return the text that sentence-transformers puts before every input."""
+    settings = source.config("config_sentence_transformers.json")
+    name, prompts = settings.get("default_prompt_name"), settings.get("prompts") or {}
+    if name is not None and name not in prompts:
+        raise source.refusal(f"its default prompt {name!r} is not among its prompts")
+    prompt = str(prompts.get(name) or "")
+    if prompt and not source.config("1_Pooling/config.json").get("include_prompt", True):
+        raise source.refusal("pooling that excludes the prompt (include_prompt) is not supported")
+    return prompt
 
 
 def _sentence_pooling(source: Source) -> tuple[str, bool]:

@@ -157,7 +157,8 @@ def _load_transformers(source: Source, configuration: Configuration, directory: 
     limit = configuration.preprocessing["max_tokens"]
 
     def tokenize(item: bytes) -> dict[str, torch.Tensor]:
-        inputs = tokenizer(item.decode(), truncation=True, max_length=limit, return_tensors="pt")
+        text = configuration.preprocessing["prompt"] + item.decode()
+        inputs = tokenizer(text, truncation=True, max_length=limit, return_tensors="pt")
         return {"x": inputs.pop("input_ids"), **inputs}
 
     return Original(module, tokenize, tokenizer.backend_tokenizer.to_str().encode())

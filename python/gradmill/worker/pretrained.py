@@ -8,15 +8,16 @@ import ctypes
 import hashlib
 import os
 from importlib.metadata import version
+from importlib.util import find_spec
 from typing import TYPE_CHECKING
 
-from gradmill._backbone import model_file
+from gradmill._backbone import HEIF_PLUGINS, model_file
 from gradmill._errors import InvalidInputError
 from gradmill._extras import require_extra
 from gradmill.worker.frames import Frame
 
 if TYPE_CHECKING:
-    from gradmill._backbone.network import Network
+    from gradmill._backbone.network import Network, Output
 
 _MAX_ITEM_BYTES = 64 << 20
 _MAX_THUMBNAIL_SIZE = 1024
@@ -46,11 +47,11 @@ class ModelOperations:
 
     def classify(self, request: Frame) -> Frame:
         """Return the item's class probabilities as float32."""
-        return Frame(payload=self._loaded().classify(_item_of(request)).tobytes())
+        return _frame_of(self._loaded().classify(_item_of(request)))
 
     def embed(self, request: Frame) -> Frame:
-        """Return the item's features as float32."""
-        return Frame(payload=self._loaded().embed(_item_of(request)).tobytes())
+        """Return the item's features as float32. With ``whole``, an image is not cropped."""
+        return _frame_of(self._loaded().embed(_item_of(request), bool(request.header.get("whole"))))
 
     def _loaded(self) -> "Network":
         if self._network is None:
@@ -80,8 +81,13 @@ def runtime_fingerprint() -> str:
             elif key in ("flags", "Features"):
                 traits.update(flag for flag in value.split() if flag.startswith(_VECTOR_EXTENSIONS))
     cpu = hashlib.sha256(" ".join(sorted(traits)).encode()).hexdigest()[:8]
-    libraries = (f"{n} {version(n)}" for n in ("onnxruntime", "pillow", "tokenizers", "numpy"))
+    names = "onnxruntime", "pillow", "tokenizers", "numpy", *filter(find_spec, HEIF_PLUGINS)
+    libraries = (f"{name} {version(name)}" for name in names)
     return f"{', '.join(libraries)}, {os.uname().machine} {cpu}"
+
+
+def _frame_of(output: "Output") -> Frame:
+    return Frame({"warning": output.warning} if output.warning else {}, output.values.tobytes())
 
 
 def _item_of(request: Frame) -> bytes:

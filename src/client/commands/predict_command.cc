@@ -98,7 +98,7 @@ class ModelRunner {
       throw invalid_input(model_.model +
                           " has no embeddings; use a pretrained model that has them");
     }
-    embedder_ = loaded_->embedder();
+    embedder_ = loaded_->embedder(ImageFit::kAsModel);
     model_.labels.clear();
     model_.layout = embedder_->layout();
   }

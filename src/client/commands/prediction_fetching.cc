@@ -220,6 +220,10 @@ int write_predictions(const JobOutputRequest& request,
   if (fetched->rows != static_cast<std::uint64_t>(job.status.prediction.rows)) {
     return show_incomplete(id, fetched->rows, request.output, link, console);
   }
+  if (engine::takes_items(model) && fetched->errors == fetched->rows) {
+    console.notify("job ", id, " has no usable image or text");
+    return program::kUsage;
+  }
   if (names_file(request.output)) {
     const std::string path = save_output(request.output, link, console, file);
     show_saved(request.format, path, id, model, *fetched, console);

@@ -19,13 +19,14 @@ namespace {
 engine::ItemSet read_image_items(const std::vector<std::string>& paths,
                                  const ItemOptions& options,
                                  const std::string& output,
-                                 const Console& console) {
+                                 const Console& console,
+                                 Diagnostics& warnings) {
   if (!options.text.empty() || !options.text_column.empty() || !options.label.empty() ||
       paths.front() == "-" || std::ranges::any_of(paths, engine::is_text_table_name)) {
     throw invalid_input(
         "the model takes images, not texts or tables; give image files or directories");
   }
-  engine::ItemSet items = engine::list_images(paths);
+  engine::ItemSet items = engine::list_images(paths, warnings);
   std::error_code failure;
   const bool overwrites = std::filesystem::exists(output, failure);
   for (engine::Item& item : items) {
@@ -40,7 +41,8 @@ engine::ItemSet read_image_items(const std::vector<std::string>& paths,
 engine::ItemSet read_text_items(const model::Signature& signature,
                                 const std::vector<std::string>& paths,
                                 const ItemOptions& options,
-                                const std::string& output) {
+                                const std::string& output,
+                                Diagnostics& warnings) {
   if (!options.text.empty()) {
     return {engine::text_item(options.text)};
   }
@@ -57,16 +59,17 @@ engine::ItemSet read_text_items(const model::Signature& signature,
     }
     check_not_input_file("--output", output, path);
     for (const std::string& file : table::list_table_files(path)) {
-      std::ranges::move(engine::read_texts(file, signature, {options.text_column, options.label}),
-                        std::back_inserter(items));
+      std::ranges::move(
+          engine::read_texts(file, signature, {options.text_column, options.label}, warnings),
+          std::back_inserter(items));
     }
   }
   return items;
 }
 
-engine::ItemSet read_items(const InputArguments& arguments,
-                           const model::Signature& signature,
-                           const Console& console) {
+engine::PredictionInput read_items(const InputArguments& arguments,
+                                   const model::Signature& signature,
+                                   const Console& console) {
   const auto& [paths, options, rows, output, labelled, row] = arguments;
   if (row) {
     throw invalid_input("--row applies only to tables; give files or --text");
@@ -78,17 +81,20 @@ engine::ItemSet read_items(const InputArguments& arguments,
         "apply only to table rows");
   }
   const bool is_image = signature.backbone.value().input == InputKind::kImage;
-  engine::ItemSet items = is_image ? read_image_items(paths, options, output, console)
-                                   : read_text_items(signature, paths, options, output);
+  Diagnostics warnings;
+  engine::ItemSet items = is_image ? read_image_items(paths, options, output, console, warnings)
+                                   : read_text_items(signature, paths, options, output, warnings);
   if (items.empty()) {
+    console.warn(warnings);
     throw invalid_input(
         paths.front() + ": contains no " +
-        (is_image ? "images; expected JPEG, PNG, WebP, GIF, BMP or TIFF files" : "texts"));
+        (is_image ? "images; expected JPEG, PNG, WebP, AVIF, HEIC, GIF, BMP or TIFF files"
+                  : "texts"));
   }
   if (options.limit > 0 && options.limit < items.size()) {
     items.resize(options.limit);
   }
-  return items;
+  return {.items = std::move(items), .warnings = std::move(warnings)};
 }
 
 engine::PredictionInput read_table_rows(const InputArguments& arguments,
@@ -169,7 +175,7 @@ engine::PredictionInput read_input(const InputArguments& arguments,
   const bool takes_images = model.backbone && model.backbone->input == InputKind::kImage;
   if (takes_images || has_item_options(arguments.items, arguments.output) ||
       !engine::reads_table_rows(model, table::list_table_files(arguments.paths.front()).front())) {
-    return {.items = read_items(arguments, signature, console)};
+    return read_items(arguments, signature, console);
   }
   return read_table_rows(arguments, signature, console);
 }

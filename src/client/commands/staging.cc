@@ -41,8 +41,7 @@ std::vector<FileDownload> input_downloads(CoordinatorClient& link,
   }
   std::vector<FileDownload> files = directory_downloads(link, {.prefix = input.name + '/'}, local);
   std::erase_if(files, [&](const FileDownload& file) {
-    return std::filesystem::path(file.path).parent_path() != local &&
-           !engine::is_image_name(file.file.name.substr(input.name.size() + 1));
+    return engine::is_hidden_path(file.file.name.substr(input.name.size() + 1));
   });
   if (files.empty()) {
     throw Error(ErrorCode::kNotFound,
@@ -71,7 +70,9 @@ void with_staged_inputs(const std::vector<std::string*>& paths,
     TransferBar bar(console, "downloading");
     for (const wire::FileInfo& file :
          download_files(link, input_downloads(link, input, *path), std::ref(bar))) {
-      if (!engine::is_image_name(file.name)) {  // Images are too many to record with a model.
+      // Images, and whatever else lies in class folders, are too many to record with a job.
+      const bool is_nested = file.name.find('/', input.name.size() + 1) != std::string::npos;
+      if (is_nested ? engine::is_text_table_name(file.name) : !engine::is_image_name(file.name)) {
         inputs.push_back({file.name, file.version});
       }
     }

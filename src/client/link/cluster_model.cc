@@ -39,12 +39,17 @@ ClusterModel::ClusterModel(CoordinatorClient& link,
 
 Predictions ClusterModel::predict_features(const RawRows& rows) const {
   const std::lock_guard lock(mutex_);
-  ModelPredictions response =
-      wire::predictions_from(link_.call(&Service::predict, [&](auto& request) {
-        request.model = reference_of(version_);
-        request.__set_nodes(nodes_);
-        wire::fill_rows(request.rows, {&rows, 1});
-      }));
+  wire::Rows sent;
+  wire::fill_rows(sent, {&rows, 1});
+  const std::optional<Blob> values = wire::detach_large_values(sent);
+  const auto fill = [&](wire::PredictRequest& request) {
+    request.model = reference_of(version_);
+    request.__set_nodes(nodes_);
+    request.rows = std::move(sent);
+  };
+  ModelPredictions response = wire::predictions_from(
+      values ? link_.call_with_blob(*values, &Service::predict, fill, &Service::putRows)
+             : link_.call(&Service::predict, fill));
   if (response.file != version_.file.digest && response.file != Digest{}) {
     throw Error(ErrorCode::kNotFound,
                 reference_of(version_) +

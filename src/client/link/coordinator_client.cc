@@ -79,13 +79,13 @@ void CoordinatorClient::abandon_job(const std::string& id) const try {
 }
 
 // Uploads always restart at offset 0, because partial uploads do not survive a reconnect.
-void CoordinatorClient::upload(const Blob& blob) {
+void CoordinatorClient::upload(const Blob& blob, UploadMethod put) {
   rpc::send_chunks(blob, [&](std::uint64_t offset, std::string chunk) {
     wire::PutBlobRequest request;
     request.blob = wire::to_wire(blob.ref);
     request.offset = static_cast<std::int64_t>(offset);
     request.data = std::move(chunk);
-    return call_once(&Service::putBlob, request).received;
+    return call_once(put, request).received;
   });
 }
 

@@ -34,6 +34,7 @@ namespace gradmill::client {
 using Service = wire::CoordinatorServiceIf;
 template <class Response, class Request>
 using Method = void (Service::*)(Response&, const Request&);
+using UploadMethod = Method<wire::PutBlobResponse, wire::PutBlobRequest>;
 
 /// Returns the error for a response that cannot belong to its request.
 [[nodiscard]] inline Error mismatched_response() {
@@ -132,13 +133,16 @@ class CoordinatorClient {
     return call(method, [](const Request&) {});
   }
 
-  /// Uploads `blob`, then calls the coordinator's RPC `method`. Each retry uploads the blob again,
-  /// because the coordinator may have restarted or evicted it.
+  /// Uploads `blob` with `put`, then calls the coordinator's RPC `method`. Each retry uploads the
+  /// blob again, because the coordinator may have restarted or evicted it.
   template <class Response, class Request, class Fill>
-  Response call_with_blob(const Blob& blob, Method<Response, Request> method, const Fill& fill) {
+  Response call_with_blob(const Blob& blob,
+                          Method<Response, Request> method,
+                          const Fill& fill,
+                          UploadMethod put = &Service::putBlob) {
     const auto request = make_request<Request>(fill);
     const auto attempt = [&](RetryState&) {
-      upload(blob);
+      upload(blob, put);
       return call_once(method, request);
     };
     return with_retries(attempt, kUnknownOutcomeHint<Request>);
@@ -287,7 +291,7 @@ class CoordinatorClient {
     return response;
   }
 
-  void upload(const Blob& blob);
+  void upload(const Blob& blob, UploadMethod put = &Service::putBlob);
 
   /// Runs `call` in the retry loop. `unknown_outcome_hint` is appended to the final error if the
   /// call may have taken effect; it is empty for read-only calls.

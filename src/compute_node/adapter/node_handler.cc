@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "net/rpc/blob_transfer.h"
 #include "net/rpc/server.h"
+#include "protocol/items.h"
 #include "wire/fault_convert.h"
 #include "wire/hello.h"
 #include "wire/prediction_convert.h"
@@ -63,7 +64,7 @@ class NodeHandler final : public wire::NodeServiceIf {
     gate_.check();
     response = wire::translate([&] {
       const Fence fence = wire::fence_from(request.fence);
-      TaskRequest attempt = wire::request_from(request);
+      TaskRequest attempt = wire::request_from(request, std::exchange(uploaded_rows_, {}));
       if (current_attempt_ && *current_attempt_ != attempt.id) {
         worker_.release(fence, *current_attempt_);
       }
@@ -132,16 +133,23 @@ class NodeHandler final : public wire::NodeServiceIf {
     wire::translate([&] {
       worker_.admit(wire::fence_from(request.fence));
       const Digest digest = wire::digest_from(request.model, "the model");
+      const Blob values = std::exchange(uploaded_rows_, {});
       const auto [uploaded_digest, uploaded] = std::exchange(uploaded_model_, {});
       const ModelPtr loaded = uploaded_digest == digest ? uploaded : models_.find(digest);
       if (loaded == nullptr) {
         response.missing = true;
         return;
       }
-      const RawRows rows = wire::rows_from(request.rows);
+      const RawRows rows = wire::rows_from(request.rows, values);
       check_call(rows, loaded->layout());
       response = wire::to_wire(loaded->predict(rows, {}));
     });
+  }
+
+  void putRows(wire::PutBlobResponse& response, const wire::PutBlobRequest& request) override {
+    gate_.check();
+    wire::translate([&] { worker_.admit(wire::fence_from(request.fence)); });
+    receive(rows_receiver_, response, request, [&](const Blob& blob) { uploaded_rows_ = blob; });
   }
 
   void putModel(wire::PutBlobResponse& response, const wire::PutBlobRequest& request) override {
@@ -212,6 +220,8 @@ class NodeHandler final : public wire::NodeServiceIf {
   wire::HelloGate gate_;
   rpc::BlobReceiver blob_receiver_;
   rpc::BlobReceiver model_receiver_;
+  rpc::BlobReceiver rows_receiver_{kItemRecordBytesMax, &worker_.blobs()};
+  Blob uploaded_rows_;  // For the next task or prediction.
 };
 
 class HandlerFactory final : public wire::NodeServiceIfFactory {
@@ -263,8 +273,8 @@ std::shared_ptr<apache::thrift::TProcessorFactory> make_node_handlers(
 }
 
 bool is_task_call(std::string_view method) {
-  constexpr std::array<std::string_view, 6> kTaskCalls = {
-      "runTask", "pollTask", "putBlob", "getBlob", "predictRows", "putModel"};
+  constexpr std::array<std::string_view, 7> kTaskCalls = {
+      "runTask", "pollTask", "putBlob", "getBlob", "predictRows", "putModel", "putRows"};
   return std::find(kTaskCalls.begin(), kTaskCalls.end(), method) != kTaskCalls.end();
 }
 

@@ -48,6 +48,7 @@ constexpr auto kCalls = std::to_array<CallRule>({
     {"setFaults", Right::kOperate, false},
     {"listFaults", Right::kView, false},
     {"servedModel", Right::kView},
+    {"putRows", Right::kView},
     {"predict", Right::kView},
     {"putBlob", Right::kOperate},
     {"getBlob", Right::kView},  // For results. Input data requires kOperate.

@@ -98,10 +98,23 @@ void ModelHandler::servedModel(wire::ServedModelResponse& response,
       request.model == response.model && coordinator_.models().champion_of(response.model) == 0;
 }
 
+void ModelHandler::putRows(wire::PutBlobResponse& response, const wire::PutBlobRequest& request) {
+  wire::translate([&] {
+    const auto offset = wire::unsigned_from<std::uint64_t>(request.offset, "the offset");
+    uploaded_rows_ =
+        rows_receiver_.add(wire::blob_from(request.blob, "the rows"), offset, request.data)
+            .value_or(Blob());
+    response.digest = request.blob.digest;
+    response.received = request.offset + std::ssize(request.data);
+  });
+}
+
 void ModelHandler::predict(wire::PredictResponse& response, const wire::PredictRequest& request) {
   response = wire::translate([&] {
-    return wire::to_wire(predictor_.predict(
-        request.model, wire::rows_from(request.rows), {request.nodes, session_.caller().has_left}));
+    const Blob values = std::exchange(uploaded_rows_, {});
+    return wire::to_wire(predictor_.predict(request.model,
+                                            wire::rows_from(request.rows, values),
+                                            {request.nodes, session_.caller().has_left}));
   });
 }
 

@@ -4,6 +4,8 @@
 #include <wire/CoordinatorService.h>
 
 #include "coordinator/adapter/client_session.h"
+#include "net/rpc/blob_transfer.h"
+#include "protocol/items.h"
 
 namespace gradmill::coordinator {
 
@@ -27,12 +29,15 @@ class ModelHandler : public virtual wire::CoordinatorServiceIf {
                    const wire::DeleteModelRequest& request) final;
   void servedModel(wire::ServedModelResponse& response,
                    const wire::ServedModelRequest& request) final;
+  void putRows(wire::PutBlobResponse& response, const wire::PutBlobRequest& request) final;
   void predict(wire::PredictResponse& response, const wire::PredictRequest& request) final;
 
  private:
   ClientSession& session_;
   Coordinator& coordinator_ = session_.parts().coordinator;
   RemotePredictor& predictor_ = session_.parts().predictor;
+  rpc::BlobReceiver rows_receiver_{kItemRecordBytesMax, &coordinator_.blobs().cache()};
+  Blob uploaded_rows_;  // For the next prediction. Viewers send them, so they are never stored.
 };
 
 }  // namespace gradmill::coordinator

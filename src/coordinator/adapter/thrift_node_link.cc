@@ -82,6 +82,7 @@ class ThriftNodeLink final : public NodeLink {
     request.fence = wire::to_wire(fence_);
     request.wait_ms = static_cast<std::int32_t>(wait.count());
     wire::TaskResponse response;
+    put_if_large(request.batch);
     const bool is_large = request.batch.values.size() > kBatchBytesMax;
     call(wait + (is_large ? kNodeChunkDeadline : kCallMargin),
          [&](auto& client) { client.runTask(response, request); });
@@ -124,6 +125,7 @@ class ThriftNodeLink final : public NodeLink {
                                      std::chrono::milliseconds deadline) override {
     predict_request_.model = wire::to_wire(model);
     wire::fill_rows(predict_request_.rows, parts);
+    put_if_large(predict_request_.rows);
     wire::PredictRowsResponse response;
     call(deadline, [&](auto& client) { client.predictRows(response, predict_request_); });
     return checked([&] {
@@ -199,6 +201,14 @@ class ThriftNodeLink final : public NodeLink {
                   response.load_probability > 0 ? std::min(response.load_probability, 1.0) : 0,
               .name = response.name,
               .runtime = response.runtime};
+  }
+
+  void put_if_large(wire::Rows& rows) {
+    if (const std::optional<Blob> values = wire::detach_large_values(rows)) {
+      put(*values, [](auto& client, auto& response, const auto& request) {
+        client.putRows(response, request);
+      });
+    }
   }
 
   /// Uploads a blob, calling `send` for each chunk.

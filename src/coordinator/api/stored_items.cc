@@ -8,10 +8,16 @@
 namespace gradmill::coordinator::web {
 namespace {
 
+constexpr std::uint64_t kSignatureBytes = 16;
+
 /// Small files share chunks, and the store verifies a whole chunk on every read.
 using ChunkCache = LruCache<Digest, std::string_view>;
 
-std::string read_stored_image(FileStore& store, const FileRef& ref, ChunkCache& chunks) {
+/// Stops after the chunk that exceeds `bytes_max`.
+std::string read_stored_image(FileStore& store,
+                              const FileRef& ref,
+                              ChunkCache& chunks,
+                              std::uint64_t bytes_max) {
   const FileManifest file = store.open(ref);
   std::string bytes;
   for (const FileExtent& extent : file.extents) {
@@ -21,7 +27,7 @@ std::string read_stored_image(FileStore& store, const FileRef& ref, ChunkCache& 
       chunks.put(extent.chunk.digest, chunk, chunk->size());
     }
     bytes += chunk->substr(extent.offset, extent.bytes);
-    if (bytes.size() > kItemBytesMax) {
+    if (bytes.size() > bytes_max) {
       break;
     }
   }
@@ -46,7 +52,9 @@ void check_item_count(std::size_t items) {
   }
 }
 
-engine::ItemSet stored_images(FileStore& store, const std::string& folder, std::size_t limit) {
+engine::PredictionInput stored_images(FileStore& store,
+                                      const std::string& folder,
+                                      std::size_t limit) {
   if (!folder.ends_with('/')) {
     throw invalid_input(quoted_value(folder, 200) +
                         " is not a folder of images; expected store:PREFIX/");
@@ -56,39 +64,47 @@ engine::ItemSet stored_images(FileStore& store, const std::string& folder, std::
   check_file_name(prefix.substr(0, prefix.size() - 1));
   const auto chunks = std::make_shared<ChunkCache>(4 * kFileChunkBytesMax);
   engine::ItemSet items;
-  for (auto page = store.list(prefix, "", kFilesPerCallMax); !page.empty();
+  engine::ImageFilter filter;
+  const auto is_full = [&] { return limit > 0 && items.size() == limit; };
+  for (auto page = store.list(prefix, "", kFilesPerCallMax); !page.empty() && !is_full();
        page = store.list(prefix, page.back().name, kFilesPerCallMax)) {
     for (const FileVersion& file : page) {
       const std::string relative = file.name.substr(prefix.size());
-      if (!engine::is_image_name(relative)) {
+      const auto read_start = [&] {
+        return read_stored_image(store, file.ref(), *chunks, kSignatureBytes);
+      };
+      if (is_full() || !filter.accepts(relative, read_start)) {
         continue;
       }
       const auto read = [&store, chunks, ref = file.ref()] {
-        return read_stored_image(store, ref, *chunks);
+        return read_stored_image(store, ref, *chunks, kItemBytesMax);
       };
       items.push_back({file.name, engine::class_folder(relative), read});
       check_item_count(items.size());
-      if (items.size() == limit) {
-        return items;
-      }
     }
   }
   if (items.empty()) {
     throw Error(ErrorCode::kNotFound, "no images are stored below " + quoted_value(prefix, 200));
   }
-  return items;
+  engine::PredictionInput input = {.items = std::move(items)};
+  filter.report(input.warnings);
+  return input;
 }
 
-engine::ItemSet stored_texts(const Uploads& uploads,
-                             const FileManifest& file,
-                             const model::Signature& signature,
-                             std::size_t limit) {
+engine::PredictionInput stored_texts(const Uploads& uploads,
+                                     const FileManifest& file,
+                                     const model::Signature& signature,
+                                     std::size_t limit) {
   engine::ItemSet items;
+  Diagnostics warnings;
   if (engine::is_text_table_name(file.info.name)) {
     const table::Table texts = uploads.read(
         file, {.format = signature.encoder.header().format, .expected = signature.text_columns});
     check_item_count(texts.rows());
-    items = engine::table_texts(texts, signature, {});
+    items = engine::table_texts(texts, signature, {}, warnings);
+    for (Diagnostic& warning : warnings) {
+      warning.remedy = {};  // The request has no field that selects a column.
+    }
   } else {
     check_item_count(count_lines(uploads.stream(file)));
     items = engine::line_texts(uploads.stream(file));
@@ -96,7 +112,7 @@ engine::ItemSet stored_texts(const Uploads& uploads,
   if (limit > 0 && items.size() > limit) {
     items.resize(limit);
   }
-  return items;
+  return {.items = std::move(items), .warnings = std::move(warnings)};
 }
 
 }  // namespace gradmill::coordinator::web

@@ -8,21 +8,21 @@
 #include <string>
 
 #include "coordinator/api/uploads.h"
-#include "engine/read/item_set.h"
+#include "engine/predict/prediction_input.h"
 
 namespace gradmill::coordinator::web {
 
 /// Lists the images below `[store:]PREFIX/`, labelled by their folders. `store` must outlive the
 /// items. Throws Error(kNotFound) if there are none.
-[[nodiscard]] engine::ItemSet stored_images(FileStore& store,
-                                            const std::string& folder,
-                                            std::size_t limit = 0);
+[[nodiscard]] engine::PredictionInput stored_images(FileStore& store,
+                                                    const std::string& folder,
+                                                    std::size_t limit = 0);
 
 /// Reads a stored file like engine::read_texts(). The caller must hold a reservation.
-[[nodiscard]] engine::ItemSet stored_texts(const Uploads& uploads,
-                                           const FileManifest& file,
-                                           const model::Signature& signature,
-                                           std::size_t limit);
+[[nodiscard]] engine::PredictionInput stored_texts(const Uploads& uploads,
+                                                   const FileManifest& file,
+                                                   const model::Signature& signature,
+                                                   std::size_t limit);
 
 /// Throws Error(kInvalidInput) if a list of `count` items would take too much of the coordinator's
 /// memory.

@@ -52,6 +52,9 @@ engine::Resolvers coordinator_resolvers(Call& call) {
     }
     return all;
   };
+  resolvers.stored_chunk = [&files = backend.files](const BlobRef& chunk) {
+    return files.read_chunk(chunk);
+  };
   resolvers.backbone = [&backend](const std::string& name) {
     return engine::registered_backbone(*backend.predictor.served(
         resolve_backbone(backend.coordinator, backend.preparations, name)));

@@ -19,6 +19,7 @@ ServedModel served_model_of(const ModelVersion& version) {
   } else if (version.backbone) {
     served.layout.embedding = version.backbone->embedding;
   }
+  served.layout.has_warnings = version.backbone.has_value();
   return served;
 }
 

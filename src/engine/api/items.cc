@@ -10,9 +10,12 @@
 
 namespace gradmill {
 
-std::vector<InputItem> list_image_folders(const std::string& directory) {
+std::vector<InputItem> list_image_folders(const std::string& directory,
+                                          std::vector<Diagnostic>* warnings) {
+  Diagnostics ignored;
   std::vector<InputItem> images;
-  for (engine::Item& image : engine::list_images({directory})) {
+  for (engine::Item& image :
+       engine::list_images({directory}, warnings == nullptr ? ignored : *warnings)) {
     images.push_back({.path = std::move(image.name), .label = std::move(image.label)});
   }
   if (images.empty()) {
@@ -29,7 +32,8 @@ engine::ItemSet engine::borrow_items(std::span<const InputItem> items) {
       borrowed.push_back({.name = fmt::format("item {}", borrowed.size()),
                           .read = [&item] { return item.content; }});
     } else if (std::error_code error; std::filesystem::is_regular_file(item.path, error)) {
-      borrowed.push_back(list_images({item.path}).at(0));
+      Diagnostics none;  // Only directories cause warnings.
+      borrowed.push_back(list_images({item.path}, none).at(0));
     } else {
       throw invalid_input(item.path + " is not a file");
     }

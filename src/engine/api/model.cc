@@ -17,6 +17,7 @@
 #include "model/explanation/importance.h"
 #include "model/explanation/shapley.h"
 #include "model/pretrained/runtime.h"
+#include "protocol/row_warnings.h"
 #include "table/read/read_table.h"
 
 namespace gradmill {
@@ -71,6 +72,7 @@ PredictionResult engine::to_prediction_result(const PredictionsView& view,
                                               const RowDetails& details) {
   const bool is_classifier = view.layout.class_bytes() > 0;
   PredictionResult result;
+  result.warnings = RowWarnings(view).appended_to({});
   result.rows = view.rows();
   result.outputs = view.layout.outputs();
   result.values.assign(result.rows * result.outputs, std::numeric_limits<double>::quiet_NaN());
@@ -207,7 +209,7 @@ PredictionResult engine::predict_table(const model::Model& loaded,
   const Predictions predictions =
       predict_range(loaded, input, 0, input.rows(), {thread_count(options), options.stop});
   PredictionResult result = to_prediction_result(predictions.view(loaded.layout()), input.details);
-  result.warnings = std::move(input.warnings);
+  result.warnings.insert(result.warnings.begin(), input.warnings.begin(), input.warnings.end());
   return result;
 }
 
@@ -275,7 +277,7 @@ PredictionResult Model::predict_items(std::span<const InputItem> items,
 }
 
 PredictionResult Model::embed(std::span<const InputItem> items, const RunOptions& options) const {
-  const std::shared_ptr<const model::Model> embedder = impl_->loaded->embedder();
+  const std::shared_ptr<const model::Model> embedder = impl_->loaded->embedder(ImageFit::kAsModel);
   if (embedder == nullptr) {
     throw invalid_input("the model has no pretrained network that computes embeddings");
   }

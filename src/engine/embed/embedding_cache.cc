@@ -11,6 +11,10 @@
 namespace gradmill::engine {
 namespace {
 
+// The backbone's digest covers its own settings. Change this if training prepares items differently
+// under the same settings, or if the format of a segment changes.
+constexpr const char* kPreprocessingVersion = " preprocessing 2 ";
+
 /// Lists the entries that are named like a digest. The cache has not created any others.
 std::vector<std::filesystem::path> cache_entries(const std::filesystem::path& directory) {
   std::vector<std::filesystem::path> paths;
@@ -44,7 +48,7 @@ std::vector<Blob> encode_segments(const Embeddings& embeddings) {
 Embeddings find_in_segment(std::string_view segment,
                            const std::set<Digest>& keys,
                            std::uint32_t width) {
-  const std::size_t bytes = width * sizeof(float);
+  const std::size_t bytes = embedding_layout(width).value_bytes();
   const std::size_t count = segment.size() / (Digest::kBytes + bytes);
   Embeddings found;
   for (std::size_t n = 0; n < count; ++n) {
@@ -74,7 +78,8 @@ EmbeddingCache::EmbeddingCache(EmbeddingCacheOptions options, const SourcePlan& 
     : options_(std::move(options)), width_(plan.backbone_info.embedding) {
   if (!options_.directory.empty() && options_.bytes_max > 0) {
     directory_ =
-        options_.directory + '/' + sha256(plan.backbone.value().digest.hex() + plan.runtime).hex();
+        options_.directory + '/' +
+        sha256(plan.backbone.value().digest.hex() + kPreprocessingVersion + plan.runtime).hex();
   }
 }
 

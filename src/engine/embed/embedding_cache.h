@@ -1,4 +1,4 @@
-// A disk cache of embeddings, keyed by item content, backbone and runtime.
+// A disk cache of embeddings, keyed by item content, backbone, preprocessing and runtime.
 #pragma once
 
 #include <filesystem>
@@ -12,13 +12,14 @@
 
 namespace gradmill::engine {
 
-/// Embeddings by the SHA-256 of their item.
+/// Embeddings by the SHA-256 of their item. Each is a row of embedding_layout(), so it ends with
+/// its RowWarning.
 using Embeddings = std::map<Digest, std::vector<float>>;
 
 /// Serialises embeddings as segments of bounded size. A segment holds N keys, then N embeddings.
 [[nodiscard]] std::vector<Blob> encode_segments(const Embeddings& embeddings);
 
-/// Returns the embeddings among `keys` in a segment. `width` is the number of floats in each.
+/// Returns the embeddings among `keys` in a segment. `width` excludes the warning.
 [[nodiscard]] Embeddings find_in_segment(std::string_view segment,
                                          const std::set<Digest>& keys,
                                          std::uint32_t width);

@@ -9,8 +9,10 @@
 #include <fmt/core.h>
 
 #include "base/error.h"
+#include "base/formats/text.h"
 #include "engine/embed/backbone_source.h"
 #include "engine/options/option_scope.h"
+#include "protocol/row_warnings.h"
 
 namespace gradmill::engine {
 namespace {
@@ -22,7 +24,7 @@ constexpr const char* kHeadLabelColumn = "label";
 std::span<const float> embedding_at(const ItemEmbeddings& embeddings, const Digest& key) {
   for (const Embeddings* const part : {&embeddings.computed, &embeddings.cached}) {
     if (const auto found = part->find(key); found != part->end()) {
-      return found->second;
+      return std::span(found->second).first(embeddings.width);
     }
   }
   throw Error(ErrorCode::kFailed, "the backbone could not embed an empty text");
@@ -35,6 +37,13 @@ void describe_embeddings(const ItemEmbeddings& embeddings, table::Schema& schema
                        .message = fmt::format("embeddings: {} computed, {} from the cache",
                                               embeddings.computed.size(),
                                               embeddings.cached.size())});
+  RowWarnings changes;
+  for (const Embeddings* const part : {&embeddings.computed, &embeddings.cached}) {
+    for (const auto& [key, row] : *part) {
+      changes.add(row.back());
+    }
+  }
+  schema.warnings = changes.appended_to(std::move(schema.warnings));
   if (!embeddings.cache_failure.empty()) {
     schema.warnings.push_back(
         {.code = "cache_failure",
@@ -45,19 +54,20 @@ void describe_embeddings(const ItemEmbeddings& embeddings, table::Schema& schema
 
 /// Counts the items without an embedding.
 struct FailedItems {
-  std::size_t count = 0;
+  std::vector<std::string> names;
   std::string example;
 
   void add(const std::string& name, RowError error) {
-    if (count++ == 0) {
+    names.push_back(name);
+    if (names.size() == 1) {
       example = fmt::format("e.g. {}: {}", name, row_error_text(error));
     }
   }
-  void warn(const char* consequence, table::Schema& schema) const {
-    if (count > 0) {
+  void warn(const std::string& consequence, table::Schema& schema) const {
+    if (!names.empty()) {
       schema.warnings.push_back(
           {.code = "unreadable_items",
-           .message = fmt::format("{}: {}, {}", consequence, count, example)});
+           .message = fmt::format("{}: {}, {}", consequence, names.size(), example)});
     }
   }
 };
@@ -86,6 +96,24 @@ table::Table image_table(const std::vector<ManifestImage>& images,
   return rows;
 }
 
+void warn_of_lost_classes(const Manifest& manifest,
+                          const ItemEmbeddings& embeddings,
+                          table::Schema& schema) {
+  std::map<std::string, bool> is_usable;
+  for (std::size_t n = 0; n < manifest.training_images; ++n) {
+    is_usable[manifest.images[n].label] |= !embeddings.errors.contains(embeddings.keys.at(n));
+  }
+  std::erase_if(is_usable, [](const auto& entry) { return entry.second; });
+  if (!is_usable.empty()) {
+    schema.warnings.push_back(
+        {.code = "unreadable_items",
+         .message =
+             fmt::format("classes left out because none of their images is readable: {}, e.g. {}",
+                         is_usable.size(),
+                         formats::in_quotes(is_usable.begin()->first))});
+  }
+}
+
 }  // namespace
 
 void check_backbone_input(const BackboneInfo& backbone, InputKind data) {
@@ -108,8 +136,9 @@ void check_image_set(const ImageSet& images, const TrainingOptions& options) {
   if (classes < 2) {
     throw invalid_input(
         fmt::format("training needs images of at least 2 classes, but found {}; use a folder per "
-                    "class, such as pets/cat/1.jpg and pets/dog/1.jpg",
-                    classes));
+                    "class, such as pets/cat/1.jpg and pets/dog/1.jpg{}",
+                    classes,
+                    images.warnings.empty() ? "" : "; " + images.warnings.front().message));
   }
 }
 
@@ -140,6 +169,7 @@ TrainingJob make_image_training_job(const Manifest& manifest,
 
   // The model takes images, so it does not describe the table that stood in for them.
   TableOrigin& origin = job.specification.training().table;
+  origin.whole_images = true;
   origin.encoder.clear();
   origin.text_columns.clear();
   job.schema.columns.front().most_frequent.clear();
@@ -150,7 +180,10 @@ TrainingJob make_image_training_job(const Manifest& manifest,
          .message = fmt::format("images skipped for lack of a class folder: {}",
                                 manifest.unlabelled_images)});
   }
-  failed.warn("unreadable images skipped", job.schema);
+  failed.warn("unreadable images (" + count_by_extension(failed.names) + ") skipped", job.schema);
+  std::ranges::transform(
+      manifest.warnings, std::back_inserter(job.schema.warnings), decode_diagnostic);
+  warn_of_lost_classes(manifest, embeddings, job.schema);
   return job;
 }
 

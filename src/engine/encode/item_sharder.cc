@@ -1,5 +1,6 @@
 #include "engine/encode/item_sharder.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/blob_buffer.h"
@@ -15,7 +16,7 @@ void ItemSharder::add(const ItemView& item, std::string name, std::uint16_t labe
   names_.push_back(std::move(name));
   labels_.push_back(label);
   while (pending_.records.size() > kCallBytesMax) {
-    const std::uint32_t fitting = pending_.rows - 1;
+    const std::uint32_t fitting = std::max(1U, pending_.rows - 1);
     write_shard(fitting < batch_rows_ ? fitting : fitting - fitting % batch_rows_);
   }
   if (pending_.rows >= kTargetRows && pending_.rows % batch_rows_ == 0) {

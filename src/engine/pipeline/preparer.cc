@@ -66,12 +66,12 @@ std::vector<std::vector<job::PendingItem>> split_into_batches(std::vector<job::P
   std::vector<std::vector<job::PendingItem>> batches;
   std::uint64_t batch_bytes = 0;
   for (job::PendingItem& item : items) {
-    std::uint64_t bytes = 0;
+    std::uint64_t bytes = kItemHeaderBytes;
     for (const FileExtent& extent : item.content) {
       bytes += extent.bytes;
     }
     if (batches.empty() || batches.back().size() == item_batch_rows(input) ||
-        batch_bytes + bytes > kItemBytesMax) {
+        batch_bytes + bytes > kCallBytesMax) {
       batches.emplace_back();
       batch_bytes = 0;
     }
@@ -141,7 +141,7 @@ class DataPreparer final : public job::Preparer {
     for (const auto& [batch, ref] : batches) {
       throw_if_stopped(context.stop);
       const Blob output = context.load(ref);
-      const PredictionsView rows = unpacked(*output.bytes, {.embedding = all.width});
+      const PredictionsView rows = unpacked(*output.bytes, embedding_layout(all.width));
       for (std::size_t n = 0; n < rows.rows(); ++n) {
         const Digest& key = work.batches.at(batch).at(n).key;
         if (const std::optional<RowError> error = rows.error_at(n)) {

@@ -24,7 +24,13 @@ class JobCreator {
       open_if_stored(path);
     }
     open_if_stored(paths.validation);
-    const BlobFiles stored(stored_);
+    Blob chunk;  // Consecutive small files share a chunk.
+    const BlobFiles stored(stored_, [&](const BlobRef& ref) {
+      if (chunk.ref != ref) {
+        chunk = resolvers_.stored_chunk(ref);
+      }
+      return chunk;
+    });
     const auto files_of = [&](const std::string& path) -> const table::FileSystem& {
       return is_stored(path) ? static_cast<const table::FileSystem&>(stored) : table::local_files();
     };
@@ -71,6 +77,8 @@ class JobCreator {
       manifest_.unlabelled_images +=
           std::erase_if(*part, [](const Item& image) { return image.label.empty(); });
     }
+    std::ranges::transform(
+        images.warnings, std::back_inserter(manifest_.warnings), encode_diagnostic);
     manifest_.training_images = images.training.size();
     ItemSet all = std::move(images.training);
     std::ranges::move(images.validation, std::back_inserter(all));

@@ -30,6 +30,8 @@ struct Resolvers {
   std::function<StoredFile(const FileRef&)> stored_file{};
   /// Opens the newest version of each stored file whose name starts with `prefix`.
   std::function<std::vector<StoredFile>(const std::string& prefix)> stored_directory{};
+  /// Reads a chunk of a stored file, to recognise an image that lacks a known extension.
+  BlobLoader stored_chunk{};
   std::function<Backbone(const std::string&)> backbone = [](const std::string& source) {
     return local_backbone(source, {});
   };
@@ -44,8 +46,8 @@ struct Resolvers {
 ///
 /// A table on this machine is planned and encoded here, so only its features and labels leave it.
 /// Stored data, and data that needs embeddings, give a job with a SourcePlan, which runs those
-/// stages itself. Stored data is never read, and the ignored columns of local tables never
-/// reach a cluster. Throws Error(kInvalidInput), and the errors of `resolvers`.
+/// stages itself. Stored data is read only to identify its format, and the ignored columns of local
+/// tables never reach a cluster. Throws Error(kInvalidInput), and the errors of `resolvers`.
 [[nodiscard]] TrainingJob create_training_job(TrainingInput input,
                                               const TrainingOptions& options,
                                               const Resolvers& resolvers = {});

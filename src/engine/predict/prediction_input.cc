@@ -106,7 +106,7 @@ PredictionInput identified_table_input(const model::Signature& signature,
   PredictionInput input = table_input(signature, std::move(table), name);
   input.details = RowDetails::of(input.table, passed);
   if (signature.takes_items()) {
-    input.items = table_texts(input.table, signature, {});
+    input.items = table_texts(input.table, signature, {}, input.warnings);
   }
   return input;
 }

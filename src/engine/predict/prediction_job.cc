@@ -145,7 +145,9 @@ PredictionJob make_prediction_job(const PredictionInput& input,
                                   const model::Signature& signature,
                                   PredictionPlan plan) {
   if (!input.is_table()) {
-    return make_item_job(input.items, std::move(plan));
+    PredictionJob job = make_item_job(input.items, std::move(plan));
+    job.warnings.insert(job.warnings.begin(), input.warnings.begin(), input.warnings.end());
+    return job;
   }
   PredictionJob job;
   job.warnings = input.warnings;

@@ -63,6 +63,7 @@ PredictionWriter::PredictionWriter(const OutputNames& names, OutputOptions optio
 
 void PredictionWriter::write(const PredictionsView& predictions,
                              std::span<const std::string> row_names) {
+  row_warnings_.add(predictions);
   for (std::size_t n = 0; n < predictions.rows(); ++n, ++rows_) {
     if (const std::optional<RowError> error = predictions.error_at(n); error && ++errors_ == 1) {
       first_error_ = fmt::format("row {}{}: {}",
@@ -100,6 +101,7 @@ void PredictionWriter::finish(std::span<const Diagnostic> warnings, std::string_
 }
 
 Diagnostics PredictionWriter::warnings(Diagnostics earlier) const {
+  earlier = row_warnings_.appended_to(std::move(earlier));
   if (errors_ > 0) {
     earlier.push_back(
         Diagnostic{.code = "unusable_rows",

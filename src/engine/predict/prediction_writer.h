@@ -11,6 +11,7 @@
 
 #include "base/diagnostic.h"
 #include "engine/predict/output_columns.h"
+#include "protocol/row_warnings.h"
 #include "table/read/formats/parquet_writer.h"
 
 namespace gradmill::engine {
@@ -37,7 +38,7 @@ class PredictionWriter {
   [[nodiscard]] std::uint64_t rows() const { return rows_; }
   /// Returns how many of the rows so far have no prediction.
   [[nodiscard]] std::uint64_t errors() const { return errors_; }
-  /// Returns `earlier`, followed by a warning that counts these rows if there are any.
+  /// Returns `earlier`, followed by the RowWarnings, and last by a warning that counts these rows.
   [[nodiscard]] Diagnostics warnings(Diagnostics earlier = {}) const;
 
  private:
@@ -72,6 +73,7 @@ class PredictionWriter {
   std::uint64_t formatted_rows_ = 0;
   std::uint64_t errors_ = 0;
   std::string first_error_;
+  RowWarnings row_warnings_;
 };
 
 }  // namespace gradmill::engine

@@ -19,12 +19,16 @@ bool may_hold_tables(const std::string& directory, const table::FileSystem& file
 
 ImageSet images_of_directory(const std::filesystem::path& directory,
                              const table::FileSystem& files) {
-  ImageSet images = {images_below(directory / "train", files)};
+  ImageSet images;
+  images.training = images_below(directory / "train", files, images.warnings);
   if (class_count(images.training) < 2) {
-    return {images_below(directory, files)};
+    images.warnings.clear();
+    images.training = images_below(directory, files, images.warnings);
+    return images;
   }
   for (const char* const name : {"validation", "valid", "val"}) {
-    std::ranges::move(images_below(directory / name, files), std::back_inserter(images.validation));
+    std::ranges::move(images_below(directory / name, files, images.warnings),
+                      std::back_inserter(images.validation));
   }
   return images;
 }
@@ -52,9 +56,10 @@ std::optional<ImageSet> find_image_set(const DataPaths& paths,
     }
     std::ranges::move(images.training, std::back_inserter(all.training));
     std::ranges::move(images.validation, std::back_inserter(all.validation));
+    std::ranges::move(images.warnings, std::back_inserter(all.warnings));
   }
   if (!paths.validation.empty()) {
-    all.validation = images_below(paths.validation, files_of(paths.validation));
+    all.validation = images_below(paths.validation, files_of(paths.validation), all.warnings);
     if (all.validation.empty()) {
       throw Error(ErrorCode::kInvalidInput,
                   Diagnostic{.code = "invalid_option",

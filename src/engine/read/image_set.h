@@ -11,6 +11,7 @@ namespace gradmill::engine {
 struct ImageSet {
   ItemSet training{};
   ItemSet validation{};
+  Diagnostics warnings{};  ///< About skipped files.
 };
 
 /// Lists the images at `paths`, or returns nullopt if they are tables. A directory holds either

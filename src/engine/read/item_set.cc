@@ -1,7 +1,6 @@
 #include "engine/read/item_set.h"
 
 #include <algorithm>
-#include <array>
 #include <filesystem>
 #include <fstream>
 #include <utility>
@@ -29,6 +28,16 @@ std::string read_image_file(const std::string& path) {
     bytes.clear();
   }
   return bytes;
+}
+
+/// Returns the first bytes of a file, or none if it is unreadable.
+std::string start_of_file(const std::string& path, const table::FileSystem& files) try {
+  return files.is_regular_file(path) ? std::string(files.open(path).start()) : "";
+} catch (const Error& error) {
+  if (error.code() != ErrorCode::kInvalidInput) {
+    throw;
+  }
+  return "";
 }
 
 Item image_file_item(const std::string& path, std::string label) {
@@ -68,6 +77,11 @@ const table::Column& chosen_column(const table::Table& table,
   return *column;
 }
 
+bool has_text_cells(const table::Column& column) {
+  return std::any_of(
+      column.cells.begin(), column.cells.end(), [](table::Cell cell) { return cell.is_text(); });
+}
+
 /// Returns the column named `text`, or else the column whose distinct values have the most words.
 const table::Column& inferred_text_column(const table::Table& table) {
   const table::Column* best = first_column_of(table, {"text"});
@@ -78,9 +92,7 @@ const table::Column& inferred_text_column(const table::Table& table) {
   for (const table::Column& column : table.columns) {
     std::ptrdiff_t words = 0;
     // The pool may also hold the header, which must not make a numeric column look like text.
-    if (std::any_of(column.cells.begin(), column.cells.end(), [](table::Cell cell) {
-          return cell.is_text();
-        })) {
+    if (has_text_cells(column)) {
       for (std::uint32_t n = 0; n < column.texts.size(); ++n) {
         words += 1 + std::ranges::count(column.texts.prefix(n), ' ');
       }
@@ -113,39 +125,35 @@ Item text_item(std::string text) {
   return {std::move(name), "", [content = std::move(text)] { return content; }};
 }
 
-bool is_image_name(std::string_view relative) {
-  constexpr std::array<std::string_view, 8> kImageExtensions = {
-      ".jpg", ".jpeg", ".png", ".webp", ".gif", ".bmp", ".tif", ".tiff"};
-  const std::string name = table::to_lower_ascii(std::string(relative));
-  return !name.starts_with('.') && name.find("/.") == std::string::npos &&
-         std::ranges::any_of(kImageExtensions,
-                             [&](std::string_view end) { return name.ends_with(end); });
-}
-
 std::string class_folder(std::string_view relative) {
   const std::size_t slash = relative.find('/');
   return slash == std::string_view::npos ? "" : std::string(relative.substr(0, slash));
 }
 
-ItemSet images_below(const std::string& directory, const table::FileSystem& files) {
+ItemSet images_below(const std::string& directory,
+                     const table::FileSystem& files,
+                     Diagnostics& warnings) {
   ItemSet images;
+  ImageFilter filter;
   if (files.is_directory(directory)) {
     for (const std::string& name : files.list_recursively(directory)) {
-      if (is_image_name(name)) {
-        images.push_back(
-            image_file_item(std::filesystem::path(directory) / name, class_folder(name)));
+      const std::string path = std::filesystem::path(directory) / name;
+      if (filter.accepts(name, [&] { return start_of_file(path, files); })) {
+        images.push_back(image_file_item(path, class_folder(name)));
       }
     }
   }
+  filter.report(warnings);
   return images;
 }
 
-ItemSet list_images(const std::vector<std::string>& paths) {
+ItemSet list_images(const std::vector<std::string>& paths, Diagnostics& warnings) {
   ItemSet items;
   for (const std::string& path : paths) {
     std::error_code failure;
     if (std::filesystem::is_directory(path, failure)) {
-      std::ranges::move(images_below(path, table::local_files()), std::back_inserter(items));
+      std::ranges::move(images_below(path, table::local_files(), warnings),
+                        std::back_inserter(items));
     } else if (failure) {
       throw invalid_input(plain_line(path) + ": cannot be read: " + failure.message());
     } else {
@@ -174,7 +182,8 @@ ItemSet line_texts(table::ByteInput input) {
 
 ItemSet read_texts(const std::string& path,
                    const model::Signature& signature,
-                   const TextColumns& columns) {
+                   const TextColumns& columns,
+                   Diagnostics& warnings) {
   if (!is_text_table_name(path) && columns.text.empty() && columns.label.empty()) {
     return line_texts(table::ByteInput(path));
   }
@@ -184,12 +193,14 @@ ItemSet read_texts(const std::string& path,
       table::read_table({&path, 1},
                         {.format = signature.encoder.header().format, .expected = expected}),
       signature,
-      columns);
+      columns,
+      warnings);
 }
 
 ItemSet table_texts(const table::Table& table,
                     const model::Signature& signature,
-                    const TextColumns& columns) {
+                    const TextColumns& columns,
+                    Diagnostics& warnings) {
   const std::string name = known_text_column(signature, columns);
   const table::Column& texts =
       name.empty() ? inferred_text_column(table) : chosen_column(table, name, "text_column");
@@ -197,6 +208,17 @@ ItemSet table_texts(const table::Table& table,
       !columns.label.empty()           ? &chosen_column(table, columns.label, "label")
       : signature.text_columns.empty() ? first_column_of(table, {"label", "class", "target", "y"})
                                        : first_column_of(table, signature.encoder.header().targets);
+  const auto is_alternative = [&](const table::Column& column) {
+    return &column != &texts && &column != labels && has_text_cells(column);
+  };
+  if (name.empty() && std::ranges::any_of(table.columns, is_alternative)) {
+    warnings.push_back(
+        {.code = "text_column_inferred",
+         .column = texts.name,
+         .message = "several columns contain text, and only " + formats::in_quotes(texts.name) +
+                    " is used",
+         .remedy = {.option = "text_column", .advice = "choose the column with {}"}});
+  }
   ItemSet items;
   items.reserve(table.rows());
   for (std::size_t row = 0; row < table.rows(); ++row) {

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "engine/read/image_files.h"
 #include "model/model.h"
 #include "table/read/byte_input.h"
 #include "table/read/file_system.h"
@@ -26,18 +27,18 @@ using ItemSet = std::vector<Item>;
 /// Returns an item that owns `text` and is named after it.
 [[nodiscard]] Item text_item(std::string text);
 
-/// Returns whether a path relative to a data directory has an image extension and is not hidden.
-[[nodiscard]] bool is_image_name(std::string_view relative);
-/// Returns the first folder of such a path, which is its class; empty if it has none.
+/// Returns the first folder of a relative path, which is its class; empty if it has none.
 [[nodiscard]] std::string class_folder(std::string_view relative);
 
 /// Lists the images below `directory` in bytewise order; none if it is not a directory. Only the
-/// items of local files can be read.
-[[nodiscard]] ItemSet images_below(const std::string& directory, const table::FileSystem& files);
+/// items of local files can be read. Reports the other files in `warnings`.
+[[nodiscard]] ItemSet images_below(const std::string& directory,
+                                   const table::FileSystem& files,
+                                   Diagnostics& warnings);
 
 /// Lists the given files, and the images below the given directories in bytewise order. The result
 /// may be empty. Throws Error(kInvalidInput) if a path does not exist.
-[[nodiscard]] ItemSet list_images(const std::vector<std::string>& paths);
+[[nodiscard]] ItemSet list_images(const std::vector<std::string>& paths, Diagnostics& warnings);
 
 /// The columns of a table of texts. Empty names are taken from the model, or else inferred.
 struct TextColumns {
@@ -51,14 +52,17 @@ struct TextColumns {
 [[nodiscard]] ItemSet line_texts(table::ByteInput input);
 
 /// Reads a text per row if `path` has a table's name or `columns` are given, and otherwise a text
-/// per line. The file may be gzipped. Throws Error(kInvalidInput).
+/// per line. The file may be gzipped. Warns if it chooses among several text columns. Throws
+/// Error(kInvalidInput).
 [[nodiscard]] ItemSet read_texts(const std::string& path,
                                  const model::Signature& signature,
-                                 const TextColumns& columns);
+                                 const TextColumns& columns,
+                                 Diagnostics& warnings);
 /// Like read_texts(), for a parsed table.
 [[nodiscard]] ItemSet table_texts(const table::Table& table,
                                   const model::Signature& signature,
-                                  const TextColumns& columns);
+                                  const TextColumns& columns,
+                                  Diagnostics& warnings);
 
 /// Returns an item's class index, or its RowMark. A label matches by name, else ignoring case, else
 /// as a class index.

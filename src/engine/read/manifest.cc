@@ -27,7 +27,8 @@ auto as_tuple(MaybeConst<Manifest> auto& data) {
                   data.validation_rows,
                   data.images,
                   data.training_images,
-                  data.unlabelled_images);
+                  data.unlabelled_images,
+                  data.warnings);
 }
 
 std::vector<BlobRef> Manifest::blobs() const {

@@ -41,6 +41,7 @@ struct Manifest {
   std::vector<ManifestImage> images{};  ///< The training images, then the validation images.
   std::uint64_t training_images = 0;
   std::uint64_t unlabelled_images = 0;  ///< These are not listed.
+  std::vector<std::string> warnings{};  ///< About skipped files; see encode_diagnostic().
 
   /// Returns the blobs that it refers to, without duplicates.
   [[nodiscard]] std::vector<BlobRef> blobs() const;

@@ -32,7 +32,7 @@ using WorkPtr = std::shared_ptr<const EmbeddingWork>;
 Task embedding_task(const SourcePlan& plan, const WorkPtr& work, std::uint32_t batch) {
   const auto rows = static_cast<std::uint32_t>(work->batches[batch].size());
   ServedModel model;
-  model.layout.embedding = plan.backbone_info.embedding;
+  model.layout = embedding_layout(plan.backbone_info.embedding);
   model.backbone = plan.backbone_info;
   const auto gather = [work, batch](TaskInput& input, const BlobLoader& load) {
     ExtentReader reader(load);
@@ -43,14 +43,15 @@ Task embedding_task(const SourcePlan& plan, const WorkPtr& work, std::uint32_t b
     input.batch_owner = share_bytes(std::move(items.records));
     input.batch = {ElementType::kItem, items.rows, 1, *input.batch_owner};
   };
-  return {.key = {1, batch},
-          .input = {.operation = Operation::kEmbed, .weights = {plan.backbone.value(), nullptr}},
-          .rows = rows,
-          .output_bytes_max = rows * model.layout.row_bytes(),
-          .prepare = gather,
-          .verify = [model, rows](const TaskResult& result) {
-            return predictions_defect(model, rows, *result.output.bytes);
-          }};
+  return {
+      .key = {1, batch},
+      .input = {.operation = Operation::kEmbedWhole, .weights = {plan.backbone.value(), nullptr}},
+      .rows = rows,
+      .output_bytes_max = rows * model.layout.row_bytes(),
+      .prepare = gather,
+      .verify = [model, rows](const TaskResult& result) {
+        return predictions_defect(model, rows, *result.output.bytes);
+      }};
 }
 
 class PreparationKind final : public Kind {

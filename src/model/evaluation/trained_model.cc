@@ -154,6 +154,9 @@ std::map<std::string, std::string> job_metadata(const JobSpecification& specific
   if (!outcome.metrics.empty()) {
     metadata["metrics"] = nlohmann::json(outcome.metrics).dump();
   }
+  if (plan.table.whole_images) {
+    metadata["image_fit"] = "whole";
+  }
   if (!plan.table.encoder.empty()) {
     metadata["encoder"] = plan.table.encoder;
   }

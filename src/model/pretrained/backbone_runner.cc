@@ -55,9 +55,10 @@ std::optional<RowError> read_output(const worker::Response& response,
                                     std::span<float> values) {
   if (response.text("kind") == "invalid") {
     const std::string reason = response.text("reason");
-    return reason == "too_large"    ? RowError::kTooLarge
-           : reason == "not_finite" ? RowError::kOverflow
-                                    : RowError::kUnreadable;
+    return reason == "too_large"     ? RowError::kTooLarge
+           : reason == "not_finite"  ? RowError::kOverflow
+           : reason == "pixel_range" ? RowError::kPixelRange
+                                     : RowError::kUnreadable;
   }
   if (response.payload.size() != values.size_bytes()) {
     const std::string error = response.text("error");
@@ -72,6 +73,17 @@ std::optional<RowError> read_output(const worker::Response& response,
   if (!std::ranges::all_of(values, is_valid)) {
     std::ranges::fill(values, 0.0F);
     return RowError::kOverflow;
+  }
+  return std::nullopt;
+}
+
+std::optional<RowWarning> read_warning(const worker::Response& response) {
+  for (const auto& [name, warning] : {std::pair("truncated", RowWarning::kTruncated),
+                                      std::pair("rescaled", RowWarning::kRescaled),
+                                      std::pair("contrast_lost", RowWarning::kContrastLost)}) {
+    if (response.text("warning") == name) {
+      return warning;
+    }
   }
   return std::nullopt;
 }
@@ -96,8 +108,10 @@ Error missing_runtime(const std::string& cause) {
           "{}; run {}, or set GRADMILL_PYTHON to a Python that has it", cause, kInstallPretrained)};
 }
 
-BackboneRunner::Session::Session(const BackboneRunner& runner, const std::stop_token& stop)
-    : lease_(worker::WorkerPool::shared(), runner.factory_, stop), stop_(stop) {}
+BackboneRunner::Session::Session(const BackboneRunner& runner,
+                                 ImageFit fit,
+                                 const std::stop_token& stop)
+    : lease_(worker::WorkerPool::shared(), runner.factory_, stop), fit_(fit), stop_(stop) {}
 
 std::optional<RowError> BackboneRunner::Session::run(BackboneOutput output,
                                                      const ItemView& item,
@@ -106,7 +120,8 @@ std::optional<RowError> BackboneRunner::Session::run(BackboneOutput output,
     return item.error;
   }
   const worker::Request request = {
-      .header = {{"op", output == BackboneOutput::kEmbedding ? "embed" : "classify"}},
+      .header = {{"op", output == BackboneOutput::kEmbedding ? "embed" : "classify"},
+                 {"whole", fit_ == ImageFit::kWhole}},
       .payload = item.bytes,
       .timeout = timeout_,
       .stop = stop_};
@@ -116,7 +131,9 @@ std::optional<RowError> BackboneRunner::Session::run(BackboneOutput output,
     }
     worker::WorkerProcess& process = lease_.process();
     try {
-      return read_output(process.call(request), output, values);
+      const worker::Response response = process.call(request);
+      warning_ = read_warning(response).value_or(warning_);
+      return read_output(response, output, values);
     } catch (const worker::WorkerLost& lost) {
       log_worker_failure(lost.what());
       if (lost.timed_out()) {

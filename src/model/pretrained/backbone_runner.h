@@ -7,6 +7,7 @@
 #include <span>
 #include <stop_token>
 #include <string>
+#include <utility>
 
 #include "model/formats/model_file.h"
 #include "protocol/items.h"
@@ -33,7 +34,7 @@ class BackboneRunner {
   class Session {
    public:
     /// Throws Error(kCancelled).
-    Session(const BackboneRunner& runner, const std::stop_token& stop);
+    Session(const BackboneRunner& runner, ImageFit fit, const std::stop_token& stop);
 
     /// Fills `values` with the finite output for an item, or returns the item's error. Retries once
     /// after a crash. Throws Error if it is cancelled or no worker can load the network.
@@ -41,8 +42,13 @@ class BackboneRunner {
                                               const ItemView& item,
                                               std::span<float> values);
 
+    /// Returns the latest warning about an item since the previous call.
+    [[nodiscard]] RowWarning take_warning() { return std::exchange(warning_, RowWarning::kNone); }
+
    private:
     worker::WorkerPool::Lease lease_;
+    ImageFit fit_;
+    RowWarning warning_ = RowWarning::kNone;
     std::stop_token stop_;
     Duration timeout_ = item_timeout();
   };

@@ -46,6 +46,18 @@ std::optional<RowError> embed_table_row(BackboneRunner::Session& session,
   return std::nullopt;
 }
 
+/// Appends each row's warning to its values; see PredictionLayout::has_warnings.
+std::string with_row_warnings(std::string_view values, std::span<const RowWarning> warnings) {
+  std::string joined;
+  for (std::size_t n = 0; n < warnings.size(); ++n) {
+    const std::size_t row_bytes = values.size() / warnings.size();
+    const auto code = static_cast<float>(warnings[n]);
+    joined += values.substr(n * row_bytes, row_bytes);
+    joined.append(reinterpret_cast<const char*>(&code), sizeof code);
+  }
+  return joined;
+}
+
 /// Returns the head's predictions if there is a head, else the network's own class probabilities if
 /// the signature has labels, and otherwise embeddings.
 class PretrainedModel final : public TabularModel {
@@ -54,30 +66,39 @@ class PretrainedModel final : public TabularModel {
   PretrainedModel(Signature signature,
                   std::shared_ptr<const BackboneRunner> runner,
                   std::uint32_t width,
-                  std::shared_ptr<const Model> head)
+                  std::shared_ptr<const Model> head,
+                  ImageFit fit)
       : signature_(std::move(signature)),
         runner_(std::move(runner)),
         width_(width),
-        head_(std::move(head)) {}
+        head_(std::move(head)),
+        fit_(fit) {}
 
   [[nodiscard]] const Signature& signature() const override { return signature_; }
 
   [[nodiscard]] PredictionLayout layout() const override {
     if (head_ != nullptr) {
-      return head_->layout();
+      PredictionLayout of_head = head_->layout();
+      of_head.has_warnings = true;
+      return of_head;
     }
-    return output() == BackboneOutput::kEmbedding ? PredictionLayout{.embedding = width_}
-                                                  : PredictionLayout{.probabilities = width_};
+    return output() == BackboneOutput::kEmbedding
+               ? embedding_layout(width_)
+               : PredictionLayout{.probabilities = width_, .has_warnings = true};
   }
 
-  [[nodiscard]] std::shared_ptr<const Model> embedder() const override {
+  [[nodiscard]] std::shared_ptr<const Model> embedder(ImageFit fit) const override {
     BackboneInfo backbone = *signature_.backbone;
     if (backbone.embedding == 0) {
       return nullptr;
     }
     backbone.input = takes_images() ? InputKind::kImage : InputKind::kText;
     return std::make_shared<const PretrainedModel>(
-        Signature{table::Encoder::plain(1, 1), {}, backbone}, runner_, backbone.embedding, nullptr);
+        Signature{table::Encoder::plain(1, 1), {}, backbone},
+        runner_,
+        backbone.embedding,
+        nullptr,
+        fit == ImageFit::kAsModel ? fit_ : fit);
   }
 
   [[nodiscard]] std::uint64_t bytes() const override {
@@ -109,14 +130,17 @@ class PretrainedModel final : public TabularModel {
     const std::vector<ItemView> items = split_items(rows.values);
     std::vector<float> outputs(items.size() * width_);
     std::vector<std::optional<RowError>> errors(items.size());
-    BackboneRunner::Session session(*runner_, stop);
+    std::vector<RowWarning> warnings(items.size());
+    BackboneRunner::Session session(*runner_, fit_, stop);
     const TimePoint start = TimePoint::clock::now();
     for (std::size_t n = 0; n < items.size(); ++n) {
       const std::span<float> values(&outputs[n * width_], width_);
       errors[n] = signature_.takes_items() ? session.run(output(), items[n], values)
                                            : embed_table_row(session, signature_, items[n], values);
+      warnings[n] = session.take_warning();
     }
     Predictions predictions = predictions_from(outputs);
+    predictions.values = with_row_warnings(predictions.values, warnings);
     for (std::size_t n = 0; n < items.size(); ++n) {
       if (errors[n]) {
         mark_error(predictions, layout(), n, *errors[n]);
@@ -148,6 +172,7 @@ class PretrainedModel final : public TabularModel {
   std::shared_ptr<const BackboneRunner> runner_;
   std::uint32_t width_;
   std::shared_ptr<const Model> head_;
+  ImageFit fit_;
 };
 
 }  // namespace
@@ -163,7 +188,11 @@ std::shared_ptr<const Model> load_pretrained(const formats::ModelFile& file, Sig
     head = load_ensemble(file, {}, Probabilities::kAsServed);
   }
   return std::make_shared<const PretrainedModel>(
-      std::move(signature), std::move(runner), width, std::move(head));
+      std::move(signature),
+      std::move(runner),
+      width,
+      std::move(head),
+      file.metadata_value("image_fit") == "whole" ? ImageFit::kWhole : ImageFit::kAsModel);
 }
 
 }  // namespace gradmill::model

@@ -126,7 +126,7 @@ engine::PredictionInput stored_input(const Uploads& uploads,
                                      std::uint32_t limit) {
   const model::Signature& signature = *model.signature;
   if (limit > 0 || !engine::reads_table_rows(*model.served, file.info.name)) {
-    return {.items = stored_texts(uploads, file, signature, limit)};
+    return stored_texts(uploads, file, signature, limit);
   }
   table::Table table = uploads.read(file, engine::input_read_options(signature));
   signature.check_encoded_size(table.rows(), kEncodedBytesMax);
@@ -158,7 +158,8 @@ wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& reque
   submission.reservation = &reservation;
   engine::PredictionJob job;
   if (takes_images) {
-    job = engine::make_item_job(stored_images(call.backend.files, request.data_id, limit), plan);
+    job = engine::make_prediction_job(
+        stored_images(call.backend.files, request.data_id, limit), signature, plan);
   } else {
     submission.options.inputs = {file.info.ref()};
     engine::PredictionInput input = stored_input(uploads, file, *model, limit);

@@ -13,6 +13,7 @@
 #include "coordinator/api/routes/routes.h"
 #include "coordinator/api/tensor_rows.h"
 #include "protocol/model_name.h"
+#include "protocol/row_warnings.h"
 
 namespace gradmill::coordinator::web {
 namespace {
@@ -273,8 +274,9 @@ http::Response infer(Call& call) {
   auto warnings = call.backend.models.warnings_on(reference_in(call), *model);
   std::ranges::move(model->signature->drift_warnings(rows, invalid_rows),
                     std::back_inserter(warnings));
+  const PredictionsView view = predictions.view(model->served->layout);
   return inference_response(
-      request.id, warnings, outputs, *model, predictions.view(model->served->layout));
+      request.id, RowWarnings(view).appended_to(std::move(warnings)), outputs, *model, view);
 }
 
 wire::InferenceServer server_metadata(Call& /*call*/, const wire::Nothing& /*request*/) {

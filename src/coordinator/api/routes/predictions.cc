@@ -176,7 +176,8 @@ http::Response predict_rows(Call& call) {
   }
   std::string reference =
       call.request().query.empty() ? "" : parse_url<wire::PredictModelRequest>(call).model;
-  const std::string body = call.exchange.read_all(kRowsBytesMax, is_image ? 3 : kParsedFactor);
+  const std::string body = is_image ? call.exchange.read_all(kItemBytesMax, 3)
+                                    : call.exchange.read_all(kRowsBytesMax, kParsedFactor);
   nlohmann::json fields = type == kJson ? parse_object(body) : nlohmann::json::object();
   for (const auto& [name, value] : fields.get_ref<const nlohmann::json::object_t&>()) {
     if (name == "model" && value.is_string() && reference.empty()) {
@@ -270,7 +271,9 @@ http::Response job_output(Call& call, const wire::JobOutputRequest& request) {
   engine::PredictionWriter writer(
       model.outputs, {}, [&](std::string_view bytes) { response.body += bytes; });
   writer.write(known.predictions.view(version->layout));
-  writer.finish({}, json_line(page));  // The submission returned the warnings.
+  // The submission returned the other warnings.
+  writer.finish(RowWarnings(known.predictions.view(version->layout)).appended_to({}),
+                json_line(page));
   return response;
 }
 
@@ -324,8 +327,8 @@ Routes prediction_routes() {
       body_route<wire::PredictModelRequest>(
           "POST /api/v1/predictions",
           "predict",
-          "Predict JSON rows, a CSV table or an image, of up to 8 MiB. With Accept: text/csv, the "
-          "response is the table with predictions appended.",
+          "Predict JSON rows or a CSV table of up to 8 MiB, or an image of up to 64 MiB. With "
+          "Accept: text/csv, the response is the table with predictions appended.",
           predict_rows)
           .taking({kJson, "PredictionRequest"})
           .taking({kCsv})
