@@ -77,6 +77,11 @@ class Model {
   [[nodiscard]] const std::vector<std::array<std::string, 2>>& target_labels() const;
   /// Returns the names of the training table's columns in order, without the targets.
   [[nodiscard]] std::vector<std::string> input_names() const;
+  /// Returns the input_names() that predictions depend on, sorted by name.
+  [[nodiscard]] std::vector<std::string> used_input_names() const;
+  /// Returns the name of the only used column if it is free text and the model has no backbone, or
+  /// else an empty string.
+  [[nodiscard]] std::string sole_text_column() const;
   /// Returns whether the training table had column names. If not, names are one-based positions.
   [[nodiscard]] bool has_column_names() const;
   /// Returns the names of the predicted columns.

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import warnings
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
 from numbers import Integral
@@ -76,7 +77,7 @@ class AutoEstimator(BaseEstimator, ABC):
         X : array-like or table of shape (n_samples, n_features)
             A NumPy array, a pandas or Polars frame, or any table with `__arrow_c_stream__`.
             It may contain numbers, strings, dates and missing values.
-            With a `backbone`, it may also be a list of texts.
+            It may also be a list of texts.
         y : array-like of shape (n_samples,) or (n_samples, n_targets)
             The targets, without missing values. If a classifier has several targets, each must
             have two classes.
@@ -107,15 +108,23 @@ class AutoEstimator(BaseEstimator, ABC):
             raise ValueError("X has only 1 sample, which is too few to train and validate a model")
         targets = self._check_targets(y)
         names = _target_names(y, targets.shape[1], table)
+        ignored = _select_columns(self.ignored_features, table)
+        table.is_needed = lambda name: name not in ignored
         data = self._labelled_dataset(table, targets, names)
 
         options = _core.TrainOptions()
         label = _core.join_list(data.column_names[table.shape[1] :])
-        options.values = self._option_values(table) | self._task_options(targets) | {"label": label}
+        options.values = (
+            self._option_values(table, is_item_list(X))
+            | self._task_options(targets)
+            | {"label": label}
+        )
         if sample_weight is not None:
             options.sample_weights = _check_weights(sample_weight, len(targets))
         if X_val is not None:
-            validation = self._read_like(X_val, table.shape[1], table.names is not None)
+            validation = self._read(X_val, table.names[0] if table.names else "")
+            self._match_columns(validation, table.shape[1], table.names is not None)
+            validation.is_needed = table.is_needed
             options.validation = self._labelled_dataset(
                 validation, self._check_targets(y_val), names
             )
@@ -167,7 +176,7 @@ class AutoEstimator(BaseEstimator, ABC):
         options = _core.ImportanceOptions()
         options.metric = metric or ""
         _explanation.configure_sampling(options, n_repeats, max_samples, random_state)
-        features = self._read_like(X, self.n_features_in_, model.has_column_names).to_dataset()
+        features = self._read_input(X).to_dataset()
         targets = _core.Dataset()
         for values in self._check_targets(y).T:
             self._add_target(targets, "", values)
@@ -210,7 +219,7 @@ class AutoEstimator(BaseEstimator, ABC):
         model = self._fitted_model()
         options = _core.ShapleyOptions()
         _explanation.configure_sampling(options, n_repeats, max_samples, random_state)
-        table = self._read_like(X, self.n_features_in_, model.has_column_names)
+        table = self._read_input(X)
         check_scalar(row, "row", Integral, min_val=0, max_val=table.shape[0] - 1)
         threads = thread_count(self.n_jobs)
         result = _core.shapley_values(model, table.to_dataset(), row, options, threads)
@@ -259,14 +268,14 @@ class AutoEstimator(BaseEstimator, ABC):
             self._add_target(data, name if table.names else "", values)
         return data
 
-    def _option_values(self, table: Table) -> dict[str, str]:
+    def _option_values(self, table: Table, is_text_list: bool) -> dict[str, str]:
         parameters = self.get_params(deep=False)
         parameters["ignored_features"] = _select_columns(self.ignored_features, table) or None
         for name in ("group_column", "time_column"):
             if parameters.get(name) is not None:
                 [parameters[name]] = _select_columns([parameters[name]], table)
         values = option_values(parameters)
-        is_one_text = self.backbone is not None and table.shape[1] == 1
+        is_one_text = is_text_list or (self.backbone is not None and table.shape[1] == 1)
         types = dict.fromkeys(_select_columns(table.categorical, table), "category")
         for kind, selection in (
             ("category", self.categorical_features),
@@ -295,17 +304,35 @@ class AutoEstimator(BaseEstimator, ABC):
         check_is_fitted(self)
         return self._model
 
-    def _read(self, X: Any) -> Table:
-        if self.backbone is not None and is_item_list(X):
-            name = getattr(X, "name", None)
-            return Table(
-                (len(X), 1), [list(X)], [name if name and isinstance(name, str) else "text"]
-            )
-        return Table.read(X)
+    @staticmethod
+    def _read(X: Any, text_column: str = "") -> Table:
+        """Read a table, or a list of texts as a table with one column."""
+        if isinstance(X, (str, bytes)) or not is_item_list(X):
+            return Table.read(X)
+        name = text_column or getattr(X, "name", None)
+        return Table((len(X), 1), [list(X)], [name if name and isinstance(name, str) else "text"])
 
-    def _read_like(self, X: Any, features: int, has_names: bool) -> Table:
-        """Read a table that must match the training data: by name if possible, else by position."""
-        table = self._read(X)
+    def _read_input(self, X: Any) -> Table:
+        """Read rows for the fitted model."""
+        model = self._fitted_model()
+        table = self._read(X, model.sole_text_column)
+        if model.backbone or not is_item_list(X):
+            self._match_columns(table, self.n_features_in_, model.has_column_names)
+        elif not model.sole_text_column:
+            raise ValueError(
+                "X is a list of texts, which requires a model whose only feature is a text "
+                "column; pass a table or a 2D array"
+            )
+        elif not model.has_column_names:
+            table.names = None
+        if table.names:
+            table.is_needed = lambda name: name in model.used_input_names
+        else:
+            table.is_needed = lambda n: model.input_names[int(n) - 1] in model.used_input_names
+        return table
+
+    def _match_columns(self, table: Table, features: int, has_names: bool) -> None:
+        """Match a table to the training data: by name if possible, else by position."""
         if not has_names:
             table.names = None
         elif isinstance(table.columns, np.ndarray) and table.columns.dtype == bool:
@@ -315,7 +342,14 @@ class AutoEstimator(BaseEstimator, ABC):
                 f"X has {table.shape[1]} features, but {type(self).__name__} is expecting "
                 f"{features} features as input"
             )
-        return table
+        if has_names and table.names is None:
+            # The wording is scikit-learn's, which users' warning filters match.
+            warnings.warn(
+                f"X does not have valid feature names, but {type(self).__name__} was fitted with "
+                "feature names",
+                UserWarning,
+                stacklevel=5,
+            )
 
     def _predict(self, X: Any) -> _core.PredictionResult:
         check_is_fitted(self)
@@ -323,7 +357,7 @@ class AutoEstimator(BaseEstimator, ABC):
         if self._model.backbone and is_item_list(X):
             result = self._model.predict_items(read_items(X, self._model.input), threads)
         else:
-            table = self._read_like(X, self.n_features_in_, self._model.has_column_names)
+            table = self._read_input(X)
             result = self._model.predict(table.to_dataset(), threads)
         raise_row_error(result.errors)
         warn_all(result.warnings, stacklevel=3)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import json
 import os
 import warnings
@@ -222,8 +223,8 @@ class Client(BaseClient):
 
     def _predict(self, reference: str, X: Any) -> _core.ServedPredictions:
         handle = self._handle()
-        if is_item_list(X):
-            served = handle.predict_items(reference, read_items(X, handle.model_input(reference)))
+        if is_item_list(X) and (kind := handle.model_input(reference)) != _core.ModelInput.table:
+            served = handle.predict_items(reference, read_items(X, kind))
         else:
             served = handle.predict(reference, self._read_table(reference, X))
             raise_row_error(served.result.errors)
@@ -232,12 +233,19 @@ class Client(BaseClient):
 
     def _read_table(self, reference: str, X: Any) -> _core.Dataset:
         from gradmill._auto_base import AutoEstimator
-        from gradmill._tables import Table
 
-        table = Table.read(X)
+        load_model = functools.cache(lambda: self.load_model(reference))
+
+        def is_needed(name: str) -> bool:
+            model = load_model()
+            return not isinstance(model, AutoEstimator) or name in model._model.used_input_names
+
+        table = AutoEstimator._read(X)
+        table.is_needed = is_needed
         # As for a CSV file, the engine would take a surplus unnamed column for the target.
-        if table.names is None and isinstance(model := self.load_model(reference), AutoEstimator):
-            table = model._read_like(X, model.n_features_in_, model._model.has_column_names)
+        is_unnamed = table.names is None or is_item_list(X)
+        if is_unnamed and isinstance(model := load_model(), AutoEstimator):
+            table = model._read_input(X)
         return table.to_dataset()
 
 

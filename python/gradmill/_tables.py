@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -28,6 +28,8 @@ class Table:
     names: list[str] | None = None
     # The positions of categorical columns that would otherwise be taken for numbers.
     categorical: list[int] = field(default_factory=list)
+    # Whether the values of the column with this name matter. If not, they may be nested.
+    is_needed: Callable[[str], bool] = lambda _name: True
 
     @staticmethod
     def read(X: Any) -> Table:
@@ -55,7 +57,12 @@ class Table:
             data.add_matrix(matrix)
         else:
             for name, column in zip(self.names or [""] * self.shape[1], self.columns, strict=True):
-                add_column(data, name, column)
+                try:
+                    add_column(data, name, column)
+                except TypeError:
+                    if self.is_needed(name or str(len(data.column_names) + 1)):
+                        raise
+                    add_column(data, name, np.full(self.shape[0], np.nan))
         return data
 
 

@@ -13,12 +13,15 @@ from pathlib import Path
 from uuid import UUID
 
 import numpy as np
+import openpyxl
 import pandas as pd
 import polars
 import pyarrow as pa
 import pyarrow.parquet as pq
 import pytest
 from harness import Deployment
+
+import gradmill
 
 SMALL = "--hidden 8 --members 2 --epochs 2"
 WRITERS = {
@@ -192,6 +195,64 @@ BAD_FILES = {
 def test_bad_files(files, message):
     (files / "bad").write_bytes(BAD_FILES[message]())
     assert message in files.error("train bad")
+
+
+def test_merged_cells(files):
+    rows = [[f"zone {n // 4}", n % 3, n % 3, n / 8] for n in range(24)]
+    header = ["zone", "low", "high", "y"]
+    pd.DataFrame(rows, columns=header).to_csv(files / "merged.csv", index=False)
+    book = openpyxl.Workbook()
+    for row in [[], ["Quarterly report"], header, [], *rows]:
+        book.active.append([None, *row])
+    layout = ["B2:E2", "H40:J41", *(f"{column}3:{column}4" for column in "BCDE")]
+    for cells in [*layout, "C6:D6", *(f"B{n}:B{n + 3}" for n in range(5, 29, 4))]:
+        book.active.merge_cells(cells)
+    book.save(files / "merged.xlsx")
+    merged, plain = (files.json(f"describe merged.{kind}") for kind in ("xlsx", "csv"))
+    assert merged["columns"] == plain["columns"]
+
+
+def test_partition_directories(files):
+    frame = orders()[["zone", "order", "weight", "late"]]
+    frame.to_csv(files / "whole.csv", index=False)
+    frame.to_parquet(files / "zones", partition_cols=["zone"], basename_template="{i}.parquet")
+    (files / "zones/_SUCCESS").touch()
+    files.client("file", "put", "--recursive", "zones", "zones")
+    parts = sorted(str(path.relative_to(files.directory)) for path in (files / "zones").glob("*/*"))
+
+    expected = files.json(f"train whole.csv {SMALL}")["parameters_sha256"]
+    assert files.json(f"train {' '.join(parts)} {SMALL}")["parameters_sha256"] == expected
+    assert files.client(*f"train store:zones {SMALL}".split())["parameters_sha256"] == expected
+
+    def predict(path):
+        rows = files.client("predict", "whole.safetensors", path, "--keep", "zone")["predictions"]
+        return {(*sorted(row["input"].items()), row["probability"]) for row in rows}
+
+    assert predict("zones") == predict("store:zones") == predict("whole.csv")
+    assert predict(f"store:{parts[0]}") < predict("whole.csv")
+    assert len(files.json(f"describe {parts[0]}")["columns"]) == 3
+    frame.to_csv(files / "zones/stray.csv")
+    assert "not partitioned alike" in files.error("train zones")
+
+
+@pytest.mark.parametrize("kind", ["parquet", "feather"])
+def test_unused_columns_may_be_nested(files, kind):
+    frame = orders()
+    frame.insert(1, "tags", [[1, 2]] * len(frame))
+    WRITERS[kind](frame, files / "nested")
+    assert "--ignore tags" in files.error("train nested")
+    files.json(f"train nested --ignore tags {SMALL}")
+    assert len(files.json("predict nested.safetensors nested")["predictions"]) == len(frame)
+    assert files.predictions("nested") == files.predictions("orders.csv")
+    assert "is nested" in files.error("predict m.safetensors nested --keep tags")
+
+
+def test_unused_columns_of_a_frame_may_be_nested():
+    X = orders()[["weight"]].assign(tags=[[1, 2]] * 120)
+    model = gradmill.AutoClassifier("fast", ignored_features=["tags"]).fit(X, orders()["late"])
+    assert list(model.predict(X)) == list(model.predict(X[["weight"]]))
+    with pytest.raises(TypeError, match="'weight' contains list"):
+        model.predict(X.assign(weight=X["tags"]))
 
 
 def test_without_python(files):

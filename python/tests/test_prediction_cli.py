@@ -135,15 +135,37 @@ def test_identifiers_are_optional_and_booleans_accept_digits(orders):
     assert digit_1 == true != false == digit_0
 
 
-def test_training_keeps_the_model_of_another_table(orders):
-    def train(rows, options=""):
-        orders.write("t.csv", rows)
-        return orders.client(*f"train t.csv {SMALL} {options}".split(), at="")["model"]
+def test_retraining_replaces_the_model_and_keeps_the_previous(orders):
+    current, previous = (orders.directory / f"t{tag}.safetensors" for tag in ("", ".previous"))
 
-    assert train(history()) == "t.safetensors"
-    assert train(history(), "--ignore cost --seed 2") == "t.safetensors"
-    first = (orders.directory / "t.safetensors").read_bytes()
-    assert train(history(50)) == train(history(50)) == "t.2.safetensors"
-    assert (orders.directory / "t.safetensors").read_bytes() == first
-    train(history(50), "--output t.safetensors")
-    assert (orders.directory / "t.safetensors").read_bytes() != first
+    def train(rows):
+        orders.write("t.csv", rows)
+        return orders.run("gradmill", *f"train t.csv {SMALL}".split())
+
+    assert previous.name not in train(history()).stderr
+    current.chmod(0o600)
+    first = current.read_bytes()
+    assert previous.name in train(history(50)).stderr
+    second = current.read_bytes()
+    assert train(history(2)).returncode == 2
+    assert previous.read_bytes() == first != second == current.read_bytes()
+    assert previous.stat().st_mode & 0o777 == 0o600
+
+    orders.write("t.csv", history())
+    orders.client(*f"train t.csv {SMALL}".split())  # On the cluster.
+    assert (current.read_bytes() != second, previous.read_bytes()) == (True, second)
+
+    previous.write_text("mine")
+    refused = train(history())
+    assert refused.returncode == 2 and "not a gradmill model" in refused.stderr
+    assert previous.read_text() == "mine"
+
+
+def test_warm_start_names_a_new_column(orders):
+    header, *rows = history()
+    orders.write("wide.csv", [["floor", *header], *([n % 5, *row] for n, row in enumerate(rows))])
+    table = orders.client(*shlex.split("train wide.csv --init-from cost --epochs 1"), at="")[
+        "table"
+    ]
+    assert ("column_not_in_model", "floor") in [(w["code"], w["column"]) for w in table["warnings"]]
+    assert not table["columns"][0]["used"]

@@ -135,7 +135,9 @@ def test_columns_are_matched_by_name(frame, model):
 def test_a_boolean_frame_and_its_matrix_predict_the_same(frame, labels):
     dummies = pd.get_dummies(frame["category"])
     model = AutoClassifier(**SMALL).fit(dummies, labels)
-    assert_array_equal(model.predict_proba(dummies.to_numpy()), model.predict_proba(dummies))
+    with pytest.warns(UserWarning, match="X does not have valid feature names"):
+        by_position = model.predict_proba(dummies.to_numpy())
+    assert_array_equal(by_position, model.predict_proba(dummies))
 
 
 def test_untyped_nulls_are_missing_values(frame, model):

@@ -401,6 +401,21 @@ Diagnostics Signature::drift_warnings(const table::CellRows& rows,
   return warnings;
 }
 
+std::set<std::string> Signature::used_columns() const {
+  std::set<std::string> names(text_columns.begin(), text_columns.end());
+  for (const table::EncodedColumn& column : encoder.columns()) {
+    names.insert(column.name);
+  }
+  return names;
+}
+
+std::string Signature::sole_text_column() const {
+  const std::vector<table::EncodedColumn>& columns = encoder.columns();
+  return columns.size() == 1 && std::holds_alternative<table::NgramInput>(columns.front().input)
+             ? columns.front().name
+             : "";
+}
+
 void Signature::check_encoded_size(std::size_t rows, std::uint64_t bytes_max) const {
   if (const std::uint64_t bytes = rows * encoder.features() * sizeof(float); bytes > bytes_max) {
     throw invalid_input(

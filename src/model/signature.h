@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -36,6 +37,11 @@ struct Signature {
   [[nodiscard]] bool takes_items() const {
     return backbone && backbone->input != InputKind::kTextTable;
   }
+  /// Returns the names of the columns that predictions depend on.
+  [[nodiscard]] std::set<std::string> used_columns() const;
+  /// Returns the name of the model's only input if that is a text encoded as n-grams, or else "".
+  [[nodiscard]] std::string sole_text_column() const;
+
   /// Encodes `rows` for a model with text columns. For kText, an item is the text. For kTextTable,
   /// it holds nested records: the encoder's floats, and then each text.
   [[nodiscard]] ItemBatch items(const table::Table& table,

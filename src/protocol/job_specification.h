@@ -38,8 +38,7 @@ struct TableOrigin {
   std::vector<std::string> text_columns{};  ///< In feature order; empty for images.
   std::vector<std::string> warnings{};      ///< About the data; see encode_diagnostic().
   bool suspects_leak = false;               ///< Whether a feature seems to reveal the label.
-  std::string split{};        ///< "group COLUMN" or "time COLUMN"; empty for a random split.
-  std::string fingerprint{};  ///< From table::fingerprint(); not part of the job's digest.
+  std::string split{};  ///< "group COLUMN" or "time COLUMN"; empty for a random split.
   /// From table::encode_schema(), if the job has read the table itself.
   std::optional<BlobRef> schema{};
   bool whole_images = false;  ///< Whether images were embedded with ImageFit::kWhole.

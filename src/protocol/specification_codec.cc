@@ -31,7 +31,6 @@ void visit_training_fields(auto& plan, const auto& field) {
   field("warnings", plan.table.warnings);
   field("suspects_leak", plan.table.suspects_leak);
   field("split", plan.table.split);
-  field("table_fingerprint", plan.table.fingerprint);
   field("schema", plan.table.schema);
 }
 
@@ -134,7 +133,6 @@ Digest job_digest(JobSpecification specification) {
   // These fields do not affect the result, and may differ when the same job is submitted again.
   std::visit(Overload{[](TrainingPlan& plan) {
                         plan.table.warnings.clear();
-                        plan.table.fingerprint.clear();
                         plan.table.validation_rows = {};
                       },
                       [](SourcePlan& plan) { plan.runtime.clear(); },

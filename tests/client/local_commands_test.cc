@@ -2,7 +2,6 @@
 #include <filesystem>
 #include <fstream>
 #include <functional>
-#include <latch>
 #include <sstream>
 #include <string>
 #include <thread>
@@ -169,7 +168,7 @@ TEST_F(LocalOutputTest, DoesNotOverwriteFileCreatedDuringTraining) {
   EXPECT_EQ(std::filesystem::file_size(path("trees.safetensors")), 4U);
 }
 
-TEST_F(LocalOutputTest, DoesNotOverwriteModelCreatedDuringTraining) {
+TEST_F(LocalOutputTest, KeepsModelCreatedDuringTrainingAsPrevious) {
   const std::filesystem::path before = std::filesystem::current_path();
   std::filesystem::current_path(directory_);
   std::uintmax_t size = 0;
@@ -184,35 +183,8 @@ TEST_F(LocalOutputTest, DoesNotOverwriteModelCreatedDuringTraining) {
                         {result, progress, 0, interrupted_}),
             0);
   std::filesystem::current_path(before);
-  EXPECT_EQ(std::filesystem::file_size(path("trees.safetensors")), size);
-  EXPECT_THAT(result.str(), HasSubstr("trees.2.safetensors"));
-  EXPECT_EQ(run({"predict", path("trees.2.safetensors"), "--row", "10.3"}), 0);
-}
-
-TEST_F(LocalOutputTest, ConcurrentRunsSaveToDistinctFiles) {
-  const std::filesystem::path before = std::filesystem::current_path();
-  std::filesystem::current_path(directory_);
-  constexpr int kTrainings = 4;
-  std::latch have_begun(kTrainings);
-  std::vector<std::thread> trainings;
-  trainings.reserve(kTrainings);
-  for (int n = 0; n < kTrainings; ++n) {
-    trainings.emplace_back([&] {
-      OnOutput buffer([&] { have_begun.arrive_and_wait(); });
-      std::ostream progress(&buffer);
-      std::ostringstream result;
-      const auto request =
-          parse_request({"train", "trees.csv", "--hidden=4", "--members=2", "--threads=1"});
-      EXPECT_EQ(client::run(*request, link_.client(), {result, progress, 0, interrupted_}), 0);
-    });
-  }
-  for (std::thread& training : trainings) {
-    training.join();
-  }
-  std::filesystem::current_path(before);
-  for (const std::string name : {"trees", "trees.2", "trees.3", "trees.4"}) {
-    EXPECT_TRUE(std::filesystem::exists(path(name + ".safetensors"))) << name;
-  }
+  EXPECT_EQ(std::filesystem::file_size(path("trees.previous.safetensors")), size);
+  EXPECT_NE(std::filesystem::file_size(path("trees.safetensors")), size);
 }
 
 TEST_F(LocalCommandsTest, ModelFileSupportsShowExportAndThreshold) {

@@ -139,7 +139,6 @@ TEST(JobDigest, ChangesWithEachHyperparameter) {
 TEST(JobDigest, IgnoresWhatMayDifferInAResubmission) {
   JobSpecification job = letters();
   job.training().table.warnings = {"a warning that names a path"};
-  job.training().table.fingerprint = "fingerprint";
   EXPECT_EQ(job_digest(job), job_digest(letters()));
   EXPECT_EQ(job_digest({SourcePlan{.runtime = "avx2"}, {}}), job_digest({SourcePlan(), {}}));
 }

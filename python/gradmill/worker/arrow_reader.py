@@ -1,8 +1,11 @@
 """Reads Parquet and Arrow IPC files for src/table/read/formats/arrow_table.cc.
 
-The first chunk holds the column names as a string list. Each later chunk holds a row count and then
-every column: either 0 and one float64 per row (NaN if missing), or 1, a string list and one index
-per row. A string list is its length n, n + 1 offsets and the UTF-8 bytes. Integers have 32 bits.
+The first chunk holds the column names as a string list, and then 1 for each nested column and 0 for
+each other column. The values of a nested column are all missing.
+
+Each later chunk holds a row count and then every column: either 0 and one float64 per row (NaN if
+missing), or 1, a string list and one index per row. A string list is its length n, n + 1 offsets
+and the UTF-8 bytes. Integers have 32 bits.
 """
 
 import math
@@ -15,7 +18,7 @@ import pyarrow as pa
 import pyarrow.compute as pc
 import pyarrow.parquet as pq
 
-from gradmill._errors import InvalidInputError, blame_input
+from gradmill._errors import blame_input
 
 _BATCH_ROWS = 1 << 15
 _BATCH_CELLS = 1 << 22
@@ -29,9 +32,11 @@ def chunks(file: BinaryIO) -> Iterator[bytes]:
     with file, blame_input("is truncated or corrupt; copy or export it again"):
         schema, batches = _open(file)
         positions = _column_order(schema)
-        yield b"".join(_string_list(pa.array([schema[n].name for n in positions], pa.string())))
+        names = _string_list(pa.array([schema[n].name for n in positions], pa.string()))
+        yield b"".join([*names, *(_integer(_is_nested(schema[n])) for n in positions)])
         rows = _batch_rows(schema)
-        for batch in batches:
+        for stored in batches:
+            batch = _without_nested_values(stored, schema)
             for start in range(0, len(batch), rows):
                 yield from _encode_batch(batch.select(positions).slice(start, rows))
 
@@ -49,7 +54,9 @@ def _open(file: BinaryIO) -> tuple[pa.Schema, Iterator[pa.RecordBatch]]:
             file, buffer_size=1 << 16, pre_buffer=False, page_checksum_verification=True
         )
         schema = parquet.schema_arrow
-        return schema, parquet.iter_batches(_batch_rows(schema), use_threads=False)
+        flat = [field.name for field in schema if not _is_nested(field)]
+        columns = flat if len(flat) < len(schema) else None
+        return schema, parquet.iter_batches(_batch_rows(schema), columns=columns, use_threads=False)
     if magic == b"ARRO":
         reader = pa.ipc.open_file(file)
         batches = map(reader.get_batch, range(reader.num_record_batches))
@@ -63,14 +70,21 @@ def _validated(batch: pa.RecordBatch) -> pa.RecordBatch:
     return batch
 
 
+def _is_nested(field: pa.Field) -> bool:
+    return bool(pa.types.is_nested(getattr(field.type, "storage_type", field.type)))
+
+
+def _without_nested_values(batch: pa.RecordBatch, schema: pa.Schema) -> pa.RecordBatch:
+    """Put nulls in the place of each nested column of `schema`, which `batch` may lack."""
+    if not any(map(_is_nested, schema)):
+        return batch
+    nulls = pa.nulls(len(batch), pa.float64())
+    columns = [nulls if _is_nested(field) else batch.column(field.name) for field in schema]
+    return pa.record_batch(columns, names=schema.names)
+
+
 def _column_order(schema: pa.Schema) -> list[int]:
     """Drop an unnamed pandas index and put a named one first, so that the label stays last."""
-    for field in schema:
-        if pa.types.is_nested(getattr(field.type, "storage_type", field.type)):
-            raise InvalidInputError(
-                f"column {field.name[:40]!r} is nested ({str(field.type)[:80]}); "
-                "flatten it into separate columns, or remove it"
-            )
     index = (schema.pandas_metadata or {}).get("index_columns", [])
     names = schema.names
     kept = [n for n, name in enumerate(names) if not name.startswith("__index_level_")]

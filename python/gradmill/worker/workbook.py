@@ -4,7 +4,7 @@ import csv
 import io
 from collections.abc import Iterator
 from datetime import date, datetime, timedelta
-from typing import BinaryIO
+from typing import Any, BinaryIO
 
 from python_calamine import CalamineSheet, CalamineWorkbook, SheetTypeEnum, SheetVisibleEnum
 
@@ -17,7 +17,7 @@ def chunks(file: BinaryIO, sheet: str) -> Iterator[bytes]:
     """Yield the named sheet, or the only visible sheet with data, and close `file`."""
     with file, blame_input("is not a valid workbook; save it again"):
         file.seek(0)
-        rows = _choose_sheet(CalamineWorkbook.from_filelike(file), sheet).to_python()
+        rows = _unmerged_rows(_choose_sheet(CalamineWorkbook.from_filelike(file), sheet))
     # Midnight arrives as a plain date, but a column needs one format.
     timed = {n for row in rows for n, value in enumerate(row) if isinstance(value, datetime)}
     text = io.StringIO()
@@ -33,11 +33,11 @@ def chunks(file: BinaryIO, sheet: str) -> Iterator[bytes]:
 
 def _choose_sheet(workbook: CalamineWorkbook, name: str) -> CalamineSheet:
     if name in workbook.sheet_names:
-        return workbook.get_sheet_by_name(name)
+        return workbook.get_sheet_by_name(name, load_merged_cells=True)
     if name:
         raise InvalidInputError(f"has no sheet {name!r}; it has {_listed(workbook.sheet_names)}")
     visible = (
-        workbook.get_sheet_by_name(sheet.name)
+        workbook.get_sheet_by_name(sheet.name, load_merged_cells=True)
         for sheet in workbook.sheets_metadata
         if sheet.typ == SheetTypeEnum.WorkSheet and sheet.visible == SheetVisibleEnum.Visible
     )
@@ -50,6 +50,32 @@ def _choose_sheet(workbook: CalamineWorkbook, name: str) -> CalamineSheet:
             "several_sheets",
         )
     return filled[0]
+
+
+def _unmerged_rows(sheet: CalamineSheet) -> list[list[Any]]:
+    """Return the rows, with the value of each merged range copied to its other cells.
+
+    Merges that are only layout must not create data. A merged row without values of its own is
+    part of the row above, and titles, headers and footnotes are not copied sideways.
+    """
+    rows = sheet.to_python()
+    if sheet.start is None:
+        return rows
+    first_row, first_column = sheet.start
+    filled = [len(row) - row.count("") for row in rows]
+    header = filled.index(max(filled))  # No title is as wide as the table.
+    absorbed = set()
+    for start, end in sheet.merged_cell_ranges:
+        top, left = start[0] - first_row, start[1] - first_column
+        if not (0 <= top < len(rows) and 0 <= left < len(rows[top])):
+            continue
+        right = end[1] - first_column if top > header and filled[top] > 1 else left
+        for n in range(top, min(end[0] - first_row + 1, len(rows))):
+            if n > top and not filled[n]:
+                absorbed.add(n)
+            for column in range(left, min(right + 1, len(rows[n]))):
+                rows[n][column] = rows[top][left]
+    return [row for n, row in enumerate(rows) if n not in absorbed]
 
 
 def _listed(names: list[str]) -> str:

@@ -67,7 +67,7 @@ class ModelRunner {
     if (coverage_) {
       intervals_.emplace(fetch_model(link, model_.file), *coverage_);
     }
-    const bool needs_all = request.threshold || !request.output.empty();
+    const bool needs_all = request.threshold || request.items.top > 0 || !request.output.empty();
     if (!needs_all || model_.layout.output_bytes() > 0) {
       loaded_ = std::make_shared<const ClusterModel>(
           link, model_, request.nodes, fetch_signature(link, model_, input_arguments(request)));
@@ -76,7 +76,8 @@ class ModelRunner {
       load(fetch_model(link, model_.file));  // Nodes would return only the top probability.
     } else {
       throw invalid_input("--node: nodes return only the top probability for " +
-                          reference_of(model_) + "; omit --node, or omit --output and --threshold");
+                          reference_of(model_) +
+                          "; omit --node, or omit --output, --top and --threshold");
     }
   }
 

@@ -132,8 +132,25 @@ engine::PredictionInput read_table_rows(const InputArguments& arguments,
   return input;
 }
 
+/// Makes the value of --text the only row of a table.
+engine::PredictionInput read_text_row(const InputArguments& arguments,
+                                      const model::Signature& signature) {
+  table::Table table;
+  table.has_header = signature.encoder.header().has_header;
+  table::Column& column = table.columns.emplace_back();
+  column.name = signature.sole_text_column();
+  require_input(
+      !column.name.empty(),
+      "--text requires a model whose only feature is a text column; give a table or --row");
+  require_input(arguments.rows.reading.explicit_options.empty(),
+                "parsing options such as --delimiter do not apply to --text");
+  column.cells.append(std::vector{table::Cell::of_text(column.texts.intern(arguments.items.text))});
+  return engine::identified_table_input(signature, std::move(table), "--text", arguments.rows.keep);
+}
+
 bool has_item_options(const ItemOptions& options, const std::string& output) {
-  return options != ItemOptions() || output.ends_with(".npy");
+  return !options.text_column.empty() || !options.label.empty() || options.limit > 0 ||
+         output.ends_with(".npy");
 }
 
 }  // namespace
@@ -172,8 +189,12 @@ engine::PredictionInput read_input(const InputArguments& arguments,
     }
   }
   reject_item_options(arguments.items, arguments.output, model);
+  const bool has_text = !arguments.items.text.empty();
+  if (has_text && !engine::takes_items(model)) {
+    return read_text_row(arguments, signature);
+  }
   const bool takes_images = model.backbone && model.backbone->input == InputKind::kImage;
-  if (takes_images || has_item_options(arguments.items, arguments.output) ||
+  if (takes_images || has_text || has_item_options(arguments.items, arguments.output) ||
       !engine::reads_table_rows(model, table::list_table_files(arguments.paths.front()).front())) {
     return read_items(arguments, signature, console);
   }
@@ -192,8 +213,14 @@ void reject_item_options(const ItemOptions& options,
                          const ServedModel& model) {
   if (!engine::takes_items(model) && has_item_options(options, output)) {
     throw invalid_input(reference_of(model) +
-                        " takes table rows; --text, --text-column, --label, --limit, --top and "
+                        " takes table rows; --text-column, --label, --limit and "
                         ".npy output apply only to images and texts");
+  }
+  if (options.top > 0 && model.layout.probabilities == 0) {
+    throw invalid_input(model.labels.empty()
+                            ? "--top requires a classifier with one label column"
+                            : "--top: jobs keep only the most probable class of " +
+                                  reference_of(model) + "; use the predict command");
   }
 }
 

@@ -45,7 +45,7 @@ struct InputArguments {
                                 const engine::PredictionInput& input,
                                 const ServedModel& model);
 
-/// Throws Error(kInvalidInput) if `options`, or an .npy `output`, were given for a model on tables.
+/// Throws Error(kInvalidInput) if `options`, or an .npy `output`, do not apply to `model`.
 void reject_item_options(const ItemOptions& options,
                          const std::string& output,
                          const ServedModel& model);

@@ -12,15 +12,20 @@
 #include "client/request/store_path.h"
 #include "engine/read/item_set.h"
 #include "model/exchange/model_format.h"
+#include "table/read/partitions.h"
 
 namespace gradmill::client {
 namespace {
 
 std::string store_path_of(const FileRef& file) { return std::string(kStoreScheme) + file.text(); }
 
-/// The copy keeps its base name, which determines file formats and default model names.
+/// The copy keeps its base name, which determines file formats and default model names, and
+/// its partition directories, which hold values.
 std::filesystem::path staged_path(const StagingDirectory& staging, const std::string& name) {
-  return staging.path() / std::filesystem::path(name).filename();
+  const std::filesystem::path directory = staging.path() / table::partition_directories(name);
+  std::error_code failure;  // Writing the file reports it.
+  std::filesystem::create_directories(directory, failure);
+  return directory / std::filesystem::path(name).filename();
 }
 
 /// Pins the version of a stored file. The version of a directory stays 0.

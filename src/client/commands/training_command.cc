@@ -29,6 +29,7 @@
 #include "protocol/model_name.h"
 #include "protocol/specification_check.h"
 #include "wire/job_convert.h"
+#include "wire/status_convert.h"
 #include "wire/wire_convert.h"
 
 namespace gradmill::client {
@@ -71,10 +72,7 @@ std::string model_of(const TrainRequest& request) {
 class TrainCommand {
  public:
   TrainCommand(TrainRequest request, CoordinatorClient& link, const Console& console)
-      : request_(std::move(request)),
-        link_(link),
-        console_(console),
-        output_time_(modification_time(request_.output)) {}
+      : request_(std::move(request)), link_(link), console_(console) {}
 
   int run() {
     check_output();
@@ -91,6 +89,11 @@ class TrainCommand {
   void check_output() const {
     request_.output_is_guarded ? check_guarded_output(request_.output)
                                : check_model_output(request_.output);
+    if (request_.output_is_default) {
+      const std::string previous = previous_model_path(request_.output);
+      check_guarded_output(previous);
+      check_distinct_file("--output", request_.output, previous, "a link to the previous model");
+    }
   }
 
   [[nodiscard]] engine::Resolvers resolvers() const {
@@ -109,26 +112,11 @@ class TrainCommand {
     return all;
   }
 
-  /// Checks --output against the plan, and moves a default output away from the model of another
-  /// table.
+  /// Checks --output against the plan.
   void adopt_plan(const JobSpecification& specification, table::Schema schema) {
     exchange::check_exportable(evaluation::untrained_model(specification), request_.output);
-    const std::string path =
-        request_.output_is_default
-            ? default_model_path(request_.output, specification.training().table.fingerprint)
-                  .string()
-            : request_.output;
-    if (path != request_.output) {
-      schema.warnings.push_back(
-          {.code = "output_renamed",
-           .message = request_.output +
-                      " is not a model of this table, so the new model is saved to " + path,
-           .remedy = {"output", request_.output, "to replace it, use {}"}});
-      request_.output = path;
-      output_time_ = modification_time(path);
-    }
-    if (std::error_code failure;
-        request_.output_is_guarded && std::filesystem::exists(request_.output, failure)) {
+    if (std::error_code failure; request_.output_is_guarded && !request_.output_is_default &&
+                                 std::filesystem::exists(request_.output, failure)) {
       schema.notes.push_back(
           {.code = "output_replaced",
            .message =
@@ -140,16 +128,17 @@ class TrainCommand {
     schema_ = std::move(schema);
   }
 
-  /// Chooses the path of the finished model. Hold the lock of its directory.
-  [[nodiscard]] std::string final_output() const {
-    std::string path = request_.output_is_default
-                           ? final_model_path(request_.output, output_time_).string()
-                           : request_.output;
-    if (path != request_.output) {
-      console_.print_line("another model was saved to " + request_.output +
-                          " during training; saving this model to " + path);
+  /// Saves the finished model and returns its path. Hold the lock of its directory.
+  [[nodiscard]] std::string save_final_model(const formats::ModelFile& model) const {
+    check_output();
+    if (!request_.output_is_default) {
+      return save_output(request_.output, link_, console_, model);
     }
-    return path;
+    if (replace_model_file(request_.output, model)) {
+      console_.print_line("replaced " + request_.output + "; the former model is kept as " +
+                          previous_model_path(request_.output));
+    }
+    return request_.output;
   }
 
   int show(FollowedJob& job) const {
@@ -164,9 +153,10 @@ class TrainCommand {
   /// directory, which the error names.
   void write_with_fallback(const std::string& path, const formats::ModelFile& model) const try {
     if (path == request_.output) {
-      check_output();
+      static_cast<void>(save_final_model(model));
+    } else {
+      exchange::write_model_file(path, model);
     }
-    exchange::write_model_file(path, model);
   } catch (const Error& error) {
     const std::optional<std::filesystem::path> kept = write_model_to_temp(model);
     throw Error(ErrorCode::kFailed,
@@ -194,7 +184,7 @@ class TrainCommand {
     }
     const bool is_complete = !console_.interrupted;  // A later signal no longer affects the result.
     Descriptor lock = lock_parent_directory(request_.output);
-    job.output = is_complete ? final_output() : partial_model_path(request_.output).string();
+    job.output = is_complete ? request_.output : partial_model_path(request_.output).string();
     write_with_fallback(job.output, model);
     lock.close();
     if (is_complete) {
@@ -340,8 +330,7 @@ class TrainCommand {
                   "job " + request_.job + " was deleted, and its id now belongs to another job");
             }
             const Descriptor lock = lock_parent_directory(request_.output);
-            check_output();
-            job.output = save_output(final_output(), link_, console_, model);
+            job.output = save_final_model(model);
           });
     };
     const std::string command = program_name() + " job output " + request_.job + " --output FILE";
@@ -381,7 +370,6 @@ class TrainCommand {
   CoordinatorClient& link_;
   const Console& console_;
   Progress progress_{console_.err, console_.columns};
-  std::filesystem::file_time_type output_time_;  // The output's mtime before training.
   JobSpecification planned_;
   table::Schema schema_;
 };

@@ -15,35 +15,15 @@
 
 #include <sys/file.h>
 
+#include "base/durable_file.h"
 #include "base/error.h"
+#include "base/random_id.h"
 #include "client/report/output_file.h"
 #include "client/request/store_path.h"
 #include "model/exchange/model_format.h"
 #include "wire/wire_convert.h"
 
 namespace gradmill::client {
-namespace {
-
-/// Returns the first unused path made by inserting tag(1), tag(2), ... before the extension.
-std::filesystem::path unused_sibling_path(const std::filesystem::path& file,
-                                          std::string (*tag)(int)) {
-  for (int n = 1;; ++n) {
-    std::filesystem::path path = file;
-    path.replace_extension('.' + tag(n) + file.extension().string());
-    std::error_code failure;
-    if (!std::filesystem::exists(std::filesystem::symlink_status(path, failure))) {
-      return path;
-    }
-  }
-}
-
-bool is_model_of_table(const std::filesystem::path& path, const std::string& fingerprint) try {
-  return exchange::read_model_file(path).metadata_value("table_fingerprint") == fingerprint;
-} catch (const Error&) {
-  return false;
-}
-
-}  // namespace
 
 void check_model_output(const std::string& path) {
   if (path.empty()) {
@@ -87,35 +67,47 @@ std::filesystem::path partial_model_path(const std::filesystem::path& output) {
       (std::filesystem::file_size(output, failure) == 0 || failure)) {
     return output;
   }
-  return unused_sibling_path(
-      output, [](int n) { return n == 1 ? "partial" : "partial-" + std::to_string(n); });
-}
-
-std::filesystem::path default_model_path(const std::filesystem::path& output,
-                                         const std::string& fingerprint) {
-  std::filesystem::path path = output;
-  for (int n = 2;; ++n) {
-    std::error_code failure;
-    if (std::filesystem::file_size(path, failure) == 0 || failure ||
-        is_model_of_table(path, fingerprint)) {
+  for (int n = 1;; ++n) {
+    std::filesystem::path path = output;
+    path.replace_extension((n == 1 ? "partial" : "partial-" + std::to_string(n)) +
+                           output.extension().string());
+    if (!std::filesystem::exists(std::filesystem::symlink_status(path, failure))) {
       return path;
     }
-    path = output;
-    path.replace_extension(std::to_string(n) + output.extension().string());
   }
 }
 
-std::filesystem::file_time_type modification_time(const std::filesystem::path& file) {
+std::string previous_model_path(std::filesystem::path output) {
+  return output.replace_extension("previous" + output.extension().string());
+}
+
+bool replace_model_file(const std::string& output, const formats::ModelFile& model) {
+  if (!exchange::is_gradmill_model(output)) {
+    exchange::write_model_file(output, model);
+    return false;
+  }
+  // The former model gets a second name, so that `output` exists at all times.
+  const std::string backup =
+      std::filesystem::path(output).replace_filename(".previous-" + random_id(16));
   std::error_code failure;
-  return std::filesystem::last_write_time(file, failure);
-}
-
-std::filesystem::path final_model_path(const std::filesystem::path& output,
-                                       std::filesystem::file_time_type before) {
-  if (modification_time(output) == before || !exchange::is_gradmill_model(output)) {
-    return output;
+  try {
+    std::filesystem::create_hard_link(without_links(output), backup, failure);
+    if (failure && !std::filesystem::copy_file(output, backup, failure)) {
+      throw Error(ErrorCode::kFailed, output + ": cannot be backed up: " + failure.message());
+    }
+    exchange::write_model_file(output, model);
+  } catch (const Error&) {
+    std::filesystem::remove(backup, failure);
+    throw;
   }
-  return unused_sibling_path(output, [](int n) { return std::to_string(n + 1); });
+  const std::string previous = previous_model_path(output);
+  std::filesystem::rename(backup, previous, failure);
+  if (failure) {
+    throw Error(ErrorCode::kFailed,
+                previous + ": cannot be written: " + failure.message() +
+                    "; the former model is in " + backup);
+  }
+  return true;
 }
 
 std::optional<std::filesystem::path> write_model_to_temp(const formats::ModelFile& model) {

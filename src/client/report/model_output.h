@@ -22,8 +22,8 @@ void check_model_output(const std::string& path);
 /// writable, or is a non-empty file that is not a gradmill model.
 void check_guarded_output(const std::string& path);
 
-/// Takes an advisory lock on the directory of `output`, so that concurrent training runs do not
-/// choose the same file name. Closing the descriptor releases the lock. Returns without the lock if
+/// Takes an advisory lock on the directory of `output`, so that concurrent training runs save
+/// their models in turn. Closing the descriptor releases the lock. Returns without the lock if
 /// it cannot be taken within 10 seconds.
 [[nodiscard]] Descriptor lock_parent_directory(const std::filesystem::path& output);
 
@@ -32,19 +32,13 @@ void check_guarded_output(const std::string& path);
 /// gets the sibling, so that a partial model never becomes the newest version of `output`.
 [[nodiscard]] std::filesystem::path partial_model_path(const std::filesystem::path& output);
 
-/// Chooses a default path that replaces no model of another table: the first of `output`,
-/// NAME.2.safetensors, ... that is unused or has a model of the table with this `fingerprint`.
-[[nodiscard]] std::filesystem::path default_model_path(const std::filesystem::path& output,
-                                                       const std::string& fingerprint);
+/// Returns NAME.previous.safetensors for the `output` NAME.safetensors.
+[[nodiscard]] std::string previous_model_path(std::filesystem::path output);
 
-/// Returns a file's modification time, or file_time_type::min() if it does not exist.
-[[nodiscard]] std::filesystem::file_time_type modification_time(const std::filesystem::path& file);
-
-/// Chooses where to save a fully trained model. Returns `output`, or an unused sibling such as
-/// NAME.2.safetensors if another model was saved to `output` during training. `before` is the
-/// modification time that `output` had before training.
-[[nodiscard]] std::filesystem::path final_model_path(const std::filesystem::path& output,
-                                                     std::filesystem::file_time_type before);
+/// Atomically replaces `output` with `model`, and keeps the former model at previous_model_path().
+/// Returns whether there was a former model. If `model` cannot be written, throws Error and changes
+/// neither file. The caller checks both paths, and holds the lock of their directory.
+[[nodiscard]] bool replace_model_file(const std::string& output, const formats::ModelFile& model);
 
 /// Saves a job's model in a new private temporary directory, as a fallback when writing it has
 /// failed. Returns the file's path, or nullopt if this fails too.

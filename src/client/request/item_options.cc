@@ -15,7 +15,7 @@ void add_text_label_option(program::CommandLine& line) {
 }
 
 void add_top_option(program::CommandLine& line) {
-  line.option("--top", "K", std::nullopt, "list the K most probable classes of each image or text");
+  line.option("--top", "K", std::nullopt, "list the K most probable classes of each input");
 }
 
 ItemOptions read_item_options(const program::Arguments& arguments) {

@@ -98,8 +98,10 @@ engine::PredictionInput stored_texts(const Uploads& uploads,
   engine::ItemSet items;
   Diagnostics warnings;
   if (engine::is_text_table_name(file.info.name)) {
-    const table::Table texts = uploads.read(
-        file, {.format = signature.encoder.header().format, .expected = signature.text_columns});
+    const table::Table texts = uploads.read(file,
+                                            {.format = signature.encoder.header().format,
+                                             .expected = signature.text_columns,
+                                             .needed = signature.used_columns()});
     check_item_count(texts.rows());
     items = engine::table_texts(texts, signature, {}, warnings);
     for (Diagnostic& warning : warnings) {

@@ -171,6 +171,15 @@ const std::vector<std::array<std::string, 2>>& Model::target_labels() const {
 
 std::vector<std::string> Model::input_names() const { return impl_->input_names; }
 
+std::vector<std::string> Model::used_input_names() const {
+  const std::set<std::string> names = impl_->loaded->signature().used_columns();
+  return {names.begin(), names.end()};
+}
+
+std::string Model::sole_text_column() const {
+  return impl_->loaded->signature().sole_text_column();
+}
+
 bool Model::has_column_names() const {
   return impl_->loaded->signature().encoder.header().has_header;
 }

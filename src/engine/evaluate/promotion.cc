@@ -104,7 +104,13 @@ SharedRows rows_of_file(const PromotionOptions& options,
                         const model::Signature& older) {
   SharedRows rows;
   const std::string& file = options.validation;
-  const table::ReadOptions reading = newer.encoder.header().read_options();
+  const table::Header& header = newer.encoder.header();
+  table::ReadOptions reading = header.read_options();
+  if (header.has_header && older.encoder.header().has_header) {
+    std::set<std::string>& needed = reading.needed.emplace(newer.used_columns());
+    needed.merge(older.used_columns());
+    needed.insert(header.targets.begin(), header.targets.end());
+  }
   rows.of_newer = options.read_validation
                       ? options.read_validation(reading)
                       : table::read_table(table::list_table_files(file), reading);

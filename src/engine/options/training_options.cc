@@ -48,6 +48,7 @@ TrainingOptions with_values(TrainingOptions options, const OptionValues& values)
       options.reading.explicit_options.push_back(name);
     }
   }
+  options.reading.ignored = options.columns.ignored;
   options.reading.format.check();
   options.values = values;
   return options;

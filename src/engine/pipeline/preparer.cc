@@ -161,10 +161,7 @@ class DataPreparer final : public job::Preparer {
 
   [[nodiscard]] job::Commit succeed_with(TrainingJob planned, const SourceData& source) const {
     TableOrigin& origin = planned.specification.training().table;
-    if (!source.manifest.fingerprint.empty()) {
-      origin.fingerprint = source.manifest.fingerprint;
-      origin.validation_rows = source.manifest.validation_rows;
-    }
+    origin.validation_rows = source.manifest.validation_rows.value_or(origin.validation_rows);
     origin.schema = planned.blobs.emplace_back(make_blob(table::encode_schema(planned.schema))).ref;
     const BlobLoader load = loader_of(planned.blobs);
     job::Successor successor = {define_planned_job(std::move(planned.specification), load)};

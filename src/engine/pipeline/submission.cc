@@ -185,7 +185,6 @@ class JobCreator {
 
   void erase_ignored_columns(DataSet& data) {
     const JobPreview preview = preview_training_job(data, options_, plan_.backbone_info.embedding);
-    manifest_.fingerprint = preview.table.fingerprint;
     manifest_.validation_rows = preview.table.validation_rows;
     if (data.validation) {
       table::erase_ignored_values(

@@ -130,7 +130,6 @@ class TrainingJobBuilder {
   }
 
   void plan_job() {
-    std::string fingerprint = table::fingerprint(data_.training);
     if (data_.has_appended_weights) {
       options_.columns.weight = data_.training.columns.back().name;
     }
@@ -143,6 +142,9 @@ class TrainingJobBuilder {
       }
     }
     analyze_table();
+    if (warm_start_) {
+      warm_start_->exclude_new_columns(job_.schema);
+    }
     choose_embedded_columns();
     choose_labels();
     choose_plan();
@@ -152,7 +154,6 @@ class TrainingJobBuilder {
     compute_sample_weights();
     choose_shards();
     choose_validation_shards();
-    plan().table.fingerprint = std::move(fingerprint);
   }
 
   void analyze_table() {

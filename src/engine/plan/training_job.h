@@ -37,7 +37,7 @@ struct TrainingJob {
 /// What is known about a job on a table before its texts are embedded.
 struct JobPreview {
   std::set<std::string> texts;  ///< Those whose embeddings make_training_job() will need.
-  TableOrigin table;            ///< Only its fingerprint and validation rows are final.
+  TableOrigin table;            ///< Only its validation rows are final.
   table::Schema schema;
 };
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "base/formats/text.h"
 #include "engine/read/data_set.h"
 #include "ml/config_names.h"
 #include "ml/parameter_bytes.h"
@@ -153,6 +154,22 @@ void WarmStart::inherit_architecture(TrainingOptions& options) const {
   if (networks_.size() > 1 && options.uses_default_recipe() &&
       options.given.insert("members").second) {
     options.rule.members = static_cast<std::uint32_t>(networks_.size());
+  }
+}
+
+void WarmStart::exclude_new_columns(table::Schema& schema) const {
+  const std::set<std::string> known = signature_.used_columns();
+  for (std::size_t n = 0; n < schema.columns.size(); ++n) {
+    table::ColumnSummary& column = schema.columns[n];
+    if (schema.is_feature(n) && !known.contains(column.name)) {
+      column.is_used = false;
+      schema.warnings.push_back(
+          {.code = "column_not_in_model",
+           .column = column.name,
+           .message = "column " + formats::in_quotes(column.name) + " is ignored: " + path_ +
+                      " was trained without it",
+           .remedy = {.option = "init_from", .advice = "omit {} to use the column"}});
+    }
   }
 }
 

@@ -35,6 +35,9 @@ class WarmStart {
   /// members of the source model.
   [[nodiscard]] Blob weights(const ml::TrainingConfig& rule) const;
 
+  /// Marks the features for which the model has no input as unused, with a warning for each.
+  void exclude_new_columns(table::Schema& schema) const;
+
  private:
   void inherit_architecture(TrainingOptions& options) const;
   void inherit_targets(TrainingOptions& options) const;

@@ -82,7 +82,8 @@ void add_table_columns(const OutputNames& names,
     }
   }
   const PredictionLayout& layout = names.layout;
-  if (layout.class_bytes() > 0 && (options.has_names || layout.probabilities == 0)) {
+  if (layout.class_bytes() > 0 &&
+      (options.has_names || options.top > 0 || layout.probabilities == 0)) {
     add({"probability", ColumnKind::kProbability});
   }
   for (std::size_t rank = 1; rank < options.top && rank < layout.probabilities; ++rank) {

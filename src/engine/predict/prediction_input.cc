@@ -77,6 +77,12 @@ table::ReadOptions input_read_options(const model::Signature& signature,
   reading.on_bad_rows = table::OnBadRows::kKeep;
   reading.verbatim = header.identifiers;
   reading.verbatim.insert(reading.verbatim.end(), keep.begin(), keep.end());
+  if (header.has_header) {  // Otherwise, columns are matched by position.
+    std::set<std::string>& needed = reading.needed.emplace(signature.used_columns());
+    for (const auto* const names : {&header.targets, &header.identifiers, &keep}) {
+      needed.insert(names->begin(), names->end());
+    }
+  }
   return reading;
 }
 

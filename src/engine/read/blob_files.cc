@@ -1,5 +1,7 @@
 #include "engine/read/blob_files.h"
 
+#include <algorithm>
+
 #include "base/plain_text.h"
 
 namespace gradmill::engine {
@@ -35,10 +37,12 @@ bool BlobFiles::is_directory(const std::string& path) const {
 
 std::vector<std::string> BlobFiles::list(const std::string& directory) const {
   std::vector<std::string> paths = list_recursively(directory);
-  std::erase_if(paths, [](const std::string& name) { return name.find('/') != std::string::npos; });
   for (std::string& path : paths) {
+    path.resize(std::min(path.size(), path.find('/')));
     path.insert(0, directory + '/');
   }
+  std::ranges::sort(paths);
+  paths.erase(std::unique(paths.begin(), paths.end()), paths.end());
   return paths;
 }
 

@@ -189,12 +189,13 @@ ItemSet read_texts(const std::string& path,
   }
   std::vector<std::string> expected = {known_text_column(signature, columns), columns.label};
   std::erase(expected, "");
-  return table_texts(
-      table::read_table({&path, 1},
-                        {.format = signature.encoder.header().format, .expected = expected}),
-      signature,
-      columns,
-      warnings);
+  return table_texts(table::read_table({&path, 1},
+                                       {.format = signature.encoder.header().format,
+                                        .expected = expected,
+                                        .needed = std::set(expected.begin(), expected.end())}),
+                     signature,
+                     columns,
+                     warnings);
 }
 
 ItemSet table_texts(const table::Table& table,

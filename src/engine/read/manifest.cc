@@ -23,7 +23,6 @@ auto as_tuple(MaybeConst<Manifest> auto& data) {
                   data.has_appended_weights,
                   data.initial_model,
                   data.limits,
-                  data.fingerprint,
                   data.validation_rows,
                   data.images,
                   data.training_images,

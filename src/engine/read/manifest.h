@@ -33,10 +33,8 @@ struct Manifest {
   bool has_appended_weights = false;       ///< See DataSet.
   std::optional<BlobRef> initial_model{};  ///< See DataSet.
   DataLimits limits{};
-  // See TableOrigin. The submitter computes these if it has erased ignored columns, which they
-  // cover.
-  std::string fingerprint{};
-  Digest validation_rows{};
+  /// See TableOrigin. The submitter computes it if it has erased ignored columns, which it covers.
+  std::optional<Digest> validation_rows{};
 
   std::vector<ManifestImage> images{};  ///< The training images, then the validation images.
   std::uint64_t training_images = 0;

@@ -170,9 +170,6 @@ std::map<std::string, std::string> job_metadata(const JobSpecification& specific
   if (plan.table.suspects_leak) {
     metadata["suspects_leak"] = "true";
   }
-  if (!plan.table.fingerprint.empty()) {
-    metadata["table_fingerprint"] = plain_line(plan.table.fingerprint.substr(0, kLineBytesMax));
-  }
   if (!plan.table.split.empty()) {
     metadata["split"] = plain_line(plan.table.split);
   }

@@ -35,7 +35,12 @@ ordered_json in_json(const NumericInput& input) {
 }
 
 ordered_json in_json(const NgramInput& input) {
-  return {{"type", "text"}, {"terms", input.terms}, {"idf", input.idf}, {"slots", input.slots}};
+  ordered_json json = {
+      {"type", "text"}, {"terms", input.terms}, {"idf", input.idf}, {"slots", input.slots}};
+  if (!input.is_legacy) {
+    json["tokenizer"] = 2;
+  }
+  return json;
 }
 
 ordered_json in_json(const CategoricalInput& input) {
@@ -111,6 +116,7 @@ decltype(EncodedColumn::input) input_from(const nlohmann::json& json) {
     NgramInput input;
     json.at("terms").get_to(input.terms);
     json.at("idf").get_to(input.idf);
+    input.is_legacy = !json.contains("tokenizer");
     const nlohmann::json& slots = json.at("slots");
     input.slots = slots.is_number_unsigned() ? slots.get<std::uint32_t>() : 0;
     return input;

@@ -1,65 +1,52 @@
 #include "table/encode/text_features.h"
 
-#include <utf8proc.h>
-
 #include <algorithm>
-#include <array>
 #include <cmath>
 #include <cstddef>
+#include <functional>
 #include <unordered_map>
 #include <utility>
 
 #include "base/secret_hash.h"
 #include "ml/numerics/exact_math.h"
+#include "table/words.h"
 
 namespace gradmill::table {
 namespace {
 
-constexpr std::size_t kNgramTextBytesMax = 8192;  // The rest of a text is ignored.
+constexpr std::size_t kLegacyTextBytesMax = 8192;
 constexpr std::size_t kNgramBytesMax = 48;
 constexpr std::size_t kNgramSampleRows = 30'000;
+constexpr std::size_t kNgramSampleBytes = 64U << 20U;
+/// A text with more distinct terms is long. Only words can make a row wider than this.
+constexpr std::uint32_t kShortTextTermsMax = 512;
 
-/// Splits `text` into lower-case runs of letters, marks and digits.
-std::vector<std::string> lower_case_words(std::string_view text) {
-  std::vector<std::string> words;
-  bool is_in_word = false;
-  while (!text.empty()) {
-    utf8proc_int32_t code = 0;
-    const utf8proc_ssize_t bytes = utf8proc_iterate(
-        reinterpret_cast<const std::uint8_t*>(text.data()), std::ssize(text), &code);
-    text.remove_prefix(bytes > 0 ? static_cast<std::size_t>(bytes) : 1);
-    const utf8proc_category_t category = bytes > 0 ? utf8proc_category(code) : UTF8PROC_CATEGORY_CN;
-    if (category < UTF8PROC_CATEGORY_LU || category > UTF8PROC_CATEGORY_NO) {
-      is_in_word = false;
-      continue;
-    }
-    if (!std::exchange(is_in_word, true)) {
-      words.emplace_back();
-    }
-    std::array<std::uint8_t, 4> lower{};
-    const utf8proc_ssize_t size = utf8proc_encode_char(utf8proc_tolower(code), lower.data());
-    words.back().append(reinterpret_cast<const char*>(lower.data()),
-                        static_cast<std::size_t>(size));
-  }
-  return words;
+bool is_word_term(std::string_view term) {
+  return term.find_first_of("# ") == std::string_view::npos;
 }
 
 /// Calls `use` for each occurrence of a term. The prefix '#' marks character n-grams.
 template <class Use>
-void for_each_ngram(std::string_view text, Use use) {
-  const std::vector<std::string> words = lower_case_words(text.substr(0, kNgramTextBytesMax));
+void for_each_ngram(std::string_view text, bool is_legacy, Use use) {
+  const std::vector<Word> words =
+      split_words(is_legacy ? text.substr(0, kLegacyTextBytesMax) : text, !is_legacy);
   std::vector<std::size_t> boundaries;
   std::string term;
   for (std::size_t n = 0; n < words.size(); ++n) {
-    use(words[n]);
+    use(words[n].text);
     if (n > 0) {
-      use(words[n - 1] + ' ' + words[n]);
+      use(words[n - 1].text + ' ' + words[n].text);
     }
-    const std::string padded = ' ' + words[n] + ' ';
+    const std::string padded = ' ' + words[n].text + ' ';
     boundaries.clear();
     for (std::size_t at = 0; at <= padded.size(); ++at) {
       if ((static_cast<unsigned char>(padded[at]) & 0xC0U) != 0x80U) {  // Not a continuation byte.
         boundaries.push_back(at);
+      }
+    }
+    for (std::size_t length = 1; words[n].is_unspaced && length <= 2; ++length) {
+      for (std::size_t k = 1; k + length + 1 < boundaries.size(); ++k) {  // Without the padding.
+        use(term.assign(padded, boundaries[k], boundaries[k + length] - boundaries[k]));
       }
     }
     for (std::size_t length = 3; length <= 4; ++length) {
@@ -79,25 +66,42 @@ struct DocumentFrequencies {
   };
   std::unordered_map<std::string, Count, SecretHash> terms;
   std::vector<std::uint32_t> lengths;  ///< The number of distinct terms in each text.
+  std::vector<std::uint32_t> words;    ///< How many of these terms are words.
 
   void add(std::string_view text) {
     lengths.push_back(0);
-    for_each_ngram(text, [&](const std::string& term) {
+    words.push_back(0);
+    for_each_ngram(text, /*is_legacy=*/false, [&](const std::string& term) {
       Count& count = terms[term];
       if (std::exchange(count.last_text, lengths.size()) != lengths.size()) {
         ++count.texts;
         ++lengths.back();
+        words.back() += is_word_term(term) ? 1U : 0U;
       }
     });
   }
 };
+
+std::uint32_t length_percentile(std::vector<std::uint32_t> lengths, std::size_t percent) {
+  std::ranges::sort(lengths);
+  return lengths.empty() ? 0 : lengths[lengths.size() * percent / 100];
+}
+
+/// Returns n such that every nth text gives a sample whose terms fit in memory.
+std::size_t text_sample_stride(const TextPool& texts) {
+  std::size_t bytes = 0;
+  for (std::uint32_t n = 0; n < texts.size(); ++n) {
+    bytes += texts[n].size();
+  }
+  return 1 + std::max(texts.size() / kNgramSampleRows, bytes / kNgramSampleBytes);
+}
 
 }  // namespace
 
 NgramInput NgramInput::fitted(const Column& column,
                               std::span<const std::uint32_t> rows,
                               std::uint32_t terms_max) {
-  const std::size_t stride = 1 + column.texts.size() / kNgramSampleRows;
+  const std::size_t stride = text_sample_stride(column.texts);
   DocumentFrequencies frequencies;
   for (const std::uint32_t row : rows) {
     const Cell cell = column.cells[row];
@@ -105,9 +109,12 @@ NgramInput NgramInput::fitted(const Column& column,
       frequencies.add(column.format_cell(cell));
     }
   }
+  // In long texts, pairs and character n-grams would crowd out the words.
+  const bool keeps_only_words = length_percentile(frequencies.lengths, 50) > kShortTextTermsMax;
   std::vector<std::pair<std::string_view, std::uint32_t>> kept;
   for (const auto& [term, count] : frequencies.terms) {
-    if (count.texts >= 2 && term.size() <= kNgramBytesMax) {
+    if (count.texts >= 2 && term.size() <= kNgramBytesMax &&
+        (!keeps_only_words || is_word_term(term))) {
       kept.emplace_back(term, count.texts);
     }
   }
@@ -118,7 +125,7 @@ NgramInput NgramInput::fitted(const Column& column,
   std::sort(kept.begin(), kept.end());
 
   NgramInput input;
-  std::vector<std::uint32_t>& lengths = frequencies.lengths;
+  const std::vector<std::uint32_t>& lengths = frequencies.lengths;
   for (const auto& [term, texts] : kept) {
     input.terms.emplace_back(term);
     const double weight = 1 + ml::exact_log(static_cast<double>(1 + lengths.size()) / (1 + texts));
@@ -126,15 +133,18 @@ NgramInput NgramInput::fitted(const Column& column,
   }
   if (!kept.empty()) {
     // Every row is padded to this length, so a few long texts must not determine it.
-    std::sort(lengths.begin(), lengths.end());
-    input.slots = std::clamp(lengths[lengths.size() * 99 / 100], 1U, kSlotsMax);
+    const auto vocabulary =
+        static_cast<std::uint32_t>(std::min<std::size_t>(kept.size(), kSlotsMax));
+    input.slots = std::clamp(length_percentile(frequencies.words, 99), 1U, vocabulary);
+    input.slots =
+        std::max(input.slots, std::min(length_percentile(lengths, 99), kShortTextTermsMax));
   }
   return input;
 }
 
 void NgramInput::encode(std::string_view text, std::span<float> pairs) const {
   std::vector<std::size_t> found;
-  for_each_ngram(text, [&](const std::string& term) {
+  for_each_ngram(text, is_legacy, [&](const std::string& term) {
     const auto at = std::lower_bound(terms.begin(), terms.end(), term);
     if (at != terms.end() && *at == term) {
       found.push_back(static_cast<std::size_t>(at - terms.begin()));
@@ -143,8 +153,9 @@ void NgramInput::encode(std::string_view text, std::span<float> pairs) const {
   std::sort(found.begin(), found.end());
   found.erase(std::unique(found.begin(), found.end()), found.end());
   if (found.size() > slots) {
-    std::stable_sort(
-        found.begin(), found.end(), [&](std::size_t a, std::size_t b) { return idf[a] > idf[b]; });
+    std::ranges::stable_sort(found, std::greater(), [&](std::size_t index) {
+      return std::pair(!is_legacy && is_word_term(terms[index]), idf[index]);
+    });
     found.resize(slots);
     std::sort(found.begin(), found.end());
   }

@@ -1,4 +1,5 @@
 // TF-IDF features of free text: words, word pairs, and character 3-grams and 4-grams within words.
+// In scripts without spaces, each character and each pair of characters counts as a word.
 #pragma once
 
 #include <cstdint>
@@ -13,14 +14,18 @@ namespace gradmill::table {
 
 /// The encoding of a text column as a bag of n-grams. Thread-safe once fitted.
 struct NgramInput {
-  static constexpr std::uint32_t kSlotsMax = 512;
+  static constexpr std::uint32_t kSlotsMax = 16'384;
 
   std::vector<std::string> terms{};  ///< Sorted bytewise. A term's id is its index plus 1.
   std::vector<float> idf{};          ///< The inverse document frequency of each term.
-  std::uint32_t slots = 1;           ///< A text with more terms keeps the rarest ones.
+  std::uint32_t slots = 1;           ///< A text with more terms keeps words first, then rare terms.
+  /// Whether to encode as version 0.2 did: only the first 8 KiB, without emoji, with all scripts
+  /// alike, and with no preference for words.
+  bool is_legacy = false;
 
   /// Keeps the `terms_max` most frequent terms that occur in at least two of `rows`. A long
-  /// column is sampled by content, so the order of the rows does not matter.
+  /// column is sampled by content, so the order of the rows does not matter. If most texts are
+  /// long, only words are kept.
   [[nodiscard]] static NgramInput fitted(const Column& column,
                                          std::span<const std::uint32_t> rows,
                                          std::uint32_t terms_max);

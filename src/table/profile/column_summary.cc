@@ -8,6 +8,7 @@
 
 #include "table/date_text.h"
 #include "table/read/csv/text_input.h"
+#include "table/words.h"
 
 namespace gradmill::table {
 namespace {
@@ -43,10 +44,12 @@ bool is_mostly_unique(const ValueCounts& counts, std::uint64_t rows) {
   return counts.values.size() > kFewRows && 2 * counts.values.size() > rows - counts.missing;
 }
 
-/// Returns whether most strings contain a space, which suggests free text rather than IDs.
+/// Returns whether most strings have several words, which suggests free text rather than IDs.
 bool looks_like_free_text(const std::vector<std::string_view>& texts) {
-  const auto has_blank = [](std::string_view text) { return text.find(' ') != text.npos; };
-  return 2 * std::count_if(texts.begin(), texts.end(), has_blank) >
+  const auto has_words = [](std::string_view text) {
+    return text.find(' ') != text.npos || is_unspaced_text(text, 1);
+  };
+  return 2 * std::count_if(texts.begin(), texts.end(), has_words) >
          static_cast<std::ptrdiff_t>(texts.size());
 }
 
@@ -201,7 +204,9 @@ bool has_measurements(const ValueCounts& counts) {
 }
 
 bool has_sentences(const Column& column, const ValueCounts& counts) {
-  const auto is_sentence = [](std::string_view text) { return std::ranges::count(text, ' ') >= 2; };
+  const auto is_sentence = [](std::string_view text) {
+    return std::ranges::count(text, ' ') >= 2 || is_unspaced_text(text, 8);
+  };
   return 2 * std::ranges::count_if(distinct_text_prefixes(column, counts), is_sentence) >
          std::ssize(counts.values);
 }

@@ -7,8 +7,6 @@
 #include <numeric>
 #include <span>
 
-#include <fmt/core.h>
-
 namespace gradmill::table {
 namespace {
 
@@ -110,13 +108,6 @@ std::vector<std::uint64_t> row_hashes(const Table& table, const std::vector<std:
         hashed, row, std::span(keys).subspan(row, std::min(kHashedRows, keys.size() - row)));
   }
   return keys;
-}
-
-std::string fingerprint(const Table& table) {
-  std::vector<std::string> names(table.columns.size());
-  std::ranges::transform(table.columns, names.begin(), &Column::name);
-  const std::vector<std::uint64_t> hashes = row_hashes(table, names);
-  return fmt::format("{:016x}", std::accumulate(hashes.begin(), hashes.end(), std::uint64_t{0}));
 }
 
 }  // namespace gradmill::table

@@ -22,8 +22,4 @@ namespace gradmill::table {
 [[nodiscard]] std::vector<std::uint64_t> row_hashes(const Table& table,
                                                     const std::vector<std::string>& names);
 
-/// Returns a non-cryptographic hash of all values, in hexadecimal. It does not depend on the order
-/// of the rows, the column names or the file format.
-[[nodiscard]] std::string fingerprint(const Table& table);
-
 }  // namespace gradmill::table

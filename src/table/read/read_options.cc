@@ -41,6 +41,11 @@ void TextFormat::check() const {
   }
 }
 
+bool ReadOptions::needs_column(const std::string& name, std::size_t position) const {
+  return (!needed || needed->contains(name)) && std::ranges::count(ignored, name) == 0 &&
+         std::ranges::count(ignored, std::to_string(position + 1)) == 0;
+}
+
 void ReadOptions::reject_explicit(std::initializer_list<std::string_view> unused,
                                   const std::string& file) const {
   if (const auto option = std::ranges::find_first_of(explicit_options, unused);

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <initializer_list>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -49,7 +50,13 @@ struct ReadOptions {
   std::string sheet{};  ///< The worksheet to read from a workbook.
   /// The names of the options that the user set for these files, rather than a model or a default.
   std::vector<std::string> explicit_options{};
+  /// The columns that the user excludes, by name or 1-based position. They may be nested.
+  std::vector<std::string> ignored{};
+  /// The names of the only columns whose values matter, if known. All others may be nested.
+  std::optional<std::set<std::string>> needed{};
 
+  /// Returns whether the values of the column with this name and zero-based position matter.
+  [[nodiscard]] bool needs_column(const std::string& name, std::size_t position) const;
   /// Throws Error(kInvalidInput) if the user set any of `unused`, which the format of `file` lacks.
   void reject_explicit(std::initializer_list<std::string_view> unused,
                        const std::string& file) const;

@@ -14,6 +14,7 @@
 #include "table/read/csv/text_input.h"
 #include "table/read/formats/file_format.h"
 #include "table/read/join_files.h"
+#include "table/read/partitions.h"
 
 namespace gradmill::table {
 namespace {
@@ -59,6 +60,35 @@ std::vector<std::string> files_of_one_format(const std::vector<std::string>& all
   return {};
 }
 
+/// Lists the entries of a directory, with each partition directory replaced by its own entries.
+std::vector<std::string> list_through_partitions(const std::string& directory,
+                                                 const FileSystem& file_system) {
+  std::vector<std::string> entries;
+  for (std::vector<std::string> pending = file_system.list(directory); !pending.empty();) {
+    const std::filesystem::path entry = pending.back();
+    pending.pop_back();
+    if (is_partition_name(entry.filename().native()) && file_system.is_directory(entry)) {
+      std::ranges::move(file_system.list(entry), std::back_inserter(pending));
+    } else {
+      entries.push_back(entry);
+    }
+  }
+  return entries;
+}
+
+/// Rejects tables beside partition directories, where either could be the data.
+void check_same_depth(std::vector<std::string> entries,
+                      const std::string& chosen,
+                      const FileSystem& file_system) {
+  const auto depth = [](const std::string& path) { return std::ranges::count(path, '/'); };
+  std::erase_if(entries, [&](const std::string& entry) { return depth(entry) == depth(chosen); });
+  if (const auto others = files_of_one_format(entries, file_system); !others.empty()) {
+    throw invalid_input(
+        plain_line(chosen + " and " + std::ranges::min(others)) +
+        " are not partitioned alike; name the files to read instead of their directory");
+  }
+}
+
 FileTable read_file_table(ByteInput input,
                           const std::string& path,
                           const ReadOptions& options,
@@ -87,7 +117,7 @@ std::vector<std::string> list_table_files(const std::string& path, const FileSys
   if (!file_system.is_directory(path)) {
     return {path};
   }
-  std::vector<std::string> all = file_system.list(path);
+  std::vector<std::string> all = list_through_partitions(path, file_system);
   // If both data.csv and data.csv.gz exist, read the rows only once.
   std::erase_if(all, [&](std::filesystem::path file) {
     return (file.extension() == ".gz" || file.extension() == ".zip") &&
@@ -105,6 +135,7 @@ std::vector<std::string> list_table_files(const std::string& path, const FileSys
     }
   }
   std::sort(files.begin(), files.end(), formats::natural_less);
+  check_same_depth(std::move(all), files.front(), file_system);
   return files;
 }
 
@@ -121,7 +152,9 @@ Table read_table(std::span<const std::string> files,
     tables.push_back(read_file_table(std::move(input), file, of_next, nullptr, file_system));
     of_next.format.prefers_decimal_comma |= tables.back().decimal == ',';
   }
-  return join_files(std::move(tables), options);
+  Table table = join_files(std::move(tables), options);
+  add_partition_columns(table, files, options);
+  return table;
 }
 
 Table parse_table(std::string_view text, const std::string& name, const ReadOptions& options) {
@@ -134,7 +167,10 @@ Table read_untrusted_table(ByteInput input, const ReadOptions& options) {
   check_is_text(input);
   std::vector<FileTable> tables;
   tables.push_back(read_file_table(std::move(input), "", options));
-  return join_files(std::move(tables), options);
+  const std::string name = tables.front().name;
+  Table table = join_files(std::move(tables), options);
+  add_partition_columns(table, {&name, 1}, options);
+  return table;
 }
 
 Table read_untrusted_table(ByteInput input, const ReadOptions& options, RawRows& raw) {

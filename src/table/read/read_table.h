@@ -15,15 +15,16 @@
 namespace gradmill::table {
 
 /// Expands `path` to a list of table files. A directory yields its files with a supported extension
-/// in natural order (part2 before part10); any other path, including "-", is returned as is. Throws
-/// Error(kInvalidInput) if a directory is unreadable or contains no table files.
+/// in natural order (part2 before part10), including those in `key=value` directories; any other
+/// path, including "-", is returned as is. Throws Error(kInvalidInput) if a directory is unreadable
+/// or contains no table files.
 [[nodiscard]] std::vector<std::string> list_table_files(
     const std::string& path, const FileSystem& file_system = local_files());
 
 /// Reads `files` ("-" is standard input) and concatenates their rows. The format, dialect and
 /// header of each file are detected unless `options` specifies them. Files with headers may order
-/// their columns differently. Throws Error(kInvalidInput) with a one-line message that names the
-/// file and the problem.
+/// their columns differently. See also add_partition_columns(). Throws Error(kInvalidInput) with a
+/// one-line message that names the file and the problem.
 [[nodiscard]] Table read_table(std::span<const std::string> files,
                                const ReadOptions& options = {},
                                const FileSystem& file_system = local_files());

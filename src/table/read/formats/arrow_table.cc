@@ -7,6 +7,8 @@
 #include <fmt/core.h>
 
 #include "base/error.h"
+#include "base/formats/text.h"
+#include "gradmill/options.h"
 #include "table/cell_text.h"
 #include "table/read/csv/text_input.h"
 #include "table/read/formats/table_worker.h"
@@ -54,6 +56,24 @@ class ArrowChunk {
 
   std::string_view rest_;
 };
+
+/// The worker sends nested columns as missing values, which is acceptable only if they are unused.
+void check_nested_columns(ArrowChunk chunk, const ReadOptions& options, const std::string& file) {
+  const std::vector<std::string_view> names = chunk.strings();
+  for (std::size_t n = 0; n < names.size(); ++n) {
+    const std::string name(names[n]);
+    if (chunk.integer() != 0 && options.needs_column(name, n)) {
+      throw invalid_input(
+          Diagnostic{.code = "nested_column",
+                     .column = name,
+                     .message = file + ": column " + formats::in_quotes(name) +
+                                " is nested; flatten it into separate columns",
+                     .remedy = options.expected.empty()
+                                   ? Remedy{"ignore", join_list({name}), "or use {} to exclude it"}
+                                   : Remedy()});
+    }
+  }
+}
 
 class ArrowTableBuilder {
  public:
@@ -140,8 +160,10 @@ class ArrowTableBuilder {
 Table read_arrow_table(ByteInput& input, const ReadOptions& options, bool keeps_all_text) {
   TableWorker reader(TableWorker::Library::kArrow, input.name());
   reader.start({{"op", "read_arrow"}}, input.as_file());
+  const std::string header = reader.next().value_or("");
+  check_nested_columns(ArrowChunk(header), options, input.name());
   ArrowTableBuilder builder(input, options);
-  builder.add_columns(ArrowChunk(reader.next().value_or("")), keeps_all_text);
+  builder.add_columns(ArrowChunk(header), keeps_all_text);
   while (const std::optional<std::string> chunk = reader.next()) {
     builder.add_rows(ArrowChunk(*chunk));
   }
