@@ -14,6 +14,7 @@
 #include "gradmill/options.h"
 #include "table/date_text.h"
 #include "table/profile/diagnostics.h"
+#include "table/profile/label_order.h"
 #include "table/read/csv/text_input.h"
 
 namespace gradmill::table {
@@ -67,6 +68,7 @@ class SchemaInference {
     find_weight();
     find_split();
     choose_features();
+    decide_integer_label();
     check_class_count(schema_);
     add_data_warnings(table_, column_stats_, label_counts_, schema_);
     warn_about_label_spellings(schema_);
@@ -175,13 +177,12 @@ class SchemaInference {
   /// Returns whether a label column implies regression. It must be numeric and have fractional
   /// values, more than 100 distinct values, or more distinct values than half its labelled rows.
   [[nodiscard]] bool is_regression_target(const ValueCounts& counts) const {
-    constexpr std::uint64_t kMaxClasses = 100;
     // A few non-numeric values do not turn the task into classification; their rows are skipped.
     const bool has_text = counts.numbers == 0 || counts.numbers < counts.values.size();
     if (has_text && !has_measurements(counts)) {
       return false;
     }
-    return !has_only_integers(counts) || counts.numbers > kMaxClasses ||
+    return !has_only_integers(counts) || counts.numbers > kPresumedClassesMax ||
            2 * counts.numbers > schema_.rows - counts.missing;
   }
 
@@ -208,7 +209,6 @@ class SchemaInference {
       schema_.task = Task::kRegression;
       return;
     }
-    const std::size_t target = schema_.targets.front();
     const bool is_regression = schema_.targets.size() > 1 || is_regression_target(label_counts_);
     schema_.task =
         options_.task.value_or(is_regression ? Task::kRegression : Task::kClassification);
@@ -223,9 +223,46 @@ class SchemaInference {
                            "multi-label classification requires exactly two values in each label "
                            "column; train a model per column instead");
     }
+    list_classes();
+  }
+
+  void list_classes() {
+    const Column& label = table_.columns[schema_.targets.front()];
     for (const ValueCount& entry : label_counts_.values) {
-      schema_.classes.push_back({table_.columns[target].format_cell(entry.value), entry.rows});
+      schema_.classes.push_back({label.format_cell(entry.value), entry.rows});
     }
+  }
+
+  /// Revises the task by the features if the label's values could be classes or a quantity.
+  void decide_integer_label() {
+    if (options_.task || !options_.tests_label_order || schema_.targets.size() > 1 ||
+        !is_ambiguous_label(label_counts_)) {
+      return;
+    }
+    const LabelOrder order = test_label_order(table_, schema_);
+    const char* reason = "";
+    if (order == LabelOrder::kMeaningful) {
+      schema_.task = Task::kRegression;
+      schema_.classes.clear();
+      reason = ", because rows with adjacent values have similar features";
+    } else if (order == LabelOrder::kArbitrary) {
+      if (std::exchange(schema_.task, Task::kClassification) == Task::kRegression) {
+        list_classes();
+      }
+      reason = ", because the features do not follow the order of its values";
+    }
+    const bool is_quantity = schema_.task == Task::kRegression;
+    const std::string& name = schema_.columns[schema_.targets.front()].name;
+    schema_.notes.push_back(
+        {.code = "task_inferred",
+         .column = name,
+         .message = fmt::format("the integer label {} is treated as {}{}",
+                                formats::in_quotes(name),
+                                is_quantity ? "a quantity" : "classes",
+                                reason),
+         .remedy = is_quantity
+                       ? Remedy{"task", "classification", "use {} if the values are class codes"}
+                       : Remedy{"task", "regression", "use {} if it is a quantity"}});
   }
 
   void check_numeric_target(std::size_t n) const {

@@ -42,6 +42,8 @@ struct SchemaOptions {
   std::string time{};
   /// Whether the encoder can turn free text into n-gram features. A backbone takes precedence.
   bool uses_text = false;
+  /// Whether the features may decide the task for an integer label; see test_label_order().
+  bool tests_label_order = true;
 };
 
 /// The inferred structure of a table, with the diagnostics to show to the user.
