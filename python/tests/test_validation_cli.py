@@ -1,4 +1,4 @@
-"""Grouped and temporal validation, leak warnings and kinds of label, on the command line."""
+"""Validation splits, sample weights, leak warnings and kinds of label, on the command line."""
 
 import shlex
 
@@ -8,6 +8,7 @@ import pytest
 from harness import Deployment
 
 SMALL = "--hidden 32 --members 4 --epochs 30 --output m.safetensors"
+FAST = "--preset fast --output m.safetensors"
 
 
 def text_of(warning):
@@ -26,6 +27,11 @@ class Tables(Deployment):
         done = self.run("gradmill", *shlex.split(command))
         assert done.returncode == code, done.stderr
         return done.stdout + done.stderr
+
+    def predict(self, frame, options=""):
+        self.write("new.csv", frame)
+        self.text(f"predict m new.csv --output out.csv {options}")
+        return pd.read_csv(self.directory / "out.csv")
 
     def warnings(self, frame, options=""):
         self.write("described.csv", frame)
@@ -122,6 +128,104 @@ def test_time_estimates_the_error_on_later_rows(tables):
     assert shuffled < actual / 2 < estimate < actual * 2
 
 
+def machines(change):
+    """Three machines over 310 days, with noise of 1 and a change on day 250."""
+    random = np.random.default_rng(6)
+    day, unit = np.divmod(np.arange(930), 3)
+    load, late = random.uniform(-1, 1, 930), day >= 250
+    if change == "category":
+        unit = np.where(late & (unit == 0), 3, unit)
+    y = 5 * unit + 6 * load + random.normal(size=930)
+    y -= late * {"level": 12 * (unit == 2), "slope": 12 * load}.get(change, 0)
+    return pd.DataFrame({"day": day, "unit": [f"u{n}" for n in unit], "load": load, "y": y})
+
+
+@pytest.mark.parametrize("change", ["none", "level", "slope", "category"])
+def test_time_learns_a_change_in_the_latest_rows(tables, change):
+    frame = machines(change)
+    tables.write("past.csv", frame[:900])
+    estimate = tables.json(f"train past.csv --time day {FAST}")["validation_error"]
+    assert (estimate < 2) == (change == "none")
+    errors = tables.predict(frame[900:]).y - frame.y[900:].to_numpy()
+    assert np.sqrt(np.mean(errors**2)) < 2
+
+
+def test_a_change_does_not_flatten_probabilities(tables):
+    frame = machines("slope")
+    frame["y"] = np.where((frame.load > 0) == (frame.day < 250), "on", "off")
+    tables.write("past.csv", frame[:900])
+    assert "relation changed" in tables.text(f"train past.csv --time day {FAST}")
+    predicted = tables.predict(frame[900:])["probability of on"]
+    assert np.median(np.abs(predicted - (frame.y[900:] == "on").to_numpy())) < 0.03
+
+
+def test_rounds_report_that_they_omit_the_latest_rows(tables):
+    tables.write("past.csv", visitors())
+    assert "--strategy ensemble" in tables.text("train past.csv --time opened --rounds 1")
+
+
+@pytest.mark.parametrize(("soils", "seeds"), [(1, 500), (9, 500), (9, 30)])
+def test_weights_act_as_counts(tables, soils, seeds):
+    random = np.random.default_rng(7)
+    soil, plant = np.divmod(np.arange(soils * 10), 10)
+    chance = 1 / (1 + np.exp(2 * np.sin(3 * soil) + 2 * np.cos(2 * plant)))
+    cells = pd.DataFrame({"soil": [f"s{n}" for n in soil], "plant": [f"p{n}" for n in plant]})
+    grown = random.binomial(seeds, chance)
+    counts = pd.concat([cells.assign(n=grown, y="yes"), cells.assign(n=seeds - grown, y="no")])
+    tables.write("counts.csv", counts)
+    assert "warning" not in tables.text(f"train counts.csv --sample-weight n {FAST}")
+    assert np.abs(tables.predict(cells)["probability of yes"] - chance).mean() < 0.05
+    lowest = np.minimum(chance, 1 - chance).mean()
+    assert tables.json("model show m")["validation_error"] == pytest.approx(lowest, abs=0.03)
+
+
+@pytest.mark.parametrize("options", ["", "--validation noisy.csv", "--rounds 60 --hidden 16"])
+def test_metrics_and_intervals_are_weighted(tables, options):
+    frame = points().assign(w=[1, 1e-4] * 200)
+    frame["y"] = frame.a + np.random.default_rng(8).normal(size=400) * np.tile([0.2, 4], 200)
+    tables.write("noisy.csv", frame)
+    report = tables.json(f"train noisy.csv --sample-weight w {FAST} {options}")
+    assert report["validation_error"] == pytest.approx(report["metrics"]["rmse"])
+    assert report["validation_error"] < 1
+    assert np.ptp(tables.predict(frame[:1], "--interval 0.9").to_numpy()) < 3
+
+
+def test_class_weights_do_not_weight_metrics(tables):
+    tables.write("rare.csv", points().assign(w=[2, 1, 1, 1] * 100, y=list("abbb") * 100))
+    command = f"train rare.csv --class-weight a=1000 {SMALL}"
+    assert tables.json(f"{command} --ignore w")["validation_error"] == 0.75
+    assert tables.json(f"{command} --sample-weight w")["validation_error"] == pytest.approx(0.6)
+
+
+def test_rejects_invalid_validation_weights(tables):
+    frame = visitors().assign(w=1)
+    tables.write("past.csv", frame)
+    tables.write("future.csv", frame.assign(w=-1))
+    command = "train past.csv --sample-weight w --validation future.csv"
+    assert "validation data has '-1' in row 1" in tables.text(command, code=2)
+
+
+@pytest.mark.parametrize("options", [FAST, "--hidden 64 --rounds 50"])
+def test_copies_share_a_fold(tables, options):
+    noise = pd.DataFrame(np.random.default_rng(9).normal(size=(150, 20))).add_prefix("x")
+    tables.write("copies.csv", pd.concat([noise.assign(y=noise.index % 2)] * 4))
+    assert tables.json(f"train copies.csv {options}")["validation_error"] > 0.25
+
+
+@pytest.mark.parametrize("values", [20, 120])
+def test_the_features_decide_whether_integers_are_classes(tables, values):
+    random = np.random.default_rng(10)
+    frame = pd.DataFrame(random.normal(size=(1200, 3)), columns=list("abc"))
+    rank = (frame.a + frame.b**2 + random.normal(0, 0.5, 1200)).rank().astype(int) - 1
+    quantity = rank * values // 1200
+    tables.write("quantity.csv", frame.assign(y=quantity))
+    tables.write("codes.csv", frame.assign(y=random.permutation(values)[quantity]))
+    assert "treated as a quantity" in tables.text("describe quantity.csv")
+    assert "treated as classes" in tables.text("describe codes.csv")
+    assert "rmse" in tables.json("train quantity.csv --epochs 1")["metrics"]
+    assert "f1" in tables.json("train quantity.csv --epochs 1 --task classification")["metrics"]
+
+
 @pytest.mark.parametrize(("make", "split"), [(recordings, "group ring"), (visitors, "time opened")])
 def test_splits_do_not_depend_on_row_order_or_cluster(tables, make, split):
     tables.write("sorted.csv", make())
@@ -192,7 +296,7 @@ def test_multi_label_predicts_a_class_and_a_probability_per_label(tables, no, ye
 def test_counts_are_proposed_for_regression_and_never_predicted_negative(tables):
     frame = points()
     assert not tables.warnings(frame.assign(y=frame.index % 10))
-    frame["y"] = np.random.default_rng(5).poisson(np.exp(0.7 * frame.a))
+    frame["y"] = np.random.default_rng(5).poisson(np.exp(0.7 * frame.a)).clip(max=9)
     assert "--task regression" in tables.warnings(frame)
     assert "--task regression" not in tables.warnings(frame, "--task classification")
     tables.write("faults.csv", frame)

@@ -4,7 +4,8 @@ gradmill_sources(gradmill_engine_training
           encode/item_sharder.cc encode/stored_shards.cc
           local/local_executor.cc local/local_training.cc
           plan/budget.cc plan/candidates.cc plan/folds.cc plan/head_recipe.cc plan/large_table.cc plan/outliers.cc
-          plan/plan_notes.cc plan/recipe.cc plan/row_split.cc plan/sample_weights.cc plan/split_suggestions.cc
+          plan/plan_notes.cc plan/recipe.cc plan/repeated_rows.cc
+          plan/row_split.cc plan/sample_weights.cc plan/split_suggestions.cc
           plan/split_warnings.cc plan/training_job.cc plan/training_labels.cc plan/validation_set.cc
           plan/warm_start.cc
           pipeline/preparer.cc pipeline/submission.cc

@@ -25,7 +25,8 @@ struct Shard {
   /// rows are weighted equally.
   std::vector<float> weights{};
   /// Each row's block, in [0, 2 * folds), or empty for row % (2 * folds). A row's cross-validation
-  /// fold is block % folds. Blocks are also the inner folds of target statistics.
+  /// fold is block % folds. Blocks are also the inner folds of target statistics. In a temporal
+  /// job, 2 * folds is added for the latest rows, which a backtest holds out; see FitSpec::fold.
   std::vector<std::uint8_t> blocks{};
 
   /// Returns one feature value as a float, regardless of the storage type.

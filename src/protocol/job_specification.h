@@ -62,6 +62,10 @@ struct TrainingPlan {
   std::optional<BlobRef> initial_weights{};
   std::string metric{};  ///< For model selection (ml/metrics/metric.h); by default the error.
   TableOrigin table{};
+  /// Whether the rows have sample weights, which the reported metrics then use.
+  bool has_sample_weights = false;
+  /// Each class's factor in the weights of the training shards, or empty. Metrics divide it out.
+  std::vector<double> class_weights{};
 };
 
 /// Trains one network by averaging the updates of all shards in each round.

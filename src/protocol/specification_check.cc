@@ -172,6 +172,10 @@ void check_specification(const JobSpecification& specification) {
   std::visit([&](const auto& plan) { check_plan(plan, specification.shards); }, specification.plan);
   if (specification.is_training()) {
     check_table(specification.training(), specification.learner()->problem());
+    if (!std::ranges::all_of(specification.training().class_weights,
+                             [](double factor) { return factor >= 1e-30 && factor <= 1; })) {
+      throw invalid_input("the class weights of a plan must be from 1e-30 to 1");
+    }
     static_cast<void>(metric_by_name(specification.training().metric, specification.objective()));
   }
 }

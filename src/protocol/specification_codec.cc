@@ -21,6 +21,8 @@ void visit_training_fields(auto& plan, const auto& field) {
   field("validation", plan.validation);
   field("initial_weights", plan.initial_weights);
   field("metric", plan.metric);
+  field("has_sample_weights", plan.has_sample_weights);
+  field("class_weights", plan.class_weights);
   field("encoder", plan.table.encoder);
   field("labels", plan.table.labels);
   field("validation_rows", plan.table.validation_rows);

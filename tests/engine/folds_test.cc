@@ -39,7 +39,7 @@ class Folds : public testing::Test {
     for (std::size_t n = 0; n < rows_.size(); ++n) {
       const double key = table_.columns[0].cells[rows_[n]].number();
       const std::uint32_t block = blocks.at(n);
-      EXPECT_LT(block, 2 * folds);
+      EXPECT_LT(block, (schema_.time ? 4 : 2) * folds);
       EXPECT_EQ(block_of.try_emplace(key, block).first->second, block);
       keys[block % folds].push_back(key);
     }
@@ -65,14 +65,18 @@ TEST_F(Folds, KeepADominantGroupForTraining) {
 
 TEST_F(Folds, HoldOutTheLatestFifth) {
   load(&table::SchemaOptions::time, std::vector<int>(10, 2));
-  EXPECT_THAT(keys_by_fold(3).front(), testing::UnorderedElementsAre(8, 8, 9, 9));
   EXPECT_THAT(hold_out_fold(table_, schema_, rows_),
               testing::UnorderedElementsAre(16U, 17U, 18U, 19U));
 }
 
 TEST_F(Folds, NeverHoldOutTheEarliestTime) {
   load(&table::SchemaOptions::time, {30, 2});
-  EXPECT_THAT(keys_by_fold(8).front(), testing::ElementsAre(1, 1));
+  EXPECT_THAT(hold_out_fold(table_, schema_, rows_), testing::UnorderedElementsAre(30U, 31U));
+}
+
+TEST_F(Folds, SpreadRecentPeriodsOverAllFolds) {
+  load(&table::SchemaOptions::time, std::vector<int>(40, 2));
+  EXPECT_THAT(keys_by_fold(4), testing::Each(testing::Contains(testing::Ge(36))));
 }
 
 }  // namespace

@@ -121,8 +121,8 @@ TEST_F(PortfolioJob, ATemporalJobIsScoredOnItsLatestRowsAndRefitted) {
   portfolio.is_temporal = true;
   run([](std::uint32_t candidate) { return 3 - candidate; }, 7);
   EXPECT_EQ(done.size(), 3U + 4);
-  EXPECT_EQ(done.back().spec, (FitSpec{.candidate = 2, .fold = 3, .refit_epoch = 7}));
-  EXPECT_EQ(selection.out_of_fold.rows, std::vector{0U});
+  EXPECT_EQ(done.back().spec, (FitSpec{.candidate = 2, .fold = 3}));
+  EXPECT_EQ(selection.out_of_fold.rows, std::vector{portfolio.folds()});
   EXPECT_EQ(members.size(), 4U);
 }
 

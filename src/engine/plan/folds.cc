@@ -12,6 +12,8 @@
 #include "base/error.h"
 #include "base/formats/text.h"
 #include "base/secret_hash.h"
+#include "engine/plan/row_split.h"
+#include "ml/training_config.h"
 #include "table/date_text.h"
 
 namespace gradmill::engine {
@@ -25,19 +27,27 @@ struct RowGroups {
   std::vector<std::size_t> sizes;
 };
 
-RowGroups find_row_groups(const table::Column& column, std::span<const std::uint32_t> rows) {
+RowGroups groups_of_keys(std::span<const std::uint64_t> keys) {
   RowGroups groups;
   std::unordered_map<std::uint64_t, std::uint32_t, SecretHash> numbers;
-  for (const std::uint32_t row : rows) {
+  for (const std::uint64_t key : keys) {
     const auto [entry, is_new] =
-        numbers.try_emplace(std::bit_cast<std::uint64_t>(column.cells[row]),
-                            static_cast<std::uint32_t>(numbers.size()));
+        numbers.try_emplace(key, static_cast<std::uint32_t>(numbers.size()));
     if (is_new) {
       groups.sizes.push_back(0);
     }
     ++groups.sizes[entry->second];
     groups.of_row.push_back(entry->second);
   }
+  return groups;
+}
+
+RowGroups find_row_groups(const table::Column& column, std::span<const std::uint32_t> rows) {
+  std::vector<std::uint64_t> keys(rows.size());
+  std::ranges::transform(rows, keys.begin(), [&](std::uint32_t row) {
+    return std::bit_cast<std::uint64_t>(column.cells[row]);
+  });
+  RowGroups groups = groups_of_keys(keys);
   if (groups.sizes.size() < 2) {
     throw invalid_input(
         Diagnostic{.code = "invalid_option",
@@ -103,25 +113,33 @@ std::vector<double> read_row_times(const table::Column& column,
   return times;
 }
 
-/// Each block is a period, so that target statistics are also learned from other periods.
-std::vector<std::uint8_t> blocks_by_time(const std::vector<double>& times, std::uint32_t folds) {
+/// Deals short periods to the blocks in turn, so that every member sees recent rows, but gains
+/// nothing by memorising a day. With few distinct times, a member would miss a long period, so the
+/// rows keep their `untimed` blocks, which are empty for a stratified split.
+std::vector<std::uint8_t> blocks_by_time(const std::vector<double>& times,
+                                         std::uint32_t folds,
+                                         const std::vector<std::uint8_t>& untimed) {
+  constexpr std::size_t kPeriods = 128;
+  constexpr std::size_t kPeriodsPerFoldMin = 4;
   std::vector<double> sorted = times;
   std::ranges::sort(sorted);
-  const auto rows_before = [&](double time) {
-    return static_cast<std::size_t>(std::ranges::lower_bound(sorted, time) - sorted.begin());
-  };
   const double second_time = *std::ranges::upper_bound(sorted, sorted.front());
-  const std::size_t earlier = rows_before(
-      std::max(second_time, sorted[sorted.size() * (kHoldOutParts - 1) / kHoldOutParts]));
+  const double latest =
+      std::max(second_time, sorted[sorted.size() * (kHoldOutParts - 1) / kHoldOutParts]);
+  std::vector<double> starts(kPeriods);
+  for (std::size_t n = 0; n < kPeriods; ++n) {
+    starts[n] = sorted[n * sorted.size() / kPeriods];
+  }
+  starts.erase(std::unique(starts.begin(), starts.end()), starts.end());
+  const std::size_t count = std::size_t{2} * folds;
   std::vector<std::uint8_t> blocks(times.size());
-  std::ranges::transform(times, blocks.begin(), [&](double time) {
-    const std::size_t rank = rows_before(time);
-    if (rank >= earlier) {
-      return static_cast<std::uint8_t>(2 * (rank - earlier) / (times.size() - earlier) * folds);
+  for (std::size_t n = 0; n < times.size(); ++n) {
+    std::size_t block = untimed.empty() ? n : untimed[n];
+    if (starts.size() >= kPeriodsPerFoldMin * folds) {
+      block = static_cast<std::size_t>(std::ranges::upper_bound(starts, times[n]) - starts.begin());
     }
-    const std::size_t period = 2 * rank * (folds - 1) / earlier;
-    return static_cast<std::uint8_t>(1 + period / 2 + period % 2 * folds);
-  });
+    blocks[n] = static_cast<std::uint8_t>(block % count + (times[n] >= latest ? count : 0));
+  }
   return blocks;
 }
 
@@ -157,28 +175,42 @@ std::uint32_t fold_count(const table::Table& table,
 std::vector<std::uint8_t> assign_blocks(const table::Table& table,
                                         const table::Schema& schema,
                                         std::span<const std::uint32_t> rows,
-                                        std::uint32_t folds) {
+                                        std::uint32_t folds,
+                                        RepeatedRows repeats) {
   if (schema.group) {
     return blocks_by_group(find_row_groups(table.columns[*schema.group], rows), folds);
   }
+  std::vector<std::uint8_t> blocks;
+  if (repeats == RepeatedRows::kShareFold) {
+    blocks = blocks_by_group(groups_of_keys(input_hashes(table, schema, rows)), folds);
+  }
   if (schema.time) {
     return blocks_by_time(
-        read_row_times(table.columns[*schema.time], schema.columns[*schema.time], rows), folds);
+        read_row_times(table.columns[*schema.time], schema.columns[*schema.time], rows),
+        folds,
+        blocks);
   }
-  return {};
+  return blocks;
 }
 
 std::vector<std::uint32_t> hold_out_fold(const table::Table& table,
                                          const table::Schema& schema,
-                                         std::vector<std::uint32_t>& rows) {
-  const std::uint32_t folds = fold_count(table, schema, rows, kHoldOutParts);
-  const std::vector<std::uint8_t> blocks = assign_blocks(table, schema, rows, folds);
-  // Fold 0 has the largest group, which may be most of the table.
-  const std::uint32_t held_fold = schema.group ? folds - 1 : 0;
+                                         std::vector<std::uint32_t>& rows,
+                                         RepeatedRows repeats) {
+  const std::uint32_t folds = schema.group || schema.time
+                                  ? fold_count(table, schema, rows, kHoldOutParts)
+                                  : static_cast<std::uint32_t>(std::min<std::size_t>(
+                                        hold_out_stride(rows.size()), ml::kMembersMax));
+  const std::vector<std::uint8_t> blocks = assign_blocks(table, schema, rows, folds, repeats);
+  if (blocks.empty()) {
+    return hold_out(rows);
+  }
   std::vector<std::uint32_t> kept;
   std::vector<std::uint32_t> held;
   for (std::size_t n = 0; n < rows.size(); ++n) {
-    (blocks[n] % folds == held_fold ? held : kept).push_back(rows[n]);
+    // Fold 0 has the largest group, which may be most of the table.
+    const bool is_held = schema.time ? blocks[n] >= 2 * folds : blocks[n] % folds == folds - 1;
+    (is_held ? held : kept).push_back(rows[n]);
   }
   rows = std::move(kept);
   return held;

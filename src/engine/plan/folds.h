@@ -1,4 +1,4 @@
-// Validation splits that respect groups and time.
+// Validation splits that respect groups, time and repeated rows.
 #pragma once
 
 #include <cstdint>
@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/plan/repeated_rows.h"
 #include "table/profile/schema.h"
 #include "table/table.h"
 
@@ -27,21 +28,24 @@ namespace gradmill::engine {
                                        std::span<const std::uint32_t> rows,
                                        std::uint32_t wanted);
 
-/// Returns ml::Shard::blocks for `rows`, or nothing if the schema has no group or time column.
+/// Returns ml::Shard::blocks for `rows`, or nothing for a stratified split.
 /// `rows` must be in canonical order, and `folds` from 2 to fold_count().
 ///
-/// Equal groups and equal times share a block. With a time column, fold 0 is the latest fifth, and
-/// other folds may be empty. Throws Error(kInvalidInput) if a time is missing or all are equal.
+/// Equal groups share a block. With a time column, the latest fifth is marked, and the blocks are
+/// interleaved periods if there are enough distinct times. Throws Error(kInvalidInput) if a time is
+/// missing or all are equal.
 [[nodiscard]] std::vector<std::uint8_t> assign_blocks(const table::Table& table,
                                                       const table::Schema& schema,
                                                       std::span<const std::uint32_t> rows,
-                                                      std::uint32_t folds);
+                                                      std::uint32_t folds,
+                                                      RepeatedRows repeats = {});
 
-/// Removes a fifth of the groups or the latest fifth from `rows` and returns those rows. Requires a
-/// group or time column, and throws like fold_count() and assign_blocks().
+/// Removes a validation set from `rows` and returns it: the latest fifth, whole groups, or the
+/// result of hold_out(). Throws like fold_count() and assign_blocks().
 [[nodiscard]] std::vector<std::uint32_t> hold_out_fold(const table::Table& table,
                                                        const table::Schema& schema,
-                                                       std::vector<std::uint32_t>& rows);
+                                                       std::vector<std::uint32_t>& rows,
+                                                       RepeatedRows repeats = {});
 
 /// Returns warnings that suggest --group or --time with a column, which may be an ignored one.
 /// Examines a sample of `table`, whose rows must be in file order. Empty if either option is set.

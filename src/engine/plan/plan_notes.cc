@@ -25,11 +25,11 @@ std::string ensemble_note(const ml::Portfolio& portfolio) {
         portfolio.folds(),
         ml::fit_count_max(portfolio));
   }
-  return fmt::format(
-      "training {} networks of {}, {}",
-      portfolio.folds(),
-      portfolio.candidate(0)->member("", 1)->description().topology,
-      portfolio.is_temporal ? "on all rows after validation" : "one per cross-validation fold");
+  return fmt::format("training {} networks of {}, {}",
+                     portfolio.folds(),
+                     portfolio.candidate(0)->member("", 1)->description().topology,
+                     portfolio.is_temporal ? "after a backtest on the latest rows"
+                                           : "one per cross-validation fold");
 }
 
 }  // namespace

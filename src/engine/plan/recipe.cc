@@ -23,12 +23,16 @@ bool has_only_text(const DataShape& data) {
   return data.columns > 0 && count_fields(data.inputs, ml::InputEncoding::kBag) == data.columns;
 }
 
+bool fits_in_single_shard(const DataShape& data) {
+  constexpr std::size_t kBytes = std::size_t{256} << 20U;
+  return data.rows * data.features * sizeof(float) <= kBytes;
+}
+
 /// Returns whether an ensemble is too costly: each member holds all rows and runs all epochs.
 bool is_too_large_for_ensemble(const DataShape& data, const ml::TrainingConfig& rule) {
   constexpr double kWorkPerFit = 6e11;
-  constexpr std::size_t kBytes = std::size_t{256} << 20U;
   constexpr std::size_t kLargeTableRows = 100'000;
-  return data.rows >= kEnsembleRowsMax || data.rows * data.features * sizeof(float) > kBytes ||
+  return data.rows >= kEnsembleRowsMax || !fits_in_single_shard(data) ||
          (data.rows > kLargeTableRows && ml::fit_work(rule, data.rows) > kWorkPerFit);
 }
 
@@ -215,10 +219,18 @@ Recipe plan_for(const DataShape& data, const TrainingOptions& options) {
   if (options.requires_ensemble() || !is_too_large_for_ensemble(data, single)) {
     return ensemble_plan(data, options);
   }
-  single.schedule = options.rule.schedule;  // Server momentum already provides a warm-up.
   if (options.effort == Effort::kFast && !options.given.contains("epochs")) {
     single.epochs /= 3;
   }
+  if (!options.columns.time.empty() && fits_in_single_shard(data)) {
+    // Rounds would never train on the latest rows. The smallest ensemble does: its two members
+    // together pass over the table as often as a single network.
+    single.members = 2;
+    EnsemblePlan plan;
+    plan.portfolio.is_temporal = true;
+    return {{plan, {}}, {single}};
+  }
+  single.schedule = options.rule.schedule;  // Server momentum already provides a warm-up.
   return {{large_table_plan(data, options, single), {}}};
 }
 

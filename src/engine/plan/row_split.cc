@@ -5,9 +5,21 @@
 
 namespace gradmill::engine {
 
-model::Rows hold_out(model::Rows& rows) {
+std::size_t hold_out_stride(std::size_t rows) {
   constexpr std::size_t kEnough = 50'000;
-  const std::size_t every = std::min(rows.size(), std::max<std::size_t>(5, rows.size() / kEnough));
+  return std::min(rows, std::max<std::size_t>(5, rows / kEnough));
+}
+
+model::Rows repeat_rows(const model::Rows& rows, std::size_t copies) {
+  model::Rows repeated;
+  for (const std::uint32_t row : rows) {
+    repeated.insert(repeated.end(), copies, row);
+  }
+  return repeated;
+}
+
+model::Rows hold_out(model::Rows& rows) {
+  const std::size_t every = hold_out_stride(rows.size());
   model::Rows kept;
   kept.reserve(rows.size());
   model::Rows held;

@@ -9,6 +9,12 @@
 
 namespace gradmill::engine {
 
+/// Returns n such that hold_out() takes every n-th of this many rows.
+[[nodiscard]] std::size_t hold_out_stride(std::size_t rows);
+
+/// Lists each row `copies` times in succession, so that a stratified split separates the copies.
+[[nodiscard]] model::Rows repeat_rows(const model::Rows& rows, std::size_t copies);
+
 /// Removes a stratified validation set from `rows` and returns it: a fifth of the rows, or about
 /// 50,000 from a large table. Requires at least two rows.
 [[nodiscard]] model::Rows hold_out(model::Rows& rows);

@@ -5,19 +5,20 @@
 namespace gradmill::engine {
 namespace {
 
-/// Scales the sample weights to a maximum of 1, with a floor that avoids float underflow.
-void scale_weights(const model::Rows& rows, std::vector<double>& weights) {
-  const double largest = *std::max_element(weights.begin(), weights.end());
-  for (const std::uint32_t row : rows) {
-    weights[row] = std::max(weights[row] / largest, 1e-30);
+/// Scales the weights to a maximum of 1, with a floor that avoids float underflow.
+void scale_weights(std::vector<double>& weights) {
+  const double largest = std::ranges::max(weights);
+  for (double& weight : weights) {
+    weight = weight > 0 ? std::max(weight / largest, 1e-30) : 0;
   }
 }
 
-void apply_class_weights(const table::Table& table,
-                         const model::Signature& signature,
-                         const model::Rows& rows,
-                         const ClassWeights& by_class,
-                         std::vector<double>& weights) {
+/// Multiplies `weights` by the factor of each row's class, and returns the factors.
+std::vector<double> apply_class_weights(const table::Table& table,
+                                        const model::Signature& signature,
+                                        const model::Rows& rows,
+                                        const ClassWeights& by_class,
+                                        std::vector<double>& weights) {
   const std::vector<std::uint16_t> labels = signature.ground_truth(table, rows).labels;
   std::vector<double> sums(signature.labels.size());
   for (std::size_t n = 0; n < rows.size(); ++n) {
@@ -27,29 +28,46 @@ void apply_class_weights(const table::Table& table,
   for (const auto& [label, factor] : by_class.by_label) {
     factors[model::find_class_index(signature.labels, label, "class_weight")] = factor;
   }
-  for (std::size_t n = 0; n < rows.size(); ++n) {
-    weights[rows[n]] *= by_class.balanced ? 1 / sums[labels[n]] : factors[labels[n]];
+  for (std::size_t label = 0; by_class.balanced && label < sums.size(); ++label) {
+    factors[label] = sums[label] > 0 ? 1 / sums[label] : 1;
   }
+  scale_weights(factors);
+  const std::vector<double> before = weights;  // `rows` may list a row several times.
+  for (std::size_t n = 0; n < rows.size(); ++n) {
+    weights[rows[n]] = before[rows[n]] * factors[labels[n]];
+  }
+  scale_weights(weights);
+  return factors;
 }
 
 }  // namespace
 
-std::vector<double> sample_weights(const table::Table& table,
-                                   const table::Schema& schema,
-                                   const model::Signature& signature,
-                                   const model::Rows& rows,
-                                   const TrainingOptions& options) {
-  if (!schema.weight && options.class_weights.empty()) {
-    return {};
-  }
-  std::vector<double> weights(table.rows());
+std::vector<double> column_weights(const table::Column& column, const model::Rows& rows) {
+  std::vector<double> weights(column.cells.size());
   for (const std::uint32_t row : rows) {
-    weights[row] = schema.weight ? table.columns[*schema.weight].cells[row].number() : 1;
+    weights[row] = column.cells[row].number();
   }
-  scale_weights(rows, weights);
+  scale_weights(weights);
+  return weights;
+}
+
+RowWeights sample_weights(const table::Table& table,
+                          const table::Schema& schema,
+                          const model::Signature& signature,
+                          const model::Rows& rows,
+                          const TrainingOptions& options) {
+  RowWeights weights;
+  if (schema.weight) {
+    weights.of_row = column_weights(table.columns[*schema.weight], rows);
+  } else if (!options.class_weights.empty()) {
+    weights.of_row.resize(table.rows());
+    for (const std::uint32_t row : rows) {
+      weights.of_row[row] = 1;
+    }
+  }
   if (!options.class_weights.empty()) {
-    apply_class_weights(table, signature, rows, options.class_weights, weights);
-    scale_weights(rows, weights);
+    weights.of_class =
+        apply_class_weights(table, signature, rows, options.class_weights, weights.of_row);
   }
   return weights;
 }

@@ -76,6 +76,23 @@ void check_network_size(const ml::TrainingConfig& rule) {
   }
 }
 
+/// Returns whether the options were chosen for a task, which the features must then not overrule.
+bool depends_on_task(const TrainingOptions& options) {
+  const bool has_class_metric = std::ranges::any_of(kMetrics, [&](const Metric& metric) {
+    return metric.name == options.metric && ml::has_classes(metric.objective);
+  });
+  return has_class_metric || options.classes || !options.class_weights.empty() ||
+         options.given.contains("label-smoothing") || options.shards_by_file();
+}
+
+std::vector<float> shard_weights(const std::vector<double>& of_table, const model::Rows& rows) {
+  std::vector<float> weights(of_table.empty() ? 0 : rows.size());
+  for (std::size_t n = 0; n < weights.size(); ++n) {
+    weights[n] = static_cast<float>(of_table[rows[n]]);
+  }
+  return weights;
+}
+
 /// Holds the intermediate state of make_training_job(). Each instance builds one job.
 class TrainingJobBuilder {
  public:
@@ -161,6 +178,7 @@ class TrainingJobBuilder {
     table::SchemaOptions options = options_.columns;
     options.keeps_numeric_columns = !options_.uses_default_recipe();
     options.has_backbone = is_head();
+    options.tests_label_order = !depends_on_task(options_);
     options.uses_text =
         warm_start_ ? signature_.encoder.is_compact() : options_.uses_default_recipe();
     for (std::size_t left = std::min<std::size_t>(options_.target_count, columns.size()); left > 0;
@@ -248,7 +266,7 @@ class TrainingJobBuilder {
       shape.targets = profile_targets(signature_, data_.training, rows_);
     }
     if (options_.uses_default_recipe() && held_out_.empty()) {
-      shape.folds_max = fold_count(data_.training, job_.schema, rows_, ml::kMembersMax);
+      shape.folds_max = fold_count(data_.training, job_.schema, rows_, folds_max_);
     }
     Recipe recipe = plan_for(shape, is_head() ? with_head_recipe(shape, options_) : options_);
     job_.specification = std::move(recipe.specification);
@@ -291,14 +309,36 @@ class TrainingJobBuilder {
           .remedy = {"search", std::to_string(candidates), "use {} to reproduce this run"}});
   }
 
+  /// Decides how the split treats repeated rows. An ensemble must have been planned already.
+  void handle_repeated_rows() {
+    repeats_ = classify_repeated_rows(data_.training, job_.schema, rows_);
+    if (repeats_ == RepeatedRows::kShareFold && !job_.schema.time) {
+      note({.code = "repeated_rows",
+            .message =
+                "many rows have identical features; validation keeps such rows in the same fold"});
+    } else if (repeats_ == RepeatedRows::kSpanFolds) {
+      note({.code = "repeated_rows",
+            .message = "the weights are treated as counts of observations; every fold has an equal "
+                       "part of each row"});
+      constexpr std::size_t kHoldOutCopies = 5;
+      rows_ =
+          repeat_rows(rows_, is_ensemble() ? std::size_t{2} * network().members : kHoldOutCopies);
+      if (is_ensemble()) {
+        folds_max_ = network().members;
+        fit();  // More observations call for a longer schedule.
+      }
+    }
+  }
+
   void choose_plan() {
     if (options_.uses_default_recipe() || data_.validation) {
       fit();
     }
+    if (is_ensemble() || !data_.validation) {
+      handle_repeated_rows();
+    }
     if (!is_ensemble() && !data_.validation) {
-      held_out_ = job_.schema.group || job_.schema.time
-                      ? hold_out_fold(data_.training, job_.schema, rows_)
-                      : hold_out(rows_);
+      held_out_ = hold_out_fold(data_.training, job_.schema, rows_, repeats_);
       fit();  // The held-out rows must not leak into the encoder.
     }
     if (options_.budget.count() > 0) {
@@ -325,6 +365,8 @@ class TrainingJobBuilder {
   void compute_sample_weights() {
     weights_ = sample_weights(data_.training, job_.schema, signature_, rows_, options_);
     if (job_.schema.weight) {
+      plan().has_sample_weights = true;
+      plan().class_weights = weights_.of_class;
       warn(
           {.code = "dominant_weight",
            .column = data_.training.columns[*job_.schema.weight].name,
@@ -341,7 +383,7 @@ class TrainingJobBuilder {
       std::erase(shards_, model::Rows());
     } else if (is_ensemble()) {
       shards_ = {rows_};
-      blocks_ = assign_blocks(data_.training, job_.schema, rows_, network().members);
+      blocks_ = assign_blocks(data_.training, job_.schema, rows_, network().members, repeats_);
     } else {
       const auto count = options_.uses_default_recipe() ? recipe_shard_count : shard_count;
       shards_ = split_round_robin(rows_, count(rows_.size() + held_out_.size(), feature_count()));
@@ -349,7 +391,9 @@ class TrainingJobBuilder {
   }
 
   void choose_validation_shards() {
-    const model::Rows rows = select_validation_rows(data_, signature_, rows_, held_out_, job_);
+    auto [rows, weights] = select_validation_rows(
+        data_, signature_, rows_, held_out_, job_, repeats_ == RepeatedRows::kIndependent);
+    validation_weights_ = std::move(weights);
     const table::Table& table = data_.validation ? *data_.validation : data_.training;
     validation_shards_ = options_.shards_by_file()
                              ? split_by_file(rows, table)
@@ -372,9 +416,10 @@ class TrainingJobBuilder {
       part = {};
       if (const std::size_t index = job_.blobs.size(); index < shards_.size()) {
         shard.blocks = blocks_;
-        for (std::size_t n = 0; n < rows.size() && !weights_.empty(); ++n) {
-          shard.weights.push_back(static_cast<float>(weights_[shards_[index][n]]));
-        }
+        shard.weights = shard_weights(weights_.of_row, shards_[index]);
+      } else {
+        shard.weights =
+            shard_weights(validation_weights_, validation_shards_[index - shards_.size()]);
       }
       job_.blobs.push_back(store_shard(shard));
     }
@@ -464,7 +509,14 @@ class TrainingJobBuilder {
     for (Diagnostic& diagnostic : merged_category_notes(signature_.encoder, job_.schema)) {
       note(std::move(diagnostic));
     }
-    if (!held_out_.empty()) {
+    if (!held_out_.empty() && job_.schema.time) {
+      warn({.code = "latest_rows_held_out",
+            .column = job_.schema.columns[*job_.schema.time].name,
+            .message = fmt::format("training in rounds only validates on the latest {} rows, so "
+                                   "the model misses any recent change",
+                                   held_out_.size()),
+            .remedy = {"strategy", "ensemble", "use {} to train on them too"}});
+    } else if (!held_out_.empty() && repeats_ != RepeatedRows::kSpanFolds) {
       note({.code = "rows_held_out",
             .message = std::to_string(held_out_.size()) + " rows are held out for validation",
             .remedy = {.option = "validation", .advice = "use {} to supply your own"}});
@@ -498,8 +550,11 @@ class TrainingJobBuilder {
   model::Rows held_out_;             // Rows of the training table reserved for validation.
   std::vector<model::Rows> shards_;  // Partition of rows_.
   std::vector<model::Rows>
-      validation_shards_;             // Partition of held_out_ or of the validation table.
-  std::vector<double> weights_;       // Sample weight per table row; empty if unweighted.
+      validation_shards_;  // Partition of held_out_ or of the validation table.
+  RowWeights weights_;
+  std::vector<double> validation_weights_;
+  RepeatedRows repeats_ = RepeatedRows::kIndependent;
+  std::uint32_t folds_max_ = ml::kMembersMax;
   std::vector<std::uint8_t> blocks_;  // See ml::Shard::blocks.
   TrainingJob job_;                   // Its blobs start with the training shards.
 };

@@ -4,8 +4,12 @@
 #include <set>
 #include <utility>
 
+#include <fmt/core.h>
+
 #include "base/error.h"
+#include "base/formats/text.h"
 #include "engine/plan/outliers.h"
+#include "engine/plan/sample_weights.h"
 #include "engine/plan/split_warnings.h"
 #include "ml/parameter_bytes.h"
 #include "table/profile/row_order.h"
@@ -73,6 +77,46 @@ model::Rows labelled_validation_rows(DataSet& data,
   }
 }
 
+/// Returns the weight column of the table that has the validation `rows`, or null. Removes the rows
+/// of zero weight.
+const table::Column* find_validation_weights(const table::Table& table,
+                                             table::Schema& schema,
+                                             model::Rows& rows) {
+  if (!schema.weight) {
+    return nullptr;
+  }
+  const std::string& name = schema.columns[*schema.weight].name;
+  const auto column = std::ranges::find(table.columns, name, &table::Column::name);
+  if (column == table.columns.end()) {
+    schema.notes.push_back(
+        {.code = "unweighted_validation",
+         .column = name,
+         .message = "the validation data has no sample weights, so the metrics are unweighted"});
+    return nullptr;
+  }
+  const auto error = [&](const std::string& cause) {
+    return invalid_input(Diagnostic{
+        .code = "invalid_option",
+        .option = "sample_weight",
+        .column = name,
+        .message =
+            fmt::format("column {} of the validation data {}", formats::in_quotes(name), cause)});
+  };
+  const std::size_t removed = std::erase_if(rows, [&](std::uint32_t row) {
+    const table::Cell cell = column->cells[row];
+    if (!cell.is_number() || cell.number() < 0) {
+      throw error(fmt::format("has {} in row {}; weights must be non-negative numbers",
+                              formats::in_quotes(column->format_cell(cell)),
+                              row + 1));
+    }
+    return cell.number() == 0;
+  });
+  if (removed > 0 && rows.empty()) {
+    throw error("has only zeros; some weights must be positive");
+  }
+  return &*column;
+}
+
 /// Returns whether any of `rows` has a feature value that must be imputed.
 bool needs_imputation(const table::Table& table,
                       const model::Rows& rows,
@@ -96,15 +140,17 @@ std::vector<std::string> used_columns(const model::Signature& signature) {
   return used;
 }
 
-model::Rows select_validation_rows(DataSet& data,
-                                   const model::Signature& signature,
-                                   const model::Rows& training,
-                                   const model::Rows& held_out,
-                                   TrainingJob& job) {
+ValidationSet select_validation_rows(DataSet& data,
+                                     const model::Signature& signature,
+                                     const model::Rows& training,
+                                     const model::Rows& held_out,
+                                     TrainingJob& job,
+                                     bool splits_duplicates) {
   TrainingPlan& plan = job.specification.training();
   model::Rows rows =
       data.validation ? labelled_validation_rows(data, signature, job.schema) : held_out;
   const table::Table& table = data.validation ? *data.validation : data.training;
+  const table::Column* const weights = find_validation_weights(table, job.schema, rows);
   if (signature.labels.empty()) {
     const std::size_t all = rows.size();
     add_schema_warning(
@@ -124,20 +170,24 @@ model::Rows select_validation_rows(DataSet& data,
   const RowKeys& keys = data.validation ? of_validation : of_training;
   if (std::string same = duplicate_files_warning(data, of_training, keys); !same.empty()) {
     add_schema_warning(job.schema, "duplicate_files", std::move(same));
-  } else {
+  } else if (data.validation || splits_duplicates) {
     const RowKeys training_rows = sorted_keys(of_training, training);
     add_schema_warning(job.schema,
                        "duplicate_rows",
                        data.validation ? leakage_warning(training_rows, sorted_keys(keys, rows))
                                        : duplicate_rows_warning(training_rows));
   }
-  const RowKeys whole = table::row_hashes(table, with_targets_last(signature.encoder.header()));
+  std::vector<std::string> identifying = with_targets_last(signature.encoder.header());
+  if (weights != nullptr) {  // Metrics with different weights are not comparable.
+    identifying.push_back(weights->name);
+  }
+  const RowKeys whole = table::row_hashes(table, identifying);
   plan.table.validation_rows =
       sha256(ml::bytes_from<std::uint64_t>(sorted_keys(whole, rows.empty() ? training : rows)));
   std::sort(rows.begin(), rows.end(), [&](std::uint32_t a, std::uint32_t b) {
-    return keys[a] < keys[b];
+    return std::pair(keys[a], whole[a]) < std::pair(keys[b], whole[b]);
   });
-  return rows;
+  return {rows, weights != nullptr ? column_weights(*weights, rows) : std::vector<double>()};
 }
 
 }  // namespace gradmill::engine

@@ -189,7 +189,7 @@ class EnsembleKind final : public Kind {
     report.validate = validation.seconds;
     TaskReport& task = report.tasks.emplace_back(result.report.value_or(TaskReport()));
     task.candidate = specs_[fit].candidate;
-    task.fold = specs_[fit].fold;
+    task.fold = specs_[fit].fold % definition_.specification->ensemble()->portfolio.folds();
     is_computing_ = false;
     advance(effects);
   }

@@ -77,7 +77,8 @@ Task fit_task(const Definition& definition, TaskKey key, const ml::FitSpec& spec
       const std::uint64_t bytes = ref.bytes / input.learner->folds();
       const Blob members = load(ref);
       input.weights = make_blob(ml::encode_fit_request(
-          {spec, std::string(members.bytes->substr(spec.fold * bytes, bytes))}));
+          {spec,
+           std::string(members.bytes->substr(spec.fold % input.learner->folds() * bytes, bytes))}));
     };
   }
   return task;

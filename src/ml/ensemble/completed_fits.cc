@@ -16,13 +16,14 @@ void require_consistent_fits(bool condition) {
   }
 }
 
-HeldOut pooled_folds(const CandidateFits& fits, std::uint32_t folds) {
-  require_consistent_fits(folds <= fits.folds.size());
+}  // namespace
+
+HeldOut pooled_folds(std::span<const FitRecord* const> fits) {
   const auto append = [](auto& to, const auto& from) {
     to.insert(to.end(), from.begin(), from.end());
   };
   HeldOut all;
-  for (const FitRecord* fit : std::span(fits.folds).first(folds)) {
+  for (const FitRecord* fit : fits) {
     append(all.rows, fit->held_out.rows);
     append(all.truth, fit->held_out.truth);
     append(all.weights, fit->held_out.weights);
@@ -31,8 +32,6 @@ HeldOut pooled_folds(const CandidateFits& fits, std::uint32_t folds) {
   require_consistent_fits(all.weights.empty() || all.weights.size() == all.rows.size());
   return all;
 }
-
-}  // namespace
 
 std::uint32_t pilot_fold_count(const Portfolio& portfolio) {
   if (portfolio.is_temporal) {
@@ -53,12 +52,13 @@ CompletedFits::CompletedFits(const Portfolio& portfolio, std::span<const FitReco
       continue;
     }
     CandidateFits& fits = candidates_[spec.candidate];
-    if (spec.refit_epoch > 0) {
+    if (portfolio.is_temporal && !fits.folds.empty()) {
       require_consistent_fits(spec.keeps_member);
       fits.refits.push_back(&record);
       continue;
     }
-    if (spec.fold == fits.folds.size()) {  // Otherwise it repeats a search trial.
+    // Any other fit repeats a search trial.
+    if (portfolio.is_temporal || spec.fold == fits.folds.size()) {
       fits.folds.push_back(&record);
     }
     if (spec.keeps_member) {
@@ -72,7 +72,9 @@ Selection CompletedFits::compare(const std::vector<std::uint32_t>& chosen,
   Selection selection;
   std::vector<HeldOut> models;
   for (const std::uint32_t candidate : chosen) {
-    HeldOut& model = models.emplace_back(pooled_folds(candidates_.at(candidate), folds));
+    const std::span fits(candidates_.at(candidate).folds);
+    require_consistent_fits(folds <= fits.size());
+    HeldOut& model = models.emplace_back(pooled_folds(fits.first(folds)));
     require_consistent_fits(model.rows == models.front().rows);
     const double inverse_temperature = has_classes(objective_) ? calibrate(model) : 1;
     selection.candidates.push_back({.candidate = candidate,

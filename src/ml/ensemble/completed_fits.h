@@ -14,10 +14,13 @@ namespace gradmill::ml {
 [[nodiscard]] std::uint32_t pilot_fold_count(const Portfolio& portfolio);
 
 struct CandidateFits {
-  std::vector<const FitRecord*> folds{};    ///< The fits with held-out rows, indexed by fold.
+  std::vector<const FitRecord*> folds{};    ///< The scored fits by fold, or the backtest.
   std::vector<const FitRecord*> members{};  ///< Those of them that kept their member.
-  std::vector<const FitRecord*> refits{};   ///< The fits on all rows.
+  std::vector<const FitRecord*> refits{};   ///< The members that follow a backtest.
 };
+
+/// Concatenates held-out predictions. Throws Error(kFailed) if only some have weights.
+[[nodiscard]] HeldOut pooled_folds(std::span<const FitRecord* const> fits);
 
 /// Points into the records, which must outlive it. Omits every candidate that has diverged.
 class CompletedFits {

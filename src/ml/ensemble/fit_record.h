@@ -13,7 +13,9 @@ class Learner;
 /// Identifies a fit within its job.
 struct FitSpec {
   std::uint32_t candidate = 0;  ///< See Portfolio::candidate().
-  std::uint32_t fold = 0;       ///< The held-out fold, which is also added to the seed.
+  /// The held-out fold, which is also added to the seed. The number of folds denotes a backtest,
+  /// which starts like fold 0 but holds out the latest rows; see Shard::blocks.
+  std::uint32_t fold = 0;
   /// If positive, nothing is held out, and the result is the model after this epoch.
   std::uint32_t refit_epoch = 0;
   bool keeps_member = true;  ///< A search trial returns only predictions.

@@ -82,7 +82,7 @@ FoldMetrics evaluate_fold(const TrainingConfig& rule,
                           const T* parameters) {
   WeightedMean loss;
   WeightedMean squares;
-  double errors = 0;
+  WeightedMean errors;
   const auto add = [&](std::uint32_t row, std::span<double> outputs) {
     const FoldMetrics metrics =
         has_classes(rule.objective)
@@ -91,13 +91,13 @@ FoldMetrics evaluate_fold(const TrainingConfig& rule,
     const double weight = samples.weights().empty() ? 1 : samples.weights()[row];
     loss.add(metrics.loss, weight);
     squares.add(metrics.squares, weight);
-    errors += metrics.error;
+    errors.add(metrics.error, weight);
   };
   for_each_output_row(samples, rows, kernel, parameters, rule.topology.outputs(), add);
   return {.loss = loss.sum,
           .squares = squares.value(),
           .score = (rule.output.link == Link::kLog ? loss : squares).value(),
-          .error = metric_of(rule.objective, errors, rows.size())};
+          .error = metric_of(rule.objective, errors.value(), 1)};
 }
 
 template <class T>

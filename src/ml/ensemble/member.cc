@@ -34,7 +34,7 @@ FoldRows split_fold(const SampleRows<T>& samples, const FitSpec& spec, std::uint
   FoldRows rows;
   const bool holds_out = spec.refit_epoch == 0;
   for (std::uint32_t row = 0; row < samples.rows(); ++row) {
-    const bool is_held_out = holds_out && samples.block(row, folds) % folds == spec.fold;
+    const bool is_held_out = holds_out && samples.is_held_out(row, spec.fold, folds);
     (is_held_out ? rows.held_out : rows.training).push_back(row);
   }
   if (rows.training.empty() || (holds_out && rows.held_out.empty())) {

@@ -26,16 +26,23 @@ std::uint32_t remaining_fit_count(const Portfolio& portfolio, std::uint32_t fold
   return portfolio.folds() - (portfolio.is_temporal ? 0 : folds);
 }
 
+/// Returns the FitSpec::fold of a candidate's pilot fit with the zero-based `number`.
+std::uint32_t pilot_fold(const Portfolio& portfolio, std::uint32_t number) {
+  return portfolio.is_temporal ? portfolio.folds() : number;
+}
+
 /// Search trials come first, so that every later fit adds to the model.
 std::vector<FitSpec> pilot_fits(const Portfolio& portfolio) {
   const std::uint32_t folds = pilot_fold_count(portfolio);
   const std::uint32_t listed = portfolio.listed();
   std::vector<FitSpec> fits;
   for (std::uint32_t n = 0; n < portfolio.search * folds; ++n) {
-    fits.push_back({.candidate = 2 * listed + n / folds, .fold = n % folds, .keeps_member = false});
+    fits.push_back({.candidate = 2 * listed + n / folds,
+                    .fold = pilot_fold(portfolio, n % folds),
+                    .keeps_member = false});
   }
   for (std::uint32_t n = 0; n < listed * folds; ++n) {
-    fits.push_back({.candidate = n % listed, .fold = n / listed});
+    fits.push_back({.candidate = n % listed, .fold = pilot_fold(portfolio, n / listed)});
   }
   return fits;
 }
@@ -78,9 +85,7 @@ class PilotResults {
     for (std::uint32_t fold = 0; fold < portfolio_.folds(); ++fold) {
       for (const std::uint32_t candidate : finalists) {
         const CandidateFits& done = history_.candidates().at(candidate);
-        if (portfolio_.is_temporal) {
-          fits.push_back({candidate, fold, done.folds.front()->best_epoch});
-        } else if (fold >= done.members.size()) {
+        if (portfolio_.is_temporal || fold >= done.members.size()) {
           fits.push_back({candidate, fold});
         }
       }
@@ -193,7 +198,7 @@ Stage next_stage(const Portfolio& portfolio, std::span<const FitRecord> done) {
   const PilotResults results(portfolio, done);
   if (follows_pilots && portfolio.may_grow) {
     if (const std::optional<std::uint32_t> grown = results.candidate_to_grow()) {
-      return {{FitSpec{*grown}}, pilots.fit_count};
+      return {{FitSpec{*grown, pilot_fold(portfolio, 0)}}, pilots.fit_count};
     }
   }
   Stage last = {results.final_fits()};

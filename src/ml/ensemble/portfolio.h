@@ -21,7 +21,9 @@ struct Portfolio {
   std::uint32_t search = 0;              ///< The number of random variations to try.
   std::uint32_t pilot_folds = 1;
   bool may_grow = false;
-  /// Fold 0 has the latest rows and is the only one held out. Members are refitted on all rows.
+  /// Candidates are scored and weighted by one backtest each. The members are trained, stopped and
+  /// calibrated on folds of all rows: after a change in the latest rows, a backtest favours the
+  /// epoch and the temperature that have learned least.
   bool is_temporal = false;
 
   [[nodiscard]] std::uint32_t listed() const {

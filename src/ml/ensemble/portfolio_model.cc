@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "ml/ensemble/completed_fits.h"
+#include "ml/ensemble/ensemble_selection.h"
 #include "ml/ensemble/portfolio.h"
 
 namespace gradmill::ml {
@@ -64,10 +65,14 @@ std::vector<WeightedMember> assemble_ensemble(const Portfolio& portfolio,
     }
     const LearnerPtr learner = portfolio.candidate(result.candidate);
     const CandidateFits& fits = history.candidates().at(result.candidate);
+    HeldOut of_refits = pooled_folds(fits.refits);
+    const double inverse_temperature =
+        has_classes(portfolio.problem().objective) && !of_refits.rows.empty()
+            ? calibrate(of_refits)
+            : result.inverse_temperature;
     for (const FitRecord* fit : fits.refits.empty() ? fits.members : fits.refits) {
       // All weighted candidates have equally many members.
-      members.push_back(
-          {learner->member(fit->parameters, result.inverse_temperature), result.weight});
+      members.push_back({learner->member(fit->parameters, inverse_temperature), result.weight});
     }
   }
   return members;

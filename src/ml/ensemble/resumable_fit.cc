@@ -21,11 +21,11 @@ FitResult run_fit(const TrainingConfig& rule,
   }
   const FitAttempt attempt = {decode_fit_request(request), checkpoint, control};
   const auto& [spec, start] = attempt.request;
-  if (spec.fold >= rule.members || spec.refit_epoch > rule.epochs ||
+  if (spec.fold > rule.members || spec.refit_epoch > rule.epochs ||
       (!start.empty() && start.size() != network_bytes(rule))) {
     throw invalid_input("invalid ensemble task: its fold, epoch or weights are out of range");
   }
-  const TrainingConfig own = member_rule(rule, spec.fold);
+  const TrainingConfig own = member_rule(rule, spec.fold % rule.members);
   FitResult result;
   with_team(training_team_size(control.threads), [&] {
     result = rule.precision == Precision::kFloat

@@ -27,7 +27,7 @@ std::vector<ColumnRelevance> column_relevance(const InputLayout& layout,
       const ExplainedVariance explained =
           labels.explained_by(is_id ? labels.by_id(field, at) : labels.by_quantile(at, quantiles));
       const double degrees = explained.groups - 1;
-      const double chance = (degrees + 2 * std::sqrt(2 * degrees)) / static_cast<double>(rows);
+      const double chance = (degrees + 2 * std::sqrt(2 * degrees)) / labels.effective_rows();
       const double share = degrees > 0 ? explained.squares / labels.total_squares() : 0;
       columns.push_back({std::max(0.0, share - chance), inputs / field.width});
     }

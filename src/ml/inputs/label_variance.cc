@@ -14,6 +14,7 @@ LabelVariance::LabelVariance(const SampleRows<T>& samples,
       rows_(rows),
       columns_(samples.target_count() == 0 && outputs == 2 ? 1 : outputs),
       labels_(rows.size() * columns_) {
+  set_weights(samples.weights());
   const bool is_regression = samples.target_count() > 0;
   for (std::size_t column = 0; column < columns_; ++column) {
     const std::size_t label = outputs - columns_ + column;
@@ -35,6 +36,20 @@ template LabelVariance::LabelVariance(const SampleRows<float>&,
 template LabelVariance::LabelVariance(const SampleRows<double>&,
                                       std::span<const std::uint32_t>,
                                       std::size_t);
+
+void LabelVariance::set_weights(std::span<const float> of_samples) {
+  double sum = 0;
+  double squares = 0;
+  for (const std::uint32_t row : rows_) {
+    const double weight = weights_.emplace_back(of_samples.empty() ? 1 : of_samples[row]);
+    sum += weight;
+    squares += weight * weight;
+  }
+  for (double& weight : weights_) {
+    weight *= sum / squares;
+    effective_rows_ += weight;
+  }
+}
 
 /// Replaces a column by rank / rows. Ties share their mean rank.
 void LabelVariance::set_ranks(std::size_t column) {
@@ -58,12 +73,12 @@ void LabelVariance::set_ranks(std::size_t column) {
 void LabelVariance::centre(std::size_t column) {
   double sum = 0;
   for (std::size_t at = column; at < labels_.size(); at += columns_) {
-    sum += labels_[at];
+    sum += weights_[at / columns_] * labels_[at];
   }
-  const double mean = sum / static_cast<double>(rows_.size());
+  const double mean = sum / effective_rows_;
   for (std::size_t at = column; at < labels_.size(); at += columns_) {
     labels_[at] -= mean;
-    total_squares_ += labels_[at] * labels_[at];
+    total_squares_ += weights_[at / columns_] * labels_[at] * labels_[at];
   }
 }
 
@@ -96,9 +111,9 @@ GroupSums LabelVariance::sums(const RowGroups& groups, std::size_t count) const 
   GroupSums result = {std::vector<double>(count), std::vector<double>(count * columns_)};
   for (std::size_t n = 0; n < groups.size(); ++n) {
     if (groups[n] < count) {
-      ++result.counts[groups[n]];
+      result.counts[groups[n]] += weights_[n];
       for (std::size_t column = 0; column < columns_; ++column) {
-        result.sums[groups[n] * columns_ + column] += labels_[n * columns_ + column];
+        result.sums[groups[n] * columns_ + column] += weights_[n] * labels_[n * columns_ + column];
       }
     }
   }

@@ -14,7 +14,7 @@ namespace gradmill::ml {
 /// A group's number for each training row.
 using RowGroups = std::vector<std::uint32_t>;
 
-/// The row counts and label sums of groups.
+/// The weighted row counts and label sums of groups.
 struct GroupSums {
   std::vector<double> counts;  ///< [groups].
   std::vector<double> sums;    ///< [groups, columns].
@@ -27,7 +27,8 @@ struct ExplainedVariance {
 
 /// The labels of some compact rows as centred columns: class indicators (only the second one for
 /// two classes), or for regression rank / rows, which heavy tails cannot dominate. Sample weights
-/// are ignored. The constructor's arguments must outlive the object.
+/// are scaled to sum to effective_rows(), so that significance tests remain valid. The
+/// constructor's arguments must outlive the object.
 class LabelVariance {
  public:
   template <class T>
@@ -38,6 +39,8 @@ class LabelVariance {
   /// Returns the training rows' indices in the samples. Everything else is indexed like this list.
   [[nodiscard]] std::span<const std::uint32_t> rows() const { return rows_; }
   [[nodiscard]] std::size_t columns() const { return columns_; }
+  /// Returns Kish's effective sample size, which is the number of rows without weights.
+  [[nodiscard]] double effective_rows() const { return effective_rows_; }
   [[nodiscard]] double total_squares() const { return total_squares_; }
 
   /// Groups the rows by the id at position `value` of a row.
@@ -51,6 +54,7 @@ class LabelVariance {
   [[nodiscard]] ExplainedVariance explained_by(const RowGroups& groups) const;
 
  private:
+  void set_weights(std::span<const float> of_samples);
   void set_ranks(std::size_t column);
   void centre(std::size_t column);
 
@@ -58,7 +62,9 @@ class LabelVariance {
   std::size_t row_width_;
   std::span<const std::uint32_t> rows_;
   std::size_t columns_;
-  std::vector<double> labels_;  // [rows, columns_]
+  std::vector<double> labels_;   // [rows, columns_]
+  std::vector<double> weights_;  // [rows]
+  double effective_rows_ = 0;
   double total_squares_ = 0;
 };
 

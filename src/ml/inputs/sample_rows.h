@@ -45,6 +45,11 @@ class SampleRows {
   [[nodiscard]] std::uint32_t block(std::uint32_t row, std::uint32_t folds) const {
     return (blocks_.empty() ? row : blocks_[row]) % (2 * folds);
   }
+  /// Returns whether a fit with this FitSpec::fold holds out the row.
+  [[nodiscard]] bool is_held_out(std::uint32_t row, std::uint32_t fold, std::uint32_t folds) const {
+    return fold < folds ? block(row, folds) % folds == fold
+                        : !blocks_.empty() && blocks_[row] >= 2 * folds;
+  }
   [[nodiscard]] const std::int32_t* labels() const { return labels_.data(); }
   /// Returns the number of regression targets per row, or 0 for classification.
   [[nodiscard]] std::size_t target_count() const { return target_count_; }

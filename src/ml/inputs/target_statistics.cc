@@ -18,7 +18,7 @@ bool is_informative_code(const LabelVariance& labels, const RowGroups& ids, std:
   const ExplainedVariance exact = labels.explained_by(ids);
   const ExplainedVariance binned = labels.explained_by(labels.by_quantile(value, kQuantiles));
   const double extra = exact.groups - binned.groups;
-  const double residual = static_cast<double>(ids.size()) - exact.groups;
+  const double residual = labels.effective_rows() - exact.groups;
   if (extra <= 0 || residual <= 0) {
     return false;
   }
@@ -71,10 +71,14 @@ FieldStatistics cross_fitted_statistics(const LabelVariance& labels,
       to[k] = from.sums[id * columns + k] / (from.counts[id] + kPriorRows);
     }
   };
+  std::vector<double> frequencies(id_count);  // Unweighted: a row's weight can reveal its label.
+  for (const std::uint32_t id : ids) {
+    ++frequencies[id];
+  }
   const GroupSums all = labels.sums(ids, id_count);
   for (std::size_t id = 1; id < id_count; ++id) {
     write_means(all, id, &result.table[id * width]);
-    result.table[id * width + columns] = exact_log(1 + all.counts[id]);
+    result.table[id * width + columns] = exact_log(1 + frequencies[id]);
   }
   const std::uint32_t last_block = *std::max_element(blocks.begin(), blocks.end());
   RowGroups outside(ids.size());
@@ -86,7 +90,7 @@ FieldStatistics cross_fitted_statistics(const LabelVariance& labels,
     for (std::size_t n = 0; n < ids.size(); ++n) {
       if (blocks[n] == block && ids[n] != 0) {
         write_means(others, ids[n], &result.rows[n * width]);
-        result.rows[n * width + columns] = exact_log(all.counts[ids[n]]);
+        result.rows[n * width + columns] = exact_log(frequencies[ids[n]]);
       }
     }
   }

@@ -5,6 +5,8 @@
 #include <span>
 #include <vector>
 
+#include "ml/metrics/roc_auc.h"
+
 namespace gradmill::ml {
 
 struct CurvePoint {
@@ -29,8 +31,8 @@ struct ClassCurves {
 /// Computes the curves from the probabilities predicted for positive and negative rows. If the
 /// negatives are a sample, each stands for `negative_weight` rows. Throws Error(kInvalidInput) if
 /// either kind of row is absent.
-[[nodiscard]] ClassCurves class_curves(std::span<const float> positives,
-                                       std::span<const float> negatives,
+[[nodiscard]] ClassCurves class_curves(std::span<const WeightedScore> positives,
+                                       std::span<const WeightedScore> negatives,
                                        double negative_weight);
 
 }  // namespace gradmill::ml

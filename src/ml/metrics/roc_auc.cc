@@ -17,31 +17,57 @@ std::size_t count_below(std::span<const float> sorted, float value) {
   return first + static_cast<std::size_t>(sorted[first] < value);
 }
 
-/// Counts the elements greater than `value`; ties count as one half.
-double count_above(std::span<const float> sorted, float value) {
-  const std::size_t below = value <= sorted.front() ? 0 : count_below(sorted, value);
-  const auto first = sorted.begin() + static_cast<std::ptrdiff_t>(below);
-  const auto above = first != sorted.end() && *first == value
-                         ? std::upper_bound(first, sorted.end(), value)
-                         : first;
-  return static_cast<double>((sorted.end() - first) + (sorted.end() - above)) / 2;
-}
+/// The weighted distribution of a non-empty set of scores.
+class ScoreDistribution {
+ public:
+  explicit ScoreDistribution(std::vector<WeightedScore> examples) {
+    // Ordering ties by weight fixes the order of the sums.
+    std::sort(examples.begin(), examples.end(), [](WeightedScore a, WeightedScore b) {
+      return a.score != b.score ? a.score < b.score : a.weight < b.weight;
+    });
+    for (const auto [score, weight] : examples) {
+      if (scores_.empty() || scores_.back() != score) {
+        scores_.push_back(score);
+        below_.push_back(below_.back());
+      }
+      below_.back() += weight;
+    }
+  }
+
+  /// Returns the weight of the scores greater than `value`; ties count half.
+  [[nodiscard]] double weight_above(float value) const {
+    const std::size_t first = value <= scores_.front() ? 0 : count_below(scores_, value);
+    const std::size_t end = first < scores_.size() && scores_[first] == value ? first + 1 : first;
+    return below_.back() - (below_[first] + below_[end]) / 2;
+  }
+
+ private:
+  std::vector<float> scores_;        // Distinct and ascending.
+  std::vector<double> below_ = {0};  // The weight below each score, and finally the total.
+};
 
 }  // namespace
+
+double total_weight(std::span<const WeightedScore> examples) {
+  double sum = 0;
+  for (const WeightedScore& example : examples) {
+    sum += example.weight;
+  }
+  return sum;
+}
 
 std::optional<double> RocAuc::value() const {
   if (positives_.empty() || negatives_.empty()) {
     return std::nullopt;
   }
   const bool has_fewer_positives = positives_.size() <= negatives_.size();
-  std::vector<float> fewer = has_fewer_positives ? positives_ : negatives_;
-  std::sort(fewer.begin(), fewer.end());
+  const ScoreDistribution fewer(has_fewer_positives ? positives_ : negatives_);
   double won_by_fewer = 0;
-  for (const float score : has_fewer_positives ? negatives_ : positives_) {
-    won_by_fewer += count_above(fewer, score);
+  for (const auto [score, weight] : has_fewer_positives ? negatives_ : positives_) {
+    won_by_fewer += weight * fewer.weight_above(score);
   }
-  const auto positives = static_cast<double>(positives_.size());
-  const auto negatives = static_cast<double>(negatives_.size());
+  const double positives = total_weight(positives_);
+  const double negatives = total_weight(negatives_);
   return (has_fewer_positives ? won_by_fewer : positives * negatives - won_by_fewer) / positives /
          negatives;
 }

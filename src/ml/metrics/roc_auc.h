@@ -8,13 +8,22 @@
 
 namespace gradmill::ml {
 
+/// An example's predicted score and its positive sample weight.
+struct WeightedScore {
+  float score = 0;
+  float weight = 1;
+};
+
+/// Returns the sum of the weights.
+[[nodiscard]] double total_weight(std::span<const WeightedScore> examples);
+
 /// Computes AUC as the normalised Mann-Whitney U statistic: the fraction of positive-negative pairs
 /// in which the positive scores higher, with ties counting half. Not thread-safe.
 class RocAuc {
  public:
   /// Adds one example's predicted score to the AUC computation. Scores must not be NaN.
-  void add_positive(float score) { positives_.push_back(score); }
-  void add_negative(float score) { negatives_.push_back(score); }
+  void add_positive(float score, float weight = 1) { positives_.push_back({score, weight}); }
+  void add_negative(float score, float weight = 1) { negatives_.push_back({score, weight}); }
 
   /// Returns the AUC, or nullopt if either class is empty.
   [[nodiscard]] std::optional<double> value() const;
@@ -23,12 +32,12 @@ class RocAuc {
   [[nodiscard]] std::optional<double> null_standard_error() const;
 
   /// Both methods return the added scores in no particular order.
-  [[nodiscard]] std::span<const float> positive_scores() const { return positives_; }
-  [[nodiscard]] std::span<const float> negative_scores() const { return negatives_; }
+  [[nodiscard]] std::span<const WeightedScore> positive_scores() const { return positives_; }
+  [[nodiscard]] std::span<const WeightedScore> negative_scores() const { return negatives_; }
 
  private:
-  std::vector<float> positives_;
-  std::vector<float> negatives_;
+  std::vector<WeightedScore> positives_;
+  std::vector<WeightedScore> negatives_;
 };
 
 }  // namespace gradmill::ml

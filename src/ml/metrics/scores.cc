@@ -28,15 +28,17 @@ Scores::Scores(std::vector<std::string> labels, std::uint64_t rows, bool is_mult
 
 void Scores::add(std::uint32_t label,
                  std::uint32_t predicted,
-                 std::span<const double> probabilities) {
+                 std::span<const double> probabilities,
+                 double weight) {
   const bool is_known = label < classes_.size();
   ++rows_;
+  weight_ += weight;
   if (is_known) {
-    ++classes_[label].rows;
-    classes_[label].correct += label == predicted ? 1 : 0;
+    classes_[label].rows += weight;
+    classes_[label].correct += label == predicted ? weight : 0;
   }
   if (predicted < classes_.size()) {
-    ++classes_[predicted].predictions;
+    classes_[predicted].predictions += weight;
     if (is_known) {
       ++confusions_[{label, predicted}];
     }
@@ -45,17 +47,22 @@ void Scores::add(std::uint32_t label,
     return;
   }
   const bool is_sampled = rows_with_probabilities_++ % sampled_every_ == 0;
-  log_loss_.add(log_loss(is_known ? probabilities[label] : 0));
+  log_loss_.add(log_loss(is_known ? probabilities[label] : 0), weight);
   for (std::size_t k = 0; k < classes_.size(); ++k) {
     if (k == label) {
-      classes_[k].roc.add_positive(static_cast<float>(probabilities[k]));
+      classes_[k].roc.add_positive(static_cast<float>(probabilities[k]),
+                                   static_cast<float>(weight));
     } else if (is_sampled) {
-      classes_[k].roc.add_negative(static_cast<float>(probabilities[k]));
+      classes_[k].roc.add_negative(static_cast<float>(probabilities[k]),
+                                   static_cast<float>(weight));
     }
   }
 }
 
-void Scores::add(std::span<const double> targets, std::span<const double> predicted) {
+void Scores::add(std::span<const double> targets,
+                 std::span<const double> predicted,
+                 double weight) {
+  weight_ += weight;
   targets_.resize(targets.size());
   if (rows_++ % example_every_ == 0) {
     examples_.emplace_back(targets.front(), predicted.front());
@@ -63,26 +70,28 @@ void Scores::add(std::span<const double> targets, std::span<const double> predic
   for (std::size_t k = 0; k < targets.size(); ++k) {
     TargetSums& sums = targets_[k];
     const long double target = targets[k];
-    const long double from_mean = target - sums.mean;  // Welford, 1962.
-    sums.mean += from_mean / static_cast<long double>(rows_);
-    sums.spread += from_mean * (target - sums.mean);
-    sums.squares += (predicted[k] - target) * (predicted[k] - target);
-    sums.absolute_errors += std::abs(predicted[k] - target);
+    const long double from_mean = target - sums.mean;  // West, 1979.
+    sums.mean += from_mean / (static_cast<long double>(weight_) / weight);
+    sums.spread += weight * from_mean * (target - sums.mean);
+    sums.squares += weight * (predicted[k] - target) * (predicted[k] - target);
+    sums.absolute_errors += weight * std::abs(predicted[k] - target);
   }
   if (is_multi_label_) {
-    add_labels(targets, predicted);
+    add_labels(targets, predicted, weight);
   }
 }
 
-void Scores::add_labels(std::span<const double> targets, std::span<const double> probabilities) {
+void Scores::add_labels(std::span<const double> targets,
+                        std::span<const double> probabilities,
+                        double weight) {
   std::uint64_t wrong = 0;
   for (std::size_t k = 0; k < targets.size(); ++k) {
     const bool is_positive = targets[k] > 0.5;
     wrong += is_positive == (probabilities[k] > 0.5) ? 0U : 1U;
-    log_loss_.add(log_loss(is_positive ? probabilities[k] : 1 - probabilities[k]));
+    log_loss_.add(log_loss(is_positive ? probabilities[k] : 1 - probabilities[k]), weight);
   }
-  wrong_labels_ += wrong;
-  exact_matches_ += wrong == 0 ? 1U : 0U;
+  wrong_labels_ += weight * static_cast<double>(wrong);
+  exact_matches_ += wrong == 0 ? weight : 0;
 }
 
 ClassCurves Scores::curves(std::size_t positive) const {
@@ -120,7 +129,7 @@ Metrics Scores::classification_metrics() const {
       auc.add(*area);
     }
   }
-  const auto rows = static_cast<double>(rows_);
+  const double rows = std::max(weight_, correct);  // The sums round differently.
   all["error"] = (rows - correct) / rows;
   all["accuracy"] = correct / rows;
   all["balanced_accuracy"] = recall.value();
@@ -131,7 +140,7 @@ Metrics Scores::classification_metrics() const {
 }
 
 Metrics Scores::regression_metrics() const {
-  const auto count = static_cast<long double>(rows_ * targets_.size());
+  const auto count = weight_ * static_cast<long double>(targets_.size());
   long double squares = 0;
   long double absolute_errors = 0;
   WeightedMean r2;
@@ -144,8 +153,8 @@ Metrics Scores::regression_metrics() const {
                  {"mae", static_cast<double>(absolute_errors / count)},
                  {"r2", r2.value()}};
   if (is_multi_label_) {
-    all["hamming_loss"] = static_cast<double>(wrong_labels_) / static_cast<double>(count);
-    all["subset_accuracy"] = static_cast<double>(exact_matches_) / static_cast<double>(rows_);
+    all["hamming_loss"] = wrong_labels_ / static_cast<double>(count);
+    all["subset_accuracy"] = exact_matches_ / weight_;
     all["log_loss"] = log_loss_.value();
   }
   return all;
@@ -162,7 +171,7 @@ double Scores::auc_null_standard_error() const {
 }
 
 Metrics Scores::baseline(std::span<const double> means) const {
-  const auto rows = static_cast<double>(rows_);
+  const double rows = weight_;
   if (!targets_.empty()) {
     long double spread = 0;
     for (std::size_t k = 0; k < targets_.size(); ++k) {

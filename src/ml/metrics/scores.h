@@ -17,7 +17,8 @@
 namespace gradmill::ml {
 
 /// Accumulates a model's predictions row by row and computes metrics from them. Results are
-/// reproducible across machines. Not thread-safe.
+/// reproducible across machines. Metrics, curves and baselines use the positive sample weights,
+/// whereas rows() and confusions() count rows. Not thread-safe.
 class Scores {
  public:
   /// A sparse confusion matrix: row counts keyed by (actual class, predicted class).
@@ -30,10 +31,13 @@ class Scores {
 
   /// Adds one classification result. An out-of-range index denotes an unknown label or a missing
   /// prediction and counts as an error. `probabilities` has one entry per class, or is empty.
-  void add(std::uint32_t label, std::uint32_t predicted, std::span<const double> probabilities);
+  void add(std::uint32_t label,
+           std::uint32_t predicted,
+           std::span<const double> probabilities,
+           double weight = 1);
   /// Adds one row's actual and predicted regression values to the metrics. Both spans have one
   /// entry per target.
-  void add(std::span<const double> targets, std::span<const double> predicted);
+  void add(std::span<const double> targets, std::span<const double> predicted, double weight = 1);
 
   [[nodiscard]] std::uint64_t rows() const { return rows_; }
   [[nodiscard]] const Confusions& confusions() const { return confusions_; }
@@ -71,18 +75,21 @@ class Scores {
     long double absolute_errors = 0;
   };
 
-  void add_labels(std::span<const double> targets, std::span<const double> probabilities);
+  void add_labels(std::span<const double> targets,
+                  std::span<const double> probabilities,
+                  double weight);
   [[nodiscard]] Metrics classification_metrics() const;
   [[nodiscard]] Metrics regression_metrics() const;
 
   std::vector<std::string> labels_;
   bool is_multi_label_;
-  std::uint64_t wrong_labels_ = 0;
-  std::uint64_t exact_matches_ = 0;  // Rows whose labels are all correct.
+  double wrong_labels_ = 0;
+  double exact_matches_ = 0;  // Rows whose labels are all correct.
   std::uint64_t sampled_every_;
   std::uint64_t example_every_;
   std::uint64_t rows_ = 0;
   std::uint64_t rows_with_probabilities_ = 0;
+  double weight_ = 0;  // Of all rows.
   WeightedMean log_loss_;
   std::vector<ClassCounts> classes_;
   std::vector<TargetSums> targets_;

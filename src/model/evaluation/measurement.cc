@@ -24,14 +24,19 @@ class RowScorer {
         sample_stride_(1 + rows / stride_ * problem_.outputs / ml::kHeldOutValuesMax),
         result_{ml::Scores(labels_of(specification), rows / stride_, problem_.is_multi_label)} {}
 
-  void add_out_of_fold(const ml::HeldOut& held_out) {
+  void add_out_of_fold(const ml::HeldOut& held_out, const TrainingPlan& plan) {
     const std::size_t width = problem_.outputs;
     for (std::size_t row = 0; row < held_out.rows.size(); row += stride_) {
       const std::span<const double> outputs(&held_out.outputs[row * width], width);
+      const double weight =
+          plan.has_sample_weights && !held_out.weights.empty() ? held_out.weights[row] : 1;
       if (ml::has_classes(problem_.objective)) {
-        add_class(static_cast<std::uint32_t>(held_out.truth[row]), outputs);
+        const auto label = static_cast<std::uint32_t>(held_out.truth[row]);
+        add_class(label,
+                  outputs,
+                  label < plan.class_weights.size() ? weight / plan.class_weights[label] : weight);
       } else {
-        add_targets({&held_out.truth[row * width], width}, outputs);
+        add_targets({&held_out.truth[row * width], width}, outputs, weight);
       }
     }
   }
@@ -54,10 +59,11 @@ class RowScorer {
           chunk.values);
       for (std::size_t row = 0; row < chunk.rows; ++row) {
         const std::span<const double> outputs(&all[row * width], width);
+        const double weight = chunk.weights.empty() ? 1 : chunk.weights[row];
         if (chunk.target_count == 0) {
-          add_class(chunk.labels[row], outputs);
+          add_class(chunk.labels[row], outputs, weight);
         } else {
-          add_targets({&chunk.targets[row * width], width}, outputs);
+          add_targets({&chunk.targets[row * width], width}, outputs, weight);
         }
       }
     }
@@ -66,12 +72,12 @@ class RowScorer {
   [[nodiscard]] Measurement finish() { return std::move(result_); }
 
  private:
-  void add_class(std::uint32_t label, std::span<const double> probabilities) {
+  void add_class(std::uint32_t label, std::span<const double> probabilities, double weight) {
     if (std::isnan(probabilities.front())) {
-      result_.scores.add(label, problem_.outputs, {});
+      result_.scores.add(label, problem_.outputs, {}, weight);
     } else {
       const auto best = std::ranges::max_element(probabilities) - probabilities.begin();
-      result_.scores.add(label, static_cast<std::uint32_t>(best), probabilities);
+      result_.scores.add(label, static_cast<std::uint32_t>(best), probabilities, weight);
     }
   }
 
@@ -86,16 +92,19 @@ class RowScorer {
            });
   }
 
-  void add_targets(std::span<const double> targets, std::span<const double> predicted) {
+  void add_targets(std::span<const double> targets,
+                   std::span<const double> predicted,
+                   double weight) {
     if (std::isnan(predicted.front()) || !fit_precision(targets)) {
       ++result_.rows_left_out;
       return;
     }
     if (ml::HeldOut& sample = result_.sample; result_.scores.rows() % sample_stride_ == 0) {
       sample.truth.insert(sample.truth.end(), targets.begin(), targets.end());
+      sample.weights.push_back(static_cast<float>(weight));
       sample.outputs.insert(sample.outputs.end(), predicted.begin(), predicted.end());
     }
-    result_.scores.add(targets, predicted);
+    result_.scores.add(targets, predicted, weight);
   }
 
   const ml::Problem problem_;
@@ -115,7 +124,7 @@ Measurement measure(const JobSpecification& specification,
   const std::vector<BlobRef>& shards = specification.training().validation;
   if (shards.empty() || trained.members.empty()) {
     RowScorer scorer(specification, trained.selection.out_of_fold.rows.size(), rows_max);
-    scorer.add_out_of_fold(trained.selection.out_of_fold);
+    scorer.add_out_of_fold(trained.selection.out_of_fold, specification.training());
     return scorer.finish();
   }
   std::uint64_t rows = 0;

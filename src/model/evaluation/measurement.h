@@ -13,7 +13,7 @@ namespace gradmill::evaluation {
 struct Measurement {
   ml::Scores scores;
   std::uint64_t rows_left_out = 0;  ///< Regression rows whose target or prediction overflowed.
-  ml::HeldOut sample{};             ///< The truth and outputs of evenly spaced regression rows.
+  ml::HeldOut sample{};             ///< Evenly spaced regression rows, without their indices.
 };
 
 /// Scores `trained` on the job's validation shards or, if it has none, by its out-of-fold

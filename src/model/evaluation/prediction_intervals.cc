@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <span>
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
@@ -21,6 +22,7 @@ constexpr std::size_t kResidualBinsMax = 100;  // Over all targets, to bound the
 struct HeldOutResidual {
   double predicted = 0;
   double magnitude = 0;
+  double weight = 1;
 };
 
 /// The stored form: the bin edges of each target, and the quantiles of all bins in target order.
@@ -30,13 +32,22 @@ struct ResidualTable {
 };
 
 /// Returns the half-widths for a coverage p of 1%, 2% and so on: the residual of rank
-/// ceil((n + 1) p) among n. The list ends where that rank exceeds n.
+/// ceil((n + 1) p) among n. The list ends where that rank exceeds n. With weights, ranks are
+/// cumulative weights, and the new row has the mean weight (Tibshirani et al. 2019).
 std::vector<double> conformal_quantiles(std::span<HeldOutResidual> bin) {
   std::sort(bin.begin(), bin.end(), [](auto a, auto b) { return a.magnitude < b.magnitude; });
+  double total = 0;
+  for (const HeldOutResidual& residual : bin) {
+    total += residual.weight;
+  }
+  total += total / static_cast<double>(std::max<std::size_t>(bin.size(), 1));
   std::vector<double> quantiles;
-  for (std::size_t percent = 1; percent <= kCoveragePercentMax; ++percent) {
-    if (const std::size_t rank = ((bin.size() + 1) * percent + 99) / 100; rank <= bin.size()) {
-      quantiles.push_back(bin[rank - 1].magnitude);
+  double covered = 0;
+  for (const HeldOutResidual& residual : bin) {
+    covered += residual.weight;
+    while (quantiles.size() < kCoveragePercentMax &&
+           100 * covered >= total * static_cast<double>(quantiles.size() + 1)) {
+      quantiles.push_back(residual.magnitude);
     }
   }
   return quantiles;
@@ -114,9 +125,8 @@ bool supports_intervals(const ml::Problem& problem) {
          problem.outputs <= kResidualBinsMax;
 }
 
-std::string residual_quantiles(const ml::Problem& problem,
-                               std::span<const double> actual,
-                               std::span<const double> predicted) {
+std::string residual_quantiles(const ml::Problem& problem, const ml::HeldOut& held_out) {
+  const auto& [rows, actual, weights, predicted] = held_out;
   if (!supports_intervals(problem) || actual.empty()) {
     return "";
   }
@@ -126,7 +136,7 @@ std::string residual_quantiles(const ml::Problem& problem,
     std::vector<HeldOutResidual> residuals;
     for (std::size_t n = target; n < actual.size(); n += targets) {
       if (const double magnitude = std::abs(actual[n] - predicted[n]); std::isfinite(magnitude)) {
-        residuals.push_back({predicted[n], magnitude});
+        residuals.push_back({predicted[n], magnitude, weights.empty() ? 1 : weights[n / targets]});
       }
     }
     append_residual_bins(

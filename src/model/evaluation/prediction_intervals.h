@@ -5,10 +5,10 @@
 #pragma once
 
 #include <cstddef>
-#include <span>
 #include <string>
 #include <vector>
 
+#include "ml/ensemble/fit_record.h"
 #include "model/formats/model_file.h"
 
 namespace gradmill::evaluation {
@@ -19,11 +19,11 @@ inline constexpr const char* kResidualQuantilesKey = "residual_quantiles";
 /// Returns whether models of `problem` have intervals: regressors of up to 100 targets.
 [[nodiscard]] bool supports_intervals(const ml::Problem& problem);
 
-/// Summarises predictions for held-out rows as JSON of at most 250 kB. `actual` and `predicted` are
-/// row-major [rows, targets]. Returns an empty string without rows or unless supports_intervals().
+/// Summarises predictions for held-out rows as JSON of at most 250 kB. With sample weights, a
+/// coverage is a share of the weight. Returns an empty string without rows or unless
+/// supports_intervals().
 [[nodiscard]] std::string residual_quantiles(const ml::Problem& problem,
-                                             std::span<const double> actual,
-                                             std::span<const double> predicted);
+                                             const ml::HeldOut& held_out);
 
 struct Interval {
   double lower = 0;

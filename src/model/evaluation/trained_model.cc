@@ -115,6 +115,14 @@ std::string poor_model_warning(const std::string& message,
   if (rounds != nullptr) {
     return encoded_warning("poor_model", message + "; try the default hyperparameters");
   }
+  if (specification.ensemble()->portfolio.is_temporal &&
+      specification.training().validation.empty()) {
+    return encoded_warning(
+        "poor_model",
+        message +
+            "; either the features are unrelated to the label, or the relation changed in the "
+            "latest rows, which the saved model has also been trained on");
+  }
   const bool has_rare_classes =
       ml::has_classes(specification.objective()) && baseline_error < kRare;
   return has_rare_classes && specification.training().metric.empty()
@@ -207,8 +215,7 @@ formats::ModelFile trained_model(const JobSpecification& specification,
   }
   const ml::HeldOut& held_out =
       ensemble != nullptr ? trained.selection.out_of_fold : outcome.validation_sample;
-  if (std::string residuals = residual_quantiles(model.problem, held_out.truth, held_out.outputs);
-      !residuals.empty()) {
+  if (std::string residuals = residual_quantiles(model.problem, held_out); !residuals.empty()) {
     model.metadata[kResidualQuantilesKey] = std::move(residuals);
   }
   return model;

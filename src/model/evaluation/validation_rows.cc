@@ -71,7 +71,8 @@ std::shared_ptr<const ml::Samples> ValidationRows::chunk(std::size_t number) {
 
 ValidationResult ValidationRows::validate(const Blob& weights, const std::stop_token& stop) {
   const RoundsPlan& plan = *specification_->rounds();
-  if (!plan.metric.empty()) {  // The faster path below computes only the error.
+  // The faster path below computes only the unweighted error.
+  if (!plan.metric.empty() || plan.has_sample_weights) {
     return evaluation::validate(*specification_, {&weights, 1}, load_, stop);
   }
   const TimePoint start = TimePoint::clock::now();

@@ -232,7 +232,9 @@ std::string encode_shard(const ml::Shard& shard) {
 ShardView view_shard(std::string_view bytes) {
   const Header header = checked_header(bytes);
   const std::string_view blocks = bytes.substr(bytes.size() - header.rows * header.block_bytes());
-  bytes.remove_suffix(blocks.size() + header.rows * header.weight_bytes());
+  bytes.remove_suffix(blocks.size());
+  const std::string_view weights = bytes.substr(bytes.size() - header.rows * header.weight_bytes());
+  bytes.remove_suffix(weights.size());
   const std::size_t end = bytes.size() - header.rows * header.target_bytes();
   const std::string_view target_data = bytes.substr(end);
   return {.rows = header.rows,
@@ -243,6 +245,7 @@ ShardView view_shard(std::string_view bytes) {
           .values = bytes.substr(kHeaderBytes, end - kHeaderBytes),
           .labels = header.target_count == 0 ? target_data : std::string_view{},
           .targets = header.target_count == 0 ? std::string_view{} : target_data,
+          .weights = weights,
           .blocks = blocks};
 }
 
@@ -265,6 +268,9 @@ ml::Shard decode_rows(const ShardView& shard,
     rows.labels = gather<std::uint16_t>(shard.labels, 1, first, count, stride);
   } else {
     rows.targets = gather<double>(shard.targets, shard.target_count, first, count, stride);
+  }
+  if (!shard.weights.empty()) {
+    rows.weights = gather<float>(shard.weights, 1, first, count, stride);
   }
   return rows;
 }

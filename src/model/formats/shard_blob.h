@@ -34,10 +34,11 @@ struct ShardView {
   std::uint32_t classes = 0;
   std::uint32_t target_count = 0;
   bool has_floats = false;
-  std::string_view values;    ///< Row-major features: float if `has_floats`, otherwise uint8.
-  std::string_view labels;    ///< One uint16 class label per row; empty for regression.
-  std::string_view targets;   ///< Row-major regression targets (double); empty for classification.
-  std::string_view blocks{};  ///< One byte per row, or empty; see ml::Shard::blocks.
+  std::string_view values;     ///< Row-major features: float if `has_floats`, otherwise uint8.
+  std::string_view labels;     ///< One uint16 class label per row; empty for regression.
+  std::string_view targets;    ///< Row-major regression targets (double); empty for classification.
+  std::string_view weights{};  ///< One float per row, or empty.
+  std::string_view blocks{};   ///< One byte per row, or empty; see ml::Shard::blocks.
 };
 
 /// Locates the sections of a shard blob without copying or validating their values. Throws
@@ -45,7 +46,7 @@ struct ShardView {
 [[nodiscard]] ShardView view_shard(std::string_view bytes);
 
 /// Copies `count` rows from an already validated shard, starting at row `first` and stepping by
-/// `stride`. Weights and blocks are omitted. Aborts if a row is out of range.
+/// `stride`. Blocks are omitted. Aborts if a row is out of range.
 [[nodiscard]] ml::Shard decode_rows(const ShardView& shard,
                                     std::uint32_t first,
                                     std::uint32_t count,

@@ -52,6 +52,36 @@ TEST(Scores, RegressionMetricsMatchScikitLearn) {
   EXPECT_NEAR(scores.metrics().at("r2"), 0.7935714285714286, 1e-12);
 }
 
+TEST(Scores, AWeightCountsLikeCopies) {
+  for (const std::vector<std::string>& labels : {std::vector<std::string>{"a", "b"}, {}}) {
+    ml::Scores weighted(labels, 7, labels.empty());
+    ml::Scores copied = weighted;
+    for (std::uint32_t n = 1; n <= 7; ++n) {
+      const auto add = [&](ml::Scores& scores, double weight) {
+        const double p = (1 + n % 3) / 4.0;
+        if (labels.empty()) {
+          scores.add(std::vector{static_cast<double>(n % 2)}, std::vector{p}, weight);
+        } else {
+          scores.add(n % 2, p > 0.5 ? 1 : 0, std::vector{1 - p, p}, weight);
+        }
+      };
+      add(weighted, n / 8.0);
+      for (std::uint32_t copy = 0; copy < n; ++copy) {
+        add(copied, 1);
+      }
+    }
+    for (const auto& [name, value] : copied.metrics()) {
+      EXPECT_NEAR(weighted.metrics().at(name), value, 1e-12) << name;
+    }
+    for (const auto& [name, value] : copied.baseline()) {
+      EXPECT_NEAR(weighted.baseline().at(name), value, 1e-12) << name;
+    }
+    if (!labels.empty()) {
+      EXPECT_NEAR(weighted.curves(1).average_precision, copied.curves(1).average_precision, 1e-12);
+    }
+  }
+}
+
 TEST(Scores, OmitUndefinedMetrics) {
   ml::Scores scores({"a", "b"}, 2);
   EXPECT_TRUE(scores.metrics().empty());

@@ -1,0 +1,91 @@
+#include "engine/plan/repeated_rows.h"
+
+#include <algorithm>
+#include <string>
+
+#include "ml/training_config.h"
+#include "table/profile/row_order.h"
+
+namespace gradmill::engine {
+namespace {
+
+/// Inputs that recur more often are a small set of possible values rather than copies.
+constexpr std::size_t kCopiesPerInputMax = 10;
+/// Folds that share rows underestimate the loss by about 2 / (observations per input).
+constexpr double kObservationsToSpanFolds = 50;
+constexpr std::size_t kSpanningRowsMax = 5000;  // Each is stored once per fold.
+
+std::size_t count_distinct_hashes(std::span<std::uint64_t> hashes) {
+  std::sort(hashes.begin(), hashes.end());
+  return static_cast<std::size_t>(std::unique(hashes.begin(), hashes.end()) - hashes.begin());
+}
+
+/// Returns whether the inputs are a single category, which says nothing about a held-out value.
+bool has_single_category(const table::Schema& schema) {
+  std::vector<table::ColumnType> types;
+  for (std::size_t n = 0; n < schema.columns.size(); ++n) {
+    if (schema.is_input(n)) {
+      types.push_back(schema.columns[n].type);
+    }
+  }
+  return types.size() == 1 && types.front() == table::ColumnType::kCategory;
+}
+
+}  // namespace
+
+std::vector<std::uint64_t> input_hashes(const table::Table& table,
+                                        const table::Schema& schema,
+                                        std::span<const std::uint32_t> rows) {
+  std::vector<std::string> names;
+  for (std::size_t n = 0; n < schema.columns.size(); ++n) {
+    if (schema.is_input(n)) {
+      names.push_back(table.columns[n].name);
+    }
+  }
+  const std::vector<std::uint64_t> all = table::row_hashes(table, names);
+  std::vector<std::uint64_t> hashes(rows.size());
+  std::ranges::transform(rows, hashes.begin(), [&](std::uint32_t row) { return all[row]; });
+  return hashes;
+}
+
+RepeatedRows classify_repeated_rows(const table::Table& table,
+                                    const table::Schema& schema,
+                                    std::span<const std::uint32_t> rows) {
+  if (schema.group) {
+    return RepeatedRows::kIndependent;
+  }
+  std::vector<std::uint64_t> hashes = input_hashes(table, schema, rows);
+  const std::size_t inputs = count_distinct_hashes(hashes);
+  const std::size_t repeats = rows.size() - inputs;
+  if (10 * repeats < rows.size()) {
+    return RepeatedRows::kIndependent;
+  }
+  hashes = input_hashes(table, schema, rows);
+  const table::Cells& target = table.columns[schema.targets.front()].cells;
+  std::size_t labels = 0;
+  std::size_t copies = rows.size();  // The repeats that also have the same label.
+  for (std::size_t first = 0, end = 1; end <= rows.size(); ++end) {
+    if (end == rows.size() || target[rows[end]] != target[rows[first]]) {
+      copies -= count_distinct_hashes(std::span(hashes).subspan(first, end - first));
+      first = end;
+      ++labels;
+    }
+  }
+  const bool can_hold_out_inputs = inputs >= ml::kMembersMax && !has_single_category(schema);
+  const bool has_counts = schema.weight && 10 * copies <= repeats && 2 * labels <= rows.size();
+  if (has_counts && !schema.time && rows.size() <= kSpanningRowsMax) {
+    double observations = 0;
+    for (const std::uint32_t row : rows) {
+      observations += table.columns[*schema.weight].cells[row].number();
+    }
+    if (!can_hold_out_inputs ||
+        observations >= kObservationsToSpanFolds * static_cast<double>(inputs)) {
+      return RepeatedRows::kSpanFolds;
+    }
+  }
+  const bool has_copies = 10 * copies >= 9 * repeats && rows.size() <= kCopiesPerInputMax * inputs;
+  return can_hold_out_inputs && (has_counts || has_copies) ? RepeatedRows::kShareFold
+                                                           : RepeatedRows::kIndependent;
+}
+
+}  // namespace gradmill::engine
