@@ -83,7 +83,9 @@ RepeatedRows classify_repeated_rows(const table::Table& table,
       return RepeatedRows::kSpanFolds;
     }
   }
-  const bool has_copies = 10 * copies >= 9 * repeats && rows.size() <= kCopiesPerInputMax * inputs;
+  // Fewer copies tend to occur naturally, and then recur in new data too.
+  const bool has_copies = 3 * copies >= rows.size() && 10 * copies >= 9 * repeats &&
+                          rows.size() <= kCopiesPerInputMax * inputs;
   return can_hold_out_inputs && (has_counts || has_copies) ? RepeatedRows::kShareFold
                                                            : RepeatedRows::kIndependent;
 }
