@@ -50,7 +50,8 @@ void parse_table(benchmark::State& state, const Style& style) {
   const Descriptor file(::memfd_create("table", 0));
   write_rows(file.get(), style, kRows);
   const std::array paths = {"/proc/self/fd/" + std::to_string(file.get())};
-  const Schema schema = infer_schema(read_table(paths), {});
+  Table table = read_table(paths);
+  const Schema schema = infer_schema(table, {});
   GRADMILL_CHECK(schema.rows == kRows && schema.columns.size() == kColumns);
   GRADMILL_CHECK(schema.columns[0].type == ColumnType::kNumber && schema.columns[0].missing == 0);
   for (auto _ : state) {

@@ -14,6 +14,8 @@ from gradmill import _core
 
 Column = NDArray[Any] | list[Any]
 
+EXACT_INTEGER_LIMIT = 2**53
+
 _PRINTED_MISSING_VALUES = {"nan", "NaT", "<NA>"}
 _DATE_UNITS: tuple[Literal["D", "s", "ms", "us"], ...] = ("D", "s", "ms", "us")
 
@@ -22,7 +24,7 @@ def add_column(data: _core.Dataset, name: str, column: Column) -> None:
     """Append a column of any supported type, in which None, NaN and NaT are missing values."""
     if isinstance(column, list):
         _add_objects(data, name, column)
-    elif column.dtype.kind in "iuf":
+    elif column.dtype.kind in "iuf" and not has_long_integers(column):
         data.add_numbers(name, np.ascontiguousarray(column, dtype=np.float64))
     elif column.dtype.kind == "m":
         data.add_numbers(name, column / np.timedelta64(1, "s"))
@@ -30,6 +32,13 @@ def add_column(data: _core.Dataset, name: str, column: Column) -> None:
         data.add_text(name, _format_datetimes(column))
     else:
         _add_objects(data, name, column.tolist())
+
+
+def has_long_integers(values: NDArray[Any]) -> bool:
+    """Return whether `values` has integers that float64 would round, such as 19-digit IDs."""
+    if values.dtype.kind not in "iu" or values.dtype.itemsize < 8:
+        return False
+    return max(int(values.max(initial=0)), -int(values.min(initial=0))) >= EXACT_INTEGER_LIMIT
 
 
 def _add_objects(data: _core.Dataset, name: str, values: list[Any]) -> None:

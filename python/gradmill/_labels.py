@@ -90,11 +90,13 @@ def target_probabilities(
 
 
 def parse_labels(labels: Sequence[str]) -> NDArray[Any]:
-    """Convert the labels of a model file to Booleans or integers, if all of them allow it."""
+    """Convert the labels of a model file to Booleans or whole numbers, if all of them allow it."""
     if set(labels) <= {"False", "True"}:
         return np.array([label == "True" for label in labels])
     if all(re.fullmatch("0|-?[1-9][0-9]*", label) for label in labels):
         return np.array([int(label) for label in labels])
+    if all(re.fullmatch(r"(0|-?[1-9][0-9]{0,14})\.0", label) for label in labels):
+        return np.array([float(label) for label in labels])
     return np.array(labels, dtype=object)
 
 

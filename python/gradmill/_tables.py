@@ -9,10 +9,11 @@ from typing import Any
 
 import nanoarrow
 import numpy as np
+from numpy.typing import NDArray
 from sklearn.utils import check_array
 
 from gradmill import _core
-from gradmill._columns import Column, add_column
+from gradmill._columns import EXACT_INTEGER_LIMIT, Column, add_column, has_long_integers
 
 _ARROW_NUMBERS = {nanoarrow.Type.FLOAT, nanoarrow.Type.DOUBLE} | {
     nanoarrow.Type[f"{kind}{bits}"] for kind in ("INT", "UINT") for bits in (8, 16, 32, 64)
@@ -51,7 +52,11 @@ class Table:
     def to_dataset(self) -> _core.Dataset:
         """Copy the values into the engine's compressed table."""
         data = _core.Dataset()
-        if isinstance(self.columns, np.ndarray) and self.columns.dtype.kind in "biuf":
+        if (
+            isinstance(self.columns, np.ndarray)
+            and self.columns.dtype.kind in "biuf"
+            and not has_long_integers(self.columns)
+        ):
             dtype = np.float32 if np.can_cast(self.columns.dtype, np.float32) else np.float64
             matrix: Any = np.ascontiguousarray(self.columns.T, dtype=dtype)
             data.add_matrix(matrix)
@@ -82,11 +87,18 @@ def _read_pandas(frame: Any) -> Table:
     )
 
 
+def _may_be_rounded(numbers: NDArray[Any]) -> bool:
+    """Return whether a nullable column may have lost digits in its conversion to floats."""
+    return bool((np.abs(numbers) >= float(EXACT_INTEGER_LIMIT)).any())
+
+
 def _pandas_column(series: Any) -> Column:
     if isinstance(series.dtype, np.dtype):
         return np.asarray(series)
     if series.dtype.kind in "iuf":
-        return np.asarray(series.to_numpy(dtype=np.float64, na_value=np.nan))
+        numbers = np.asarray(series.to_numpy(dtype=np.float64, na_value=np.nan))
+        if not _may_be_rounded(numbers):
+            return numbers
     return np.asarray(series.astype(object))
 
 
@@ -114,5 +126,7 @@ def _arrow_column(array: Any) -> Column:
         return np.full(len(array), np.nan)  # Polars adds a buffer that nanoarrow would reject.
     if array.schema.type in _ARROW_NUMBERS:
         nulls = nanoarrow.nulls_as_sentinel(np.float64("nan"))
-        return np.asarray(array.to_pysequence(handle_nulls=nulls))
+        numbers = np.asarray(array.to_pysequence(handle_nulls=nulls))
+        if not _may_be_rounded(numbers):
+            return numbers
     return list(array.iter_py())

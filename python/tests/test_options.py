@@ -194,6 +194,12 @@ def test_each_file_format_option_works_alike_in_the_cli_and_rest(interfaces, sub
         "header": ("yes", frame.to_csv(index=False, header=False).encode()),
         "encoding": ("IBM037", text.encode("cp037")),
         "na_values": (["3"], text.encode()),
+        "date_format": (
+            "%d/%m/%Y",
+            frame.assign(level=[f"{n}/{n * 5 % 7}/2020" for n in frame.level])
+            .to_csv(index=False)
+            .encode(),
+        ),
         "on_bad_rows": ("skip", f"{text}1,2,3,4,5\n".encode()),
         "sheet": ("second", (interfaces.directory / "sheet.xlsx").read_bytes()),
     }

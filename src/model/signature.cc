@@ -1,35 +1,26 @@
 #include "model/signature.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <numeric>
 #include <set>
 #include <string_view>
-#include <unordered_map>
 #include <utility>
 
 #include <fmt/core.h>
 
 #include "base/error.h"
 #include "base/formats/text.h"
-#include "base/number_text.h"
-#include "base/secret_hash.h"
 #include "model/bad_rows.h"
+#include "model/drift.h"
+#include "model/label_index.h"
 #include "table/cell_text.h"
+#include "table/encode/input_cells.h"
+#include "table/profile/column_typing.h"
 
 namespace gradmill::model {
 namespace {
-
-constexpr std::size_t kDriftWarningsMax = 5;
-
-/// A column of table::CellRows, with the members of table::Column that the drift checks use.
-struct RecordColumn {
-  const std::string& name;
-  std::span<const table::Cell> cells;
-  const table::TextPool& texts;
-
-  [[nodiscard]] std::string format_cell(table::Cell cell) const { return texts.format_cell(cell); }
-};
 
 /// Looks up the target columns by name. Throws Error(kInvalidInput) if one is absent.
 std::vector<const table::Column*> targets_in(const table::Table& table,
@@ -48,137 +39,6 @@ std::vector<const table::Column*> targets_in(const table::Table& table,
     targets.push_back(found->second);
   }
   return targets;
-}
-
-/// Normalises a label as the table parser does, so that "01" and "1.0" both become "1".
-std::string normalized_label(const std::string& label) {
-  table::Column column;
-  return column.format_cell(table::parse_cell(label, '.', column.texts));
-}
-
-/// Returns a warning if at least 10% of the values are categories, or missing values, that did not
-/// occur in training.
-std::optional<Diagnostic> unseen_values_warning(const auto& column,
-                                                const table::EncodedColumn& known) {
-  const auto* const categorical = std::get_if<table::CategoricalInput>(&known.input);
-  const auto* const number = std::get_if<table::NumericInput>(&known.input);
-  if (categorical == nullptr && (number == nullptr || number->has_missing_indicator)) {
-    return std::nullopt;
-  }
-  const auto is_new = [&](table::Cell cell) {
-    return categorical == nullptr || cell.is_missing()
-               ? cell.is_missing() && (categorical == nullptr || !categorical->has_others)
-               : !categorical->find(column.format_cell(cell));
-  };
-  const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_new);
-  const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_new));
-  // Unseen categories are expected in a column that had many or rare categories in training.
-  const std::size_t tenths =
-      categorical != nullptr &&
-              (categorical->has_others || categorical->values.size() > table::kOneHotCategoriesMax)
-          ? 8
-          : 1;
-  if (count == 0 || 10 * count < tenths * column.cells.size()) {
-    return std::nullopt;
-  }
-  return Diagnostic{
-      .code = "unseen_values",
-      .column = column.name,
-      .message = fmt::format(
-          "column {}: {} of {} values were not seen in training, e.g. {}, so the model cannot use "
-          "them{}",
-          formats::in_quotes(column.name),
-          count,
-          column.cells.size(),
-          (*first).is_missing() ? "a missing value"
-                                : formats::in_quotes(column.format_cell(*first)),
-          categorical == nullptr || categorical->values.empty()
-              ? ""
-              : "; known categories include " + formats::in_quotes(categorical->values.front()))};
-}
-
-/// Returns a warning if at least 90% of the values are far outside the training range.
-std::optional<Diagnostic> range_shift_warning(const auto& column,
-                                              const table::EncodedColumn& known) {
-  constexpr std::size_t kMinRows = 10;
-  const auto* const input = std::get_if<table::NumericInput>(&known.input);
-  if (input == nullptr || input->edges.empty() || !input->date_format.empty()) {
-    return std::nullopt;
-  }
-  const double least = input->edges.front();
-  const double span = input->edges.back() - least;
-  const auto is_beyond = [&](table::Cell cell) {
-    const double x = cell.is_number() ? cell.number() : least;
-    return x < least - span || x > least + 2 * span || (x > 0 && 10 * x < least);
-  };
-  const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_beyond);
-  const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_beyond));
-  if (count < kMinRows || 10 * count < 9 * column.cells.size()) {
-    return std::nullopt;
-  }
-  return Diagnostic{.code = "out_of_range",
-                    .column = column.name,
-                    .message = fmt::format("column {}: {} of {} values, e.g. {}, are far outside "
-                                           "the training range of {} to {}; check "
-                                           "the unit and the decimal separator",
-                                           formats::in_quotes(column.name),
-                                           count,
-                                           column.cells.size(),
-                                           column.format_cell(*first),
-                                           number_text(input->edges.front()),
-                                           number_text(input->edges.back()))};
-}
-
-/// Returns the values of the labels that parse as numbers.
-std::set<double> numeric_labels(const std::vector<std::string>& labels) {
-  std::set<double> numbers;
-  table::TextPool texts;
-  for (const std::string& label : labels) {
-    if (const table::Cell cell = table::parse_cell(label, '.', texts); cell.is_number()) {
-      numbers.insert(cell.number());
-    }
-  }
-  return numbers;
-}
-
-/// Returns a warning if a feature column matched by position seems to hold class labels.
-std::optional<Diagnostic> misplaced_label_warning(const auto& column,
-                                                  const table::EncodedColumn& known,
-                                                  const std::set<double>& labels) {
-  constexpr std::size_t kMinRows = 20;
-  const auto* const input = std::get_if<table::NumericInput>(&known.input);
-  if (input == nullptr || !input->median || labels.contains(*input->median) ||
-      column.cells.size() < kMinRows) {
-    return std::nullopt;
-  }
-  const auto is_label = [&](table::Cell cell) {
-    return cell.is_number() && labels.contains(cell.number());
-  };
-  const auto is_as_first = [&](table::Cell cell) { return cell == column.cells[0]; };
-  const auto edges_of_labels = static_cast<std::size_t>(
-      std::ranges::count_if(input->edges, [&](double edge) { return labels.contains(edge); }));
-  if (2 * edges_of_labels >= input->edges.size() ||
-      !std::all_of(column.cells.begin(), column.cells.end(), is_label) ||
-      std::all_of(column.cells.begin(), column.cells.end(), is_as_first)) {
-    return std::nullopt;
-  }
-  return Diagnostic{
-      .code = "misplaced_label",
-      .column = column.name,
-      .message = "column " + formats::in_quotes(column.name) +
-                 " contains only class labels, but its training median was " +
-                 number_text(*input->median) +
-                 "; columns are matched by position, so check their number and order"};
-}
-
-/// Returns the most specific warning about how a column differs from the training data.
-/// `labels` are the numeric class labels used to recognise a misplaced label column.
-std::optional<Diagnostic> column_drift_warning(const auto& column,
-                                               const table::EncodedColumn& known,
-                                               const std::set<double>& labels) {
-  auto warning = misplaced_label_warning(column, known, labels);
-  warning = warning ? warning : range_shift_warning(column, known);
-  return warning ? warning : unseen_values_warning(column, known);
 }
 
 /// Treats a few unparsable or oversized values in a numeric or date column as missing, so that they
@@ -214,45 +74,69 @@ std::optional<Diagnostic> mark_invalid_cells_missing(table::Column& column,
   return warning;
 }
 
-/// Converts numbers in a date column to text, so that they are parsed as dates. Otherwise
-/// 20240517, or the spreadsheet serial date 45429, would be interpreted as a Unix timestamp.
-void convert_numeric_dates_to_text(table::Column& column, const table::EncodedColumn& known) {
-  const auto* const input = std::get_if<table::NumericInput>(&known.input);
-  if (input == nullptr || input->date_format.empty()) {
-    return;
+/// Converts the cells of the model's columns to their types in training, and returns warnings.
+Diagnostics interpret_columns(table::Table& table, const Signature& signature) {
+  if (table.has_dates_as_seconds) {
+    return {};  // It was decoded from features.
   }
-  std::vector<table::Cell> cells(column.cells.begin(), column.cells.end());
-  for (table::Cell& cell : cells) {
-    cell = cell.is_number() ? table::Cell::of_text(column.texts.intern(column.format_cell(cell)))
-                            : cell;
+  const table::Header& header = signature.encoder.header();
+  std::map<std::string_view, const table::EncodedColumn*> features;
+  for (const table::EncodedColumn& known : signature.encoder.columns()) {
+    features.emplace(known.name, &known);
   }
-  column.cells = table::Cells(cells);
+  const std::string date_format = std::exchange(table.format.date_format, {});
+  bool uses_date_format = date_format.empty();
+  Diagnostics warnings;
+  for (table::Column& column : table.columns) {
+    if (!table.format.na_values) {  // The table was built in memory, or read without the model.
+      table::apply_na_values(column, header.format);
+    }
+    if (const auto found = features.find(column.name); found != features.end()) {
+      const auto* const number = std::get_if<table::NumericInput>(&found->second->input);
+      if (!date_format.empty() && number != nullptr && !number->date_format.empty()) {
+        uses_date_format |= table::convert_dates_to_iso(column, date_format);
+      }
+      table::interpret_feature(column, *found->second, header);
+      if (auto warning = date_order_warning(column, *found->second)) {
+        warnings.push_back(*std::move(warning));
+      }
+    } else if (std::ranges::count(signature.text_columns, column.name) > 0) {
+      table::interpret_names(column, header);
+    } else if (signature.labels.empty() && header.target_classes.empty() &&
+               std::ranges::count(header.targets, column.name) > 0) {
+      table::interpret_numbers(column, header);
+    }
+  }
+  if (!uses_date_format) {
+    throw table::unused_date_format(date_format);
+  }
+  return warnings;
 }
 
+/// Returns the class index of each of `rows`, or labels.size() for an unknown label.
 std::vector<std::uint16_t> classes_of(const table::Column& column,
                                       std::span<const std::uint32_t> rows,
-                                      const std::vector<std::string>& labels) {
-  std::unordered_map<std::string, std::uint16_t, SecretHash> class_indices;
-  for (std::size_t n = 0; n < labels.size(); ++n) {
-    class_indices[labels[n]] = static_cast<std::uint16_t>(n);
-    // An imported model may have labels that are not normalised, such as "01".
-    class_indices.emplace(normalized_label(labels[n]), static_cast<std::uint16_t>(n));
-  }
+                                      std::span<const std::string> labels,
+                                      const table::Header& header) {
+  const LabelIndex index(labels, header);
   std::vector<std::uint16_t> classes;
   classes.reserve(rows.size());
-  std::optional<table::Cell> last;  // Saves lookups, since rows are usually sorted by label.
+  // Saves lookups, since rows are usually sorted by label.
+  std::optional<std::pair<table::Cell, table::Cell>> last;
   for (const std::uint32_t row : rows) {
     const table::Cell cell = column.cells[row];
-    if (std::exchange(last, cell) == cell) {
+    const std::pair key(cell, column.spellings.style(row, cell));
+    if (std::exchange(last, key) == key) {
       classes.push_back(classes.back());
       continue;
     }
-    const auto found = class_indices.find(column.format_cell(cell));
-    if (found == class_indices.end() && labels.size() >= ml::kUnitsMax) {
+    const std::optional<std::size_t> found =
+        index.find(cell.is_number() ? std::string(formats::trimmed(column.original_text(row)))
+                                    : column.format_cell(cell));
+    if (!found && labels.size() >= ml::kUnitsMax) {
       throw invalid_input(fmt::format("row {} has a label that the model does not know", row + 1));
     }
-    classes.push_back(found == class_indices.end() ? static_cast<std::uint16_t>(labels.size())
-                                                   : found->second);
+    classes.push_back(static_cast<std::uint16_t>(found.value_or(labels.size())));
   }
   return classes;
 }
@@ -269,16 +153,16 @@ double numeric_target(const table::Column& column, std::uint32_t row) {
 
 double binary_target(const table::Column& column,
                      std::uint32_t row,
+                     std::uint16_t index,
                      const std::array<std::string, 2>& classes) {
-  const std::string label = column.format_cell(column.cells[row]);
-  if (label != classes[0] && label != classes[1]) {
+  if (index >= classes.size()) {
     throw invalid_input(fmt::format("the label column {} has {}; the model expects {} or {}",
                                     formats::in_quotes(column.name),
-                                    formats::in_quotes(label),
+                                    formats::in_quotes(column.original_text(row)),
                                     formats::in_quotes(classes[0]),
                                     formats::in_quotes(classes[1])));
   }
-  return label == classes[1] ? 1 : 0;
+  return index;
 }
 
 }  // namespace
@@ -334,9 +218,7 @@ Diagnostics Signature::prepare_table(table::Table& table,
              ": the first row is treated as a header; this model matches columns by position"});
   }
   name_columns(table);
-  if (!table.format.na_values) {  // The table was built in memory, or read without the model.
-    table::apply_na_values(table, encoder.header().format);
-  }
+  std::ranges::move(interpret_columns(table, *this), std::back_inserter(warnings));
   std::map<std::string_view, table::Column*> by_name;
   for (table::Column& column : table.columns) {
     by_name.emplace(column.name, &column);
@@ -356,16 +238,17 @@ Diagnostics Signature::prepare_table(table::Table& table,
     if (column == by_name.end()) {
       continue;
     }
-    if (!table.has_dates_as_seconds) {
-      convert_numeric_dates_to_text(*column->second, known);
-    }
     fill_bad_rows(*column->second, known, table.bad_rows);
     std::optional<Diagnostic> warning = mark_invalid_cells_missing(*column->second, known);
-    if (!warning && warnings.size() < kDriftWarningsMax) {
-      warning = column_drift_warning(*column->second, known, misplaced);
-    }
     if (warning) {
-      warnings.push_back(*std::move(warning));
+      warnings.push_back(*warning);
+    }
+    const auto drift =
+        warnings.size() < kDriftWarningsMax
+            ? column_drift_warning(*column->second, known, encoder.header(), misplaced)
+            : std::nullopt;
+    if (drift && !(warning && drift->code == "unseen_values")) {  // Invalid values are now missing.
+      warnings.push_back(*drift);
     }
   }
   // Encode everything once so that invalid cells fail before anything is sent or printed. The loop
@@ -379,26 +262,6 @@ Diagnostics Signature::prepare_table(table::Table& table,
   return warnings;
 } catch (const Error& error) {
   throw invalid_input(with_context(name, error).diagnostic());
-}
-
-Diagnostics Signature::drift_warnings(const table::CellRows& rows,
-                                      std::span<const std::uint32_t> skipped) const {
-  const std::vector<table::EncodedColumn>& columns = encoder.columns();
-  Diagnostics warnings;
-  std::vector<table::Cell> cells;
-  for (std::size_t k = 0; k < columns.size() && warnings.size() < kDriftWarningsMax; ++k) {
-    cells.clear();
-    for (std::size_t row = 0; row * columns.size() < rows.cells.size(); ++row) {
-      if (skipped.empty() || !std::ranges::binary_search(skipped, row)) {
-        cells.push_back(rows.cells[row * columns.size() + k]);
-      }
-    }
-    const RecordColumn column = {columns[k].name, cells, rows.texts};
-    if (auto warning = column_drift_warning(column, columns[k], {})) {
-      warnings.push_back(*std::move(warning));
-    }
-  }
-  return warnings;
 }
 
 std::set<std::string> Signature::used_columns() const {
@@ -460,7 +323,7 @@ ml::Shard Signature::ground_truth(const table::Table& table,
   ml::Shard shard;
   shard.rows = static_cast<std::uint32_t>(rows.size());
   if (!labels.empty()) {
-    shard.labels = classes_of(*targets.front(), rows, labels);
+    shard.labels = classes_of(*targets.front(), rows, labels, encoder.header());
     shard.classes =
         rows.empty() ? 0 : *std::max_element(shard.labels.begin(), shard.labels.end()) + 1U;
     return shard;
@@ -469,10 +332,13 @@ ml::Shard Signature::ground_truth(const table::Table& table,
   shard.targets.resize(rows.size() * targets.size());
   const auto& classes = encoder.header().target_classes;
   for (std::size_t k = 0; k < targets.size(); ++k) {
+    const auto indices = classes.empty()
+                             ? std::vector<std::uint16_t>()
+                             : classes_of(*targets[k], rows, classes[k], encoder.header());
     for (std::size_t n = 0; n < rows.size(); ++n) {
-      shard.targets[n * targets.size() + k] = classes.empty()
-                                                  ? numeric_target(*targets[k], rows[n])
-                                                  : binary_target(*targets[k], rows[n], classes[k]);
+      shard.targets[n * targets.size() + k] =
+          classes.empty() ? numeric_target(*targets[k], rows[n])
+                          : binary_target(*targets[k], rows[n], indices[n], classes[k]);
     }
   }
   return shard;
@@ -525,17 +391,14 @@ std::string Signature::unknown_labels(const table::Table& table,
                      std::count(first, classes.end(), labels.size()),
                      rows.size(),
                      row + 1,
-                     formats::in_quotes(column.format_cell(column.cells[row])));
+                     formats::in_quotes(column.original_text(row)));
 }
 
 std::size_t find_class_index(const std::vector<std::string>& labels,
                              const std::string& label,
                              const std::string& option) {
-  for (const std::string& spelling : {label, normalized_label(label)}) {
-    if (const auto found = std::find(labels.begin(), labels.end(), spelling);
-        found != labels.end()) {
-      return static_cast<std::size_t>(found - labels.begin());
-    }
+  if (const std::optional<std::size_t> index = LabelIndex(labels, {}).find(label)) {
+    return *index;
   }
   throw invalid_option(option,
                        "unknown label " + formats::in_quotes(label) + "; labels range from " +

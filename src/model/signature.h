@@ -63,9 +63,8 @@ struct Signature {
   /// the training data, are returned. `name` identifies the table in messages.
   ///
   /// If `incomplete` is not null, rows may have values that can be neither used nor imputed, as
-  /// long
-  /// as a usable row remains. Such rows get placeholders, and are listed in `table.bad_rows` and in
-  /// `incomplete`. The caller must discard their predictions.
+  /// long as a usable row remains. Such rows get placeholders, and are listed in `table.bad_rows`
+  /// and in `incomplete`. The caller must discard their predictions.
   Diagnostics prepare_table(table::Table& table,
                             const std::string& name,
                             Rows* incomplete = nullptr) const;
@@ -101,7 +100,7 @@ struct Signature {
                                            std::span<const std::uint32_t> rows) const;
 };
 
-/// Returns the class index of a user-supplied label; "1", "1.0" and "01" are equivalent. Throws
+/// Returns the class index of a user-supplied label, as LabelIndex finds it. Throws
 /// Error(kInvalidInput), prefixed with `option`, if the label is not in `labels`.
 [[nodiscard]] std::size_t find_class_index(const std::vector<std::string>& labels,
                                            const std::string& label,

@@ -2,7 +2,8 @@ find_path(FAST_FLOAT_INCLUDE_DIR fast_float/fast_float.h REQUIRED)
 target_include_directories(gradmill_model_rows SYSTEM PUBLIC "${FAST_FLOAT_INCLUDE_DIR}")
 
 gradmill_sources(gradmill_model_rows
-  SOURCES cell_text.cc cells.cc date_text.cc table.cc text_pool.cc words.cc
+  SOURCES cell_text.cc cells.cc date_text.cc notation.cc number_index.cc quantity.cc spellings.cc table.cc
+          text_pool.cc words.cc
           encode/compact_row.cc encode/encoder.cc encode/encoder_fit.cc encode/text_features.cc
           profile/column_summary.cc profile/value_counts.cc
           read/array_columns.cc read/array_table.cc read/byte_input.cc read/gzip_reader.cc read/raw_rows.cc
@@ -10,8 +11,9 @@ gradmill_sources(gradmill_model_rows
           read/formats/arrow_table.cc
   LINK PkgConfig::Utf8proc ZLIB::ZLIB)
 gradmill_sources(gradmill_model_schema
-  SOURCES encode/encoder_text.cc
-          profile/diagnostics.cc profile/label_order.cc profile/row_order.cc profile/schema.cc
+  SOURCES encode/encoder_text.cc encode/input_cells.cc
+          profile/column_profile.cc profile/column_typing.cc profile/diagnostics.cc profile/label_order.cc
+          profile/row_order.cc profile/schema.cc
           table_codec.cc read/file_system.cc read/join_files.cc read/names.cc read/read_options.cc read/read_table.cc
           read/partitions.cc
           read/csv/decimal_separator.cc read/csv/dialect.cc read/csv/preamble.cc read/csv/quoted_lines.cc

@@ -5,6 +5,7 @@
 #include <cmath>
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <optional>
 #include <string>
 
@@ -24,10 +25,6 @@ constexpr std::array<std::string_view, 29> kMissingMarkers = {
     "-NaN",   "-nan", "NULL", "null", "NaT",  "\\N",  "#DIV/0!", "#VALUE!",  "#REF!",     "#NUM!",
     "#NAME?", "inf",  "-inf", "+inf", "Inf",  "-Inf", "+Inf",    "Infinity", "-Infinity",
 };
-
-// Per cent, dollar, euro, pound, yen and rupee.
-constexpr auto kUnits =
-    std::to_array<std::string_view>({"%", "$", "\u20AC", "\u00A3", "\u00A5", "\u20B9"});
 
 /// Thousands separators, besides whichever of comma and point is not the decimal separator.
 constexpr auto kSeparators = std::to_array<std::string_view>({" ", "'", "\u00A0", "\u202F"});
@@ -100,7 +97,7 @@ bool take_minus(std::string_view& text) {
 
 /// Strips a currency or percent sign and adjacent spaces from either end. Returns true if found.
 bool take_unit(std::string_view& text) {
-  for (const std::string_view unit : kUnits) {
+  for (const std::string_view unit : kNumberSigns) {
     if (take_prefix(text, unit) || take_suffix(text, unit)) {
       take_prefix(text, "\u00A0");
       take_suffix(text, "\u00A0");
@@ -162,6 +159,7 @@ std::optional<double> parse_formatted_number(std::string_view field, char decima
     return std::nullopt;
   }
   field = formats::trimmed(field);
+  const bool is_percentage = field.find('%') != std::string_view::npos;
   const bool is_parenthesized = take_parentheses(field);
   bool is_negative = is_parenthesized || take_minus(field);
   if (take_unit(field)) {
@@ -169,13 +167,17 @@ std::optional<double> parse_formatted_number(std::string_view field, char decima
   } else if (is_parenthesized && field.find('.') == std::string_view::npos) {
     return std::nullopt;  // (1) is more likely a footnote, and (1,5) an interval.
   }
-  const std::optional<std::string> plain = strip_thousands_separators(field, decimal);
+  std::optional<std::string> plain = strip_thousands_separators(field, decimal);
   if (!plain || (is_negative && (field.starts_with('-') || field.starts_with('+')))) {
     return std::nullopt;
   }
+  // Unlike a division, an exponent gives 12.3% exactly the value of 0.123.
+  const bool divides = is_percentage && plain->find_first_of("eE") != std::string::npos;
+  plain->append(is_percentage && !divides ? "e-2" : "");
   double value = 0;
   switch (formats::parse_number(*plain, value)) {
     case formats::NumberParseError::kNone:
+      value /= divides ? 100 : 1;
       return is_negative ? 0 - value : value;  // Unlike -value, this never yields -0.
     case formats::NumberParseError::kOutOfRange:
       return HUGE_VAL;
@@ -199,7 +201,7 @@ bool is_missing_marker(std::string_view field) {
   return field.empty() || std::any_of(kMissingMarkers.begin(), kMissingMarkers.end(), is_field);
 }
 
-Cell parse_cell(std::string_view field, char decimal, TextPool& texts, bool uses_default_markers) {
+Cell parse_cell(std::string_view field, char decimal, TextPool& texts) {
   // Trim so that quoted and unquoted fields give the same value.
   field = formats::trimmed(field);
   std::string converted;
@@ -208,43 +210,61 @@ Cell parse_cell(std::string_view field, char decimal, TextPool& texts, bool uses
   }
   std::optional<double> number = parse_formatted_number(field, decimal);
   if (!number && decimal != '.') {
-    // 2.5 is unambiguous even in a file with decimal commas.
+    // settle_points() later checks this against the rest of the column.
     number = parse_formatted_number(field, '.');
   }
   if (number) {
     return std::isfinite(*number) ? Cell::of_number(*number) : Cell();
   }
-  if (uses_default_markers ? is_missing_marker(field) : field.empty()) {
+  if (is_missing_marker(field)) {
     return {};
   }
   return Cell::of_text(texts.intern(field));
 }
 
-std::vector<Cell> na_cells(const TextFormat& format, TextPool& texts) {
-  std::vector<Cell> cells;
-  if (format.na_values) {
-    for (const std::string& value : *format.na_values) {
-      cells.push_back(parse_cell(value, '.', texts, /*uses_default_markers=*/false));
-    }
-  }
-  return cells;
+Cell name_cell(Cell cell, std::string_view field, TextPool& texts) {
+  field = formats::trimmed(field);
+  // A code such as 12E345 was parsed as missing only because it overflows.
+  const bool is_kept = cell.is_missing()
+                           ? std::isfinite(parse_formatted_number(field, '.').value_or(0))
+                           : texts.format_cell(cell) == field;
+  return is_kept ? cell : Cell::of_text(texts.intern(field));
 }
 
-void apply_na_values(Table& table, const TextFormat& format) {
-  for (Column& column : table.columns) {
-    const std::vector<Cell> markers = na_cells(format, column.texts);
-    if (markers.empty()) {
-      return;
+std::vector<double> na_numbers(const TextFormat& format) {
+  std::vector<double> numbers;
+  for (const std::string& marker : format.na_values.value_or(std::vector<std::string>())) {
+    if (const auto number = parse_formatted_number(marker, '.'); number && std::isfinite(*number)) {
+      numbers.push_back(*number);
     }
-    std::vector<Cell> cells(column.cells.begin(), column.cells.end());
-    std::ranges::replace_if(
-        cells, [&](Cell cell) { return std::ranges::count(markers, cell) > 0; }, Cell());
-    column.cells = Cells(cells);
   }
+  return numbers;
+}
+
+void apply_na_values(Column& column, const TextFormat& format) {
+  if (!format.na_values) {
+    return;
+  }
+  const auto string_cell = [&](std::string_view text) {
+    text = formats::trimmed(text);
+    return text.empty() ? Cell() : Cell::of_text(column.texts.intern(text));
+  };
+  std::vector<Cell> markers;
+  std::ranges::transform(*format.na_values, std::back_inserter(markers), string_cell);
+  std::ranges::transform(na_numbers(format), std::back_inserter(markers), Cell::of_number);
+  column.reinterpret([&](Cell cell, std::size_t row) {
+    if (cell.is_missing()) {
+      const std::string text = column.original_text(row);
+      cell = is_missing_marker(text) ? string_cell(text) : cell;
+    }
+    return std::ranges::count(markers, cell) > 0 ? Cell() : cell;
+  });
 }
 
 std::string folded_spelling(std::string_view text) {
-  return text == "1" ? "true" : text == "0" ? "false" : to_lower_ascii(std::string(text));
+  return text == "1" || text == "1.0"   ? "true"
+         : text == "0" || text == "0.0" ? "false"
+                                        : to_lower_ascii(std::string(text));
 }
 
 std::string escape_for_spreadsheet(std::string_view text) {

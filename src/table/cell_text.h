@@ -1,6 +1,7 @@
 // Parses text fields into numbers, missing values and strings.
 #pragma once
 
+#include <array>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -10,8 +11,12 @@
 
 namespace gradmill::table {
 
+/// The signs that a number may have: per cent, dollar, euro, pound, yen and rupee.
+inline constexpr auto kNumberSigns =
+    std::to_array<std::string_view>({"%", "$", "\u20AC", "\u00A3", "\u00A5", "\u20B9"});
+
 /// Parses `field` as a number with the decimal separator `decimal`. Accepts thousands separators
-/// (1,234.5) and ignores currency and percent signs ($5 is 5, 12% is 12). Returns nullopt if the
+/// (1,234.5) and currency and percent signs ($5 is 5, 12% is 0.12). Returns nullopt if the
 /// field is not a number, and infinity if it is outside the range of double.
 [[nodiscard]] std::optional<double> parse_formatted_number(std::string_view field, char decimal);
 
@@ -23,17 +28,18 @@ namespace gradmill::table {
 
 /// Converts a text field to a cell. Empty fields, missing-value markers (NA, NaN, NULL, ...) and
 /// non-finite numbers become missing values. Other non-numeric text is interned in `texts`.
-/// If `uses_default_markers` is false, the markers are ordinary text.
-[[nodiscard]] Cell parse_cell(std::string_view field,
-                              char decimal,
-                              TextPool& texts,
-                              bool uses_default_markers = true);
+[[nodiscard]] Cell parse_cell(std::string_view field, char decimal, TextPool& texts);
 
-/// Returns the cells that stand for TextFormat::na_values in a column with the strings `texts`.
-[[nodiscard]] std::vector<Cell> na_cells(const TextFormat& format, TextPool& texts);
+/// Returns the cell of a class, category or text that was written as `field` and parsed as `cell`.
+/// It formats as the trimmed field, unless it is a missing value.
+[[nodiscard]] Cell name_cell(Cell cell, std::string_view field, TextPool& texts);
 
-/// Replaces the cells that match TextFormat::na_values with missing values.
-void apply_na_values(Table& table, const TextFormat& format);
+/// Returns the numbers among TextFormat::na_values.
+[[nodiscard]] std::vector<double> na_numbers(const TextFormat& format);
+
+/// Makes TextFormat::na_values, if set, the missing-value markers of a parsed column. The default
+/// markers become ordinary text.
+void apply_na_values(Column& column, const TextFormat& format);
 
 /// Returns a key that is equal for spellings of one value: lower case, with 1 and 0 as true and
 /// false.

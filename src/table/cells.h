@@ -11,6 +11,9 @@
 
 namespace gradmill::table {
 
+/// The magnitude from which different integers can round to the same double.
+inline constexpr double kExactIntegerLimit = 0x1p53;
+
 /// One table value: a number, an index into the column's string pool, or a missing value. Indices
 /// and missing values are stored as NaN payloads (NaN boxing), so a cell is the size of a double.
 class Cell {

@@ -8,6 +8,9 @@
 #include <ctime>
 #include <vector>
 
+#include <fmt/chrono.h>
+#include <fmt/core.h>
+
 #include "base/number.h"
 
 namespace gradmill::table {
@@ -38,7 +41,8 @@ constexpr auto kTimes = std::to_array<std::string_view>({"",
                                                          "T%H:%M%z",
                                                          " %I:%M:%S %p",
                                                          " %I:%M %p",
-                                                         " %H:%M:%S UTC"});
+                                                         " %H:%M:%S UTC",
+                                                         " %H:%M%z"});
 
 const std::vector<std::string>& formats() {
   static const std::vector<std::string> all = [] {
@@ -71,6 +75,26 @@ double cut_fraction(std::string& text) {
   return fraction;
 }
 
+std::optional<std::string> best_format(std::span<const std::string> candidates,
+                                       std::span<const std::string_view> texts) {
+  constexpr std::size_t kLongest = 40;
+  constexpr std::size_t kMaxMismatches = 16;  // Bounds the work per format on non-date columns.
+  std::size_t too_many = 1 + std::min((texts.size() + 10) / 20, kMaxMismatches);
+  std::optional<std::string> best;
+  for (const std::string& format : candidates) {
+    std::size_t mismatches = 0;
+    for (std::size_t n = 0; n < texts.size() && mismatches < too_many; ++n) {
+      const bool may_be = texts[n].size() <= kLongest && std::ranges::any_of(texts[n], is_digit);
+      mismatches += may_be && parse_date_seconds(texts[n], format) ? 0U : 1U;
+    }
+    if (mismatches < too_many && !texts.empty()) {
+      best = format;
+      too_many = mismatches;
+    }
+  }
+  return best;
+}
+
 }  // namespace
 
 bool is_basic_date(double number) {
@@ -96,32 +120,84 @@ std::optional<double> parse_date_seconds(std::string_view text, std::string_view
   return static_cast<double>(::timegm(&parts) - offset) + fraction;
 }
 
-std::optional<double> parse_date_or_iso(std::string_view text, std::string_view format) {
-  std::optional<double> seconds = parse_date_seconds(text, format);
+std::optional<std::string> matching_date_format(std::string_view text, std::string_view format) {
   const bool has_year = format.find_first_of("Yy") != std::string_view::npos;
-  for (std::size_t n = 0; !seconds && has_year && n < kTimes.size(); ++n) {
-    seconds = parse_date_seconds(text, std::string("%Y-%m-%d").append(kTimes[n]));
+  std::string candidate(format);
+  for (std::size_t n = 0; !parse_date_seconds(text, candidate); ++n) {
+    if (!has_year || n == kTimes.size()) {
+      return std::nullopt;
+    }
+    candidate.assign("%Y-%m-%d").append(kTimes[n]);
   }
-  return seconds;
+  return candidate;
 }
 
-std::optional<std::string_view> detect_date_format(std::span<const std::string_view> texts) {
-  constexpr std::size_t kLongest = 40;
-  constexpr std::size_t kMaxMismatches = 16;  // Bounds the work per format on non-date columns.
-  std::size_t too_many = 1 + std::min((texts.size() + 10) / 20, kMaxMismatches);
-  std::optional<std::string_view> best;
-  for (const std::string& format : formats()) {
-    std::size_t mismatches = 0;
-    for (std::size_t n = 0; n < texts.size() && mismatches < too_many; ++n) {
-      const bool may_be = texts[n].size() <= kLongest && std::ranges::any_of(texts[n], is_digit);
-      mismatches += may_be && parse_date_seconds(texts[n], format) ? 0U : 1U;
+std::optional<double> parse_date_or_iso(std::string_view text, std::string_view format) {
+  if (const std::optional<double> seconds = parse_date_seconds(text, format)) {
+    return seconds;
+  }
+  const std::optional<std::string> iso = matching_date_format(text, format);
+  return iso ? parse_date_seconds(text, *iso) : std::nullopt;
+}
+
+std::optional<std::string> detect_date_format(std::span<const std::string_view> texts,
+                                              std::string_view given) {
+  if (!given.empty()) {
+    std::vector<std::string> candidates;
+    for (const std::string_view time : kTimes) {
+      candidates.emplace_back(given).append(time);
     }
-    if (mismatches < too_many && !texts.empty()) {
-      best = format;
-      too_many = mismatches;
+    return best_format(candidates, texts);
+  }
+  std::optional<std::string> format = best_format(formats(), texts);
+  if (!format || !format->starts_with("%m") || !find_ambiguous_date(texts, *format)) {
+    return format;
+  }
+  // The first day of each month is likelier than the first days of each January.
+  const auto is_first = [&](std::string_view text) {
+    return text.starts_with("01") || (text.starts_with('1') && text.find_first_of("/-") == 1) ||
+           !parse_date_seconds(text, *format);
+  };
+  return std::ranges::all_of(texts, is_first) ? swapped_date_format(*format) : format;
+}
+
+std::optional<std::string> swapped_date_format(std::string format) {
+  for (const std::string_view start : {"%m/%d", "%d/%m", "%m-%d", "%d-%m"}) {
+    if (format.starts_with(start)) {
+      std::swap(format[1], format[4]);
+      return format;
     }
   }
-  return best;
+  return std::nullopt;
+}
+
+std::optional<std::string_view> find_ambiguous_date(std::span<const std::string_view> texts,
+                                                    const std::string& format) {
+  const std::optional<std::string> swapped = swapped_date_format(format);
+  std::optional<std::string_view> example;
+  for (std::size_t n = 0; swapped && n < texts.size(); ++n) {
+    const std::optional<double> seconds = parse_date_seconds(texts[n], format);
+    const std::optional<double> other = parse_date_seconds(texts[n], *swapped);
+    if (seconds && !other) {
+      return std::nullopt;
+    }
+    if (!example && seconds != other) {
+      example = texts[n];
+    }
+  }
+  return example;
+}
+
+bool has_utc_offset(std::string_view format) {
+  return format.find("%z") != std::string_view::npos || format.ends_with("UTC");
+}
+
+std::string iso_text(double seconds, bool with_offset) {
+  const double whole = std::floor(seconds);
+  return fmt::format("{:%Y-%m-%d %H:%M:%S}.{:06}{}",
+                     fmt::gmtime(static_cast<std::time_t>(whole)),
+                     std::min(std::lround((seconds - whole) * 1e6), 999'999L),
+                     with_offset ? "Z" : "");
 }
 
 }  // namespace gradmill::table

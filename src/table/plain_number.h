@@ -13,6 +13,7 @@
 #include <fast_float/fast_float.h>
 
 #include "base/number.h"
+#include "table/notation.h"
 
 namespace gradmill::table {
 
@@ -50,9 +51,17 @@ class EightBytes {
   /// Returns the integer value of the first `count` digits, where 1 <= `count` <= digits().
   [[nodiscard, gnu::always_inline]] std::uint32_t number(unsigned count) const {
     std::uint64_t parts = values_ << (64 - 8 * count);
-    parts = (parts * 10 + (parts >> 8U)) & 0x00FF'00FF'00FF'00FF;
-    parts = (parts * 100 + (parts >> 16U)) & 0x0000'FFFF'0000'FFFF;
-    return static_cast<std::uint32_t>(parts * 10'000 + (parts >> 32U));
+    // Each product adds a lane, times its weight, to the next lane.
+    parts = (parts * (1 + (10U << 8U)) >> 8U) & 0x00FF'00FF'00FF'00FF;
+    parts = (parts * (1 + (100U << 16U)) >> 16U) & 0x0000'FFFF'0000'FFFF;
+    return static_cast<std::uint32_t>(parts * (1 + (10'000ULL << 32U)) >> 32U);
+  }
+
+  /// Returns number(4), with fewer instructions.
+  [[nodiscard, gnu::always_inline]] std::uint32_t first_four() const {
+    const std::uint32_t pairs =
+        (static_cast<std::uint32_t>(values_) * (1 + (10U << 8U)) >> 8U) & 0x00FF'00FFU;
+    return pairs * (1 + (100U << 16U)) >> 16U;
   }
 
  private:
@@ -87,13 +96,45 @@ inline constexpr auto kPowersOfTen = std::to_array<double>(
   return sign * size;
 }
 
+/// Completes read_plain_number() for a number with an exponent or over 15 digits. `digits` and
+/// `layout` describe the text from `at` to `scan`.
+[[gnu::always_inline]] inline PlainNumber finish_long_number(const char* at,
+                                                             const char* scan,
+                                                             const char* end,
+                                                             char decimal,
+                                                             std::uint64_t digits,
+                                                             NumberLayout layout,
+                                                             const auto& on_layout) {
+  constexpr unsigned kDigitsMax = std::numeric_limits<std::uint64_t>::digits10;
+  constexpr unsigned kRoundTripDigits = std::numeric_limits<double>::max_digits10;
+  const unsigned count = layout.width + layout.places;
+  // Programs print measurements like this. Checking their text would cost more than parsing it.
+  if (*scan == 'e' || *scan == 'E') {
+    layout.symbols |= static_cast<unsigned>(*scan);
+    layout.is_regular = layout.width == 1 && count > 4 && count <= kDigitsMax;
+    layout.has_padded_fraction |= count > kRoundTripDigits;
+  } else {
+    const bool is_below_one = layout.has_leading_zero && layout.width == 1;
+    const bool is_short = count <= kRoundTripDigits + (is_below_one ? 4 : 0);
+    layout.is_regular = layout.width < 8 && is_short;
+    layout.has_padded_fraction |= !is_short;
+  }
+  on_layout(layout);
+  const std::ptrdiff_t places = std::ptrdiff_t{layout.places} - take_short_exponent(scan);
+  const bool is_all = count <= kDigitsMax && *scan != 'e' && *scan != 'E';
+  const double size = is_all ? long_quotient(digits, places) : 0;
+  return size > 0 ? PlainNumber{scan, size * (1 - 2 * static_cast<int>(*at == '-'))}
+                  : read_long_number(at, end, decimal);
+}
+
 /// Parses a number with an optional minus sign, fraction and exponent from the start of [at, end).
 /// The caller must check that the field ends after the number. `*end` must be a NUL byte.
+/// `on_layout` receives the NumberLayout; returning it would spill the result from the registers.
 [[gnu::always_inline]] inline PlainNumber read_plain_number(const char* at,
                                                             const char* end,
-                                                            char decimal) {
+                                                            char decimal,
+                                                            const auto& on_layout) {
   constexpr int kDigitsOfDouble = std::numeric_limits<double>::digits10;
-  constexpr int kDigitsMax = std::numeric_limits<std::uint64_t>::digits10;
   const auto minus = static_cast<std::int64_t>(*at == '-');  // Avoids an unpredictable branch.
   const char* scan = at + minus;
   std::uint64_t digits = 0;
@@ -111,8 +152,18 @@ inline constexpr auto kPowersOfTen = std::to_array<double>(
   std::ptrdiff_t places = 0;
   if (*scan == decimal) {
     const char* const fraction = ++scan;
-    for (; end - scan >= 8 && EightBytes(scan).digits() == 8; scan += 8) {
-      digits = digits * 100'000'000 + EightBytes(scan).number(8);
+    while (end - scan >= 8) {
+      const EightBytes bytes(scan);
+      const unsigned available = bytes.digits();
+      if (available < 8) {
+        if (available >= 4) {
+          digits = digits * 10'000 + bytes.first_four();
+          scan += 4;
+        }
+        break;
+      }
+      digits = digits * 100'000'000 + bytes.number(8);
+      scan += 8;
     }
     while (is_digit(*scan)) {
       digits = digits * 10 + static_cast<std::uint64_t>(*scan++ - '0');
@@ -123,13 +174,17 @@ inline constexpr auto kPowersOfTen = std::to_array<double>(
   if (count == 0) {
     return {};
   }
+  const NumberLayout layout = {
+      .width = static_cast<unsigned>(count - places),
+      .places = static_cast<unsigned>(places),
+      .symbols = decimal == ',' ? Notation::kDecimalComma : 0U,
+      .has_leading_zero = at[minus] == '0',
+      .has_padded_fraction = scan[-1] == '0',
+      .is_regular = scan[-1] != decimal && digits >= static_cast<std::uint64_t>(minus)};
   if (count > kDigitsOfDouble || *scan == 'e' || *scan == 'E') {
-    places -= take_short_exponent(scan);
-    const bool is_all = count <= kDigitsMax && *scan != 'e' && *scan != 'E';
-    const double size = is_all ? long_quotient(digits, places) : 0;
-    return size > 0 ? PlainNumber{scan, size * static_cast<double>(1 - 2 * minus)}
-                    : read_long_number(at, end, decimal);
+    return finish_long_number(at, scan, end, decimal, digits, layout, on_layout);
   }
+  on_layout(layout);
   // Both operands are exact, so the quotient is correctly rounded. See Clinger, "How to Read
   // Floating Point Numbers Accurately", 1990.
   const auto whole = static_cast<double>(static_cast<std::int64_t>(digits) * (1 - 2 * minus));

@@ -1,14 +1,50 @@
 #include "table/table.h"
 
+#include <cmath>
+
+#include "table/cell_text.h"
+
 namespace gradmill::table {
 
-std::string Column::original_text(std::size_t row) const {
-  return original_cells.size() == 0 ? format_cell(cells[row])
-                                    : original_texts.format_cell(original_cells[row]);
+Cell Column::parse(std::size_t row, std::string_view field, char decimal) {
+  const Cell cell = parse_cell(field, decimal, texts);
+  spellings.record(row, cell, field, decimal);
+  return cell;
 }
 
-void Column::add_original_text(std::string_view text) {
-  original_cells.push_back(text.empty() ? Cell() : Cell::of_text(original_texts.intern(text)));
+void Column::reinterpret(const std::function<Cell(Cell, std::size_t)>& meaning) {
+  Cells new_cells;
+  Spellings new_spellings;
+  std::vector<Cell> run;
+  for (std::size_t row = 0; row < cells.size(); ++row) {
+    const Cell cell = cells[row];
+    if (run.emplace_back(meaning(cell, row)) == cell) {
+      new_spellings.copy(row, cell, spellings);
+    } else {
+      new_spellings.record(row, run.back(), original_text(row));
+    }
+    if (run.size() == Cells::kChunkCells) {
+      new_cells.append(std::exchange(run, {}));
+    }
+  }
+  new_cells.append(run);
+  cells = std::move(new_cells);
+  spellings = std::move(new_spellings);
+}
+
+void Column::restore_text() {
+  // Such a number already formats as its text, and is cheaper to keep than a string.
+  const auto is_settled = [](Cell cell) {
+    return !cell.is_number() ||
+           (std::abs(cell.number()) < 1e15 && cell.number() == std::floor(cell.number()));
+  };
+  if (spellings.has_plain_numbers() && spellings.literals().size() == 0 &&
+      std::all_of(cells.begin(), cells.end(), is_settled)) {
+    return;
+  }
+  reinterpret([&](Cell cell, std::size_t row) {
+    return cell.is_text() ? cell : name_cell(cell, original_text(row), texts);
+  });
 }
 
 Column Column::part(std::span<const std::uint32_t> rows) const {
@@ -26,6 +62,7 @@ Column Column::part(std::span<const std::uint32_t> rows) const {
 ReadOptions options_like(const Table& table, ReadOptions given) {
   given.explicit_options.clear();  // The further rows may have another file format.
   given.format = given.format.with_defaults(table.format);
+  given.format.date_format.clear();  // Each column gets the format that training found.
   given.expected.clear();
   for (const Column& column : table.columns) {
     given.expected.push_back(column.name);

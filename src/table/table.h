@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
@@ -13,27 +14,35 @@
 #include "base/diagnostic.h"
 #include "table/cells.h"
 #include "table/read/read_options.h"
+#include "table/spellings.h"
 #include "table/text_pool.h"
 
 namespace gradmill::table {
 
+/// A column of a table. Readers parse whatever looks like a number, but keep its text, because only
+/// the column's type decides whether 3.10 is a measurement or a code.
 struct Column {
   std::string name;
   Cells cells;     ///< The column's values, one per row.
   TextPool texts;  ///< The strings that text cells refer to. May contain unused strings.
-  /// Each row's field as it was written. Empty unless the column is in ReadOptions::verbatim.
-  Cells original_cells{};
-  TextPool original_texts{};
+  Spellings spellings{};
 
-  /// Formats a cell of this column. A missing value gives "", and numbers use a canonical form, so
-  /// the fields 1, 1.0 and 01 give the same label.
+  /// Formats a cell of this column. A missing value gives "", and a number its canonical form.
   [[nodiscard]] std::string format_cell(Cell cell) const { return texts.format_cell(cell); }
-  /// Returns a row's field as it was written, such as 007, or the formatted cell if the text was
-  /// not kept.
-  [[nodiscard]] std::string original_text(std::size_t row) const;
-  /// Records the UTF-8 text of the next row. Call it for every row or for none.
-  void add_original_text(std::string_view text);
-  /// Returns a new column that contains the cells of the given rows in the given order.
+  /// Returns a row's field as it was written, such as 007 or NA.
+  [[nodiscard]] std::string original_text(std::size_t row) const {
+    return spellings.text(row, cells[row], texts);
+  }
+  /// Parses the field of `row` with parse_cell() and keeps its text. The caller appends the cell.
+  [[nodiscard]] Cell parse(std::size_t row, std::string_view field, char decimal = '.');
+  /// Replaces each cell with `meaning(cell, row)`, without changing original_text(). A new string
+  /// must be the trimmed original text.
+  void reinterpret(const std::function<Cell(Cell, std::size_t)>& meaning);
+  /// Makes this a column of names: cells are then equal only if they were written alike, apart from
+  /// surrounding spaces, and format_cell() gives that text. Missing values stay missing.
+  void restore_text();
+  /// Returns a new column that contains the cells of the given rows in the given order,
+  /// without their spellings.
   [[nodiscard]] Column part(std::span<const std::uint32_t> rows) const;
 };
 

@@ -29,7 +29,8 @@ auto as_tuple(MaybeConst<TextFormat> auto& format) {
                   format.has_header,
                   format.encoding,
                   format.na_values,
-                  format.prefers_decimal_comma);
+                  format.prefers_decimal_comma,
+                  format.date_format);
 }
 /// All but the columns.
 auto as_tuple(MaybeConst<Table> auto& table) {
@@ -68,6 +69,14 @@ std::string encode_table(const Table& table) {
       writer.write(column.texts[n]);
     }
     writer.write(column.cells);
+    const bool has_spellings =
+        !column.spellings.has_plain_numbers() || column.spellings.literals().size() > 0;
+    writer.write(has_spellings);
+    for (std::size_t row = 0; has_spellings && row < column.cells.size(); ++row) {
+      if (!column.cells[row].is_text()) {
+        writer.write(column.original_text(row));
+      }
+    }
   }
   return std::move(writer.bytes);
 }
@@ -93,6 +102,12 @@ Table decode_table(std::string_view bytes) {
                           cells.size() == table.file_ends.back() &&
                           std::ranges::all_of(cells, is_valid));
     column.cells = Cells(cells);
+    const bool has_spellings = reader.next<bool>();
+    for (std::size_t row = 0; has_spellings && row < cells.size(); ++row) {
+      if (!cells[row].is_text()) {
+        column.spellings.record(row, cells[row], reader.next<std::string>());
+      }
+    }
   }
   BinaryReader::require(table.rows() > 0);
   return table;

@@ -36,7 +36,7 @@ table::Table table_of(std::string_view content) {
   // Only files are decompressed or read as JSON Lines.
   if (!content.starts_with("\x1F\x8B") && !content.starts_with('{')) {
     const auto on_bad_rows = static_cast<table::OnBadRows>(content.size() % 3);
-    return table::parse_table(content, "input", {.on_bad_rows = on_bad_rows, .verbatim = {"2"}});
+    return table::parse_table(content, "input", {.on_bad_rows = on_bad_rows});
   }
   const MemoryFile file(content);
   const std::array<std::string, 1> path = {file.path()};
@@ -72,8 +72,9 @@ std::string csv_of(const table::Table& table) {
 void check(const table::Table& table, bool is_json) {
   for (const table::Column& column : table.columns) {
     GRADMILL_CHECK(column.cells.size() == table.rows());
-    GRADMILL_CHECK(column.original_cells.size() == 0 ||
-                   column.original_cells.size() == table.rows());
+    for (std::size_t row = 0; row < table.rows(); ++row) {
+      GRADMILL_CHECK(column.cells[row].is_missing() || !column.original_text(row).empty());
+    }
   }
   for (const table::BadRow& bad : table.bad_rows) {
     GRADMILL_CHECK(bad.row < table.rows() && table.columns.front().cells[bad.row].is_missing());
@@ -96,7 +97,7 @@ void check(const table::Table& table, bool is_json) {
 int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace gradmill;
   try {
-    const table::Table table = fuzz::table_of(fuzz::text_of(data, size));
+    table::Table table = fuzz::table_of(fuzz::text_of(data, size));
     fuzz::check(table, data[0] == '{');
     static_cast<void>(table::infer_schema(table, {}));
   } catch (const Error& error) {

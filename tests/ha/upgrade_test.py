@@ -37,6 +37,9 @@ class Upgrade(unittest.TestCase):
                 data = VERSION_01 / f"{name.split('-')[0]}.csv"
                 self.assertEqual(*self.predict(VERSION_01 / name, data, "--labelled"))
 
+    def test_a_model_of_0_2_reads_percentages_and_codes_as_it_did(self):
+        self.assertEqual(*self.predict(VERSION_02 / "codes-regressor.safetensors", VERSION_02 / "codes.csv"))
+
     def test_models_of_0_2_predict_the_same(self):
         for name in ("classifier", "multiclass", "recipe", "regressor", "rounds", "targets"):
             with self.subTest(name):

@@ -27,7 +27,7 @@ std::vector<std::uint32_t> all_rows(const Table& table) {
 }
 
 Encoder fitted(const Table& table, const EncoderOptions& options = {}) {
-  return Encoder::fitted(table, infer_schema(table, {}), all_rows(table), options);
+  return Encoder::fitted(table, schema_of(table, {}), all_rows(table), options);
 }
 
 TEST(Encoder, StandardizesInDoublePrecision) {
@@ -194,7 +194,7 @@ TEST(Encoder, TreatsRareInvalidDatesAsMissing) {
       text += std::to_string(1 + n % 12) + '/' + std::to_string(1 + n / 12) + "/2024,b\n";
     }
     Table table = table_of(text);
-    const Schema schema = infer_schema(table, {});
+    const Schema schema = schema_of(table, {});
     ASSERT_EQ(schema.columns[0].type, ColumnType::kDate) << odd;
     EXPECT_EQ(schema.columns[0].maximum, "12/12/2024");
     EXPECT_THAT(lines_for(schema.warnings),
@@ -218,7 +218,7 @@ TEST(Encoder, TreatsDatesMixedWithFrequentStringsAsCategorical) {
   for (int n = 0; n < 150; ++n) {
     text += "open,a\ncancelled,b\n" + std::to_string(1950 + n % 50) + "-01-13,c\n";
   }
-  EXPECT_EQ(infer_schema(table_of(text), {}).columns[0].type, ColumnType::kCategory);
+  EXPECT_EQ(schema_of(table_of(text), {}).columns[0].type, ColumnType::kCategory);
 }
 
 TEST(Encoder, NamesColumnsInLinearTimeWithManyTargets) {

@@ -36,7 +36,7 @@ TEST(LargeTable, TenMillionRowsNeedOnlyTheMemoryOfTheirCells) {
   to.close();
   Schema schema;
   const double peak =
-      peak_memory_of([&] { schema = infer_schema(read_table(std::vector{file.path()}), {}); });
+      peak_memory_of([&] { schema = schema_of(read_table(std::vector{file.path()}), {}); });
   if (uses_glibc_allocator()) {
     EXPECT_LT(peak, (4 + 1) * kManyRows + 8e6);
   }
@@ -87,7 +87,7 @@ TEST(LargeTable, LongTextSpillsToDisk) {
   to.close();
   Schema schema;
   const double peak =
-      peak_memory_of([&] { schema = infer_schema(read_table(std::vector{file.path()}), {}); });
+      peak_memory_of([&] { schema = schema_of(read_table(std::vector{file.path()}), {}); });
   if (uses_glibc_allocator()) {
     EXPECT_LT(peak, 150 * rows + 8e6);
   }
@@ -139,7 +139,7 @@ TEST(LargeTable, HundredThousandValuesAreRejectedOnlyAsClasses) {
   }
   const Table table = table_of(text);
   SchemaOptions options;
-  const auto describe = [&] { return infer_schema(table, options); };
+  const auto describe = [&] { return schema_of(table, options); };
   EXPECT_TRUE(describe().is_feature(0));
   options.label = "user";
   EXPECT_THAT(formats::error_of(describe), testing::HasSubstr("'user' has 100000 classes"));

@@ -85,7 +85,7 @@ class Parsing(unittest.TestCase):
         text = table("weight,stamp,y\n",
                      lambda n: f"{n % 17}.5 kg,{20220901 + n % 29}T000000,{['yes', 'Yes', 'NA'][n % 3]}")
         report = self.describe(text)
-        for expected in ["remove the unit 'kg'", r"stamp +date", "'Yes' and 'yes'", "--na-values ''"]:
+        for expected in ["numbers with the unit 'kg'", r"stamp +date", "'Yes' and 'yes'", "--na-values ''"]:
             self.assertRegex(report, expected)
         self.assertIn("3 classes", self.describe(text, "--na-values", ""))
 

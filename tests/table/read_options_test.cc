@@ -25,9 +25,8 @@ std::vector<std::string> original_texts_of(const Table& table, std::size_t colum
 TEST(ReadOptions, BadRowsAndOriginalTextStayAlignedAcrossFiles) {
   const TableFile first("id,x\n007,1\nid,x\n008\nNA,3\n");
   const TableFile second("x,id\n4,1.50\n5,010,6\n7,12345678901234567890\n");
-  const Table table =
-      read_table(std::vector{first.path(), second.path()},
-                 {.on_bad_rows = OnBadRows::kKeep, .expected = {"id", "x"}, .verbatim = {"id"}});
+  const Table table = read_table(std::vector{first.path(), second.path()},
+                                 {.on_bad_rows = OnBadRows::kKeep, .expected = {"id", "x"}});
   EXPECT_THAT(original_texts_of(table, 0),
               ElementsAre("007", "008", "NA", "1.50", "010", "12345678901234567890"));
   EXPECT_THAT(column_strings(table, 1), ElementsAre("1", "", "3", "4", "", "7"));
@@ -38,10 +37,9 @@ TEST(ReadOptions, BadRowsAndOriginalTextStayAlignedAcrossFiles) {
 }
 
 TEST(ReadOptions, KeepsOriginalTextWithoutAHeaderOrLabel) {
-  const Table table = parse_table(
-      ",\n007,1\n008\n009,3\n",
-      "t",
-      {.on_bad_rows = OnBadRows::kKeep, .expected = {"y", "id", "x"}, .verbatim = {"id"}});
+  const Table table = parse_table(",\n007,1\n008\n009,3\n",
+                                  "t",
+                                  {.on_bad_rows = OnBadRows::kKeep, .expected = {"y", "id", "x"}});
   EXPECT_THAT(original_texts_of(table, 0), ElementsAre("", "007", "008", "009"));
   EXPECT_EQ(table.bad_rows.at(0).row, 2U);
 }

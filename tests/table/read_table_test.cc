@@ -289,7 +289,8 @@ TEST(PlainNumber, MatchesStrtod) {
     char* end = nullptr;
     const Cell expected = Cell::of_number(std::strtod(text.c_str(), &end) + 0.0);
     const char decimal = text[text.find('.')] = random() % 2 == 0 ? '.' : ',';
-    const PlainNumber number = read_plain_number(text.data(), text.data() + text.size(), decimal);
+    const PlainNumber number = read_plain_number(
+        text.data(), text.data() + text.size(), decimal, [](const NumberLayout&) {});
     ASSERT_TRUE(number.end == end && Cell::of_number(number.value) == expected) << text;
   }
 }

@@ -40,7 +40,7 @@ TEST(Schema, InfersColumnTypesFromAllRows) {
            std::to_string(n % 28 + 1) + ",1," + std::to_string(n % 3);
   });
   std::vector<std::string> types;
-  for (const ColumnSummary& column : infer_schema(table, {}).columns) {
+  for (const ColumnSummary& column : schema_of(table, {}).columns) {
     types.emplace_back(kColumnTypeNames[static_cast<std::size_t>(column.type)]);
   }
   EXPECT_THAT(types,
@@ -58,7 +58,7 @@ TEST(Schema, InfersColumnTypesFromAllRows) {
 TEST(Schema, SelectsTheRequestedLabel) {
   const Table named = table_of("3,y,z\n1,0,7\n2,1,8\n1,0,8\n");
   const auto target = [&](const std::string& label) {
-    return infer_schema(named, {.label = label, .ignored = {}, .types = {}, .task = {}}).targets;
+    return schema_of(named, {.label = label, .ignored = {}, .types = {}, .task = {}}).targets;
   };
   EXPECT_THAT(target(""), ElementsAre(1)) << "'y' is a conventional label name";
   EXPECT_THAT(target("first"), ElementsAre(0));
@@ -71,7 +71,7 @@ TEST(Schema, SelectsTheRequestedLabel) {
 
 TEST(Schema, DistinguishesRegressionFromClassification) {
   const auto task = [](int rows, const auto& label) {
-    return infer_schema(
+    return schema_of(
                generate_table(
                    "x,label", rows, [&](int n) { return cyclic_decimal(n) + "," + label(n); }),
                {})
@@ -85,16 +85,16 @@ TEST(Schema, DistinguishesRegressionFromClassification) {
   EXPECT_EQ(task(50, [](int n) { return "c" + std::to_string(n % 30); }), Task::kClassification);
 }
 
-TEST(Schema, HasOneClassForAllSpellingsOfANumber) {
-  const Schema schema = infer_schema(table_of("x,label\n.5,1\n.25,01\n.5,1.0\n.125,0\n"), {});
-  ASSERT_EQ(schema.classes.size(), 2U);
-  EXPECT_EQ(schema.classes[1].value, "1");
-  EXPECT_EQ(schema.classes[1].rows, 3U);
+TEST(Schema, HasAClassForEachSpellingOfANumber) {
+  const Schema schema = schema_of(table_of("x,label\n.5,1\n.25,01\n.5,1.0\n.125,0\n"),
+                                  {.task = Task::kClassification});
+  EXPECT_EQ(schema.classes.size(), 4U);
+  EXPECT_THAT(lines_for(schema.warnings), Contains(HasSubstr("'1' and '1.0' are separate")));
 }
 
 TEST(Schema, WarnsAboutLabelProblemsAndLeakage) {
   const auto warnings = [](int rows, const auto& row) {
-    return lines_for(infer_schema(generate_table("a,b,label", rows, row), {}).warnings);
+    return lines_for(schema_of(generate_table("a,b,label", rows, row), {}).warnings);
   };
   EXPECT_THAT(warnings(30, [](int n) { return cyclic_decimal(n) + ",2,0"; }),
               ElementsAre("all 30 rows have the label '0'; use --label if the label is in "
@@ -143,29 +143,29 @@ TEST(Schema, ReportsIgnoredColumnsAndHowToKeepThem) {
   const Table table = generate_table("id,x,label", 30, [](int n) {
     return std::to_string(n + 1) + "," + cyclic_decimal(n) + "," + std::to_string(n % 2);
   });
-  EXPECT_THAT(lines_for(infer_schema(table, {}).notes),
+  EXPECT_THAT(lines_for(schema_of(table, {}).notes),
               Contains("column 'id' is ignored: it looks like a row number; use --as id=number to "
                        "keep it"));
   SchemaOptions options;
   options.types["id"] = ColumnType::kNumber;
-  EXPECT_TRUE(infer_schema(table, options).columns[0].is_used);
+  EXPECT_TRUE(schema_of(table, options).columns[0].is_used);
   options.types.clear();
   options.ignored = {"x"};
-  EXPECT_THAT(error_of([&] { return infer_schema(table, options); }),
+  EXPECT_THAT(error_of([&] { return schema_of(table, options); }),
               HasSubstr("no usable feature columns"));
 }
 
 TEST(Schema, DetectsShuffledRowNumbersButKeepsYears) {
-  const Schema schema = infer_schema(
-      generate_table("n,UserId,year,sample,label",
-                     60,
-                     [](int n) {
-                       const int row = n * 7 % 60;
-                       return std::to_string(row) + "," + std::to_string(row * 99) + "," +
-                              std::to_string(1950 + row) + "," + std::to_string(row * 3 / 2) + "," +
-                              std::to_string(n % 2);
-                     }),
-      {});
+  const Schema schema =
+      schema_of(generate_table("n,UserId,year,sample,label",
+                               60,
+                               [](int n) {
+                                 const int row = n * 7 % 60;
+                                 return std::to_string(row) + "," + std::to_string(row * 99) + "," +
+                                        std::to_string(1950 + row) + "," +
+                                        std::to_string(row * 3 / 2) + "," + std::to_string(n % 2);
+                               }),
+                {});
   EXPECT_EQ(schema.columns[0].type, ColumnType::kIdentifier);
   EXPECT_EQ(schema.columns[1].type, ColumnType::kIdentifier);
   EXPECT_EQ(schema.columns[2].type, ColumnType::kNumber);
@@ -180,7 +180,7 @@ TEST(Schema, OneInvalidValueDoesNotChangeAColumnType) {
            or_word(std::to_string(2001 + n % 18) + "-01-01") +
            (n % 23 == 0 ? "X" : std::to_string(n % 23)) + "," + std::to_string(n % 2);
   };
-  const Schema schema = infer_schema(generate_table("dose,year,chromosome,label", 400, row), {});
+  const Schema schema = schema_of(generate_table("dose,year,chromosome,label", 400, row), {});
   EXPECT_EQ(schema.columns[0].type, ColumnType::kNumber);
   EXPECT_EQ(schema.columns[1].type, ColumnType::kDate);
   EXPECT_EQ(schema.columns[2].type, ColumnType::kCategory);
@@ -188,23 +188,23 @@ TEST(Schema, OneInvalidValueDoesNotChangeAColumnType) {
     return (n % 5 < 2 ? "never" : std::to_string(2001 + n % 12) + "-01-01") + "," +
            cyclic_decimal(n);
   };
-  EXPECT_EQ(infer_schema(generate_table("opened,size", 400, opened), {}).columns[0].type,
+  EXPECT_EQ(schema_of(generate_table("opened,size", 400, opened), {}).columns[0].type,
             ColumnType::kCategory);
   const auto priced = [](int n) {
     return cyclic_decimal(n) + "," + (n == 17 ? "tbd" : std::to_string(n % 78));
   };
-  EXPECT_EQ(infer_schema(generate_table("size,price", 100, priced), {}).task, Task::kRegression);
+  EXPECT_EQ(schema_of(generate_table("size,price", 100, priced), {}).task, Task::kRegression);
 }
 
 TEST(Schema, WarnsAboutNonNumericValuesAndThresholdLeakage) {
   const Schema schema =
-      infer_schema(generate_table("test score,label",
-                                  60,
-                                  [](int n) {
-                                    return (n == 9 ? "ill" : std::to_string(n * 1.5)) +
-                                           (n < 30 ? ",failed" : ",passed");
-                                  }),
-                   {});
+      schema_of(generate_table("test score,label",
+                               60,
+                               [](int n) {
+                                 return (n == 9 ? "ill" : std::to_string(n * 1.5)) +
+                                        (n < 30 ? ",failed" : ",passed");
+                               }),
+                {});
   EXPECT_EQ(schema.columns[0].type, ColumnType::kNumber);
   EXPECT_EQ(schema.columns[0].missing, 1U);
   EXPECT_THAT(lines_for(schema.warnings),
@@ -217,12 +217,12 @@ TEST(Schema, UsesTextOnlyIfSomethingCanEncodeIt) {
            std::to_string(n % 2);
   });
   SchemaOptions options;
-  EXPECT_FALSE(infer_schema(table, options).is_input(0));
+  EXPECT_FALSE(schema_of(table, options).is_input(0));
   options.uses_text = true;
-  EXPECT_TRUE(infer_schema(table, options).is_feature(0));
+  EXPECT_TRUE(schema_of(table, options).is_feature(0));
   options.has_backbone = true;
-  EXPECT_TRUE(infer_schema(table, options).is_input(0));
-  EXPECT_FALSE(infer_schema(table, options).is_feature(0));
+  EXPECT_TRUE(schema_of(table, options).is_input(0));
+  EXPECT_FALSE(schema_of(table, options).is_feature(0));
 }
 
 }  // namespace

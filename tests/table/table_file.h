@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "table/profile/schema.h"
 #include "table/read/read_table.h"
 
 namespace gradmill::table {
@@ -35,6 +36,11 @@ inline Table table_of(std::string_view content) {
   const TableFile file(content);
   const std::string path = file.path();
   return read_table({&path, 1});
+}
+
+/// Infers the schema of a copy of `table`.
+inline Schema schema_of(Table table, const SchemaOptions& options) {
+  return infer_schema(table, options);
 }
 
 /// Returns the cells of a column formatted as strings.

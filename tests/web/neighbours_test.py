@@ -186,7 +186,8 @@ class Submissions(Case):
         self.start()
         self.assertEqual(self.train(data_id=self.upload(b"weight,y\n" + b"1,a\n1,b\n2,a\n2,b\n" * 50))["champion"], 0)
         self.assertIn("no champion", self.ok("POST predictions", {"model": "fruit", "rows": [ROW]})["warnings"][0]["message"])
-        self.assertIn("no champion", self.ok("POST jobs:predict", {"model": "fruit", "data_id": self.upload()})["warnings"][0])
+        accepted = self.ok("POST jobs:predict", {"model": "fruit", "data_id": self.upload()})
+        self.assertEqual(accepted["warnings"][0]["code"], "no_champion")
         tensors = {"inputs": [{"name": "features", "shape": [1, 1], "datatype": "FP32", "data": [1]}]}
         self.assertIn("no champion", self.ok("POST /v2/models/fruit/infer", tensors)["parameters"]["warnings"])
         self.assertNotIn("parameters", self.ok("POST /v2/models/fruit/versions/1/infer", tensors))

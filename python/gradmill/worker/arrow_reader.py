@@ -121,7 +121,8 @@ def _numbers_or_text(column: pa.Array) -> pa.Array:
         utc = column.view(pa.timestamp(kind.unit))
         with suppress(pa.ArrowInvalid):
             utc = utc.cast(pa.timestamp("s"))
-        return utc.cast(pa.string())
+        text = utc.cast(pa.string())
+        return pc.binary_join_element_wise(text, "+00:00", "") if kind.tz else text
     elif kind == pa.uuid():
         return pa.array([str(value or "") for value in column.to_pylist()], pa.string())
     return column.cast(pa.string())

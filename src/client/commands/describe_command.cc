@@ -9,7 +9,7 @@
 namespace gradmill::client {
 
 int run(const DescribeRequest& request, CoordinatorClient& /*link*/, const Console& console) {
-  const table::Table table =
+  table::Table table =
       table::read_table(engine::find_data_files({request.tables}).training, request.reading);
   table::SchemaOptions options = request.columns;
   options.uses_text = true;  // As the default recipe does.

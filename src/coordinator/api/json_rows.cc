@@ -8,37 +8,12 @@
 #include "base/error.h"
 #include "base/formats/text.h"
 #include "table/cell_text.h"
-#include "table/date_text.h"
+#include "table/encode/input_cells.h"
 
 namespace gradmill::coordinator::web {
 namespace {
 
 using nlohmann::json;
-
-table::Cell cell_of_text(std::string_view text,
-                         const table::EncodedColumn& column,
-                         const table::TextFormat& format,
-                         table::TextPool& texts) {
-  const table::Cell cell = table::parse_cell(text, '.', texts, !format.na_values);
-  // Unlike in a file, there are no other rows from which to infer the decimal separator.
-  if (cell.is_number() && text.find(',') != std::string_view::npos &&
-      table::parse_formatted_number(text, ',')) {
-    throw invalid_input("column " + formats::in_quotes(column.name) + " has " +
-                        formats::in_quotes(text) +
-                        ", whose decimal separator is ambiguous; send it as a JSON number");
-  }
-  return cell;
-}
-
-/// Rejects numeric dates, because 20240517 would be read as a Unix timestamp.
-void check_date(table::Cell cell, const table::EncodedColumn& column) {
-  const auto* const number = std::get_if<table::NumericInput>(&column.input);
-  if (cell.is_number() && number != nullptr && !number->date_format.empty()) {
-    throw invalid_input("column " + formats::in_quotes(column.name) +
-                        " contains a number, but the model expects dates in the format " +
-                        number->date_format);
-  }
-}
 
 void check_shape(const json& rows, const std::vector<table::EncodedColumn>& columns) {
   if (!rows.is_array() || rows.empty() || rows.front().is_primitive()) {
@@ -65,11 +40,8 @@ void add_cells(const json& row,
           place + 1,
           formats::in_quotes(columns[k].name)));
     }
-    to.cells.push_back(cell_in(row.is_object() ? row[columns[k].name] : row[k],
-                               columns[k],
-                               encoder.header().format,
-                               to.texts));
-    check_date(to.cells.back(), columns[k]);
+    to.cells.push_back(cell_in(
+        row.is_object() ? row[columns[k].name] : row[k], columns[k], encoder.header(), to.texts));
   }
 }
 
@@ -89,42 +61,62 @@ std::vector<table::BadRow> undecodable_rows(const json& rows, const table::Encod
   return bad_rows;
 }
 
-table::Cell cell_of_json(const json& value,
-                         const table::EncodedColumn& column,
-                         const table::TextFormat& format,
-                         table::TextPool& texts) {
-  if (value.is_number()) {
-    return table::Cell::of_number(value.get<double>());
-  }
-  if (value.is_string()) {
-    return cell_of_text(
-        formats::trimmed(value.get_ref<const std::string&>()), column, format, texts);
-  }
-  if (value.is_boolean()) {
-    return table::Cell::of_number(value.get<bool>() ? 1 : 0);  // Also matches True and False.
-  }
-  if (!value.is_null()) {
+/// Returns a JSON scalar as a CSV field. Booleans become 1 and 0, which also match True and False.
+std::string field_of_json(const json& value, const table::EncodedColumn& column) {
+  if (!value.is_primitive()) {
     throw invalid_input(
         "column " + formats::in_quotes(column.name) +
         " contains an array or an object; a cell must be a number, a string or null");
   }
-  return {};
+  if (value.is_number()) {
+    return value.is_number_float() ? table::Notation().format(value.get<double>()) : value.dump();
+  }
+  return value.is_string()   ? value.get<std::string>()
+         : value.is_null()   ? ""
+         : value.get<bool>() ? "1"
+                             : "0";
+}
+
+/// Reads `field` as the only row of a table, so that it means the same as in a file.
+table::Cell cell_of_field(const std::string& field,
+                          const table::EncodedColumn& known,
+                          const table::Header& header,
+                          table::TextPool& texts) {
+  table::Column column;
+  column.name = known.name;
+  column.cells.push_back(column.parse(0, field));
+  table::apply_na_values(column, header.format);
+  table::interpret_feature(column, known, header);
+  const table::Cell cell = column.cells[0];
+  // Unlike in a file, there are no other rows from which to infer the decimal separator.
+  if (cell.is_number() && field.find(',') != std::string::npos &&
+      table::parse_formatted_number(field, ',')) {
+    throw invalid_input("column " + formats::in_quotes(known.name) + " has " +
+                        formats::in_quotes(field) +
+                        ", whose decimal separator is ambiguous; send it as a JSON number");
+  }
+  return cell.is_text() ? table::Cell::of_text(texts.intern(column.texts[cell.text()])) : cell;
 }
 
 }  // namespace
 
 table::Cell cell_in(const json& value,
                     const table::EncodedColumn& column,
-                    const table::TextFormat& format,
+                    const table::Header& header,
                     table::TextPool& texts) {
-  const table::Cell cell = cell_of_json(value, column, format, texts);
-  if (format.na_values && std::ranges::count(table::na_cells(format, texts), cell) > 0) {
-    return {};
-  }
   const auto* const number = std::get_if<table::NumericInput>(&column.input);
-  const bool is_date = number != nullptr && number->date_format == table::kBasicDateFormat &&
-                       cell.is_number() && table::is_basic_date(cell.number());
-  return is_date ? table::Cell::of_text(texts.intern(texts.format_cell(cell))) : cell;
+  const bool is_numeric = number != nullptr && number->date_format.empty();
+  // The usual values need no interpretation, which would dominate the latency of a request.
+  if (!header.format.na_values && is_numeric && value.is_number()) {
+    return table::Cell::of_number(value.get<double>());
+  }
+  if (!header.format.na_values && !is_numeric && value.is_string()) {
+    if (const table::Cell cell = table::parse_cell(value.get_ref<const std::string&>(), '.', texts);
+        cell.is_text()) {
+      return cell;
+    }
+  }
+  return cell_of_field(field_of_json(value, column), column, header, texts);
 }
 
 table::CellRows rows_in(const json& rows, const table::Encoder& encoder) {
@@ -158,12 +150,10 @@ table::Table table_in(const json& rows,
     table::Column& column = columns[known.name];
     for (std::uint32_t n = 0; n < rows.size(); ++n) {
       const json& row = rows[n];
-      column.cells.push_back(std::ranges::binary_search(table.bad_rows, n, {}, &table::BadRow::row)
-                                 ? table::Cell()
-                                 : cell_in(row.is_object() ? row[known.name] : row[k],
-                                           known,
-                                           header.format,
-                                           column.texts));
+      column.cells.push_back(
+          std::ranges::binary_search(table.bad_rows, n, {}, &table::BadRow::row)
+              ? table::Cell()
+              : cell_in(row.is_object() ? row[known.name] : row[k], known, header, column.texts));
     }
   }
   for (std::size_t n = 0; n < texts.size(); ++n) {

@@ -21,7 +21,7 @@ inline constexpr std::uint64_t kParsedFactor = 20;
 /// Converts a JSON scalar to a cell. Null is a missing value; strings are parsed like CSV fields.
 [[nodiscard]] table::Cell cell_in(const nlohmann::json& value,
                                   const table::EncodedColumn& column,
-                                  const table::TextFormat& format,
+                                  const table::Header& header,
                                   table::TextPool& texts);
 /// Decodes rows, each an object keyed by column name or an array in the encoder's column order.
 [[nodiscard]] table::CellRows rows_in(const nlohmann::json& rows, const table::Encoder& encoder);

@@ -154,7 +154,7 @@ void TensorRows::add_row(std::size_t row, table::CellRows& to) const {
   for (std::size_t k = 0; k < encoder_.columns().size(); ++k) {
     to.cells.push_back(cell_in(tensors_[k / width_][row * width_ + k % width_],
                                encoder_.columns()[k],
-                               encoder_.header().format,
+                               encoder_.header(),
                                to.texts));
   }
 }

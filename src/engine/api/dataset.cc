@@ -11,7 +11,6 @@
 #include "base/error.h"
 #include "base/formats/text.h"
 #include "engine/api/api_access.h"
-#include "table/cell_text.h"
 #include "table/read/csv/text_input.h"
 #include "table/read/read_table.h"
 
@@ -115,7 +114,7 @@ void Dataset::add_column(const std::string& name, std::span<const std::string_vi
   std::vector<table::Cell> cells;
   cells.reserve(values.size());
   for (const std::string_view value : values) {
-    cells.push_back(table::parse_cell(formats::trimmed(value), '.', column.texts));
+    cells.push_back(column.parse(cells.size(), value));
   }
   column.cells = table::Cells(cells);
   append_columns(*this, {&column, 1});

@@ -18,6 +18,7 @@
 #include "model/explanation/shapley.h"
 #include "model/pretrained/runtime.h"
 #include "protocol/row_warnings.h"
+#include "table/cell_text.h"
 #include "table/read/read_table.h"
 
 namespace gradmill {
@@ -247,6 +248,10 @@ PredictionResult Model::predict(const MatrixView& matrix, const RunOptions& opti
         }
       },
       matrix.values);
+  for (const double marker :
+       table::na_numbers(impl_->loaded->signature().encoder.header().format)) {
+    std::ranges::replace(records.cells, table::Cell::of_number(marker), table::Cell());
+  }
   const Predictions predictions = impl_->loaded->predict(
       model::RecordRows{&records, rows}, {engine::thread_count(options), options.stop});
   return engine::to_prediction_result(predictions.view(impl_->loaded->layout()));

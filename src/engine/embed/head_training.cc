@@ -164,7 +164,7 @@ TrainingJob make_image_training_job(const Manifest& manifest,
   options.columns.task = table::Task::kClassification;
   options.columns.types = {{kHeadImageColumn, table::ColumnType::kImage},
                            {kHeadLabelColumn, table::ColumnType::kCategory}};
-  TrainingJob job = make_training_job(
+  TrainingJob job = plan_and_encode(
       std::move(data), std::move(options), {embeddings.backbone, embeddings.width, embedding_of});
 
   // The model takes images, so it does not describe the table that stood in for them.
@@ -203,7 +203,7 @@ TrainingJob make_text_training_job(DataSet data,
     uses_empty = uses_empty || key == empty;
     return embedding_at(embeddings, key);
   };
-  TrainingJob job = make_training_job(
+  TrainingJob job = plan_and_encode(
       std::move(data), std::move(options), {embeddings.backbone, embeddings.width, embedding_of});
   if (!uses_empty) {  // The note counts only the user's texts.
     embeddings.computed.erase(empty);

@@ -27,7 +27,7 @@ void check_backbone_input(const BackboneInfo& backbone, InputKind data);
 void check_image_set(const ImageSet& images, const TrainingOptions& options);
 
 /// Plans the job for the images of a manifest, skipping unreadable ones with a warning. The job's
-/// blobs exclude the backbone. Throws like make_training_job().
+/// blobs exclude the backbone. Throws like plan_and_encode().
 [[nodiscard]] TrainingJob make_image_training_job(const Manifest& manifest,
                                                   TrainingOptions options,
                                                   ItemEmbeddings embeddings);

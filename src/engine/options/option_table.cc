@@ -187,6 +187,14 @@ std::vector<Option> file_format_rows() {
        .help = "missing-value markers that replace NA, NULL, ? etc.; may be empty",
        .scopes = {&scope::kTables, &scope::kFiles},
        .store = [](Target to, Value value) { to.reading.format.na_values = value.texts(); }},
+      {.name = "date_format",
+       .placeholder = "FORMAT",
+       .help = "strptime format of dates, such as %d/%m/%Y",
+       .scopes = {&scope::kTables},
+       .store =
+           [](Target to, Value value) {
+             to.columns.date_format = to.reading.format.date_format = value.text();
+           }},
       {.name = "sheet",
        .help = "worksheet to read from an .xlsx workbook",
        .scopes = {&scope::kTables, &scope::kFiles},

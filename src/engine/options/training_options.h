@@ -64,7 +64,7 @@ struct ClassWeights {
   return {.optimizer = ml::Optimizer::kAdam, .batch_size = 1, .schedule = ml::Schedule::kCosine};
 }
 
-/// The options from which make_training_job() builds a job.
+/// The options from which plan_and_encode() builds a job.
 struct TrainingOptions {
   OptionValues values;  ///< What parse_training_options() received.
   table::ReadOptions reading;

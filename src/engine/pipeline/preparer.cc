@@ -118,7 +118,7 @@ class DataPreparer final : public job::Preparer {
                    const job::EmbeddedBatches& batches) override {
     const SourceData source(context);
     if (!context.plan.backbone) {
-      return succeed_with(make_training_job(source.read_tables(), source.options), source);
+      return succeed_with(plan_and_encode(source.read_tables(), source.options), source);
     }
     ItemEmbeddings embeddings = load_and_cache(context, work, batches);
     embeddings.keys = work.keys;

@@ -54,7 +54,7 @@ class JobCreator {
   TrainingJob operator()(DataSet data) {
     if (options_.backbone.empty()) {
       data.initial_model = initial_model();
-      return make_training_job(std::move(data), options_);
+      return plan_and_encode(std::move(data), options_);
     }
     add_backbone(options_.backbone, InputKind::kText);
     if (resolvers_.stored_file && !options_.columns.ignored.empty()) {

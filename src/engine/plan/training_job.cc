@@ -93,7 +93,7 @@ std::vector<float> shard_weights(const std::vector<double>& of_table, const mode
   return weights;
 }
 
-/// Holds the intermediate state of make_training_job(). Each instance builds one job.
+/// Holds the intermediate state of plan_and_encode(). Each instance builds one job.
 class TrainingJobBuilder {
  public:
   TrainingJobBuilder(DataSet data, TrainingOptions options, ColumnEmbeddings embeddings)
@@ -153,6 +153,7 @@ class TrainingJobBuilder {
     if (!options_.init_from.empty()) {
       warm_start_.emplace(data_.initial_model, options_);
       signature_ = warm_start_->signature();
+      data_.training.format.date_format = options_.columns.date_format;
       for (const Diagnostic& warning :
            signature_.prepare_table(data_.training, data_.files.training.front())) {
         data_.training.notes.push_back(warning);
@@ -179,6 +180,9 @@ class TrainingJobBuilder {
     options.keeps_numeric_columns = !options_.uses_default_recipe();
     options.has_backbone = is_head();
     options.tests_label_order = !depends_on_task(options_);
+    if (warm_start_) {
+      options.date_format.clear();  // The model has read the dates.
+    }
     options.uses_text =
         warm_start_ ? signature_.encoder.is_compact() : options_.uses_default_recipe();
     for (std::size_t left = std::min<std::size_t>(options_.target_count, columns.size()); left > 0;
@@ -226,7 +230,7 @@ class TrainingJobBuilder {
 
   void choose_labels() {
     const std::size_t inherited = signature_.labels.size();
-    signature_.labels = class_labels(job_.schema, options_, signature_.labels);
+    signature_.labels = class_labels(job_.schema, options_, signature_);
     if (warm_start_ && signature_.labels.size() > inherited) {
       note({.code = "classes_added",
             .message = fmt::format("new classes added to those of {}: {}, e.g. {}",
@@ -407,6 +411,12 @@ class TrainingJobBuilder {
     const std::set<std::string> used(names.begin(), names.end());
     std::erase_if(table.columns,
                   [&](const table::Column& column) { return !used.contains(column.name); });
+    for (table::Column& column : table.columns) {
+      if (job_.schema.has_classes() &&
+          std::ranges::count(signature_.encoder.header().targets, column.name) > 0) {
+        column.restore_text();  // A part has no spellings.
+      }
+    }
     for (table::Table& part : table::split_table(std::move(table), std::move(shards))) {
       throw_if_stopped(options_.stop);
       release_freed_memory();
@@ -561,7 +571,7 @@ class TrainingJobBuilder {
 
 }  // namespace
 
-TrainingJob make_training_job(DataSet data, TrainingOptions options, ColumnEmbeddings embeddings) {
+TrainingJob plan_and_encode(DataSet data, TrainingOptions options, ColumnEmbeddings embeddings) {
   return TrainingJobBuilder(std::move(data), std::move(options), std::move(embeddings)).make();
 }
 

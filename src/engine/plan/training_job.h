@@ -30,18 +30,18 @@ struct TrainingJob {
 /// or too few rows) or if a coordinator would reject the job.
 ///
 /// With `embeddings`, the job trains a head; see engine/embed/head_training.h.
-[[nodiscard]] TrainingJob make_training_job(DataSet data,
-                                            TrainingOptions options,
-                                            ColumnEmbeddings embeddings = {});
+[[nodiscard]] TrainingJob plan_and_encode(DataSet data,
+                                          TrainingOptions options,
+                                          ColumnEmbeddings embeddings = {});
 
 /// What is known about a job on a table before its texts are embedded.
 struct JobPreview {
-  std::set<std::string> texts;  ///< Those whose embeddings make_training_job() will need.
+  std::set<std::string> texts;  ///< Those whose embeddings plan_and_encode() will need.
   TableOrigin table;            ///< Only its validation rows are final.
   table::Schema schema;
 };
 
-/// Plans a job with embeddings of `width` floats. Most errors of make_training_job() occur here
+/// Plans a job with embeddings of `width` floats. Most errors of plan_and_encode() occur here
 /// too.
 [[nodiscard]] JobPreview preview_training_job(DataSet data,
                                               TrainingOptions options,

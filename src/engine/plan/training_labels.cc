@@ -11,6 +11,8 @@
 #include "base/number.h"
 #include "base/number_text.h"
 #include "model/formats/shard_blob.h"
+#include "model/label_index.h"
+#include "table/cell_text.h"
 
 namespace gradmill::engine {
 namespace {
@@ -53,9 +55,10 @@ const Diagnostic& label_column_warning(const Diagnostics& warnings) {
 std::uint32_t numbered_classes(const table::Schema& schema, const TrainingOptions& options) {
   std::uint32_t count = 0;
   for (const table::ValueFrequency& frequency : schema.classes) {
-    const std::optional<std::uint32_t> number = parse_integer<std::uint32_t>(frequency.value);
-    if (number && *number < options.classes.value_or(formats::kClassesMax)) {
-      count = std::max(count, *number + 1);
+    const double number = table::parse_formatted_number(frequency.value, '.').value_or(-1);
+    if (number >= 0 && number == std::floor(number) &&
+        number < options.classes.value_or(formats::kClassesMax)) {
+      count = std::max(count, static_cast<std::uint32_t>(number) + 1);
     } else if (options.classes) {
       throw invalid_option("classes",
                            "the label " + formats::in_quotes(frequency.value) +
@@ -102,14 +105,23 @@ void check_classes(const table::Schema& schema, std::size_t rows, const Training
 
 std::vector<std::string> class_labels(const table::Schema& schema,
                                       const TrainingOptions& options,
-                                      std::vector<std::string> inherited) {
-  std::vector<std::string> labels = std::move(inherited);
+                                      const model::Signature& inherited) {
+  std::vector<std::string> known = inherited.labels;
   if (options.init_from.empty() && (options.classes || options.shards_by_file())) {
-    labels = formats::numbered_labels(numbered_classes(schema, options));
+    known = formats::numbered_labels(numbered_classes(schema, options));
   }
-  const std::set<std::string> known(labels.begin(), labels.end());
+  std::vector<std::string> labels = known;
+  const model::LabelIndex index(known, inherited.encoder.header());
+  // A known class takes the spelling of the data, unless the data has that class already.
+  std::set<std::string_view> taken;
   for (const table::ValueFrequency& frequency : schema.classes) {
-    if (!known.contains(frequency.value)) {
+    taken.insert(frequency.value);
+  }
+  for (const table::ValueFrequency& frequency : schema.classes) {
+    const std::optional<std::size_t> found = index.find(frequency.value);
+    if (found && (known[*found] == frequency.value || taken.insert(known[*found]).second)) {
+      labels[*found] = frequency.value;
+    } else {
       labels.push_back(frequency.value);
     }
   }

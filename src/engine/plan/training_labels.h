@@ -16,7 +16,7 @@ void check_classes(const table::Schema& schema, std::size_t rows, const Training
 /// those of the table. Throws Error(kInvalidInput) if they are too many or contradict --classes.
 [[nodiscard]] std::vector<std::string> class_labels(const table::Schema& schema,
                                                     const TrainingOptions& options,
-                                                    std::vector<std::string> inherited);
+                                                    const model::Signature& inherited);
 
 /// Summarises the regression or multi-label targets of `rows`. Throws Error(kInvalidInput) if their
 /// sum of squares could overflow or underflow.

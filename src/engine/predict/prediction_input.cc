@@ -75,8 +75,6 @@ table::ReadOptions input_read_options(const model::Signature& signature,
   const table::Header& header = signature.encoder.header();
   table::ReadOptions reading = header.read_options(given);
   reading.on_bad_rows = table::OnBadRows::kKeep;
-  reading.verbatim = header.identifiers;
-  reading.verbatim.insert(reading.verbatim.end(), keep.begin(), keep.end());
   if (header.has_header) {  // Otherwise, columns are matched by position.
     std::set<std::string>& needed = reading.needed.emplace(signature.used_columns());
     for (const auto* const names : {&header.targets, &header.identifiers, &keep}) {

@@ -36,7 +36,7 @@ struct PredictionInput {
 [[nodiscard]] bool reads_table_rows(const ServedModel& model, const std::string& name);
 
 /// Returns the options for parsing a model's input. `given` overrides the training table's format.
-/// Malformed rows are kept, as is the exact text of identifiers and of the columns in `keep`.
+/// Malformed rows are kept. `keep` names further columns that the output needs.
 [[nodiscard]] table::ReadOptions input_read_options(const model::Signature& signature,
                                                     const table::ReadOptions& given = {},
                                                     const std::vector<std::string>& keep = {});

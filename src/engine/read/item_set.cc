@@ -10,6 +10,9 @@
 #include "base/number.h"
 #include "base/plain_text.h"
 #include "protocol/row_mark.h"
+#include "table/cell_text.h"
+#include "table/encode/input_cells.h"
+#include "table/number_index.h"
 #include "table/read/csv/text_input.h"
 #include "table/read/formats/file_format.h"
 #include "table/read/read_table.h"
@@ -203,14 +206,14 @@ ItemSet table_texts(const table::Table& table,
                     const TextColumns& columns,
                     Diagnostics& warnings) {
   const std::string name = known_text_column(signature, columns);
-  const table::Column& texts =
+  table::Column texts =
       name.empty() ? inferred_text_column(table) : chosen_column(table, name, "text_column");
   const table::Column* const labels =
       !columns.label.empty()           ? &chosen_column(table, columns.label, "label")
       : signature.text_columns.empty() ? first_column_of(table, {"label", "class", "target", "y"})
                                        : first_column_of(table, signature.encoder.header().targets);
   const auto is_alternative = [&](const table::Column& column) {
-    return &column != &texts && &column != labels && has_text_cells(column);
+    return column.name != texts.name && &column != labels && has_text_cells(column);
   };
   if (name.empty() && std::ranges::any_of(table.columns, is_alternative)) {
     warnings.push_back(
@@ -220,11 +223,18 @@ ItemSet table_texts(const table::Table& table,
                     " is used",
          .remedy = {.option = "text_column", .advice = "choose the column with {}"}});
   }
+  // A model that was trained on a table also knows its missing values.
+  table::interpret_names(
+      texts, signature.text_columns.empty() ? table::Header() : signature.encoder.header());
   ItemSet items;
   items.reserve(table.rows());
   for (std::size_t row = 0; row < table.rows(); ++row) {
-    items.push_back(text_item(texts.format_cell(texts.cells[row])));
-    items.back().label = labels == nullptr ? "" : labels->format_cell(labels->cells[row]);
+    items.push_back(text_item(signature.text_columns.empty()
+                                  ? texts.original_text(row)
+                                  : texts.format_cell(texts.cells[row])));
+    items.back().label = labels == nullptr || labels->cells[row].is_missing()
+                             ? ""
+                             : formats::trimmed(labels->original_text(row));
   }
   return items;
 }
@@ -242,6 +252,11 @@ std::uint16_t item_label(const Item& item, const std::vector<std::string>& label
   }
   if (found != labels.end()) {
     return static_cast<std::uint16_t>(found - labels.begin());
+  }
+  if (table::is_numeric_field(item.label)) {
+    if (const auto same = table::NumberIndex(labels).find(item.label)) {
+      return static_cast<std::uint16_t>(*same);
+    }
   }
   // If the classes are named by numbers, another number is an unknown class and not an index.
   const auto index = parse_integer<std::uint16_t>(item.label);

@@ -9,6 +9,7 @@
 
 #include "ml/parameter_bytes.h"
 #include "model/exchange/onnx_file.h"
+#include "table/cell_text.h"
 
 namespace gradmill::exchange {
 namespace {
@@ -271,6 +272,29 @@ class FeatureNodes {
   std::int64_t kept_ = 0;
 };
 
+/// Casts an input to double, and replaces the user's missing-value markers with NaN.
+std::string numbers_or_nan(OnnxGraph& graph,
+                           const std::string& input,
+                           Element element,
+                           const table::TextFormat& format) {
+  std::string numbers = as_doubles(graph, input);
+  for (const double marker : table::na_numbers(format)) {
+    const bool is_rounded =
+        element == Element::kFloat && std::abs(marker) <= std::numeric_limits<float>::max();
+    const std::string is_marker = graph.node(
+        "Equal",
+        input + ".is_marker",
+        {numbers,
+         graph.scalar(input + ".marker", is_rounded ? static_cast<float>(marker) : marker)});
+    numbers = graph.node("Where",
+                         input + ".unmarked",
+                         {is_marker,
+                          graph.scalar(input + ".nan", std::numeric_limits<double>::quiet_NaN()),
+                          numbers});
+  }
+  return numbers;
+}
+
 bool is_plain_numeric(const table::EncodedColumn& column) {
   const auto* const number = std::get_if<table::NumericInput>(&column.input);
   return number != nullptr && number->date_format.empty();
@@ -299,11 +323,14 @@ std::string add_encoder(OnnxGraph& graph, const table::Encoder& encoder) {
   const bool is_matrix = std::all_of(columns.begin(), columns.end(), is_plain_numeric);
   std::vector<std::string> inputs;
   std::vector<std::string> numbers;
-  for (const GraphInput& input : graph_inputs(encoder)) {
+  const std::vector<GraphInput> described = graph_inputs(encoder);
+  const table::TextFormat& format = encoder.header().format;
+  inputs.reserve(described.size());
+  for (const GraphInput& input : described) {
     inputs.push_back(graph.input(input.name, type_of(input.element), input.columns));
   }
   if (is_matrix) {
-    numbers.push_back(as_doubles(graph, inputs.front()));
+    numbers.push_back(numbers_or_nan(graph, inputs.front(), described.front().element, format));
   }
   FeatureNodes features(graph, encoder);
   std::size_t position = 0;
@@ -311,7 +338,9 @@ std::string add_encoder(OnnxGraph& graph, const table::Encoder& encoder) {
     if (const auto* const number = std::get_if<table::NumericInput>(&columns[n].input)) {
       features.plan_number(*number, position);
       if (!is_matrix) {
-        numbers.push_back(as_doubles(graph, inputs[n]));
+        numbers.push_back(number->date_format.empty()
+                              ? numbers_or_nan(graph, inputs[n], described[n].element, format)
+                              : as_doubles(graph, inputs[n]));
       }
     } else {
       features.add_category(columns[n], inputs[n], position);

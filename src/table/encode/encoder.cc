@@ -180,12 +180,15 @@ std::optional<std::size_t> CategoricalInput::find(std::string_view text) const {
   if (exact != values.end() && *exact == text) {
     return static_cast<std::size_t>(exact - values.begin());
   }
+  if (const std::optional<std::size_t> index = by_number.find(text)) {
+    return index;
+  }
   if (values.size() > kScannedMax) {
     return std::nullopt;
   }
   const std::string folded = folded_spelling(text);
   const auto matches = [&](const std::string& value) {
-    return (value.size() == folded.size() || value.size() == 1) && folded_spelling(value) == folded;
+    return (value.size() == folded.size() || value.size() <= 3) && folded_spelling(value) == folded;
   };
   const auto found = std::ranges::find_if(values, matches);
   if (found == values.end() || std::any_of(found + 1, values.end(), matches)) {
@@ -236,7 +239,10 @@ std::size_t EncodedColumn::features() const {
 Encoder::Encoder(Header header, std::vector<EncodedColumn> columns, bool is_compact)
     : header_(std::move(header)), columns_(std::move(columns)), is_compact_(is_compact) {
   std::size_t width = 0;
-  for (const EncodedColumn& column : columns_) {
+  for (EncodedColumn& column : columns_) {
+    if (auto* const category = std::get_if<CategoricalInput>(&column.input)) {
+      category->by_number = NumberIndex(category->values);
+    }
     offsets_.push_back(width);
     width += is_compact ? ml::InputLayout{compact_fields(column)}.row_width() : column.features();
   }
@@ -263,6 +269,8 @@ Encoder Encoder::plain(std::size_t features, std::size_t targets) {
   identity.median.reset();
   identity.is_clipped = false;
   Header header;
+  header.has_legacy_cells =
+      true;  // Nothing tells an older model without an encoder from a new one.
   std::vector<EncodedColumn> columns;
   for (std::size_t n = 1; n <= features + targets; ++n) {
     const std::string& name = header.names.emplace_back(std::to_string(n));
@@ -278,6 +286,7 @@ Encoder Encoder::plain(std::size_t features, std::size_t targets) {
 bool Encoder::is_plain() const {
   Encoder without_medians = *this;
   without_medians.header_.format.prefers_decimal_comma = false;  // Only a hint.
+  without_medians.header_.has_legacy_cells = true;
   for (EncodedColumn& column : without_medians.columns_) {
     if (auto* const number = std::get_if<NumericInput>(&column.input)) {
       number->median.reset();

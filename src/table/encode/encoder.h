@@ -4,6 +4,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -13,6 +14,7 @@
 
 #include "ml/input_layout.h"
 #include "table/encode/text_features.h"
+#include "table/number_index.h"
 #include "table/profile/schema.h"
 #include "table/table.h"
 
@@ -65,14 +67,17 @@ struct NumericInput {
 struct CategoricalInput {
   std::vector<std::string> values;  ///< The categories, sorted bytewise.
   bool has_others = false;  ///< Whether rare, unseen and missing values share an "other" feature.
+  NumberIndex by_number{};  ///< An index of `values`, which the Encoder builds.
 
   [[nodiscard]] bool is_binary() const { return values.size() == 2 && !has_others; }
-  /// Returns the index of the category `text`, or nullopt if it is unknown. Among at most 256
-  /// categories, another spelling also counts if it matches only one: ASCII case is ignored, and 1
-  /// and 0 match true and false.
+  /// Returns the index of the category `text`, or nullopt if it is unknown. Another spelling also
+  /// counts if it matches only one category: the same number, or among at most 256 categories the
+  /// same text in another ASCII case, with 1 and 0 for true and false.
   [[nodiscard]] std::optional<std::size_t> find(std::string_view text) const;
 
-  friend bool operator==(const CategoricalInput&, const CategoricalInput&) = default;
+  friend bool operator==(const CategoricalInput& a, const CategoricalInput& b) {
+    return a.values == b.values && a.has_others == b.has_others;
+  }
 };
 
 /// A feature column's name and its encoding.
@@ -108,7 +113,10 @@ struct Header {
   std::vector<std::array<std::string, 2>> target_classes{};
   /// The named columns that identify rows. They are passed through to the predictions.
   std::vector<std::string> identifiers{};
-  TextFormat format{};  ///< How the training data was parsed.
+  TextFormat format{};                  ///< How the training data was parsed.
+  std::map<std::string, Unit> units{};  ///< The units of numeric columns, by column name.
+  /// Whether cells are read as up to version 0.2: 12% is 12, and the category 007 is 7.
+  bool has_legacy_cells = false;
 
   /// Returns the options for reading a model's input. `given` overrides the stored format.
   [[nodiscard]] ReadOptions read_options(ReadOptions given = {}) const;

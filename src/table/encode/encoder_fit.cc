@@ -286,6 +286,7 @@ Encoder Encoder::fitted(const Table& table,
   Header header;
   header.has_header = table.has_header;
   header.format = table.format;
+  header.format.date_format.clear();
   header.target_classes = schema.target_classes;
   for (const std::size_t target : schema.targets) {
     header.targets.push_back(table.columns[target].name);
@@ -304,6 +305,9 @@ Encoder Encoder::fitted(const Table& table,
   for (std::size_t n = 0; n < table.columns.size(); ++n) {
     const Column& whole = table.columns[n];
     header.names.push_back(whole.name);
+    if (schema.columns[n].is_used && !schema.columns[n].unit.symbol.empty()) {
+      header.units[whole.name] = schema.columns[n].unit;
+    }
     if (table.has_header && schema.columns[n].type == ColumnType::kIdentifier &&
         !schema.columns[n].is_used) {
       header.identifiers.push_back(whole.name);

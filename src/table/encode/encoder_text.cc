@@ -173,6 +173,12 @@ std::string Encoder::text() const {
   if (header_.format != TextFormat()) {
     all["text_format"] = in_json(header_.format);
   }
+  if (!header_.has_legacy_cells) {
+    all["typed_cells"] = true;
+  }
+  for (const auto& [name, unit] : header_.units) {
+    all["units"][name] = {{"symbol", unit.symbol}, {"decimal_comma", unit.decimal == ','}};
+  }
   return all.dump(-1, ' ', false, ordered_json::error_handler_t::replace);
 }
 
@@ -188,6 +194,11 @@ Encoder Encoder::from_text(std::string_view text) {
     all.at("named").get_to(header.has_header);
     header.format = text_format_from(all.value("text_format", nlohmann::json::object()));
     is_compact = all.value("compact", false);
+    header.has_legacy_cells = !all.value("typed_cells", false);
+    for (const auto& [name, unit] : all.value("units", nlohmann::json::object_t())) {
+      header.units[name] = {unit.at("symbol").get<std::string>(),
+                            unit.at("decimal_comma").get<bool>() ? ',' : '.'};
+    }
     header.identifiers = all.value("identifiers", header.identifiers);
     header.target_classes = all.value("target_classes", header.target_classes);
     for (const nlohmann::json& json : all.at("inputs")) {

@@ -30,15 +30,6 @@ bool identifies_rows(const Column& column, const ValueCounts& counts) {
           last - first == static_cast<double>(rows - 1));
 }
 
-/// Returns whether `text` is an informal missing-value marker. This applies only to numeric
-/// columns, because "unknown" can be a real category.
-bool is_placeholder(std::string_view text) {
-  const std::string word = to_lower_ascii(std::string(text));
-  return word.find_first_not_of("-.*?:_") == std::string::npos || text == "None" || word == "na" ||
-         word == "n.a." || word == "n.d." || word == "missing" || word == "unknown" ||
-         word == "\u2013" || word == "\u2014";
-}
-
 /// Returns whether the number of distinct values exceeds half the non-missing rows.
 bool is_mostly_unique(const ValueCounts& counts, std::uint64_t rows) {
   return counts.values.size() > kFewRows && 2 * counts.values.size() > rows - counts.missing;
@@ -75,7 +66,7 @@ std::vector<ValueFrequency> most_frequent_values(const Column& column, const Val
 /// Several frequent non-dates, such as "open" and "cancelled", make it categorical instead, because
 /// treating them all as missing would lose information.
 bool has_dates(const Column& column, const ValueCounts& counts) {
-  const std::optional<std::string_view> format =
+  const std::optional<std::string> format =
       detect_date_format(distinct_text_prefixes(column, counts));
   if (!format || 20 * counts.numbers > counts.values.size()) {
     return false;
@@ -100,10 +91,12 @@ bool has_basic_dates(const ValueCounts& counts) {
 
 /// Sets the date format and range in `summary`, counting unparsable values as missing.
 void add_dates(const Column& column, const ValueCounts& counts, ColumnSummary& summary) {
-  summary.date_format =
-      has_basic_dates(counts)
-          ? kBasicDateFormat
-          : detect_date_format(distinct_text_prefixes(column, counts)).value_or("");
+  if (summary.date_format.empty()) {
+    summary.date_format =
+        has_basic_dates(counts)
+            ? std::string(kBasicDateFormat)
+            : detect_date_format(distinct_text_prefixes(column, counts)).value_or("");
+  }
   std::optional<std::pair<double, double>> range;
   for (const ValueCount& entry : counts.values) {
     const std::string text = column.format_cell(entry.value);
@@ -172,6 +165,13 @@ ValueStats compute_value_stats(const ValueCounts& counts) {
           .outlier = find_outlier(counts, kOutlierRanges)};
 }
 
+bool is_placeholder(std::string_view text) {
+  const std::string word = to_lower_ascii(std::string(text));
+  return word.find_first_not_of("-.*?:_") == std::string::npos || text == "None" || word == "na" ||
+         word == "n.a." || word == "n.d." || word == "missing" || word == "unknown" ||
+         word == "\u2013" || word == "\u2014";
+}
+
 bool is_identifier_name(const std::string& name) {
   const std::string word = to_lower_ascii(name);
   const bool is_camel_case = name.size() > 2 && name[name.size() - 3] >= 'a' &&
@@ -211,18 +211,8 @@ bool has_sentences(const Column& column, const ValueCounts& counts) {
          std::ssize(counts.values);
 }
 
-/// Returns whether a column has IDs that a double cannot tell apart, so that they seem to repeat.
-bool has_long_identifiers(const Column& column, const ValueCounts& counts) {
-  constexpr double kExactIntegerMax = 0x1p53;
-  return counts.numbers > 0 && is_identifier_name(column.name) &&
-         counts.values.front().value.number() > kExactIntegerMax;
-}
-
 ColumnType infer_column_type(const Column& column, const ValueCounts& counts) {
   const std::uint64_t rows = column.cells.size();
-  if (has_long_identifiers(column, counts)) {
-    return ColumnType::kIdentifier;
-  }
   if (counts.values.empty() || (counts.values.size() == 1 && counts.missing == 0)) {
     return ColumnType::kConstant;
   }
@@ -247,14 +237,18 @@ ColumnType infer_column_type(const Column& column, const ValueCounts& counts) {
   return ColumnType::kCategory;
 }
 
-ColumnSummary summarize_column(const Column& column, const ValueCounts& counts, ColumnType type) {
+ColumnSummary summarize_column(const Column& column,
+                               const ValueCounts& counts,
+                               ColumnType type,
+                               const std::string& date_format) {
   ColumnSummary summary = {.name = column.name,
                            .type = type,
                            .missing = counts.missing,
                            .values = counts.values.size(),
                            .minimum = {},
                            .maximum = {},
-                           .most_frequent = {}};
+                           .most_frequent = {},
+                           .date_format = date_format};
   if (counts.numbers > 0 && type != ColumnType::kDate &&
       (counts.numbers == counts.values.size() || type == ColumnType::kNumber)) {
     summary.minimum = column.format_cell(counts.values.front().value);

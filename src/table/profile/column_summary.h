@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "table/profile/value_counts.h"
+#include "table/quantity.h"
 #include "table/table.h"
 
 namespace gradmill::table {
@@ -52,8 +53,9 @@ struct ColumnSummary {
   std::vector<ValueFrequency> most_frequent;
   /// An example of an unparsable value in a numeric or date column; empty if all values parse.
   std::string invalid_example{};
-  /// The strptime(3) format of a date column. Points to static storage.
-  std::string_view date_format{};
+  /// The strptime(3) format of a date column.
+  std::string date_format{};
+  Unit unit{};           ///< Of a numeric column. Its symbol is empty if it has none.
   bool is_used = false;  ///< Whether training uses the column as a feature or a label.
 };
 
@@ -82,6 +84,10 @@ struct ValueStats {
 /// Reduces a column's value counts to fixed-size statistics.
 [[nodiscard]] ValueStats compute_value_stats(const ValueCounts& counts);
 
+/// Returns whether `text` is an informal missing-value marker. This applies only to numeric
+/// columns, because "unknown" can be a real category.
+[[nodiscard]] bool is_placeholder(std::string_view text);
+
 /// Returns whether `name` is typical of an ID column, such as id, user_id, PassengerId or index.
 [[nodiscard]] bool is_identifier_name(const std::string& name);
 
@@ -99,8 +105,10 @@ struct ValueStats {
 [[nodiscard]] ColumnType infer_column_type(const Column& column, const ValueCounts& counts);
 
 /// Computes the summary statistics of `column`, interpreted as having the given type.
+/// The format of dates is detected if `date_format` is empty.
 [[nodiscard]] ColumnSummary summarize_column(const Column& column,
                                              const ValueCounts& counts,
-                                             ColumnType type);
+                                             ColumnType type,
+                                             const std::string& date_format = {});
 
 }  // namespace gradmill::table

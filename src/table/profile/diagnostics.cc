@@ -340,8 +340,9 @@ void add_data_warnings(const Table& table,
 void warn_about_label_spellings(Schema& schema) {
   std::map<std::string, std::string_view> spellings;
   for (const ValueFrequency& frequency : schema.classes) {
-    const auto [other, is_new] =
-        spellings.emplace(folded_spelling(frequency.value), frequency.value);
+    std::string_view label = frequency.value;
+    label.remove_suffix(label.ends_with(".0") ? 2 : 0);
+    const auto [other, is_new] = spellings.emplace(folded_spelling(label), frequency.value);
     if (!is_new) {
       schema.warnings.push_back(
           {.code = "label_spellings",
@@ -352,30 +353,6 @@ void warn_about_label_spellings(Schema& schema) {
                formats::in_quotes(frequency.value))});
       return;
     }
-  }
-}
-
-void warn_about_units(const Column& column, const ValueCounts& counts, Schema& schema) {
-  constexpr std::size_t kValuesMin = 10;  // A few sizes, such as "16 GB", work well as categories.
-  const auto unit_of = [](std::string_view text) {
-    const std::size_t end = std::min(text.find_first_not_of("+-.,0123456789 "), text.size());
-    return is_numeric_field(text.substr(0, end)) ? text.substr(end) : std::string_view();
-  };
-  const std::vector<std::string_view> texts = distinct_text_prefixes(column, counts);
-  if (texts.size() < kValuesMin) {
-    return;
-  }
-  const std::string_view example = texts[texts.size() / 2];
-  const std::string_view unit = unit_of(example);
-  if (!unit.empty() && 2 * std::ranges::count(texts, unit, unit_of) > std::ssize(counts.values)) {
-    schema.warnings.push_back(
-        {.code = "numbers_with_unit",
-         .column = column.name,
-         .message = fmt::format(
-             "column {} has values such as {}, which are not read as numbers; remove the unit {}",
-             formats::in_quotes(column.name),
-             formats::in_quotes(example),
-             formats::in_quotes(unit))});
   }
 }
 

@@ -30,10 +30,7 @@ void warn_about_feature_outliers(const Table& table,
                                  std::span<const ValueStats> column_stats,
                                  Schema& schema);
 
-/// Warns if two classes are spellings of one value, such as yes and Yes.
+/// Warns if two classes are spellings of one value, such as yes and Yes, or 1 and 1.0.
 void warn_about_label_spellings(Schema& schema);
-
-/// Warns if a non-numeric column holds many numbers with a unit, such as "20.5 kg".
-void warn_about_units(const Column& column, const ValueCounts& counts, Schema& schema);
 
 }  // namespace gradmill::table

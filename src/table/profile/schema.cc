@@ -1,6 +1,7 @@
 #include "table/profile/schema.h"
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
 #include <set>
 #include <string>
@@ -13,6 +14,8 @@
 #include "base/number.h"
 #include "gradmill/options.h"
 #include "table/date_text.h"
+#include "table/profile/column_profile.h"
+#include "table/profile/column_typing.h"
 #include "table/profile/diagnostics.h"
 #include "table/profile/label_order.h"
 #include "table/read/csv/text_input.h"
@@ -54,21 +57,23 @@ std::size_t find_column(const Table& table, const std::string& name, const char*
 /// Holds the state shared by the steps of schema inference.
 class SchemaInference {
  public:
-  SchemaInference(const Table& table, const SchemaOptions& options)
-      : table_(table), options_(options) {}
+  SchemaInference(Table& table, const SchemaOptions& options) : table_(table), options_(options) {}
 
   Schema find() {
     schema_.rows = table_.rows();
     schema_.notes = table_.notes;
     schema_.encodes_text = options_.uses_text && !options_.has_backbone;
-    summarize();
     find_targets();
+    summarize();
     label_counts_ = count_values(table_.columns[schema_.targets.front()]);
     find_task();
     find_weight();
     find_split();
     choose_features();
     decide_integer_label();
+    if (schema_.task == Task::kClassification) {
+      schema_.classes = classes_of_column(schema_.targets.front());
+    }
     check_class_count(schema_);
     add_data_warnings(table_, column_stats_, label_counts_, schema_);
     warn_about_label_spellings(schema_);
@@ -86,43 +91,77 @@ class SchemaInference {
   [[nodiscard]] std::vector<std::optional<ColumnType>> type_overrides() const {
     std::vector<std::optional<ColumnType>> types(table_.columns.size());
     for (const auto& [name, type] : options_.types) {
-      const std::size_t n = find_column(table_, name, "as");
-      const ValueCounts counts = count_values(table_.columns[n]);
-      if (type == ColumnType::kNumber && 2 * counts.numbers < counts.values.size()) {
-        const Cell text = counts.values.back().value;
-        throw invalid_input(
-            Diagnostic{.code = "invalid_option",
-                       .option = "as",
-                       .column = name,
-                       .message = "column " + formats::in_quotes(name) + " has " +
-                                  formats::in_quotes(table_.columns[n].format_cell(text)) +
-                                  ", which is not a number"});
-      }
-      types[n] = type;
+      types[find_column(table_, name, "as")] = type;
     }
     return types;
   }
 
-  [[nodiscard]] ColumnType inferred_type(const Column& column, const ValueCounts& counts) const {
-    const ColumnType type = infer_column_type(column, counts);
-    return options_.has_backbone && type == ColumnType::kCategory && has_sentences(column, counts)
-               ? ColumnType::kText
-               : type;
-  }
-
   void summarize() {
     const std::vector<std::optional<ColumnType>> types = type_overrides();
+    const std::size_t group =
+        options_.group.empty() ? SIZE_MAX : find_column(table_, options_.group, "group");
+    const std::size_t time =
+        options_.time.empty() ? SIZE_MAX : find_column(table_, options_.time, "time");
+    const std::size_t weight =
+        options_.weight.empty() ? SIZE_MAX : find_column(table_, options_.weight, "sample_weight");
+    std::set<std::size_t> ignored;
+    for (const std::string& name : options_.ignored) {
+      ignored.insert(find_column(table_, name, "ignore"));
+    }
+    bool uses_date_format = options_.date_format.empty();
     for (std::size_t n = 0; n < table_.columns.size(); ++n) {
-      const Column& column = table_.columns[n];
-      const ValueCounts counts = count_values(column);
-      schema_.columns.push_back(
-          summarize_column(column, counts, types[n].value_or(inferred_type(column, counts))));
-      column_stats_.push_back(compute_value_stats(counts));
-      if (!types[n] && schema_.columns.back().minimum.empty() &&
-          std::ranges::count(options_.ignored, column.name) == 0) {
-        warn_about_units(column, counts, schema_);
+      const bool is_target = std::ranges::count(schema_.targets, n) > 0;
+      const ColumnRole role =
+          n == time || n == weight || (is_target && options_.task == Task::kRegression)
+              ? ColumnRole::kMeasurement
+          : is_target  ? ColumnRole::kLabel
+          : n == group ? ColumnRole::kGroup
+                       : ColumnRole::kFeature;
+      ColumnProfile profile = profile_column(table_.columns[n],
+                                             role,
+                                             types[n],
+                                             options_,
+                                             table_.format.prefers_decimal_comma ? ',' : '.');
+      uses_date_format =
+          uses_date_format || profile.summary.date_format.starts_with(options_.date_format);
+      schema_.columns.push_back(std::move(profile.summary));
+      column_stats_.push_back(profile.stats);
+      if (n == schema_.targets.front()) {
+        label_has_codes_ = profile.has_codes;
+      }
+      if (role != ColumnRole::kFeature || !ignored.contains(n)) {
+        std::ranges::move(profile.notes, std::back_inserter(schema_.notes));
+        std::ranges::move(profile.warnings, std::back_inserter(schema_.warnings));
       }
     }
+    if (!uses_date_format) {
+      throw unused_date_format(options_.date_format);
+    }
+  }
+
+  /// Returns the classes of label column `n`, as written. The column stays numeric unless that
+  /// would merge classes, so that a table gives the same weights in text and binary formats.
+  std::vector<ValueFrequency> classes_of_column(std::size_t n) {
+    Column& column = table_.columns[n];
+    const auto spellings = number_spellings(column);
+    const bool merges =
+        std::ranges::any_of(spellings, [](const auto& entry) { return entry.second.size() > 1; });
+    if (merges) {
+      column.restore_text();
+    }
+    const ValueCounts counts = count_values(column);
+    column_stats_[n] = compute_value_stats(counts);
+    if (n == schema_.targets.front()) {
+      label_counts_ = counts;
+    }
+    std::vector<ValueFrequency> classes;
+    classes.reserve(counts.values.size());
+    for (const auto& [cell, rows] : counts.values) {
+      classes.push_back({cell.is_number() && !merges ? *spellings.at(cell.number()).begin()
+                                                     : column.format_cell(cell),
+                         rows});
+    }
+    return classes;
   }
 
   void find_targets() {
@@ -196,7 +235,11 @@ class SchemaInference {
         return {};
       }
       const Column& column = table_.columns[n];
-      classes.push_back({column.format_cell(stats.first), column.format_cell(stats.last)});
+      const auto spellings = number_spellings(column);
+      const auto name = [&](Cell cell) {
+        return cell.is_number() ? *spellings.at(cell.number()).begin() : column.format_cell(cell);
+      };
+      classes.push_back({name(stats.first), name(stats.last)});
     }
     return classes;
   }
@@ -209,7 +252,8 @@ class SchemaInference {
       schema_.task = Task::kRegression;
       return;
     }
-    const bool is_regression = schema_.targets.size() > 1 || is_regression_target(label_counts_);
+    const bool is_regression =
+        schema_.targets.size() > 1 || (!label_has_codes_ && is_regression_target(label_counts_));
     schema_.task =
         options_.task.value_or(is_regression ? Task::kRegression : Task::kClassification);
     if (schema_.task == Task::kRegression) {
@@ -223,32 +267,21 @@ class SchemaInference {
                            "multi-label classification requires exactly two values in each label "
                            "column; train a model per column instead");
     }
-    list_classes();
-  }
-
-  void list_classes() {
-    const Column& label = table_.columns[schema_.targets.front()];
-    for (const ValueCount& entry : label_counts_.values) {
-      schema_.classes.push_back({label.format_cell(entry.value), entry.rows});
-    }
   }
 
   /// Revises the task by the features if the label's values could be classes or a quantity.
   void decide_integer_label() {
-    if (options_.task || !options_.tests_label_order || schema_.targets.size() > 1 ||
-        !is_ambiguous_label(label_counts_)) {
+    if (options_.task || label_has_codes_ || !options_.tests_label_order ||
+        schema_.targets.size() > 1 || !is_ambiguous_label(label_counts_)) {
       return;
     }
     const LabelOrder order = test_label_order(table_, schema_);
     const char* reason = "";
     if (order == LabelOrder::kMeaningful) {
       schema_.task = Task::kRegression;
-      schema_.classes.clear();
       reason = ", because rows with adjacent values have similar features";
     } else if (order == LabelOrder::kArbitrary) {
-      if (std::exchange(schema_.task, Task::kClassification) == Task::kRegression) {
-        list_classes();
-      }
+      schema_.task = Task::kClassification;
       reason = ", because the features do not follow the order of its values";
     }
     const bool is_quantity = schema_.task == Task::kRegression;
@@ -426,10 +459,11 @@ class SchemaInference {
     }
   }
 
-  const Table& table_;
+  Table& table_;
   const SchemaOptions& options_;
   std::vector<ValueStats> column_stats_;
   ValueCounts label_counts_;  // Counts of the first label column.
+  bool label_has_codes_ = false;
   Schema schema_;
   Diagnostic last_ignored_note_;  // The note about the most recently ignored column.
   std::size_t constants_ = 0;     // Number of constant columns ignored so far.
@@ -437,16 +471,16 @@ class SchemaInference {
 
 }  // namespace
 
-Schema infer_schema(const Table& table, const SchemaOptions& options) {
+Schema infer_schema(Table& table, const SchemaOptions& options) {
   return SchemaInference(table, options).find();
 }
 
 void normalize_dates(Table& table, const Schema& schema) {
   for (std::size_t n = 0; n < table.columns.size(); ++n) {
     const ColumnSummary& summary = schema.columns[n];
-    if (summary.type != ColumnType::kDate ||
-        (summary.invalid_example.empty() && summary.date_format != kBasicDateFormat) ||
-        !schema.is_feature(n)) {
+    if (summary.type != ColumnType::kDate || !schema.is_feature(n) ||
+        (summary.invalid_example.empty() &&
+         table.columns[n].cells.without_numbers().size() == table.rows())) {
       continue;
     }
     Column& column = table.columns[n];

@@ -24,10 +24,11 @@ inline constexpr std::array<std::string_view, 2> kTaskNames = {"classification",
 struct SchemaOptions {
   /// Comma-separated label columns, each a name, a 1-based position, `first` or `last`. The default
   /// is a column named label, class, target or y, or otherwise the last column.
-  std::string label;
-  std::vector<std::string> ignored;         ///< Columns to exclude, by name or 1-based position.
-  std::map<std::string, ColumnType> types;  ///< Column type overrides, by name or 1-based position.
-  std::optional<Task> task;
+  std::string label{};
+  std::vector<std::string> ignored{};  ///< Columns to exclude, by name or 1-based position.
+  std::map<std::string, ColumnType>
+      types{};  ///< Column type overrides, by name or 1-based position.
+  std::optional<Task> task{};
   std::string weight{};  ///< The sample weight column; if empty, all rows have equal weight.
   /// Whether to keep constant and row-number columns of a headerless numeric table as features, so
   /// that an explicitly configured network has one input per column. Also enables a warning about
@@ -44,6 +45,7 @@ struct SchemaOptions {
   bool uses_text = false;
   /// Whether the features may decide the task for an integer label; see test_label_order().
   bool tests_label_order = true;
+  std::string date_format{};  ///< The strptime(3) format of every column that matches it.
 };
 
 /// The inferred structure of a table, with the diagnostics to show to the user.
@@ -68,10 +70,13 @@ struct Schema {
   std::vector<std::array<std::string, 2>> target_classes{};
   bool encodes_text = false;  ///< Whether text inputs become n-grams instead of embeddings.
 
+  /// Returns whether the labels are classes, also of multi-label classification.
+  [[nodiscard]] bool has_classes() const {
+    return task == Task::kClassification || !target_classes.empty();
+  }
   /// Returns whether a cell of a label column is a usable label.
   [[nodiscard]] bool is_label(Cell cell) const {
-    return task == Task::kRegression && target_classes.empty() ? cell.is_number()
-                                                               : !cell.is_missing();
+    return has_classes() ? !cell.is_missing() : cell.is_number();
   }
 
   /// Returns whether the column with this index is a model input.
@@ -84,9 +89,12 @@ struct Schema {
   }
 };
 
-/// Infers the schema of `table`. Throws Error(kInvalidInput) if an option names an unknown column
-/// or contradicts the data, if the label has too many classes, or if no feature column remains.
-[[nodiscard]] Schema infer_schema(const Table& table, const SchemaOptions& options);
+/// Infers the schema of `table`, and converts its cells to their column's type: classes,
+/// categories, groups and texts as written, and quantities as numbers.
+///
+/// Throws Error(kInvalidInput) if an option names an unknown column or contradicts the data, if the
+/// label has too many classes, or if no feature column remains.
+[[nodiscard]] Schema infer_schema(Table& table, const SchemaOptions& options);
 
 /// Replaces unparsable values in the date feature columns of `table` with missing values, and
 /// converts dates that were read as numbers to text, which the encoder expects.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 #include <cmath>
+#include <concepts>
 #include <cstdint>
 #include <span>
 #include <utility>
@@ -10,7 +11,6 @@
 #include "base/error.h"
 #include "base/formats/text.h"
 #include "base/number.h"
-#include "table/cell_text.h"
 #include "table/read/csv/text_input.h"
 #include "table/read/names.h"
 
@@ -49,18 +49,25 @@ double from_half(std::uint64_t bits) {
   return bits >> 15U == 0 ? size : -size;
 }
 
-Cell number_at(const char* at, const ElementType& type) {
+/// Converts an integer, and keeps the digits that a double would lose.
+Cell integer_cell(std::integral auto integer, Column& column, std::size_t row) {
+  const auto number = static_cast<double>(integer);
+  return std::abs(number) < kExactIntegerLimit && column.spellings.literals().size() == 0
+             ? Cell::of_number(number)
+             : column.parse(row, std::to_string(integer));
+}
+
+Cell number_at(const char* at, const ElementType& type, Column& column, std::size_t row) {
   std::uint64_t bits = 0;
   for (std::size_t n = 0; n < type.bytes; ++n) {
     bits = bits << 8U | static_cast<unsigned char>(at[type.is_big_endian ? n : type.bytes - 1 - n]);
   }
   if (type.kind == 'i') {
     const std::size_t unused = 64 - 8 * type.bytes;
-    return Cell::of_number(
-        static_cast<double>(static_cast<std::int64_t>(bits << unused) >> unused));
+    return integer_cell(static_cast<std::int64_t>(bits << unused) >> unused, column, row);
   }
   if (type.kind != 'f') {
-    return Cell::of_number(static_cast<double>(bits));
+    return integer_cell(bits, column, row);
   }
   const double value = type.bytes == sizeof(double) ? std::bit_cast<double>(bits)
                        : type.bytes == sizeof(float)
@@ -69,13 +76,13 @@ Cell number_at(const char* at, const ElementType& type) {
   return std::isfinite(value) ? Cell::of_number(value + 0.0) : Cell();
 }
 
-Cell string_at(const char* at, const ElementType& type, TextPool& texts) {
+Cell string_at(const char* at, const ElementType& type, Column& column, std::size_t row) {
   std::string text(at, type.bytes);
   if (type.kind == 'U') {
     text = utf32_to_utf8(std::move(text), type.is_big_endian);
   }
   text.resize(std::min(text.find('\0'), text.size()));
-  return parse_cell(text, '.', texts);
+  return column.parse(row, text);
 }
 
 /// Maps a column's position in a Fortran-order file to its index in C order.
@@ -128,11 +135,13 @@ class ArrayReader {
     std::vector<Cell> run;
     for (std::size_t left = array_.shape.front(); left > 0; left -= run.size()) {
       run.resize(std::min(left, kRowsAtOnce));
+      const std::size_t first = array_.shape.front() - left;
       const char* const block = take(run.size() * row_bytes);
       for (std::size_t n = 0; n < columns.size(); ++n) {
         for (std::size_t row = 0; row < run.size(); ++row) {
           const char* const at = block + row * row_bytes + n * type_.bytes;
-          run[row] = has_strings ? string_at(at, type_, columns[n].texts) : number_at(at, type_);
+          run[row] = has_strings ? string_at(at, type_, columns[n], first + row)
+                                 : number_at(at, type_, columns[n], first + row);
         }
         columns[n].cells.append(run);
       }

@@ -83,7 +83,7 @@ void append_labels(Table& table, std::vector<Column> labels, const std::string& 
     throw invalid_input(fmt::format("{} has {} labels for {} rows", what, rows, table.rows()));
   }
   if (auto classes = labels.size() > 1 ? one_hot_classes(labels) : std::nullopt) {
-    labels.resize(1);
+    labels = {Column()};
     labels.front().cells = std::move(*classes);
   }
   std::string names;

@@ -111,19 +111,6 @@ void align_columns(FileTable& file, const FileTable& first) {
   }
 }
 
-/// Appends the original text of `part` to that of `column`, if either has any.
-void append_original_text(Column& column, const Column& part) {
-  if (column.original_cells.size() + part.original_cells.size() == 0) {
-    return;
-  }
-  for (std::size_t row = column.original_cells.size(); row < column.cells.size(); ++row) {
-    column.add_original_text(column.format_cell(column.cells[row]));
-  }
-  for (std::size_t row = 0; row < part.cells.size(); ++row) {
-    column.add_original_text(part.original_text(row));
-  }
-}
-
 /// Appends the rows of `files` column by column, so at most one column is duplicated in memory.
 void append_rows(Table& table, std::span<FileTable> files) {
   std::size_t rows = table.rows();
@@ -141,7 +128,8 @@ void append_rows(Table& table, std::span<FileTable> files) {
     Column& column = table.columns[n];
     for (FileTable& file : files) {
       const Column part = std::move(file.table.columns[n]);
-      append_original_text(column, part);
+      column.spellings.append(part.spellings,
+                              [&](std::size_t row) { return column.cells.size() + row; });
       std::vector<Cell> texts;
       for (std::uint32_t text = 0; text < part.texts.size(); ++text) {
         texts.push_back(Cell::of_text(column.texts.intern(part.texts[text])));
@@ -166,17 +154,19 @@ void restore_empty_rows(Table& table, std::span<const FileTable> files) {
     }
     return Cells(cells);
   };
+  const auto new_row = [&](const std::size_t row) {
+    std::size_t added = files.front().empty_rows;
+    for (std::size_t n = 1; n < files.size() && table.file_ends[n - 1] <= row; ++n) {
+      added += files[n].empty_rows;
+    }
+    return row + added;
+  };
   for (Column& column : table.columns) {
     column.cells = restored(column.cells);
-    if (column.original_cells.size() > 0) {
-      column.original_cells = restored(column.original_cells);
-    }
+    column.spellings.renumber(new_row);
   }
   for (BadRow& bad : table.bad_rows) {
-    const auto last = std::ranges::upper_bound(table.file_ends, bad.row) - table.file_ends.begin();
-    for (const FileTable& file : files.first(static_cast<std::size_t>(last) + 1)) {
-      bad.row += static_cast<std::uint32_t>(file.empty_rows);
-    }
+    bad.row = static_cast<std::uint32_t>(new_row(bad.row));
   }
   for (std::size_t n = 0, added = 0; n < files.size(); ++n) {
     table.file_ends[n] += added += files[n].empty_rows;
@@ -208,7 +198,9 @@ Table join_files(std::vector<FileTable> files, const ReadOptions& options) {
     return {};
   }
   for (FileTable& file : files) {
-    apply_na_values(file.table, options.format);
+    for (Column& column : file.table.columns) {
+      apply_na_values(column, options.format);
+    }
     if (!file.comment_names.empty() && !file.table.has_header &&
         !first_row_is_header(file.table, file.first_row, expected)) {
       set_names(file.table, file.comment_names, file.name);

@@ -235,32 +235,6 @@ void set_names(Table& table, const Fields& names, const std::string& file) {
   table.has_header = true;
 }
 
-std::vector<std::size_t> verbatim_positions(const ReadOptions& options,
-                                            const Fields& names,
-                                            std::size_t width) {
-  const Fields& expected = options.expected;
-  const std::size_t omitted = expected.size() - std::min(width, expected.size());
-  std::set<std::size_t> positions;
-  for (const std::string& name : options.verbatim) {
-    positions.insert(parse_integer<std::size_t>(name).value_or(width + 1) - 1);
-    for (std::size_t n = 0; n < names.size(); ++n) {
-      if (to_utf8(names[n]) == name || (n == 0 && names[n].empty())) {
-        positions.insert(n);
-      }
-    }
-    // Without a header, the column moves left by the number of omitted columns that precede it.
-    const auto known =
-        static_cast<std::size_t>(std::ranges::find(expected, name) - expected.begin());
-    if (known < expected.size() &&
-        (is_numeric_field(name) || std::ranges::count(names, name) == 0)) {
-      for (std::size_t n = known - std::min(known, omitted); n <= known; ++n) {
-        positions.insert(n);
-      }
-    }
-  }
-  return {positions.begin(), positions.lower_bound(width)};
-}
-
 HeaderEvidence header_evidence(const Table& table) {
   if (table.rows() == 0) {
     return HeaderEvidence::kNone;
@@ -338,17 +312,16 @@ void remove_header(Table& table) {
          .message = fmt::format(
              "skipped {} repeated header {}", rows.size() - 1, rows.size() == 2 ? "row" : "rows")});
   }
-  for (std::size_t& end : table.file_ends) {
-    end -= static_cast<std::size_t>(std::lower_bound(rows.begin(), rows.end(), end) - rows.begin());
-  }
+  const auto new_row = [&](std::size_t row) {
+    return row - static_cast<std::size_t>(std::ranges::lower_bound(rows, row) - rows.begin());
+  };
+  std::ranges::transform(table.file_ends, table.file_ends.begin(), new_row);
   for (Column& column : table.columns) {
     column.cells.erase(rows);
-    if (column.original_cells.size() > 0) {
-      column.original_cells.erase(rows);
-    }
+    column.spellings.renumber(new_row);
   }
   for (BadRow& bad : table.bad_rows) {
-    bad.row -= static_cast<std::uint32_t>(std::ranges::lower_bound(rows, bad.row) - rows.begin());
+    bad.row = static_cast<std::uint32_t>(new_row(bad.row));
   }
   std::erase_if(table.origins, [&](std::uint32_t row) {
     return std::binary_search(rows.begin(), rows.end(), row);

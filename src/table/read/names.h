@@ -23,12 +23,6 @@ namespace gradmill::table {
 /// Error(kInvalidInput), naming `file`, on duplicate names.
 void set_names(Table& table, const Fields& names, const std::string& file);
 
-/// Returns the ascending positions that the columns ReadOptions::verbatim may have in a file of
-/// `width` columns, whose possible header is `names`.
-[[nodiscard]] std::vector<std::size_t> verbatim_positions(const ReadOptions& options,
-                                                          const Fields& names,
-                                                          std::size_t width);
-
 /// The strength of the evidence that a table's first row is a header.
 enum class HeaderEvidence {
   kNone,

@@ -66,16 +66,12 @@ Column partition_column(const PartitionKey& key,
                         const ReadOptions& options) {
   Column column;
   column.name = key.name;
-  const bool keeps_text = std::ranges::count(options.verbatim, key.name) > 0;
   for (std::size_t n = 0; n < file_ends.size(); ++n) {
-    const std::vector<Cell> cells(
-        file_ends[n] - column.cells.size(),
-        parse_cell(key.values[n], '.', column.texts, !options.format.na_values));
-    for (std::size_t row = 0; keeps_text && row < cells.size(); ++row) {
-      column.add_original_text(key.values[n]);
-    }
+    const std::vector<Cell> cells(file_ends[n] - column.cells.size(),
+                                  column.parse(column.cells.size(), key.values[n]));
     column.cells.append(cells);
   }
+  apply_na_values(column, options.format);
   return column;
 }
 
@@ -112,7 +108,6 @@ void add_partition_columns(Table& table,
                                         " is ignored; to use it, write the files with a header"});
     }
   }
-  apply_na_values(added, options.format);
   table.columns.insert(table.columns.begin(),
                        std::make_move_iterator(added.columns.begin()),
                        std::make_move_iterator(added.columns.end()));

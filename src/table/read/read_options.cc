@@ -14,7 +14,8 @@ TextFormat TextFormat::with_defaults(const TextFormat& defaults) const {
           .has_header = has_header.has_value() ? has_header : defaults.has_header,
           .encoding = encoding.empty() ? defaults.encoding : encoding,
           .na_values = na_values ? na_values : defaults.na_values,
-          .prefers_decimal_comma = prefers_decimal_comma || defaults.prefers_decimal_comma};
+          .prefers_decimal_comma = prefers_decimal_comma || defaults.prefers_decimal_comma,
+          .date_format = date_format};
 }
 
 void TextFormat::check() const {

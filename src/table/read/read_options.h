@@ -22,6 +22,8 @@ struct TextFormat {
   std::optional<std::vector<std::string>> na_values{};
   /// Whether related data had decimal commas. Decides only if all numbers are like 1,234.
   bool prefers_decimal_comma = false;
+  /// The strptime(3) format of a model's input dates, if it differs from training. Not stored.
+  std::string date_format{};
 
   /// Returns this format with its unset properties taken from `defaults`.
   [[nodiscard]] TextFormat with_defaults(const TextFormat& defaults) const;
@@ -44,9 +46,6 @@ struct ReadOptions {
   /// The known column names, such as those of a model ("1", "2", ... for a headerless table).
   /// Without them, header detection is unreliable on very few rows.
   std::vector<std::string> expected{};
-  /// The columns whose exact text is kept for Column::original_text(). Each is a name in the file,
-  /// a name in `expected` or a 1-based position. Unknown names are ignored.
-  std::vector<std::string> verbatim{};
   std::string sheet{};  ///< The worksheet to read from a workbook.
   /// The names of the options that the user set for these files, rather than a model or a default.
   std::vector<std::string> explicit_options{};

@@ -119,7 +119,7 @@ json native_predictions(const formats::ModelFile& model,
 
 /// Checks that the exported graph is small and that ONNX Runtime reproduces gradmill's predictions.
 /// Returns "name:type " for each graph input.
-std::string compare(const table::Table& data, const Trial& trial) {
+std::string compare(table::Table data, const Trial& trial) {
   std::vector<std::uint32_t> rows(data.rows());
   std::iota(rows.begin(), rows.end(), 0U);
   const table::Schema schema = table::infer_schema(data, trial.schema_options);

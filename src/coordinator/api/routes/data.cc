@@ -63,7 +63,7 @@ wire::DataPage list_data(Call& call, const wire::PageRequest& request) {
 }
 
 /// Infers the schema as the default recipe does.
-table::Schema trainable_schema(const table::Table& table, table::SchemaOptions options) {
+table::Schema trainable_schema(table::Table& table, table::SchemaOptions options) {
   options.uses_text = true;
   table::Schema schema = table::infer_schema(table, options);
   for (Diagnostic& suggestion : engine::split_suggestions(table, schema)) {
@@ -78,7 +78,8 @@ std::vector<std::vector<std::string>> preview_of(const table::Table& table) {
   std::vector<std::vector<std::string>> rows(std::min(kPreviewRows, table.rows()));
   for (std::size_t row = 0; row < rows.size(); ++row) {
     for (const table::Column& column : table.columns) {
-      const std::string text = plain_line(column.format_cell(column.cells[row]));
+      const std::string text =
+          plain_line(column.cells[row].is_missing() ? "" : column.original_text(row));
       rows[row].emplace_back(cut_to_columns(text, kPreviewWidth));
     }
   }
@@ -92,7 +93,7 @@ wire::DataDescription describe_data(Call& call, const wire::DescribeDataRequest&
       call.backend.uploads, call.caller(), call.backend.uploads.bytes_to_reserve(file));
   wire::DataDescription description;
   description.file = report_table(report_file(file.info));
-  const table::Table table = call.backend.uploads.read(file, options.reading);
+  table::Table table = call.backend.uploads.read(file, options.reading);
   description.names = names_in(table);
   description.preview = preview_of(table);
   try {

@@ -2,14 +2,19 @@
 
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <cstddef>
 
 #include <fmt/core.h>
 
+#include "base/formats/text.h"
 #include "table/cell_text.h"
 
 namespace gradmill::table {
 namespace {
+
+// In data rounded to three places, about one number in ten has fewer and is unambiguous.
+constexpr std::size_t kAmbiguousPerTypo = 30;
 
 /// The number of fields of each kind.
 class Votes {
@@ -22,8 +27,6 @@ class Votes {
 
 /// Sums the votes of the numeric columns, and records in `is_numeric` which columns those are.
 Votes count_votes(std::span<const Fields> rows, std::vector<bool>& is_numeric) {
-  // In data rounded to three places, about one number in ten has fewer and is unambiguous.
-  constexpr std::size_t kAmbiguousPerTypo = 30;
   std::vector<Votes> columns;
   for (const Fields& row : rows) {
     columns.resize(std::max(columns.size(), row.size()));
@@ -51,6 +54,41 @@ std::string ambiguity_warning(char in_number, char decimal) {
   return fmt::format("the decimal separator is ambiguous; a number such as 1{}234 is read as {}",
                      in_number,
                      in_number == decimal ? "1.234" : "1234");
+}
+
+/// Counts the distinct numbers with a point in a column that was parsed with decimal commas.
+Votes count_point_votes(const Column& column) {
+  Votes votes;
+  const TextPool& literals = column.spellings.literals();
+  for (std::uint32_t n = 0; n < literals.size(); ++n) {
+    if (const std::string_view text = literals.prefix(n); text.find('.') != text.npos) {
+      ++votes[vote_of(text)];
+    }
+  }
+  return votes;
+}
+
+bool has_comma_in_number(const Column& column) {
+  for (std::size_t row = 0; row < std::min(column.cells.size(), Cells::kChunkCells); ++row) {
+    const Cell cell = column.cells[row];
+    if (cell.is_number() && column.original_text(row).find(',') != std::string::npos) {
+      return true;
+    }
+  }
+  return false;
+}
+
+void reparse_points(Column& column, char decimal) {
+  column.reinterpret([&](Cell cell, std::size_t row) {
+    const std::string text = cell.is_number() ? column.original_text(row) : "";
+    if (text.find('.') == std::string::npos) {
+      return cell;
+    }
+    const std::optional<double> number = parse_formatted_number(text, decimal);
+    return number && std::isfinite(*number)
+               ? Cell::of_number(*number)
+               : Cell::of_text(column.texts.intern(formats::trimmed(text)));
+  });
 }
 
 }  // namespace
@@ -105,6 +143,36 @@ DetectedDecimal detect_decimal_separator(std::span<const Fields> rows,
     detected.warning = ambiguity_warning(in_number, decimal);
   }
   return detected;
+}
+
+void settle_points(Table& table, const std::string& file, bool is_doubtful) {
+  bool has_fractions = false;
+  bool has_thousands = false;
+  bool has_changed = false;
+  for (Column& column : table.columns) {
+    Votes votes = count_point_votes(column);
+    const std::size_t points = votes[Vote::kPoint];
+    const std::size_t ambiguous = votes[Vote::kAmbiguousPoint];
+    const bool is_decimal = points > votes[Vote::kComma] && ambiguous <= kAmbiguousPerTypo * points;
+    if (points > 0 && ambiguous + votes[Vote::kComma] > 0) {
+      reparse_points(column, is_decimal ? '.' : ',');
+      has_changed = has_changed || is_decimal;
+    }
+    has_fractions = has_fractions || is_decimal;
+    has_thousands = has_thousands || (!is_decimal && ambiguous > 0);
+  }
+  if (has_changed) {
+    table.notes.push_back(
+        {.code = "ambiguous_decimal",
+         .message = file + ": decimal commas were expected, but a column has decimal points; in "
+                           "such a column, 1.234 is read as a fraction"});
+  }
+  if (has_thousands && (is_doubtful || has_fractions) &&
+      std::ranges::none_of(table.columns, has_comma_in_number)) {
+    table.notes.push_back({.code = "ambiguous_decimal",
+                           .message = file + ": " + ambiguity_warning('.', ','),
+                           .remedy = {"decimal", ".", "use {} if that is wrong"}});
+  }
 }
 
 }  // namespace gradmill::table

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "table/read/csv/dialect.h"
+#include "table/table.h"
 
 namespace gradmill::table {
 
@@ -40,5 +41,11 @@ struct DetectedDecimal {
 [[nodiscard]] DetectedDecimal detect_decimal_separator(std::span<const Fields> rows,
                                                        char delimiter,
                                                        bool prefers_comma);
+
+/// Gives the point one meaning in each column of a table that was parsed with decimal commas.
+/// Beside 2.12, 2.125 is a fraction too; beside 1.234,5, 2.12 is not a number. Adds a note about
+/// `file` if a value changes, or if `is_doubtful` and nothing confirms that points separate
+/// thousands.
+void settle_points(Table& table, const std::string& file, bool is_doubtful);
 
 }  // namespace gradmill::table

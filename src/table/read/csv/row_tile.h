@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <cstddef>
 #include <span>
+#include <tuple>
+#include <utility>
 #include <vector>
 
 #include "table/cell_text.h"
@@ -17,27 +19,44 @@ namespace gradmill::table {
 class RowTile {
  public:
   RowTile() = default;
-  /// Creates a tile for rows of `width` > 0 fields. An odd stride keeps the columns from mapping to
-  /// the same cache sets.
-  explicit RowTile(std::size_t width)
-      : width_(width), stride_(std::max(kCells / width, kRowsMin) | 1U), cells_(stride_ * width) {}
+  /// Creates a tile for at least one empty column. The columns must outlive it. An odd stride keeps
+  /// them from mapping to the same cache sets.
+  explicit RowTile(std::span<Column> columns)
+      : columns_(columns),
+        width_(columns.size()),
+        integer_width_(width_),
+        stride_(std::max(kCells / width_, kRowsMin) | 1U),
+        cells_(stride_ * width_),
+        notations_(width_, Notation().code()) {}
 
-  /// Returns the number of accepted rows that have not been flushed.
-  [[nodiscard]] std::size_t rows() const { return rows_; }
-  /// Sets a cell of the current row.
-  void set(std::size_t column, Cell cell) { cells_[column * stride_ + rows_] = cell; }
-  /// Accepts the current row, and flushes the tile if it is full.
-  void accept_row(std::span<Column> columns) {
-    if (++rows_ == stride_) {
-      flush(columns);
+  /// Returns the number of accepted rows.
+  [[nodiscard]] std::size_t rows() const { return flushed_ + rows_; }
+  /// Sets a cell of the current row, which was written as `field`.
+  [[gnu::noinline]] void set(std::size_t column, Cell cell, std::string_view field, char decimal) {
+    cells_[column * stride_ + rows_] = cell;
+    Spellings& spellings = columns_[column].spellings;
+    spellings.record(rows(), cell, field, decimal);
+    if (cell.is_number()) {
+      const Notation notation = spellings.current_notation().value_or(kNeverFits);
+      notations_[column] = notation.code();
+      if (notation.code() != Notation().code() &&
+          notation.code() != Notation{.symbols = Notation::kDecimalComma}.code()) {
+        integer_width_ = std::min(integer_width_, column);
+      }
     }
   }
-  /// Moves the accepted rows to `columns`.
-  void flush(std::span<Column> columns) {
-    for (std::size_t n = 0; n < width_; ++n) {
-      columns[n].cells.append({cells_.data() + n * stride_, rows_});
+  /// Accepts the current row, and flushes the tile if it is full.
+  void accept_row() {
+    if (++rows_ == stride_) {
+      flush();
     }
-    rows_ = 0;
+  }
+  /// Moves the accepted rows to the columns.
+  void flush() {
+    for (std::size_t n = 0; n < width_; ++n) {
+      columns_[n].cells.append({cells_.data() + n * stride_, rows_});
+    }
+    flushed_ += std::exchange(rows_, 0);
   }
 
   /// Parses a row's leading unsigned integer fields and returns their count. For short fields such
@@ -45,7 +64,7 @@ class RowTile {
   [[gnu::always_inline]] std::size_t read_integers(const char*& from,
                                                    const char* end,
                                                    char delimiter) {
-    const std::size_t width = width_;
+    const std::size_t width = integer_width_;
     const std::size_t stride = stride_;
     Cell* const row = cells_.data() + rows_;
     const char* at = from;
@@ -56,7 +75,7 @@ class RowTile {
         at += 2;
         continue;
       }
-      if (end - at < 8) {
+      if (end - at < 8 || *at == '0') {
         break;
       }
       const EightBytes bytes(at);
@@ -81,12 +100,15 @@ class RowTile {
     const std::size_t stride = stride_;
     Cell* const row = cells_.data() + rows_;
     const char* at = from;
+    const unsigned* const notations = notations_.data();
     std::size_t n = fields;
     bool ends_row = false;
     while (n < width && !ends_row) {
-      PlainNumber number = read_plain_number(at, end, decimal);
-      if (number.end == nullptr) {
-        number = read_padded_number(at, end, decimal);
+      bool fits = false;
+      PlainNumber number = read_plain_number(
+          at, end, decimal, [&](const NumberLayout& layout) { fits = layout.fits(notations[n]); });
+      if (number.end == nullptr) [[unlikely]] {
+        std::tie(number, fits) = read_padded_number(at, end, decimal, notations[n]);
       }
       const char* after = number.end;
       if (after == nullptr) {
@@ -100,7 +122,12 @@ class RowTile {
           break;
         }
       }
-      row[n++ * stride] = Cell::of_number(number.value);
+      if (fits) [[likely]] {
+        row[n * stride] = Cell::of_number(number.value);
+      } else {
+        set(n, Cell::of_number(number.value), unpadded({at, number.end}), decimal);
+      }
+      ++n;
       at = after + 1;
     }
     from = at;
@@ -111,6 +138,12 @@ class RowTile {
  private:
   static constexpr std::size_t kCells = 16'384;
   static constexpr std::size_t kRowsMin = 32;
+  static constexpr Notation kNeverFits = {.symbols = 1};
+
+  static std::string_view unpadded(std::string_view number) {
+    number.remove_prefix(number.find_first_not_of(" \""));
+    return number.substr(0, number.find('"'));
+  }
 
   static bool has_field_after_spaces(const char* at) {
     while (*at == ' ') {
@@ -119,23 +152,36 @@ class RowTile {
     return *at > ' ';
   }
 
-  /// Parses a plain number that is preceded by spaces or enclosed in quotes.
-  static PlainNumber read_padded_number(const char* at, const char* end, char decimal) {
+  /// Parses a plain number that is preceded by spaces or enclosed in quotes. Also returns whether
+  /// it
+  /// fits `notation`.
+  [[gnu::noinline]] static std::pair<PlainNumber, bool> read_padded_number(const char* at,
+                                                                           const char* end,
+                                                                           char decimal,
+                                                                           unsigned notation) {
     while (*at == ' ') {
       ++at;
     }
     const bool is_quoted = *at == '"';
-    PlainNumber number = read_plain_number(is_quoted ? at + 1 : at, end, decimal);
+    bool fits = false;
+    PlainNumber number =
+        read_plain_number(is_quoted ? at + 1 : at, end, decimal, [&](const NumberLayout& layout) {
+          fits = layout.fits(notation);
+        });
     if (is_quoted && number.end != nullptr) {
       number.end = *number.end == '"' ? number.end + 1 : nullptr;
     }
-    return number;
+    return {number, fits};
   }
 
+  std::span<Column> columns_;
   std::size_t width_ = 0;
+  std::size_t integer_width_ = 0;  // The leading columns that have never had another notation.
   std::size_t stride_ = 0;
-  std::vector<Cell> cells_;  // Shape [width_, stride_].
+  std::vector<Cell> cells_;          // Shape [width_, stride_].
+  std::vector<unsigned> notations_;  // A number in its column's notation needs no record.
   std::size_t rows_ = 0;
+  std::size_t flushed_ = 0;
 };
 
 }  // namespace gradmill::table

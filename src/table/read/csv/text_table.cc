@@ -49,7 +49,12 @@ class TextReader {
       file_.first_row.clear();  // It was blank, a comment or a bad row.
     }
     filter.add_notes(file_.table.notes);
-    tile_.flush(file_.table.columns);
+    tile_.flush();
+    if (file_.decimal == ',') {
+      const bool is_doubtful = dialect_.delimiter == ',' && width_ > 1 &&
+                               std::ranges::count(options_.explicit_options, "decimal") == 0;
+      settle_points(file_.table, file_.name, is_doubtful);
+    }
     if (raw_ != nullptr) {
       raw_->decimal = file_.decimal;
     }
@@ -149,16 +154,12 @@ class TextReader {
             rows.begin(), rows.end(), [&](const auto& row) { return row.size() == first.size(); });
     width_ = is_odd ? detect_column_count(below, dialect_) : first.size();
     file_.table.columns = numbered_columns(width_, file_.name);
-    tile_ = RowTile(width_);
+    tile_ = RowTile(file_.table.columns);
     // R quotes column names even if they are numbers.
     const bool is_r_format = dialect_.delimiter == ' ' && buffer_.text().starts_with('"');
     const bool may_be_header = options_.format.has_header.value_or(
         is_r_format || std::ranges::none_of(first, is_numeric_field));
     if (first.size() + 1 != width_ || !may_be_header) {
-      verbatim_ = verbatim_positions(
-          options_,
-          may_be_header || file_.comment_names.empty() ? first : file_.comment_names,
-          width_);
       file_.first_row = std::move(first);
       return;
     }
@@ -167,7 +168,7 @@ class TextReader {
         std::all_of(rows.begin(), rows.end(), [](const auto& row) { return row.back().empty(); });
     first.emplace(ends_empty ? first.end() : first.begin());
     set_names(file_.table, first, file_.name);
-    verbatim_ = verbatim_positions(options_, first, width_);
+
     file_.empty_rows = 0;
     if (raw_ != nullptr) {
       raw_->names = std::move(first);
@@ -201,23 +202,20 @@ class TextReader {
       if (options_.on_bad_rows != OnBadRows::kKeep) {
         return;
       }
-      keep_bad_row(fields);
+      keep_bad_row(row, fields);
     }
     if (raw_ != nullptr) {
       raw_->starts.push_back(raw_->text.size());
       raw_->text.append(row);
     }
-    if (!verbatim_.empty()) {
-      keep_original_text(row);
-    }
-    tile_.accept_row(file_.table.columns);
+    tile_.accept_row();
   }
 
-  void keep_bad_row(std::size_t fields) {
+  void keep_bad_row(std::string_view text, std::size_t fields) {
     // Short lines below a wide header would otherwise need far more memory than the file.
     constexpr std::size_t kPaddedCellsMax = std::size_t{1} << 24U;
     std::vector<BadRow>& bad_rows = file_.table.bad_rows;
-    const std::size_t row = file_.table.rows() + tile_.rows();
+    const std::size_t row = tile_.rows();
     if (2 * bad_rows.size() > row &&
         bad_rows.size() * (width_ + sizeof(BadRow)) > kPaddedCellsMax) {
       throw invalid_input(file_.name + ": " + ragged_.error(width_, "the first rows"));
@@ -228,22 +226,15 @@ class TextReader {
                                     fields,
                                     fields == 1 ? "field" : "fields",
                                     width_)});
-    for (std::size_t n = 0; n < width_; ++n) {
-      tile_.set(n, Cell());
-    }
-  }
-
-  void keep_original_text(std::string_view row) {
-    const char* at = row.data();
+    // The fields keep their text, so that the row's identifier reaches the output.
+    const char* at = text.data();
     FieldEnd how = FieldEnd::kDelimiter;
-    std::size_t fields = 0;
-    for (const std::size_t position : verbatim_) {
+    for (std::size_t n = 0; n < width_; ++n) {
       std::string_view field;
-      for (; fields <= position && how == FieldEnd::kDelimiter; ++fields) {
-        how = read_field(at, row.data() + row.size(), dialect_, unquoted_, field);
+      if (how == FieldEnd::kDelimiter) {
+        how = read_field(at, text.data() + text.size(), dialect_, unquoted_, field);
       }
-      file_.table.columns[position].add_original_text(
-          fields > position ? to_utf8(std::string(field)) : "");
+      tile_.set(n, Cell(), field, '.');
     }
   }
 
@@ -269,7 +260,7 @@ class TextReader {
       }
       row.quoted_lines += lines;
       if (fields < width_) {
-        tile_.set(fields, parse_field(field, fields));
+        parse_field(field, fields);
       }
       ++fields;
       if (how == FieldEnd::kRow) {
@@ -281,7 +272,7 @@ class TextReader {
     return row;
   }
 
-  Cell parse_field(std::string_view field, std::size_t column) {
+  void parse_field(std::string_view field, std::size_t column) {
     if (!file_.decimal && column < numeric_columns_.size() && numeric_columns_[column] &&
         field.find_first_of(".,") != std::string_view::npos) {
       Fields row(std::min<std::size_t>(width_, 2));  // Tables of one column have their own rule.
@@ -295,10 +286,9 @@ class TextReader {
              .remedy = {"decimal", ".", "use {} if that is wrong"}});
       }
     }
-    return parse_cell(field,
-                      file_.decimal.value_or('.'),
-                      file_.table.columns[column].texts,
-                      !options_.format.na_values);
+    const char decimal = file_.decimal.value_or('.');
+    tile_.set(
+        column, parse_cell(field, decimal, file_.table.columns[column].texts), field, decimal);
   }
 
   TextBuffer buffer_;
@@ -307,7 +297,6 @@ class TextReader {
   FileTable file_;
   Dialect dialect_;
   std::vector<bool> numeric_columns_;  // Columns whose later rows may fix the decimal separator.
-  std::vector<std::size_t> verbatim_;  // Ascending positions of the columns whose text is kept.
   std::size_t width_ = 0;              // Expected number of fields per row.
   RowTile tile_;
   RaggedRows ragged_;

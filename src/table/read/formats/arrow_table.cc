@@ -4,13 +4,10 @@
 #include <cstring>
 #include <utility>
 
-#include <fmt/core.h>
-
 #include "base/error.h"
 #include "base/formats/text.h"
 #include "gradmill/options.h"
 #include "table/cell_text.h"
-#include "table/read/csv/text_input.h"
 #include "table/read/formats/table_worker.h"
 #include "table/read/names.h"
 
@@ -77,10 +74,9 @@ void check_nested_columns(ArrowChunk chunk, const ReadOptions& options, const st
 
 class ArrowTableBuilder {
  public:
-  ArrowTableBuilder(const ByteInput& input, const ReadOptions& options)
-      : input_(input), options_(options) {}
+  explicit ArrowTableBuilder(const ByteInput& input) : input_(input) {}
 
-  void add_columns(ArrowChunk chunk, bool keeps_all_text) {
+  void add_columns(ArrowChunk chunk) {
     const std::vector<std::string_view> views = chunk.strings();
     if (views.empty()) {
       throw invalid_input(input_.name() + ": has no columns");
@@ -88,28 +84,21 @@ class ArrowTableBuilder {
     table_.columns = numbered_columns(views.size(), input_.name());
     const Fields names(views.begin(), views.end());
     set_names(table_, names, input_.name());
-    keeps_text_.assign(names.size(), keeps_all_text);
-    for (const std::size_t position : verbatim_positions(options_, names, names.size())) {
-      keeps_text_[position] = true;
-    }
   }
 
   void add_rows(ArrowChunk chunk) {
     const std::size_t rows = chunk.integer();
     for (std::size_t n = 0; n < table_.columns.size(); ++n) {
       Column& column = table_.columns[n];
-      column.cells.append(chunk.integer() == 0 ? number_cells(chunk, rows, column, keeps_text_[n])
-                                               : string_cells(chunk, rows, column, keeps_text_[n]));
+      column.cells.append(chunk.integer() == 0 ? number_cells(chunk, rows, column)
+                                               : string_cells(chunk, rows, column));
     }
   }
 
   Table finish() { return std::move(table_); }
 
  private:
-  std::vector<Cell> number_cells(ArrowChunk& chunk,
-                                 std::size_t rows,
-                                 Column& column,
-                                 bool keeps_text) {
+  std::vector<Cell> number_cells(ArrowChunk& chunk, std::size_t rows, Column& column) {
     const std::vector<double> numbers = chunk.values<double>(rows);
     input_.check_size(csv_bytes_ += 2 * rows);
     std::vector<Cell> cells(rows);
@@ -117,16 +106,11 @@ class ArrowTableBuilder {
       // Adding zero turns -0 into 0.
       cells[row] = std::isfinite(numbers[row]) ? Cell::of_number(numbers[row] + 0.0) : Cell();
     }
-    for (std::size_t row = 0; keeps_text && row < rows; ++row) {
-      column.add_original_text(std::isnan(numbers[row]) ? "" : fmt::format("{}", numbers[row]));
-    }
+    column.spellings.reset(column.cells.size());
     return cells;
   }
 
-  std::vector<Cell> string_cells(ArrowChunk& chunk,
-                                 std::size_t rows,
-                                 Column& column,
-                                 bool keeps_text) {
+  std::vector<Cell> string_cells(ArrowChunk& chunk, std::size_t rows, Column& column) {
     const std::vector<std::string_view> strings = chunk.strings();
     const std::vector<std::uint32_t> indices = chunk.values<std::uint32_t>(rows);
     for (const std::uint32_t index : indices) {
@@ -136,34 +120,30 @@ class ArrowTableBuilder {
     input_.check_size(csv_bytes_);
     std::vector<Cell> distinct(strings.size());
     for (std::size_t n = 0; n < strings.size(); ++n) {
-      distinct[n] = parse_cell(strings[n], '.', column.texts, !options_.format.na_values);
+      distinct[n] = parse_cell(strings[n], '.', column.texts);
     }
     std::vector<Cell> cells(rows);
     for (std::size_t row = 0; row < rows; ++row) {
       cells[row] = distinct[indices[row]];
-      if (keeps_text) {
-        column.add_original_text(to_utf8(std::string(strings[indices[row]])));
-      }
+      column.spellings.record(column.cells.size() + row, cells[row], strings[indices[row]]);
     }
     return cells;
   }
 
   const ByteInput& input_;
-  const ReadOptions& options_;
   Table table_;
-  std::vector<bool> keeps_text_;
   std::uint64_t csv_bytes_ = 0;  // The size as CSV, if each number had one digit.
 };
 
 }  // namespace
 
-Table read_arrow_table(ByteInput& input, const ReadOptions& options, bool keeps_all_text) {
+Table read_arrow_table(ByteInput& input, const ReadOptions& options) {
   TableWorker reader(TableWorker::Library::kArrow, input.name());
   reader.start({{"op", "read_arrow"}}, input.as_file());
   const std::string header = reader.next().value_or("");
   check_nested_columns(ArrowChunk(header), options, input.name());
-  ArrowTableBuilder builder(input, options);
-  builder.add_columns(ArrowChunk(header), keeps_all_text);
+  ArrowTableBuilder builder(input);
+  builder.add_columns(ArrowChunk(header));
   while (const std::optional<std::string> chunk = reader.next()) {
     builder.add_rows(ArrowChunk(*chunk));
   }

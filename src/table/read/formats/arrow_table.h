@@ -7,12 +7,9 @@
 
 namespace gradmill::table {
 
-/// Reads a file in batches. Strings are interpreted like CSV fields. `keeps_all_text` extends
-/// ReadOptions::verbatim to every column. Throws Error(kInvalidInput) if the file is corrupt, has a
-/// nested column that is needed or would exceed the limit of `input` as CSV, or if pyarrow is
-/// missing.
-[[nodiscard]] Table read_arrow_table(ByteInput& input,
-                                     const ReadOptions& options,
-                                     bool keeps_all_text);
+/// Reads a file in batches. Strings are interpreted like CSV fields. Throws Error(kInvalidInput) if
+/// the file is corrupt, has a nested column that is needed or would exceed the limit of `input` as
+/// CSV, or if pyarrow is missing.
+[[nodiscard]] Table read_arrow_table(ByteInput& input, const ReadOptions& options);
 
 }  // namespace gradmill::table

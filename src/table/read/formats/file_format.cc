@@ -45,8 +45,8 @@ FileTable read_unzipped(ByteInput& input, const ReadOptions& options, RawRows* r
   options.reject_explicit({"delimiter", "decimal", "header", "encoding"}, input.name());
   FileTable file;
   file.name = input.name();
-  file.table = format == FileFormat::kArrow ? read_arrow_table(input, options, raw != nullptr)
-                                            : read_json_lines(input, options, raw != nullptr);
+  file.table = format == FileFormat::kArrow ? read_arrow_table(input, options)
+                                            : read_json_lines(input, options);
   if (raw != nullptr) {
     *raw = raw_rows_of(file.table);
   }

@@ -10,7 +10,6 @@
 #include "base/error.h"
 #include "base/formats/text.h"
 #include "base/json_text.h"
-#include "table/cell_text.h"
 #include "table/read/names.h"
 
 namespace gradmill::table {
@@ -66,8 +65,8 @@ class FlatObject final : public nlohmann::json::json_sax_t {
 
 class JsonLinesReader {
  public:
-  JsonLinesReader(ByteInput& input, const ReadOptions& options, bool keeps_all_text)
-      : input_(input), options_(options), keeps_all_text_(keeps_all_text) {}
+  JsonLinesReader(ByteInput& input, const ReadOptions& options)
+      : input_(input), options_(options) {}
 
   Table read() {
     std::string buffer;
@@ -154,8 +153,6 @@ class JsonLinesReader {
     }
     names_.push_back(name);
     table_.columns.emplace_back();
-    keeps_text_.push_back(keeps_all_text_ || std::ranges::count(options_.verbatim, name) > 0 ||
-                          std::ranges::count(options_.verbatim, std::to_string(names_.size())) > 0);
     for (std::size_t row = 0; row < rows_; ++row) {
       add_cell(names_.size() - 1, "");
     }
@@ -164,19 +161,14 @@ class JsonLinesReader {
   void add_cell(std::size_t position, std::string_view field) {
     input_.check_size(++stored_bytes_);
     Column& column = table_.columns[position];
-    column.cells.push_back(parse_cell(field, '.', column.texts, !options_.format.na_values));
-    if (keeps_text_[position]) {
-      column.add_original_text(field);
-    }
+    column.cells.push_back(column.parse(column.cells.size(), field));
   }
 
   ByteInput& input_;
   const ReadOptions& options_;
-  bool keeps_all_text_;
   Table table_;
   Fields names_;
   std::map<std::string, std::size_t> positions_;
-  std::vector<bool> keeps_text_;
   std::size_t rows_ = 0;
   std::uint64_t line_ = 0;
   std::uint64_t stored_bytes_ = 0;  // Absent keys can make a table far larger than its file.
@@ -186,8 +178,8 @@ class JsonLinesReader {
 
 }  // namespace
 
-Table read_json_lines(ByteInput& input, const ReadOptions& options, bool keeps_all_text) {
-  return JsonLinesReader(input, options, keeps_all_text).read();
+Table read_json_lines(ByteInput& input, const ReadOptions& options) {
+  return JsonLinesReader(input, options).read();
 }
 
 }  // namespace gradmill::table

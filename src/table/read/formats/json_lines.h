@@ -9,9 +9,7 @@ namespace gradmill::table {
 
 /// Reads one column per key, in order of first appearance. Nulls and absent keys are missing
 /// values, and strings are interpreted like CSV fields. A malformed or nested line is a bad row.
-/// `keeps_all_text` extends ReadOptions::verbatim to every column. Throws Error(kInvalidInput).
-[[nodiscard]] Table read_json_lines(ByteInput& input,
-                                    const ReadOptions& options,
-                                    bool keeps_all_text);
+/// Throws Error(kInvalidInput).
+[[nodiscard]] Table read_json_lines(ByteInput& input, const ReadOptions& options);
 
 }  // namespace gradmill::table

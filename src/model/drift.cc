@@ -1,0 +1,301 @@
+#include "model/drift.h"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+#include "base/formats/text.h"
+#include "base/number_text.h"
+#include "model/signature.h"
+#include "table/cell_text.h"
+#include "table/date_text.h"
+
+namespace gradmill::model {
+namespace {
+
+/// A column of table::CellRows, with the members of table::Column that the drift checks use.
+struct RecordColumn {
+  const std::string& name;
+  std::span<const table::Cell> cells;
+  const table::TextPool& texts;
+
+  [[nodiscard]] std::string format_cell(table::Cell cell) const { return texts.format_cell(cell); }
+};
+
+/// Returns a warning if at least 10% of the values are categories, or missing values, that did not
+/// occur in training.
+std::optional<Diagnostic> unseen_values_warning(const auto& column,
+                                                const table::EncodedColumn& known) {
+  const auto* const categorical = std::get_if<table::CategoricalInput>(&known.input);
+  const auto* const number = std::get_if<table::NumericInput>(&known.input);
+  if (categorical == nullptr && (number == nullptr || number->has_missing_indicator)) {
+    return std::nullopt;
+  }
+  const auto is_new = [&](table::Cell cell) {
+    return categorical == nullptr || cell.is_missing()
+               ? cell.is_missing() && (categorical == nullptr || !categorical->has_others)
+               : !categorical->find(column.format_cell(cell));
+  };
+  const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_new);
+  const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_new));
+  // Unseen categories are expected in a column that had many or rare categories in training.
+  const std::size_t tenths =
+      categorical != nullptr &&
+              (categorical->has_others || categorical->values.size() > table::kOneHotCategoriesMax)
+          ? 8
+          : 1;
+  if (count == 0 || 10 * count < tenths * column.cells.size()) {
+    return std::nullopt;
+  }
+  return Diagnostic{
+      .code = "unseen_values",
+      .column = column.name,
+      .message = fmt::format(
+          "column {}: {} of {} values were not seen in training, e.g. {}, so the model cannot use "
+          "them{}",
+          formats::in_quotes(column.name),
+          count,
+          column.cells.size(),
+          (*first).is_missing() ? "a missing value"
+                                : formats::in_quotes(column.format_cell(*first)),
+          categorical == nullptr || categorical->values.empty()
+              ? ""
+              : "; known categories include " + formats::in_quotes(categorical->values.front()))};
+}
+
+/// Returns a warning if at least 90% of the values are far outside the training range.
+std::optional<Diagnostic> range_shift_warning(const auto& column,
+                                              const table::EncodedColumn& known) {
+  constexpr std::size_t kMinRows = 10;
+  const auto* const input = std::get_if<table::NumericInput>(&known.input);
+  if (input == nullptr || input->edges.empty() || !input->date_format.empty()) {
+    return std::nullopt;
+  }
+  const double least = input->edges.front();
+  const double span = input->edges.back() - least;
+  const auto is_beyond = [&](table::Cell cell) {
+    const double x = cell.is_number() ? cell.number() : least;
+    return x < least - span || x > least + 2 * span || (x > 0 && 10 * x < least);
+  };
+  const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_beyond);
+  const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_beyond));
+  if (count < kMinRows || 10 * count < 9 * column.cells.size()) {
+    return std::nullopt;
+  }
+  return Diagnostic{.code = "out_of_range",
+                    .column = column.name,
+                    .message = fmt::format("column {}: {} of {} values, e.g. {}, are far outside "
+                                           "the training range of {} to {}; check "
+                                           "the unit and the decimal separator",
+                                           formats::in_quotes(column.name),
+                                           count,
+                                           column.cells.size(),
+                                           column.format_cell(*first),
+                                           number_text(input->edges.front()),
+                                           number_text(input->edges.back()))};
+}
+
+/// Returns a warning if a feature column matched by position seems to hold class labels.
+std::optional<Diagnostic> misplaced_label_warning(const auto& column,
+                                                  const table::EncodedColumn& known,
+                                                  const std::set<double>& labels) {
+  constexpr std::size_t kMinRows = 20;
+  const auto* const input = std::get_if<table::NumericInput>(&known.input);
+  if (input == nullptr || !input->median || labels.contains(*input->median) ||
+      column.cells.size() < kMinRows) {
+    return std::nullopt;
+  }
+  const auto is_label = [&](table::Cell cell) {
+    return cell.is_number() && labels.contains(cell.number());
+  };
+  const auto is_as_first = [&](table::Cell cell) { return cell == column.cells[0]; };
+  const auto edges_of_labels = static_cast<std::size_t>(
+      std::ranges::count_if(input->edges, [&](double edge) { return labels.contains(edge); }));
+  if (2 * edges_of_labels >= input->edges.size() ||
+      !std::all_of(column.cells.begin(), column.cells.end(), is_label) ||
+      std::all_of(column.cells.begin(), column.cells.end(), is_as_first)) {
+    return std::nullopt;
+  }
+  return Diagnostic{
+      .code = "misplaced_label",
+      .column = column.name,
+      .message = "column " + formats::in_quotes(column.name) +
+                 " contains only class labels, but its training median was " +
+                 number_text(*input->median) +
+                 "; columns are matched by position, so check their number and order"};
+}
+
+/// Returns the first text of a cell for which `matches` holds. Tests each string only once.
+std::optional<std::string> find_cell_text(const auto& column, const auto& matches) {
+  std::vector<bool> is_tested(column.texts.size());
+  table::Cell previous;
+  for (const table::Cell cell : column.cells) {
+    if (cell.is_missing() || std::exchange(previous, cell) == cell ||
+        (cell.is_text() && is_tested[cell.text()])) {
+      continue;
+    }
+    if (cell.is_text()) {
+      is_tested[cell.text()] = true;
+    }
+    if (std::string text = column.format_cell(cell); matches(text)) {
+      return text;
+    }
+  }
+  return std::nullopt;
+}
+
+Diagnostic value_warning(const char* code,
+                         const std::string& column,
+                         const std::string& value,
+                         const std::string& consequence) {
+  return {.code = code,
+          .column = column,
+          .message = fmt::format("column {} has {}, {}",
+                                 formats::in_quotes(column),
+                                 formats::in_quotes(value),
+                                 consequence)};
+}
+
+std::optional<Diagnostic> utc_offset_warning(const auto& column, const std::string& format) {
+  const bool had_offset = table::has_utc_offset(format);
+  const auto example = find_cell_text(column, [&](const std::string& text) {
+    const std::optional<std::string> found = table::matching_date_format(text, format);
+    return found && table::has_utc_offset(*found) != had_offset;
+  });
+  if (!example) {
+    return std::nullopt;
+  }
+  return value_warning("utc_offset",
+                       column.name,
+                       *example,
+                       fmt::format("but the training times had {} UTC offset; a time without one "
+                                   "counts as UTC, so write times as in training",
+                                   had_offset ? "a" : "no"));
+}
+
+std::optional<Diagnostic> other_unit_warning(const auto& column, const table::Unit& unit) {
+  for (const table::Cell cell : column.cells) {
+    if (cell.is_text() && table::split_quantity(column.texts.prefix(cell.text()))) {
+      return value_warning(
+          "mixed_units",
+          column.name,
+          column.format_cell(cell),
+          "which is treated as missing; convert it to " + formats::in_quotes(unit.symbol));
+    }
+  }
+  return std::nullopt;
+}
+
+/// Returns a warning if a category is known only as another spelling of its number. 1.0 for 1 is
+/// routine, but 3.10 for 3.1 may be another code.
+std::optional<Diagnostic> respelled_category_warning(const auto& column,
+                                                     const table::CategoricalInput& input) {
+  std::string known;
+  const auto example =
+      input.by_number.empty() ? std::nullopt : find_cell_text(column, [&](const std::string& text) {
+        const auto index = std::ranges::binary_search(input.values, text)
+                               ? std::nullopt
+                               : input.by_number.find(text);
+        known = index ? input.values[*index] : "";
+        return index && text != known + ".0" && known != text + ".0";
+      });
+  if (!example) {
+    return std::nullopt;
+  }
+  return value_warning("respelled_category",
+                       column.name,
+                       *example,
+                       "which is taken for the training category " + formats::in_quotes(known));
+}
+
+std::optional<Diagnostic> notation_warning(const auto& column,
+                                           const table::EncodedColumn& known,
+                                           const table::Header& header) {
+  if (const auto* const category = std::get_if<table::CategoricalInput>(&known.input)) {
+    return respelled_category_warning(column, *category);
+  }
+  if (const auto unit = header.units.find(known.name); unit != header.units.end()) {
+    return other_unit_warning(column, unit->second);
+  }
+  const auto* const number = std::get_if<table::NumericInput>(&known.input);
+  return number == nullptr || number->date_format.empty()
+             ? std::nullopt
+             : utc_offset_warning(column, number->date_format);
+}
+
+std::optional<Diagnostic> most_specific_warning(const auto& column,
+                                                const table::EncodedColumn& known,
+                                                const table::Header& header,
+                                                const std::set<double>& labels) {
+  auto warning = misplaced_label_warning(column, known, labels);
+  warning = warning ? warning : notation_warning(column, known, header);
+  warning = warning ? warning : range_shift_warning(column, known);
+  return warning ? warning : unseen_values_warning(column, known);
+}
+
+}  // namespace
+
+std::set<double> numeric_labels(const std::vector<std::string>& labels) {
+  std::set<double> numbers;
+  table::TextPool texts;
+  for (const std::string& label : labels) {
+    if (const table::Cell cell = table::parse_cell(label, '.', texts); cell.is_number()) {
+      numbers.insert(cell.number());
+    }
+  }
+  return numbers;
+}
+
+std::optional<Diagnostic> column_drift_warning(const table::Column& column,
+                                               const table::EncodedColumn& known,
+                                               const table::Header& header,
+                                               const std::set<double>& labels) {
+  return most_specific_warning(column, known, header, labels);
+}
+
+std::optional<Diagnostic> date_order_warning(const table::Column& column,
+                                             const table::EncodedColumn& known) {
+  const auto* const number = std::get_if<table::NumericInput>(&known.input);
+  const auto swapped =
+      number == nullptr ? std::nullopt : table::swapped_date_format(number->date_format);
+  if (!swapped) {
+    return std::nullopt;
+  }
+  const auto example = find_cell_text(column, [&](const std::string& text) {
+    return !table::parse_date_seconds(text, number->date_format) &&
+           table::parse_date_seconds(text, *swapped);
+  });
+  if (!example) {
+    return std::nullopt;
+  }
+  Diagnostic warning = value_warning("ambiguous_dates",
+                                     column.name,
+                                     *example,
+                                     "but the training format is " + number->date_format +
+                                         ", so the day and month of other rows may be exchanged");
+  warning.remedy = {
+      "date_format", swapped->substr(0, swapped->find_first_of(" T")), "use ISO 8601 dates, or {}"};
+  return warning;
+}
+
+Diagnostics Signature::drift_warnings(const table::CellRows& rows,
+                                      std::span<const std::uint32_t> skipped) const {
+  const std::vector<table::EncodedColumn>& columns = encoder.columns();
+  Diagnostics warnings;
+  std::vector<table::Cell> cells;
+  for (std::size_t k = 0; k < columns.size() && warnings.size() < kDriftWarningsMax; ++k) {
+    cells.clear();
+    for (std::size_t row = 0; row * columns.size() < rows.cells.size(); ++row) {
+      if (skipped.empty() || !std::ranges::binary_search(skipped, row)) {
+        cells.push_back(rows.cells[row * columns.size() + k]);
+      }
+    }
+    const RecordColumn column = {columns[k].name, cells, rows.texts};
+    if (auto warning = most_specific_warning(column, columns[k], encoder.header(), {})) {
+      warnings.push_back(*std::move(warning));
+    }
+  }
+  return warnings;
+}
+
+}  // namespace gradmill::model

@@ -1,0 +1,41 @@
+// Finds the class of a label.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "table/encode/input_cells.h"
+#include "table/number_index.h"
+
+namespace gradmill::model {
+
+/// Looks up a label by its text, or else by its number. Immutable and thread-safe.
+class LabelIndex {
+ public:
+  /// `labels` are a model's classes, and must outlive the index.
+  LabelIndex(std::span<const std::string> labels, const table::Header& header)
+      : by_number_(labels), has_legacy_cells_(header.has_legacy_cells) {
+    for (std::size_t n = 0; n < labels.size(); ++n) {
+      by_text_.emplace(labels[n], n);
+    }
+  }
+
+  /// Returns the class index of `label`, or nullopt if it is unknown.
+  [[nodiscard]] std::optional<std::size_t> find(const std::string& label) const {
+    auto found = by_text_.find(label);
+    if (found == by_text_.end() && has_legacy_cells_) {
+      found = by_text_.find(table::legacy_spelling(label));
+    }
+    return found == by_text_.end() ? by_number_.find(label) : found->second;
+  }
+
+ private:
+  std::map<std::string_view, std::size_t> by_text_;
+  table::NumberIndex by_number_;
+  bool has_legacy_cells_;
+};
+
+}  // namespace gradmill::model

@@ -1,0 +1,90 @@
+#include "table/encode/input_cells.h"
+
+#include "base/formats/text.h"
+#include "table/cell_text.h"
+#include "table/date_text.h"
+#include "table/profile/column_typing.h"
+
+namespace gradmill::table {
+namespace {
+
+/// Reads 12% as 12, and forgets all spellings.
+void apply_legacy_parsing(Column& column) {
+  if (number_signs(column).contains("%")) {
+    column.reinterpret([&](Cell cell, std::size_t row) {
+      std::string text = cell.is_number() ? column.original_text(row) : "";
+      const std::size_t sign = text.find('%');
+      if (sign == std::string::npos) {
+        return cell;
+      }
+      const char decimal = parse_formatted_number(text, '.') == cell.number() ? '.' : ',';
+      text[sign] = '$';  // A sign that does not scale the number.
+      return parse_cell(text, decimal, column.texts);
+    });
+  }
+  column.spellings = {};
+}
+
+}  // namespace
+
+void interpret_names(Column& column, const Header& header) {
+  if (header.has_legacy_cells) {
+    apply_legacy_parsing(column);
+  } else {
+    column.restore_text();
+  }
+}
+
+void interpret_numbers(Column& column, const Header& header) {
+  if (header.has_legacy_cells) {
+    apply_legacy_parsing(column);
+  } else if (const auto unit = header.units.find(column.name); unit != header.units.end()) {
+    parse_quantities(column, unit->second);
+  }
+}
+
+void interpret_feature(Column& column, const EncodedColumn& known, const Header& header) {
+  const auto* const number = std::get_if<NumericInput>(&known.input);
+  if (number != nullptr && number->date_format.empty()) {
+    interpret_numbers(column, header);
+  } else if (number == nullptr) {
+    interpret_names(column, header);
+  } else {
+    column.reinterpret([&](Cell cell, std::size_t row) {
+      if (!cell.is_number()) {
+        return cell;
+      }
+      const std::string text =
+          column.original_text(row);  // 010224 needs its zero, unlike 20240201.0.
+      return Cell::of_text(
+          column.texts.intern(text.starts_with('0') ? text : column.format_cell(cell)));
+    });
+  }
+}
+
+bool convert_dates_to_iso(Column& column, const std::string& given) {
+  const std::optional<std::string> format = match_date_format(column, given);
+  if (!format) {
+    return false;
+  }
+  Column converted;
+  converted.name = column.name;
+  for (std::size_t row = 0; row < column.cells.size(); ++row) {
+    const std::string text(
+        formats::trimmed(column.cells[row].is_missing() ? "" : column.original_text(row)));
+    const std::optional<double> seconds = parse_date_seconds(text, *format);
+    converted.cells.push_back(
+        converted.parse(row, seconds ? iso_text(*seconds, has_utc_offset(*format)) : text));
+  }
+  column = std::move(converted);
+  return true;
+}
+
+std::string legacy_spelling(std::string text) {
+  Column column;
+  column.cells.push_back(column.parse(0, text));
+  apply_legacy_parsing(column);
+  return column.cells[0].is_number() ? column.format_cell(column.cells[0]) : std::move(text);
+}
+
+}  // namespace gradmill::table

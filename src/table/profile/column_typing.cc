@@ -1,0 +1,195 @@
+#include "table/profile/column_typing.h"
+
+#include <algorithm>
+#include <bit>
+#include <cmath>
+#include <unordered_map>
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "base/formats/text.h"
+#include "base/number.h"
+#include "base/secret_hash.h"
+#include "table/cell_text.h"
+#include "table/date_text.h"
+#include "table/profile/column_summary.h"
+
+namespace gradmill::table {
+namespace {
+
+constexpr std::uint64_t kDistinctCodesMax = 16'384;  // Bounds the work on measurements.
+
+bool has_only_digits(std::string_view text) {
+  return !text.empty() && std::ranges::all_of(text, is_digit);
+}
+
+bool is_zero_padded(std::string_view text) {
+  return text.size() > 1 && text[0] == '0' && is_digit(text[1]);
+}
+
+bool has_long_integers(const Column& column, const ValueCounts& counts) {
+  return counts.numbers > 0 && column.spellings.literals().size() > 0 &&
+         std::max(-counts.values.front().value.number(),
+                  counts.values[counts.numbers - 1].value.number()) >= kExactIntegerLimit;
+}
+
+/// Returns the spellings of `number` that a user could mean to tell apart.
+std::set<std::string> distinct_codes(double number, const std::set<std::string>& texts) {
+  std::set<std::string> codes;
+  for (const std::string& text : texts) {
+    const std::string_view digits =
+        std::string_view(text).substr(number <= -kExactIntegerLimit ? 1 : 0);
+    if (digits.find_first_not_of(".0123456789") == std::string_view::npos &&
+        !digits.starts_with('.')) {
+      codes.insert(number == std::floor(number) ? text.substr(0, text.find('.')) : text);
+    }
+  }
+  return codes;
+}
+
+/// Returns whether the digits after a point could count up, as in version and section numbers.
+bool has_counting_fraction(const std::string& code) {
+  const std::string fraction = code.substr(std::min(code.find('.'), code.size() - 1) + 1);
+  return fraction.size() < 2 || (fraction.size() == 2 && fraction >= "10" && fraction < "50");
+}
+
+}  // namespace
+
+std::map<double, std::set<std::string>> number_spellings(const Column& column) {
+  std::map<double, std::set<std::string>> spellings;
+  std::unordered_map<std::uint64_t, Cell, SecretHash> last_styles;  // Saves formatting every row.
+  for (std::size_t row = 0; row < column.cells.size(); ++row) {
+    if (const Cell cell = column.cells[row]; cell.is_number()) {
+      const Cell style = column.spellings.style(row, cell);
+      const auto [last, is_new] =
+          last_styles.try_emplace(std::bit_cast<std::uint64_t>(cell), style);
+      if (is_new || std::exchange(last->second, style) != style) {
+        spellings[cell.number()].emplace(formats::trimmed(column.original_text(row)));
+      }
+    }
+  }
+  return spellings;
+}
+
+std::optional<MergedCodes> find_merged_codes(const Column& column, const ValueCounts& counts) {
+  constexpr std::size_t kFewCodes = 16;
+  const bool are_long = has_long_integers(column, counts);
+  if (!are_long &&
+      (counts.numbers > kDistinctCodesMax || column.spellings.has_one_notation(column.cells))) {
+    return std::nullopt;
+  }
+  std::optional<MergedCodes> merged;
+  std::size_t all = 0;
+  bool do_count = true;
+  for (const auto& [number, texts] : number_spellings(column)) {
+    const std::set<std::string> codes = distinct_codes(number, texts);
+    all += std::max<std::size_t>(1, codes.size());
+    do_count = do_count && std::ranges::all_of(codes, has_counting_fraction);
+    if (codes.size() > 1 && !merged) {
+      merged = {*codes.begin(), *codes.rbegin()};
+    }
+  }
+  if (merged) {
+    // Timestamps in nanoseconds are long too, but they are unique and rarely merge.
+    merged->are_codes = 2 * all <= column.cells.size() ? all <= kFewCodes || do_count
+                                                       : are_long && 10 * all > 11 * counts.numbers;
+  }
+  return merged;
+}
+
+bool has_code_spellings(const Column& column, const ValueCounts& counts) {
+  if (column.spellings.has_plain_numbers() || counts.numbers > kDistinctCodesMax ||
+      !has_only_integers(counts)) {
+    return false;
+  }
+  return std::ranges::any_of(number_spellings(column), [](const auto& entry) {
+    const std::string& text = *entry.second.begin();
+    return has_only_digits(text) && (is_zero_padded(text) || entry.first >= kExactIntegerLimit);
+  });
+}
+
+std::optional<std::string> find_unit(const Column& column,
+                                     const ValueCounts& counts,
+                                     Diagnostics& warnings) {
+  constexpr std::size_t kValuesMin = 3;
+  constexpr std::size_t kWarnedValuesMin = 10;  // A few sizes, such as "16 GB", work as categories.
+  std::map<std::string_view, std::size_t> values_by_unit;
+  std::size_t words = 0;
+  std::uint64_t word_rows = 0;
+  for (const ValueCount& entry : std::span(counts.values).subspan(counts.numbers)) {
+    const std::string_view text = column.texts.prefix(entry.value.text());
+    if (const std::optional<Quantity> parts = split_quantity(text);
+        parts && !is_zero_padded(text)) {
+      ++values_by_unit[parts->symbol];
+    } else if (!is_placeholder(text)) {
+      word_rows += entry.rows;
+      if (10 * ++words > counts.values.size() || 5 * word_rows > column.cells.size()) {
+        return std::nullopt;
+      }
+    }
+  }
+  const auto most =
+      std::ranges::max_element(values_by_unit, {}, [](const auto& entry) { return entry.second; });
+  if (most == values_by_unit.end() || most->second < kValuesMin || most->second < counts.numbers) {
+    return std::nullopt;
+  }
+  const auto [unit, values] = *most;
+  values_by_unit.erase(most);
+  std::erase_if(values_by_unit,
+                [unit = unit](const auto& entry) { return is_same_unit(entry.first, unit); });
+  if (values_by_unit.empty()) {
+    return std::string(unit);
+  }
+  // Seats and flats, such as 12A, have many letters.
+  if (values >= kWarnedValuesMin && 3 * values > counts.values.size()) {
+    warnings.push_back({.code = "mixed_units",
+                        .column = column.name,
+                        .message = fmt::format("column {} has the units {} and {}, so it is not "
+                                               "read as numbers; convert it to one unit",
+                                               formats::in_quotes(column.name),
+                                               formats::in_quotes(unit),
+                                               formats::in_quotes(values_by_unit.begin()->first))});
+  }
+  return std::nullopt;
+}
+
+std::set<std::string> number_signs(const Column& column) {
+  std::set<std::string> signs;
+  const TextPool& literals = column.spellings.literals();
+  for (std::uint32_t n = 0; n < literals.size(); ++n) {
+    for (const std::string_view sign : kNumberSigns) {
+      if (literals.prefix(n).find(sign) != std::string_view::npos &&
+          !signs.contains(std::string(sign)) && is_numeric_field(literals.prefix(n))) {
+        signs.emplace(sign);
+      }
+    }
+  }
+  return signs;
+}
+
+std::optional<std::string> match_date_format(const Column& column, const std::string& given) {
+  constexpr std::size_t kSampledTexts = 1000;
+  std::set<std::string> sample;
+  for (std::size_t row = 0; row < column.cells.size() && sample.size() < kSampledTexts; ++row) {
+    if (!column.cells[row].is_missing()) {
+      sample.emplace(formats::trimmed(column.original_text(row)));
+    }
+  }
+  const std::vector<std::string_view> texts(sample.begin(), sample.end());
+  // strptime() would read 1234 as a date in the format %d%m%y.
+  const auto is_short_number = [](std::string_view text) {
+    return text.size() < 6 && has_only_digits(text);
+  };
+  return 2 * std::ranges::count_if(texts, is_short_number) > std::ssize(texts)
+             ? std::nullopt
+             : detect_date_format(texts, given);
+}
+
+Error unused_date_format(const std::string& given) {
+  return invalid_option("date_format",
+                        "no date column has the format " + formats::in_quotes(given) +
+                            "; use the codes of strptime, such as %d/%m/%Y for 31/12/2024");
+}
+
+}  // namespace gradmill::table

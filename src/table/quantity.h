@@ -1,0 +1,38 @@
+// Numbers with a unit, such as "1969 CC".
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "table/table.h"
+
+namespace gradmill::table {
+
+/// The unit that the numbers of a column share.
+struct Unit {
+  std::string symbol;
+  char decimal = '.';  ///< The decimal separator of an ambiguous number, such as 1,234.
+
+  friend bool operator==(const Unit&, const Unit&) = default;
+};
+
+/// The parts of a text such as "1.5 kg", "12%" or "USD 20".
+struct Quantity {
+  std::string_view number;
+  std::string_view symbol;
+};
+
+/// Splits `text`, or returns nullopt if it is not a number with a unit. Only a currency may precede
+/// the number, because "shop 12" is a name.
+[[nodiscard]] std::optional<Quantity> split_quantity(std::string_view text);
+
+/// Returns whether two symbols are spellings of one unit, such as "cc" and "CC", or "year" and
+/// "years". A leading m differs from M, and b from B.
+[[nodiscard]] bool is_same_unit(std::string_view a, std::string_view b);
+
+/// Replaces the strings of `column` that are numbers in `unit` with these numbers. Returns the
+/// decimal separator that it used: the one that most of them imply, or else that of `unit`.
+char parse_quantities(Column& column, const Unit& unit);
+
+}  // namespace gradmill::table

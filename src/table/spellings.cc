@@ -1,0 +1,171 @@
+#include "table/spellings.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/formats/text.h"
+#include "table/plain_number.h"
+#include "table/read/csv/text_input.h"
+
+namespace gradmill::table {
+namespace {
+
+std::size_t kind_of(Cell cell) { return cell.is_number() ? 0 : cell.is_text() ? 1 : 2; }
+
+Cell style_of(Notation notation) {
+  return notation.code() == Notation().code() ? Cell() : Cell::of_number(notation.code());
+}
+
+Notation notation_of(Cell style) {
+  const auto code = style.is_number() ? static_cast<unsigned>(style.number()) : Notation().code();
+  return {static_cast<std::uint8_t>(code),
+          static_cast<std::uint8_t>(code >> 8U),
+          static_cast<std::uint8_t>(code >> 16U)};
+}
+
+/// Returns a notation in which `value` is written as `field`, preferably `current`.
+std::optional<Notation> find_notation(double value,
+                                      const std::string& field,
+                                      char decimal,
+                                      Notation current) {
+  const char* const end = field.data() + field.size();
+  NumberLayout layout;
+  const PlainNumber number = read_plain_number(
+      field.data(), end, decimal, [&](const NumberLayout& found) { layout = found; });
+  if (number.end != end || number.value != value || field.size() > INT8_MAX) {
+    return std::nullopt;
+  }
+  if (layout.is_regular ? layout.fits(current.code()) : current.format(value) == field) {
+    return current;
+  }
+  const Notation notation = {
+      static_cast<std::uint8_t>(layout.has_leading_zero || layout.width == 0 ? layout.width : 1),
+      static_cast<std::uint8_t>(layout.has_padded_fraction ? layout.places : 0),
+      static_cast<std::uint8_t>(layout.symbols)};
+  return layout.is_regular || notation.format(value) == field ? std::optional(notation)
+                                                              : std::nullopt;
+}
+
+}  // namespace
+
+void Spellings::Runs::add(std::size_t row, Cell style) {
+  if (style == last_style) {
+    return;
+  }
+  if (row > last_start && (earlier.size() > 0 || !last_style.is_missing())) {
+    earlier.append(std::array{Cell::of_number(static_cast<double>(last_start)), last_style});
+  }
+  last_start = row;
+  last_style = style;
+}
+
+void Spellings::record(std::size_t row, Cell cell, std::string_view field, char decimal) {
+  std::optional<Notation> notation;
+  if (cell.is_number()) {
+    notation = find_notation(cell.number(), std::string(field), decimal, last_notation_);
+    last_notation_ = notation.value_or(last_notation_);
+  } else if (field.size() == (cell.is_text() ? formats::trimmed(field).size() : 0)) {
+    notation.emplace();
+  }
+  runs_[kind_of(cell)].add(row,
+                           notation ? style_of(*notation)
+                                    : Cell::of_text(literals_.intern(to_utf8(std::string(field)))));
+}
+
+void Spellings::reset(std::size_t row) {
+  for (Runs& runs : runs_) {
+    runs.add(row, Cell());
+  }
+}
+
+Cell Spellings::imported(Cell style, const Spellings& other) {
+  return style.is_text() ? Cell::of_text(literals_.intern(other.literals_[style.text()])) : style;
+}
+
+void Spellings::copy(std::size_t row, Cell cell, const Spellings& other) {
+  runs_[kind_of(cell)].add(row, imported(other.style(row, cell), other));
+}
+
+void Spellings::append(const Spellings& other,
+                       const std::function<std::size_t(std::size_t)>& new_row) {
+  reset(new_row(0));
+  for (std::size_t kind = 0; kind < runs_.size(); ++kind) {
+    const Runs& from = other.runs_[kind];
+    for (std::size_t n = 0; n < from.earlier.size(); n += 2) {
+      runs_[kind].add(new_row(static_cast<std::size_t>(from.earlier[n].number())),
+                      imported(from.earlier[n + 1], other));
+    }
+    runs_[kind].add(new_row(from.last_start), imported(from.last_style, other));
+  }
+}
+
+void Spellings::renumber(const std::function<std::size_t(std::size_t)>& new_row) {
+  for (Runs& runs : runs_) {
+    const Runs from = std::exchange(runs, {});
+    for (std::size_t n = 0; n < from.earlier.size(); n += 2) {
+      runs.add(new_row(static_cast<std::size_t>(from.earlier[n].number())), from.earlier[n + 1]);
+    }
+    runs.add(new_row(from.last_start), from.last_style);
+  }
+}
+
+Cell Spellings::style(std::size_t row, Cell cell) const {
+  const Runs& runs = runs_[kind_of(cell)];
+  if (row >= runs.last_start) {
+    return runs.last_style;
+  }
+  std::size_t started = 0;  // Binary search for the number of runs that start at or before `row`.
+  for (std::size_t end = runs.earlier.size() / 2; started < end;) {
+    const std::size_t middle = (started + end) / 2;
+    if (runs.earlier[2 * middle].number() <= static_cast<double>(row)) {
+      started = middle + 1;
+    } else {
+      end = middle;
+    }
+  }
+  return started == 0 ? Cell() : runs.earlier[2 * started - 1];
+}
+
+std::string Spellings::text(std::size_t row, Cell cell, const TextPool& texts) const {
+  const Cell found = style(row, cell);
+  return found.is_text()    ? literals_[found.text()]
+         : cell.is_number() ? notation_of(found).format(cell.number())
+                            : texts.format_cell(cell);
+}
+
+std::optional<Notation> Spellings::current_notation() const {
+  const Cell last = runs_.front().last_style;
+  return last.is_text() ? std::nullopt : std::optional(notation_of(last));
+}
+
+bool Spellings::has_plain_numbers() const {
+  return runs_.front().earlier.size() == 0 && runs_.front().last_style.is_missing();
+}
+
+bool Spellings::has_one_notation(const Cells& cells) const {
+  const Runs& runs = runs_.front();
+  std::optional<Cell> latest;
+  std::size_t end = cells.size();
+  const auto agrees = [&](std::size_t start, Cell run_style) {
+    const std::size_t run_end = std::exchange(end, std::min(start, end));
+    if (run_style.is_text()) {
+      return true;
+    }
+    latest = latest.value_or(run_style);
+    for (std::size_t row = start; row < run_end && run_style != *latest; ++row) {
+      const Cell cell = cells[row];
+      if (cell.is_number() && notation_of(run_style).format(cell.number()) !=
+                                  notation_of(*latest).format(cell.number())) {
+        return false;
+      }
+    }
+    return true;
+  };
+  bool all_agree = agrees(runs.last_start, runs.last_style);
+  for (std::size_t n = runs.earlier.size(); all_agree && n > 0; n -= 2) {
+    all_agree = agrees(static_cast<std::size_t>(runs.earlier[n - 2].number()), runs.earlier[n - 1]);
+  }
+  return all_agree && agrees(0, Cell());
+}
+
+}  // namespace gradmill::table
