@@ -1,6 +1,7 @@
 #include "engine/plan/folds.h"
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -9,6 +10,7 @@
 #include <gtest/gtest.h>
 
 #include "table/profile/row_order.h"
+#include "table/read/read_table.h"
 #include "table/table_file.h"
 
 namespace gradmill::engine {
@@ -72,6 +74,29 @@ TEST_F(Folds, HoldOutTheLatestFifth) {
 TEST_F(Folds, NeverHoldOutTheEarliestTime) {
   load(&table::SchemaOptions::time, {30, 2});
   EXPECT_THAT(hold_out_fold(table_, schema_, rows_), testing::UnorderedElementsAre(30U, 31U));
+}
+
+TEST(RepeatedRowFolds, KeepAFewCopiesTogetherAndSpreadADominantInput) {
+  std::string text = "x,y\n";
+  for (int n = 0; n < 600; ++n) {
+    text += std::to_string(n < 400 ? n % 390 : -1) + (n % 7 < 3 ? ".5,a\n" : ".5,b\n");
+  }
+  table::Table table = table::parse_table(text, "table", {});
+  const table::Schema schema = table::infer_schema(table, {});
+  std::vector<std::uint32_t> rows = table::canonical_row_order(table, schema);
+  const RepeatedRows repeats = classify_repeated_rows(table, schema, rows);
+  const std::vector<std::uint8_t> blocks = assign_blocks(table, schema, rows, 4, repeats);
+  std::map<double, std::set<int>> folds;
+  for (std::size_t n = 0; n < rows.size(); ++n) {
+    folds[table.columns[0].cells[rows[n]].number()].insert(blocks.at(n) % 4);
+  }
+  for (const auto& [x, used] : folds) {
+    EXPECT_EQ(used.size(), x < 0 ? 4U : 1U) << x;
+  }
+  const std::vector<std::uint32_t> held = hold_out_fold(table, schema, rows, repeats);
+  for (std::uint32_t row = 0; row < 10; ++row) {
+    EXPECT_EQ(std::ranges::count(held, row), std::ranges::count(held, row + 390));
+  }
 }
 
 TEST_F(Folds, SpreadRecentPeriodsOverAllFolds) {

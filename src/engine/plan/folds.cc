@@ -13,7 +13,6 @@
 #include "base/formats/text.h"
 #include "base/secret_hash.h"
 #include "engine/plan/row_split.h"
-#include "ml/training_config.h"
 #include "table/date_text.h"
 
 namespace gradmill::engine {
@@ -81,6 +80,53 @@ std::vector<std::uint8_t> blocks_by_group(const RowGroups& groups, std::uint32_t
   std::ranges::transform(
       groups.of_row, blocks.begin(), [&](std::uint32_t group) { return of_group[group]; });
   return blocks;
+}
+
+/// Returns, for each position in `hashes`, the first position with the same hash. Copies that would
+/// fill much of a fold stand alone, because a fold of one input cannot validate a model.
+std::vector<std::uint32_t> first_copies(const std::vector<std::uint64_t>& hashes) {
+  const std::size_t copies_max = std::max<std::size_t>(10, hashes.size() / 25);
+  std::vector<std::uint32_t> first(hashes.size());
+  std::iota(first.begin(), first.end(), 0U);
+  std::vector<std::uint32_t> order = first;
+  std::ranges::sort(order, {}, [&](std::uint32_t n) { return std::pair(hashes[n], n); });
+  for (std::size_t begin = 0, end = 1; end <= order.size(); ++end) {
+    if (end == order.size() || hashes[order[end]] != hashes[order[begin]]) {
+      for (std::size_t n = begin; n < end && end - begin <= copies_max; ++n) {
+        first[order[n]] = order[begin];
+      }
+      begin = end;
+    }
+  }
+  return first;
+}
+
+/// Deals the distinct inputs to the blocks in turn, which stratifies rows in canonical order.
+std::vector<std::uint8_t> blocks_by_input(const std::vector<std::uint32_t>& first,
+                                          std::uint32_t folds) {
+  std::vector<std::uint8_t> blocks(first.size());
+  for (std::uint32_t n = 0, dealt = 0; n < first.size(); ++n) {
+    blocks[n] = first[n] == n ? static_cast<std::uint8_t>(dealt++ % (2 * folds)) : blocks[first[n]];
+  }
+  return blocks;
+}
+
+/// Returns whether each row is held out, if hold_out() chooses among the distinct inputs.
+std::vector<bool> held_out_inputs(const std::vector<std::uint32_t>& first) {
+  std::vector<std::uint32_t> distinct;
+  for (std::uint32_t n = 0; n < first.size(); ++n) {
+    if (first[n] == n) {
+      distinct.push_back(n);
+    }
+  }
+  std::vector<bool> is_held(first.size());
+  for (const std::uint32_t n : hold_out(distinct)) {
+    is_held[n] = true;
+  }
+  for (std::size_t n = 0; n < first.size(); ++n) {
+    is_held[n] = is_held[first[n]];
+  }
+  return is_held;
 }
 
 std::vector<double> read_row_times(const table::Column& column,
@@ -182,7 +228,7 @@ std::vector<std::uint8_t> assign_blocks(const table::Table& table,
   }
   std::vector<std::uint8_t> blocks;
   if (repeats == RepeatedRows::kShareFold) {
-    blocks = blocks_by_group(groups_of_keys(input_hashes(table, schema, rows)), folds);
+    blocks = blocks_by_input(first_copies(input_hashes(table, schema, rows)), folds);
   }
   if (schema.time) {
     return blocks_by_time(
@@ -197,20 +243,22 @@ std::vector<std::uint32_t> hold_out_fold(const table::Table& table,
                                          const table::Schema& schema,
                                          std::vector<std::uint32_t>& rows,
                                          RepeatedRows repeats) {
-  const std::uint32_t folds = schema.group || schema.time
-                                  ? fold_count(table, schema, rows, kHoldOutParts)
-                                  : static_cast<std::uint32_t>(std::min<std::size_t>(
-                                        hold_out_stride(rows.size()), ml::kMembersMax));
-  const std::vector<std::uint8_t> blocks = assign_blocks(table, schema, rows, folds, repeats);
-  if (blocks.empty()) {
+  std::vector<bool> is_held;
+  if (schema.group || schema.time) {
+    const std::uint32_t folds = fold_count(table, schema, rows, kHoldOutParts);
+    for (const std::uint8_t block : assign_blocks(table, schema, rows, folds, repeats)) {
+      // Fold 0 has the largest group, which may be most of the table.
+      is_held.push_back(schema.time ? block >= 2 * folds : block % folds == folds - 1);
+    }
+  } else if (repeats == RepeatedRows::kShareFold) {
+    is_held = held_out_inputs(first_copies(input_hashes(table, schema, rows)));
+  } else {
     return hold_out(rows);
   }
   std::vector<std::uint32_t> kept;
   std::vector<std::uint32_t> held;
   for (std::size_t n = 0; n < rows.size(); ++n) {
-    // Fold 0 has the largest group, which may be most of the table.
-    const bool is_held = schema.time ? blocks[n] >= 2 * folds : blocks[n] % folds == folds - 1;
-    (is_held ? held : kept).push_back(rows[n]);
+    (is_held[n] ? held : kept).push_back(rows[n]);
   }
   rows = std::move(kept);
   return held;

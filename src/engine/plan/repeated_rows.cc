@@ -9,7 +9,8 @@
 namespace gradmill::engine {
 namespace {
 
-/// Inputs that recur more often are a small set of possible values rather than copies.
+/// Inputs that recur more often, with varying labels, are a small set of possible values rather
+/// than copies.
 constexpr std::size_t kCopiesPerInputMax = 10;
 /// Folds that share rows underestimate the loss by about 2 / (observations per input).
 constexpr double kObservationsToSpanFolds = 50;
@@ -57,7 +58,7 @@ RepeatedRows classify_repeated_rows(const table::Table& table,
   std::vector<std::uint64_t> hashes = input_hashes(table, schema, rows);
   const std::size_t inputs = count_distinct_hashes(hashes);
   const std::size_t repeats = rows.size() - inputs;
-  if (10 * repeats < rows.size()) {
+  if (repeats == 0) {
     return RepeatedRows::kIndependent;
   }
   hashes = input_hashes(table, schema, rows);
@@ -72,7 +73,8 @@ RepeatedRows classify_repeated_rows(const table::Table& table,
     }
   }
   const bool can_hold_out_inputs = inputs >= ml::kMembersMax && !has_single_category(schema);
-  const bool has_counts = schema.weight && 10 * copies <= repeats && 2 * labels <= rows.size();
+  const bool has_counts = schema.weight && 10 * repeats >= rows.size() && 10 * copies <= repeats &&
+                          2 * labels <= rows.size();
   if (has_counts && !schema.time && rows.size() <= kSpanningRowsMax) {
     double observations = 0;
     for (const std::uint32_t row : rows) {
@@ -83,11 +85,11 @@ RepeatedRows classify_repeated_rows(const table::Table& table,
       return RepeatedRows::kSpanFolds;
     }
   }
-  // Fewer copies tend to occur naturally, and then recur in new data too.
-  const bool has_copies = 3 * copies >= rows.size() && 10 * copies >= 9 * repeats &&
-                          rows.size() <= kCopiesPerInputMax * inputs;
-  return can_hold_out_inputs && (has_counts || has_copies) ? RepeatedRows::kShareFold
-                                                           : RepeatedRows::kIndependent;
+  // Such a table is a lookup problem: holding an input out would stop the model from learning it.
+  const bool samples_few_inputs =
+      !has_counts && rows.size() > kCopiesPerInputMax * inputs && 10 * (repeats - copies) > inputs;
+  return can_hold_out_inputs && !samples_few_inputs ? RepeatedRows::kShareFold
+                                                    : RepeatedRows::kIndependent;
 }
 
 }  // namespace gradmill::engine

@@ -11,7 +11,7 @@
 namespace gradmill::engine {
 
 enum class RepeatedRows {
-  /// Repeats are rare, or are separate observations of inputs that new rows will have too.
+  /// There are no repeats, or they are separate observations of inputs that new rows will have too.
   kIndependent,
   /// Rows with identical inputs share a fold. A copy in another fold would reveal a row's label,
   /// and the other outcome in a table of counts would contradict it. There are at least

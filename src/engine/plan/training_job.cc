@@ -316,10 +316,10 @@ class TrainingJobBuilder {
   /// Decides how the split treats repeated rows. An ensemble must have been planned already.
   void handle_repeated_rows() {
     repeats_ = classify_repeated_rows(data_.training, job_.schema, rows_);
-    if (repeats_ == RepeatedRows::kShareFold && !job_.schema.time) {
-      note({.code = "repeated_rows",
-            .message =
-                "many rows have identical features; validation keeps such rows in the same fold"});
+    if (repeats_ == RepeatedRows::kShareFold && data_.validation && !job_.schema.weight) {
+      repeats_ = RepeatedRows::kIndependent;  // The folds estimate nothing that is reported.
+    } else if (repeats_ == RepeatedRows::kShareFold && !job_.schema.time) {
+      note({.code = "repeated_rows", .message = "rows with identical features stay in one fold"});
     } else if (repeats_ == RepeatedRows::kSpanFolds) {
       note({.code = "repeated_rows",
             .message = "the weights are treated as counts of observations; every fold has an equal "
