@@ -72,6 +72,16 @@ def test_ignored_columns_are_not_uploaded(cluster):
     assert b"confidential" not in stored
 
 
+def test_an_ignored_partition_key_is_not_uploaded(cluster):
+    for name in ("Zebedee", "Quentin"):
+        (directory := cluster.directory / f"visits/patient={name}").mkdir(parents=True)
+        make_reviews(name[0]).to_csv(directory / "visit.csv", index=False)
+    cluster.json(f"train visits --backbone text.safetensors --ignore patient {SMALL}")
+    stored = b"".join(file.read_bytes() for file in cluster.directory.rglob("gradmill.db*"))
+    assert b"visit.csv" in stored
+    assert b"Zebedee" not in stored
+
+
 def test_clients_share_the_embeddings_of_the_cluster(cluster, monkeypatch, tmp_path):
     first = assert_same_as_local(cluster, "photos --backbone image.safetensors")
     assert first["table"]["notes"][0]["message"] == "embeddings: 12 computed, 0 from the cache"

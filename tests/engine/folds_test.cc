@@ -84,7 +84,7 @@ TEST(RepeatedRowFolds, KeepAFewCopiesTogetherAndSpreadADominantInput) {
   table::Table table = table::parse_table(text, "table", {});
   const table::Schema schema = table::infer_schema(table, {});
   std::vector<std::uint32_t> rows = table::canonical_row_order(table, schema);
-  const RepeatedRows repeats = classify_repeated_rows(table, schema, rows);
+  const RepeatedRows repeats = classify_repeated_rows(table, schema, rows, 4);
   const std::vector<std::uint8_t> blocks = assign_blocks(table, schema, rows, 4, repeats);
   std::map<double, std::set<int>> folds;
   for (std::size_t n = 0; n < rows.size(); ++n) {

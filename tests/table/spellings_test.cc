@@ -139,6 +139,13 @@ TEST(ColumnTyping, KeepsCodesApart) {
   EXPECT_EQ(typed({"1", "1.0", "-0.0", "0.0", "2.50", "03"}), "number|1|1|0|0|2.5|3");
 }
 
+TEST(ColumnTyping, RecognisesCodesThatWouldNotMerge) {
+  EXPECT_EQ(typed({"8100000000000000001", "7100000000000000002"}),
+            "category|8100000000000000001|7100000000000000002");
+  EXPECT_EQ(schema_of(repeating({"3.9", "3.10", "3.11"}), {.label = "x"}).classes.size(), 3U);
+  EXPECT_EQ(schema_of(repeating({"3.90", "3.10", "3.11"}), {.label = "x"}).task, Task::kRegression);
+}
+
 TEST(ColumnTyping, ReadsQuantities) {
   EXPECT_EQ(typed({"12.3%", "5 %", "-1e1%"}), "number|0.123|0.05|-0.1");
   EXPECT_EQ(typed({"1969 CC", "998CC", "1,200 CC", "800 cc"}), "number|1969|998|1200|800");

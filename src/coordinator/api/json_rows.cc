@@ -9,6 +9,7 @@
 #include "base/formats/text.h"
 #include "table/cell_text.h"
 #include "table/encode/input_cells.h"
+#include "table/read/csv/decimal_separator.h"
 
 namespace gradmill::coordinator::web {
 namespace {
@@ -89,8 +90,15 @@ table::Cell cell_of_field(const std::string& field,
   table::interpret_feature(column, known, header);
   const table::Cell cell = column.cells[0];
   // Unlike in a file, there are no other rows from which to infer the decimal separator.
-  if (cell.is_number() && field.find(',') != std::string::npos &&
-      table::parse_formatted_number(field, ',')) {
+  const auto unit = header.units.find(known.name);
+  const auto quantity =
+      unit != header.units.end() && unit->second.decimal == ',' && unit->second.symbol != "%"
+          ? table::split_quantity(field)
+          : std::nullopt;
+  if (cell.is_number() &&
+      (quantity
+           ? table::vote_of(quantity->number) == table::Vote::kAmbiguousPoint
+           : field.find(',') != std::string::npos && table::parse_formatted_number(field, ','))) {
     throw invalid_input("column " + formats::in_quotes(known.name) + " has " +
                         formats::in_quotes(field) +
                         ", whose decimal separator is ambiguous; send it as a JSON number");

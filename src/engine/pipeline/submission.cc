@@ -1,12 +1,14 @@
 #include "engine/pipeline/submission.h"
 
 #include <algorithm>
+#include <filesystem>
 
 #include "base/mapped_file.h"
 #include "base/spilled_bytes.h"
 #include "engine/embed/head_training.h"
 #include "table/read/array_table.h"
 #include "table/read/formats/file_format.h"
+#include "table/read/partitions.h"
 #include "table/read/read_table.h"
 #include "table/table_codec.h"
 
@@ -183,6 +185,22 @@ class JobCreator {
     }
   }
 
+  /// A path such as patient=Smith/1.csv may hold a value of an ignored column.
+  static void hide_directories(std::vector<std::string>& paths, Diagnostics& notes) {
+    for (std::string& path : paths) {
+      if (table::partition_directories(path).empty()) {
+        continue;
+      }
+      const std::string name = std::filesystem::path(path).filename();
+      for (Diagnostic& note : notes) {
+        if (const std::size_t at = note.message.find(path); at != std::string::npos) {
+          note.message.replace(at, path.size(), name);
+        }
+      }
+      path = name;
+    }
+  }
+
   void erase_ignored_columns(DataSet& data) {
     const JobPreview preview = preview_training_job(data, options_, plan_.backbone_info.embedding);
     manifest_.validation_rows = preview.table.validation_rows;
@@ -191,6 +209,12 @@ class JobCreator {
           *data.validation, data.training, preview.schema, options_.columns);
     }
     table::erase_ignored_values(data.training, data.training, preview.schema, options_.columns);
+    hide_directories(data.files.training, data.training.notes);
+    if (data.validation) {
+      hide_directories(data.files.validation, data.validation->notes);
+    }
+    Diagnostics none;
+    hide_directories(data.files.ignored, none);
   }
 
   void add_backbone(const std::string& backbone_name, InputKind input) {

@@ -51,7 +51,8 @@ std::vector<std::uint64_t> input_hashes(const table::Table& table,
 
 RepeatedRows classify_repeated_rows(const table::Table& table,
                                     const table::Schema& schema,
-                                    std::span<const std::uint32_t> rows) {
+                                    std::span<const std::uint32_t> rows,
+                                    std::uint32_t folds) {
   if (schema.group) {
     return RepeatedRows::kIndependent;
   }
@@ -72,7 +73,12 @@ RepeatedRows classify_repeated_rows(const table::Table& table,
       ++labels;
     }
   }
-  const bool can_hold_out_inputs = inputs >= ml::kMembersMax && !has_single_category(schema);
+  // Few inputs are enough only if the repeats are plain copies.
+  const bool are_few_copies = copies == repeats && rows.size() <= kCopiesPerInputMax * inputs;
+  const std::size_t inputs_min =
+      are_few_copies ? std::clamp<std::size_t>(std::size_t{4} * folds, 32, ml::kMembersMax)
+                     : ml::kMembersMax;
+  const bool can_hold_out_inputs = inputs >= inputs_min && !has_single_category(schema);
   const bool has_counts = schema.weight && 10 * repeats >= rows.size() && 10 * copies <= repeats &&
                           2 * labels <= rows.size();
   if (has_counts && !schema.time && rows.size() <= kSpanningRowsMax) {
@@ -80,8 +86,8 @@ RepeatedRows classify_repeated_rows(const table::Table& table,
     for (const std::uint32_t row : rows) {
       observations += table.columns[*schema.weight].cells[row].number();
     }
-    if (!can_hold_out_inputs ||
-        observations >= kObservationsToSpanFolds * static_cast<double>(inputs)) {
+    const double needed = can_hold_out_inputs ? kObservationsToSpanFolds : kCopiesPerInputMax;
+    if (observations >= needed * static_cast<double>(inputs)) {
       return RepeatedRows::kSpanFolds;
     }
   }

@@ -14,8 +14,7 @@ enum class RepeatedRows {
   /// There are no repeats, or they are separate observations of inputs that new rows will have too.
   kIndependent,
   /// Rows with identical inputs share a fold. A copy in another fold would reveal a row's label,
-  /// and the other outcome in a table of counts would contradict it. There are at least
-  /// ml::kMembersMax distinct inputs.
+  /// and the other outcome in a table of counts would contradict it. Each fold gets an input.
   kShareFold,
   /// Each row counts many observations, so every fold gets an equal part of its weight, as in a
   /// stratified split of those observations.
@@ -31,6 +30,7 @@ enum class RepeatedRows {
 /// schema has a group column. Takes O(n log n) time.
 [[nodiscard]] RepeatedRows classify_repeated_rows(const table::Table& table,
                                                   const table::Schema& schema,
-                                                  std::span<const std::uint32_t> rows);
+                                                  std::span<const std::uint32_t> rows,
+                                                  std::uint32_t folds);
 
 }  // namespace gradmill::engine

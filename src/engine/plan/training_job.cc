@@ -85,6 +85,14 @@ bool depends_on_task(const TrainingOptions& options) {
          options.given.contains("label-smoothing") || options.shards_by_file();
 }
 
+table::ColumnType type_in_model(const table::EncodedColumn& column) {
+  if (const auto* const number = std::get_if<table::NumericInput>(&column.input)) {
+    return number->date_format.empty() ? table::ColumnType::kNumber : table::ColumnType::kDate;
+  }
+  return std::holds_alternative<table::NgramInput>(column.input) ? table::ColumnType::kText
+                                                                 : table::ColumnType::kCategory;
+}
+
 std::vector<float> shard_weights(const std::vector<double>& of_table, const model::Rows& rows) {
   std::vector<float> weights(of_table.empty() ? 0 : rows.size());
   for (std::size_t n = 0; n < weights.size(); ++n) {
@@ -182,6 +190,9 @@ class TrainingJobBuilder {
     options.tests_label_order = !depends_on_task(options_);
     if (warm_start_) {
       options.date_format.clear();  // The model has read the dates.
+      for (const table::EncodedColumn& column : signature_.encoder.columns()) {
+        options.types.try_emplace(column.name, type_in_model(column));
+      }
     }
     options.uses_text =
         warm_start_ ? signature_.encoder.is_compact() : options_.uses_default_recipe();
@@ -315,7 +326,8 @@ class TrainingJobBuilder {
 
   /// Decides how the split treats repeated rows. An ensemble must have been planned already.
   void handle_repeated_rows() {
-    repeats_ = classify_repeated_rows(data_.training, job_.schema, rows_);
+    repeats_ = classify_repeated_rows(
+        data_.training, job_.schema, rows_, is_ensemble() ? network().members : 1);
     if (repeats_ == RepeatedRows::kShareFold && data_.validation && !job_.schema.weight) {
       repeats_ = RepeatedRows::kIndependent;  // The folds estimate nothing that is reported.
     } else if (repeats_ == RepeatedRows::kShareFold && !job_.schema.time) {

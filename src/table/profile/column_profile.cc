@@ -1,11 +1,13 @@
 #include "table/profile/column_profile.h"
 
+#include <algorithm>
 #include <cmath>
 #include <utility>
 
 #include <fmt/core.h>
 
 #include "base/formats/text.h"
+#include "base/number.h"
 #include "gradmill/options.h"
 #include "table/date_text.h"
 #include "table/profile/column_typing.h"
@@ -125,19 +127,29 @@ class ColumnProfiler {
                                        merged->are_codes ? "different codes" : "the same number"),
                            override_to(merged->are_codes)));
     }
-    const bool has_long_ids =
-        counts_.numbers > 0 && is_identifier_name(column_.name) &&
-        counts_.values[counts_.numbers - 1].value.number() >= kExactIntegerLimit;
-    if (has_long_ids || (merged && merged->are_codes)) {
+    if (has_long_ids() || (merged && merged->are_codes)) {
       read_as_codes();
       type_ = repeats() ? ColumnType::kCategory : ColumnType::kIdentifier;
     } else if (role_ == ColumnRole::kLabel && repeats() && has_code_spellings(column_, counts_)) {
       profile_.has_codes = true;
-      profile_.notes.push_back(
-          about("numeric_codes",
-                "has leading zeros or very long numbers, so its values are classes",
-                override_to(true)));
+      profile_.notes.push_back(about(
+          "numeric_codes", "is written like codes, so its values are classes", override_to(true)));
     }
+  }
+
+  [[nodiscard]] bool has_long_ids() const {
+    if (counts_.numbers == 0 ||
+        counts_.values[counts_.numbers - 1].value.number() < kExactIntegerLimit) {
+      return false;
+    }
+    // Large quantities and timestamps in nanoseconds repeat only if they are rounded.
+    const TextPool& literals = column_.spellings.literals();
+    std::size_t codes = 0;
+    for (std::uint32_t n = 0; n < literals.size(); ++n) {
+      const std::string_view text = literals.prefix(n);
+      codes += std::ranges::all_of(text, is_digit) && !text.ends_with("000") ? 1U : 0U;
+    }
+    return is_identifier_name(column_.name) || (repeats() && 2 * codes > counts_.numbers);
   }
 
   [[nodiscard]] bool repeats() const {

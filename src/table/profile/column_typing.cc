@@ -99,9 +99,21 @@ std::optional<MergedCodes> find_merged_codes(const Column& column, const ValueCo
 }
 
 bool has_code_spellings(const Column& column, const ValueCounts& counts) {
-  if (column.spellings.has_plain_numbers() || counts.numbers > kDistinctCodesMax ||
-      !has_only_integers(counts)) {
+  if (column.spellings.has_plain_numbers() || counts.numbers > kDistinctCodesMax) {
     return false;
+  }
+  if (!has_only_integers(counts)) {
+    bool has_tens = false;
+    bool has_units = false;
+    for (const auto& [number, texts] : number_spellings(column)) {
+      const std::string& text = *texts.begin();
+      if (!has_counting_fraction(text)) {
+        return false;
+      }
+      has_tens = has_tens || text.ends_with(".10") || text.ends_with(".20");
+      has_units = has_units || (text.size() > 2 && text[text.size() - 2] == '.');
+    }
+    return has_tens && has_units;
   }
   return std::ranges::any_of(number_spellings(column), [](const auto& entry) {
     const std::string& text = *entry.second.begin();

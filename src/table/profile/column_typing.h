@@ -28,7 +28,8 @@ struct MergedCodes {
 [[nodiscard]] std::optional<MergedCodes> find_merged_codes(const Column& column,
                                                            const ValueCounts& counts);
 
-/// Returns whether `column` has integers with leading zeros, or too long for a double.
+/// Returns whether `column` has integers with leading zeros or too long for a double, or versions
+/// such as 3.9 and 3.10.
 [[nodiscard]] bool has_code_spellings(const Column& column, const ValueCounts& counts);
 
 /// Returns the unit that nearly all strings of `column` have, if they are quantities. Appends a

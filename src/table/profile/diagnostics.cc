@@ -341,7 +341,11 @@ void warn_about_label_spellings(Schema& schema) {
   std::map<std::string, std::string_view> spellings;
   for (const ValueFrequency& frequency : schema.classes) {
     std::string_view label = frequency.value;
-    label.remove_suffix(label.ends_with(".0") ? 2 : 0);
+    label.remove_prefix(label.starts_with('+') && label.size() > 1 ? 1 : 0);
+    if (const std::size_t last = label.find_last_not_of('0');
+        last != label.npos && label[last] == '.' && label.ends_with('0')) {
+      label = label.substr(0, last);
+    }
     const auto [other, is_new] = spellings.emplace(folded_spelling(label), frequency.value);
     if (!is_new) {
       schema.warnings.push_back(

@@ -145,7 +145,8 @@ MeanDifferences mean_differences(const std::vector<double>& scores, const RowsBy
 }  // namespace
 
 bool is_ambiguous_label(const ValueCounts& label) {
-  constexpr std::uint64_t kValuesMin = 11;
+  constexpr std::uint64_t kValuesMin = 6;
+  constexpr std::uint64_t kNumberedClassesMax = 10;
   constexpr std::uint64_t kValuesMax = 1000;
   if (label.numbers < kValuesMin || label.numbers > kValuesMax || !has_only_integers(label) ||
       (label.numbers < label.values.size() && !has_measurements(label))) {
@@ -158,6 +159,7 @@ bool is_ambiguous_label(const ValueCounts& label) {
   const double range =
       label.values[label.numbers - 1].value.number() - label.values.front().value.number();
   return rows >= 2 * label.numbers &&
+         (label.numbers > kNumberedClassesMax || range > 2 * static_cast<double>(label.numbers)) &&
          (label.numbers <= kPresumedClassesMax || range < static_cast<double>(label.numbers));
 }
 

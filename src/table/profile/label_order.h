@@ -17,7 +17,8 @@ namespace gradmill::table {
 inline constexpr std::uint64_t kPresumedClassesMax = 100;
 
 /// Returns whether a label needs the test: it has 11 to 100 repeated integers, or up to 1000 that
-/// are consecutive. Fewer classes are too often numbered in a natural order.
+/// are consecutive. Fewer classes are too often numbered in a natural order, so 6 to 10 values
+/// must be widely spaced, like 10, 20, 40.
 [[nodiscard]] bool is_ambiguous_label(const ValueCounts& label);
 
 enum class LabelOrder { kUnknown, kMeaningful, kArbitrary };
