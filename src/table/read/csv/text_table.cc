@@ -48,6 +48,9 @@ class TextReader {
     if (file_.first_row.size() != width_) {
       file_.first_row.clear();  // It was blank, a comment or a bad row.
     }
+    if (file_.comment_names.size() != width_) {
+      file_.comment_names.clear();  // The preamble judged them by fewer rows.
+    }
     filter.add_notes(file_.table.notes);
     tile_.flush();
     if (file_.decimal == ',') {
