@@ -3,6 +3,7 @@
 import csv
 import json
 import os
+import uuid
 from dataclasses import dataclass
 from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
@@ -160,13 +161,14 @@ def test_every_format_and_interface_predicts_alike(cluster, table, source):
         table.write(cluster.directory / f"t.{form}")
     has_classes = isinstance(table.columns["y"][0], str)
     types = ",".join(f"{kind}={DECLARED[kind]}" for kind in table.columns if kind in DECLARED)
-    cluster.text(f"train t.{source} {QUICK} --as {types} --model typed --output m.safetensors")
+    name = f"typed-{uuid.uuid4().hex}"
+    cluster.text(f"train t.{source} {QUICK} --as {types} --model {name} --output m.safetensors")
     expected = outputs_of(cluster.json(f"predict m.safetensors t.{source}"))
     assert set(expected[0]) == (set(table.columns["y"]) if has_classes else {""})
     assert expected[0] != expected[1]
     for form in FORMATS:
         assert outputs_of(cluster.json(f"predict m.safetensors t.{form}")) == expected, form
-    request = {"model": "typed@latest", "rows": table.records("jsonl")}
+    request = {"model": name, "rows": table.records("jsonl")}
     assert outputs_of(cluster.http("/api/v1/predictions", request)) == expected
 
     def matrix(labels):
@@ -273,3 +275,19 @@ def test_a_few_widely_spaced_integers_can_be_a_quantity(cluster):
     hours = [10, 20, 25, 30, 35, 40, 45, 50, 60] * 8
     pay = [n * 9.5 + row % 7 for row, n in enumerate(hours)]
     assert "treated as a quantity" in train_on(cluster, {"x": pay, "y": hours})[1]
+
+
+@pytest.mark.parametrize(
+    ("trained", "given"),
+    [("{}", "50%"), ("{}%", "50"), ("${}", "€50"), ("{},000 kg", "900,5 kg")],
+)
+def test_another_notation_is_not_accepted_silently(cluster, trained, given):
+    sizes = range(1, 73)
+    train_on(cluster, {"x": [trained.format(n) for n in sizes], "y": [n / 2 for n in sizes]})
+    assert predict(cluster, [trained.format(50)])[1] == []
+    assert predict(cluster, [trained.format(50), given])[1] != []
+
+
+def test_a_date_that_lost_its_zero_keeps_its_day(cluster):
+    train_on(cluster, {"x": ["030424", "300424"], "y": ["a", "b"]}, "--date-format %d%m%y")
+    assert predict(cluster, [30424, 300424]) == (["a", "b"], [])

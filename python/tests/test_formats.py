@@ -124,7 +124,11 @@ def test_arrow_types_are_kept_exactly(files):
         "code": ("007", pa.large_string(), "007"),
         "price": (Decimal("1.50"), pa.decimal128(5, 2), "1.50"),
         "wait": (timedelta(seconds=1.5), pa.duration("ms"), "1.5"),
-        "at": (datetime(2024, 5, 1, tzinfo=UTC), pa.timestamp("us", "CET"), "2024-05-01 00:00:00"),
+        "at": (
+            datetime(2024, 5, 1, tzinfo=UTC),
+            pa.timestamp("us", "CET"),
+            "2024-05-01 00:00:00+00:00",
+        ),
         "key": (UUID(int=7).bytes, pa.uuid(), str(UUID(int=7))),
         "none": (None, pa.null(), ""),
     }

@@ -1,6 +1,7 @@
 #include "model/drift.h"
 
 #include <algorithm>
+#include <cmath>
 
 #include <fmt/core.h>
 
@@ -9,6 +10,7 @@
 #include "model/signature.h"
 #include "table/cell_text.h"
 #include "table/date_text.h"
+#include "table/profile/column_typing.h"
 
 namespace gradmill::model {
 namespace {
@@ -208,16 +210,36 @@ std::optional<Diagnostic> respelled_category_warning(const auto& column,
                        "which is taken for the training category " + formats::in_quotes(known));
 }
 
+/// Returns a warning if a column seems to have 12 where training had 12%.
+std::optional<Diagnostic> bare_percentage_warning(const auto& column,
+                                                  const table::NumericInput& input) {
+  const double limit = std::max(
+      {1.0, input.mean + 10 * input.deviation, input.edges.empty() ? 0 : 2 * input.edges.back()});
+  for (const table::Cell cell : column.cells) {
+    if (cell.is_number() && cell.number() > limit) {
+      return value_warning("mixed_units",
+                           column.name,
+                           column.format_cell(cell),
+                           "but the training values were percentages; 12% is 0.12, so add the sign "
+                           "or divide by 100");
+    }
+  }
+  return std::nullopt;
+}
+
 std::optional<Diagnostic> notation_warning(const auto& column,
                                            const table::EncodedColumn& known,
                                            const table::Header& header) {
   if (const auto* const category = std::get_if<table::CategoricalInput>(&known.input)) {
     return respelled_category_warning(column, *category);
   }
-  if (const auto unit = header.units.find(known.name); unit != header.units.end()) {
-    return other_unit_warning(column, unit->second);
-  }
   const auto* const number = std::get_if<table::NumericInput>(&known.input);
+  if (const auto unit = header.units.find(known.name);
+      number != nullptr && unit != header.units.end()) {
+    auto warning = other_unit_warning(column, unit->second);
+    return warning || unit->second.symbol != "%" ? warning
+                                                 : bare_percentage_warning(column, *number);
+  }
   return number == nullptr || number->date_format.empty()
              ? std::nullopt
              : utc_offset_warning(column, number->date_format);
@@ -250,6 +272,15 @@ std::optional<Diagnostic> column_drift_warning(const table::Column& column,
                                                const table::EncodedColumn& known,
                                                const table::Header& header,
                                                const std::set<double>& labels) {
+  const auto* const number = std::get_if<table::NumericInput>(&known.input);
+  if (number != nullptr && std::abs(number->mean) > 1 && !header.units.contains(known.name) &&
+      table::number_signs(column).contains("%")) {
+    return value_warning(
+        "mixed_units",
+        column.name,
+        "%",
+        "but the training values had no sign and exceeded 1; 12% is 0.12, so remove the sign");
+  }
   return most_specific_warning(column, known, header, labels);
 }
 

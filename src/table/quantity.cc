@@ -70,15 +70,20 @@ bool is_same_unit(std::string_view a, std::string_view b) {
 char parse_quantities(Column& column, const Unit& unit) {
   std::vector<std::string_view> numbers(column.texts.size());
   std::ptrdiff_t comma_lead = 0;
+  std::ptrdiff_t ambiguous = 0;
   for (std::uint32_t n = 0; n < numbers.size(); ++n) {
     const std::optional<Quantity> parts = split_quantity(column.texts.prefix(n));
     if (parts && is_same_unit(parts->symbol, unit.symbol)) {
       numbers[n] = parts->number;
       const Vote vote = vote_of(parts->number);
       comma_lead += vote == Vote::kComma ? 1 : vote == Vote::kPoint ? -1 : 0;
+      ambiguous += vote == Vote::kAmbiguousPoint || vote == Vote::kAmbiguousComma ? 1 : 0;
     }
   }
-  const char decimal = comma_lead == 0 ? unit.decimal : comma_lead > 0 ? ',' : '.';
+  // A typo must not rescale the other values.
+  const char decimal = 30 * std::abs(comma_lead) <= ambiguous ? unit.decimal
+                       : comma_lead > 0                       ? ','
+                                                              : '.';
   std::vector<Cell> parsed(numbers.size());
   for (std::uint32_t n = 0; n < numbers.size(); ++n) {
     const std::optional<double> value =

@@ -99,6 +99,18 @@ TEST(RepeatedRowFolds, KeepAFewCopiesTogetherAndSpreadADominantInput) {
   }
 }
 
+TEST(RepeatedRowFolds, SpreadTheObservationsOfALookupTable) {
+  std::string text = "shop,product,y\n";
+  for (int n = 0; n < 500; ++n) {
+    text += "s" + std::to_string(n % 10) + ",p" + std::to_string(n / 10 % 10) + ',' +
+            std::to_string(n * 0.37) + '\n';
+  }
+  table::Table table = table::parse_table(text, "table", {});
+  const table::Schema schema = table::infer_schema(table, {});
+  EXPECT_EQ(classify_repeated_rows(table, schema, table::canonical_row_order(table, schema), 4),
+            RepeatedRows::kIndependent);
+}
+
 TEST_F(Folds, SpreadRecentPeriodsOverAllFolds) {
   load(&table::SchemaOptions::time, std::vector<int>(40, 2));
   EXPECT_THAT(keys_by_fold(4), testing::Each(testing::Contains(testing::Ge(36))));

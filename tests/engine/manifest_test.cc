@@ -29,7 +29,7 @@ TEST(BlobFiles, ListsByPrefixAndNeverOpensLocalFiles) {
   const BlobFiles files(contents);
   EXPECT_TRUE(files.is_directory("d/sub"));
   EXPECT_FALSE(files.is_directory("d/a"));
-  EXPECT_THAT(files.list("d"), testing::ElementsAre("d/a"));
+  EXPECT_THAT(files.list("d"), testing::ElementsAre("d/a", "d/sub"));
   EXPECT_THAT(files.list_recursively("d"), testing::ElementsAre("a", "sub/b"));
   const table::TableFile local("x\n1\n");
   EXPECT_THROW(static_cast<void>(files.open(local.path())), Error);

@@ -532,7 +532,7 @@ TEST(ReadTable, SkipsTitlesCommentsAndOtherDecoration) {
                                  "a,b,c\n1,2,3,\n4,5,6,\n",
                                  "a,b,c\n1,2,3\na,b,c\n4,5,6\n",
                                  "a, b, c\r\n1, 2, 3\r\n4, 5, 6\r\n\x1A",
-                                 "a,b,c\n$1,2%,3 \u20AC\n$4.00,5 %,\u00A36\n"}) {
+                                 "a,b,c\n$1,200%,3 \u20AC\n$4.00,500 %,\u00A36\n"}) {
     const Table table = parse_table(text, "text");
     EXPECT_THAT(names_of(table), ElementsAre("a", "b", "c")) << text;
     EXPECT_EQ(rows_of(table), (Rows{{"1", "2", "3"}, {"4", "5", "6"}})) << text;

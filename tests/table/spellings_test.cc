@@ -146,6 +146,14 @@ TEST(ColumnTyping, RecognisesCodesThatWouldNotMerge) {
   EXPECT_EQ(schema_of(repeating({"3.90", "3.10", "3.11"}), {.label = "x"}).task, Task::kRegression);
 }
 
+TEST(ColumnTyping, ToleratesTheNotationsOfSeveralWriters) {
+  EXPECT_EQ(typed({"7", "7.0", "8"}, {.group = "x"}), "number|7|7|8");
+  EXPECT_EQ(schema_of(repeating({"0", "1", "0.0", "1.0"}), {.label = "x"}).classes.size(), 2U);
+  EXPECT_EQ(schema_of(repeating({"A1", "99E999"}), {.label = "x"}).classes.size(), 2U);
+  EXPECT_EQ(typed({"1.5", "1.50", "2.5", "2.50", "3.5", "3.50"}), "number|1.5|1.5|2.5|2.5|3.5|3.5");
+  EXPECT_EQ(typed({"950 km", "1.000 km", "2.500 km"}), "number|950|1|2.5 !ambiguous_decimal");
+}
+
 TEST(ColumnTyping, ReadsQuantities) {
   EXPECT_EQ(typed({"12.3%", "5 %", "-1e1%"}), "number|0.123|0.05|-0.1");
   EXPECT_EQ(typed({"1969 CC", "998CC", "1,200 CC", "800 cc"}), "number|1969|998|1200|800");

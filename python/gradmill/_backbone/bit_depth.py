@@ -4,7 +4,10 @@ Files rarely declare their range: a 10-bit sensor's values are stored in 16 bits
 fractions or temperatures. The range is therefore inferred from the values.
 """
 
+from typing import Any
+
 import numpy as np
+from numpy.typing import NDArray
 from PIL import Image, ImageFile
 
 from gradmill._errors import InvalidInputError
@@ -34,7 +37,7 @@ def reduce_depth(image: Image.Image, deep_colour: bool, rescale: bool) -> tuple[
         return image, ""
 
     values, is_16_bit = np.asarray(image), image.mode.startswith("I;16")
-    black, width = _infer_range(float(values.min()), float(values.max()), image.mode == "F")
+    black, width = _infer_range(*_value_range(values), image.mode == "F")
     is_plain = (black, width) == (0, 1 << 16 if is_16_bit else 1 << 8)
     if is_plain or not rescale:
         plain = Image.fromarray((values >> 8).astype(np.uint8)) if is_16_bit else image
@@ -44,6 +47,15 @@ def reduce_depth(image: Image.Image, deep_colour: bool, rescale: bool) -> tuple[
     levels = np.subtract(values, black, dtype=np.float64)
     levels *= 256 / width
     return Image.fromarray(levels.clip(0, 255, out=levels).astype(np.uint8)), "rescaled"
+
+
+def _value_range(values: NDArray[Any]) -> tuple[float, float]:
+    """Return the extreme values, without hot pixels or no-data markers that would hide the rest."""
+    lowest, highest = float(values.min()), float(values.max())
+    if not np.isfinite(highest - lowest):
+        return lowest, highest
+    low, high = map(float, np.percentile(values, [0.5, 99.5], method="nearest"))
+    return (low, high) if 0 < _MIN_LEVELS * (high - low) < highest - lowest else (lowest, highest)
 
 
 def _infer_range(lowest: float, highest: float, is_float: bool) -> tuple[float, float]:

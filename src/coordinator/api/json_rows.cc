@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/formats/text.h"
 #include "table/cell_text.h"
+#include "table/date_text.h"
 #include "table/encode/input_cells.h"
 #include "table/read/csv/decimal_separator.h"
 
@@ -15,6 +16,16 @@ namespace gradmill::coordinator::web {
 namespace {
 
 using nlohmann::json;
+
+/// Rejects numeric dates, because 20240517 would be read as a Unix timestamp.
+void check_date(table::Cell cell, const table::EncodedColumn& column) {
+  const auto* const number = std::get_if<table::NumericInput>(&column.input);
+  if (cell.is_number() && number != nullptr && !number->date_format.empty()) {
+    throw invalid_input("column " + formats::in_quotes(column.name) +
+                        " contains a number, but the model expects dates in the format " +
+                        number->date_format);
+  }
+}
 
 void check_shape(const json& rows, const std::vector<table::EncodedColumn>& columns) {
   if (!rows.is_array() || rows.empty() || rows.front().is_primitive()) {
@@ -43,6 +54,7 @@ void add_cells(const json& row,
     }
     to.cells.push_back(cell_in(
         row.is_object() ? row[columns[k].name] : row[k], columns[k], encoder.header(), to.texts));
+    check_date(to.cells.back(), columns[k]);
   }
 }
 
@@ -124,7 +136,20 @@ table::Cell cell_in(const json& value,
       return cell;
     }
   }
-  return cell_of_field(field_of_json(value, column), column, header, texts);
+  const std::string field = field_of_json(value, column);
+  if (const auto* const category = std::get_if<table::CategoricalInput>(&column.input);
+      category != nullptr && value.is_number_float() && field.find('.') != std::string::npos &&
+      std::ranges::binary_search(category->values, field) && !category->by_number.find(field)) {
+    throw invalid_input("column " + formats::in_quotes(column.name) +
+                        " has several categories that equal " + field +
+                        "; send the value as a JSON string");
+  }
+  const table::Cell cell = cell_of_field(field, column, header, texts);
+  // Tensors pass dates as Unix timestamps.
+  const bool is_timestamp = number != nullptr && !is_numeric && value.is_number() &&
+                            cell.is_text() &&
+                            !table::parse_date_seconds(texts[cell.text()], number->date_format);
+  return is_timestamp ? table::Cell::of_number(value.get<double>()) : cell;
 }
 
 table::CellRows rows_in(const json& rows, const table::Encoder& encoder) {

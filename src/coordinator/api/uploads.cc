@@ -54,7 +54,8 @@ Uploads::Reservation::~Reservation() { release_freed_memory(); }
 FileVersion Uploads::add(const FileManifest& file, const std::string& caller) {
   {
     const Reservation reservation(*this, caller, bytes_to_reserve(file));
-    static_cast<void>(read(file));
+    // A job may ignore the columns that cannot be read.
+    static_cast<void>(read(file, {.needed = std::set<std::string>()}));
   }
   try {
     if (FileManifest newest = store_.open({file.info.name}); newest.extents == file.extents) {

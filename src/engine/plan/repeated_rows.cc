@@ -9,7 +9,7 @@
 namespace gradmill::engine {
 namespace {
 
-/// Inputs that recur more often, with varying labels, are a small set of possible values rather
+/// Inputs that recur more often are a small set of possible values rather
 /// than copies.
 constexpr std::size_t kCopiesPerInputMax = 10;
 /// Folds that share rows underestimate the loss by about 2 / (observations per input).
@@ -30,6 +30,19 @@ bool has_single_category(const table::Schema& schema) {
     }
   }
   return types.size() == 1 && types.front() == table::ColumnType::kCategory;
+}
+
+/// Returns whether each input column is a category, or has far fewer values than there are
+/// `inputs`.
+bool has_only_discrete_inputs(const table::Schema& schema, std::size_t inputs) {
+  for (std::size_t n = 0; n < schema.columns.size(); ++n) {
+    const table::ColumnSummary& column = schema.columns[n];
+    if (schema.is_input(n) && column.type != table::ColumnType::kCategory &&
+        2 * column.values > inputs) {
+      return false;
+    }
+  }
+  return true;
 }
 
 }  // namespace
@@ -83,17 +96,24 @@ RepeatedRows classify_repeated_rows(const table::Table& table,
                           2 * labels <= rows.size();
   if (has_counts && !schema.time && rows.size() <= kSpanningRowsMax) {
     double observations = 0;
+    double smallest = 1;  // Counts may have been scaled to fractions.
     for (const std::uint32_t row : rows) {
-      observations += table.columns[*schema.weight].cells[row].number();
+      const double weight = table.columns[*schema.weight].cells[row].number();
+      observations += weight;
+      smallest = std::min(smallest, weight);
     }
+    observations /= can_hold_out_inputs ? 1 : smallest;
     const double needed = can_hold_out_inputs ? kObservationsToSpanFolds : kCopiesPerInputMax;
     if (observations >= needed * static_cast<double>(inputs)) {
       return RepeatedRows::kSpanFolds;
     }
   }
   // Such a table is a lookup problem: holding an input out would stop the model from learning it.
+  const bool have_varying_labels = 10 * (repeats - copies) > inputs;
   const bool samples_few_inputs =
-      !has_counts && rows.size() > kCopiesPerInputMax * inputs && 10 * (repeats - copies) > inputs;
+      !has_counts && (have_varying_labels ? rows.size() >= 3 * inputs
+                                          : rows.size() > kCopiesPerInputMax * inputs &&
+                                                has_only_discrete_inputs(schema, inputs));
   return can_hold_out_inputs && !samples_few_inputs ? RepeatedRows::kShareFold
                                                     : RepeatedRows::kIndependent;
 }

@@ -1,9 +1,12 @@
 #include "table/encode/input_cells.h"
 
+#include <algorithm>
+
 #include "base/formats/text.h"
 #include "table/cell_text.h"
 #include "table/date_text.h"
 #include "table/profile/column_typing.h"
+#include "table/read/csv/decimal_separator.h"
 
 namespace gradmill::table {
 namespace {
@@ -25,6 +28,29 @@ void apply_legacy_parsing(Column& column) {
   column.spellings = {};
 }
 
+/// Parses the quantities. A number stays a string, and so is invalid, if it has another sign, or if
+/// the column and the training data disagree on its decimal separator.
+void read_in_unit(Column& column, const Unit& unit) {
+  const bool has_other_decimal = parse_quantities(column, unit) != unit.decimal;
+  std::set<std::string> other_signs = number_signs(column);
+  std::erase_if(other_signs, [&](const std::string& sign) {
+    return unit.symbol.find(sign) != std::string::npos;
+  });
+  if (!has_other_decimal && other_signs.empty()) {
+    return;
+  }
+  column.reinterpret([&](Cell cell, std::size_t row) {
+    const std::string text(formats::trimmed(cell.is_number() ? column.original_text(row) : ""));
+    const Vote vote = vote_of(split_quantity(text).value_or(Quantity()).number);
+    const bool is_invalid =
+        (has_other_decimal && (vote == Vote::kAmbiguousPoint || vote == Vote::kAmbiguousComma)) ||
+        std::ranges::any_of(other_signs, [&](const std::string& sign) {
+          return text.find(sign) != std::string::npos;
+        });
+    return is_invalid ? Cell::of_text(column.texts.intern(text)) : cell;
+  });
+}
+
 }  // namespace
 
 void interpret_names(Column& column, const Header& header) {
@@ -39,7 +65,7 @@ void interpret_numbers(Column& column, const Header& header) {
   if (header.has_legacy_cells) {
     apply_legacy_parsing(column);
   } else if (const auto unit = header.units.find(column.name); unit != header.units.end()) {
-    parse_quantities(column, unit->second);
+    read_in_unit(column, unit->second);
   }
 }
 
@@ -54,10 +80,16 @@ void interpret_feature(Column& column, const EncodedColumn& known, const Header&
       if (!cell.is_number()) {
         return cell;
       }
-      const std::string text =
-          column.original_text(row);  // 010224 needs its zero, unlike 20240201.0.
-      return Cell::of_text(
-          column.texts.intern(text.starts_with('0') ? text : column.format_cell(cell)));
+      std::string text = column.original_text(row);
+      if (!text.starts_with('0')) {
+        text = column.format_cell(cell);  // Drops the .0 of a float.
+        const bool lost_zero =
+            (text.size() == 5 || text.size() == 7) &&
+            number->date_format.find_first_not_of("%dmyY") == std::string::npos &&
+            number->date_format != kBasicDateFormat;
+        text.insert(0, lost_zero ? "0" : "");
+      }
+      return Cell::of_text(column.texts.intern(text));
     });
   }
 }

@@ -11,6 +11,7 @@
 #include "gradmill/options.h"
 #include "table/date_text.h"
 #include "table/profile/column_typing.h"
+#include "table/read/csv/decimal_separator.h"
 
 namespace gradmill::table {
 namespace {
@@ -30,6 +31,9 @@ class ColumnProfiler {
         decimal_(decimal) {}
 
   ColumnProfile profile() {
+    if (role_ == ColumnRole::kLabel) {
+      unify_integer_notations();
+    }
     if (role_ == ColumnRole::kGroup ||
         (role_ != ColumnRole::kMeasurement && type_ && holds_names(*type_))) {
       read_as_codes();
@@ -47,7 +51,7 @@ class ColumnProfiler {
     profile_.summary = summarize_column(column_, counts_, type, date_format_);
     profile_.summary.unit = unit_;
     profile_.stats = compute_value_stats(counts_);
-    if (type == ColumnType::kDate && date_format_.empty() && role_ != ColumnRole::kGroup) {
+    if (type == ColumnType::kDate && !type_ && role_ != ColumnRole::kGroup) {
       check_date_order();
     }
     return std::move(profile_);
@@ -78,7 +82,30 @@ class ColumnProfiler {
                         "use {} if that is wrong"};
   }
 
+  /// pandas writes 7 as 7.0 in those files of a table where the column has a missing value.
+  void unify_integer_notations() {
+    if (counts_.numbers < counts_.values.size() || !has_only_integers(counts_) ||
+        column_.spellings.has_one_notation(column_.cells)) {
+      return;
+    }
+    std::string example;
+    for (const auto& [number, texts] : number_spellings(column_)) {
+      const std::string plain = column_.format_cell(Cell::of_number(number));
+      if (texts.count(plain) + texts.count(plain + ".0") < texts.size()) {
+        return;
+      }
+      example = texts.size() > 1 ? plain : example;
+    }
+    if (!example.empty()) {
+      column_.spellings = {};
+      profile_.notes.push_back(
+          about("numeric_codes",
+                fmt::format("has both {0} and {0}.0, which are read as the same value", example)));
+    }
+  }
+
   void read_as_codes() {
+    unify_integer_notations();
     profile_.has_codes = true;
     if (counts_.numbers + counts_.missing > 0) {
       column_.restore_text();
@@ -110,6 +137,22 @@ class ColumnProfiler {
                 "is read as numbers with the unit " + formats::in_quotes(*symbol),
                 type_ || role_ == ColumnRole::kMeasurement ? Remedy() : override_to(false)));
       type_ = ColumnType::kNumber;
+      check_quantity_decimal();
+    }
+  }
+
+  void check_quantity_decimal() {
+    std::set<Vote> votes;
+    for (std::uint32_t n = 0; n < column_.texts.size(); ++n) {
+      if (const std::optional<Quantity> parts = split_quantity(column_.texts.prefix(n))) {
+        votes.insert(vote_of(parts->number));
+      }
+    }
+    // 950 km beside 1.000 km.
+    if (unit_.decimal == '.' && votes == std::set{Vote::kInteger, Vote::kAmbiguousPoint}) {
+      profile_.warnings.push_back(about("ambiguous_decimal",
+                                        "has numbers like 1.234, which are read as fractions",
+                                        {"decimal", ",", "use {} if that is wrong"}));
     }
   }
 
@@ -119,7 +162,7 @@ class ColumnProfiler {
     }
     const std::optional<MergedCodes> merged = find_merged_codes(column_, counts_);
     if (merged && (counts_.numbers == counts_.values.size() || has_measurements(counts_))) {
-      (merged->are_codes ? profile_.warnings : profile_.notes)
+      (merged->are_codes && !is_identifier_name(column_.name) ? profile_.warnings : profile_.notes)
           .push_back(about("numeric_codes",
                            fmt::format("has both {} and {}, which are read as {}",
                                        merged->first,
@@ -177,8 +220,10 @@ class ColumnProfiler {
       throw invalid_input(error);
     }
     std::set<std::string> signs = number_signs(column_);
-    if (signs.contains("%") && unit_.symbol.empty()) {
-      unit_ = {"%", decimal_};
+    if (signs.size() == 1 && unit_.symbol.empty()) {
+      unit_ = {*signs.begin(), decimal_};
+    }
+    if (unit_.symbol == "%") {
       check_percentages();
     }
     if (signs.size() > 1) {

@@ -54,6 +54,18 @@ bool has_counting_fraction(const std::string& code) {
   return fraction.size() < 2 || (fraction.size() == 2 && fraction >= "10" && fraction < "50");
 }
 
+/// Returns whether either of the two texts occurs only once.
+bool is_typo(const Column& column, const MergedCodes& codes) {
+  const Cell number = Cell::of_number(parse_formatted_number(codes.first, '.').value_or(0));
+  std::map<std::string, std::size_t> rows;
+  for (std::size_t row = 0; row < column.cells.size(); ++row) {
+    if (column.cells[row] == number) {
+      ++rows[column.original_text(row)];
+    }
+  }
+  return rows[codes.first] == 1 || rows[codes.second] == 1;
+}
+
 }  // namespace
 
 std::map<double, std::set<std::string>> number_spellings(const Column& column) {
@@ -92,8 +104,11 @@ std::optional<MergedCodes> find_merged_codes(const Column& column, const ValueCo
   }
   if (merged) {
     // Timestamps in nanoseconds are long too, but they are unique and rarely merge.
-    merged->are_codes = 2 * all <= column.cells.size() ? all <= kFewCodes || do_count
-                                                       : are_long && 10 * all > 11 * counts.numbers;
+    merged->are_codes =
+        2 * all <= column.cells.size()
+            ? (do_count || (all <= kFewCodes && all <= counts.numbers + 2)) &&
+                  (are_long || all > counts.numbers + 2 || !is_typo(column, *merged))
+            : are_long && 10 * all > 11 * counts.numbers;
   }
   return merged;
 }

@@ -26,9 +26,17 @@ std::vector<std::size_t> order_test_columns(const Schema& schema) {
   constexpr std::size_t kColumnsMax = 64;
   std::vector<std::size_t> usable;
   for (std::size_t n = 0; n < schema.columns.size(); ++n) {
-    // Dates are left out, because classes are often recorded in the order of their codes.
+    // Dates and record numbers are left out, because classes are often recorded in the order of
+    // their codes.
     const ColumnType type = schema.columns[n].type;
-    if (schema.is_input(n) && (type == ColumnType::kNumber || type == ColumnType::kCategory)) {
+    const ColumnSummary& column = schema.columns[n];
+    const bool numbers_records =
+        type == ColumnType::kNumber &&
+        (is_identifier_name(column.name) ||
+         (column.values == schema.rows &&
+          (column.minimum + column.maximum).find('.') == std::string::npos));
+    if (schema.is_input(n) && !numbers_records &&
+        (type == ColumnType::kNumber || type == ColumnType::kCategory)) {
       usable.push_back(n);
     }
   }

@@ -1,6 +1,7 @@
 #include "table/profile/schema.h"
 
 #include <algorithm>
+#include <cmath>
 #include <iterator>
 #include <optional>
 #include <set>
@@ -13,6 +14,7 @@
 #include "base/formats/text.h"
 #include "base/number.h"
 #include "gradmill/options.h"
+#include "table/cell_text.h"
 #include "table/date_text.h"
 #include "table/profile/column_profile.h"
 #include "table/profile/column_typing.h"
@@ -144,8 +146,12 @@ class SchemaInference {
   std::vector<ValueFrequency> classes_of_column(std::size_t n) {
     Column& column = table_.columns[n];
     const auto spellings = number_spellings(column);
-    const bool merges =
+    bool merges =
         std::ranges::any_of(spellings, [](const auto& entry) { return entry.second.size() > 1; });
+    const TextPool& literals = column.spellings.literals();
+    for (std::uint32_t k = 0; k < literals.size(); ++k) {  // 12E345 was parsed as missing.
+      merges = merges || parse_formatted_number(literals.prefix(k), '.') == HUGE_VAL;
+    }
     if (merges) {
       column.restore_text();
     }
@@ -205,12 +211,19 @@ class SchemaInference {
         }
       }
     }
-    schema_.notes.push_back({.code = "label_inferred",
-                             .column = table_.columns.back().name,
-                             .message = "the label is the last column, " +
-                                        formats::in_quotes(table_.columns.back().name),
-                             .remedy = {.option = "label", .advice = "use {} to choose another"}});
-    return table_.columns.size() - 1;
+    std::size_t last = table_.columns.size() - 1;
+    while (last > 0 && std::ranges::count(options_.ignored, table_.columns[last].name) > 0) {
+      --last;
+    }
+    const std::string& name = table_.columns[last].name;
+    schema_.notes.push_back(
+        {.code = "label_inferred",
+         .column = name,
+         .message = fmt::format("the label is the last column{}, {}",
+                                last + 1 < table_.columns.size() ? " that is not ignored" : "",
+                                formats::in_quotes(name)),
+         .remedy = {.option = "label", .advice = "use {} to choose another"}});
+    return last;
   }
 
   /// Returns whether a label column implies regression. It must be numeric and have fractional
