@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdint>
@@ -20,6 +21,7 @@
 #include "net/rpc/guarded_processor.h"
 #include "net/rpc/protocol.h"
 #include "net/rpc/socket.h"
+#include "net/rpc/tls_stream.h"
 
 namespace gradmill::fuzz {
 namespace {
@@ -144,8 +146,10 @@ bool read_result(TBinaryProtocol& protocol) {
 
 /// Parses `bytes`, which must consist of complete response frames.
 std::vector<DecodedReply> read_responses(std::string_view bytes) {
+  // A TLS handshake is rejected with this record instead of a frame.
+  const auto alert = rpc::encode_alert(rpc::TlsAlert::kNoTls);
   std::vector<DecodedReply> responses;
-  while (!bytes.empty()) {
+  while (!bytes.empty() && !std::ranges::equal(bytes, alert)) {
     GRADMILL_CHECK(bytes.size() >= 4);
     std::uint32_t length = 0;
     for (const char c : bytes.substr(0, 4)) {
