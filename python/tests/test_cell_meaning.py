@@ -282,7 +282,7 @@ def test_a_few_widely_spaced_integers_can_be_a_quantity(cluster):
     [("{}", "50%"), ("{}%", "50"), ("${}", "€50"), ("{},000 kg", "900,5 kg")],
 )
 def test_another_notation_is_not_accepted_silently(cluster, trained, given):
-    sizes = range(1, 73)
+    sizes = range(1, 73, 2)
     train_on(cluster, {"x": [trained.format(n) for n in sizes], "y": [n / 2 for n in sizes]})
     assert predict(cluster, [trained.format(50)])[1] == []
     assert predict(cluster, [trained.format(50), given])[1] != []
