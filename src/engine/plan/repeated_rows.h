@@ -27,7 +27,7 @@ enum class RepeatedRows {
                                                       std::span<const std::uint32_t> rows);
 
 /// Classifies the usable `rows`, which must be in canonical order. Returns kIndependent if the
-/// schema has a group column. Takes O(n log n) time.
+/// schema has a group column. `folds` is the number of validation folds. Takes O(n log n) time.
 [[nodiscard]] RepeatedRows classify_repeated_rows(const table::Table& table,
                                                   const table::Schema& schema,
                                                   std::span<const std::uint32_t> rows,
