@@ -12,11 +12,10 @@
 
 #include "base/error.h"
 #include "base/formats/text.h"
-#include "base/number.h"
-#include "gradmill/options.h"
 #include "table/cell_text.h"
 #include "table/date_text.h"
 #include "table/profile/column_profile.h"
+#include "table/profile/column_roles.h"
 #include "table/profile/column_typing.h"
 #include "table/profile/diagnostics.h"
 #include "table/profile/label_order.h"
@@ -24,37 +23,6 @@
 
 namespace gradmill::table {
 namespace {
-
-std::string format_column_names(const Table& table) {
-  constexpr std::size_t kNamed = 12;
-  const std::size_t all = table.columns.size();
-  std::string text;
-  for (std::size_t n = 0; n < std::min(all, kNamed); ++n) {
-    text += (n == 0 ? "" : ", ") + formats::in_quotes(table.columns[n].name);
-  }
-  return text + (all > kNamed ? fmt::format(", and {} more", all - kNamed) : "");
-}
-
-/// Looks up a column by name, then by 1-based position. An error blames `option`.
-std::size_t find_column(const Table& table, const std::string& name, const char* option) {
-  for (std::size_t n = 0; n < table.columns.size(); ++n) {
-    if (table.columns[n].name == name) {
-      return n;
-    }
-  }
-  const auto number = parse_integer<std::uint64_t>(name);
-  if (number && *number >= 1 && *number <= table.columns.size()) {
-    return *number - 1;
-  }
-  throw invalid_input(
-      Diagnostic{.code = "unknown_column",
-                 .option = option,
-                 .column = name,
-                 .message = fmt::format("the table has no column {}; available columns: {}",
-
-                                        formats::in_quotes(name),
-                                        format_column_names(table))});
-}
 
 /// Holds the state shared by the steps of schema inference.
 class SchemaInference {
@@ -65,13 +33,13 @@ class SchemaInference {
     schema_.rows = table_.rows();
     schema_.notes = table_.notes;
     schema_.encodes_text = options_.uses_text && !options_.has_backbone;
-    find_targets();
+    find_targets(table_, options_, schema_);
     summarize();
     label_counts_ = count_values(table_.columns[schema_.targets.front()]);
     find_task();
-    find_weight();
-    find_split();
-    choose_features();
+    find_weight(table_, options_, schema_);
+    find_split(table_, options_, schema_);
+    choose_features(table_, options_, column_stats_, schema_);
     decide_integer_label();
     if (schema_.task == Task::kClassification) {
       schema_.classes = classes_of_column(schema_.targets.front());
@@ -168,62 +136,6 @@ class SchemaInference {
                          rows});
     }
     return classes;
-  }
-
-  void find_targets() {
-    if (options_.label.empty()) {
-      schema_.targets = {default_target()};
-      return;
-    }
-    for (const Column& column : table_.columns) {
-      if (column.name == options_.label) {  // Match before splitting: a name may contain commas.
-        schema_.targets = {find_column(table_, options_.label, "label")};
-        return;
-      }
-    }
-    for (const std::string& part : split_list(options_.label)) {
-      const std::size_t target = part == "first"  ? 0
-                                 : part == "last" ? table_.columns.size() - 1
-                                                  : find_column(table_, part, "label");
-      if (std::count(schema_.targets.begin(), schema_.targets.end(), target) > 0) {
-        throw invalid_input(
-            Diagnostic{.code = "invalid_option",
-                       .option = "label",
-                       .column = part,
-                       .message = "column " + formats::in_quotes(part) + " is listed twice"});
-      }
-      schema_.targets.push_back(target);
-    }
-  }
-
-  /// Picks a column with a conventional label name, or otherwise the last column.
-  std::size_t default_target() {
-    for (const std::string_view usual : {"label", "class", "target", "y"}) {
-      for (std::size_t n = 0; n < table_.columns.size(); ++n) {
-        if (to_lower_ascii(table_.columns[n].name) == usual) {
-          schema_.notes.push_back(
-              {.code = "label_inferred",
-               .column = table_.columns[n].name,
-               .message = "the label is column " + formats::in_quotes(table_.columns[n].name) +
-                          ", based on its name",
-               .remedy = {.option = "label", .advice = "use {} to choose another"}});
-          return n;
-        }
-      }
-    }
-    std::size_t last = table_.columns.size() - 1;
-    while (last > 0 && std::ranges::count(options_.ignored, table_.columns[last].name) > 0) {
-      --last;
-    }
-    const std::string& name = table_.columns[last].name;
-    schema_.notes.push_back(
-        {.code = "label_inferred",
-         .column = name,
-         .message = fmt::format("the label is the last column{}, {}",
-                                last + 1 < table_.columns.size() ? " that is not ignored" : "",
-                                formats::in_quotes(name)),
-         .remedy = {.option = "label", .advice = "use {} to choose another"}});
-    return last;
   }
 
   /// Returns whether a label column implies regression. It must be numeric and have fractional
@@ -326,160 +238,12 @@ class SchemaInference {
     }
   }
 
-  void find_weight() {
-    if (options_.weight.empty()) {
-      return;
-    }
-    const std::size_t n = find_column(table_, options_.weight, "sample_weight");
-    const Cells& cells = table_.columns[n].cells;
-    const auto wrong = std::find_if(cells.begin(), cells.end(), [](Cell cell) {
-      return !cell.is_number() || cell.number() < 0;
-    });
-    if (wrong != cells.end()) {
-      throw invalid_input(Diagnostic{
-          .code = "invalid_option",
-          .option = "sample_weight",
-          .column = options_.weight,
-          .message = fmt::format("column {} has {} in row {}; weights must be non-negative numbers",
-                                 formats::in_quotes(options_.weight),
-                                 formats::in_quotes(table_.columns[n].format_cell(*wrong)),
-                                 wrong.row() + 1)});
-    }
-    schema_.weight = n;
-    schema_.notes.push_back(
-        {.code = "weighted_rows",
-         .column = table_.columns[n].name,
-         .message = "rows are weighted by column " + formats::in_quotes(table_.columns[n].name)});
-  }
-
-  [[nodiscard]] std::size_t find_split_column(const std::string& name, const char* option) const {
-    const std::size_t n = find_column(table_, name, option);
-    if (std::ranges::count(schema_.targets, n) > 0) {
-      throw invalid_input(
-          Diagnostic{.code = "invalid_option",
-                     .option = option,
-                     .column = name,
-                     .message = fmt::format("column {} is the label",
-
-                                            formats::in_quotes(name)),
-                     .remedy = {.option = "label", .advice = "choose another column, or use {}"}});
-    }
-    return n;
-  }
-
-  void find_split() {
-    if (!options_.group.empty()) {
-      schema_.group = find_split_column(options_.group, "group");
-      schema_.notes.push_back({.code = "group_split",
-                               .column = table_.columns[*schema_.group].name,
-                               .message = "rows with the same " +
-                                          formats::in_quotes(table_.columns[*schema_.group].name) +
-                                          " stay in one fold; the column is not a feature"});
-    }
-    if (options_.time.empty()) {
-      return;
-    }
-    schema_.time = find_split_column(options_.time, "time");
-    ColumnSummary& column = schema_.columns[*schema_.time];
-    if (column.minimum.empty()) {
-      throw invalid_input(Diagnostic{.code = "invalid_option",
-                                     .option = "time",
-                                     .column = column.name,
-                                     .message = "column " + formats::in_quotes(column.name) +
-                                                " must contain dates or numbers"});
-    }
-    if (column.type == ColumnType::kIdentifier) {  // Consecutive time steps look like row numbers.
-      column.type = ColumnType::kNumber;
-    }
-    schema_.notes.push_back({.code = "time_split",
-                             .column = column.name,
-                             .message = "the latest fifth of the rows by " +
-                                        formats::in_quotes(column.name) +
-                                        " is used for validation"});
-  }
-
-  void choose_features() {
-    std::vector<bool> is_ignored(table_.columns.size());
-    for (const std::string& name : options_.ignored) {
-      is_ignored[find_column(table_, name, "ignore")] = true;
-    }
-    if (schema_.weight) {
-      is_ignored[*schema_.weight] = true;
-    }
-    if (schema_.group) {
-      is_ignored[*schema_.group] = true;
-    }
-    bool has_features = false;
-    for (std::size_t n = 0; n < table_.columns.size(); ++n) {
-      ColumnSummary& column = schema_.columns[n];
-      const bool is_target = std::count(schema_.targets.begin(), schema_.targets.end(), n) > 0;
-      const bool is_kept = options_.keeps_numeric_columns && !table_.has_header &&
-                           column_stats_[n].missing == 0 &&
-                           column_stats_[n].numbers == column_stats_[n].values;
-      const bool is_usable = needs_embedding(column.type)
-                                 ? options_.has_backbone || options_.uses_text
-                                 : is_feature(column.type) || is_kept;
-      column.is_used = is_target || (!is_ignored[n] && is_usable);
-      if (column.is_used && !is_target && column.type == ColumnType::kIdentifier) {
-        schema_.warnings.push_back(
-            {.code = "identifier_feature",
-             .column = column.name,
-             .message = "column " + formats::in_quotes(column.name) + " looks like a row number",
-             .remedy = {"ignore", join_list({column.name}), "use {} to exclude it"}});
-      }
-      has_features = has_features || (column.is_used && !is_target);
-      if (!column.is_used && !is_ignored[n]) {
-        note_ignored(column);
-      }
-    }
-    if (!has_features) {
-      throw invalid_input(Diagnostic{
-          .code = "no_features",
-          .column = last_ignored_note_.column,
-          .message = "the table has no usable feature columns" +
-                     (last_ignored_note_.message.empty() ? "" : "; " + last_ignored_note_.message),
-          .remedy = last_ignored_note_.remedy});
-    }
-  }
-
-  void note_ignored(const ColumnSummary& column) {
-    const char* const why = column.type == ColumnType::kConstant ? "it is constant"
-                            : column.type == ColumnType::kText   ? "it looks like free text"
-                            : column.minimum.empty()             ? "its values are mostly unique"
-                            : column.values == schema_.rows      ? "it looks like a row number"
-                                                                 : "it looks like a row ID";
-    const bool can_override = column.type != ColumnType::kConstant;
-    last_ignored_note_ = {
-        .code = "column_ignored",
-        .column = column.name,
-        .message = "column " + formats::in_quotes(column.name) + " is ignored: " + why};
-    if (can_override) {
-      last_ignored_note_.remedy = {
-          "as",
-          join_list({column.name + (column.minimum.empty() ? "=category" : "=number")}),
-          "use {} to keep it"};
-    }
-    if (column.type == ColumnType::kText) {
-      last_ignored_note_.remedy.advice += ", or train with the default recipe or a backbone";
-    }
-    // Image data has dozens of constant border pixels, so list only the first few.
-    constexpr std::size_t kConstantsNamed = 3;
-    if (can_override || ++constants_ <= kConstantsNamed) {
-      schema_.notes.push_back(last_ignored_note_);
-    } else if (constants_ == kConstantsNamed + 1) {
-      schema_.notes.push_back(
-          {.code = "column_ignored", .message = "further constant columns are also ignored"});
-    }
-  }
-
   Table& table_;
   const SchemaOptions& options_;
   std::vector<ValueStats> column_stats_;
   ValueCounts label_counts_;  // Counts of the first label column.
   bool label_has_codes_ = false;
   Schema schema_;
-  Diagnostic last_ignored_note_;  // The note about the most recently ignored column.
-  std::size_t constants_ = 0;     // Number of constant columns ignored so far.
 };
 
 }  // namespace
