@@ -291,3 +291,31 @@ def test_another_notation_is_not_accepted_silently(cluster, trained, given):
 def test_a_date_that_lost_its_zero_keeps_its_day(cluster):
     train_on(cluster, {"x": ["030424", "300424"], "y": ["a", "b"]}, "--date-format %d%m%y")
     assert predict(cluster, [30424, 300424]) == (["a", "b"], [])
+
+
+def predict_text(cluster, text):
+    """Return the predicted value for a file with one row, and the codes of the warnings."""
+    (cluster.directory / "new.csv").write_text(text)
+    response = cluster.json("predict m.safetensors new.csv")
+    codes = [warning["code"] for warning in response.get("warnings", [])]
+    return response["predictions"][0]["value"], codes
+
+
+def test_one_row_has_the_decimal_separators_of_training(cluster):
+    rows = [f"{1 + n / 8};{n % 5},5;{n + n % 5},5\n" for n in range(ROWS)]
+    (cluster.directory / "t.csv").write_text("a;b;y\n" + "".join(rows))
+    cluster.text(f"train t.csv {QUICK} --output m.safetensors")
+    for given, meant in [("2.125;1,5", "2.125,1.5"), ("2.25;1,125", "2.25,1.125")]:
+        expected = predict_text(cluster, f"a,b\n{meant}\n")[0]
+        assert predict_text(cluster, f"a;b\n{given}\n") == (expected, ["ambiguous_decimal"])
+
+
+@pytest.mark.parametrize(
+    ("notation", "meant", "codes"), [("{}%", "0.12", []), ("0.{}", "12", ["mixed_units"])]
+)
+def test_only_a_network_without_an_encoder_warns_about_percentages(cluster, notation, meant, codes):
+    rows = [f"{notation.format(n)},{n % 3},{n / 7}\n" for n in range(10, 90)]
+    (cluster.directory / "t.csv").write_text("".join(rows))
+    manual = "--optimizer gd --rounds 2 --epochs 5 --hidden 8 --learning-rate 0.0001"
+    cluster.text(f"train t.csv {manual} --output m.safetensors")
+    assert predict_text(cluster, "12%,1\n") == (predict_text(cluster, f"{meant},1\n")[0], codes)

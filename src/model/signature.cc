@@ -86,7 +86,14 @@ Diagnostics interpret_columns(table::Table& table, const Signature& signature) {
   }
   const std::string date_format = std::exchange(table.format.date_format, {});
   bool uses_date_format = date_format.empty();
+  const bool overrides_decimal =
+      table.format.decimal && table.format.decimal != header.format.decimal;
   Diagnostics warnings;
+  const auto report = [&](std::optional<Diagnostic> warning) {
+    if (warning) {
+      warnings.push_back(*std::move(warning));
+    }
+  };
   for (table::Column& column : table.columns) {
     if (!table.format.na_values) {  // The table was built in memory, or read without the model.
       table::apply_na_values(column, header.format);
@@ -96,14 +103,19 @@ Diagnostics interpret_columns(table::Table& table, const Signature& signature) {
       if (!date_format.empty() && number != nullptr && !number->date_format.empty()) {
         uses_date_format |= table::convert_dates_to_iso(column, date_format);
       }
-      table::interpret_feature(column, *found->second, header);
-      if (auto warning = date_order_warning(column, *found->second)) {
-        warnings.push_back(*std::move(warning));
+      if (!overrides_decimal && number != nullptr && number->date_format.empty()) {
+        report(table::apply_training_decimal(column, header));
       }
+      report(table::ambiguous_percentage_warning(column, *found->second, header));
+      table::interpret_feature(column, *found->second, header);
+      report(date_order_warning(column, *found->second));
     } else if (std::ranges::count(signature.text_columns, column.name) > 0) {
       table::interpret_names(column, header);
     } else if (signature.labels.empty() && header.target_classes.empty() &&
                std::ranges::count(header.targets, column.name) > 0) {
+      if (!overrides_decimal) {
+        report(table::apply_training_decimal(column, header));
+      }
       table::interpret_numbers(column, header);
     }
   }

@@ -14,7 +14,7 @@ using testing::ElementsAre;
 std::pair<char, char> separators_of(std::string_view text) {
   const char delimiter = detect_dialect(text).delimiter;
   return {delimiter,
-          detect_decimal_separator(sample_rows(text, {delimiter}), delimiter, false)
+          detect_decimal_separator(sample_rows(text, {delimiter}), delimiter, {})
               .separator.value_or('.')};
 }
 

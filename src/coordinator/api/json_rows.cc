@@ -10,7 +10,6 @@
 #include "table/cell_text.h"
 #include "table/date_text.h"
 #include "table/encode/input_cells.h"
-#include "table/read/csv/decimal_separator.h"
 
 namespace gradmill::coordinator::web {
 namespace {
@@ -90,34 +89,6 @@ std::string field_of_json(const json& value, const table::EncodedColumn& column)
                              : "0";
 }
 
-/// Reads `field` as the only row of a table, so that it means the same as in a file.
-table::Cell cell_of_field(const std::string& field,
-                          const table::EncodedColumn& known,
-                          const table::Header& header,
-                          table::TextPool& texts) {
-  table::Column column;
-  column.name = known.name;
-  column.cells.push_back(column.parse(0, field));
-  table::apply_na_values(column, header.format);
-  table::interpret_feature(column, known, header);
-  const table::Cell cell = column.cells[0];
-  // Unlike in a file, there are no other rows from which to infer the decimal separator.
-  const auto unit = header.units.find(known.name);
-  const auto quantity =
-      unit != header.units.end() && unit->second.decimal == ',' && unit->second.symbol != "%"
-          ? table::split_quantity(field)
-          : std::nullopt;
-  if (cell.is_number() &&
-      (quantity
-           ? table::vote_of(quantity->number) == table::Vote::kAmbiguousPoint
-           : field.find(',') != std::string::npos && table::parse_formatted_number(field, ','))) {
-    throw invalid_input("column " + formats::in_quotes(known.name) + " has " +
-                        formats::in_quotes(field) +
-                        ", whose decimal separator is ambiguous; send it as a JSON number");
-  }
-  return cell.is_text() ? table::Cell::of_text(texts.intern(column.texts[cell.text()])) : cell;
-}
-
 }  // namespace
 
 table::Cell cell_in(const json& value,
@@ -144,7 +115,7 @@ table::Cell cell_in(const json& value,
                         " has several categories that equal " + field +
                         "; send the value as a JSON string");
   }
-  const table::Cell cell = cell_of_field(field, column, header, texts);
+  const table::Cell cell = table::interpret_field(field, column, header, texts);
   // Tensors pass dates as Unix timestamps.
   const bool is_timestamp = number != nullptr && !is_numeric && value.is_number() &&
                             cell.is_text() &&

@@ -92,6 +92,7 @@ table::ReadOptions read_options_for(const TrainingOptions& options,
     const auto signature =
         model::Signature::of(decode_initial_model(initial_model, options), options.init_from);
     reading.format = reading.format.with_defaults(signature.encoder.header().format);
+    reading.has_legacy_decimals = signature.encoder.header().has_legacy_cells;
     if (const table::Header& header = signature.encoder.header(); header.has_header) {
       reading.needed.emplace(header.names.begin(), header.names.end());
     }

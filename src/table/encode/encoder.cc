@@ -200,6 +200,7 @@ std::optional<std::size_t> CategoricalInput::find(std::string_view text) const {
 ReadOptions Header::read_options(ReadOptions given) const {
   given.format = given.format.with_defaults(format);
   given.expected = names;
+  given.has_legacy_decimals = has_legacy_cells;
   return given;
 }
 

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -117,6 +118,8 @@ struct Header {
   std::map<std::string, Unit> units{};  ///< The units of numeric columns, by column name.
   /// Whether cells are read as up to version 0.2: 12% is 12, and the category 007 is 7.
   bool has_legacy_cells = false;
+  /// The numeric columns that had decimal points, although their file had decimal commas.
+  std::set<std::string> point_columns{};
 
   /// Returns the options for reading a model's input. `given` overrides the stored format.
   [[nodiscard]] ReadOptions read_options(ReadOptions given = {}) const;

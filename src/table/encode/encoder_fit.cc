@@ -15,6 +15,7 @@
 #include "table/encode/compact_row.h"
 #include "table/encode/encoder.h"
 #include "table/profile/value_counts.h"
+#include "table/read/csv/decimal_separator.h"
 
 namespace gradmill::table {
 namespace {
@@ -307,6 +308,10 @@ Encoder Encoder::fitted(const Table& table,
     header.names.push_back(whole.name);
     if (schema.columns[n].is_used && !schema.columns[n].unit.symbol.empty()) {
       header.units[whole.name] = schema.columns[n].unit;
+    }
+    if (table.format.prefers_decimal_comma && schema.columns[n].is_used &&
+        schema.columns[n].type == ColumnType::kNumber && has_decimal_points(whole)) {
+      header.point_columns.insert(whole.name);
     }
     if (table.has_header && schema.columns[n].type == ColumnType::kIdentifier &&
         !schema.columns[n].is_used) {

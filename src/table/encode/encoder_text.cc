@@ -176,6 +176,9 @@ std::string Encoder::text() const {
   if (!header_.has_legacy_cells) {
     all["typed_cells"] = true;
   }
+  if (!header_.point_columns.empty()) {
+    all["point_columns"] = header_.point_columns;
+  }
   for (const auto& [name, unit] : header_.units) {
     all["units"][name] = {{"symbol", unit.symbol}, {"decimal_comma", unit.decimal == ','}};
   }
@@ -199,6 +202,7 @@ Encoder Encoder::from_text(std::string_view text) {
       header.units[name] = {unit.at("symbol").get<std::string>(),
                             unit.at("decimal_comma").get<bool>() ? ',' : '.'};
     }
+    header.point_columns = all.value("point_columns", header.point_columns);
     header.identifiers = all.value("identifiers", header.identifiers);
     header.target_classes = all.value("target_classes", header.target_classes);
     for (const nlohmann::json& json : all.at("inputs")) {

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include <fmt/core.h>
+
+#include "base/error.h"
 #include "base/formats/text.h"
 #include "table/cell_text.h"
 #include "table/date_text.h"
@@ -51,6 +54,14 @@ void read_in_unit(Column& column, const Unit& unit) {
   });
 }
 
+/// Returns whether `field`, which was parsed with a decimal point, may have meant another number.
+bool has_ambiguous_separator(const std::string& field, const Unit& unit) {
+  const auto quantity =
+      unit.decimal == ',' && unit.symbol != "%" ? split_quantity(field) : std::nullopt;
+  return quantity ? vote_of(quantity->number) == Vote::kAmbiguousPoint
+                  : field.find(',') != std::string::npos && parse_formatted_number(field, ',');
+}
+
 }  // namespace
 
 void interpret_names(Column& column, const Header& header) {
@@ -92,6 +103,58 @@ void interpret_feature(Column& column, const EncodedColumn& known, const Header&
       return Cell::of_text(column.texts.intern(text));
     });
   }
+}
+
+Cell interpret_field(const std::string& field,
+                     const EncodedColumn& known,
+                     const Header& header,
+                     TextPool& texts) {
+  Column column;
+  column.name = known.name;
+  column.cells.push_back(column.parse(0, field));
+  apply_na_values(column, header.format);
+  if (const auto warning = ambiguous_percentage_warning(column, known, header)) {
+    throw invalid_input(*warning);
+  }
+  interpret_feature(column, known, header);
+  const Cell cell = column.cells[0];
+  const auto unit = header.units.find(known.name);
+  if (cell.is_number() &&
+      has_ambiguous_separator(field, unit == header.units.end() ? Unit() : unit->second)) {
+    throw invalid_input("column " + formats::in_quotes(known.name) + " has " +
+                        formats::in_quotes(field) +
+                        ", whose decimal separator is ambiguous; send a number, not a string");
+  }
+  return cell.is_text() ? Cell::of_text(texts.intern(column.texts[cell.text()])) : cell;
+}
+
+std::optional<Diagnostic> apply_training_decimal(Column& column, const Header& header) {
+  const char decimal = header.point_columns.contains(column.name) ? '.' : ',';
+  if (header.point_columns.empty() || !reread_as_fractions(column, decimal)) {
+    return std::nullopt;
+  }
+  return Diagnostic{
+      .code = "ambiguous_decimal",
+      .column = column.name,
+      .message = fmt::format("column {} is read as in training, where 1{}234 is a fraction",
+                             formats::in_quotes(column.name),
+                             decimal)};
+}
+
+std::optional<Diagnostic> ambiguous_percentage_warning(const Column& column,
+                                                       const EncodedColumn& known,
+                                                       const Header& header) {
+  const auto* const number = std::get_if<NumericInput>(&known.input);
+  // Only Encoder::plain() has no medians.
+  if (!header.has_legacy_cells || number == nullptr || number->median ||
+      !number_signs(column).contains("%")) {
+    return std::nullopt;
+  }
+  return Diagnostic{.code = "mixed_units",
+                    .column = column.name,
+                    .message = "column " + formats::in_quotes(column.name) +
+                               " has percentages, but to a model without an encoder 12% is 12, not "
+                               "0.12; write plain numbers on the scale of the training data"};
 }
 
 bool convert_dates_to_iso(Column& column, const std::string& given) {

@@ -68,6 +68,11 @@ Votes count_point_votes(const Column& column) {
   return votes;
 }
 
+bool are_points_decimal(Votes votes) {
+  return votes[Vote::kPoint] > votes[Vote::kComma] &&
+         votes[Vote::kAmbiguousPoint] <= kAmbiguousPerTypo * votes[Vote::kPoint];
+}
+
 bool has_comma_in_number(const Column& column) {
   for (std::size_t row = 0; row < std::min(column.cells.size(), Cells::kChunkCells); ++row) {
     const Cell cell = column.cells[row];
@@ -112,7 +117,8 @@ Vote vote_of(std::string_view field) {
 
 DetectedDecimal detect_decimal_separator(std::span<const Fields> rows,
                                          char delimiter,
-                                         bool prefers_comma) {
+                                         const ReadOptions& options) {
+  const bool prefers_comma = options.format.prefers_decimal_comma;
   DetectedDecimal detected;
   Votes votes = count_votes(rows, detected.is_numeric);
   const std::size_t points = votes[Vote::kPoint];
@@ -128,8 +134,8 @@ DetectedDecimal detect_decimal_separator(std::span<const Fields> rows,
     // In a comma-delimited file, "1,2" may be a list, so a single decimal point outweighs it.
     is_comma = delimiter == ',' ? points == 0 : commas > points;
     // Codes such as 3.10 must not outvote a column of decimal commas, which leave them unchanged.
-    is_comma =
-        is_comma || (delimiter == ';' && votes[Vote::kAmbiguousPoint] == 0 && 4 * commas > points);
+    is_comma = is_comma || (!options.has_legacy_decimals && delimiter == ';' &&
+                            votes[Vote::kAmbiguousPoint] == 0 && 4 * commas > points);
   } else if (in_number == ',') {
     is_comma = prefers_comma || delimiter == ';';
   } else {
@@ -156,7 +162,7 @@ void settle_points(Table& table, const std::string& file, bool is_doubtful) {
     Votes votes = count_point_votes(column);
     const std::size_t points = votes[Vote::kPoint];
     const std::size_t ambiguous = votes[Vote::kAmbiguousPoint];
-    const bool is_decimal = points > votes[Vote::kComma] && ambiguous <= kAmbiguousPerTypo * points;
+    const bool is_decimal = are_points_decimal(votes);
     if (points > 0 && ambiguous + votes[Vote::kComma] > 0) {
       reparse_points(column, is_decimal ? '.' : ',');
       has_changed = has_changed || is_decimal;
@@ -176,6 +182,36 @@ void settle_points(Table& table, const std::string& file, bool is_doubtful) {
                            .message = file + ": " + ambiguity_warning('.', ','),
                            .remedy = {"decimal", ".", "use {} if that is wrong"}});
   }
+}
+
+bool has_decimal_points(const Column& column) {
+  return are_points_decimal(count_point_votes(column));
+}
+
+bool reread_as_fractions(Column& column, char decimal) {
+  const Vote ambiguous = decimal == '.' ? Vote::kAmbiguousPoint : Vote::kAmbiguousComma;
+  const Vote other = decimal == '.' ? Vote::kComma : Vote::kPoint;
+  bool has_ambiguous = false;
+  const TextPool& literals = column.spellings.literals();  // No notation has thousands separators.
+  for (std::uint32_t n = 0; n < literals.size() && !has_ambiguous; ++n) {
+    has_ambiguous = vote_of(literals.prefix(n)) == ambiguous;
+  }
+  if (!has_ambiguous) {
+    return false;
+  }
+  for (std::size_t row = 0; row < column.cells.size(); ++row) {
+    if (vote_of(column.original_text(row)) == other) {
+      return false;
+    }
+  }
+  bool has_changed = false;
+  column.reinterpret([&](Cell cell, std::size_t row) {
+    const std::string text = cell.is_number() ? column.original_text(row) : "";
+    const Cell meant = vote_of(text) == ambiguous ? parse_cell(text, decimal, column.texts) : cell;
+    has_changed = has_changed || meant != cell;
+    return meant;
+  });
+  return has_changed;
 }
 
 }  // namespace gradmill::table

@@ -37,15 +37,22 @@ struct DetectedDecimal {
 
 /// Detects the decimal separator of `rows`, which were split at `delimiter`. If all numbers are
 /// ambiguous, 1.234 is a fraction, and 1,234 is a fraction only between semicolons.
-/// `prefers_comma` selects the comma instead, except for 1.234 between commas.
+/// TextFormat::prefers_decimal_comma selects the comma instead, except for 1.234 between commas.
 [[nodiscard]] DetectedDecimal detect_decimal_separator(std::span<const Fields> rows,
                                                        char delimiter,
-                                                       bool prefers_comma);
+                                                       const ReadOptions& options);
 
 /// Gives the point one meaning in each column of a table that was parsed with decimal commas.
 /// Beside 2.12, 2.125 is a fraction too; beside 1.234,5, 2.12 is not a number. Adds a note about
 /// `file` if a value changes, or if `is_doubtful` and nothing confirms that points separate
 /// thousands.
 void settle_points(Table& table, const std::string& file, bool is_doubtful);
+
+/// Returns whether a column that was parsed with decimal commas has decimal points instead.
+[[nodiscard]] bool has_decimal_points(const Column& column);
+
+/// Rereads numbers such as 2.125 as fractions if `decimal` was taken for their thousands separator,
+/// unless other numbers in `column` confirm that reading. Returns whether a value has changed.
+bool reread_as_fractions(Column& column, char decimal);
 
 }  // namespace gradmill::table

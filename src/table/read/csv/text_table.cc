@@ -53,7 +53,7 @@ class TextReader {
     }
     filter.add_notes(file_.table.notes);
     tile_.flush();
-    if (file_.decimal == ',') {
+    if (file_.decimal == ',' && !options_.has_legacy_decimals) {
       const bool is_doubtful = dialect_.delimiter == ',' && width_ > 1 &&
                                std::ranges::count(options_.explicit_options, "decimal") == 0;
       settle_points(file_.table, file_.name, is_doubtful);
@@ -90,8 +90,7 @@ class TextReader {
 
   /// Detects the decimal separator from `rows`, and returns which of their columns are numeric.
   std::vector<bool> choose_decimal(std::span<const Fields> rows) {
-    DetectedDecimal detected =
-        detect_decimal_separator(rows, dialect_.delimiter, options_.format.prefers_decimal_comma);
+    DetectedDecimal detected = detect_decimal_separator(rows, dialect_.delimiter, options_);
     file_.decimal = detected.separator;
     if (!detected.warning.empty()) {
       file_.table.notes.push_back(
