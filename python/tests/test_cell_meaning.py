@@ -319,3 +319,13 @@ def test_only_a_network_without_an_encoder_warns_about_percentages(cluster, nota
     manual = "--optimizer gd --rounds 2 --epochs 5 --hidden 8 --learning-rate 0.0001"
     cluster.text(f"train t.csv {manual} --output m.safetensors")
     assert predict_text(cluster, "12%,1\n") == (predict_text(cluster, f"{meant},1\n")[0], codes)
+
+
+def test_python_reads_percentages_as_a_regression_target():
+    X = np.arange(ROWS)[:, None] / 2
+    model = gradmill.AutoRegressor("fast")
+    expected = model.fit(X, np.arange(ROWS) / 100).predict(X)
+    y = pd.Series([f"{n}%" for n in range(ROWS)])
+    np.testing.assert_array_equal(model.fit(X, y).predict(X), expected)
+    with pytest.raises(ValueError, match="not a number"):
+        model.fit(X, ["low", "high"] * (ROWS // 2))
