@@ -18,7 +18,11 @@ constexpr std::size_t kSpanningRowsMax = 5000;  // Each is stored once per fold.
 
 std::size_t count_distinct_hashes(std::span<std::uint64_t> hashes) {
   std::sort(hashes.begin(), hashes.end());
-  return static_cast<std::size_t>(std::unique(hashes.begin(), hashes.end()) - hashes.begin());
+  std::size_t count = 0;
+  for (std::size_t n = 0; n < hashes.size(); ++n) {
+    count += n == 0 || hashes[n] != hashes[n - 1] ? 1 : 0;
+  }
+  return count;
 }
 
 /// Returns whether the inputs are a single category, which says nothing about a held-out value.
@@ -45,6 +49,56 @@ bool has_only_discrete_inputs(const table::Schema& schema, std::size_t inputs) {
   return true;
 }
 
+/// Returns whether the columns are discrete, and `inputs` is at least a quarter of the combinations
+/// of their values. A random sample that covered so many would contain copies.
+bool covers_input_grid(const table::Schema& schema, std::size_t inputs) {
+  double combinations = 1;
+  for (std::size_t n = 0; n < schema.columns.size(); ++n) {
+    if (schema.is_input(n)) {
+      const table::ColumnSummary& column = schema.columns[n];
+      combinations *= static_cast<double>(column.values + (column.missing > 0 ? 1 : 0));
+    }
+  }
+  return combinations <= 4 * static_cast<double>(inputs) &&
+         has_only_discrete_inputs(schema, inputs);
+}
+
+struct RepeatCounts {
+  std::size_t inputs = 0;  ///< Distinct inputs.
+  std::size_t copies = 0;  ///< Rows with the input and the label of an earlier row.
+  std::size_t labels = 0;  ///< Distinct labels.
+};
+
+RepeatCounts count_repeats(const table::Table& table,
+                           const table::Schema& schema,
+                           std::span<const std::uint32_t> rows) {
+  std::vector<std::uint64_t> hashes = input_hashes(table, schema, rows);
+  const table::Cells& target = table.columns[schema.targets.front()].cells;
+  RepeatCounts counts = {.copies = rows.size()};
+  for (std::size_t first = 0, end = 1; end <= rows.size(); ++end) {
+    if (end == rows.size() || target[rows[end]] != target[rows[first]]) {
+      counts.copies -= count_distinct_hashes(std::span(hashes).subspan(first, end - first));
+      first = end;
+      ++counts.labels;
+    }
+  }
+  counts.inputs = count_distinct_hashes(hashes);
+  return counts;
+}
+
+/// Sums the `weights` of `rows`. If they `may_be_fractions`, the smallest counts as at least one.
+double count_observations(const table::Column& weights,
+                          std::span<const std::uint32_t> rows,
+                          bool may_be_fractions) {
+  double sum = 0;
+  double smallest = 1;
+  for (const std::uint32_t row : rows) {
+    sum += weights.cells[row].number();
+    smallest = std::min(smallest, weights.cells[row].number());
+  }
+  return may_be_fractions ? sum / smallest : sum;
+}
+
 }  // namespace
 
 std::vector<std::uint64_t> input_hashes(const table::Table& table,
@@ -69,42 +123,28 @@ RepeatedRows classify_repeated_rows(const table::Table& table,
   if (schema.group) {
     return RepeatedRows::kIndependent;
   }
-  std::vector<std::uint64_t> hashes = input_hashes(table, schema, rows);
-  const std::size_t inputs = count_distinct_hashes(hashes);
+  const auto [inputs, copies, labels] = count_repeats(table, schema, rows);
   const std::size_t repeats = rows.size() - inputs;
-  if (repeats == 0) {
-    return RepeatedRows::kIndependent;
-  }
-  hashes = input_hashes(table, schema, rows);
-  const table::Cells& target = table.columns[schema.targets.front()].cells;
-  std::size_t labels = 0;
-  std::size_t copies = rows.size();  // The repeats that also have the same label.
-  for (std::size_t first = 0, end = 1; end <= rows.size(); ++end) {
-    if (end == rows.size() || target[rows[end]] != target[rows[first]]) {
-      copies -= count_distinct_hashes(std::span(hashes).subspan(first, end - first));
-      first = end;
-      ++labels;
-    }
-  }
   // Few inputs are enough only if the repeats are plain copies.
-  const bool are_few_copies = copies == repeats && rows.size() <= kCopiesPerInputMax * inputs;
+  const bool are_few_copies =
+      copies > 0 && copies == repeats && rows.size() <= kCopiesPerInputMax * inputs;
   const std::size_t inputs_min =
       are_few_copies ? std::clamp<std::size_t>(std::size_t{4} * folds, 32, ml::kMembersMax)
                      : ml::kMembersMax;
   const bool can_hold_out_inputs = inputs >= inputs_min && !has_single_category(schema);
-  const bool has_counts = schema.weight && 10 * repeats >= rows.size() && 10 * copies <= repeats &&
-                          2 * labels <= rows.size();
+  // Survey weights can be as large as counts, so the rows must show that they were aggregated: they
+  // have hardly any copies, and list either the outcomes of each input or the possible inputs.
+  const bool has_few_labels = 2 * labels <= rows.size();
+  const bool lists_outcomes = has_few_labels && 10 * repeats >= rows.size();
+  const bool lists_inputs = (has_few_labels || (repeats == 0 && !can_hold_out_inputs)) &&
+                            covers_input_grid(schema, inputs);
+  const bool has_counts =
+      schema.weight && 10 * copies <= repeats && (lists_outcomes || lists_inputs);
   if (has_counts && !schema.time && rows.size() <= kSpanningRowsMax) {
-    double observations = 0;
-    double smallest = 1;  // Counts may have been scaled to fractions.
-    for (const std::uint32_t row : rows) {
-      const double weight = table.columns[*schema.weight].cells[row].number();
-      observations += weight;
-      smallest = std::min(smallest, weight);
-    }
-    observations /= can_hold_out_inputs ? 1 : smallest;
-    const double needed = can_hold_out_inputs ? kObservationsToSpanFolds : kCopiesPerInputMax;
-    if (observations >= needed * static_cast<double>(inputs)) {
+    const double needed =
+        can_hold_out_inputs && lists_outcomes ? kObservationsToSpanFolds : kCopiesPerInputMax;
+    if (count_observations(table.columns[*schema.weight], rows, !can_hold_out_inputs) >=
+        needed * static_cast<double>(inputs)) {
       return RepeatedRows::kSpanFolds;
     }
   }
@@ -114,8 +154,8 @@ RepeatedRows classify_repeated_rows(const table::Table& table,
       !has_counts && (have_varying_labels ? rows.size() >= 3 * inputs
                                           : rows.size() > kCopiesPerInputMax * inputs &&
                                                 has_only_discrete_inputs(schema, inputs));
-  return can_hold_out_inputs && !samples_few_inputs ? RepeatedRows::kShareFold
-                                                    : RepeatedRows::kIndependent;
+  return repeats > 0 && can_hold_out_inputs && !samples_few_inputs ? RepeatedRows::kShareFold
+                                                                   : RepeatedRows::kIndependent;
 }
 
 }  // namespace gradmill::engine
