@@ -1,5 +1,6 @@
 """Validation splits, sample weights, leak warnings and kinds of label, on the command line."""
 
+import re
 import shlex
 
 import numpy as np
@@ -188,6 +189,66 @@ def test_metrics_and_intervals_are_weighted(tables, options):
     assert report["validation_error"] == pytest.approx(report["metrics"]["rmse"])
     assert report["validation_error"] < 1
     assert np.ptp(tables.predict(frame[:1], "--interval 0.9").to_numpy()) < 3
+
+
+def test_counts_with_one_row_per_input_are_learned(tables):
+    random = np.random.default_rng(11)
+    frame = pd.DataFrame([(a, b) for a in "pqrs" for b in "uvwxyz"], columns=["soil", "plant"])
+    frame["n"] = random.integers(100, 900, 24)
+    frame["y"] = random.permutation(list("ab" * 11 + "cc"))
+    tables.write("counts.csv", frame)
+    assert "warning" not in tables.text(f"train counts.csv --sample-weight n {FAST}")
+    assert tables.json("predict m counts.csv --labelled")["metrics"]["log_loss"] < 0.05
+    assert "fewer than 5 rows" in tables.warnings(frame, "--ignore n")
+
+
+@pytest.mark.parametrize("rows", [40, 300])
+@pytest.mark.parametrize("is_discrete", [False, True])
+def test_survey_weights_are_not_counts(tables, rows, is_discrete):
+    random = np.random.default_rng(12)
+    frame = pd.DataFrame(random.normal(size=(rows, 12))).add_prefix("x")
+    frame = frame.round() if is_discrete else frame
+    tables.write("survey.csv", frame.assign(w=random.integers(500, 900, rows), y=frame.index % 2))
+    assert tables.json(f"train survey.csv --sample-weight w {FAST}")["validation_error"] > 0.15
+
+
+def contradicted_points():
+    """A quarter of the rows, with a hundredth of the weight, have the wrong label."""
+    frame = points().assign(w=[33, 33, 33, 1] * 100)
+    return frame.assign(y=np.where((frame.a > frame.b) == (frame.w > 1), "on", "off"))
+
+
+def test_labelled_predictions_are_weighted(tables):
+    frame = contradicted_points()
+    frame.loc[:9, "w"] = 0
+    tables.write("weighted.csv", frame)
+    tables.write("expanded.csv", frame.loc[frame.index.repeat(frame.w)].drop(columns="w"))
+    tables.write("negative.csv", frame.assign(w=-1))
+    tables.text(f"train weighted.csv --sample-weight w {SMALL}")
+    weighted = tables.json("predict m weighted.csv --labelled")
+    expanded = tables.json("predict m expanded.csv --labelled")
+    for name in ("accuracy", "balanced_accuracy", "f1", "auc", "log_loss"):
+        assert weighted["metrics"][name] == pytest.approx(expanded["metrics"][name])
+    assert [warning["code"] for warning in expanded["warnings"]] == ["unweighted_validation"]
+    assert "390 rows, weighted by column 'w'" in tables.text("predict m weighted.csv --labelled")
+    assert "'-1' in row 1" in tables.text("predict m negative.csv --labelled", code=2)
+    tables.text("predict m negative.csv")
+
+
+@pytest.mark.parametrize(("name", "options"), [("byjob", ""), ("byfile", "--validation held.csv")])
+def test_promotion_weights_both_versions(tables, name, options):
+    frame = contradicted_points()
+    tables.write(f"{name}.csv", frame[:300])
+    tables.write("held.csv", frame[300:])
+    train = f"train {name}.csv --validation held.csv {SMALL}"
+    tables.json(f"{train} --ignore w", local=False)
+    error = tables.json(f"{train} --sample-weight w", local=False)["validation_error"]
+    at = f"--coordinator {tables.addresses}"
+    done = tables.run("gradmill", *shlex.split(f"model promote {name}@2 {options} {at}"))
+    newer, older = map(float, re.findall(rf"([\d.]+) for {name}@", done.stdout + done.stderr)[:2])
+    assert newer == pytest.approx(error, rel=1e-4)
+    assert older < 0.2
+    assert "ignoring sample weights" in tables.text(f"model show {name}@2 {at}")
 
 
 def test_class_weights_do_not_weight_metrics(tables):

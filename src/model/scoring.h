@@ -14,10 +14,11 @@ namespace gradmill::model {
 [[nodiscard]] ml::Scores make_scores(const Signature& signature, std::uint64_t rows);
 
 /// Adds one prediction to `scores`, comparing it with row `row` of `truth`. An absent prediction
-/// counts as an error in classification and is skipped in regression.
+/// counts as an error in classification and is skipped in regression. `weight` must be positive.
 void add_score(ml::Scores& scores,
                const ml::Shard& truth,
                std::size_t row,
-               const std::optional<RowPrediction>& predicted);
+               const std::optional<RowPrediction>& predicted,
+               double weight = 1);
 
 }  // namespace gradmill::model

@@ -58,6 +58,9 @@ ml::HyperparameterValues hyperparameters(const JobSpecification& specification) 
   if (const std::string& metric = specification.training().metric; !metric.empty()) {
     all.emplace_back("metric", metric);
   }
+  if (specification.training().has_sample_weights) {
+    all.emplace_back("weighted", "true");
+  }
   if (const EnsemblePlan* const ensemble = specification.ensemble()) {
     if (ensemble->portfolio.search > 0) {
       all.emplace_back("search", std::to_string(ensemble->portfolio.search));

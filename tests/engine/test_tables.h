@@ -86,7 +86,7 @@ inline ml::TrainingConfig first_candidate(const TrainingJob& job) {
 inline Metrics metrics_on(const formats::ModelFile& file, const std::string& text) {
   const auto loaded = model::load_model(file, "model", model::Probabilities::kAll);
   table::Table table = table::table_of(text);
-  return evaluate(*loaded, table_input(loaded->signature(), std::move(table), "table"), {});
+  return evaluate(*loaded, table_input(loaded->signature(), std::move(table), "table"), {}, {});
 }
 
 }  // namespace gradmill::engine

@@ -13,6 +13,7 @@
 #include <wire/client_types.h>
 
 #include "base/error.h"
+#include "base/formats/text.h"
 #include "base/processors.h"
 #include "base/program/exit_code.h"
 #include "client/commands/model_source.h"
@@ -107,11 +108,12 @@ class ModelRunner {
   /// Adds the metrics that need every class probability. They are computed locally if the nodes
   /// return only the top probability.
   [[nodiscard]] Metrics with_probability_metrics(Metrics metrics,
-                                                 const engine::PredictionInput& input) {
+                                                 const engine::PredictionInput& input,
+                                                 const std::vector<float>& weights) {
     if (model_.layout.output_bytes() == 0) {
       const auto local = model::load_model(
           fetch_model(link_, model_.file), reference_of(model_), model::Probabilities::kAll);
-      metrics.merge(engine::evaluate(*local, input, options_));
+      metrics.merge(engine::evaluate(*local, input, weights, options_));
     }
     return metrics;
   }
@@ -138,6 +140,23 @@ class ModelRunner {
   std::size_t rows_per_chunk_ = 1;
   model::PredictOptions options_;
 };
+
+/// Reads the labels and the sample weights of `input`.
+engine::GroundTruth weighted_truth(const engine::PredictionInput& input,
+                                   const ModelRunner& runner) {
+  const model::Signature& signature = runner.signature();
+  engine::GroundTruth truth = engine::ground_truth(input, signature, reference_of(runner.model()));
+  truth.weights = engine::evaluation_weights(input.table, signature);
+  if (const std::string& weight = signature.encoder.header().weight;
+      !weight.empty() && truth.weights.empty()) {
+    truth.warnings.push_back({.code = "unweighted_validation",
+                              .column = weight,
+                              .message = "the data has no sample weights in column " +
+                                         formats::in_quotes(weight) +
+                                         ", so the metrics are unweighted"});
+  }
+  return truth;
+}
 
 void show_scores(const Metrics& metrics,
                  std::uint64_t rows,
@@ -217,9 +236,7 @@ int predict_input(const PredictRequest& request,
   const InputArguments arguments = input_arguments(request);
   engine::PredictionInput input = read_input(arguments, model, signature, console);
   const engine::GroundTruth truth =
-      should_score(arguments, input, model)
-          ? engine::ground_truth(input, signature, reference_of(model))
-          : engine::GroundTruth();
+      should_score(arguments, input, model) ? weighted_truth(input, runner) : engine::GroundTruth();
   input.warnings.insert(input.warnings.end(), truth.warnings.begin(), truth.warnings.end());
   console.warn(input.warnings);
 
@@ -249,7 +266,7 @@ int predict_input(const PredictRequest& request,
 
   Metrics metrics = scores.metrics();
   if (!metrics.empty() && request.format == Format::kJson) {
-    metrics = runner.with_probability_metrics(std::move(metrics), input);
+    metrics = runner.with_probability_metrics(std::move(metrics), input, truth.weights);
   }
   const auto warnings = writer.warnings(input.warnings);
   writer.finish(warnings, metric_members(metrics));
@@ -261,7 +278,12 @@ int predict_input(const PredictRequest& request,
     show_saved_predictions(request, model, {path, input.rows()}, metrics, warnings, console);
   }
   console.warn(writer.warnings());
-  if (!metrics.empty()) {
+  if (!metrics.empty() && !truth.weights.empty()) {
+    console.print_line(metrics_text(metrics));
+    console.print_line(scores.rows(),
+                       " rows, weighted by column ",
+                       formats::in_quotes(signature.encoder.header().weight));
+  } else if (!metrics.empty()) {
     show_scores(metrics, scores.rows(), model, console);
   }
   return program::kSucceeded;

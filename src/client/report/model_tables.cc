@@ -255,7 +255,10 @@ void write_confusion(std::ostream& to, const wire::ModelDetails& model) {
   }
   std::stable_sort(
       wrong.begin(), wrong.end(), [](const auto& a, const auto& b) { return a.rows > b.rows; });
+  const bool is_weighted =
+      std::ranges::count(model.hyperparameters, "weighted", &wire::NamedValue::name) > 0;
   to << "\nMisclassified: " << wrong_rows << " of " << all << " validation rows"
+     << (is_weighted ? ", ignoring sample weights" : "")
      << (wrong.size() > kConfusionsShown ? "; most frequent errors:\n" : "\n");
   if (wrong.empty()) {
     return;

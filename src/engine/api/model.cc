@@ -307,7 +307,10 @@ std::map<std::string, double> Model::evaluate(Dataset data, const RunOptions& op
     throw invalid_input("over a quarter of the rows are unusable: " +
                         input.table.bad_rows.front().message);
   }
-  return engine::evaluate(*impl_->loaded, input, {engine::thread_count(options), options.stop});
+  return engine::evaluate(*impl_->loaded,
+                          input,
+                          engine::evaluation_weights(input.table, impl_->loaded->signature()),
+                          {engine::thread_count(options), options.stop});
 }
 
 ImportanceResult Model::permutation_importance(Dataset data,

@@ -1,12 +1,15 @@
 #include "engine/evaluate/evaluation.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/core.h>
 
 #include "base/error.h"
 #include "base/formats/text.h"
+#include "engine/plan/sample_weights.h"
 #include "model/scoring.h"
+#include "table/encode/input_cells.h"
 
 namespace gradmill::engine {
 namespace {
@@ -79,6 +82,24 @@ GroundTruth ground_truth(std::span<const Item> items,
   return truth;
 }
 
+std::vector<float> evaluation_weights(const table::Table& table,
+                                      const model::Signature& signature) {
+  const table::Header& header = signature.encoder.header();
+  const auto found = std::ranges::find(table.columns, header.weight, &table::Column::name);
+  if (header.weight.empty() || found == table.columns.end()) {
+    return {};
+  }
+  table::Column column = *found;
+  table::interpret_numbers(column, header);
+  model::Rows rows = signature.labelled_rows(table);
+  remove_weightless_rows(column, rows, "the labelled data");
+  if (rows.empty()) {
+    return {};
+  }
+  const std::vector<double> weights = column_weights(column, rows);
+  return {weights.begin(), weights.end()};
+}
+
 void score_predictions(ml::Scores& scores,
                        const GroundTruth& truth,
                        std::size_t first_row,
@@ -86,14 +107,18 @@ void score_predictions(ml::Scores& scores,
   const model::Rows& rows = truth.rows;
   auto n = static_cast<std::size_t>(std::ranges::lower_bound(rows, first_row) - rows.begin());
   for (; n < rows.size() && rows[n] - first_row < predictions.rows(); ++n) {
-    model::add_score(scores, truth.values, n, predictions.at(rows[n] - first_row));
+    if (const double weight = truth.weights.empty() ? 1 : truth.weights[rows[n]]; weight > 0) {
+      model::add_score(scores, truth.values, n, predictions.at(rows[n] - first_row), weight);
+    }
   }
 }
 
 Metrics evaluate(const model::Model& model,
                  const PredictionInput& input,
+                 std::vector<float> weights,
                  const model::PredictOptions& options) {
-  const GroundTruth truth = ground_truth(input, model.signature());
+  GroundTruth truth = ground_truth(input, model.signature());
+  truth.weights = std::move(weights);
   ml::Scores scores = model::make_scores(model.signature(), truth.rows.size());
   const Predictions predictions = predict_range(model, input, 0, input.rows(), options);
   score_predictions(scores, truth, 0, predictions.view(model.layout()));

@@ -14,9 +14,10 @@ namespace gradmill::engine {
 
 /// The true labels or values of an input.
 struct GroundTruth {
-  model::Rows rows;      ///< The rows that have a label, in ascending order.
-  ml::Shard values;      ///< For each of `rows`; see Signature::ground_truth().
-  Diagnostics warnings;  ///< About missing labels, and labels unknown to the model.
+  model::Rows rows;              ///< The rows that have a label, in ascending order.
+  ml::Shard values;              ///< For each of `rows`; see Signature::ground_truth().
+  Diagnostics warnings;          ///< About missing labels, and labels unknown to the model.
+  std::vector<float> weights{};  ///< For each row of the input, or empty; see evaluation_weights().
 };
 
 /// Reads the labels of `input`. `model` names the model in messages. Throws Error(kInvalidInput) if
@@ -29,6 +30,12 @@ struct GroundTruth {
                                        const std::vector<std::string>& labels,
                                        const std::string& model);
 
+/// Returns a relative sample weight for each row of a prepared `table`, or nothing if the model or
+/// the table has no weight column. Throws Error(kInvalidInput) unless the labelled rows have
+/// non-negative weights that are not all zero.
+[[nodiscard]] std::vector<float> evaluation_weights(const table::Table& table,
+                                                    const model::Signature& signature);
+
 /// Adds the predictions for the rows from `first_row` on to `scores`. A row without a prediction
 /// counts as an error in classification, and is skipped in regression.
 void score_predictions(ml::Scores& scores,
@@ -36,9 +43,11 @@ void score_predictions(ml::Scores& scores,
                        std::size_t first_row,
                        const PredictionsView& predictions);
 
-/// Predicts `input` and returns all metrics. Throws like ground_truth() and Model::predict().
+/// Predicts `input` and returns all metrics, using GroundTruth::weights from `weights`. Throws like
+/// ground_truth() and Model::predict().
 [[nodiscard]] Metrics evaluate(const model::Model& model,
                                const PredictionInput& input,
+                               std::vector<float> weights,
                                const model::PredictOptions& options);
 
 }  // namespace gradmill::engine

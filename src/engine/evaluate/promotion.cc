@@ -22,10 +22,9 @@
 namespace gradmill::engine {
 namespace {
 
-/// Loads the validation shards of the job that trained `version` and decodes them to a table.
-table::Table validation_rows_of(const VersionSummary& version,
-                                const model::Signature& signature,
-                                const PromotionSource& source) try {
+/// Loads the validation shards of the job that trained `version`.
+std::vector<ml::Shard> validation_shards_of(const VersionSummary& version,
+                                            const PromotionSource& source) try {
   if (version.job.empty()) {
     throw invalid_input("it was imported and has no validation rows");
   }
@@ -41,7 +40,7 @@ table::Table validation_rows_of(const VersionSummary& version,
     throw invalid_input(
         "it was cross-validated on rows that the other version may have been trained on");
   }
-  return signature.decode_shards(shards);
+  return shards;
 } catch (const Error& error) {
   if (error.code() == ErrorCode::kNotFound) {
     throw invalid_input("its validation rows were deleted with job " + version.job);
@@ -76,7 +75,8 @@ std::string targets_text(const table::Header& header) {
 struct SharedRows {
   table::Table of_newer;
   table::Table of_older;
-  model::Rows excluded;  ///< Sorted. Skipped in regression; wrong for both classifiers.
+  model::Rows excluded;        ///< Sorted. Skipped in regression; wrong for both classifiers.
+  std::vector<float> weights;  ///< The sample weights for both versions, or empty.
 };
 
 /// Throws if a version that matches the columns of `file` by position could get the wrong columns.
@@ -110,6 +110,11 @@ SharedRows rows_of_file(const PromotionOptions& options,
     std::set<std::string>& needed = reading.needed.emplace(newer.used_columns());
     needed.merge(older.used_columns());
     needed.insert(header.targets.begin(), header.targets.end());
+    for (const std::string& weight : {header.weight, older.encoder.header().weight}) {
+      if (!weight.empty()) {
+        needed.insert(weight);
+      }
+    }
   }
   rows.of_newer = options.read_validation
                       ? options.read_validation(reading)
@@ -120,6 +125,10 @@ SharedRows rows_of_file(const PromotionOptions& options,
   model::Rows incumbent;
   newer.prepare_table(rows.of_newer, file, &candidate);
   older.prepare_table(rows.of_older, file, &incumbent);
+  rows.weights = evaluation_weights(rows.of_newer, newer);
+  if (rows.weights.empty()) {
+    rows.weights = evaluation_weights(rows.of_older, older);
+  }
   std::ranges::set_union(candidate, incumbent, std::back_inserter(rows.excluded));
   if (4 * incumbent.size() > rows.of_older.rows()) {
     throw invalid_input("the other version cannot predict over a quarter of the rows: " +
@@ -167,7 +176,11 @@ SharedRows rows_of_job(const LoadedVersion& newer,
     throw invalid_input("a training job does not keep the texts of its validation rows");
   }
   SharedRows rows;
-  rows.of_newer = validation_rows_of(newer.details, newer.loaded->signature(), source);
+  const std::vector<ml::Shard> shards = validation_shards_of(newer.details, source);
+  for (const ml::Shard& shard : shards) {
+    rows.weights.insert(rows.weights.end(), shard.weights.begin(), shard.weights.end());
+  }
+  rows.of_newer = newer.loaded->signature().decode_shards(shards);
   rows.of_older = adapt_validation_rows(rows.of_newer, newer.encoder(), older.encoder());
   return rows;
 }
@@ -275,7 +288,8 @@ Promotion evaluate_both(const LoadedVersion& newer,
   }
   const std::string& metric = newer.details.metric;
   const auto measure = [&](const LoadedVersion& version, table::Table& table) {
-    Metrics metrics = evaluate(*version.loaded, {std::move(table), rows.excluded}, options.run);
+    Metrics metrics =
+        evaluate(*version.loaded, {std::move(table), rows.excluded}, rows.weights, options.run);
     if (!metrics.contains(metric)) {
       throw invalid_input(metric + " cannot be computed on these rows");
     }

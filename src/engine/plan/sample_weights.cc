@@ -1,6 +1,12 @@
 #include "engine/plan/sample_weights.h"
 
 #include <algorithm>
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "base/error.h"
+#include "base/formats/text.h"
 
 namespace gradmill::engine {
 namespace {
@@ -51,6 +57,29 @@ std::vector<double> column_weights(const table::Column& column, const model::Row
   return weights;
 }
 
+void remove_weightless_rows(const table::Column& column, model::Rows& rows, std::string_view data) {
+  const auto error = [&](const std::string& cause) {
+    return invalid_input(Diagnostic{
+        .code = "invalid_option",
+        .option = "sample_weight",
+        .column = column.name,
+        .message =
+            fmt::format("column {} of {} {}", formats::in_quotes(column.name), data, cause)});
+  };
+  const std::size_t removed = std::erase_if(rows, [&](std::uint32_t row) {
+    const table::Cell cell = column.cells[row];
+    if (!cell.is_number() || cell.number() < 0) {
+      throw error(fmt::format("has {} in row {}; weights must be non-negative numbers",
+                              formats::in_quotes(column.format_cell(cell)),
+                              row + 1));
+    }
+    return cell.number() == 0;
+  });
+  if (removed > 0 && rows.empty()) {
+    throw error("has only zeros; some weights must be positive");
+  }
+}
+
 RowWeights sample_weights(const table::Table& table,
                           const table::Schema& schema,
                           const model::Signature& signature,
@@ -70,6 +99,12 @@ RowWeights sample_weights(const table::Table& table,
         apply_class_weights(table, signature, rows, options.class_weights, weights.of_row);
   }
   return weights;
+}
+
+void set_weight_column(table::Encoder& encoder, const table::Schema& schema) {
+  table::Header header = encoder.header();
+  header.weight = schema.weight ? schema.columns[*schema.weight].name : "";
+  encoder = table::Encoder(std::move(header), encoder.columns(), encoder.is_compact());
 }
 
 }  // namespace gradmill::engine

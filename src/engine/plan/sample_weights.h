@@ -1,6 +1,7 @@
 // Combines a weight column and class weights into one weight per row.
 #pragma once
 
+#include <string_view>
 #include <vector>
 
 #include "engine/options/training_options.h"
@@ -18,11 +19,18 @@ struct RowWeights {
 [[nodiscard]] std::vector<double> column_weights(const table::Column& column,
                                                  const model::Rows& rows);
 
+/// Removes the `rows` whose weight in `column` is zero. Throws Error(kInvalidInput), naming the
+/// table as `data`, if a weight is not a non-negative number or all are zero.
+void remove_weightless_rows(const table::Column& column, model::Rows& rows, std::string_view data);
+
 /// Returns the weights of the training `rows`. Throws Error(kInvalidInput) for an unknown class.
 [[nodiscard]] RowWeights sample_weights(const table::Table& table,
                                         const table::Schema& schema,
                                         const model::Signature& signature,
                                         const model::Rows& rows,
                                         const TrainingOptions& options);
+
+/// Records the schema's weight column in `encoder`, or that there is none.
+void set_weight_column(table::Encoder& encoder, const table::Schema& schema);
 
 }  // namespace gradmill::engine

@@ -366,6 +366,9 @@ class TrainingJobBuilder {
     const Metric& metric =
         metric_by_name(options_.metric.empty() ? default_metric : options_.metric, objective);
     plan().metric = metric.name == metric_by_name("", objective).name ? "" : metric.name;
+    if (!data_.has_appended_weights) {
+      set_weight_column(signature_.encoder, job_.schema);
+    }
     if (!signature_.encoder.is_plain()) {
       plan().table.encoder = signature_.encoder.text();
     }

@@ -94,26 +94,7 @@ const table::Column* find_validation_weights(const table::Table& table,
          .message = "the validation data has no sample weights, so the metrics are unweighted"});
     return nullptr;
   }
-  const auto error = [&](const std::string& cause) {
-    return invalid_input(Diagnostic{
-        .code = "invalid_option",
-        .option = "sample_weight",
-        .column = name,
-        .message =
-            fmt::format("column {} of the validation data {}", formats::in_quotes(name), cause)});
-  };
-  const std::size_t removed = std::erase_if(rows, [&](std::uint32_t row) {
-    const table::Cell cell = column->cells[row];
-    if (!cell.is_number() || cell.number() < 0) {
-      throw error(fmt::format("has {} in row {}; weights must be non-negative numbers",
-                              formats::in_quotes(column->format_cell(cell)),
-                              row + 1));
-    }
-    return cell.number() == 0;
-  });
-  if (removed > 0 && rows.empty()) {
-    throw error("has only zeros; some weights must be positive");
-  }
+  remove_weightless_rows(*column, rows, "the validation data");
   return &*column;
 }
 

@@ -80,6 +80,9 @@ table::ReadOptions input_read_options(const model::Signature& signature,
     for (const auto* const names : {&header.targets, &header.identifiers, &keep}) {
       needed.insert(names->begin(), names->end());
     }
+    if (!header.weight.empty()) {
+      needed.insert(header.weight);
+    }
   }
   return reading;
 }

@@ -151,6 +151,13 @@ PredictionJob make_prediction_job(const PredictionInput& input,
   }
   PredictionJob job;
   job.warnings = input.warnings;
+  if (const std::string& weight = signature.encoder.header().weight;
+      plan.labelled && !weight.empty()) {
+    job.warnings.push_back(
+        {.code = "unweighted_validation",
+         .column = weight,
+         .message = "a prediction job counts rows, so its accuracy ignores sample weights"});
+  }
   const auto truth_of = [&](const std::string& name) {
     return ground_truth(input, signature, name);
   };

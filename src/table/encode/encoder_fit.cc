@@ -306,7 +306,8 @@ Encoder Encoder::fitted(const Table& table,
   for (std::size_t n = 0; n < table.columns.size(); ++n) {
     const Column& whole = table.columns[n];
     header.names.push_back(whole.name);
-    if (schema.columns[n].is_used && !schema.columns[n].unit.symbol.empty()) {
+    if ((schema.columns[n].is_used || schema.weight == n) &&
+        !schema.columns[n].unit.symbol.empty()) {
       header.units[whole.name] = schema.columns[n].unit;
     }
     if (table.format.prefers_decimal_comma && schema.columns[n].is_used &&

@@ -167,6 +167,9 @@ std::string Encoder::text() const {
   if (!header_.identifiers.empty()) {
     all["identifiers"] = header_.identifiers;
   }
+  if (!header_.weight.empty()) {
+    all["sample_weight"] = header_.weight;
+  }
   if (!header_.target_classes.empty()) {
     all["target_classes"] = header_.target_classes;
   }
@@ -204,6 +207,7 @@ Encoder Encoder::from_text(std::string_view text) {
     }
     header.point_columns = all.value("point_columns", header.point_columns);
     header.identifiers = all.value("identifiers", header.identifiers);
+    header.weight = all.value("sample_weight", "");
     header.target_classes = all.value("target_classes", header.target_classes);
     for (const nlohmann::json& json : all.at("inputs")) {
       columns.push_back({json.at("name").get<std::string>(), input_from(json)});

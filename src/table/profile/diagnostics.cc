@@ -26,7 +26,27 @@ Remedy label_remedy() {
   return {.option = "label", .advice = "use {} if the label is in another column"};
 }
 
-void warn_about_classes(const Column& label, const ValueCounts& counts, Schema& schema) {
+/// Returns the number of observations of each class: its rows, or its total weight if that is more.
+std::vector<double> class_observations(const Table& table,
+                                       const ValueCounts& counts,
+                                       const Schema& schema) {
+  const Cells& labels = table.columns[schema.targets.front()].cells;
+  std::unordered_map<std::uint64_t, double, SecretHash> weights;
+  for (std::size_t row = 0; schema.weight && row < schema.rows; ++row) {
+    weights[std::bit_cast<std::uint64_t>(labels[row])] +=
+        table.columns[*schema.weight].cells[row].number();
+  }
+  std::vector<double> observations;
+  observations.reserve(counts.values.size());
+  for (const auto& [cell, rows] : counts.values) {
+    observations.push_back(
+        std::max(static_cast<double>(rows), weights[std::bit_cast<std::uint64_t>(cell)]));
+  }
+  return observations;
+}
+
+void warn_about_classes(const Table& table, const ValueCounts& counts, Schema& schema) {
+  const Column& label = table.columns[schema.targets.front()];
   const std::uint64_t rows = schema.rows - counts.missing;
   if (schema.classes.size() <= 1) {
     schema.warnings.push_back(
@@ -54,9 +74,10 @@ void warn_about_classes(const Column& label, const ValueCounts& counts, Schema& 
   }
   std::uint64_t rare = 0;
   const ValueFrequency* first = nullptr;
-  for (const ValueFrequency& frequency : schema.classes) {
-    if (frequency.rows < kMinClassRows) {
-      first = first == nullptr ? &frequency : first;
+  const std::vector<double> observations = class_observations(table, counts, schema);
+  for (std::size_t n = 0; n < schema.classes.size(); ++n) {
+    if (observations.at(n) < kMinClassRows) {
+      first = first == nullptr ? &schema.classes[n] : first;
       ++rare;
     }
   }
@@ -283,7 +304,7 @@ void add_data_warnings(const Table& table,
   const Column& label = table.columns[target];
   const bool has_classes = schema.task == Task::kClassification;
   if (has_classes) {
-    warn_about_classes(label, label_counts, schema);
+    warn_about_classes(table, label_counts, schema);
   } else if (schema.target_classes.empty()) {
     warn_about_degenerate_target(schema.columns[target], schema);
     warn_about_target_outlier(label, label_counts, schema);

@@ -107,6 +107,7 @@ const splitText = (split: string) =>
 export function Quality({ model }: Props) {
   const mayOperate = useMayOperate();
   const { accuracy, balanced_accuracy, auc, log_loss, mae, rmse, r2, hamming_loss, subset_accuracy } = model.metrics;
+  const isWeighted = model.hyperparameters.some(({ name }) => name === "weighted");
   if (model.backbone && model.members === 0) {
     const { source, revision, input, embedding } = model.backbone;
     return (
@@ -136,7 +137,7 @@ export function Quality({ model }: Props) {
           <p class="verdict">
             Accuracy: <b>{percent(accuracy)}</b>
           </p>
-          {!!model.confusion?.counts.length && model.labels.length > 0 && <Baseline model={model} />}
+          {!isWeighted && !!model.confusion?.counts.length && model.labels.length > 0 && <Baseline model={model} />}
           <KeyValues
             of={{
               "Balanced accuracy": percent(balanced_accuracy),
@@ -166,6 +167,7 @@ export function Quality({ model }: Props) {
         </>
       )}
       {model.confusion && model.labels.length > 0 && <ConfusionMatrix model={model} />}
+      {model.confusion && isWeighted && <p class="hint">These counts are rows. The metrics use sample weights.</p>}
     </Card>
   );
 }
