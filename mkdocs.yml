@@ -60,6 +60,7 @@ nav:
       - how-to/python.md
       - how-to/python-cluster.md
       - how-to/python-pretrained.md
+      - how-to/spark-ray.md
       - how-to/cpp.md
       - how-to/monitor.md
       - how-to/secure.md

@@ -20,6 +20,9 @@ gradmill_pytest(slow 1800 -m slow ${files})  # tests/suites/slow.txt selects it.
 gradmill_pytest(test_real_models 2400 python/tests/test_real_models.py)
 gradmill_suite(real-models TESTS python.test_real_models)
 
+gradmill_pytest(spark_ray 1200 python/tests/spark_ray/guide.py)
+gradmill_suite(spark-ray TESTS python.spark_ray)
+
 add_test(NAME python.lint COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/lint.sh" --no-types)
 add_test(NAME python.types COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/lint.sh")
 gradmill_suite(lint TESTS python.types)
