@@ -68,5 +68,6 @@ gradmill_sources(gradmill_ml_fits
           ensemble/resumable_fit.cc mlp/search.cc gradient/gradient_reference.cc network/array_source.cc
           network/checks.cc network/codec.cc network/fit.cc network/packed_network.cc network/solver.cc
           network/task.cc network/validation_score.cc training/server_optimizer.cc
-          metrics/class_curves.cc metrics/metric.cc metrics/roc_auc.cc metrics/scores.cc)
+          metrics/class_curves.cc metrics/metric.cc metrics/roc_auc.cc metrics/scores.cc
+          rounds/mlp_rounds.cc rounds/shard_round.cc)
 gradmill_sources(gradmill_ml_learners SOURCES config_check.cc learner.cc mlp/mlp_learner.cc)

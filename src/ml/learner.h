@@ -19,6 +19,7 @@
 
 namespace gradmill::ml {
 
+class FitInRounds;
 class Learner;
 using LearnerPtr = std::shared_ptr<const Learner>;
 
@@ -37,6 +38,12 @@ struct FitCost {
   double work = 0;               ///< Floating-point operations, without early stopping.
   std::uint64_t parameters = 0;  ///< An upper bound on the values in the fitted member.
   std::uint64_t bytes_max = 0;   ///< An upper bound on its parameter bytes and on any checkpoint.
+};
+
+/// How much larger than a candidate its successor is.
+enum class Growth {
+  kAtOnce,   ///< Large enough for the hardest small tables.
+  kGradual,  ///< About three times the work, so that validation can decide after each step.
 };
 
 /// A learning algorithm with all its hyperparameters, like an unfitted scikit-learn estimator. Each
@@ -74,6 +81,9 @@ class Learner {
                                       std::string_view checkpoint,
                                       const FitControl& control) const = 0;
 
+  /// Returns how to fit rows that are divided among shards, or null if that is not possible.
+  [[nodiscard]] virtual std::shared_ptr<const FitInRounds> in_rounds() const { return nullptr; }
+
   /// Returns whether untrusted bytes could be the FitRecord::parameters of a fit.
   [[nodiscard]] virtual bool accepts(std::string_view parameters) const = 0;
   /// Creates the model of a fit, with a classifier's logits multiplied by `inverse_temperature`.
@@ -84,11 +94,12 @@ class Learner {
   // A learner may offer further candidates.
 
   /// Returns whether the learning curves of these fits suggest that larger() would do better.
-  [[nodiscard]] virtual bool underfits(std::span<const FitRecord* const> /*fits*/) const {
+  [[nodiscard]] virtual bool underfits(std::span<const FitRecord* const> /*fits*/,
+                                       Growth /*growth*/) const {
     return false;
   }
   /// Returns a candidate with more capacity, or null.
-  [[nodiscard]] virtual LearnerPtr larger() const { return nullptr; }
+  [[nodiscard]] virtual LearnerPtr larger(Growth /*growth*/) const { return nullptr; }
   /// Returns trial `number` of a random search around this candidate, or null. It must depend only
   /// on the arguments. `listed` are all candidates of the job.
   [[nodiscard]] virtual LearnerPtr variation(std::uint32_t /*number*/,

@@ -108,6 +108,21 @@ TEST_F(PortfolioJob, GrowsOnlyWhileImprovingAndKeepsOnlyAClearGain) {
   EXPECT_EQ(networks().at(0).topology.units[1], 256U);
 }
 
+TEST_F(PortfolioJob, GrowsStepByStepUntilAStepGainsLittle) {
+  portfolio.may_grow = true;
+  portfolio.growth_steps = 4;
+  portfolio.members_max = 3;
+  for (const bool is_temporal : {false, true}) {
+    portfolio.is_temporal = is_temporal;
+    run([](std::uint32_t candidate) {
+      return candidate % 3 == 1 ? std::vector{1.0, 0.5, 0.2, 0.199}.at(candidate / 3) : 9;
+    });
+    EXPECT_EQ(done.size(), is_temporal ? 6U + 3 : 12U + 1);
+    EXPECT_EQ(networks(), std::vector(3, member_spec(config_of(10))));
+    EXPECT_GT(fit_work(config_of(10), 1), 2 * fit_work(config_of(7), 1));
+  }
+}
+
 TEST_F(PortfolioJob, RetrainsTheBestTrialAndSurvivesDivergence) {
   portfolio.search = 4;
   run([](std::uint32_t candidate) {
@@ -127,6 +142,7 @@ TEST_F(PortfolioJob, ATemporalJobIsScoredOnItsLatestRowsAndRefitted) {
 }
 
 TEST_F(PortfolioJob, TheSearchIsVariedAndBoundedInWork) {
+  portfolio.search = 94;
   std::set<std::vector<std::uint32_t>> shapes;
   for (std::uint32_t candidate = 6; candidate < 100; ++candidate) {
     const TrainingConfig rule = config_of(candidate);

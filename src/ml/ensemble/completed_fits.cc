@@ -19,15 +19,9 @@ void require_consistent_fits(bool condition) {
 }  // namespace
 
 HeldOut pooled_folds(std::span<const FitRecord* const> fits) {
-  const auto append = [](auto& to, const auto& from) {
-    to.insert(to.end(), from.begin(), from.end());
-  };
   HeldOut all;
   for (const FitRecord* fit : fits) {
-    append(all.rows, fit->held_out.rows);
-    append(all.truth, fit->held_out.truth);
-    append(all.weights, fit->held_out.weights);
-    append(all.outputs, fit->held_out.outputs);
+    all.append(fit->held_out);
   }
   require_consistent_fits(all.weights.empty() || all.weights.size() == all.rows.size());
   return all;
@@ -38,7 +32,7 @@ std::uint32_t pilot_fold_count(const Portfolio& portfolio) {
     return 1;
   }
   const bool has_choice = portfolio.listed() > 1 || portfolio.may_grow || portfolio.search > 0;
-  return has_choice ? std::min(portfolio.pilot_folds, portfolio.folds()) : portfolio.folds();
+  return has_choice ? std::min(portfolio.pilot_folds, portfolio.members()) : portfolio.members();
 }
 
 CompletedFits::CompletedFits(const Portfolio& portfolio, std::span<const FitRecord> done)

@@ -51,6 +51,13 @@ bool has_valid_numbers(const HeldOut& held_out) {
 
 }  // namespace
 
+void HeldOut::append(const HeldOut& more) {
+  rows.insert(rows.end(), more.rows.begin(), more.rows.end());
+  truth.insert(truth.end(), more.truth.begin(), more.truth.end());
+  weights.insert(weights.end(), more.weights.begin(), more.weights.end());
+  outputs.insert(outputs.end(), more.outputs.begin(), more.outputs.end());
+}
+
 std::string encode_fit_request(const FitRequest& request) {
   ArchiveWriter writer;
   archive_fit_spec(writer, request.spec);

@@ -33,10 +33,12 @@ inline constexpr std::uint64_t kHeldOutValuesMax = std::uint64_t{1} << 19U;
 
 /// Predictions for rows that were not trained on.
 struct HeldOut {
-  std::vector<std::uint32_t> rows{};  ///< Indices into the shard.
+  std::vector<std::uint32_t> rows{};  ///< Indices into the shard, or the interleaved shards.
   std::vector<double> truth{};        ///< Class indices [rows], or targets [rows, outputs].
   std::vector<float> weights{};       ///< Sample weights [rows], or empty.
   std::vector<double> outputs{};      ///< [rows, outputs]; regression uses the targets' units.
+
+  void append(const HeldOut& more);
 };
 
 struct FitRecord {

@@ -47,16 +47,16 @@ std::vector<std::uint32_t> non_bin_features(const InputLayout& layout) {
 }
 
 /// Multiplies the first layer's weights by the inputs' relevance and TrainingConfig::smooth_start.
+/// The latter applies to the `plain` inputs, which are not bins.
 template <class T>
 void scale_first_layer(const TrainingConfig& rule,
-                       const SampleRows<T>& samples,
-                       FitStart<T>& start) {
+                       std::span<const float> relevance,
+                       const std::vector<std::uint32_t>& plain,
+                       std::vector<T>& parameters) {
   const LayerView layer = layer_views(rule.topology).front();
-  std::vector<T> factors(start.inputs.relevance.begin(), start.inputs.relevance.end());
+  std::vector<T> factors(relevance.begin(), relevance.end());
   factors.resize(layer.in, 1);
   if (rule.smooth_start > 0) {
-    const std::vector<std::uint32_t> plain =
-        rule.inputs.empty() ? non_bin_features(samples) : non_bin_features(rule.inputs);
     const double share = static_cast<double>(plain.size()) / static_cast<double>(layer.in);
     for (const std::uint32_t feature : plain) {
       factors[feature] *= static_cast<T>(std::max(1.0, rule.smooth_start / std::sqrt(share)));
@@ -64,7 +64,7 @@ void scale_first_layer(const TrainingConfig& rule,
   }
   for (std::size_t out = 0; out < layer.out; ++out) {
     for (std::size_t in = 0; in < layer.in; ++in) {
-      start.parameters[layer.weight + out * layer.in + in] *= factors[in];
+      parameters[layer.weight + out * layer.in + in] *= factors[in];
     }
   }
 }
@@ -103,8 +103,7 @@ void fit_inputs_to_labels(const TrainingConfig& rule,
                           std::span<const std::uint32_t> rows,
                           FitStart<T>& start) {
   const bool has_statistics = rule.inputs.statistics_size() > 0;
-  const bool has_relevance =
-      !rule.inputs.empty() && rule.relevance_power > 0 && rule.optimizer == Optimizer::kAdam;
+  const bool has_relevance = uses_relevance(rule);
   if (!has_statistics && !has_relevance) {
     return;
   }
@@ -134,13 +133,26 @@ FitStart<T> prepare_fit(const TrainingConfig& rule,
                                           : parameters_from<T>(warm_start)};
   fit_inputs_to_labels(rule, samples, rows, start);
   if (warm_start.empty()) {
-    scale_first_layer(rule, samples, start);
+    scale_first_layer(
+        rule,
+        start.inputs.relevance,
+        rule.inputs.empty() ? non_bin_features(samples) : non_bin_features(rule.inputs),
+        start.parameters);
     clear_unseen_embeddings(
         rule, samples, rows, start.parameters.data() + parameter_count(rule.topology));
   }
   return start;
 }
 
+template <class T>
+std::vector<T> seeded_parameters(const TrainingConfig& rule, std::span<const float> relevance) {
+  std::vector<T> parameters = initial_parameters<T>(rule);
+  scale_first_layer(rule, relevance, non_bin_features(rule.inputs), parameters);
+  return parameters;
+}
+
+template std::vector<float> seeded_parameters(const TrainingConfig&, std::span<const float>);
+template std::vector<double> seeded_parameters(const TrainingConfig&, std::span<const float>);
 template FitStart<float> prepare_fit(const TrainingConfig&,
                                      const SampleRows<float>&,
                                      std::span<const std::uint32_t>,

@@ -6,9 +6,34 @@
 #include <string_view>
 #include <vector>
 
+#include "ml/ensemble/fit_record.h"
 #include "ml/training/batch_trainer.h"
 
 namespace gradmill::ml {
+
+struct FoldRows {
+  std::vector<std::uint32_t> training;
+  std::vector<std::uint32_t> held_out;
+};
+
+/// Divides the rows of a shard for a fit. Either part may be empty.
+template <class T>
+[[nodiscard]] FoldRows split_fold(const SampleRows<T>& samples,
+                                  const FitSpec& spec,
+                                  std::uint32_t folds) {
+  FoldRows rows;
+  rows.training.reserve(samples.rows());
+  for (std::uint32_t row = 0; row < samples.rows(); ++row) {
+    const bool is_held_out = spec.refit_epoch == 0 && samples.is_held_out(row, spec.fold, folds);
+    (is_held_out ? rows.held_out : rows.training).push_back(row);
+  }
+  return rows;
+}
+
+/// Returns whether a fit scales its inputs by input_relevance().
+[[nodiscard]] inline bool uses_relevance(const TrainingConfig& rule) {
+  return !rule.inputs.empty() && rule.relevance_power > 0 && rule.optimizer == Optimizer::kAdam;
+}
 
 template <class T>
 struct FitStart {
@@ -23,5 +48,10 @@ template <class T>
                                       const SampleRows<T>& samples,
                                       std::span<const std::uint32_t> rows,
                                       std::string_view warm_start);
+
+/// Returns the seeded parameters of prepare_fit(), as far as they are known without the rows.
+template <class T>
+[[nodiscard]] std::vector<T> seeded_parameters(const TrainingConfig& rule,
+                                               std::span<const float> relevance);
 
 }  // namespace gradmill::ml

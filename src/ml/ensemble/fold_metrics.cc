@@ -1,6 +1,7 @@
 #include "ml/ensemble/fold_metrics.h"
 
 #include <algorithm>
+#include <cmath>
 #include <cstddef>
 #include <limits>
 #include <span>
@@ -74,6 +75,26 @@ void for_each_output_row(const SampleRows<T>& samples,
 
 }  // namespace
 
+FoldMetrics pooled_metrics(std::span<const FoldMetrics> parts, Objective objective) {
+  FoldMetrics all;
+  for (const FoldMetrics& part : parts) {
+    all.loss += part.loss;
+    all.squares += part.weight * part.squares;
+    all.score += part.weight * part.score;
+    all.error += part.weight * (has_classes(objective) ? part.error : part.error * part.error);
+    all.rows += part.rows;
+    all.weight += part.weight;
+  }
+  all.squares /= all.weight;
+  all.score /= all.weight;
+  all.error = metric_of(objective, all.error / all.weight, 1);
+  return all;
+}
+
+double noise_margin(std::uint64_t rows) {
+  return std::min(0.05, 3 / std::sqrt(static_cast<double>(rows + 1)));
+}
+
 template <class T>
 FoldMetrics evaluate_fold(const TrainingConfig& rule,
                           const SampleRows<T>& samples,
@@ -97,7 +118,9 @@ FoldMetrics evaluate_fold(const TrainingConfig& rule,
   return {.loss = loss.sum,
           .squares = squares.value(),
           .score = (rule.output.link == Link::kLog ? loss : squares).value(),
-          .error = metric_of(rule.objective, errors.value(), 1)};
+          .error = metric_of(rule.objective, errors.value(), 1),
+          .rows = rows.size(),
+          .weight = loss.total_weight};
 }
 
 template <class T>
@@ -105,10 +128,11 @@ HeldOut predict_fold(const TrainingConfig& rule,
                      const SampleRows<T>& samples,
                      std::span<const std::uint32_t> rows,
                      GradientKernel<T>& kernel,
-                     const T* parameters) {
+                     const T* parameters,
+                     std::uint64_t values_max) {
   const std::size_t width = rule.topology.outputs();
   HeldOut held_out;
-  held_out.rows.resize(std::min<std::size_t>(rows.size(), kHeldOutValuesMax / width));
+  held_out.rows.resize(std::min<std::size_t>(rows.size(), values_max / width));
   for (std::size_t n = 0; n < held_out.rows.size(); ++n) {
     held_out.rows[n] = rows[n * rows.size() / held_out.rows.size()];
   }
@@ -143,11 +167,13 @@ template HeldOut predict_fold(const TrainingConfig&,
                               const SampleRows<float>&,
                               std::span<const std::uint32_t>,
                               GradientKernel<float>&,
-                              const float*);
+                              const float*,
+                              std::uint64_t);
 template HeldOut predict_fold(const TrainingConfig&,
                               const SampleRows<double>&,
                               std::span<const std::uint32_t>,
                               GradientKernel<double>&,
-                              const double*);
+                              const double*,
+                              std::uint64_t);
 
 }  // namespace gradmill::ml

@@ -10,6 +10,7 @@
 
 #include "base/checksum.h"
 #include "base/error.h"
+#include "ml/ensemble/early_stopping.h"
 #include "ml/ensemble/fit_checkpoint.h"
 #include "ml/ensemble/fit_start.h"
 #include "ml/ensemble/fold_metrics.h"
@@ -23,25 +24,6 @@ namespace {
 
 /// The work between progress reports within an epoch, in rows times parameters.
 constexpr std::uint64_t kWorkPerProgressReport = 500'000'000;
-
-struct FoldRows {
-  std::vector<std::uint32_t> training;
-  std::vector<std::uint32_t> held_out;
-};
-
-template <class T>
-FoldRows split_fold(const SampleRows<T>& samples, const FitSpec& spec, std::uint32_t folds) {
-  FoldRows rows;
-  const bool holds_out = spec.refit_epoch == 0;
-  for (std::uint32_t row = 0; row < samples.rows(); ++row) {
-    const bool is_held_out = holds_out && samples.is_held_out(row, spec.fold, folds);
-    (is_held_out ? rows.held_out : rows.training).push_back(row);
-  }
-  if (rows.training.empty() || (holds_out && rows.held_out.empty())) {
-    throw invalid_input("invalid ensemble task: it has no training rows or no held-out rows");
-  }
-  return rows;
-}
 
 /// Returns the number of epochs from one validation to the next.
 std::uint32_t validation_interval(const TrainingConfig& rule) {
@@ -70,6 +52,8 @@ class MemberTraining {
         best_block_(trainer_.block().size()) {}
 
   FitResult run() {
+    require_input(!rows_.training.empty() && (spec_.refit_epoch > 0 || !rows_.held_out.empty()),
+                  "invalid ensemble task: it has no training rows or no held-out rows");
     FitStart<T> start = prepare_fit<T>(rule_, samples_, rows_.training, attempt_.request.start);
     trainer_.start(rule_, start.parameters, std::move(start.inputs));
     // Search candidates can share their initial weights, and jobs share fit specifications.
@@ -140,22 +124,25 @@ class MemberTraining {
       return epoch < spec_.refit_epoch;
     }
     if ((epoch - 1) % validation_interval(rule_) == 0 || epoch == rule_.epochs) {
-      validate(loss / static_cast<double>(rows_.training.size()));
+      const double training_loss = loss / static_cast<double>(rows_.training.size());
+      if (const FoldMetrics metrics = validate(training_loss);
+          is_overfitting(rule_, state_, epoch, metrics, training_loss)) {
+        return false;
+      }
     }
     const std::uint32_t patience =
         rule_.inputs.empty() ? std::max(1U, rule_.epochs / 3) : rule_.epochs;
     return epoch < std::min(rule_.epochs, state_.best_epoch + patience);
   }
 
-  void validate(double training_loss) {
-    constexpr double kLastEpochTolerance = 1.05;
+  FoldMetrics validate(double training_loss) {
     const std::uint32_t epoch = epochs_done();
     const FoldMetrics metrics = evaluate_fold<T>(
         rule_, samples_, rows_.held_out, trainer_.kernel(), trainer_.block().data());
     if (metrics.score < state_.best_score) {
       save_best(metrics);
-    } else if (!rule_.inputs.empty() && epoch == rule_.epochs && std::isfinite(metrics.loss) &&
-               metrics.squares <= kLastEpochTolerance * state_.best_squares) {
+    } else if (!rule_.inputs.empty() && epoch == rule_.epochs &&
+               keeps_last_epoch(state_, metrics)) {
       last_epoch_loss_ = metrics.loss;
     }
     const std::uint32_t interval = validation_interval(rule_);
@@ -164,13 +151,11 @@ class MemberTraining {
     if (validations_before(epoch) % per_point == 0 && std::isfinite(metrics.error)) {
       progress_.curve.push_back({epoch, training_loss, metrics.error});
     }
+    return metrics;
   }
 
   void save_best(const FoldMetrics& metrics) {
-    state_.best_score = metrics.score;
-    state_.best_squares = metrics.squares;
-    state_.best_loss = metrics.loss;
-    state_.best_epoch = epochs_done();
+    set_best_epoch(state_, epochs_done(), metrics);
     std::copy_n(trainer_.block().data(), best_block_.size(), best_block_.data());
   }
 

@@ -28,8 +28,7 @@ struct FitAttempt {
 ///
 /// Without an input layout, every epoch is validated, the best one is kept, and training stops
 /// after `rule.epochs / 3` epochs without improvement. With a layout, about 16 epochs are validated
-/// and the schedule runs to its end. The annealed last epoch is then kept unless its
-/// FoldMetrics::squares is over 5 % worse, because a small lead on one fold is mostly noise.
+/// and the schedule normally runs to its end; see early_stopping.h.
 template <class T>
 [[nodiscard]] FitResult train_member(const TrainingConfig& rule,
                                      const SampleRows<T>& samples,

@@ -7,6 +7,7 @@
 
 #include "ml/ensemble/completed_fits.h"
 #include "ml/ensemble/ensemble_selection.h"
+#include "ml/ensemble/fold_metrics.h"
 #include "ml/topology.h"
 
 namespace gradmill::ml {
@@ -14,7 +15,7 @@ namespace {
 
 /// A listed candidate with less weight in the pilot ensemble is not worth its remaining folds.
 constexpr double kFinalistWeightMin = 3.0 / 16;
-/// The limit on the work of a fit of a grown candidate.
+/// The limit on the work of a fit of a candidate that has grown at once.
 constexpr double kGrownWorkMax = 4e11;
 
 std::uint32_t searched_finalists_max(const Portfolio& portfolio) {
@@ -23,12 +24,54 @@ std::uint32_t searched_finalists_max(const Portfolio& portfolio) {
 
 /// Returns the number of fits that complete a candidate that has members for `folds` folds.
 std::uint32_t remaining_fit_count(const Portfolio& portfolio, std::uint32_t folds) {
-  return portfolio.folds() - (portfolio.is_temporal ? 0 : folds);
+  return portfolio.members() - (portfolio.is_temporal ? 0 : folds);
 }
 
 /// Returns the FitSpec::fold of a candidate's pilot fit with the zero-based `number`.
 std::uint32_t pilot_fold(const Portfolio& portfolio, std::uint32_t number) {
   return portfolio.is_temporal ? portfolio.folds() : number;
+}
+
+Growth growth_of(const Portfolio& portfolio) {
+  return portfolio.growth_steps > 0 ? Growth::kGradual : Growth::kAtOnce;
+}
+
+std::uint32_t growth_step_count(const Portfolio& portfolio) {
+  return portfolio.may_grow ? std::max(1U, portfolio.growth_steps) : 0;
+}
+
+/// Returns the number of folds on which a grown candidate is tried.
+std::uint32_t growth_fold_count(const Portfolio& portfolio) {
+  return growth_of(portfolio) == Growth::kGradual ? pilot_fold_count(portfolio) : 1;
+}
+
+/// Returns the index of the listed candidate `origin` after `steps` steps of growth.
+std::uint32_t grown_index(const Portfolio& portfolio, std::uint32_t origin, std::uint32_t steps) {
+  return origin + steps * portfolio.listed() + (steps > 1 ? portfolio.search : 0);
+}
+
+bool is_searched(const Portfolio& portfolio, std::uint32_t candidate) {
+  return candidate >= 2 * portfolio.listed() && candidate < grown_index(portfolio, 0, 2);
+}
+
+bool tries_growth(const Portfolio& portfolio, const FitSpec& spec) {
+  return spec.candidate >= portfolio.listed() && !is_searched(portfolio, spec.candidate) &&
+         (portfolio.is_temporal ? spec.fold == portfolio.folds()
+                                : spec.fold < growth_fold_count(portfolio));
+}
+
+/// Returns the fits that complete the candidates [first, end) after `folds` pilot folds.
+std::vector<FitSpec> completing_fits(const Portfolio& portfolio,
+                                     std::uint32_t first,
+                                     std::uint32_t end,
+                                     std::uint32_t folds) {
+  std::vector<FitSpec> fits;
+  for (std::uint32_t fold = portfolio.is_temporal ? 0 : folds; fold < portfolio.members(); ++fold) {
+    for (std::uint32_t candidate = first; candidate < end; ++candidate) {
+      fits.push_back({candidate, fold});
+    }
+  }
+  return fits;
 }
 
 /// Search trials come first, so that every later fit adds to the model.
@@ -50,29 +93,37 @@ std::vector<FitSpec> pilot_fits(const Portfolio& portfolio) {
 /// The decisions that follow the pilot fits.
 class PilotResults {
  public:
-  PilotResults(const Portfolio& portfolio, std::span<const FitRecord> done)
+  /// `done` includes `steps` steps of growth.
+  PilotResults(const Portfolio& portfolio, std::span<const FitRecord> done, std::uint32_t steps)
       : portfolio_(portfolio),
         folds_(pilot_fold_count(portfolio)),
+        steps_(steps),
         history_(portfolio, done),
-        listed_(history_.compare(survivors(0, portfolio.listed()), folds_)) {}
+        listed_(history_.compare(survivors(0, portfolio.listed()), folds_)),
+        best_listed_(std::ranges::min(listed_.candidates, {}, &CandidateResult::loss).candidate) {}
 
-  /// Returns the larger version of the best listed candidate, if that candidate seems to underfit.
+  /// Returns the next larger version of the best listed candidate, if the last seems to underfit.
   [[nodiscard]] std::optional<std::uint32_t> candidate_to_grow() const {
-    const std::uint32_t best =
-        std::ranges::min(listed_.candidates, {}, &CandidateResult::loss).candidate;
-    const std::vector<const FitRecord*>& fits = history_.candidates().at(best).folds;
+    if (steps_ == growth_step_count(portfolio_) ||
+        (steps_ > 0 && !clearly_beats(grown(steps_), {grown(steps_ - 1)}))) {
+      return std::nullopt;
+    }
+    const std::vector<const FitRecord*>& fits = history_.candidates().at(grown(steps_)).folds;
     std::uint64_t rows = 0;
     for (const FitRecord* fit : fits) {
       for (const std::uint64_t row : fit->held_out.rows) {
         rows = std::max(rows, row + 1);
       }
     }
-    const std::uint32_t grown = portfolio_.listed() + best;
-    const LearnerPtr larger = portfolio_.candidate(grown);
+    const Growth growth = growth_of(portfolio_);
+    const std::uint32_t next = grown(steps_ + 1);
+    const LearnerPtr larger = portfolio_.candidate(next);
     const bool is_affordable =
-        larger != nullptr && larger->cost(rows).work <= kGrownWorkMax && fits_in_model({grown});
-    return portfolio_.candidate(best)->underfits(fits) && is_affordable ? std::optional(grown)
-                                                                        : std::nullopt;
+        larger != nullptr && fits_in_model({next}) &&
+        (growth == Growth::kGradual || larger->cost(rows).work <= kGrownWorkMax);
+    return is_affordable && portfolio_.candidate(grown(steps_))->underfits(fits, growth)
+               ? std::optional(next)
+               : std::nullopt;
   }
 
   /// Returns the fits that complete the finalists, fold by fold.
@@ -82,7 +133,7 @@ class PilotResults {
       add_searched_finalists(finalists);
     }
     std::vector<FitSpec> fits;
-    for (std::uint32_t fold = 0; fold < portfolio_.folds(); ++fold) {
+    for (std::uint32_t fold = 0; fold < portfolio_.members(); ++fold) {
       for (const std::uint32_t candidate : finalists) {
         const CandidateFits& done = history_.candidates().at(candidate);
         if (portfolio_.is_temporal || fold >= done.members.size()) {
@@ -94,6 +145,24 @@ class PilotResults {
   }
 
  private:
+  [[nodiscard]] std::uint32_t grown(std::uint32_t steps) const {
+    return grown_index(portfolio_, best_listed_, steps);
+  }
+
+  /// Returns whether a grown candidate has a lower loss than the best blend of `others`, beyond
+  /// noise.
+  [[nodiscard]] bool clearly_beats(std::uint32_t candidate,
+                                   const std::vector<std::uint32_t>& others) const {
+    if (!history_.candidates().contains(candidate)) {
+      return false;
+    }
+    const std::uint32_t folds = growth_fold_count(portfolio_);
+    const HeldOut blend = history_.compare(others, folds).out_of_fold;
+    return history_.compare({candidate}, folds).candidates.front().loss <=
+           (1 - noise_margin(blend.rows.size())) *
+               held_out_loss(blend, portfolio_.problem().objective);
+  }
+
   /// Returns the candidates in [first, end) that were tried and have not diverged.
   [[nodiscard]] std::vector<std::uint32_t> survivors(std::uint32_t first, std::uint32_t end) const {
     std::vector<std::uint32_t> found(end - first);
@@ -110,23 +179,25 @@ class PilotResults {
     return size * portfolio_.folds() <= kParametersMax;
   }
 
-  /// Returns the grown candidate if it is clearly the best, or else the useful listed candidates.
+  /// Returns the useful candidates. One that has grown at once is so costly that it must be clearly
+  /// the best, and then replaces the others.
   [[nodiscard]] std::vector<std::uint32_t> default_finalists() const {
-    constexpr double kClearlyLower = 0.95;
-    const auto first_fold_loss = [&](const std::vector<std::uint32_t>& candidates) {
-      return held_out_loss(history_.compare(candidates, 1).out_of_fold,
-                           portfolio_.problem().objective);
-    };
-    const std::uint32_t listed = portfolio_.listed();
-    if (std::vector<std::uint32_t> grown = survivors(listed, 2 * listed);
-        !grown.empty() &&
-        first_fold_loss(grown) <= kClearlyLower * first_fold_loss(survivors(0, listed))) {
-      return grown;
+    std::vector<std::uint32_t> tried = survivors(0, portfolio_.listed());
+    if (steps_ == 0 || growth_of(portfolio_) == Growth::kAtOnce) {
+      return steps_ > 0 && clearly_beats(grown(1), tried) ? std::vector{grown(1)}
+                                                          : useful_candidates(listed_);
     }
-    const double heaviest =
-        std::ranges::max(listed_.candidates, {}, &CandidateResult::weight).weight;
+    for (std::uint32_t step = 1; step <= steps_ && history_.candidates().contains(grown(step));
+         ++step) {
+      tried.push_back(grown(step));
+    }
+    return useful_candidates(history_.compare(tried, folds_));
+  }
+
+  [[nodiscard]] static std::vector<std::uint32_t> useful_candidates(const Selection& blend) {
+    const double heaviest = std::ranges::max(blend.candidates, {}, &CandidateResult::weight).weight;
     std::vector<std::uint32_t> finalists;
-    for (const CandidateResult& result : listed_.candidates) {
+    for (const CandidateResult& result : blend.candidates) {
       if (result.weight >= std::min(heaviest, kFinalistWeightMin)) {
         finalists.push_back(result.candidate);
       }
@@ -156,17 +227,29 @@ class PilotResults {
 
   const Portfolio& portfolio_;
   const std::uint32_t folds_;
+  const std::uint32_t steps_;
   const CompletedFits history_;
   const Selection listed_;
+  const std::uint32_t best_listed_;
 };
 
 }  // namespace
 
+std::uint32_t Portfolio::members() const {
+  return members_max > 0 ? std::min(members_max, folds()) : folds();
+}
+
 LearnerPtr Portfolio::candidate(std::uint32_t index) const {
-  const LearnerPtr& origin = candidates[index % listed()];
-  return index < listed()       ? origin
-         : index < 2 * listed() ? origin->larger()
-                                : origin->variation(index - 2 * listed(), candidates);
+  if (is_searched(*this, index)) {
+    return candidates[index % listed()]->variation(index - 2 * listed(), candidates);
+  }
+  const std::uint32_t position = index < 2 * listed() ? index : index - search;
+  std::uint32_t steps = position / listed();
+  LearnerPtr learner = steps <= kGrowthStepsMax ? candidates[position % listed()] : nullptr;
+  for (; steps > 0 && learner != nullptr; --steps) {
+    learner = learner->larger(growth_of(*this));
+  }
+  return learner;
 }
 
 std::uint32_t trial_count(const Portfolio& portfolio) {
@@ -176,30 +259,36 @@ std::uint32_t trial_count(const Portfolio& portfolio) {
 std::uint32_t fit_count_max(const Portfolio& portfolio) {
   const std::uint32_t folds = pilot_fold_count(portfolio);
   std::uint32_t later = portfolio.listed() * remaining_fit_count(portfolio, folds);
-  if (portfolio.may_grow) {
+  if (growth_of(portfolio) == Growth::kGradual) {
+    later += growth_step_count(portfolio) * (folds + remaining_fit_count(portfolio, folds));
+  } else if (portfolio.may_grow) {
     later = 1 + std::max(later, remaining_fit_count(portfolio, 1));
   }
   return (portfolio.search + portfolio.listed()) * folds + later +
-         searched_finalists_max(portfolio) * portfolio.folds();
+         searched_finalists_max(portfolio) * portfolio.members();
 }
 
 Stage next_stage(const Portfolio& portfolio, std::span<const FitRecord> done) {
   Stage pilots = {pilot_fits(portfolio), fit_count_max(portfolio)};
   if (done.empty()) {
+    pilots.likely_fits =
+        completing_fits(portfolio, 0, portfolio.listed(), pilot_fold_count(portfolio));
     return pilots;
   }
   const auto count = static_cast<std::uint32_t>(done.size());
-  const bool follows_pilots = count == pilots.fits.size();
-  const bool follows_growth =
-      count == pilots.fits.size() + 1 && done.back().spec.candidate / portfolio.listed() == 1;
-  if (!follows_pilots && !follows_growth) {
+  if (count != pilots.fits.size() && !tries_growth(portfolio, done.back().spec)) {
     return {{}, count};
   }
-  const PilotResults results(portfolio, done);
-  if (follows_pilots && portfolio.may_grow) {
-    if (const std::optional<std::uint32_t> grown = results.candidate_to_grow()) {
-      return {{FitSpec{*grown, pilot_fold(portfolio, 0)}}, pilots.fit_count};
+  const std::uint32_t folds = growth_fold_count(portfolio);
+  const PilotResults results(
+      portfolio, done, static_cast<std::uint32_t>(count - pilots.fits.size()) / folds);
+  if (const std::optional<std::uint32_t> grown = results.candidate_to_grow()) {
+    Stage growth = {{}, pilots.fit_count, completing_fits(portfolio, *grown, *grown + 1, folds)};
+    for (std::uint32_t fold = 0; fold < folds; ++fold) {
+      growth.fits.push_back({*grown, pilot_fold(portfolio, fold)});
     }
+    std::ranges::copy(results.final_fits(), std::back_inserter(growth.likely_fits));
+    return growth;
   }
   Stage last = {results.final_fits()};
   last.fit_count = count + static_cast<std::uint32_t>(last.fits.size());
@@ -219,16 +308,21 @@ double job_work_max(const Portfolio& portfolio, std::uint64_t rows) {
   const std::uint32_t listed = portfolio.listed();
   const std::uint32_t folds = pilot_fold_count(portfolio);
   const double of_listed = sum_of_largest(0, listed, listed);
-  const double of_grown =
-      portfolio.may_grow ? std::min(kGrownWorkMax, sum_of_largest(listed, listed, 1)) : 0;
-  const double of_pilots =
-      folds * (of_listed + sum_of_largest(2 * listed, portfolio.search, portfolio.search));
-  const double of_finalists =
-      std::max(of_listed * remaining_fit_count(portfolio, folds),
-               of_grown * remaining_fit_count(portfolio, 1)) +
-      portfolio.folds() *
+  double of_grown = 0;
+  for (std::uint32_t step = 1; step <= growth_step_count(portfolio); ++step) {
+    of_grown += sum_of_largest(grown_index(portfolio, 0, step), listed, 1);
+  }
+  const double of_search =
+      folds * sum_of_largest(2 * listed, portfolio.search, portfolio.search) +
+      portfolio.members() *
           sum_of_largest(2 * listed, portfolio.search, searched_finalists_max(portfolio));
-  return of_pilots + of_grown + of_finalists;
+  if (growth_of(portfolio) == Growth::kGradual) {
+    return of_search + (of_listed + of_grown) * (folds + remaining_fit_count(portfolio, folds));
+  }
+  of_grown = std::min(kGrownWorkMax, of_grown);
+  return of_search + folds * of_listed + of_grown +
+         std::max(of_listed * remaining_fit_count(portfolio, folds),
+                  of_grown * remaining_fit_count(portfolio, 1));
 }
 
 }  // namespace gradmill::ml

@@ -25,19 +25,28 @@ struct Portfolio {
   /// calibrated on folds of all rows: after a change in the latest rows, a backtest favours the
   /// epoch and the temperature that have learned least.
   bool is_temporal = false;
+  /// If positive, growth is gradual: up to this many times, while the loss falls clearly.
+  std::uint32_t growth_steps = 0;
+  /// If positive, a candidate is trained for only this many of the folds. With many rows, a small
+  /// fold is enough for validation, and further members gain little.
+  std::uint32_t members_max = 0;
 
   [[nodiscard]] std::uint32_t listed() const {
     return static_cast<std::uint32_t>(candidates.size());
   }
   [[nodiscard]] std::uint32_t folds() const { return candidates.front()->folds(); }
+  /// Returns the number of members of each candidate in the final model.
+  [[nodiscard]] std::uint32_t members() const;
   [[nodiscard]] const Problem& problem() const { return candidates.front()->problem(); }
 
   /// With n listed candidates, [0, n) are those, [n, 2n) their larger versions, and the next
-  /// `search` are variations of each in turn. Returns null if the learner offers no such candidate.
+  /// `search` are variations of each in turn. Each further step of growth follows, with n
+  /// candidates. Returns null if the learner offers no such candidate.
   [[nodiscard]] LearnerPtr candidate(std::uint32_t index) const;
 };
 
 inline constexpr std::size_t kListedCandidatesMax = 8;
+inline constexpr std::uint32_t kGrowthStepsMax = 8;
 
 /// Returns an upper bound on a job's fits. It is exact for one candidate that may not grow.
 [[nodiscard]] std::uint32_t fit_count_max(const Portfolio& portfolio);
@@ -50,6 +59,8 @@ struct Stage {
   std::vector<FitSpec> fits{};  ///< Empty if the job is complete.
   /// An upper bound on all fits of the job, which is exact from the last stage on.
   std::uint32_t fit_count = 0;
+  /// Fits that the next stage may need, the most likely first. They can use idle slots.
+  std::vector<FitSpec> likely_fits{};
 };
 
 /// Returns the next stage, given the results of all earlier stages in order. A candidate is dropped

@@ -121,18 +121,21 @@ GroupSums LabelVariance::sums(const RowGroups& groups, std::size_t count) const 
 }
 
 ExplainedVariance LabelVariance::explained_by(const RowGroups& groups) const {
-  const GroupSums all =
-      sums(groups, std::size_t{*std::max_element(groups.begin(), groups.end())} + 1);
-  ExplainedVariance explained;
-  for (std::size_t group = 0; group < all.counts.size(); ++group) {
-    if (all.counts[group] > 0) {
-      ++explained.groups;
-      for (const double sum : std::span(all.sums).subspan(group * columns_, columns_)) {
-        explained.squares += sum * sum / all.counts[group];
+  return sums(groups, std::size_t{*std::max_element(groups.begin(), groups.end())} + 1).explained();
+}
+
+ExplainedVariance GroupSums::explained() const {
+  const std::size_t columns = sums.size() / counts.size();
+  ExplainedVariance variance;
+  for (std::size_t group = 0; group < counts.size(); ++group) {
+    if (counts[group] > 0) {
+      ++variance.groups;
+      for (const double sum : std::span(sums).subspan(group * columns, columns)) {
+        variance.squares += sum * sum / counts[group];
       }
     }
   }
-  return explained;
+  return variance;
 }
 
 }  // namespace gradmill::ml

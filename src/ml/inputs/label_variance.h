@@ -14,15 +14,17 @@ namespace gradmill::ml {
 /// A group's number for each training row.
 using RowGroups = std::vector<std::uint32_t>;
 
+struct ExplainedVariance {
+  double squares = 0;  ///< The between-group sum of squares.
+  double groups = 0;   ///< The number of groups that have rows.
+};
+
 /// The weighted row counts and label sums of groups.
 struct GroupSums {
   std::vector<double> counts;  ///< [groups].
   std::vector<double> sums;    ///< [groups, columns].
-};
 
-struct ExplainedVariance {
-  double squares = 0;  ///< The between-group sum of squares.
-  double groups = 0;   ///< The number of groups that have rows.
+  [[nodiscard]] ExplainedVariance explained() const;
 };
 
 /// The labels of some compact rows as centred columns: class indicators (only the second one for

@@ -27,4 +27,16 @@ struct TargetStatistics {
                                                      const LabelVariance& labels,
                                                      const RowGroups& blocks);
 
+/// Returns what target statistics need from one shard: label_summary_size() sums, which can be
+/// added across shards. The shards must be random samples, so that their ranks, means and quantiles
+/// agree. Throws like fit_target_statistics().
+[[nodiscard]] std::vector<double> summarize_labels(const InputLayout& layout,
+                                                   const LabelVariance& labels);
+[[nodiscard]] std::size_t label_summary_size(const InputLayout& layout);
+
+/// Cross-fits target statistics from the summaries of disjoint `parts` of the training rows.
+/// Returns TargetStatistics::tables, followed by the tables with which each part is trained.
+[[nodiscard]] std::vector<std::vector<float>> merge_target_statistics(
+    const InputLayout& layout, std::span<const std::vector<double>> parts);
+
 }  // namespace gradmill::ml

@@ -8,6 +8,7 @@
 #include "ml/mlp/mlp_member.h"
 #include "ml/mlp/search.h"
 #include "ml/parameter_bytes.h"
+#include "ml/rounds/mlp_rounds.h"
 #include "ml/samples.h"
 #include "ml/training/server_optimizer.h"
 
@@ -90,6 +91,8 @@ FitResult MlpLearner::fit(const LearnerData& data,
                  control);
 }
 
+std::shared_ptr<const FitInRounds> MlpLearner::in_rounds() const { return mlp_in_rounds(config_); }
+
 bool MlpLearner::accepts(std::string_view parameters) const {
   return parameters.size() == network_bytes(config_) && all_finite(parameters, config_.precision);
 }
@@ -106,19 +109,20 @@ MemberPtr MlpLearner::member(std::string_view parameters, double inverse_tempera
   return make_mlp_member(config_, scale(parameters, config_.topology, inverse_temperature));
 }
 
-bool MlpLearner::underfits(std::span<const FitRecord* const> fits) const {
+bool MlpLearner::underfits(std::span<const FitRecord* const> fits, Growth growth) const {
   constexpr double kStillImproving = 0.9;
   double best_epochs = 0;
   for (const FitRecord* const record : fits) {
     best_epochs += record->best_epoch;
   }
-  // If the candidate with sparse inputs wins, the table is limited by noise, not by capacity.
-  return config_.input_l1 == 0 &&
+  // If the candidate with sparse inputs wins, a small table is limited by noise, not by capacity.
+  return (growth == Growth::kGradual || config_.input_l1 == 0) &&
          best_epochs >= kStillImproving * config_.epochs * static_cast<double>(fits.size());
 }
 
-LearnerPtr MlpLearner::larger() const {
-  return std::make_shared<const MlpLearner>(grown_config(config_));
+LearnerPtr MlpLearner::larger(Growth growth) const {
+  return std::make_shared<const MlpLearner>(growth == Growth::kAtOnce ? grown_config(config_)
+                                                                      : widened_config(config_));
 }
 
 LearnerPtr MlpLearner::variation(std::uint32_t number, std::span<const LearnerPtr> listed) const {

@@ -32,11 +32,13 @@ class MlpLearner final : public Learner {
                               const FitRequest& request,
                               std::string_view checkpoint,
                               const FitControl& control) const override;
+  [[nodiscard]] std::shared_ptr<const FitInRounds> in_rounds() const override;
   [[nodiscard]] bool accepts(std::string_view parameters) const override;
   [[nodiscard]] MemberPtr member(std::string_view parameters,
                                  double inverse_temperature) const override;
-  [[nodiscard]] bool underfits(std::span<const FitRecord* const> fits) const override;
-  [[nodiscard]] LearnerPtr larger() const override;
+  [[nodiscard]] bool underfits(std::span<const FitRecord* const> fits,
+                               Growth growth) const override;
+  [[nodiscard]] LearnerPtr larger(Growth growth) const override;
   [[nodiscard]] LearnerPtr variation(std::uint32_t number,
                                      std::span<const LearnerPtr> listed) const override;
 

@@ -90,6 +90,16 @@ TrainingConfig grown_config(TrainingConfig rule) {
   return rule;
 }
 
+TrainingConfig widened_config(TrainingConfig rule) {
+  std::vector<std::uint32_t>& units = rule.topology.units;
+  if (units.size() > 2) {
+    // Ties go to later layers, because the inputs and embeddings make the first the most costly.
+    *std::min_element(units.rbegin() + 1, units.rend() - 1) *= 2;
+  }
+  rule.epochs = std::min(kEpochsMax, rule.epochs + (rule.epochs + 1) / 2);
+  return rule;
+}
+
 TrainingConfig varied_config(TrainingConfig rule,
                              std::span<const TrainingConfig* const> listed,
                              std::uint32_t number) {

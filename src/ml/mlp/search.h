@@ -13,6 +13,8 @@ namespace gradmill::ml {
 
 /// Returns a wider network that trains twice as long.
 [[nodiscard]] TrainingConfig grown_config(TrainingConfig rule);
+/// Returns the next step of gradual growth: more epochs, and a wider narrowest layer.
+[[nodiscard]] TrainingConfig widened_config(TrainingConfig rule);
 
 /// Returns trial `number` of a random search (Bergstra and Bengio 2012) around `rule`, which is
 /// among the `listed` networks. Its work is at most four times that of the most expensive of them.

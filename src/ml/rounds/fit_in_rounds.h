@@ -1,0 +1,49 @@
+// The interface of a fit whose rows are divided among shards.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/blob.h"
+#include "ml/learner.h"
+
+namespace gradmill::ml {
+
+/// A fit between two rounds.
+struct RoundState {
+  /// All that the fit needs to continue: 1 to 16 blobs with bytes. The first is the message of the
+  /// next round. New blobs have no digest.
+  std::vector<Blob> blobs{};
+  FitProgress progress{};
+  std::optional<TrainingResult> result{};  ///< Set once the fit has ended; see FitResult::training.
+};
+
+/// A bulk-synchronous fit (Valiant 1990): in each round, every shard answers the same message, and
+/// the answers are merged in shard order. Each shard must be a random sample of the rows.
+///
+/// All methods are pure and thread-safe, give bit-identical results on every machine, and throw
+/// Error(kInvalidInput) for malformed bytes.
+class FitInRounds {
+ public:
+  virtual ~FitInRounds() = default;
+
+  [[nodiscard]] virtual RoundState start(const FitRequest& request,
+                                         std::span<const std::uint64_t> shard_rows) const = 0;
+  /// Returns those of RoundState::blobs that a shard needs besides the message. They rarely change,
+  /// so nodes can cache them. Quick, and does not throw.
+  [[nodiscard]] virtual std::vector<Blob> attachments(std::span<const Blob> state,
+                                                      std::size_t shard) const = 0;
+  /// Computes a shard's answer, which is unspecified after a stop request.
+  [[nodiscard]] virtual std::string run(const LearnerData& shard,
+                                        std::string_view message,
+                                        std::span<const Blob> attachments,
+                                        const FitControl& control) const = 0;
+  [[nodiscard]] virtual RoundState merge(std::span<const Blob> state,
+                                         std::span<const std::string_view> answers) const = 0;
+  [[nodiscard]] virtual std::uint64_t answer_bytes_max() const = 0;
+};
+
+}  // namespace gradmill::ml

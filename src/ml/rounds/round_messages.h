@@ -1,0 +1,121 @@
+// What the shards of an MLP's fit receive and return in a round.
+#pragma once
+
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "ml/ensemble/byte_archive.h"
+#include "ml/ensemble/fold_metrics.h"
+#include "ml/rounds/mlp_rounds.h"
+
+namespace gradmill::ml {
+
+/// The dense part of a network and of its optimiser. First moments are left out, because a few
+/// steps restore them.
+template <class T>
+struct DenseState {
+  std::vector<T> layers{};
+  std::vector<T> second_moments{};  ///< Empty before the first step, and without Adam.
+  std::vector<T> input_scales{};    ///< See InputScales::state(). Empty before the first step.
+  double beta1_power = 1;
+  double beta2_power = 1;
+
+  auto fields() { return std::tie(layers, second_moments, input_scales, beta1_power, beta2_power); }
+};
+
+template <class T>
+struct RoundMessage {
+  FitSpec spec{};
+  RoundSchedule schedule{};
+  /// Round 0 summarises the labels. Rounds beyond the schedule do not train.
+  std::uint32_t round = 0;
+  bool validates = false;              ///< Whether to score these parameters on the held-out rows.
+  std::uint64_t predicted_values = 0;  ///< If positive, the most held-out outputs to return.
+  DenseState<T> dense{};
+  std::vector<T> embeddings{};    ///< [rows, units of the first layer].
+  std::vector<T> accumulators{};  ///< Adagrad's, [rows].
+  std::vector<float> relevance{};
+
+  [[nodiscard]] bool trains() const { return round >= 1 && round <= schedule.rounds; }
+  auto fields() {
+    return std::tuple_cat(std::tie(spec.candidate,
+                                   spec.fold,
+                                   spec.keeps_member,
+                                   schedule,
+                                   round,
+                                   validates,
+                                   predicted_values,
+                                   embeddings,
+                                   accumulators,
+                                   relevance),
+                          dense.fields());
+  }
+};
+
+/// Only the members that the message asks for are set.
+template <class T>
+struct RoundAnswer {
+  double weight = 0;  ///< Of the shard's training rows. If it is 0, only held-out rows were used.
+  std::vector<double> label_summary{};
+  std::vector<float> relevance{};
+
+  double training_loss = 0;  ///< The mean per row.
+  DenseState<T> dense{};
+  std::vector<std::uint32_t> touched{};  ///< The embedding rows that have changed.
+  std::vector<T> embedding_deltas{};     ///< [touched, units of the first layer].
+  std::vector<T> accumulator_deltas{};   ///< [touched].
+
+  FoldMetrics metrics{};
+  HeldOut held_out{};
+
+  auto fields() {
+    return std::tuple_cat(std::tie(weight,
+                                   label_summary,
+                                   relevance,
+                                   training_loss,
+                                   touched,
+                                   embedding_deltas,
+                                   accumulator_deltas,
+                                   metrics,
+                                   held_out.rows,
+                                   held_out.truth,
+                                   held_out.weights,
+                                   held_out.outputs),
+                          dense.fields());
+  }
+};
+
+inline constexpr const char* kMalformedRound = "the data of a round is malformed";
+
+/// Serialises the fields() of `value`, which it does not change.
+[[nodiscard]] std::string encode_fields(auto& value) {
+  ArchiveWriter writer;
+  std::apply([&](const auto&... field) { (writer.field(field), ...); }, value.fields());
+  return std::move(writer.bytes);
+}
+
+/// The inverse of encode_fields(). Throws Error(kInvalidInput).
+template <class Value>
+[[nodiscard]] Value decode_fields(std::string_view bytes) {
+  Value value;
+  ArchiveReader reader = {bytes, kMalformedRound};
+  std::apply([&](auto&... field) { (reader.field(field), ...); }, value.fields());
+  return value;
+}
+
+/// Returns a member's flat parameters. `tables` has its target statistics as floats, or is null.
+template <class T>
+[[nodiscard]] std::vector<T> flat_parameters(const RoundMessage<T>& message, const Blob* tables) {
+  std::vector<T> flat = message.dense.layers;
+  const std::vector<float> statistics =
+      tables == nullptr ? std::vector<float>()
+                        : parameters_from<float>(tables->bytes->substr(
+                              0, tables->bytes->size() / sizeof(float) * sizeof(float)));
+  flat.reserve(flat.size() + message.embeddings.size() + statistics.size());
+  flat.insert(flat.end(), message.embeddings.begin(), message.embeddings.end());
+  flat.insert(flat.end(), statistics.begin(), statistics.end());
+  return flat;
+}
+
+}  // namespace gradmill::ml

@@ -1,0 +1,18 @@
+// One shard's part of a round of an MLP's fit.
+#pragma once
+
+#include "ml/inputs/sample_rows.h"
+#include "ml/rounds/round_messages.h"
+
+namespace gradmill::ml {
+
+/// Answers an untrusted `message`. `tables` are the target statistics for held-out rows and for
+/// this shard's training rows, if there are any. Throws Error(kInvalidInput) if a size is wrong.
+template <class T>
+[[nodiscard]] RoundAnswer<T> run_shard_round(const TrainingConfig& rule,
+                                             const SampleRows<T>& samples,
+                                             const RoundMessage<T>& message,
+                                             std::span<const Blob> tables,
+                                             const FitControl& control);
+
+}  // namespace gradmill::ml
