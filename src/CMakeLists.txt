@@ -10,7 +10,7 @@ gradmill_precompile(gradmill_headers_WARM FLAGS ${GRADMILL_WARM_FLAGS} LINK fmt:
 gradmill_library(base LINK fmt::fmt nlohmann_json::nlohmann_json Threads::Threads HOT all)
 gradmill_library(ml USES base HOT training fits WARM learners)
 gradmill_library(model USES ml HOT rows WARM files jobs schema)
-gradmill_library(engine USES model WARM training prediction COLD exchange)
+gradmill_library(engine USES model WARM training prediction partitions COLD exchange)
 gradmill_library(blob USES base COLD stores)
 
 # Only the libraries from here on may depend on Thrift, and so use this header.
@@ -19,7 +19,7 @@ gradmill_precompile(gradmill_headers_COLD FLAGS ${GRADMILL_COLD_FLAGS} LINK fmt:
 
 gradmill_library(common USES model LINK gradmill_wire_types WARM wire COLD program)
 gradmill_library(http USES common WARM server)
-gradmill_library(node USES common WARM all)
+gradmill_library(node USES engine common WARM all)
 gradmill_library(client USES engine common COLD commands support)
 gradmill_library(coordinator USES blob engine http WARM scheduler serving COLD service store api program)
 

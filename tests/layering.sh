@@ -50,8 +50,8 @@ declare -A allowed=(
   [compute_node/membership]="protocol"
   [compute_node/adapter]="net/faults net/pki net/rpc protocol wire compute_node/membership compute_node/worker"
   [compute_node/command_line]="base/program ml net/pki protocol compute_node/worker"
-  [compute_node]="base/program ml model/pretrained net/faults net/rpc compute_node/adapter compute_node/command_line
-                  compute_node/membership compute_node/worker"
+  [compute_node]="base/program engine ml model/pretrained net/faults net/rpc compute_node/adapter
+                  compute_node/command_line compute_node/membership compute_node/worker"
   [client/login]="net/pki"
   [client/request]="$models base/program engine client/login"
   [client/link]="engine model net/rpc protocol wire"

@@ -240,6 +240,8 @@ struct GetJobResponse {
   2: string specification (format = "json"),  // The job's input blobs and its plan.
   3: list<i64> shard_rows,  // Number of rows in each training shard.
   8: i64 stored_files,      // Number of stored files that the data came from.
+  9: optional common.BlobRef output,  // If the nodes have written a prediction job's output file,
+                            // the blob that lists its chunks.
   4: string model,          // The model name or reference given at submission.
   5: i32 priority,          // From -100 to 100. Free slots go to jobs with a higher priority first.
   6: i32 weight,            // Fair-share weight, from 1 to 1000. Slot time is divided in proportion

@@ -25,9 +25,11 @@ enum Operation {
   UNKNOWN = 0,
   TRAIN_SHARD = 1,  // One shard's weight update for a round.
   FIT = 2,          // An ensemble member or a search trial. Can yield and resume.
+  FIT_ROUND = 10,   // One shard's part of a round of a fit.
   PREDICT = 3,      // Predictions for a batch of rows.
   EMBED = 5,        // Like PREDICT, but returns the embeddings of the model's backbone.
   EMBED_WHOLE = 6,  // Like EMBED, but images are not cropped.
+  STAGE = 7,        // A named function of `weights`, which is its request, and the attachments.
   FIT_NETWORK = 4   // The fit of a NetworkPlan, which `weights` refers to. Can yield and resume.
 }
 
@@ -56,7 +58,7 @@ struct RunTaskRequest {
   3: common.Digest job_digest,       // Digest of the job specification, which keys the random
                                      // number generators.
   4: optional common.TrainingConfig rule,  // For TRAIN_SHARD.
-  15: string learner,                // For FIT: its name and settings, as JSON.
+  15: string learner,                // For FIT and FIT_ROUND: its name and settings, as JSON.
   5: i32 rounds,                     // Total number of rounds in the job.
   6: common.BlobRef weights,         // The weights at the start of the round.
   7: common.BlobRef shard,           // The input rows.
@@ -67,6 +69,8 @@ struct RunTaskRequest {
   11: optional common.Rows batch,    // The rows for PREDICT, where `weights` refers to a model file
                                      // and `rule`, `rounds` and `shard` are ignored.
   12: Operation operation,           // What to compute.
+  16: list<common.BlobRef> attachments,  // Further input blobs.
+  17: string stage,                  // For STAGE: its name. `shard` is then ignored.
   13: optional common.BlobRef checkpoint,  // The checkpoint from which a fit resumes.
   14: optional binary checkpoint_data  // The checkpoint inline, if it is small.
 }

@@ -18,6 +18,7 @@
 #include "compute_node/command_line/command_line.h"
 #include "compute_node/membership/joiner.h"
 #include "compute_node/worker/worker.h"
+#include "engine/pipeline/preparer.h"
 #include "ml/kernel/kernels.h"
 #include "model/pretrained/runtime.h"
 #include "net/faults/fault_injector.h"
@@ -191,6 +192,7 @@ int parse_and_serve(const std::vector<std::string>& words) {
   program::raise_descriptor_limit();
   program::block_sighup();
   request->options.runtime = model::pretrained_runtime();
+  engine::register_data_stages();
   return serve(*request);
 }
 

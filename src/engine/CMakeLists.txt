@@ -1,13 +1,13 @@
 gradmill_sources(gradmill_engine_training
   SOURCES embed/backbone_source.cc embed/column_embeddings.cc embed/embedding_cache.cc
           embed/head_training.cc
-          encode/item_sharder.cc encode/stored_shards.cc
+          encode/item_sharder.cc encode/stored_shards.cc encode/table_encoding.cc
           local/local_executor.cc local/local_training.cc
-          plan/budget.cc plan/candidates.cc plan/folds.cc plan/head_recipe.cc plan/large_table.cc plan/outliers.cc
+          plan/budget.cc plan/candidates.cc plan/folds.cc plan/head_recipe.cc plan/outliers.cc
           plan/plan_notes.cc plan/recipe.cc plan/repeated_rows.cc
           plan/row_split.cc plan/sample_weights.cc plan/split_suggestions.cc
           plan/split_warnings.cc plan/training_job.cc plan/training_labels.cc plan/validation_set.cc
-          plan/warm_start.cc
+          plan/table_plan.cc plan/warm_start.cc
           pipeline/preparer.cc pipeline/submission.cc
           read/blob_files.cc read/data_set.cc read/image_files.cc read/image_set.cc read/item_set.cc read/manifest.cc)
 gradmill_sources(gradmill_engine_exchange
@@ -16,4 +16,8 @@ gradmill_sources(gradmill_engine_prediction
   SOURCES evaluate/evaluation.cc evaluate/promotion.cc evaluate/validation_reuse.cc
           predict/class_decision.cc predict/output_columns.cc predict/prediction_input.cc predict/prediction_job.cc
           predict/prediction_json.cc predict/prediction_writer.cc predict/row_details.cc)
+gradmill_sources(gradmill_engine_partitions
+  SOURCES partition/partition.cc partition/partitioned_prediction.cc partition/partitioned_training.cc
+          partition/profile.cc partition/row_placement.cc partition/sample_plan.cc partition/split.cc
+          partition/stage_runner.cc partition/stripes.cc)
 add_subdirectory(api)

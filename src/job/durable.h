@@ -94,6 +94,8 @@ struct Entry {
 inline constexpr std::uint64_t kWeightsOutput = 0;
 /// The key of the model file of a successful training job.
 inline constexpr std::uint64_t kModelOutput = std::uint64_t{1} << 62U;
+/// The key of the description of the file that a job with a PredictionPlan::source has written.
+inline constexpr std::uint64_t kFileOutput = kModelOutput + 1;
 
 /// What a job computes. Immutable.
 struct Definition {

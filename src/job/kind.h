@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -51,6 +52,8 @@ struct Effects {
   std::optional<TimePoint> timer;  ///< Requests TimerExpired, replacing any earlier request.
   /// Ends the job after its commits, and cancels its other work. No further events follow.
   std::optional<Outcome> outcome;
+  /// For display: the progress of fits that consist of many tasks, by their index.
+  std::map<std::uint32_t, ml::FitProgress> fit_progress{};
 };
 
 /// The first event, also when a job resumes. The kind may find that it has already finished.

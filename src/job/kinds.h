@@ -35,7 +35,7 @@ enum class WeightDigests { kComputed, kOmitted };
 /// What an executor provides to kinds.
 struct KindServices {
   RoundValidator validate{};             ///< For a RoundsPlan.
-  std::shared_ptr<Preparer> preparer{};  ///< For a SourcePlan.
+  std::shared_ptr<Preparer> preparer{};  ///< For jobs that read files.
   WeightDigests digests = WeightDigests::kComputed;
 };
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "job/durable.h"
+#include "job/kind.h"
 #include "protocol/file_content.h"
 
 namespace gradmill::job {
@@ -38,11 +39,35 @@ struct StageContext {
   const std::stop_token& stop;
 };
 
+/// Returns the key of the output that holds the result of a WorkflowStep's task.
+[[nodiscard]] constexpr std::uint64_t output_key(TaskKey task) {
+  return std::uint64_t{task.round} << 32U | task.shard;
+}
+
+/// What a job that reads tables does next.
+struct WorkflowStep {
+  /// Becomes durable first. A successor ends the workflow. Its outputs need no digests.
+  Commit commit;
+  std::vector<Task> tasks{};  ///< The next step follows when the results of all are durable.
+  bool counts_rows = false;   ///< Whether a task adds its rows to Summary::rows_done.
+  std::optional<Outcome> outcome{};
+};
+
 /// Its methods run in computations, so they are thread-safe and can be repeated. They throw
 /// Error(kInvalidInput) for bad data, and Error(kCancelled) soon after a stop request.
 class Preparer {
  public:
   virtual ~Preparer() = default;
+
+  /// Derives the next step of a job without a backbone from its outputs so far. The job has a
+  /// SourcePlan or a PredictionPlan::source.
+  [[nodiscard]] virtual WorkflowStep advance(const JobSpecification& specification,
+                                             const DurableState& state,
+                                             const BlobLoader& load,
+                                             const std::stop_token& stop) = 0;
+
+  /// Stores a blob ahead of its commit, and returns a pin that protects it until then.
+  [[nodiscard]] virtual std::shared_ptr<void> store(const Blob& blob) = 0;
 
   /// Lists the items that need embeddings. Appends the new blobs that the result refers to.
   [[nodiscard]] virtual EmbeddingWork read(const StageContext& context,
@@ -54,8 +79,7 @@ class Preparer {
                      const EmbeddedBatches& batches) = 0;
 
   /// Plans the training, and encodes and stores its shards. Returns the initial commit of the
-  /// planned job, with that job as its successor. `work` and `batches` are empty without a
-  /// backbone.
+  /// planned job, with that job as its successor.
   [[nodiscard]] virtual Commit plan(const StageContext& context,
                                     const EmbeddingWork& work,
                                     const EmbeddedBatches& batches) = 0;

@@ -3,10 +3,12 @@
 #include <utility>
 
 #include "base/error.h"
+#include "job/stage.h"
 #include "job/task_output.h"
 #include "ml/ensemble/resumable_fit.h"
 #include "ml/mlp/mlp_learner.h"
 #include "ml/network/task.h"
+#include "ml/rounds/fit_in_rounds.h"
 #include "model/formats/shard_blob.h"
 #include "model/model.h"
 
@@ -53,12 +55,21 @@ RunResult run_network_fit(const TaskInput& input,
           {.output = unhashed_blob(std::move(fit.fit)), .progress = std::move(fit.progress)}};
 }
 
-RunResult run_prediction(const model::Model& model,
-                         const RawRows& rows,
-                         const std::stop_token& stop) {
-  check_call(rows, model.layout());
+RunResult run_fit_round(const TaskInput& input,
+                        const PreparedShard& shard,
+                        const ml::FitControl& control) {
+  const std::shared_ptr<const ml::FitInRounds> rounds = input.learner->in_rounds();
+  require_input(rounds != nullptr, "the learner cannot train in rounds");
+  std::string output = rounds->run(shard, *input.weights.bytes, input.attachments, control);
+  if (control.stop.stop_requested()) {
+    return {.state = TaskState::kCancelled};
+  }
+  return {.result = {.output = unhashed_blob(std::move(output))}};
+}
+
+RunResult run_unless_cancelled(const std::function<std::string()>& compute) {
   try {
-    return {.result = {.output = unhashed_blob(packed(model.predict(rows, {.stop = stop})))}};
+    return {.result = {.output = unhashed_blob(compute())}};
   } catch (const Error& error) {
     if (error.code() != ErrorCode::kCancelled) {
       throw;
@@ -96,13 +107,18 @@ RunResult TaskRunner::run(TaskKey key,
     if (loaded == nullptr) {
       throw invalid_input("the model has no embeddings");
     }
-    return run_prediction(*loaded, *input.batch, control.stop);
+    check_call(*input.batch, loaded->layout());
+    return run_unless_cancelled(
+        [&] { return packed(loaded->predict(*input.batch, {.stop = control.stop})); });
+  }
+  if (input.operation == Operation::kStage) {
+    return run_unless_cancelled([&] { return run_stage(input, threads_, control.stop); });
   }
   const ml::FitControl fit_control = {threads_, control.stop, control.yield, control.on_progress};
   if (input.operation == Operation::kFitNetwork) {
     return run_network_fit(input, resources.shard_bytes(), fit_control);
   }
-  const bool is_fit = input.operation == Operation::kFit;
+  const bool is_fit = input.operation == Operation::kFit || input.operation == Operation::kFitRound;
   if (is_fit != (input.learner != nullptr) || is_fit == (input.rule != nullptr)) {
     throw invalid_input("the training task has no hyperparameters");
   }
@@ -110,6 +126,9 @@ RunResult TaskRunner::run(TaskKey key,
   const std::string_view weights = *input.weights.bytes;
   if (is_fit) {
     check_shard_matches(*shard, input.learner->problem());
+    if (input.operation == Operation::kFitRound) {
+      return run_fit_round(input, *shard, fit_control);
+    }
     return to_run_result(
         input.learner->fit(*shard,
                            ml::decode_fit_request(weights),

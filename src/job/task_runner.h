@@ -55,7 +55,7 @@ class TaskRunner {
  public:
   explicit TaskRunner(int threads) : threads_(threads), trainer_(threads) {}
 
-  /// Runs a task. Its weights (except a model file) and checkpoint must have bytes. Throws
+  /// Runs a task. Its blobs, except a model file and the shard, must have bytes. Throws
   /// Error(kInvalidInput) if the inputs are inconsistent, and propagates errors from `resources`.
   [[nodiscard]] RunResult run(TaskKey key,
                               const TaskInput& input,

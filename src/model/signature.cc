@@ -276,6 +276,11 @@ Diagnostics Signature::prepare_table(table::Table& table,
   throw invalid_input(with_context(name, error).diagnostic());
 }
 
+void Signature::interpret_table(table::Table& table) const {
+  name_columns(table);
+  static_cast<void>(interpret_columns(table, *this));
+}
+
 std::set<std::string> Signature::used_columns() const {
   std::set<std::string> names(text_columns.begin(), text_columns.end());
   for (const table::EncodedColumn& column : encoder.columns()) {

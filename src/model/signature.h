@@ -57,6 +57,10 @@ struct Signature {
   /// Like Encoder::name_columns(), but counts text columns as feature columns and requires them.
   void name_columns(table::Table& table) const;
 
+  /// Names the columns of `table` and converts its cells to their types in training. Unlike
+  /// prepare_table(), it does not check the values.
+  void interpret_table(table::Table& table) const;
+
   /// Validates `table` as model input and renames its columns to the names used in training.
   ///
   /// Occasional invalid numbers become missing values. Warnings about these, and about data unlike

@@ -37,7 +37,9 @@ std::vector<BlobRef> JobSpecification::blobs() const {
                       [&](const SourcePlan& job) {
                         add({job.manifest, job.backbone});
                       },
-                      [&](const PredictionPlan& job) { add({job.row_details}); },
+                      [&](const PredictionPlan& job) {
+                        add({job.row_details, job.source});
+                      },
                       [&](const NetworkPlan& job) { add({job.fit}); }},
              plan);
   std::set<BlobRef> seen;

@@ -25,6 +25,9 @@ struct PredictionPlan {
   bool labelled = false;         ///< Whether the rows have true labels. Otherwise all are 0.
   /// The passed-through columns and input errors. Only clients read them.
   std::optional<BlobRef> row_details{};
+  /// If set, the nodes read stored files and write the output as this engine::PredictionSource
+  /// says. The job's shards are then the chunks of those files.
+  std::optional<BlobRef> source{};
 };
 
 /// Describes the table behind the shards. It is stored in the model and does not affect weights.
@@ -55,7 +58,7 @@ struct SourcePlan {
   std::string runtime{};
 };
 
-/// What the two strategies of training have in common.
+/// What the plans of a single network and of an ensemble have in common.
 struct TrainingPlan {
   std::vector<BlobRef> validation{};  ///< Shards. If empty, an ensemble is cross-validated.
   /// Replaces the seeded initialisation. An ensemble has equally many bytes for each fold.
@@ -88,7 +91,7 @@ struct RoundsPlan : TrainingPlan {
   }
 };
 
-/// Trains an ensemble by independent fits on the job's only shard.
+/// Trains an ensemble by independent fits. If the job has several shards, each fit runs in rounds.
 struct EnsemblePlan : TrainingPlan {
   ml::Portfolio portfolio{};
 };

@@ -41,7 +41,7 @@ void check_quorum(const RoundsPlan& plan, std::size_t shards) {
 
 void check_plan(const EnsemblePlan& plan, const std::vector<BlobRef>& shards) {
   const ml::Portfolio& portfolio = plan.portfolio;
-  require_input(shards.size() == 1, "an ensemble must have exactly one training shard");
+  require_input(portfolio.growth_steps <= ml::kGrowthStepsMax, "there are too many growth steps");
   require_input(
       portfolio.listed() > 0 && portfolio.listed() <= ml::kListedCandidatesMax &&
           portfolio.pilot_folds > 0 && portfolio.search <= ml::kCandidatesMax,
@@ -59,10 +59,12 @@ void check_plan(const EnsemblePlan& plan, const std::vector<BlobRef>& shards) {
                   "all candidates must share their columns, folds and objective");
     require_input(portfolio.search == 0 || learner->variation(0, portfolio.candidates) != nullptr,
                   "a search requires candidates that can be varied");
+    require_input(shards.size() == 1 || learner->in_rounds() != nullptr,
+                  "a learner that cannot train in rounds needs exactly one training shard");
     parameters += learner->cost(1).parameters;
   }
   require_input(
-      parameters * portfolio.folds() <= ml::kParametersMax,
+      parameters * portfolio.members() <= ml::kParametersMax,
       fmt::format("the candidates have more than {} parameters in total", ml::kParametersMax));
   require_input(!plan.initial_weights ||
                     (portfolio.search == 0 && portfolio.listed() == 1 && !portfolio.may_grow),

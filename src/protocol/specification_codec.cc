@@ -58,6 +58,8 @@ void visit_fields(MaybeConst<EnsemblePlan> auto& plan, const auto& field) {
   field("pilot_folds", plan.portfolio.pilot_folds);
   field("may_grow", plan.portfolio.may_grow);
   field("is_temporal", plan.portfolio.is_temporal);
+  field("growth_steps", plan.portfolio.growth_steps);
+  field("members_max", plan.portfolio.members_max);
 }
 
 void visit_fields(MaybeConst<PredictionPlan> auto& plan, const auto& field) {
@@ -75,6 +77,7 @@ void visit_fields(MaybeConst<PredictionPlan> auto& plan, const auto& field) {
   field("batch_rows", plan.batch_rows);
   field("labelled", plan.labelled);
   field("row_details", plan.row_details);
+  field("source", plan.source);
 }
 
 void visit_fields(MaybeConst<NetworkPlan> auto& plan, const auto& field) { field("fit", plan.fit); }

@@ -21,7 +21,7 @@ namespace gradmill {
 
 /// Identifies a task within its job. A fit is {1, fit index}; a batch is {1, sequence number}.
 struct TaskKey {
-  std::uint32_t round = 0;  ///< One-based.
+  std::uint32_t round = 0;  ///< One-based; 0 for a task that precedes all others.
   std::uint32_t shard = 0;  ///< Zero-based.
 
   friend auto operator<=>(const TaskKey&, const TaskKey&) = default;
@@ -41,10 +41,12 @@ struct TaskId {
 enum class Operation {
   kTrainShard,  ///< Computes one shard's weight update for a round.
   kFit,         ///< Trains an ensemble member or a search trial. Resumable.
+  kFitRound,    ///< One shard's part of a round of a fit; see ml/rounds/fit_in_rounds.h.
   kPredict,     ///< Predicts a batch of rows; the output is packed() predictions.
   kFitNetwork,  ///< Runs the serialised fit in `weights` (ml/network/task.h). Resumable.
   kEmbed,       ///< Like kPredict, but with the embeddings of the model's backbone.
   kEmbedWhole,  ///< Like kEmbed, with ImageFit::kWhole.
+  kStage,       ///< Runs a named function of `weights` and the attachments; see job/stage.h.
 };
 
 /// The input of a task. Together with the task's key, it determines the output. A blob without
@@ -52,7 +54,7 @@ enum class Operation {
 struct TaskInput {
   Operation operation = Operation::kTrainShard;
   std::shared_ptr<const ml::TrainingConfig> rule{};  ///< For kTrainShard.
-  ml::LearnerPtr learner{};                          ///< For kFit.
+  ml::LearnerPtr learner{};                          ///< For kFit and kFitRound.
   std::uint32_t rounds = 1;  ///< The job's total, for the learning rate schedule.
   /// The starting weights; for kFit an ml::FitRequest, and for kPredict the model file.
   Blob weights{};
@@ -60,11 +62,15 @@ struct TaskInput {
   std::optional<Blob> checkpoint{};  ///< Where a fit resumes.
   std::optional<RawRows> batch{};    ///< The rows for kPredict: a view into `batch_owner`.
   SharedBytes batch_owner{};
+  /// Further inputs, except for inference. A node receives only those that it has not cached.
+  std::vector<Blob> attachments{};
+  std::string stage{};  ///< For kStage.
 
   [[nodiscard]] bool is_inference() const {
     return operation == Operation::kPredict || operation == Operation::kEmbed ||
            operation == Operation::kEmbedWhole;
   }
+  [[nodiscard]] bool has_shard() const { return !is_inference() && operation != Operation::kStage; }
   [[nodiscard]] bool is_resumable() const {
     return operation == Operation::kFit || operation == Operation::kFitNetwork;
   }

@@ -18,4 +18,4 @@ gradmill_sources(gradmill_model_schema
           read/partitions.cc
           read/csv/decimal_separator.cc read/csv/dialect.cc read/csv/preamble.cc read/csv/quoted_lines.cc
           read/formats/file_format.cc read/formats/json_lines.cc read/formats/parquet_writer.cc
-          read/formats/table_worker.cc read/formats/zipped_input.cc)
+          read/formats/parquet_footer.cc read/formats/table_worker.cc read/formats/zipped_input.cc)

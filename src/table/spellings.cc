@@ -86,6 +86,11 @@ void Spellings::copy(std::size_t row, Cell cell, const Spellings& other) {
   runs_[kind_of(cell)].add(row, imported(other.style(row, cell), other));
 }
 
+void Spellings::restore(std::size_t row, Cell cell, Cell style, const TextPool& texts) {
+  runs_[kind_of(cell)].add(
+      row, style.is_text() ? Cell::of_text(literals_.intern(texts[style.text()])) : style);
+}
+
 void Spellings::append(const Spellings& other,
                        const std::function<std::size_t(std::size_t)>& new_row) {
   reset(new_row(0));

@@ -31,6 +31,8 @@ class Spellings {
   void reset(std::size_t row);
   /// Records that `cell` in `row` has the same style as in `other`.
   void copy(std::size_t row, Cell cell, const Spellings& other);
+  /// Records that `cell` in `row` has a style() of the spellings whose literals() are `texts`.
+  void restore(std::size_t row, Cell cell, Cell style, const TextPool& texts);
   /// Records all of `other`, with its row numbers mapped by the non-decreasing function `new_row`.
   void append(const Spellings& other, const std::function<std::size_t(std::size_t)>& new_row);
   /// Maps the row numbers by the non-decreasing function `new_row`.

@@ -7,31 +7,8 @@
 #include "base/binary_codec.h"
 #include "base/plain_text.h"
 
-namespace gradmill {
-
-auto as_tuple(MaybeConst<Diagnostic> auto& note) {
-  return std::tie(note.code,
-                  note.option,
-                  note.column,
-                  note.message,
-                  note.remedy.option,
-                  note.remedy.value,
-                  note.remedy.advice);
-}
-
-}  // namespace gradmill
-
 namespace gradmill::table {
 
-auto as_tuple(MaybeConst<TextFormat> auto& format) {
-  return std::tie(format.delimiter,
-                  format.decimal,
-                  format.has_header,
-                  format.encoding,
-                  format.na_values,
-                  format.prefers_decimal_comma,
-                  format.date_format);
-}
 /// All but the columns.
 auto as_tuple(MaybeConst<Table> auto& table) {
   return std::tie(table.has_header, table.file_ends, table.notes, table.format);
@@ -58,25 +35,67 @@ auto as_tuple(MaybeConst<Schema> auto& schema) {
                   schema.target_classes);
 }
 
+namespace {
+
+/// A row whose style differs from that of the previous number, string or missing value.
+struct StyleChange {
+  std::uint64_t row = 0;
+  Cell style;
+};
+
+void write_pool(const TextPool& texts, BinaryWriter& writer) {
+  writer.write(std::uint64_t{texts.size()});
+  for (std::uint32_t n = 0; n < texts.size(); ++n) {
+    writer.write(texts[n]);
+  }
+}
+
+TextPool read_pool(BinaryReader& reader) {
+  TextPool texts;
+  for (auto left = reader.next<std::uint64_t>(); left > 0; --left) {
+    static_cast<void>(texts.intern(reader.next<std::string>()));
+  }
+  return texts;
+}
+
+void write_spellings(const Column& column, BinaryWriter& writer) {
+  std::vector<StyleChange> changes;
+  std::array<Cell, 3> last{};
+  for (std::size_t row = 0; row < column.cells.size(); ++row) {
+    const Cell cell = column.cells[row];
+    const Cell style = column.spellings.style(row, cell);
+    if (std::exchange(last[cell.is_number() ? 0 : cell.is_text() ? 1 : 2], style) != style) {
+      changes.push_back({row, style});
+    }
+  }
+  write_pool(column.spellings.literals(), writer);
+  writer.write(changes);
+}
+
+void read_spellings(BinaryReader& reader, Column& column) {
+  constexpr double kNotationCodes = 0x1p24;
+  const TextPool literals = read_pool(reader);
+  std::uint64_t previous = 0;
+  for (const auto& [row, style] : reader.next<std::vector<StyleChange>>()) {
+    BinaryReader::require(
+        row >= std::exchange(previous, row) && row < column.cells.size() &&
+        (!style.is_text() || style.text() < literals.size()) &&
+        (!style.is_number() || (style.number() >= 0 && style.number() < kNotationCodes)));
+    column.spellings.restore(row, column.cells[row], style, literals);
+  }
+}
+
+}  // namespace
+
 std::string encode_table(const Table& table) {
   BinaryWriter writer;
   writer.write(table);
   writer.write(std::uint64_t{table.columns.size()});
   for (const Column& column : table.columns) {
     writer.write(column.name);
-    writer.write(std::uint64_t{column.texts.size()});
-    for (std::uint32_t n = 0; n < column.texts.size(); ++n) {
-      writer.write(column.texts[n]);
-    }
+    write_pool(column.texts, writer);
     writer.write(column.cells);
-    const bool has_spellings =
-        !column.spellings.has_plain_numbers() || column.spellings.literals().size() > 0;
-    writer.write(has_spellings);
-    for (std::size_t row = 0; has_spellings && row < column.cells.size(); ++row) {
-      if (!column.cells[row].is_text()) {
-        writer.write(column.original_text(row));
-      }
-    }
+    write_spellings(column, writer);
   }
   return std::move(writer.bytes);
 }
@@ -90,9 +109,7 @@ Table decode_table(std::string_view bytes) {
   for (auto columns = reader.next<std::uint64_t>(); columns > 0; --columns) {
     Column& column = table.columns.emplace_back();
     reader.read(column.name);
-    for (auto left = reader.next<std::uint64_t>(); left > 0; --left) {
-      static_cast<void>(column.texts.intern(reader.next<std::string>()));
-    }
+    column.texts = read_pool(reader);
     const auto cells = reader.next<std::vector<Cell>>();
     const auto is_valid = [&](Cell cell) {
       return cell.is_text() ? cell.text() < column.texts.size()
@@ -102,12 +119,7 @@ Table decode_table(std::string_view bytes) {
                           cells.size() == table.file_ends.back() &&
                           std::ranges::all_of(cells, is_valid));
     column.cells = Cells(cells);
-    const bool has_spellings = reader.next<bool>();
-    for (std::size_t row = 0; has_spellings && row < cells.size(); ++row) {
-      if (!cells[row].is_text()) {
-        column.spellings.record(row, cells[row], reader.next<std::string>());
-      }
-    }
+    read_spellings(reader, column);
   }
   BinaryReader::require(table.rows() > 0);
   return table;

@@ -35,13 +35,15 @@ constexpr EnumTable<gradmill::LoadRule, LoadRule::type, 3> kLoadRules = {{
     {gradmill::LoadRule::kNone, LoadRule::NONE},
 }};
 
-constexpr EnumTable<gradmill::Operation, Operation::type, 6> kOperations = {{
+constexpr EnumTable<gradmill::Operation, Operation::type, 8> kOperations = {{
     {gradmill::Operation::kTrainShard, Operation::TRAIN_SHARD},
     {gradmill::Operation::kFit, Operation::FIT},
+    {gradmill::Operation::kFitRound, Operation::FIT_ROUND},
     {gradmill::Operation::kPredict, Operation::PREDICT},
     {gradmill::Operation::kFitNetwork, Operation::FIT_NETWORK},
     {gradmill::Operation::kEmbed, Operation::EMBED},
     {gradmill::Operation::kEmbedWhole, Operation::EMBED_WHOLE},
+    {gradmill::Operation::kStage, Operation::STAGE},
 }};
 
 /// Copies a small blob's bytes to `field`, and returns whether it did.
@@ -124,6 +126,10 @@ RunTaskRequest to_wire(const TaskRequest& request) {
   }
   to.rounds = static_cast<std::int32_t>(input.rounds);
   to.shard = to_wire(input.shard);
+  for (const Blob& attachment : input.attachments) {
+    to.attachments.push_back(to_wire(attachment.ref));
+  }
+  to.stage = input.stage;
   to.weights = to_wire(input.weights.ref);
   to.__isset.weights_data = write_inline(input.weights, to.weights_data);
   if (input.checkpoint) {
@@ -152,13 +158,21 @@ TaskRequest request_from(const RunTaskRequest& request, const Blob& uploaded) {
     input.batch->values = *input.batch_owner;
     return to;
   }
-  if (input.operation == gradmill::Operation::kFit) {
+  for (const BlobRef& attachment : request.attachments) {
+    input.attachments.push_back({blob_from(attachment, "an attachment"), nullptr});
+  }
+  if (input.operation == gradmill::Operation::kStage) {
+    input.stage = request.stage;
+    return to;
+  }
+  if (input.operation == gradmill::Operation::kFit ||
+      input.operation == gradmill::Operation::kFitRound) {
     input.learner = decode_json<ml::LearnerPtr>(request.learner);
   } else if (input.operation == gradmill::Operation::kTrainShard) {
     input.rule = std::make_shared<const ml::TrainingConfig>(rule_from(request.rule));
   }
   input.rounds = unsigned_from<std::uint32_t>(request.rounds, "the number of rounds");
-  if (to.id.round < 1 || to.id.round > input.rounds) {
+  if (input.rule != nullptr && (to.id.round < 1 || to.id.round > input.rounds)) {
     throw invalid_input("the task's round is out of range");
   }
   input.shard = blob_from(request.shard, "the shard");

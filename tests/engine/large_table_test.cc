@@ -15,33 +15,32 @@ namespace gradmill::engine {
 namespace {
 
 /// Returns the default plan for 28 numeric columns with three bins each.
-RoundsPlan plan_for_numeric_rows(std::size_t rows) {
+Recipe plan_for_numeric_rows(std::size_t rows, const OptionValues& values = {}) {
   DataShape data = {.rows = rows, .features = 28, .outputs = 2, .columns = 28};
   data.inputs.fields.assign(28, {.encoding = ml::InputEncoding::kNumber, .edges = {-2, -1, 1, 2}});
-  TrainingOptions options;
-  options.rule = default_recipe_rule();
-  return std::get<RoundsPlan>(plan_for(data, options).specification.plan);
+  return plan_for(data, parse_training_options(values));
 }
 
-TEST(LargeJob, KeepsItsBinsAndWorksInProportionToItsRows) {
-  const auto epochs_of = [](std::size_t rows) {
-    const RoundsPlan plan = plan_for_numeric_rows(rows);
-    EXPECT_EQ(plan.rule.topology.features(), 28U * 4);
-    const std::size_t trained = recipe_shard_count(rows, 28) * plan.rounds *
-                                plan.rule.steps_per_round * plan.rule.batch_size;
-    const double epochs = static_cast<double>(trained) / static_cast<double>(rows);
-    EXPECT_LT(plan.rounds, 34 * epochs);  // Every round shuffles all rows.
-    return epochs;
-  };
-  EXPECT_NEAR(epochs_of(20'000'000), epochs_of(2'000'000), 0.2);
-  EXPECT_NEAR(epochs_of(200'000'000), epochs_of(2'000'000), 0.2);
+TEST(LargeJob, HasTheSameCandidatesUnderBothStrategiesAtEverySize) {
+  for (const std::size_t rows : {20'000U, 200'000U, 2'000'000U, 200'000'000U}) {
+    const Recipe whole = plan_for_numeric_rows(rows, {{"strategy", "ensemble"}});
+    const Recipe in_rounds = plan_for_numeric_rows(rows, {{"strategy", "rounds"}});
+    EXPECT_EQ(whole.networks.size(), 3U);
+    for (std::size_t n = 0; n < whole.networks.size(); ++n) {
+      ml::TrainingConfig network = in_rounds.networks.at(n);
+      network.epochs = whole.networks[n].epochs;
+      EXPECT_EQ(network, whole.networks[n]);
+    }
+    EXPECT_TRUE(in_rounds.specification.ensemble()->portfolio.may_grow);
+    EXPECT_EQ(whole.shards, 1U);
+    EXPECT_GT(in_rounds.shards, 1U);
+  }
 }
 
-TEST(LargeJob, CanUseMoreThanSixteenSlots) {
-  EXPECT_EQ(recipe_shard_count(500'000, 28), 16U);
-  EXPECT_EQ(recipe_shard_count(2'000'000, 28), 40U);
-  EXPECT_EQ(recipe_shard_count(20'000'000, 28), 64U);
-  EXPECT_GT(recipe_shard_count(200'000'000, 28), 300U);
+TEST(LargeJob, RunsInRoundsIfOneSlotWouldHoldTooManyRows) {
+  EXPECT_EQ(plan_for_numeric_rows(500'000).shards, 1U);
+  EXPECT_GT(plan_for_numeric_rows(10'000'000).shards, 16U);
+  EXPECT_GT(plan_for_numeric_rows(200'000'000).shards, 300U);
 }
 
 TEST(LargeJob, FitsItsEncoderToAnEvenSample) {

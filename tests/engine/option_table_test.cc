@@ -43,8 +43,10 @@ TEST(OptionTable, OnlyRoundsAndFullBatchDescentImplyRounds) {
             (Remedy{"strategy", "rounds", "omit it, or use {}"}));
   EXPECT_EQ(rejection_of({{"strategy", "ensemble"}, {"optimizer", "gd"}}).code,
             "conflicting_options");
-  EXPECT_TRUE(parse_training_options({{"strategy", "ensemble"}}).requires_ensemble());
-  EXPECT_FALSE(parse_training_options({{"epochs", "2"}}).requires_ensemble());
+  EXPECT_TRUE(
+      parse_training_options({{"strategy", "rounds"}, {"members", "2"}}).uses_default_recipe());
+  EXPECT_FALSE(
+      parse_training_options({{"strategy", "rounds"}, {"early_stop", "2"}}).uses_default_recipe());
 }
 
 TEST(OptionTable, AnOptionWithoutEffectIsAnError) {
@@ -60,7 +62,12 @@ TEST(OptionTable, AnOptionWithoutEffectIsAnError) {
       {"momentum", "0.5"},
       {"min_loss_change", "0"},
       {"input_l1", "1", {{"optimizer", "sgd"}, {"learning_rate", "1"}}},
-      {"input_l1", "1", {{"strategy", "rounds"}, {"optimizer", "adam"}, {"learning_rate", "1"}}},
+      {"input_l1",
+       "1",
+       {{"strategy", "rounds"},
+        {"early_stop", "2"},
+        {"optimizer", "adam"},
+        {"learning_rate", "1"}}},
       {"sample_weight", "size", {{"optimizer", "gd"}}},
       {"server_momentum", "0.5", {{"rounds", "2"}, {"server_optimizer", "average"}}},
       {"targets", "2"},

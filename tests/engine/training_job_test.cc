@@ -164,14 +164,6 @@ TEST(TrainingJob, NeverHoldsTwoCopiesOfTheData) {
   }
 }
 
-TEST(Recipe, UsesRoundsForLargeTablesUnlessMembersAreRequested) {
-  TrainingOptions options = small_recipe();
-  EXPECT_TRUE(plan_for({1'000'000, 150, 7}, options).specification.ensemble() != nullptr);
-  options.given.clear();
-  EXPECT_FALSE(plan_for({1'000'000, 150, 7}, options).specification.ensemble() != nullptr);
-  EXPECT_TRUE(plan_for({50'000, 150, 7}, options).specification.ensemble() != nullptr);
-}
-
 TEST(Recipe, ComparesCandidatesUnlessTheTableIsTinyOrTheNetworkIsGiven) {
   const auto candidates = [](int rows, const TrainingOptions& options) {
     const TrainingJob job = job_of({text_of(tree_rows(rows))}, options);
@@ -195,13 +187,6 @@ TEST(Recipe, UsesTheLogLinkOnlyForNonNegativeTargetsWithALongTail) {
   EXPECT_EQ(output(0).link, ml::Link::kLog);
   EXPECT_EQ(output(1e6), ml::OutputTransform{.lowest = 0});
   EXPECT_EQ(output(-5), ml::OutputTransform{});
-}
-
-TEST(Recipe, SelectsTheBestRoundOfALargeTableByLogLoss) {
-  TrainingOptions options = small_recipe();
-  options.given.clear();
-  const Recipe recipe = plan_for({1'000'000, 150, 2}, options);
-  EXPECT_EQ(recipe.specification.training().metric, "log_loss");
 }
 
 TEST(TrainingJob, DropsATotalsRowWithAWarning) {
@@ -363,11 +348,7 @@ TEST(Recipe, ExplicitEpochsSetThePassesOverTablesOfAnySize) {
   constexpr std::size_t kRows = 1'000'000;
   for (const Effort effort : {Effort::kAuto, Effort::kFast, Effort::kAccurate}) {
     options.effort = effort;
-    const auto plan = std::get<RoundsPlan>(plan_for({kRows, 150, 7}, options).specification.plan);
-    EXPECT_EQ(plan.rule.epochs, 0U) << "the round length is given in steps";
-    const std::size_t rows_per_round =
-        recipe_shard_count(kRows, 150) * plan.rule.steps_per_round * plan.rule.batch_size;
-    EXPECT_EQ(plan.rounds * rows_per_round / kRows, 50U);
+    EXPECT_EQ(plan_for({kRows, 150, 7}, options).networks.at(0).epochs, 50U);
   }
 }
 

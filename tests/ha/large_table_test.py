@@ -17,16 +17,16 @@ class LargeTable(unittest.TestCase):
         self.cluster.add_node(task_delay=None)
         self.table = self.cluster.directory / "table.csv"
 
-    def test_a_million_rows_learn_bins_and_embeddings_on_twenty_shards(self):
+    def test_a_million_rows_learn_bins_and_embeddings_in_rounds(self):
         draw = random.Random(1)
         with self.table.open("w") as table:
             table.write("x,shop,label\n")
             for _ in range(1_000_000):
                 x, shop = draw.randrange(8000), draw.randrange(300)
                 table.write(f"{x},s{shop},{x // 2000 % 2 * (shop % 2)}\n")
-        job = ["train", self.table, "--epochs", 1, "--hidden", 16]
+        job = ["train", self.table, "--strategy", "rounds", "--epochs", 1, "--hidden", 16]
         local = self.cluster.run("gradmill", *job, "--format", "json")
-        self.assertIn("over 20 shards", local.stderr)
+        self.assertIn("in rounds over 4 shards", local.stderr)
         result = self.cluster.client(*job)
         self.assertEqual(result["parameters_sha256"], json.loads(local.stdout)["parameters_sha256"])
         self.assertLess(result["validation_error"], 0.06)  # Either column alone gives 0.25.

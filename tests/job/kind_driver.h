@@ -41,7 +41,7 @@ class KindDriver : public testing::Test {
 
   void finish(TaskKey key, std::string output) {
     const TaskResult result = {.output = make_blob(std::move(output))};
-    EXPECT_EQ(tasks.at(key).verify(result), "");
+    EXPECT_EQ(tasks.at(key).verify ? tasks.at(key).verify(result) : "", "");
     tasks.erase(key);
     send(TaskFinished{key, result, {.shard = key.shard, .node = "a:1", .curve = {{1, 0.1, 0.2}}}});
   }

@@ -246,7 +246,8 @@ void run_fault_scenario(Cluster& cluster) {
     }
     if (job.specification.is_training() && random.chance(0.35)) {
       const std::uint32_t items = random.chance(0.7) ? random.between(1U, 8U) : 0;
-      job.preparation = {std::string("abcdefgh", items), node.runtime, random.chance(0.1)};
+      job.preparation = {
+          std::string("abcdefgh", items), node.runtime, random.chance(0.1), random.between(0U, 4U)};
     }
     world.after(random.between(0s, kFaultPeriod / 2), [&cluster, job] { cluster.submit(job); });
   }

@@ -29,7 +29,11 @@ void Monitor::started(const coordinator::Scheduler& scheduler,
   require(occupied <= node.hello.slots, "slot_limit", task);
   require(allows_node(job->options.nodes, node.hello.name, node.address), "node_filter", task);
   if (const SourcePlan* const source = job->definition.specification->source()) {
-    require(node.hello.runtime == source->runtime, "single_runtime", task);
+    require(
+        !job->durable.outputs.contains(job::output_key(start.request.id.key())) || source->backbone,
+        "partition_read_once",
+        task);
+    require(!source->backbone || node.hello.runtime == source->runtime, "single_runtime", task);
     require(!job->durable.outputs.contains(start.request.id.shard), "embedded_once", task);
   }
 }

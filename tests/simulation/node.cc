@@ -97,10 +97,12 @@ void Node::run(std::uint64_t epoch,
   if (job.poison == request.id.key()) {
     return crash(500ms);
   }
-  const bool embeds = request.input.operation == Operation::kEmbedWhole;
-  const Duration work = embeds ? kEmbeddingTime : job.task_time - done;
-  const AttemptStatus status =
-      !embeds && job.diverges == request.id.key() ? AttemptStatus::kDiverged : AttemptStatus::kDone;
+  const bool prepares =
+      request.input.operation == Operation::kEmbedWhole || request.input.stage == "echo";
+  const Duration work = prepares ? kEmbeddingTime : job.task_time - done;
+  const AttemptStatus status = !prepares && job.diverges == request.id.key()
+                                   ? AttemptStatus::kDiverged
+                                   : AttemptStatus::kDone;
   world_.after(work * conditions.slowdown,
                [this, task = request.id, status] { end(task, status); });
   report_progress(request.id, request.input.is_resumable() ? 200ms : 1s);
@@ -141,6 +143,8 @@ TaskResult Node::result_of(const TaskId& task, const Attempt& attempt, bool yiel
     output = checkpoint_prefix(task) + std::to_string(done.count());
   } else if (attempt.input.operation == Operation::kEmbedWhole) {
     output = embedding_output(split_items(attempt.input.batch->values).front().bytes);
+  } else if (attempt.input.stage == "echo") {
+    output = *attempt.input.weights.bytes;
   } else if (attempt.input.batch) {
     output = prediction_output(attempt.input.batch->values);
   } else {

@@ -1,5 +1,6 @@
 #include "simulation/preparer.h"
 
+#include "job/stage.h"
 #include "simulation/world.h"
 
 namespace gradmill::simulation {
@@ -9,6 +10,29 @@ class SimulatedPreparer final : public job::Preparer {
  public:
   explicit SimulatedPreparer(const std::map<std::string, Workload>& workloads)
       : workloads_(workloads) {}
+
+  job::WorkflowStep advance(const JobSpecification& specification,
+                            const job::DurableState& state,
+                            const BlobLoader& load,
+                            const std::stop_token& stop) override {
+    const job::StageContext context = {*specification.source(), load, stop};
+    const Workload& workload = workload_of(context);
+    job::WorkflowStep step = {{state.summary}};
+    for (std::uint32_t round = 1; round <= 2 && step.tasks.empty(); ++round) {
+      for (TaskKey key = {round, 0}; key.shard < workload.preparation->partitions; ++key.shard) {
+        const std::string request = std::to_string(job::output_key(key));
+        if (const auto done = state.outputs.find(job::output_key(key));
+            done != state.outputs.end()) {
+          require(*load(done->second).bytes == request, "identical_partitions", workload.id);
+        } else {
+          step.tasks.push_back({key, job::stage_input("echo", request, {}), 1, request.size()});
+        }
+      }
+    }
+    return step.tasks.empty() ? job::WorkflowStep{plan(context, {}, {})} : step;
+  }
+
+  std::shared_ptr<void> store(const Blob& /*blob*/) override { return nullptr; }
 
   job::EmbeddingWork read(const job::StageContext& context, std::vector<Blob>& blobs) override {
     const BlobRef chunk =

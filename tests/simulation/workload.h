@@ -17,6 +17,7 @@ struct Preparation {
   std::string items;    ///< Each byte is an item and a batch. Empty for a job without a backbone.
   std::string runtime;  ///< Of the nodes that may embed the items.
   bool has_bad_data = false;
+  std::uint32_t partitions = 0;  ///< Without a backbone: the tasks in each of two steps.
 };
 
 /// A job and the behaviour of its tasks.

@@ -93,7 +93,7 @@ TEST(Encoder, RoundTripsThroughJson) {
   }
 }
 
-constexpr EncoderOptions kCompactOptions = {
+const EncoderOptions kCompactOptions = {
     .bins = 16, .max_categories = SIZE_MAX, .min_category_rows = 1, .is_compact = true};
 
 TEST(Encoder, CompactRowsIdentifyEveryCategoryAndCode) {

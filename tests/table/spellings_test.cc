@@ -91,7 +91,7 @@ TEST(Spellings, SurviveHeadersBlankLinesAndSeveralFiles) {
     ASSERT_EQ(3 * table.rows(), fields.size());
     for (std::size_t n = 0; n < fields.size(); ++n) {
       ASSERT_EQ(table.columns[n % 3].original_text(n / 3), fields[n]) << n;
-      ASSERT_EQ(decoded.columns[n % 3].original_text(n / 3), fields[n] == " x" ? "x" : fields[n]);
+      ASSERT_EQ(decoded.columns[n % 3].original_text(n / 3), fields[n]);
     }
   }
 }

@@ -10,8 +10,10 @@ and the UTF-8 bytes. Integers have 32 bits.
 
 import math
 import struct
+import sys
 from collections.abc import Iterator
 from contextlib import suppress
+from itertools import accumulate
 from typing import Any, BinaryIO
 
 import pyarrow as pa
@@ -27,10 +29,10 @@ _TICKS_PER_SECOND = {"s": 1.0, "ms": 1e3, "us": 1e6, "ns": 1e9}
 _integer = struct.Struct("=I").pack
 
 
-def chunks(file: BinaryIO) -> Iterator[bytes]:
-    """Yield the table in the layout above, and close `file`."""
+def chunks(file: BinaryIO, wanted: range | None = None) -> Iterator[bytes]:
+    """Yield the table in the layout above, and close `file`. `wanted` selects Parquet rows."""
     with file, blame_input("is truncated or corrupt; copy or export it again"):
-        schema, batches = _open(file)
+        schema, batches = _open(file, wanted)
         positions = _column_order(schema)
         names = _string_list(pa.array([schema[n].name for n in positions], pa.string()))
         yield b"".join([*names, *(_integer(_is_nested(schema[n])) for n in positions)])
@@ -45,7 +47,25 @@ def _batch_rows(schema: pa.Schema) -> int:
     return min(_BATCH_ROWS, _BATCH_CELLS // (len(schema) + 1) + 1)
 
 
-def _open(file: BinaryIO) -> tuple[pa.Schema, Iterator[pa.RecordBatch]]:
+def _parquet_batches(
+    parquet: pq.ParquetFile, columns: list[str] | None, wanted: range
+) -> Iterator[pa.RecordBatch]:
+    groups = range(parquet.num_row_groups)
+    starts = [0, *accumulate(parquet.metadata.row_group(n).num_rows for n in groups)]
+    chosen = [n for n in groups if max(starts[n], wanted.start) < min(starts[n + 1], wanted.stop)]
+    if not chosen:
+        return
+    row = starts[chosen[0]]
+    size = _batch_rows(parquet.schema_arrow)
+    for batch in parquet.iter_batches(size, chosen, columns, use_threads=False):
+        if row + len(batch) > wanted.start:
+            yield batch[max(0, wanted.start - row) : min(len(batch), wanted.stop - row)]
+        row += len(batch)
+        if row >= wanted.stop:
+            return
+
+
+def _open(file: BinaryIO, wanted: range | None) -> tuple[pa.Schema, Iterator[pa.RecordBatch]]:
     file.seek(0)
     magic = file.read(4)
     file.seek(0)
@@ -56,7 +76,8 @@ def _open(file: BinaryIO) -> tuple[pa.Schema, Iterator[pa.RecordBatch]]:
         schema = parquet.schema_arrow
         flat = [field.name for field in schema if not _is_nested(field)]
         columns = flat if len(flat) < len(schema) else None
-        return schema, parquet.iter_batches(_batch_rows(schema), columns=columns, use_threads=False)
+        rows = range(sys.maxsize) if wanted is None else wanted
+        return schema, _parquet_batches(parquet, columns, rows)
     if magic == b"ARRO":
         reader = pa.ipc.open_file(file)
         batches = map(reader.get_batch, range(reader.num_record_batches))

@@ -5,18 +5,10 @@ from collections.abc import Iterator
 from typing import BinaryIO
 
 import pyarrow as pa
-import pyarrow.compute as pc
 import pyarrow.csv as csv
 import pyarrow.parquet as pq
 
 _BLOCK_BYTES = 32 << 20  # Each block of CSV becomes a row group.
-
-# In order of preference. Codes such as 007, 12E3 and long digit strings match none and stay text.
-_LOSSLESS_SPELLINGS = {
-    "int64": r"^(0|-?[1-9]\d*)$",
-    "double": r"^-?(0|[1-9]\d{0,14})(\.\d+)?(e[-+]\d\d?)?$",
-    "bool": r"^(?i:true|false)$",
-}
 
 
 class _Sink(io.RawIOBase):
@@ -38,15 +30,9 @@ class _Sink(io.RawIOBase):
 
 
 def chunks(file: BinaryIO, names: list[str], types: list[str]) -> Iterator[bytes]:
-    """Yield the Parquet file, and close `file`. `types` are Arrow's names, or "" to infer one."""
+    """Yield the Parquet file, and close `file`. `types` are Arrow's names."""
     with file:
-        candidates = {n: list(_LOSSLESS_SPELLINGS) for n, kind in enumerate(types) if not kind}
-        for batch in _batches(file, names) if candidates else ():
-            for n, kinds in candidates.items():
-                kinds[:] = [kind for kind in kinds if _fits(batch[n], kind)]
-            yield b""  # The parent's time limit applies to each chunk.
-        chosen = [kind or [*candidates[n], "string"][0] for n, kind in enumerate(types)]
-        schema = pa.schema(zip(names, chosen, strict=True))
+        schema = pa.schema(zip(names, types, strict=True))
         sink = _Sink()
         with pq.ParquetWriter(sink, schema, write_page_checksum=True) as writer:
             for batch in _batches(file, names):
@@ -69,13 +55,3 @@ def _batches(file: BinaryIO, names: list[str]) -> Iterator[pa.RecordBatch]:
             strings_can_be_null=True,
         ),
     )
-
-
-def _fits(texts: pa.Array, kind: str) -> bool:
-    if pc.match_substring_regex(texts, _LOSSLESS_SPELLINGS[kind]).false_count > 0:
-        return False
-    try:
-        texts.cast(kind)
-    except pa.ArrowInvalid:
-        return False
-    return True

@@ -34,7 +34,8 @@ class TableOperations:
         _import_pyarrow()
         from gradmill.worker import arrow_reader
 
-        return self._start(arrow_reader.chunks(_file_of(request)))
+        rows = range(*request.header["rows"]) if "rows" in request.header else None
+        return self._start(arrow_reader.chunks(_file_of(request), rows))
 
     def read_workbook(self, request: Frame) -> Frame:
         """Start converting the worksheet ``sheet`` to CSV."""

@@ -5,9 +5,11 @@
 #include "client/api/remote_job.h"
 #include "client/api/session.h"
 #include "client/files/cluster_training.h"
+#include "client/link/lookups.h"
 #include "engine/api/api_access.h"
 #include "gradmill/client.h"
 #include "wire/diagnostic_convert.h"
+#include "wire/node_slots.h"
 
 namespace gradmill {
 namespace {
@@ -31,10 +33,13 @@ TrainResult train_through_coordinator(const ClientOptions& cluster,
                                       const std::stop_token& stop,
                                       engine::TrainingInput input,
                                       const TrainOptions& options) {
-  const engine::TrainingOptions parsed = engine::parse_training_options(options.values);
+  engine::TrainingOptions parsed = engine::parse_training_options(options.values);
   // Planning is slow, so connecting first also reports an unreachable cluster early.
   const engine::TrainingJob job =
       client::Session(cluster).run(stop, [&](client::CoordinatorClient& link) {
+        if (parsed.budget.count() > 0) {
+          parsed.slots = wire::usable_slots(client::find_nodes(link), cluster.nodes);
+        }
         return engine::create_training_job(
             std::move(input), parsed, client::cluster_resolvers(link, {.stop = stop}));
       });

@@ -291,7 +291,6 @@ std::vector<std::string*> input_paths(Request& request) {
                [&](EmbedRequest& embed) { return all(embed.paths, {&embed.model}); },
                [&](ExplainRequest& explain) { return all(explain.tables, {&explain.model}); },
                [&](DescribeRequest& describe) { return all(describe.tables, {}); },
-               [](PredictFileRequest& predict) { return Paths{&predict.file}; },
                [](ExportModelRequest& exported) { return Paths{&exported.model}; },
                [](ImportModelRequest& imported) {
                  return Paths{&imported.file, &imported.labels};

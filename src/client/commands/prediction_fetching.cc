@@ -18,14 +18,17 @@
 #include "client/commands/prediction_input.h"
 #include "client/commands/prediction_output.h"
 #include "client/commands/staging.h"
+#include "client/commands/stored_prediction.h"
 #include "client/link/lookups.h"
 #include "client/report/formatting.h"
 #include "client/report/json_output.h"
 #include "client/report/output_file.h"
+#include "client/request/program_name.h"
 #include "wire/description.h"
 #include "wire/job_convert.h"
 #include "wire/json.h"
 #include "wire/prediction_convert.h"
+#include "wire/wire_convert.h"
 
 namespace gradmill::client {
 namespace {
@@ -202,6 +205,33 @@ void acknowledge_predictions(CoordinatorClient& link,
   return;
 }
 
+/// Saves the output of a job with a PredictionPlan::source. Returns the exit code.
+int save_written_file(const JobOutputRequest& request,
+                      const wire::GetJobResponse& job,
+                      const ServedModel& model,
+                      CoordinatorClient& link,
+                      const Console& console) {
+  const std::string& id = job.status.job_id;
+  if (!job.__isset.output) {
+    console.notify(
+        "job ", id, " has a file only once it succeeds; see: ", program_name(), " job follow ", id);
+    return program::kJobFailed;
+  }
+  const auto file = engine::PredictionFile::decode(
+      *link.get_blob(wire::blob_from(job.output, "the job's output")).bytes);
+  const std::string path = save_prediction_file(file, request, link, console);
+  console.warn(file.warnings);
+  const auto rows = static_cast<std::uint64_t>(job.status.prediction.rows);
+  if (names_file(request.output)) {
+    show_saved(
+        request.format, path, id, model, {rows, fetch_accuracy(id, link), file.errors}, console);
+  }
+  if (console.out.flush()) {
+    acknowledge_predictions(link, id, rows);
+  }
+  return program::kSucceeded;
+}
+
 }  // namespace
 
 int write_predictions(const JobOutputRequest& request,
@@ -212,6 +242,9 @@ int write_predictions(const JobOutputRequest& request,
   const PredictionPlan plan = wire::prediction_plan_of(job);
   const ServedModel& model = plan.model;
   check_prediction_output(request.output);
+  if (plan.source) {
+    return save_written_file(request, job, model, link, console);
+  }
   std::string file;
   const std::optional<Fetched> fetched = fetch(job.status, plan, request, link, file, console);
   if (!fetched) {

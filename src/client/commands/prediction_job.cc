@@ -16,6 +16,8 @@
 #include "client/commands/prediction_fetching.h"
 #include "client/commands/prediction_input.h"
 #include "client/commands/prediction_output.h"
+#include "client/commands/staging.h"
+#include "client/commands/stored_prediction.h"
 #include "client/commands/submission.h"
 #include "client/link/lookups.h"
 #include "client/report/json_output.h"
@@ -52,18 +54,39 @@ Submission prepare_prediction(const PredictFileRequest& request,
           {.model = request.model, .priority = request.priority, .nodes = request.nodes}};
 }
 
+/// Leaves a large stored table to the nodes, and reads any other input here.
+Submission prepare_file_prediction(const PredictFileRequest& request,
+                                   const ServedModel& model,
+                                   CoordinatorClient& link,
+                                   const Console& console) {
+  std::optional<Submission> submission = partitioned_prediction(request, model, link);
+  if (!submission) {
+    std::string path = request.file;
+    with_staged_inputs({&path},
+                       link,
+                       console,
+                       [&](const Console& labelled, const std::vector<FileRef>& /*inputs*/) {
+                         submission = prepare_prediction(
+                             request, {path}, model, /*embeds=*/false, link, labelled);
+                       });
+  }
+  return std::move(submission).value();
+}
+
 /// Writes the predictions of the job that has ended. Returns the exit code.
 int save(const PredictFileRequest& request, CoordinatorClient& link, const Console& console) {
   JobOutputRequest output;
   output.format = request.format;
   output.output = request.output;
-  output.top = request.items.top;
-  output.interval = request.rows.interval;
+  const wire::GetJobResponse job = find_job(link, request.job);
+  if (!job.__isset.output) {  // Otherwise the nodes have applied them.
+    output.top = request.items.top;
+    output.interval = request.rows.interval;
+  }
   // The job summary replaces the report on the saved file.
   std::ostringstream discarded;
   const Console quiet{discarded, console.err, console.columns, console.interrupted};
-  return write_predictions(
-      output, find_job(link, request.job), link, request.output == "-" ? console : quiet);
+  return write_predictions(output, job, link, request.output == "-" ? console : quiet);
 }
 
 /// If a job with this id was already submitted with the same model reference, returns the version
@@ -128,7 +151,8 @@ int follow_and_save(const PredictFileRequest& request,
     }
   }
   const int code = show_result(*job, request.format, summary);
-  if (code != program::kSucceeded && names_file(request.output)) {
+  if (code != program::kSucceeded && names_file(request.output) &&
+      !submission.specification.prediction()->source) {
     console.notify(request.output,
                    " was not written; fetch the partial results with: ",
                    program_name() + " job output ",
@@ -150,8 +174,7 @@ int run(const PredictFileRequest& request, CoordinatorClient& link, const Consol
     static_cast<void>(
         evaluation::PredictionIntervals(fetch_model(link, model.file), *request.rows.interval));
   }
-  const Submission submission =
-      prepare_prediction(request, {request.file}, model, /*embeds=*/false, link, console);
+  const Submission submission = prepare_file_prediction(request, model, link, console);
   submit(link, request.job, submission);
   if (earlier && earlier != request.model) {
     console.notify("job ",

@@ -29,6 +29,7 @@
 #include "protocol/model_name.h"
 #include "protocol/specification_check.h"
 #include "wire/job_convert.h"
+#include "wire/node_slots.h"
 #include "wire/status_convert.h"
 #include "wire/wire_convert.h"
 
@@ -79,12 +80,21 @@ class TrainCommand {
     check_writable("--timing", request_.timing);
     check_job_id(request_.job);
     check_outputs(request_, {});
+    engine::TrainingOptions options = static_cast<const engine::TrainingOptions&>(request_);
+    if (options.budget.count() > 0) {
+      options.slots = request_.is_local ? static_cast<std::uint64_t>(threads())
+                                        : wire::usable_slots(find_nodes(link_), request_.nodes);
+    }
     engine::TrainingJob job = engine::create_training_job(
-        engine::DataPaths{request_.tables, request_.validation}, request_, resolvers());
+        engine::DataPaths{request_.tables, request_.validation}, options, resolvers());
     return request_.is_local ? train_in_process(std::move(job)) : train_on_cluster(job);
   }
 
  private:
+  [[nodiscard]] int threads() const {
+    return request_.threads > 0 ? request_.threads : usable_processors();
+  }
+
   /// Called again after training, because a file may have appeared since.
   void check_output() const {
     request_.output_is_guarded ? check_guarded_output(request_.output)
@@ -108,6 +118,7 @@ class TrainCommand {
           "--output: a model with a backbone can only be saved as .safetensors");
       return request_.is_local ? engine::local_backbone(name, importing) : registered(name);
     };
+    all.threads = threads();
     all.check_files = [this](const engine::DataFiles& files) { check_outputs(request_, files); };
     return all;
   }
@@ -165,8 +176,7 @@ class TrainCommand {
   }
 
   int train_in_process(engine::TrainingJob training) {
-    engine::LocalOptions options = {request_.threads > 0 ? request_.threads : usable_processors(),
-                                    console_.stop};
+    engine::LocalOptions options = {threads(), console_.stop};
     options.on_planned = [this](const JobSpecification& specification,
                                 const table::Schema& schema) {
       adopt_plan(specification, schema);

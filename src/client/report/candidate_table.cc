@@ -27,7 +27,7 @@ nlohmann::ordered_json candidates_to_json(const JobSpecification& job,
     std::uint32_t members = 0;
   };
   const std::size_t pilots =
-      portfolio.is_temporal ? 1 : std::min(portfolio.pilot_folds, portfolio.folds());
+      portfolio.is_temporal ? 1 : std::min(portfolio.pilot_folds, portfolio.members());
   std::map<std::int32_t, Fits> by_candidate;
   for (const wire::RoundReport& round : rounds) {
     if (round.tasks.empty() || round.tasks.front().candidate < 1) {
@@ -49,7 +49,7 @@ nlohmann::ordered_json candidates_to_json(const JobSpecification& job,
             portfolio.candidate(static_cast<std::uint32_t>(number - 1))) {
       all.back().update(learner->summary());
     }
-    all.back().update({{"scores", fits.scores}, {"chosen", fits.members >= portfolio.folds()}});
+    all.back().update({{"scores", fits.scores}, {"chosen", fits.members >= portfolio.members()}});
   }
   return all;
 }

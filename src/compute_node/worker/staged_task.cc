@@ -22,7 +22,7 @@ StagedTask::StagedTask(TaskKey key, TaskInput input, NodeCaches& caches)
 
 std::vector<Blob*> StagedTask::needed_blobs() {
   std::vector<Blob*> blobs;
-  if (!input_.is_inference() && (samples_ == nullptr || shard_.bytes != nullptr)) {
+  if (input_.has_shard() && (samples_ == nullptr || shard_.bytes != nullptr)) {
     blobs.push_back(&shard_);
   }
   if (model_ == nullptr) {
@@ -30,6 +30,9 @@ std::vector<Blob*> StagedTask::needed_blobs() {
   }
   if (input_.checkpoint) {
     blobs.push_back(&*input_.checkpoint);
+  }
+  for (Blob& attachment : input_.attachments) {
+    blobs.push_back(&attachment);
   }
   return blobs;
 }
@@ -42,7 +45,7 @@ std::vector<Digest> StagedTask::gather() {
     }
     if (const std::optional<Blob> cached = caches_.blobs.find(blob->ref.digest)) {
       *blob = *cached;
-    } else {
+    } else if (std::ranges::count(missing, blob->ref.digest) == 0) {
       missing.push_back(blob->ref.digest);
     }
   }

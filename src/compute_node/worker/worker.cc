@@ -31,7 +31,8 @@ bool is_same_work(const TaskRequest& a, const TaskRequest& b) {
                       input.shard,
                       input.batch ? input.batch->values : std::string_view());
   };
-  return content(a) == content(b);
+  return content(a) == content(b) &&
+         std::ranges::equal(a.input.attachments, b.input.attachments, {}, &Blob::ref, &Blob::ref);
 }
 
 /// Removes the bytes from a request's inline blobs and returns the blobs, held by `cache`.

@@ -9,6 +9,7 @@
 #include "table/read/formats/file_format.h"
 #include "table/table_codec.h"
 #include "wire/job_convert.h"
+#include "wire/node_slots.h"
 #include "wire/schema_convert.h"
 
 namespace gradmill::coordinator::web {
@@ -84,8 +85,12 @@ std::optional<wire::TableSchema> stored_schema(Coordinator& coordinator, const s
 }  // namespace
 
 wire::JobAccepted submit_training(Call& call, const wire::TrainDataRequest& request) {
-  const engine::TrainingOptions options = engine::parse_training_options(request.options);
+  engine::TrainingOptions options = engine::parse_training_options(request.options);
   Submission submission = submission_of(request);
+  if (options.budget.count() > 0) {
+    options.slots =
+        wire::usable_slots(call.backend.coordinator.membership().nodes(), submission.options.nodes);
+  }
   wire::JobAccepted accepted;
   accepted.job_id = call.subject = submission.id;
   const engine::DataPaths paths = {

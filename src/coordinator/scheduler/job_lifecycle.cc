@@ -301,6 +301,10 @@ void apply_effects(ClusterState& state, Run& run, job::Effects effects) {
       job.fits.erase(key);
     }
   }
+  for (auto& [fit, progress] : effects.fit_progress) {
+    job.fits[{1, fit}] = std::move(progress);
+    ++job.revision;
+  }
   for (job::Task& task : effects.tasks) {
     run.tasks.add(std::move(task), state.now);
   }

@@ -1,6 +1,7 @@
 #include "coordinator/service/job_intake.h"
 
 #include <algorithm>
+#include <numeric>
 #include <utility>
 
 #include <fmt/core.h>
@@ -112,8 +113,9 @@ std::vector<std::uint64_t> checked_rows(const JobSpecification& specification,
   for (const BlobRef& shard : specification.shards) {
     rows.push_back(checked_rows(
         fmt::format("shard {}", rows.size() + 1), shard, learner->problem(), classes, load));
-    require_input(rows.back() >= learner->folds(), "an ensemble needs at least one row per member");
   }
+  require_input(std::reduce(rows.begin(), rows.end()) >= learner->folds(),
+                "an ensemble needs at least one row per member");
   for (std::size_t n = 0; n < plan.validation.size(); ++n) {
     // The extra label marks classes that do not occur in the training data.
     checked_rows(fmt::format("validation shard {}", n + 1),
@@ -159,7 +161,8 @@ JobAdded admit_job(const std::string& id,
     if (const std::optional<BlobRef>& weights = specification->training().initial_weights) {
       check_initial_weights(*specification->learner(), *load(*weights).bytes);
     }
-  } else if (const PredictionPlan* const plan = specification->prediction()) {
+  } else if (const PredictionPlan* const plan = specification->prediction();
+             plan != nullptr && !plan->source) {
     rows = checked_rows(*plan, specification->shards, load);
   } else if (const NetworkPlan* const network = specification->network()) {
     rows = {ml::check_network_task(*load(specification->shards.front()).bytes,

@@ -17,6 +17,8 @@ PredictionLayout prediction_layout_of(const Job& job) {
 }
 
 void check_batch_size(const Job& job, std::uint32_t batch_rows) {
+  require_input(!job.definition.specification->prediction()->source,
+                "the job has a task for each partition of its input, and no batch size");
   if (batch_rows == 0 || batch_rows > kBatchRowsMax) {
     throw invalid_input(fmt::format("the batch size must be 1 to {} rows", kBatchRowsMax));
   }
@@ -98,6 +100,10 @@ JobPredictions JobService::predictions(const std::string& id,
   if (rows_done <= first_row) {
     return found;
   }
+  require_input(
+      !job.definition.specification->prediction()->source,
+      fmt::format("job '{0}' writes a file; fetch it with: gradmill job output {0} --output FILE",
+                  id));
   const PredictionLayout layout = prediction_layout_of(job);
   const auto [begin, ref] = *std::prev(job.durable.outputs.upper_bound(first_row));
   const std::uint64_t end = begin + ref.bytes / layout.row_bytes();

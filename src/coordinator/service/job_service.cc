@@ -13,6 +13,7 @@
 #include "wire/diagnostic_convert.h"
 #include "wire/job_convert.h"
 #include "wire/status_convert.h"
+#include "wire/wire_convert.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -200,6 +201,9 @@ wire::GetJobResponse JobService::details(const std::string& id) {
     details.weight = static_cast<std::int32_t>(job.options.priority.weight);
     details.stored_files = std::ssize(job.options.inputs);
     details.nodes = job.options.nodes;
+    if (job.durable.outputs.contains(job::kFileOutput)) {
+      details.__set_output(wire::to_wire(job.durable.outputs.at(job::kFileOutput)));
+    }
     specification = job.definition.specification;
   }
   details.specification = encode_specification(*specification);

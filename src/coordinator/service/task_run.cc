@@ -65,6 +65,9 @@ class AttemptDriver {
           if (request_.input.is_inference()) {
             return {AttemptStatus::kInvalidResult, "reported divergence for a prediction task"};
           }
+          if (request_.input.operation == Operation::kStage) {
+            return {AttemptStatus::kInvalidResult, "reported divergence for a stage"};
+          }
           return {AttemptStatus::kDiverged};
         case TaskState::kRefused:
           return {AttemptStatus::kRefused};
@@ -185,7 +188,12 @@ class AttemptDriver {
     if (input.checkpoint && digest == input.checkpoint->ref.digest) {
       return *input.checkpoint;
     }
-    if (!input.is_inference() && digest == input.shard.digest) {
+    for (const Blob& attachment : input.attachments) {
+      if (digest == attachment.ref.digest) {
+        return attachment;
+      }
+    }
+    if (input.has_shard() && digest == input.shard.digest) {
       return {input.shard, nullptr};
     }
     throw Error(ErrorCode::kFailed, "requested a blob that does not belong to its task");

@@ -75,13 +75,14 @@ TrainResult train_in_process(engine::TrainingInput input,
     local.on_fit_progress = std::bind_front(&ProgressTracker::fit_advanced, &tracker);
   }
   engine::Resolvers resolvers;
+  resolvers.threads = local.threads;
   resolvers.backbone = [&](const std::string& source) {
     return engine::local_backbone(source, {.stop = run.stop});
   };
+  engine::TrainingOptions parsed = engine::parse_training_options(options.values);
+  parsed.slots = static_cast<std::uint64_t>(local.threads);
   job::AssembledModel result = engine::train_locally(
-      engine::create_training_job(
-          std::move(input), engine::parse_training_options(options.values), resolvers),
-      local);
+      engine::create_training_job(std::move(input), parsed, resolvers), local);
   TrainResult trained =
       engine::make_train_result(engine::ApiAccess::make_model(std::move(result.file), "the model"),
                                 std::move(schema),

@@ -107,6 +107,11 @@ class LocalExecutor {
       if (queued.task.prepare) {
         queued.task.prepare(input, options_.load);
       }
+      for (Blob& attachment : input.attachments) {
+        if (attachment.bytes == nullptr) {
+          attachment = options_.load(attachment.ref);
+        }
+      }
       return options_.run_task(key, input, cancel.get_token(), worker);
     });
     queued.compute_seconds += to_seconds(Clock::now() - started_at);
@@ -158,6 +163,11 @@ class LocalExecutor {
     }
     for (job::Computation& computation : effects.computations) {
       computations_.push_back(std::move(computation));
+    }
+    for (const auto& [fit, progress] : effects.fit_progress) {
+      if (options_.on_fit_progress) {
+        options_.on_fit_progress(fit, progress);
+      }
     }
     for (const job::Commit& commit : effects.commits) {
       options_.on_commit(commit);

@@ -22,6 +22,8 @@ struct ExecutorOptions {
       run_task{};
   /// Receives the commits in order; each is acknowledged on return. Calls never overlap.
   std::function<void(const job::Commit&)> on_commit{};
+  /// If set, receives job::Effects::fit_progress, like `on_commit`.
+  std::function<void(std::uint32_t fit, const ml::FitProgress&)> on_fit_progress{};
 };
 
 /// Starts `kind` and returns its outcome, or nothing if it was stopped first or has a successor.

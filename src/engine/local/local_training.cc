@@ -124,7 +124,8 @@ class LocalTraining {
                          .stop = options_.stop,
                          .load = load_,
                          .run_task = std::bind_front(&LocalTraining::run_task, this),
-                         .on_commit = std::bind_front(&LocalTraining::committed, this)});
+                         .on_commit = std::bind_front(&LocalTraining::committed, this),
+                         .on_fit_progress = std::bind_front(&LocalTraining::fit_advanced, this)});
     if (outcome && !outcome->succeeded) {
       throw job_error(outcome->reason, outcome->message);
     }
@@ -170,13 +171,9 @@ class LocalTraining {
     job::TaskResources resources;
     resources.shard = [&] { return prepared_shard(input); };
     resources.model = [this] { return backbone_; };
-    job::TaskControl control = {.stop = stop};
-    if (options_.on_fit_progress) {
-      control.on_progress = [&](const ml::FitProgress& progress) {
-        const std::lock_guard lock(callback_mutex_);
-        options_.on_fit_progress(key.shard, progress);
-      };
-    }
+    const job::TaskControl control = {
+        .stop = stop,
+        .on_progress = std::bind_front(&LocalTraining::fit_advanced, this, key.shard)};
     job::RunResult task =
         runners_[static_cast<std::size_t>(worker)].run(key, input, resources, control);
     // A partly trained member would hurt an ensemble, but is better than no model at all.
@@ -186,6 +183,13 @@ class LocalTraining {
       task.state = TaskState::kDone;
     }
     return task;
+  }
+
+  void fit_advanced(std::uint32_t fit, const ml::FitProgress& progress) {
+    if (options_.on_fit_progress) {
+      const std::lock_guard lock(callback_mutex_);
+      options_.on_fit_progress(fit, progress);
+    }
   }
 
   void committed(const job::Commit& commit) {

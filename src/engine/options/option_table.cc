@@ -242,7 +242,7 @@ std::vector<Option> recipe_rows() {
       {.name = "budget",
        .type = OptionType::kDuration,
        .range = {1, kMillisecondsMax},
-       .help = "time on one core for a hyperparameter search, e.g. 10min",
+       .help = "time for a hyperparameter search on all slots, e.g. 10min",
        .is_common = true,
        .scopes = {&scope::kEnsemble},
        .excludes = "search",

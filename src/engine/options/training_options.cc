@@ -54,6 +54,12 @@ TrainingOptions with_values(TrainingOptions options, const OptionValues& values)
   return options;
 }
 
+bool has_option_of(const OptionValues& values, const OptionScope& scope) {
+  return std::ranges::any_of(option_table(), [&](const Option& option) {
+    return option.has_scope(scope) && values.contains(option.name);
+  });
+}
+
 /// Returns the source of the settings that `chosen` lacks. A preset without a name is manual.
 Preset preset_for(const TrainingOptions& chosen) {
   const OptionValues& values = chosen.values;
@@ -63,8 +69,10 @@ Preset preset_for(const TrainingOptions& chosen) {
     throw conflicting_options("strategy", "optimizer", "gd");
   }
   const bool implies_rounds = is_full_batch || values.contains("rounds");
-  if (chosen.strategy == Strategy::kAuto ? !implies_rounds
-                                         : chosen.strategy == Strategy::kEnsemble) {
+  const bool is_single_network = chosen.strategy == Strategy::kRounds
+                                     ? is_full_batch || has_option_of(values, scope::kRounds)
+                                     : chosen.strategy == Strategy::kAuto && implies_rounds;
+  if (!is_single_network) {
     return {.name = "auto", .hidden = {}, .rule = default_recipe_rule(), .server = {}};
   }
   // A learning rate suits only one optimiser, so a job that sets its own gets no implicit preset.
@@ -127,7 +135,7 @@ void check_known_scopes(const TrainingOptions& options) {
   const OptionValues& values = options.values;
   const ml::Optimizer optimizer = options.rule.optimizer;
   check_scope(values, scope::kRounds, options.strategy == Strategy::kRounds);
-  check_scope(values, scope::kEnsemble, options.strategy != Strategy::kRounds);
+  check_scope(values, scope::kEnsemble, options.uses_default_recipe());
   check_scope(values, scope::kFullBatch, optimizer == ml::Optimizer::kGd);
   check_scope(values, scope::kMiniBatch, optimizer != ml::Optimizer::kGd);
   check_scope(values, scope::kMomentum, optimizer == ml::Optimizer::kMomentum);
@@ -189,14 +197,6 @@ TrainingOptions parse_training_options(const OptionValues& values) {
   check_known_scopes(options);
   check_complete(options, preset);
   return options;
-}
-
-bool TrainingOptions::requires_ensemble() const {
-  // A warm start from an ensemble sets the members.
-  return strategy == Strategy::kEnsemble || given.contains("members") ||
-         std::ranges::any_of(option_table(), [&](const Option& option) {
-           return option.has_scope(scope::kEnsemble) && values.contains(option.name);
-         });
 }
 
 }  // namespace gradmill::engine

@@ -24,8 +24,8 @@ namespace gradmill::engine {
 enum class Effort { kAuto, kFast, kAccurate };
 inline constexpr std::array<std::string_view, 3> kEffortNames = {"auto", "fast", "accurate"};
 
-/// How the work is divided: into the independent fits of an ensemble, or into rounds that average
-/// the updates of one network. kAuto chooses an ensemble unless the table is too large.
+/// How the work is divided: into whole fits, or each fit into rounds that average the updates of
+/// shards. kAuto chooses whole fits unless the table is too large.
 enum class Strategy { kAuto, kEnsemble, kRounds };
 inline constexpr std::array<std::string_view, 3> kStrategyNames = {"auto", "ensemble", "rounds"};
 
@@ -83,7 +83,8 @@ struct TrainingOptions {
   std::stop_token stop{};  ///< Makes planning throw Error(kCancelled) between its steps.
   Effort effort = Effort::kAuto;
   Strategy strategy = Strategy::kAuto;
-  /// The single-core time budget that determines how many hyperparameter candidates to try. If 0,
+  std::uint64_t slots = 1;  ///< The tasks that the job can run at once. Only `budget` uses it.
+  /// The time budget that determines how many hyperparameter candidates to try. If 0,
   /// the configured candidate count, `rule.search`, is used.
   std::chrono::milliseconds budget{0};
   std::vector<std::uint32_t> hidden;  ///< Width of each hidden layer.
@@ -94,8 +95,7 @@ struct TrainingOptions {
   /// "schedule".
   std::set<std::string, std::less<>> given;
 
-  /// The number of federated-averaging rounds. If 0, the training method (usually an ensemble) and
-  /// its per-round settings are chosen automatically.
+  /// The number of rounds of a single network. If 0, the default recipe applies.
   std::uint32_t rounds = 0;
   std::uint32_t validate_every = 1;  ///< Validation interval, in rounds.
   std::uint32_t early_stop = 0;      ///< Early-stopping patience, in rounds; 0 disables it.
@@ -110,8 +110,7 @@ struct TrainingOptions {
   bool uses_preset_learning_rate = false;
 
   [[nodiscard]] bool uses_default_recipe() const { return rounds == 0; }
-  /// Returns whether the job stays an ensemble however large the table is.
-  [[nodiscard]] bool requires_ensemble() const;
+
   /// Returns whether each input file becomes one shard with its row order preserved, as it does for
   /// full-batch gradient descent.
   [[nodiscard]] bool shards_by_file() const {

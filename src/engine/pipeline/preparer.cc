@@ -5,6 +5,8 @@
 #include "base/stop.h"
 #include "engine/embed/backbone_source.h"
 #include "engine/embed/head_training.h"
+#include "engine/partition/partitioned_prediction.h"
+#include "engine/partition/partitioned_training.h"
 #include "job/kinds.h"
 #include "ml/parameter_bytes.h"
 #include "model/formats/shard_blob.h"
@@ -25,6 +27,7 @@ struct SourceData {
         options(parse_training_options(context.plan.options)) {
     options.feature_bytes_max = manifest.limits.feature_bytes;
     options.stop = context.stop;
+    options.slots = manifest.limits.slots;
   }
 
   [[nodiscard]] DataSet read_tables() const { return manifest.read_tables(options, load); }
@@ -86,6 +89,27 @@ class DataPreparer final : public job::Preparer {
   DataPreparer(EmbeddingCacheOptions cache, BlobSink store)
       : cache_(std::move(cache)), store_(std::move(store)) {}
 
+  job::WorkflowStep advance(const JobSpecification& specification,
+                            const job::DurableState& state,
+                            const BlobLoader& load,
+                            const std::stop_token& stop) override {
+    return replay(state, load, stop, [&](StageRunner& runner, job::WorkflowStep& step) {
+      if (const PredictionPlan* const prediction = specification.prediction()) {
+        predict_partitions(*prediction, runner, step);
+        return;
+      }
+      const job::StageContext context = {*specification.source(), load, stop};
+      const SourceData source(context);
+      std::optional<TrainingJob> planned =
+          plan_and_encode_partitions(source.manifest, source.options, runner);
+      step.commit = succeed_with(
+          planned ? *std::move(planned) : plan_and_encode(source.read_tables(), source.options),
+          source);
+    });
+  }
+
+  std::shared_ptr<void> store(const Blob& blob) override { return store_(blob); }
+
   job::EmbeddingWork read(const job::StageContext& context, std::vector<Blob>& blobs) override {
     const SourceData source(context);
     const BackboneInfo& backbone = context.plan.backbone_info;
@@ -117,9 +141,6 @@ class DataPreparer final : public job::Preparer {
                    const job::EmbeddingWork& work,
                    const job::EmbeddedBatches& batches) override {
     const SourceData source(context);
-    if (!context.plan.backbone) {
-      return succeed_with(plan_and_encode(source.read_tables(), source.options), source);
-    }
     ItemEmbeddings embeddings = load_and_cache(context, work, batches);
     embeddings.keys = work.keys;
     const std::set<Digest> keys(work.keys.begin(), work.keys.end());
@@ -181,10 +202,17 @@ class DataPreparer final : public job::Preparer {
 }  // namespace
 
 std::shared_ptr<job::Preparer> make_preparer(EmbeddingCacheOptions cache, BlobSink store) {
+  register_data_stages();
   return std::make_shared<DataPreparer>(std::move(cache), std::move(store));
 }
 
 void check_source(const JobSpecification& specification, const BlobLoader& load) {
+  if (const PredictionPlan* const prediction = specification.prediction()) {
+    const auto source = PredictionSource::decode(*load(prediction->source.value()).bytes);
+    require_input(source.input.blobs() == specification.shards && !prediction->model.backbone,
+                  "the job's source does not match its shards or its model");
+    return;
+  }
   const auto& plan = std::get<SourcePlan>(specification.plan);
   static_cast<void>(parse_training_options(plan.options));
   const Manifest manifest = Manifest::decode(*load(plan.manifest).bytes);
@@ -204,6 +232,11 @@ job::Definition define_planned_job(JobSpecification specification, const BlobLoa
     definition.shard_rows.push_back(formats::view_shard(*load(shard).bytes).rows);
   }
   return definition;
+}
+
+void register_data_stages() {
+  register_training_stages();
+  register_prediction_stages();
 }
 
 }  // namespace gradmill::engine

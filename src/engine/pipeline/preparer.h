@@ -16,11 +16,15 @@ using BlobSink = std::function<std::shared_ptr<void>(const Blob&)>;
 [[nodiscard]] std::shared_ptr<job::Preparer> make_preparer(EmbeddingCacheOptions cache,
                                                            BlobSink store);
 
-/// Checks a submitted job with a SourcePlan without reading its data. Throws Error(kInvalidInput).
+/// Checks a submitted job with a SourcePlan or a PredictionPlan::source without reading its data.
+/// Throws Error(kInvalidInput).
 void check_source(const JobSpecification& specification, const BlobLoader& load);
 
 /// Returns the definition of a planned training job, whose shards `load` provides.
 [[nodiscard]] job::Definition define_planned_job(JobSpecification specification,
                                                  const BlobLoader& load);
+
+/// Lets this process run the tasks that a preparer creates. Thread-safe and idempotent.
+void register_data_stages();
 
 }  // namespace gradmill::engine

@@ -4,8 +4,10 @@
 #include <filesystem>
 
 #include "base/mapped_file.h"
+#include "base/processors.h"
 #include "base/spilled_bytes.h"
 #include "engine/embed/head_training.h"
+#include "engine/partition/partitioned_training.h"
 #include "table/read/array_table.h"
 #include "table/read/formats/file_format.h"
 #include "table/read/partitions.h"
@@ -19,7 +21,11 @@ namespace {
 class JobCreator {
  public:
   JobCreator(const TrainingOptions& options, const Resolvers& resolvers)
-      : options_(options), resolvers_(resolvers) {}
+      : options_(options), resolvers_(resolvers) {
+    manifest_.limits = resolvers.limits;
+    manifest_.limits.slots = options.slots;
+    manifest_.partition_bytes = resolvers.partition_bytes;
+  }
 
   TrainingJob operator()(DataPaths paths) {
     for (std::string& path : paths.training) {
@@ -43,6 +49,9 @@ class JobCreator {
     manifest_.files = find_data_files(paths, files_of);
     resolvers_.check_files(manifest_.files);
     if (stored_.empty()) {
+      if (std::optional<TrainingJob> planned = plan_local_partitions()) {
+        return *std::move(planned);
+      }
       return (*this)(read_data_set(manifest_.files, read_options_for(options_, initial_model())));
     }
     add_files(manifest_.files.training, files_of);
@@ -109,33 +118,26 @@ class JobCreator {
     if (!is_stored(path)) {
       return;
     }
-    const auto add = [this](const std::string& name, StoredFile file) {
+    for (auto& [name, file] : open_stored_path(path, resolvers_)) {
       versions_[name] = file.version;
       stored_[name] = std::move(file.content);
-    };
-    const std::string scheme(kStoreScheme);
-    const FileRef wanted = parse_file_ref(path.substr(0, path.find_last_not_of('/') + 1));
-    try {
-      if (!path.ends_with('/') || wanted.version != 0) {
-        const StoredFile file = resolvers_.stored_file(wanted);
-        path = scheme + file.version.text();
-        add(path, file);
-        return;
+    }
+  }
+
+  /// Runs the stages of a large local table on the threads of this process.
+  [[nodiscard]] std::optional<TrainingJob> plan_local_partitions() const {
+    LocalStageRunner runner(resolvers_.threads > 0 ? resolvers_.threads : usable_processors(),
+                            options_.stop);
+    Manifest local = manifest_;
+    for (const auto* const paths : {&local.files.training, &local.files.validation}) {
+      for (const std::string& path : *paths) {
+        if (path == "-" || !table::local_files().is_regular_file(path)) {
+          return std::nullopt;
+        }
+        local.contents[path] = runner.add_file(path);
       }
-    } catch (const Error& error) {
-      if (error.code() != ErrorCode::kNotFound || wanted.version != 0) {
-        throw;
-      }
     }
-    path = scheme + wanted.name;
-    for (const StoredFile& file : resolvers_.stored_directory(wanted.name + '/')) {
-      add(scheme + file.version.name, file);
-    }
-    if (!BlobFiles(stored_).is_directory(path)) {
-      throw Error(
-          ErrorCode::kNotFound,
-          "no such stored file or directory " + quoted_value(path, 200) + "; see gradmill file ls");
-    }
+    return plan_and_encode_partitions(local, options_, runner);
   }
 
   const SharedBytes& initial_model() {
@@ -231,7 +233,6 @@ class JobCreator {
     if (initial_model() != nullptr) {
       manifest_.initial_model = add_blob(initial_model_);
     }
-    manifest_.limits = resolvers_.limits;
     plan_.manifest = add_blob(share_bytes(manifest_.encode()));
     job_.specification = {std::move(plan_), manifest_.blobs()};
     return std::move(job_);
@@ -253,6 +254,33 @@ TrainingJob create_training_job(TrainingInput input,
                                 const TrainingOptions& options,
                                 const Resolvers& resolvers) {
   return std::visit(JobCreator(options, resolvers), std::move(input));
+}
+
+std::map<std::string, StoredFile> open_stored_path(std::string& path, const Resolvers& resolvers) {
+  const std::string scheme(kStoreScheme);
+  const FileRef wanted = parse_file_ref(path.substr(0, path.find_last_not_of('/') + 1));
+  try {
+    if (!path.ends_with('/') || wanted.version != 0) {
+      const StoredFile file = resolvers.stored_file(wanted);
+      path = scheme + file.version.text();
+      return {{path, file}};
+    }
+  } catch (const Error& error) {
+    if (error.code() != ErrorCode::kNotFound || wanted.version != 0) {
+      throw;
+    }
+  }
+  path = scheme + wanted.name;
+  std::map<std::string, StoredFile> files;
+  for (const StoredFile& file : resolvers.stored_directory(wanted.name + '/')) {
+    files[scheme + file.version.name] = file;
+  }
+  if (files.empty()) {
+    throw Error(
+        ErrorCode::kNotFound,
+        "no such stored file or directory " + quoted_value(path, 200) + "; see gradmill file ls");
+  }
+  return files;
 }
 
 }  // namespace gradmill::engine

@@ -40,6 +40,8 @@ struct Resolvers {
   /// Called with the tables that will be read, so that an interface can reject them early.
   std::function<void(const DataFiles&)> check_files = [](const DataFiles&) {};
   DataLimits limits{};
+  std::uint64_t partition_bytes = default_partition_bytes();
+  int threads = 0;  ///< For reading a large local table; 0 uses all processors.
 };
 
 /// Creates a job that either executor takes to a model without further help from the caller.
@@ -51,5 +53,10 @@ struct Resolvers {
 [[nodiscard]] TrainingJob create_training_job(TrainingInput input,
                                               const TrainingOptions& options,
                                               const Resolvers& resolvers = {});
+
+/// Returns the files at a `store:` path by their paths, and makes `path` canonical. Throws
+/// Error(kNotFound) if there are none.
+[[nodiscard]] std::map<std::string, StoredFile> open_stored_path(std::string& path,
+                                                                 const Resolvers& resolvers);
 
 }  // namespace gradmill::engine

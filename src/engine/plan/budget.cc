@@ -55,20 +55,37 @@ BudgetTime measure_time_per_work(std::span<const ml::TrainingConfig> networks,
   return time / work;
 }
 
+/// Bounds the work of the busiest slot (Graham 1969). Each stage ends with its longest fit.
+double work_per_slot(const ml::Portfolio& portfolio, std::size_t rows, std::uint64_t slots) {
+  double longest = 0;
+  for (std::uint32_t n = 0; n < portfolio.search; ++n) {
+    const ml::LearnerPtr trial = portfolio.candidate(2 * portfolio.listed() + n);
+    longest = std::max(longest, trial == nullptr ? 0 : trial->cost(rows).work);
+  }
+  ml::Portfolio without_search = portfolio;
+  without_search.search = 0;
+  const double critical_path =
+      2 * (longest + ml::job_work_max(without_search, rows) / portfolio.members());
+  const double total = ml::job_work_max(portfolio, rows);
+  return std::min(total,
+                  total / static_cast<double>(std::max<std::uint64_t>(slots, 1)) + critical_path);
+}
+
 }  // namespace
 
 std::uint32_t candidates_within_budget(std::chrono::duration<double> budget,
                                        ml::Portfolio portfolio,
                                        std::span<const ml::TrainingConfig> networks,
                                        std::size_t rows,
-                                       const ml::Shard& sample) {
+                                       const ml::Shard& sample,
+                                       std::uint64_t slots) {
   const auto start = BudgetClock::now();
   const BudgetTime time_per_work = measure_time_per_work(networks, sample);
   budget -= BudgetClock::now() - start;
   std::uint32_t affordable = 0;
   for (std::uint32_t too_many = kBudgetCandidatesMax + 1; too_many - affordable > 1;) {
     portfolio.search = (affordable + too_many) / 2;
-    const BudgetTime time = time_per_work * ml::job_work_max(portfolio, rows) +
+    const BudgetTime time = time_per_work * work_per_slot(portfolio, rows, slots) +
                             kOverheadPerFit * ml::fit_count_max(portfolio);
     (time <= budget ? affordable : too_many) = portfolio.search;
   }

@@ -10,7 +10,7 @@
 
 namespace gradmill::engine {
 
-/// Estimates the largest search with which one core of this machine finishes `portfolio` on
+/// Estimates the largest search with which `slots` cores like this machine's finish `portfolio` on
 /// `rows` rows within `budget`. Returns 0 if no search fits.
 ///
 /// The estimate times its `networks` on `sample`, the features of a few hundred rows. It assumes
@@ -19,6 +19,7 @@ namespace gradmill::engine {
                                                      ml::Portfolio portfolio,
                                                      std::span<const ml::TrainingConfig> networks,
                                                      std::size_t rows,
-                                                     const ml::Shard& sample);
+                                                     const ml::Shard& sample,
+                                                     std::uint64_t slots = 1);
 
 }  // namespace gradmill::engine

@@ -29,6 +29,12 @@ double generous_epochs(std::size_t rows) {
   return std::clamp(rows_of_steps / count, std::clamp(1.5e6 / count, 10.0, 48.0), 240.0);
 }
 
+/// Returns the factor on the epochs of a large table, whose work grows like the square root of its
+/// rows.
+double epoch_factor(std::size_t rows) {
+  return std::clamp(std::sqrt(kRowsOfLargeTable / static_cast<double>(rows)), 1.0 / 6, 1.0);
+}
+
 /// Builds one candidate. Its arguments must outlive it.
 class CandidateBuilder {
  public:
@@ -61,6 +67,9 @@ class CandidateBuilder {
         make_fast();
         break;
     }
+    if (is_large(data_)) {
+      adapt_to_many_rows(kind);
+    }
     if (rule_.inputs.statistics == 0) {
       recode_fields(rule_.inputs, InputEncoding::kCode, InputEncoding::kIgnored);
     }
@@ -84,6 +93,7 @@ class CandidateBuilder {
         options_.given.contains("batch-size")
             ? static_cast<std::uint32_t>(std::min<std::size_t>(rule_.batch_size, data_.rows))
         : data_.rows < kRowsOfSmallTable ? 64
+
                                          : 128;
     rule_.learning_rate = 0.006 * std::sqrt(rule_.batch_size / 128.0);
     rule_.label_smoothing = 0;  // Smoothing would inflate the probabilities of rare classes.
@@ -188,6 +198,24 @@ class CandidateBuilder {
       rule_.input_l1 = 0.1;
     }
     weigh_by_relevance();
+    use_statistics();
+  }
+
+  /// Many rows need fewer epochs and less regularisation, and support a model of every code.
+  void adapt_to_many_rows(CandidateKind kind) {
+    const double factor = epoch_factor(data_.rows);
+    // Averaged steps make less progress, so a fit in rounds gets the work of two whole fits.
+    epochs_ = std::max(1.0, epochs_ * factor * (training_shard_count(data_, options_) > 1 ? 2 : 1));
+    rule_.dropout *= factor;
+    rule_.input_l1 *= factor * factor;
+    if (kind == CandidateKind::kSmooth && has_fields(InputEncoding::kCode)) {
+      recode_fields(rule_.inputs, InputEncoding::kCode, InputEncoding::kEmbedding);
+      rule_.embedding_rate = kEmbeddingRate;
+    }
+    use_statistics();
+  }
+
+  void use_statistics() {
     if (data_.outputs <= kOutputsWithStatisticsMax &&
         (has_fields(InputEncoding::kCode) || has_fields(InputEncoding::kStatistics))) {
       rule_.inputs.statistics = (has_classes() && data_.outputs == 2 ? 1 : data_.outputs) + 1;

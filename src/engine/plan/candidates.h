@@ -10,7 +10,11 @@ namespace gradmill::engine {
 inline constexpr std::size_t kRowsOfTinyTable = 500;
 /// With this many rows, candidates start small and grow if validation supports it.
 inline constexpr std::size_t kRowsToGrow = 5000;
+/// With more rows, fits get fewer epochs and larger batches, and grow gradually.
+inline constexpr std::size_t kRowsOfLargeTable = 100'000;
 inline constexpr double kEmbeddingRate = 0.1;
+
+[[nodiscard]] inline bool is_large(const DataShape& data) { return data.rows > kRowsOfLargeTable; }
 
 enum class CandidateKind {
   kBinned,     ///< Numbers in bins and embedded categories. The best single choice on most tables.

@@ -58,24 +58,9 @@ RowGroups find_row_groups(const table::Column& column, std::span<const std::uint
   return groups;
 }
 
-/// Puts the largest remaining group into the smallest fold (Graham's LPT rule). The canonical row
-/// order sorts by label, so groups of equal size are stratified.
+/// The canonical row order sorts by label, so groups of equal size are stratified.
 std::vector<std::uint8_t> blocks_by_group(const RowGroups& groups, std::uint32_t folds) {
-  std::vector<std::uint32_t> order(groups.sizes.size());
-  std::iota(order.begin(), order.end(), 0U);
-  std::ranges::stable_sort(
-      order, std::greater(), [&](std::uint32_t group) { return groups.sizes[group]; });
-  std::vector<std::size_t> fold_rows(folds);
-  std::vector<std::size_t> block_rows(std::size_t{2} * folds);
-  std::vector<std::uint8_t> of_group(order.size());
-  for (const std::uint32_t group : order) {
-    const auto fold =
-        static_cast<std::size_t>(std::ranges::min_element(fold_rows) - fold_rows.begin());
-    const std::size_t block = block_rows[fold] <= block_rows[fold + folds] ? fold : fold + folds;
-    fold_rows[fold] += groups.sizes[group];
-    block_rows[block] += groups.sizes[group];
-    of_group[group] = static_cast<std::uint8_t>(block);
-  }
+  const std::vector<std::uint8_t> of_group = balanced_blocks(groups.sizes, folds);
   std::vector<std::uint8_t> blocks(groups.of_row.size());
   std::ranges::transform(
       groups.of_row, blocks.begin(), [&](std::uint32_t group) { return of_group[group]; });
@@ -129,25 +114,7 @@ std::vector<bool> held_out_inputs(const std::vector<std::uint32_t>& first) {
   return is_held;
 }
 
-std::vector<double> read_row_times(const table::Column& column,
-                                   const table::ColumnSummary& summary,
-                                   std::span<const std::uint32_t> rows) {
-  std::vector<double> times;
-  times.reserve(rows.size());
-  for (const std::uint32_t row : rows) {
-    const std::optional<double> time = time_of_cell(column, summary, column.cells[row]);
-    if (!time) {
-      throw invalid_input(Diagnostic{
-          .code = "invalid_option",
-          .option = "time",
-          .column = column.name,
-          .message =
-              fmt::format("column {} is missing or invalid in row {}; fill it in or remove the row",
-                          formats::in_quotes(column.name),
-                          row + 1)});
-    }
-    times.push_back(*time);
-  }
+void check_times_vary(const table::Column& column, const std::vector<double>& times) {
   if (std::ranges::adjacent_find(times, std::not_equal_to()) == times.end()) {
     throw invalid_input(
         Diagnostic{.code = "invalid_option",
@@ -156,37 +123,15 @@ std::vector<double> read_row_times(const table::Column& column,
                    .message = "column " + formats::in_quotes(column.name) +
                               " has only one value; validation requires earlier and later rows"});
   }
-  return times;
 }
 
-/// Deals short periods to the blocks in turn, so that every member sees recent rows, but gains
-/// nothing by memorising a day. With few distinct times, a member would miss a long period, so the
-/// rows keep their `untimed` blocks, which are empty for a stratified split.
-std::vector<std::uint8_t> blocks_by_time(const std::vector<double>& times,
-                                         std::uint32_t folds,
-                                         const std::vector<std::uint8_t>& untimed) {
-  constexpr std::size_t kPeriods = 128;
-  constexpr std::size_t kPeriodsPerFoldMin = 4;
-  std::vector<double> sorted = times;
-  std::ranges::sort(sorted);
-  const double second_time = *std::ranges::upper_bound(sorted, sorted.front());
-  const double latest =
-      std::max(second_time, sorted[sorted.size() * (kHoldOutParts - 1) / kHoldOutParts]);
-  std::vector<double> starts(kPeriods);
-  for (std::size_t n = 0; n < kPeriods; ++n) {
-    starts[n] = sorted[n * sorted.size() / kPeriods];
+std::optional<double> time_in_format(const table::Column& column,
+                                     const std::string& date_format,
+                                     table::Cell cell) {
+  if (!date_format.empty()) {
+    return table::parse_date_seconds(column.format_cell(cell), date_format);
   }
-  starts.erase(std::unique(starts.begin(), starts.end()), starts.end());
-  const std::size_t count = std::size_t{2} * folds;
-  std::vector<std::uint8_t> blocks(times.size());
-  for (std::size_t n = 0; n < times.size(); ++n) {
-    std::size_t block = untimed.empty() ? n : untimed[n];
-    if (starts.size() >= kPeriodsPerFoldMin * folds) {
-      block = static_cast<std::size_t>(std::ranges::upper_bound(starts, times[n]) - starts.begin());
-    }
-    blocks[n] = static_cast<std::uint8_t>(block % count + (times[n] >= latest ? count : 0));
-  }
-  return blocks;
+  return cell.is_number() ? std::optional(cell.number()) : std::nullopt;
 }
 
 }  // namespace
@@ -201,10 +146,7 @@ std::string split_name(const table::Schema& schema) {
 std::optional<double> time_of_cell(const table::Column& column,
                                    const table::ColumnSummary& summary,
                                    table::Cell cell) {
-  if (summary.type == table::ColumnType::kDate) {
-    return table::parse_date_seconds(column.format_cell(cell), summary.date_format);
-  }
-  return cell.is_number() ? std::optional(cell.number()) : std::nullopt;
+  return time_in_format(column, summary.date_format, cell);
 }
 
 std::uint32_t fold_count(const table::Table& table,
@@ -231,10 +173,15 @@ std::vector<std::uint8_t> assign_blocks(const table::Table& table,
     blocks = blocks_by_input(first_copies(input_hashes(table, schema, rows)), folds);
   }
   if (schema.time) {
-    return blocks_by_time(
-        read_row_times(table.columns[*schema.time], schema.columns[*schema.time], rows),
-        folds,
-        blocks);
+    const table::Column& column = table.columns[*schema.time];
+    const std::vector<double> times =
+        read_row_times(column, schema.columns[*schema.time].date_format, rows);
+    check_times_vary(column, times);
+    const TimePeriods periods = TimePeriods::of(times);
+    const std::vector<std::uint8_t> untimed = std::exchange(blocks, {});
+    for (std::size_t n = 0; n < times.size(); ++n) {
+      blocks.push_back(periods.block(times[n], folds, untimed.empty() ? n : untimed[n]));
+    }
   }
   return blocks;
 }
@@ -262,6 +209,68 @@ std::vector<std::uint32_t> hold_out_fold(const table::Table& table,
   }
   rows = std::move(kept);
   return held;
+}
+
+std::vector<std::uint8_t> balanced_blocks(std::span<const std::size_t> sizes, std::uint32_t folds) {
+  std::vector<std::uint32_t> order(sizes.size());
+  std::iota(order.begin(), order.end(), 0U);
+  std::ranges::stable_sort(
+      order, std::greater(), [&](std::uint32_t group) { return sizes[group]; });
+  std::vector<std::size_t> fold_rows(folds);
+  std::vector<std::size_t> block_rows(std::size_t{2} * folds);
+  std::vector<std::uint8_t> of_group(order.size());
+  for (const std::uint32_t group : order) {
+    const auto fold =
+        static_cast<std::size_t>(std::ranges::min_element(fold_rows) - fold_rows.begin());
+    const std::size_t block = block_rows[fold] <= block_rows[fold + folds] ? fold : fold + folds;
+    fold_rows[fold] += sizes[group];
+    block_rows[block] += sizes[group];
+    of_group[group] = static_cast<std::uint8_t>(block);
+  }
+  return of_group;
+}
+
+std::vector<double> read_row_times(const table::Column& column,
+                                   const std::string& date_format,
+                                   std::span<const std::uint32_t> rows) {
+  std::vector<double> times;
+  times.reserve(rows.size());
+  for (const std::uint32_t row : rows) {
+    const std::optional<double> time = time_in_format(column, date_format, column.cells[row]);
+    if (!time) {
+      throw invalid_input(Diagnostic{
+          .code = "invalid_option",
+          .option = "time",
+          .column = column.name,
+          .message =
+              fmt::format("column {} is missing or invalid in row {}; fill it in or remove the row",
+                          formats::in_quotes(column.name),
+                          row + 1)});
+    }
+    times.push_back(*time);
+  }
+  return times;
+}
+
+TimePeriods TimePeriods::of(std::vector<double> times) {
+  constexpr std::size_t kPeriods = 128;
+  std::ranges::sort(times);
+  const double second_time = *std::ranges::upper_bound(times, times.front());
+  std::vector<double> firsts(kPeriods);
+  for (std::size_t n = 0; n < kPeriods; ++n) {
+    firsts[n] = times[n * times.size() / kPeriods];
+  }
+  firsts.erase(std::unique(firsts.begin(), firsts.end()), firsts.end());
+  return {firsts, std::max(second_time, times[times.size() * (kHoldOutParts - 1) / kHoldOutParts])};
+}
+
+std::uint8_t TimePeriods::block(double time, std::uint32_t folds, std::size_t untimed) const {
+  constexpr std::size_t kPeriodsPerFoldMin = 4;
+  const std::size_t count = std::size_t{2} * folds;
+  const auto period =
+      static_cast<std::size_t>(std::ranges::upper_bound(starts, time) - starts.begin());
+  const std::size_t dealt = starts.size() >= kPeriodsPerFoldMin * folds ? period : untimed;
+  return static_cast<std::uint8_t>(dealt % count + (time >= latest ? count : 0));
 }
 
 }  // namespace gradmill::engine

@@ -21,6 +21,30 @@ namespace gradmill::engine {
                                                  const table::ColumnSummary& summary,
                                                  table::Cell cell);
 
+/// Returns the times of `rows`, which are numbers if `date_format` is empty. Throws
+/// Error(kInvalidInput) if one is missing or invalid.
+[[nodiscard]] std::vector<double> read_row_times(const table::Column& column,
+                                                 const std::string& date_format,
+                                                 std::span<const std::uint32_t> rows);
+
+/// Short periods that are dealt to the blocks in turn, so that every member sees recent rows, but
+/// gains nothing by memorising a day.
+struct TimePeriods {
+  std::vector<double> starts;
+  double latest = 0;  ///< The start of the latest fifth of the rows.
+
+  /// Requires at least two distinct `times`.
+  [[nodiscard]] static TimePeriods of(std::vector<double> times);
+  /// Returns a row's entry in ml::Shard::blocks. With few distinct times, a member would miss a
+  /// long period, so the row keeps its `untimed` block, modulo the number of blocks.
+  [[nodiscard]] std::uint8_t block(double time, std::uint32_t folds, std::size_t untimed) const;
+};
+
+/// Returns a block for each group with these `sizes`. The largest remaining group joins the
+/// smallest fold (Graham's LPT rule).
+[[nodiscard]] std::vector<std::uint8_t> balanced_blocks(std::span<const std::size_t> sizes,
+                                                        std::uint32_t folds);
+
 /// Returns `wanted`, or the number of groups among `rows` if it is smaller. Rows with a missing
 /// group form one group. Throws Error(kInvalidInput) if there is only one group.
 [[nodiscard]] std::uint32_t fold_count(const table::Table& table,

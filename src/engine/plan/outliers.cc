@@ -25,11 +25,13 @@ struct NumberSpan {
   double least = std::numeric_limits<double>::infinity();
   double largest = -std::numeric_limits<double>::infinity();
 
-  /// Returns whether `cell` is an outlier. A constant column has none: it may just be sparse.
-  [[nodiscard]] bool is_outlier(table::Cell cell) const {
+  /// Returns the range of the inliers. A constant column has no outliers: it may just be sparse.
+  [[nodiscard]] std::array<double, 2> bounds() const {
     const double reach = kOutlierRangeMultiple * (largest - least);
-    return cell.is_number() && reach > 0 &&
-           (cell.number() < least - reach || cell.number() > largest + reach);
+    return reach > 0 ? std::array{least - reach, largest + reach} : std::array{-HUGE_VAL, HUGE_VAL};
+  }
+  [[nodiscard]] bool is_outlier(table::Cell cell) const {
+    return cell.is_number() && (cell.number() < bounds()[0] || cell.number() > bounds()[1]);
   }
 };
 
@@ -135,6 +137,10 @@ std::string exclude_validation_outliers(const table::Table& training,
     return outliers.contains(row) && !overflowing.contains(row);
   });
   return line + "; these rows are excluded";
+}
+
+std::array<double, 2> inlier_bounds(const table::Column& column, const model::Rows& rows) {
+  return span_of(column, rows).bounds();
 }
 
 }  // namespace gradmill::engine

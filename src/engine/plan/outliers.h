@@ -33,4 +33,9 @@ namespace gradmill::engine {
                                                       const table::Encoder& encoder,
                                                       const RoundsPlan* plan);
 
+/// Returns the range outside which exclude_validation_outliers() finds outliers of a training
+/// column.
+[[nodiscard]] std::array<double, 2> inlier_bounds(const table::Column& column,
+                                                  const model::Rows& rows);
+
 }  // namespace gradmill::engine

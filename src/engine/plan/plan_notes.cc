@@ -18,15 +18,20 @@ std::string ensemble_note(const ml::Portfolio& portfolio) {
                        portfolio.search,
                        ml::fit_count_max(portfolio));
   }
+  if (portfolio.listed() == 1 && portfolio.may_grow) {
+    return fmt::format("growing a network while validation supports it: up to {} fits",
+                       ml::fit_count_max(portfolio));
+  }
   if (portfolio.listed() > 1) {
     return fmt::format(
         "comparing {} kinds of network, then training {} of each useful kind: up to {} fits",
         portfolio.listed(),
-        portfolio.folds(),
+        portfolio.members(),
         ml::fit_count_max(portfolio));
   }
-  return fmt::format("training {} networks of {}, {}",
-                     portfolio.folds(),
+  return fmt::format("training {} network{} of {}, {}",
+                     portfolio.members(),
+                     portfolio.members() == 1 ? "" : "s",
                      portfolio.candidate(0)->member("", 1)->description().topology,
                      portfolio.is_temporal ? "after a backtest on the latest rows"
                                            : "one per cross-validation fold");
@@ -58,16 +63,17 @@ Diagnostics merged_category_notes(const table::Encoder& encoder, const table::Sc
 }
 
 Diagnostic recipe_note(const JobSpecification& job) {
-  if (job.ensemble() != nullptr) {
-    return {.code = "recipe", .message = ensemble_note(job.ensemble()->portfolio)};
+  if (job.ensemble() == nullptr) {
+    return {.code = "single_network",
+            .message =
+                "the options for rounds select a single network; omit them to compare candidates, "
+                "as the default recipe does"};
   }
-  return {.code = "large_table",
-          .message = fmt::format(
-              "the table is large: training one network of {} in {} rounds over {} shards",
-              topology_text(job.rounds()->rule.topology),
-              job.rounds()->rounds,
-              job.shards.size()),
-          .remedy = {"strategy", "ensemble", "use {} to train an ensemble instead"}};
+  const std::size_t shards = job.shards.size();
+  return {.code = "recipe",
+          .message =
+              ensemble_note(job.ensemble()->portfolio) +
+              (shards > 1 ? fmt::format("; each fit runs in rounds over {} shards", shards) : "")};
 }
 
 }  // namespace gradmill::engine

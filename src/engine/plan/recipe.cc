@@ -8,7 +8,6 @@
 #include "base/error.h"
 #include "engine/options/option_scope.h"
 #include "engine/plan/candidates.h"
-#include "engine/plan/large_table.h"
 #include "engine/plan/row_split.h"
 #include "ml/ensemble/portfolio.h"
 #include "ml/hyperparameters.h"
@@ -17,23 +16,8 @@
 namespace gradmill::engine {
 namespace {
 
-constexpr std::size_t kEnsembleRowsMax = 1'000'000;
-
 bool has_only_text(const DataShape& data) {
   return data.columns > 0 && count_fields(data.inputs, ml::InputEncoding::kBag) == data.columns;
-}
-
-bool fits_in_single_shard(const DataShape& data) {
-  constexpr std::size_t kBytes = std::size_t{256} << 20U;
-  return data.rows * data.features * sizeof(float) <= kBytes;
-}
-
-/// Returns whether an ensemble is too costly: each member holds all rows and runs all epochs.
-bool is_too_large_for_ensemble(const DataShape& data, const ml::TrainingConfig& rule) {
-  constexpr double kWorkPerFit = 6e11;
-  constexpr std::size_t kLargeTableRows = 100'000;
-  return data.rows >= kEnsembleRowsMax || !fits_in_single_shard(data) ||
-         (data.rows > kLargeTableRows && ml::fit_work(rule, data.rows) > kWorkPerFit);
 }
 
 /// Returns whether the user has left the choice of networks to validation.
@@ -58,8 +42,9 @@ std::vector<CandidateKind> candidate_kinds(const DataShape& data, const Training
   };
   const bool is_accurate = options.effort == Effort::kAccurate;
   const bool tries_all = data.rows >= kRowsOfTinyTable || is_accurate;
-  std::vector<CandidateKind> kinds = {
-      is_accurate && data.rows >= kRowsToGrow ? CandidateKind::kWide : CandidateKind::kBinned};
+  std::vector<CandidateKind> kinds = {is_accurate && data.rows >= kRowsToGrow && !is_large(data)
+                                          ? CandidateKind::kWide
+                                          : CandidateKind::kBinned};
   if (tries_all || has_many_columns(data) || has(ml::InputEncoding::kCode) ||
       has(ml::InputEncoding::kEmbedding)) {
     kinds.push_back(CandidateKind::kSelective);
@@ -73,9 +58,45 @@ std::vector<CandidateKind> candidate_kinds(const DataShape& data, const Training
   return kinds;
 }
 
-Recipe ensemble_plan(const DataShape& data, const TrainingOptions& options) {
+/// Compares the candidates on a few folds, and then trains the useful ones on all. Costly
+/// candidates get fewer folds.
+ml::Portfolio small_table_portfolio(const DataShape& data,
+                                    const TrainingOptions& options,
+                                    std::vector<ml::TrainingConfig>& rules) {
   constexpr double kWorkOfCostlyFit = 2e11;
   constexpr std::uint32_t kEmbeddingRowsToGrowMax = 8192;
+  const bool adapts = rules.size() > 1 && options.effort == Effort::kAuto;
+  std::uint32_t pilot_folds = data.rows < 10'000 ? 4 : 2;
+  if (adapts && ml::fit_work(rules.front(), data.rows) > kWorkOfCostlyFit) {
+    pilot_folds = 1;
+    for (ml::TrainingConfig& rule : rules) {
+      rule.members = std::min(rule.members, 5U);
+    }
+  }
+  return {.pilot_folds = std::min(pilot_folds, rules.front().members),
+          .may_grow = adapts && data.rows >= kRowsToGrow &&
+                      data.inputs.embedding_rows() <= kEmbeddingRowsToGrowMax};
+}
+
+/// With many rows, work gains more in longer and larger fits than in further members.
+ml::Portfolio large_table_portfolio(const DataShape& data,
+                                    const TrainingOptions& options,
+                                    std::vector<ml::TrainingConfig>& rules) {
+  constexpr std::uint32_t kFolds = 16;
+  const std::uint32_t usual = training_shard_count(data, options) > 1 ? 1 : 2;
+  const std::uint32_t members = options.given.contains("members")     ? options.rule.members
+                                : options.effort == Effort::kAccurate ? 4 * usual
+                                                                      : usual;
+  for (ml::TrainingConfig& rule : rules) {
+    rule.members = std::min(std::max(members, kFolds), data.folds_max);
+  }
+  return {.pilot_folds = usual,
+          .may_grow = options.effort != Effort::kFast && may_compare_candidates(data, options),
+          .growth_steps = 3,
+          .members_max = members};
+}
+
+Recipe ensemble_plan(const DataShape& data, const TrainingOptions& options) {
   const std::vector<CandidateKind> kinds = candidate_kinds(data, options);
   const bool compares = kinds.size() > 1;
   // Text that is only noise, such as names, is easily overfitted, so some candidates ignore text.
@@ -87,21 +108,12 @@ Recipe ensemble_plan(const DataShape& data, const TrainingOptions& options) {
         !compares || kind == CandidateKind::kShallow || kind == CandidateKind::kSelective;
     rules.push_back(make_candidate(kind, reads_text ? data : without_text, options));
   }
-  std::uint32_t pilot_folds = data.rows < 10'000 ? 4 : 2;
-  if (compares && options.effort == Effort::kAuto &&
-      ml::fit_work(rules.front(), data.rows) > kWorkOfCostlyFit) {
-    pilot_folds = 1;
-    for (ml::TrainingConfig& rule : rules) {
-      rule.members = std::min(rule.members, 5U);
-    }
-  }
+
   EnsemblePlan plan;
-  plan.portfolio = {.pilot_folds = std::min(pilot_folds, rules.front().members),
-                    .may_grow = compares && options.effort == Effort::kAuto &&
-                                data.rows >= kRowsToGrow &&
-                                data.inputs.embedding_rows() <= kEmbeddingRowsToGrowMax,
-                    .is_temporal = !options.columns.time.empty()};
-  return {{plan, {}}, std::move(rules)};
+  plan.portfolio = is_large(data) ? large_table_portfolio(data, options, rules)
+                                  : small_table_portfolio(data, options, rules);
+  plan.portfolio.is_temporal = !options.columns.time.empty();
+  return {{plan, {}}, std::move(rules), training_shard_count(data, options)};
 }
 
 RoundsPlan explicit_round_plan(const DataShape& data, const TrainingOptions& options) {
@@ -180,7 +192,7 @@ table::EncoderOptions encoder_options(const table::Schema& schema,
           .max_categories = SIZE_MAX,
           .min_category_rows = 1,
           .is_compact = true,
-          .finds_codes = bins > 0 && schema.rows < kEnsembleRowsMax};
+          .finds_codes = bins > 0};
 }
 
 void check_data_scopes(const DataShape& data,
@@ -214,24 +226,24 @@ Recipe plan_for(const DataShape& data, const TrainingOptions& options) {
   if (!options.uses_default_recipe()) {
     return {{explicit_round_plan(data, options), {}}};
   }
-  ml::TrainingConfig single = make_candidate(
-      has_only_text(data) ? CandidateKind::kShallow : CandidateKind::kBinned, data, options);
-  if (options.requires_ensemble() || !is_too_large_for_ensemble(data, single)) {
-    return ensemble_plan(data, options);
+  return ensemble_plan(data, options);
+}
+
+std::size_t training_shard_count(const DataShape& data, const TrainingOptions& options) {
+  constexpr std::size_t kWholeFitRowsMax = 2'000'000;
+  constexpr std::size_t kWholeFitBytesMax = std::size_t{256} << 20U;
+  const std::size_t bytes = data.rows * data.features * sizeof(float);
+  if (options.strategy == Strategy::kAuto
+          ? data.rows <= kWholeFitRowsMax && bytes <= kWholeFitBytesMax
+          : options.strategy == Strategy::kEnsemble) {
+    return 1;
   }
-  if (options.effort == Effort::kFast && !options.given.contains("epochs")) {
-    single.epochs /= 3;
-  }
-  if (!options.columns.time.empty() && fits_in_single_shard(data)) {
-    // Rounds would never train on the latest rows. The smallest ensemble does: its two members
-    // together pass over the table as often as a single network.
-    single.members = 2;
-    EnsemblePlan plan;
-    plan.portfolio.is_temporal = true;
-    return {{plan, {}}, {single}};
-  }
-  single.schedule = options.rule.schedule;  // Server momentum already provides a warm-up.
-  return {{large_table_plan(data, options, single), {}}};
+  // An epoch makes little more progress than the steps on one shard, so shards must stay long.
+  constexpr std::size_t kShardRows = 300'000;
+  constexpr std::size_t kShardBytesMax = std::size_t{64} << 20U;
+  constexpr std::size_t kShardRowsMin = 2 * ml::kMembersMax;  // One for each block.
+  const std::size_t wanted = std::clamp<std::size_t>(data.rows / kShardRows, 4, 32);
+  return std::max(std::min(wanted, data.rows / kShardRowsMin), 1 + bytes / kShardBytesMax);
 }
 
 }  // namespace gradmill::engine

@@ -50,18 +50,25 @@ void check_data_scopes(const DataShape& data,
 /// Copies the hyperparameters that the user set to `rule`.
 void apply_overrides(const TrainingOptions& options, ml::TrainingConfig& rule);
 
+/// Returns Recipe::shards. Whole fits need no communication, so they are preferred until one slot
+/// would have to hold and pass over too many rows.
+[[nodiscard]] std::size_t training_shard_count(const DataShape& data,
+                                               const TrainingOptions& options);
+
 /// A training plan without data.
 struct Recipe {
   JobSpecification specification;
   /// The candidates of an ensemble. They become learners once the data has completed them.
   std::vector<ml::TrainingConfig> networks{};
+  /// The training shards of an ensemble. If there are several, each fit runs in rounds.
+  std::size_t shards = 1;
 };
 
 /// Chooses a job's network architecture, hyperparameters and training method, leaving the data
 /// references and standardization unset.
 ///
-/// The job trains an ensemble, unless the user requested rounds of federated averaging or the table
-/// is too large. Hyperparameters that the user set override the automatic choices.
+/// The job trains an ensemble, unless the user has configured the rounds of a single network.
+/// Hyperparameters that the user set override the automatic choices.
 [[nodiscard]] Recipe plan_for(const DataShape& data, const TrainingOptions& options);
 
 }  // namespace gradmill::engine

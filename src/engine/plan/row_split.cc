@@ -5,11 +5,6 @@
 
 namespace gradmill::engine {
 
-std::size_t hold_out_stride(std::size_t rows) {
-  constexpr std::size_t kEnough = 50'000;
-  return std::min(rows, std::max<std::size_t>(5, rows / kEnough));
-}
-
 model::Rows repeat_rows(const model::Rows& rows, std::size_t copies) {
   model::Rows repeated;
   for (const std::uint32_t row : rows) {
@@ -19,7 +14,8 @@ model::Rows repeat_rows(const model::Rows& rows, std::size_t copies) {
 }
 
 model::Rows hold_out(model::Rows& rows) {
-  const std::size_t every = hold_out_stride(rows.size());
+  constexpr std::size_t kEnough = 50'000;
+  const std::size_t every = std::min(rows.size(), std::max<std::size_t>(5, rows.size() / kEnough));
   model::Rows kept;
   kept.reserve(rows.size());
   model::Rows held;
@@ -36,13 +32,6 @@ std::size_t shard_count(std::size_t rows, std::size_t features) {
   constexpr std::size_t kBytes = std::size_t{64} << 20U;
   return std::max(std::min((rows + kRows / 2) / kRows, kAveraged),
                   1 + rows * features * sizeof(float) / kBytes);
-}
-
-std::size_t recipe_shard_count(std::size_t rows, std::size_t row_width) {
-  // An epoch makes about as much progress as the steps on one shard, so shards must stay long.
-  constexpr std::size_t kRows = 50'000;
-  constexpr std::size_t kShards = 64;
-  return std::max(shard_count(rows, row_width), std::min(rows / kRows, kShards));
 }
 
 model::Rows encoder_sample(const model::Rows& rows) {

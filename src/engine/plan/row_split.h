@@ -9,9 +9,6 @@
 
 namespace gradmill::engine {
 
-/// Returns n such that hold_out() takes every n-th of this many rows.
-[[nodiscard]] std::size_t hold_out_stride(std::size_t rows);
-
 /// Lists each row `copies` times in succession, so that a stratified split separates the copies.
 [[nodiscard]] model::Rows repeat_rows(const model::Rows& rows, std::size_t copies);
 
@@ -21,10 +18,6 @@ namespace gradmill::engine {
 
 /// Returns how many shards to split a training set into, based on its size but not the cluster's.
 [[nodiscard]] std::size_t shard_count(std::size_t rows, std::size_t features);
-
-/// Like shard_count(), for the default recipe, which gives a large table up to 64 shards, or more
-/// if its size requires them. A job can use one slot per shard. `row_width` counts stored values.
-[[nodiscard]] std::size_t recipe_shard_count(std::size_t rows, std::size_t row_width);
 
 /// Returns the rows to fit an encoder to: all, or a stratified sample of a million.
 [[nodiscard]] model::Rows encoder_sample(const model::Rows& rows);

@@ -30,14 +30,7 @@ std::vector<double> apply_class_weights(const table::Table& table,
   for (std::size_t n = 0; n < rows.size(); ++n) {
     sums[labels[n]] += weights[rows[n]];
   }
-  std::vector<double> factors(sums.size(), 1);
-  for (const auto& [label, factor] : by_class.by_label) {
-    factors[model::find_class_index(signature.labels, label, "class_weight")] = factor;
-  }
-  for (std::size_t label = 0; by_class.balanced && label < sums.size(); ++label) {
-    factors[label] = sums[label] > 0 ? 1 / sums[label] : 1;
-  }
-  scale_weights(factors);
+  std::vector<double> factors = class_factors(signature.labels, by_class, sums);
   const std::vector<double> before = weights;  // `rows` may list a row several times.
   for (std::size_t n = 0; n < rows.size(); ++n) {
     weights[rows[n]] = before[rows[n]] * factors[labels[n]];
@@ -105,6 +98,20 @@ void set_weight_column(table::Encoder& encoder, const table::Schema& schema) {
   table::Header header = encoder.header();
   header.weight = schema.weight ? schema.columns[*schema.weight].name : "";
   encoder = table::Encoder(std::move(header), encoder.columns(), encoder.is_compact());
+}
+
+std::vector<double> class_factors(const std::vector<std::string>& labels,
+                                  const ClassWeights& by_class,
+                                  const std::vector<double>& sums) {
+  std::vector<double> factors(sums.size(), 1);
+  for (const auto& [label, factor] : by_class.by_label) {
+    factors[model::find_class_index(labels, label, "class_weight")] = factor;
+  }
+  for (std::size_t label = 0; by_class.balanced && label < sums.size(); ++label) {
+    factors[label] = sums[label] > 0 ? 1 / sums[label] : 1;
+  }
+  scale_weights(factors);
+  return factors;
 }
 
 }  // namespace gradmill::engine

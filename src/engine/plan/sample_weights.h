@@ -33,4 +33,9 @@ void remove_weightless_rows(const table::Column& column, model::Rows& rows, std:
 /// Records the schema's weight column in `encoder`, or that there is none.
 void set_weight_column(table::Encoder& encoder, const table::Schema& schema);
 
+/// Returns RowWeights::of_class for classes whose sample weights have these `sums`.
+[[nodiscard]] std::vector<double> class_factors(const std::vector<std::string>& labels,
+                                                const ClassWeights& by_class,
+                                                const std::vector<double>& sums);
+
 }  // namespace gradmill::engine

@@ -55,6 +55,8 @@ struct OutputOptions {
   std::optional<evaluation::PredictionIntervals> intervals{};
   std::uint64_t rows = 0;                 ///< The total number of rows. Only kNpy needs it.
   const table::RawRows* input = nullptr;  ///< Required by kAppendedCsv.
+  /// For kCsv and kParquet: writes only the rows, as CSV, to be joined with other parts.
+  bool is_part = false;
 
   /// Returns how many class probabilities CSV, Parquet and JSON list.
   [[nodiscard]] std::size_t listed_classes(const PredictionLayout& layout) const {

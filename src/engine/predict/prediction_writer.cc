@@ -17,19 +17,17 @@
 namespace gradmill::engine {
 namespace {
 
+bool has_inferred_type(const OutputColumn& column) {
+  using Kind = OutputColumn::Kind;
+  return column.kind == Kind::kInput || column.kind == Kind::kLabel ||
+         column.kind == Kind::kTargetLabel;
+}
+
 table::ParquetColumn parquet_column(const OutputColumn& column) {
-  using Type = table::ParquetColumn::Type;
-  switch (column.kind) {
-    case OutputColumn::Kind::kName:
-    case OutputColumn::Kind::kError:
-      return {column.name, Type::kText};
-    case OutputColumn::Kind::kInput:
-    case OutputColumn::Kind::kLabel:
-    case OutputColumn::Kind::kTargetLabel:
-      return {column.name, Type::kInferred};
-    default:
-      return {column.name, Type::kNumber};
+  if (has_inferred_type(column)) {
+    return {column.name};
   }
+  return {column.name, column.needs_prediction() ? table::ParquetColumn::kNumber : 0};
 }
 
 table::Fields input_column_names(table::Fields names) {
@@ -96,7 +94,7 @@ void PredictionWriter::finish(std::span<const Diagnostic> warnings, std::string_
   }
   flush();
   if (parquet_) {
-    parquet_->finish(sink_);
+    parquet_->finish(typed_columns_, sink_);
   }
 }
 
@@ -140,10 +138,12 @@ void PredictionWriter::start_table() {
   for (const std::string& label : names_.labels) {
     labels_.push_back(escaped(label));
   }
+  std::ranges::transform(columns_, std::back_inserter(typed_columns_), parquet_column);
+  if (options_.is_part) {
+    return;
+  }
   if (is(OutputFormat::kParquet)) {
-    std::vector<table::ParquetColumn> columns(columns_.size());
-    std::ranges::transform(columns_, columns.begin(), parquet_column);
-    parquet_.emplace(std::move(columns));
+    parquet_.emplace();
     return;
   }
   if (is(OutputFormat::kAppendedCsv)) {
@@ -215,9 +215,14 @@ void PredictionWriter::add_line(const Row& row, std::size_t rank) {
   if (is(OutputFormat::kAppendedCsv)) {
     add_input_fields(options_.input->fields_of(formatted_rows_));
   }
-  for (const OutputColumn& column : columns_) {
+  for (std::size_t k = 0; k < columns_.size(); ++k) {
+    const OutputColumn& column = columns_[k];
     if (row.error.empty() || !column.needs_prediction()) {
-      buffer_.append(field(column, row, rank)).append(delimiter_);
+      const std::string text = field(column, row, rank);
+      if (is(OutputFormat::kParquet) && has_inferred_type(column)) {
+        typed_columns_[k].admit(text);
+      }
+      buffer_.append(text).append(delimiter_);
     } else if (is(OutputFormat::kText)) {
       buffer_.append("error: ").append(plain_line(row.error)).append(delimiter_);
       break;

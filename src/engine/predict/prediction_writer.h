@@ -41,6 +41,9 @@ class PredictionWriter {
   /// Returns `earlier`, followed by the RowWarnings, and last by a warning that counts these rows.
   [[nodiscard]] Diagnostics warnings(Diagnostics earlier = {}) const;
 
+  /// Returns the columns of CSV or Parquet output after finish(). Only Parquet uses their types.
+  [[nodiscard]] const std::vector<table::ParquetColumn>& columns() const { return typed_columns_; }
+
  private:
   struct Row;
 
@@ -65,6 +68,7 @@ class PredictionWriter {
   std::string delimiter_ = ",";
   char decimal_ = '.';
   std::vector<OutputColumn> columns_;
+  std::vector<table::ParquetColumn> typed_columns_;
   std::vector<std::string> labels_;  // Escaped for the format.
   std::optional<table::ParquetWriter> parquet_;
   Predictions deferred_;

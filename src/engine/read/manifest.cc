@@ -3,6 +3,8 @@
 #include <set>
 
 #include "base/binary_codec.h"
+#include "base/environment.h"
+#include "base/number.h"
 #include "protocol/file_name.h"
 #include "table/read/read_table.h"
 #include "table/table_codec.h"
@@ -23,11 +25,17 @@ auto as_tuple(MaybeConst<Manifest> auto& data) {
                   data.has_appended_weights,
                   data.initial_model,
                   data.limits,
+                  data.partition_bytes,
                   data.validation_rows,
                   data.images,
                   data.training_images,
                   data.unlabelled_images,
                   data.warnings);
+}
+
+std::uint64_t default_partition_bytes() {
+  const std::string given = environment_variable("GRADMILL_TEST_PARTITION_BYTES").value_or("");
+  return std::max(1U, parse_integer<std::uint32_t>(given).value_or(8U << 20U));
 }
 
 std::vector<BlobRef> Manifest::blobs() const {
@@ -56,6 +64,7 @@ std::string Manifest::encode() const { return encode_binary(*this); }
 Manifest Manifest::decode(std::string_view bytes) {
   auto manifest = decode_binary<Manifest>(bytes);
   BinaryReader::require(manifest.images.empty() != manifest.files.training.empty() &&
+                        manifest.partition_bytes > 0 &&
                         manifest.training_images <= manifest.images.size());
   return manifest;
 }

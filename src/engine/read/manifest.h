@@ -17,10 +17,14 @@ struct ManifestImage {
   FileContent content;
 };
 
+/// Returns the size of a partition, 8 MiB. Tests override it with GRADMILL_TEST_PARTITION_BYTES.
+[[nodiscard]] std::uint64_t default_partition_bytes();
+
 /// Bounds what a job reads, against decompression bombs.
 struct DataLimits {
   std::uint64_t table_bytes = UINT64_MAX;    ///< Of each file, after decompression.
   std::uint64_t feature_bytes = UINT64_MAX;  ///< Of the encoded rows.
+  std::uint64_t slots = 1;                   ///< See TrainingOptions.
 };
 
 /// The content of SourcePlan::manifest. It has either tables or images.
@@ -33,6 +37,7 @@ struct Manifest {
   bool has_appended_weights = false;       ///< See DataSet.
   std::optional<BlobRef> initial_model{};  ///< See DataSet.
   DataLimits limits{};
+  std::uint64_t partition_bytes = default_partition_bytes();
   /// See TableOrigin. The submitter computes it if it has erased ignored columns, which it covers.
   std::optional<Digest> validation_rows{};
 

@@ -1,23 +1,21 @@
 #include "job/kinds/ensemble_kind.h"
 
+#include <algorithm>
 #include <cmath>
 #include <map>
 #include <utility>
 
 #include <fmt/format.h>
 
-#include "base/overload.h"
-#include "job/kinds/saved_fit.h"
+#include "job/kinds/running_fits.h"
 #include "job/kinds/training_state.h"
-#include "job/kinds/training_task.h"
+#include "job/kinds/validation_task.h"
 #include "job/planted.h"
 #include "job/task_output.h"
 #include "model/evaluation/measurement.h"
 
 namespace gradmill::job {
 namespace {
-
-constexpr TaskKey fit_task_key(std::uint32_t fit) { return {1, fit}; }
 
 /// Returns the fits of all stages up to the first that `results` do not complete.
 ml::Stage replay_stages(const ml::Portfolio& portfolio, std::span<const Blob> results) {
@@ -27,36 +25,50 @@ ml::Stage replay_stages(const ml::Portfolio& portfolio, std::span<const Blob> re
     const ml::Stage stage = ml::next_stage(portfolio, std::span(done).first(all.fits.size()));
     all.fits.insert(all.fits.end(), stage.fits.begin(), stage.fits.end());
     all.fit_count = stage.fit_count;
+    all.likely_fits = stage.likely_fits;
   }
   return all;
 }
 
 /// A fit is running, then finished, and then accepted, which makes it the job's output of that
 /// index.
-class EnsembleKind final : public Kind {
+class EnsembleKind final : public Kind, private FitObserver {
  public:
-  EnsembleKind(Definition definition, const DurableState& state)
-      : definition_(std::move(definition)), summary_(state.summary) {
+  EnsembleKind(Definition definition, const DurableState& state, WeightDigests digests)
+      : definition_(std::move(definition)),
+        fits_(definition_.shard_rows.size() == 1 ? make_whole_fits(definition_, *this)
+                                                 : make_round_fits(definition_, *this, digests)),
+        validates_on_nodes_(digests == WeightDigests::kComputed &&
+                            is_costly_to_validate(definition_)),
+        summary_(state.summary) {
     for (std::uint32_t fit = 0; fit < summary_.round; ++fit) {
       accepted_.push_back({state.outputs.at(fit), nullptr});
     }
     for (const auto& [fit, entry] : state.entries) {
       if (!planted("checkpoint-of-fit-ignored")) {
-        SavedFit saved = SavedFit::restore(entry);
-        (saved.report ? finished_ : suspended_).emplace(fit, std::move(saved));
+        if (SavedFit saved = SavedFit::restore(entry); saved.report) {
+          finished_[fit] = std::move(saved);
+        } else {
+          suspended_[fit] = entry.blobs;
+        }
       }
     }
   }
 
   void handle(Event event, TimePoint now, Effects& effects) override {
-    std::visit(Overload{[&](Started&) { start(now, effects); },
-                        [&](TaskFinished& task) { finished(std::move(task), effects); },
-                        [&](TaskCheckpointed& task) { checkpointed(task, now, effects); },
-                        [&](TaskDiverged& task) { diverged(task.key.shard, effects); },
-                        [&](Committed&) { ++acknowledged_; },
-                        [](auto&) {}},
-               event);
-    advance(effects);
+    const auto* const task = std::get_if<TaskFinished>(&event);
+    const auto* const failure = std::get_if<TaskDiverged>(&event);
+    if (std::holds_alternative<Started>(event)) {
+      start(now, effects);
+    } else if (std::holds_alternative<Committed>(event)) {
+      ++acknowledged_;
+    } else if (task != nullptr && task->key.round == kValidationRound) {
+      accept(validation_of(task->result), now, effects);
+    } else if (failure != nullptr && failure->key.round == kValidationRound) {
+      accept({.error = NAN}, now, effects);
+    } else {
+      fits_->handle(std::move(event), now, effects);
+    }
   }
 
   [[nodiscard]] Progress progress() const override {
@@ -65,7 +77,8 @@ class EnsembleKind final : public Kind {
   }
 
   [[nodiscard]] std::string task_name(TaskKey key) const override {
-    return fmt::format("fit {}", key.shard + 1);
+    return key.round == kValidationRound ? fmt::format("the validation after fit {}", key.shard + 1)
+                                         : fits_->task_name(key);
   }
 
  private:
@@ -91,14 +104,11 @@ class EnsembleKind final : public Kind {
       }
       return [this, results, stages = replay_stages(job->ensemble()->portfolio, results)](
                  TimePoint /*then*/, Effects& later) {
-        is_computing_ = false;
         accepted_ = results;
         start_fits(stages, later);
-        advance(later);
       };
     };
     effects.computations.push_back({restore});
-    is_computing_ = true;
   }
 
   /// Appends a stage's fits, and starts those that have no result.
@@ -107,22 +117,28 @@ class EnsembleKind final : public Kind {
     for (const ml::FitSpec& spec : stage.fits) {
       const auto fit = static_cast<std::uint32_t>(specs_.size());
       specs_.push_back(spec);
-      if (fit < summary_.round || finished_.contains(fit)) {
-        continue;
+      if (fit >= summary_.round && !finished_.contains(fit)) {
+        running_.try_emplace(fit);
+        fits_->start(fit, spec, std::exchange(suspended_[fit], {}), effects);
       }
-      Task& task = effects.tasks.emplace_back(fit_task(definition_, fit_task_key(fit), spec));
-      if (auto saved = suspended_.extract(fit)) {
-        task.input.checkpoint = std::move(saved.mapped().data);
-      }
-      running_.try_emplace(fit);
     }
+    const auto planned = static_cast<std::uint32_t>(specs_.size());
+    const std::size_t likely =
+        std::min<std::size_t>(stage.likely_fits.size(), stage.fit_count - planned);
+    fits_->speculate(std::span(stage.likely_fits).first(likely), planned, effects);
+    is_planning_ = false;
+    advance(effects);
   }
 
   void advance(Effects& effects) {
-    const std::uint32_t next = summary_.round;
-    if (is_computing_) {
+    if (!is_planning_ && running_.empty() && !first_diverged_ && specs_.size() < summary_.rounds) {
+      plan_next_stage(effects);
+    }
+    // The commit of the job's last fit must have the final count, so it waits for the plan.
+    if (is_planning_ || is_validating_) {
       return;
     }
+    const std::uint32_t next = summary_.round;
     if (next == summary_.rounds) {
       effects.outcome = training_success("all members trained", summary_);
     } else if (next == first_diverged_) {
@@ -131,52 +147,71 @@ class EnsembleKind final : public Kind {
     } else if (const auto found =
                    planted("member-joins-out-of-turn") ? finished_.begin() : finished_.find(next);
                found != finished_.end()) {
-      effects.computations.push_back(acceptance(std::move(finished_.extract(found).mapped())));
-      is_computing_ = true;
+      validate(found->second, effects);
     }
   }
 
-  /// Validates the ensemble with the next fit. The last fit of a stage determines the next stage.
-  Computation acceptance(SavedFit fit) {
-    return {[this,
-             fit = std::move(fit),
-             job = definition_.specification,
-             earlier = accepted_,
-             planned = specs_.size()](const BlobLoader& load,
-                                      const std::stop_token& stop) -> Continuation {
-      const ml::Portfolio& portfolio = job->ensemble()->portfolio;
+  /// Does not wait for the stage's validations, which would leave the slots idle.
+  void plan_next_stage(Effects& effects) {
+    std::vector<Blob> results = accepted_;
+    for (std::uint32_t fit = summary_.round; fit < specs_.size(); ++fit) {
+      results.push_back(finished_.at(fit).data);
+    }
+    const auto plan = [this, results, job = definition_.specification](
+                          const BlobLoader& /*load*/,
+                          const std::stop_token& /*stop*/) -> Continuation {
+      std::ranges::for_each(results, verified_bytes);
+      const ml::Stage stage =
+          ml::next_stage(job->ensemble()->portfolio, evaluation::fit_records(results));
+      return [this, stage](TimePoint /*now*/, Effects& later) { start_fits(stage, later); };
+    };
+    effects.computations.push_back({plan});
+    is_planning_ = true;
+  }
+
+  /// Validates the ensemble with the next fit, and then accepts that fit.
+  void validate(const SavedFit& fit, Effects& effects) {
+    const auto run = [this,
+                      fit,
+                      job = definition_.specification,
+                      earlier = accepted_,
+                      on_nodes = validates_on_nodes_](const BlobLoader& load,
+                                                      const std::stop_token& stop) -> Continuation {
       std::vector<Blob> results = earlier;
       // The copy releases the cache space of the task's result.
       results.push_back(make_blob(std::string(verified_bytes(fit.data))));
-      const ValidationResult validation = results.size() > ml::trial_count(portfolio)
-                                              ? evaluation::validate(*job, results, load, stop)
-                                              : ValidationResult();
-      std::optional<ml::Stage> stage;
-      if (results.size() == planned) {
-        stage = ml::next_stage(portfolio, evaluation::fit_records(results));
+      std::optional<Task> task;
+      ValidationResult validation;
+      if (const bool has_model = results.size() > ml::trial_count(job->ensemble()->portfolio);
+          has_model && on_nodes) {
+        task = validation_task(*job, results);
+      } else if (has_model) {
+        validation = evaluation::validate(*job, results, load, stop);
       }
-      return [this, validation, stage, hashed = SavedFit{results.back(), fit.report}](
-                 TimePoint now, Effects& effects) {
-        if (!std::isfinite(validation.error.value_or(0))) {
-          effects.outcome =
-              divergence(fmt::format("the validation predictions are no longer finite after fit {}",
-                                     summary_.round + 1),
-                         summary_);
-          return;
+      return [this, task, validation, hashed = SavedFit{results.back(), fit.report}](
+                 TimePoint now, Effects& later) {
+        finished_[summary_.round] = hashed;
+        if (task) {
+          later.tasks.push_back(*task);
+        } else {
+          accept(validation, now, later);
         }
-        if (stage) {
-          start_fits(*stage, effects);
-        }
-        accept(hashed, validation, now, effects);
       };
-    }};
+    };
+    effects.computations.push_back({run});
+    is_validating_ = true;
   }
 
-  void accept(const SavedFit& result,
-              const ValidationResult& validation,
-              TimePoint now,
-              Effects& effects) {
+  void accept(const ValidationResult& validation, TimePoint now, Effects& effects) {
+    if (!std::isfinite(validation.error.value_or(0))) {
+      effects.outcome =
+          divergence(fmt::format("the validation predictions are no longer finite after fit {}",
+                                 summary_.round + 1),
+                     summary_);
+      return;
+    }
     const std::uint32_t fit = summary_.round++;
+    const SavedFit result = std::move(finished_.extract(fit).mapped());
     summary_.validation_error = validation.error;
     summary_.rows_left_out = validation.rows_left_out;
     accepted_.push_back(result.data);
@@ -188,9 +223,10 @@ class EnsembleKind final : public Kind {
     report.seconds = to_seconds(now - std::exchange(last_report_at_, now));
     report.validate = validation.seconds;
     TaskReport& task = report.tasks.emplace_back(result.report.value_or(TaskReport()));
+    task.shard = fit;
     task.candidate = specs_[fit].candidate;
     task.fold = specs_[fit].fold % definition_.specification->ensemble()->portfolio.folds();
-    is_computing_ = false;
+    is_validating_ = false;
     advance(effects);
   }
 
@@ -199,48 +235,52 @@ class EnsembleKind final : public Kind {
     return effects.commits.emplace_back(Commit{summary_, {{fit, std::move(entry)}}});
   }
 
-  void checkpointed(const TaskCheckpointed& task, TimePoint now, Effects& effects) {
-    CommitThrottle& throttle = running_.at(task.key.shard);
+  void checkpointed(std::uint32_t fit,
+                    std::vector<Blob> checkpoint,
+                    TimePoint now,
+                    Effects& effects) override {
+    CommitThrottle& throttle = running_.at(fit);
     if (now >= throttle.not_before && throttle.last_commit <= acknowledged_) {
-      commit_entry(task.key.shard, SavedFit{task.checkpoint}.to_entry(), effects);
+      Entry entry = SavedFit().to_entry();
+      entry.blobs = std::move(checkpoint);
+      commit_entry(fit, std::move(entry), effects);
       throttle = {commits_, now + kCheckpointCommitInterval};
     }
   }
 
-  void finished(TaskFinished task, Effects& effects) {
-    const std::uint32_t fit = task.key.shard;
+  void finished(std::uint32_t fit, SavedFit result, Effects& effects) override {
     running_.erase(fit);
-    finished_[fit] = {std::move(task.result.output), std::move(task.report)};
-    commit_entry(fit, finished_[fit].to_entry(), effects);
+    commit_entry(fit, result.to_entry(), effects);
+    finished_[fit] = std::move(result);
+    advance(effects);
   }
 
-  void diverged(std::uint32_t fit, Effects& effects) {
+  void diverged(std::uint32_t fit, Effects& effects) override {
     if (specs_[fit].candidate > 0) {
-      finished({fit_task_key(fit),
-                {.output = unhashed_blob(ml::encode_fit_record({specs_[fit]}))},
-                {.shard = fit, .node = ""}},
-               effects);
+      finished(fit, {unhashed_blob(ml::encode_fit_record({specs_[fit]})), TaskReport()}, effects);
       return;
     }
     // The earlier fits still finish, so that the members that are kept do not depend on timing.
     first_diverged_ = fit;
-    for (auto later = running_.upper_bound(fit); later != running_.end(); ++later) {
-      effects.cancelled.push_back(fit_task_key(later->first));
-    }
+    fits_->cancel_from(fit, effects);
     running_.erase(running_.lower_bound(fit), running_.end());
+    advance(effects);
   }
 
   const Definition definition_;
+  const std::unique_ptr<RunningFits> fits_;
+  const bool validates_on_nodes_;
   Summary summary_;  // Its rounds are the accepted fits.
-  bool is_computing_ = false;
+  bool is_planning_ = true;
+  bool is_validating_ = false;
   TimePoint last_report_at_{};
   std::uint64_t commits_ = 0;
   std::uint64_t acknowledged_ = 0;
   std::optional<std::uint32_t> first_diverged_;
 
   // These containers, the entries and the outputs are indexed by fit.
-  std::vector<ml::FitSpec> specs_;               // Up to the end of the current stage.
-  std::map<std::uint32_t, SavedFit> suspended_;  // The checkpoints of an earlier run.
+  std::vector<ml::FitSpec> specs_;                        // Up to the end of the current stage.
+  std::map<std::uint32_t, std::vector<Blob>> suspended_;  // The checkpoints of an earlier run.
   std::map<std::uint32_t, CommitThrottle> running_;
   std::map<std::uint32_t, SavedFit> finished_;
   std::vector<Blob> accepted_;
@@ -248,8 +288,10 @@ class EnsembleKind final : public Kind {
 
 }  // namespace
 
-std::unique_ptr<Kind> make_ensemble_kind(const Definition& definition, const DurableState& state) {
-  return std::make_unique<EnsembleKind>(definition, state);
+std::unique_ptr<Kind> make_ensemble_kind(const Definition& definition,
+                                         const DurableState& state,
+                                         WeightDigests digests) {
+  return std::make_unique<EnsembleKind>(definition, state, digests);
 }
 
 }  // namespace gradmill::job

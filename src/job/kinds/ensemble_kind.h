@@ -13,6 +13,7 @@ namespace gradmill::job {
 /// are validated and reported in index order, so that the model after each of them does not depend
 /// on timing. Only the divergence of candidate 0 fails the job.
 [[nodiscard]] std::unique_ptr<Kind> make_ensemble_kind(const Definition& definition,
-                                                       const DurableState& state);
+                                                       const DurableState& state,
+                                                       WeightDigests digests);
 
 }  // namespace gradmill::job

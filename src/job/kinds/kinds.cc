@@ -8,6 +8,7 @@
 #include "job/kinds/prediction_kind.h"
 #include "job/kinds/preparation_kind.h"
 #include "job/kinds/rounds_kind.h"
+#include "job/kinds/workflow_kind.h"
 #include "ml/train_shard.h"
 #include "model/evaluation/validation_rows.h"
 
@@ -56,11 +57,15 @@ std::unique_ptr<Kind> make_kind(const Definition& definition,
         return make_rounds_kind({definition, std::move(services.validate), services.digests},
                                 state);
       },
-      [&](const EnsemblePlan&) { return make_ensemble_kind(definition, state); },
-      [&](const SourcePlan&) {
-        return make_preparation_kind(definition, state, std::move(services.preparer));
+      [&](const EnsemblePlan&) { return make_ensemble_kind(definition, state, services.digests); },
+      [&](const SourcePlan& plan) {
+        return plan.backbone ? make_preparation_kind(definition, state, services.preparer)
+                             : make_workflow_kind(definition, state, services.preparer);
       },
-      [&](const PredictionPlan&) { return make_prediction_kind(definition, state); },
+      [&](const PredictionPlan& plan) {
+        return plan.source ? make_workflow_kind(definition, state, services.preparer)
+                           : make_prediction_kind(definition, state);
+      },
       [&](const NetworkPlan&) { return make_network_kind(definition, state); }};
   return std::visit(create, definition.specification->plan);
 }

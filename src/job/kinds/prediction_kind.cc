@@ -28,20 +28,6 @@ constexpr std::uint64_t kWindowBytes = std::uint64_t{32} << 20U;
 constexpr std::uint64_t kWindowBatchesMin = 64;
 constexpr std::uint64_t kWindowBatchesMax = 4096;
 
-Outcome prediction_outcome(const PredictionPlan& plan, const Summary& summary) {
-  std::string message = fmt::format(
-      "all {} rows {}", summary.rows, plan.model.layout.embedding > 0 ? "embedded" : "predicted");
-  const std::uint64_t labelled = summary.rows - summary.unlabelled;
-  if (plan.labelled && labelled == 0) {
-    message += "; no row has a label";
-  } else if (plan.labelled) {
-    const auto correct = static_cast<double>(labelled - summary.misclassified);
-    message +=
-        fmt::format("; {:.2f} % match their labels", 100 * correct / static_cast<double>(labelled));
-  }
-  return {true, "succeeded", message};
-}
-
 class PredictionKind final : public Kind {
  public:
   PredictionKind(const Definition& definition, const DurableState& state)
@@ -197,6 +183,20 @@ class PredictionKind final : public Kind {
 std::unique_ptr<Kind> make_prediction_kind(const Definition& definition,
                                            const DurableState& state) {
   return std::make_unique<PredictionKind>(definition, state);
+}
+
+Outcome prediction_outcome(const PredictionPlan& plan, const Summary& summary) {
+  std::string message = fmt::format(
+      "all {} rows {}", summary.rows, plan.model.layout.embedding > 0 ? "embedded" : "predicted");
+  const std::uint64_t labelled = summary.rows - summary.unlabelled;
+  if (plan.labelled && labelled == 0) {
+    message += "; no row has a label";
+  } else if (plan.labelled) {
+    const auto correct = static_cast<double>(labelled - summary.misclassified);
+    message +=
+        fmt::format("; {:.2f} % match their labels", 100 * correct / static_cast<double>(labelled));
+  }
+  return {true, "succeeded", message};
 }
 
 }  // namespace gradmill::job

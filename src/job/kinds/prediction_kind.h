@@ -12,4 +12,7 @@ namespace gradmill::job {
 [[nodiscard]] std::unique_ptr<Kind> make_prediction_kind(const Definition& definition,
                                                          const DurableState& state);
 
+/// Returns how a job ends that has predicted all its rows.
+[[nodiscard]] Outcome prediction_outcome(const PredictionPlan& plan, const Summary& summary);
+
 }  // namespace gradmill::job

@@ -1,28 +1,21 @@
 #include "job/kinds/preparation_kind.h"
 
-#include <deque>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "base/binary_codec.h"
-#include "base/diagnostic.h"
 #include "base/overload.h"
 #include "job/kinds/batches.h"
+#include "job/kinds/reading_kind.h"
 #include "job/planted.h"
 #include "protocol/items.h"
-#include "protocol/job_status.h"
 
 namespace gradmill::job {
 namespace {
 
 // An output below kWorkOutput holds the embeddings of that batch. Those above are the work's blobs.
 constexpr std::uint64_t kWorkOutput = std::uint64_t{1} << 32U;
-
-// This entry counts the starts of the current computation. Data that exhausts the executor's memory
-// would otherwise crash it again after every restart.
-constexpr std::uint32_t kStartsEntry = 0;
-constexpr int kStartsMax = 20;
 
 constexpr std::size_t kOpenBatchesMax = 1024;
 constexpr std::size_t kBatchesPerCacheUpdate = 128;
@@ -54,23 +47,20 @@ Task embedding_task(const SourcePlan& plan, const WorkPtr& work, std::uint32_t b
       }};
 }
 
-class PreparationKind final : public Kind {
+class PreparationKind final : public ReadingKind {
  public:
   PreparationKind(const Definition& definition,
                   const DurableState& state,
                   std::shared_ptr<Preparer> preparer)
-      : plan_(definition.specification, definition.specification->source()),
-        preparer_(std::move(preparer)),
-        summary_(state.summary) {
+      : ReadingKind(state),
+        plan_(definition.specification, definition.specification->source()),
+        preparer_(std::move(preparer)) {
     for (const auto& [key, output] : state.outputs) {
       if (key == kWorkOutput) {
         saved_work_ = output;
       } else if (key < kWorkOutput && !planted("embeddings-forgotten")) {
         embedded_[static_cast<std::uint32_t>(key)] = output;
       }
-    }
-    if (state.entries.contains(kStartsEntry)) {
-      starts_ = std::stoi(state.entries.at(kStartsEntry).document);
     }
   }
 
@@ -86,15 +76,11 @@ class PreparationKind final : public Kind {
                event);
   }
 
-  [[nodiscard]] Progress progress() const override { return {}; }
-
   [[nodiscard]] std::string task_name(TaskKey key) const override {
     return fmt::format("batch {} of the embeddings", key.shard + 1);
   }
 
  private:
-  using Step = std::function<void(Effects&)>;
-
   void start(Effects& effects) {
     if (saved_work_) {
       compute(
@@ -107,10 +93,8 @@ class PreparationKind final : public Kind {
               embed(later);
             };
           });
-    } else if (plan_->backbone) {
-      count_start(effects, [this](Effects& later) { read(later); });
     } else {
-      embed(effects);
+      count_start(effects, [this](Effects& later) { read(later); });
     }
   }
 
@@ -121,12 +105,11 @@ class PreparationKind final : public Kind {
       blobs.insert(blobs.begin(), make_blob(encode_binary(*work)));
       return [this, work, blobs](Effects& later) {
         work_ = work;
-        starts_ = 0;
         for (const std::vector<PendingItem>& batch : work->batches) {
-          summary_.items += batch.size();
+          summary().items += batch.size();
         }
         Commit& change = commit(later, [this](Effects& last) { embed(last); });
-        change.entries[kStartsEntry] = std::nullopt;
+        reset_starts(change);
         for (std::size_t n = 0; n < blobs.size(); ++n) {
           change.outputs[kWorkOutput + n] = blobs[n];
         }
@@ -157,7 +140,7 @@ class PreparationKind final : public Kind {
   void finished(const TaskFinished& task, Effects& effects) {
     const std::uint32_t batch = task.key.shard;
     const Blob output = make_blob(std::string(*task.result.output.bytes));
-    summary_.items_done += work_->batches[batch].size();
+    summary().items_done += work_->batches[batch].size();
     const auto on_durable = [this, batch, ref = output.ref](Effects& later) {
       embedded_[batch] = uncached_[batch] = ref;
       --open_batches_;
@@ -168,7 +151,7 @@ class PreparationKind final : public Kind {
 
   void plan(Effects& effects) {
     compute(effects,
-            [work = work_, batches = embedded_, items = summary_.items](
+            [work = work_, batches = embedded_, items = summary().items](
                 Preparer& preparer, const StageContext& context) -> Step {
               Commit planned = preparer.plan(context, *work, batches);
               planned.summary.items = planned.summary.items_done = items;
@@ -176,58 +159,17 @@ class PreparationKind final : public Kind {
             });
   }
 
-  /// Runs `stage` as a computation, and then the step that it returns.
   void compute(Effects& effects,
                const std::function<Step(Preparer&, const StageContext&)>& stage) const {
-    const auto run = [stage, source = plan_, preparer = preparer_](
-                         const BlobLoader& load, const std::stop_token& stop) -> Continuation {
-      try {
-        return [step = stage(*preparer, {*source, load, stop})](TimePoint /*now*/, Effects& later) {
-          step(later);
-        };
-      } catch (const Error& error) {
-        if (error.code() != ErrorCode::kInvalidInput) {
-          throw;
-        }
-        return
-            [outcome = Outcome{false, kInvalidInputReason, encode_diagnostic(error.diagnostic())}](
-                TimePoint /*now*/, Effects& later) { later.outcome = outcome; };
-      }
-    };
-    effects.computations.push_back({.run = run, .reads_data = true});
-  }
-
-  void count_start(Effects& effects, Step then) {
-    if (++starts_ > kStartsMax) {
-      effects.outcome =
-          Outcome{false,
-                  "interrupted",
-                  fmt::format("reading the data was interrupted {} times; if the coordinator ran "
-                              "out of memory, train on a local copy of the data",
-                              kStartsMax)};
-    } else {
-      commit(effects, std::move(then)).entries[kStartsEntry] = Entry{std::to_string(starts_)};
-    }
-  }
-
-  /// Later stages load what earlier stages have stored, so `then` waits until the commit is
-  /// durable.
-  Commit& commit(Effects& effects, Step then) {
-    on_durable_.push_back(std::move(then));
-    return effects.commits.emplace_back(Commit{summary_});
-  }
-
-  void acknowledged(Effects& effects) {
-    const Step step = std::move(on_durable_.front());
-    on_durable_.pop_front();
-    step(effects);
+    read_data(effects,
+              [stage, source = plan_, preparer = preparer_](const BlobLoader& load,
+                                                            const std::stop_token& stop) {
+                return stage(*preparer, {*source, load, stop});
+              });
   }
 
   const std::shared_ptr<const SourcePlan> plan_;
   const std::shared_ptr<Preparer> preparer_;
-  Summary summary_;
-  int starts_ = 0;
-  std::deque<Step> on_durable_;  // For each unacknowledged commit.
   std::optional<BlobRef> saved_work_;
   WorkPtr work_ = std::make_shared<const EmbeddingWork>();
   std::uint32_t next_batch_ = 0;

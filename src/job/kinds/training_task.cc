@@ -73,15 +73,24 @@ Task fit_task(const Definition& definition, TaskKey key, const ml::FitSpec& spec
     return fit_result_defect(*learner, spec, result);
   };
   if (plan.initial_weights) {
-    task.prepare = [spec, ref = *plan.initial_weights](TaskInput& input, const BlobLoader& load) {
-      const std::uint64_t bytes = ref.bytes / input.learner->folds();
-      const Blob members = load(ref);
-      input.weights = make_blob(ml::encode_fit_request(
-          {spec,
-           std::string(members.bytes->substr(spec.fold % input.learner->folds() * bytes, bytes))}));
+    task.prepare = [spec, job = definition.specification](TaskInput& input,
+                                                          const BlobLoader& load) {
+      input.weights = make_blob(ml::encode_fit_request(fit_request(*job->ensemble(), spec, load)));
     };
   }
   return task;
+}
+
+ml::FitRequest fit_request(const EnsemblePlan& plan,
+                           const ml::FitSpec& spec,
+                           const BlobLoader& load) {
+  if (!plan.initial_weights) {
+    return {spec};
+  }
+  const std::uint32_t folds = plan.portfolio.folds();
+  const std::uint64_t bytes = plan.initial_weights->bytes / folds;
+  return {spec,
+          std::string(load(*plan.initial_weights).bytes->substr(spec.fold % folds * bytes, bytes))};
 }
 
 }  // namespace gradmill::job

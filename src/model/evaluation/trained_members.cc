@@ -30,8 +30,9 @@ TrainedMembers untrained_members(const JobSpecification& specification) {
   TrainedMembers untrained;
   for (const ml::LearnerPtr& learner :
        plan != nullptr ? plan->portfolio.candidates : std::vector{specification.learner()}) {
-    untrained.members.insert(
-        untrained.members.end(), std::max(1U, learner->folds()), {learner->member("", 1)});
+    untrained.members.insert(untrained.members.end(),
+                             plan != nullptr ? plan->portfolio.members() : 1,
+                             {learner->member("", 1)});
   }
   return untrained;
 }

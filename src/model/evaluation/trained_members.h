@@ -23,7 +23,7 @@ struct TrainedMembers {
 [[nodiscard]] TrainedMembers trained_members(const JobSpecification& specification,
                                              std::span<const Blob> results);
 
-/// Returns members without parameters: each listed candidate, once per fold.
+/// Returns members without parameters: those of every listed candidate.
 [[nodiscard]] TrainedMembers untrained_members(const JobSpecification& specification);
 
 }  // namespace gradmill::evaluation

@@ -49,6 +49,12 @@ struct Header {
 constexpr std::size_t kHeaderBytes = 32;
 static_assert(kShardMagic.size() + sizeof(Header) == kHeaderBytes);
 
+constexpr std::array kShardSections = {&ShardView::values,
+                                       &ShardView::labels,
+                                       &ShardView::targets,
+                                       &ShardView::weights,
+                                       &ShardView::blocks};
+
 Error invalid_shard(const std::string& why) { return invalid_input("shard blob: " + why); }
 
 std::uint32_t classes_of(const std::vector<std::uint16_t>& labels) {
@@ -295,6 +301,43 @@ ml::BorrowedShard borrow_shard(std::string_view bytes) {
   }
   GRADMILL_CHECK(reinterpret_cast<std::uintptr_t>(view.values.data()) % alignof(float) == 0);
   return {shard, reinterpret_cast<const float*>(view.values.data())};
+}
+
+ShardView slice_shard(ShardView shard, std::size_t first, std::size_t count) {
+  for (const auto section : kShardSections) {
+    const std::size_t width = (shard.*section).size() / shard.rows;
+    shard.*section = (shard.*section).substr(first * width, count * width);
+  }
+  shard.rows = static_cast<std::uint32_t>(count);
+  return shard;
+}
+
+void concatenate_shards(std::span<const ShardView> parts,
+                        const std::function<void(std::string_view)>& write) {
+  constexpr std::size_t kPortionBytes = std::size_t{256} << 10U;
+  const ShardView& first = parts.front();
+  Header header = {.version = first.target_count == 0 ? kVersion : kRegressionVersion,
+                   .features = first.features,
+                   .element = first.has_floats ? kElementFloat : kElementByte,
+                   .target_count = first.target_count};
+  for (const ShardView& part : parts) {
+    header.rows += part.rows;
+    header.classes = std::max(header.classes, part.classes);
+    header.flags |= static_cast<std::uint16_t>((part.weights.empty() ? 0 : kHasWeights) |
+                                               (part.blocks.empty() ? 0 : kHasBlocks));
+  }
+  std::string portion(kShardMagic);
+  portion.append(reinterpret_cast<const char*>(&header), sizeof header);
+  for (const auto section : kShardSections) {
+    for (const ShardView& part : parts) {
+      if (portion.size() >= kPortionBytes) {
+        write(portion);
+        portion.clear();
+      }
+      portion += part.*section;
+    }
+  }
+  write(portion);
 }
 
 }  // namespace gradmill::formats

@@ -11,6 +11,8 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -61,5 +63,13 @@ struct ShardView {
 /// Parses a shard blob like decode_shard(), but without copying the features. `bytes` must outlive
 /// the result and be aligned for float.
 [[nodiscard]] ml::BorrowedShard borrow_shard(std::string_view bytes);
+
+/// Returns a view of `count` consecutive rows of a shard. It keeps the shard's class count.
+[[nodiscard]] ShardView slice_shard(ShardView shard, std::size_t first, std::size_t count);
+
+/// Serialises the rows of all `parts` as one shard, and passes it to `write` in small portions. The
+/// parts must have the same columns, and at least one row in total.
+void concatenate_shards(std::span<const ShardView> parts,
+                        const std::function<void(std::string_view)>& write);
 
 }  // namespace gradmill::formats

@@ -4,6 +4,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -142,6 +143,9 @@ struct EncoderOptions {
   bool standardizes = true;
   bool is_compact = false;  ///< See Encoder. Requires `standardizes`.
   bool finds_codes = true;  ///< Whether a compact encoder treats repeating integers as codes too.
+  /// If the table is a sample, returns the frequent values of a column in the whole data, as
+  /// written. They complete the vocabularies of categories and codes.
+  std::function<std::vector<ValueFrequency>(std::size_t column)> frequencies{};
 };
 
 /// Lightweight row storage for prediction requests, where building a Table would take longer than

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "table/cell_text.h"
 #include "table/date_text.h"
 #include "table/encode/compact_row.h"
 #include "table/encode/encoder.h"
@@ -200,13 +201,53 @@ NumericInput date_input(const Column& column,
   return input;
 }
 
+/// Adds the frequencies of the whole data to those of a sample.
+void complete_categories(std::vector<ValueFrequency>& all, std::vector<ValueFrequency> whole) {
+  std::map<std::string, std::uint64_t> rows;
+  bool has_zero_fractions = false;
+  for (ValueFrequency& entry : std::exchange(all, {})) {
+    has_zero_fractions = has_zero_fractions || entry.value.ends_with(".0");
+    rows[std::move(entry.value)] = entry.rows;
+  }
+  for (auto& [value, count] : whole) {
+    if (!has_zero_fractions && value.ends_with(".0") && is_numeric_field(value)) {
+      value.resize(value.size() - 2);  // Schema inference reads 7.0 beside 7 as 7.
+    }
+    rows[std::move(value)] += count;
+  }
+  for (const auto& [value, count] : rows) {
+    all.push_back({value, count});
+  }
+}
+
+/// Like possible_codes(), for a `sample` and the frequencies of the `whole` data.
+std::vector<double> complete_codes(const ValueCounts& sample,
+                                   const std::vector<ValueFrequency>& whole,
+                                   char decimal) {
+  std::map<double, std::uint64_t> rows;
+  for (const auto& [value, count] : whole) {
+    if (const auto number = parse_formatted_number(value, decimal);
+        number && std::isfinite(*number)) {
+      rows[*number] += count;
+    }
+  }
+  for (const auto& [cell, count] : std::span(sample.values).first(sample.numbers)) {
+    rows.try_emplace(cell.number(), count);
+  }
+  return possible_codes({rows.begin(), rows.end()});
+}
+
 CategoricalInput category_input(const Column& column,
+                                std::size_t position,
                                 const ValueCounts& counts,
                                 const EncoderOptions& options,
                                 std::size_t bytes_left) {
   std::vector<ValueFrequency> all;
   for (const ValueCount& entry : counts.values) {
     all.push_back({column.format_cell(entry.value), entry.rows});
+  }
+  if (options.frequencies) {
+    complete_categories(all, options.frequencies(position));
   }
   std::sort(all.begin(), all.end(), [](const ValueFrequency& a, const ValueFrequency& b) {
     return a.rows != b.rows ? a.rows > b.rows : a.value < b.value;
@@ -329,12 +370,17 @@ Encoder Encoder::fitted(const Table& table,
     const Column part = whole.part(ascending);
     const ValueCounts counts = count_values(part);
     if (summary.type == ColumnType::kCategory) {
-      columns.push_back({whole.name, category_input(part, counts, options, category_bytes)});
+      columns.push_back({whole.name, category_input(part, n, counts, options, category_bytes)});
       continue;
     }
     NumericInput input = summary.type == ColumnType::kDate
                              ? date_input(part, counts, summary, options)
                              : numeric_column_input(whole, counts, options);
+    if (options.frequencies && options.finds_codes && input.date_format.empty() &&
+        has_only_integers(counts)) {
+      input.codes = complete_codes(
+          counts, options.frequencies(n), table.format.prefers_decimal_comma ? ',' : '.');
+    }
     if (input.codes.size() > codes_left) {
       input.codes.clear();
     }

@@ -72,27 +72,7 @@ void warn_about_classes(const Table& table, const ValueCounts& counts, Schema& s
          .remedy = label_remedy()});
     return;
   }
-  std::uint64_t rare = 0;
-  const ValueFrequency* first = nullptr;
-  const std::vector<double> observations = class_observations(table, counts, schema);
-  for (std::size_t n = 0; n < schema.classes.size(); ++n) {
-    if (observations.at(n) < kMinClassRows) {
-      first = first == nullptr ? &schema.classes[n] : first;
-      ++rare;
-    }
-  }
-  if (rare > 0) {
-    schema.warnings.push_back(
-        {.code = "rare_classes",
-         .column = label.name,
-         .message = fmt::format("{}{} fewer than {} rows ({} has {}) and will rarely be predicted; "
-                                "add rows or merge rare classes",
-                                rare,
-                                rare == 1 ? " class has" : " classes have",
-                                kMinClassRows,
-                                formats::in_quotes(first->value),
-                                first->rows)});
-  }
+  warn_about_rare_classes(schema, class_observations(table, counts, schema));
 }
 
 /// Returns whether each column value maps to a single label, with enough rows to rule out chance.
@@ -282,6 +262,30 @@ void warn_about_degenerate_target(const ColumnSummary& label, Schema& schema) {
 }
 
 }  // namespace
+
+void warn_about_rare_classes(Schema& schema, const std::vector<double>& observations) {
+  std::uint64_t rare = 0;
+  const ValueFrequency* first = nullptr;
+  for (std::size_t n = 0; n < schema.classes.size(); ++n) {
+    if (observations.empty() ? schema.classes[n].rows < kMinClassRows
+                             : observations.at(n) < kMinClassRows) {
+      first = first == nullptr ? &schema.classes[n] : first;
+      ++rare;
+    }
+  }
+  if (rare > 0) {
+    schema.warnings.push_back(
+        {.code = "rare_classes",
+         .column = schema.columns[schema.targets.front()].name,
+         .message = fmt::format("{}{} fewer than {} rows ({} has {}) and will rarely be predicted; "
+                                "add rows or merge rare classes",
+                                rare,
+                                rare == 1 ? " class has" : " classes have",
+                                kMinClassRows,
+                                formats::in_quotes(first->value),
+                                first->rows)});
+  }
+}
 
 void check_class_count(const Schema& schema) {
   constexpr std::uint64_t kTooMany = 100'000;

@@ -33,4 +33,8 @@ void warn_about_feature_outliers(const Table& table,
 /// Warns if two classes are spellings of one value, such as yes and Yes, or 1 and 1.0.
 void warn_about_label_spellings(Schema& schema);
 
+/// Warns about classes with very few rows. add_data_warnings() includes this.
+/// Weighted `observations`, one per class, replace the row counts.
+void warn_about_rare_classes(Schema& schema, const std::vector<double>& observations = {});
+
 }  // namespace gradmill::table

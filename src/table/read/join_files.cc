@@ -237,4 +237,15 @@ Table join_files(std::vector<FileTable> files, const ReadOptions& options) {
   return std::move(first.table);
 }
 
+Table concatenate_files(std::vector<FileTable> files) {
+  const std::span<FileTable> others = std::span(files).subspan(1);
+  Table& table = files.front().table;
+  for (FileTable& file : others) {
+    align_columns(file, files.front());
+    table.format.prefers_decimal_comma |= file.table.format.prefers_decimal_comma;
+  }
+  append_rows(table, others);
+  return std::move(table);
+}
+
 }  // namespace gradmill::table

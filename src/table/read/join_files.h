@@ -12,4 +12,8 @@ namespace gradmill::table {
 /// Error(kInvalidInput) if the columns differ or there are no data rows.
 [[nodiscard]] Table join_files(std::vector<FileTable> files, const ReadOptions& options);
 
+/// Concatenates one or more tables whose headers are settled. They may have no rows. Throws
+/// Error(kInvalidInput) if their columns differ.
+[[nodiscard]] Table concatenate_files(std::vector<FileTable> files);
+
 }  // namespace gradmill::table

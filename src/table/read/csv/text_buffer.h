@@ -37,6 +37,7 @@ class TextBuffer {
       : input_(bytes, options.format.encoding), name_(bytes.name()) {}
 
   [[nodiscard]] const std::string& text() const { return text_; }
+  [[nodiscard]] const TextInput& input() const { return input_; }
   /// Returns the line number of the next row, starting at 1.
   [[nodiscard]] std::uint64_t line() const { return line_; }
 

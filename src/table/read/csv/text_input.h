@@ -25,6 +25,9 @@ class TextInput {
   /// at end of file. Throws Error(kInvalidInput) on an I/O error or invalid gzip data or text.
   bool read(std::string& text);
 
+  /// Returns whether the text is converted from another encoding.
+  [[nodiscard]] bool converts() const { return decoder_ != nullptr; }
+
  private:
   class Decoder;
 

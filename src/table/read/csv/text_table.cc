@@ -32,16 +32,44 @@ class TextReader {
     file_.decimal = options.format.decimal;
   }
 
-  FileTable read() {
+  /// Detects the layout, and advances to the first row.
+  TextLayout detect_layout() {
     buffer_.read_sample();
-    const Preamble preamble = skip_preamble();
+    preamble_ = skip_preamble();
     sniff_decimal();
-    add_columns(preamble.has_comments);
-    LineFilter filter(file_.name, preamble, width_);
+    add_columns(preamble_.has_comments);
+    return {dialect_,
+            width_,
+            preamble_.has_comments,
+            file_.decimal,
+            {numeric_columns_.begin(), numeric_columns_.end()},
+            buffer_.line()};
+  }
+
+  /// Replaces detect_layout(); see read_text_rows().
+  void adopt_layout(const TextLayout& layout, std::vector<std::uint64_t>& lines) {
+    buffer_.read_more();
+    buffer_.discard(1);
+    buffer_.advance_lines(layout.first_line - 1);
+    preamble_.dialect = dialect_ = layout.dialect;
+    preamble_.has_comments = layout.has_comments;
+    file_.decimal = layout.decimal;
+    numeric_columns_.assign(layout.numeric_columns.begin(), layout.numeric_columns.end());
+    width_ = layout.width;
+    file_.table.columns = numbered_columns(width_, file_.name);
+    tile_ = RowTile(file_.table.columns);
+    lines_ = &lines;
+  }
+
+  [[nodiscard]] const Diagnostics& notes() const { return file_.table.notes; }
+
+  FileTable read(std::size_t rows_max = SIZE_MAX) {
+    LineFilter filter(file_.name, preamble_, width_);
+    rows_left_ = rows_max;
     do {
       read_rows(filter);
-    } while (buffer_.text().size() <= kRowBytesMax && buffer_.read_more());
-    if (!buffer_.text().empty()) {
+    } while (rows_left_ > 0 && buffer_.text().size() <= kRowBytesMax && buffer_.read_more());
+    if (rows_left_ > 0 && !buffer_.text().empty()) {
       throw buffer_.unfinished_row();
     }
     report_ragged_rows();
@@ -182,7 +210,7 @@ class TextReader {
   void read_rows(LineFilter& filter) {
     const char* at = buffer_.text().data();
     const char* const end = at + buffer_.text().size();
-    while (at != end) {
+    while (at != end && rows_left_ > 0) {
       ParsedRow row = read_row(at, end);
       if (row.fields == 0) {
         break;
@@ -210,6 +238,10 @@ class TextReader {
       raw_->starts.push_back(raw_->text.size());
       raw_->text.append(row);
     }
+    if (lines_ != nullptr) {
+      lines_->push_back(buffer_.line());
+    }
+    --rows_left_;
     tile_.accept_row();
   }
 
@@ -296,7 +328,10 @@ class TextReader {
   TextBuffer buffer_;
   const ReadOptions& options_;
   RawRows* raw_;
+  std::vector<std::uint64_t>* lines_ = nullptr;
+  std::size_t rows_left_ = 0;
   FileTable file_;
+  Preamble preamble_;
   Dialect dialect_;
   std::vector<bool> numeric_columns_;  // Columns whose later rows may fix the decimal separator.
   std::size_t width_ = 0;              // Expected number of fields per row.
@@ -309,7 +344,30 @@ class TextReader {
 }  // namespace
 
 FileTable read_text_table(ByteInput& bytes, const ReadOptions& options, RawRows* raw) {
-  return TextReader(bytes, options, raw).read();
+  TextReader reader(bytes, options, raw);
+  reader.detect_layout();
+  return reader.read();
+}
+
+FileTable read_text_start(ByteInput& bytes,
+                          const ReadOptions& options,
+                          std::size_t rows,
+                          TextLayout& layout) {
+  TextReader reader(bytes, options, nullptr);
+  layout = reader.detect_layout();
+  Diagnostics notes = reader.notes();
+  FileTable file = reader.read(rows);
+  file.table.notes = std::move(notes);
+  return file;
+}
+
+FileTable read_text_rows(ByteInput& bytes,
+                         const ReadOptions& options,
+                         const TextLayout& layout,
+                         std::vector<std::uint64_t>& lines) {
+  TextReader reader(bytes, options, nullptr);
+  reader.adopt_layout(layout, lines);
+  return reader.read();
 }
 
 }  // namespace gradmill::table

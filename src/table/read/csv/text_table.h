@@ -15,4 +15,28 @@ namespace gradmill::table {
                                         const ReadOptions& options,
                                         RawRows* raw = nullptr);
 
+/// What the start of a text file says about its rows.
+struct TextLayout {
+  Dialect dialect;
+  std::uint64_t width = 0;
+  bool has_comments = false;
+  std::optional<char> decimal;
+  std::vector<std::uint8_t> numeric_columns;  ///< 1 for those whose rows may yet decide `decimal`.
+  std::uint64_t first_line = 1;               ///< Of the first row, which may be a header.
+};
+
+/// Like read_text_table(), but stops after `rows` rows and describes them in `layout`. The notes
+/// are only about the layout.
+[[nodiscard]] FileTable read_text_start(ByteInput& bytes,
+                                        const ReadOptions& options,
+                                        std::size_t rows,
+                                        TextLayout& layout);
+
+/// Parses rows with a known `layout`. `bytes` must be UTF-8 and start with an extra line feed,
+/// so that no row is taken for a file signature. `lines` receives the line number of each row.
+[[nodiscard]] FileTable read_text_rows(ByteInput& bytes,
+                                       const ReadOptions& options,
+                                       const TextLayout& layout,
+                                       std::vector<std::uint64_t>& lines);
+
 }  // namespace gradmill::table

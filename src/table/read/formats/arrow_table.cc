@@ -135,11 +135,11 @@ class ArrowTableBuilder {
   std::uint64_t csv_bytes_ = 0;  // The size as CSV, if each number had one digit.
 };
 
-}  // namespace
-
-Table read_arrow_table(ByteInput& input, const ReadOptions& options) {
+Table read_through_worker(ByteInput& input,
+                          const ReadOptions& options,
+                          const nlohmann::json& request) {
   TableWorker reader(TableWorker::Library::kArrow, input.name());
-  reader.start({{"op", "read_arrow"}}, input.as_file());
+  reader.start(request, input.as_file());
   const std::string header = reader.next().value_or("");
   check_nested_columns(ArrowChunk(header), options, input.name());
   ArrowTableBuilder builder(input);
@@ -148,6 +148,20 @@ Table read_arrow_table(ByteInput& input, const ReadOptions& options) {
     builder.add_rows(ArrowChunk(*chunk));
   }
   return builder.finish();
+}
+
+}  // namespace
+
+Table read_arrow_table(ByteInput& input, const ReadOptions& options) {
+  return read_through_worker(input, options, {{"op", "read_arrow"}});
+}
+
+Table read_parquet_rows(ByteInput& input,
+                        const ReadOptions& options,
+                        std::uint64_t first,
+                        std::uint64_t count) {
+  return read_through_worker(
+      input, options, {{"op", "read_arrow"}, {"rows", {first, first + count}}});
 }
 
 }  // namespace gradmill::table

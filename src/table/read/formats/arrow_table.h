@@ -12,4 +12,10 @@ namespace gradmill::table {
 /// CSV, or if pyarrow is missing.
 [[nodiscard]] Table read_arrow_table(ByteInput& input, const ReadOptions& options);
 
+/// Reads `count` rows of a Parquet file from row `first` on. It touches only their row groups.
+[[nodiscard]] Table read_parquet_rows(ByteInput& input,
+                                      const ReadOptions& options,
+                                      std::uint64_t first,
+                                      std::uint64_t count);
+
 }  // namespace gradmill::table

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/fields.h"
 #include "base/spill_file.h"
 
 namespace gradmill::table {
@@ -19,32 +20,38 @@ class TableWorker;
 /// Throws Error(kInvalidInput), with the install command, if the 'parquet' extra is missing.
 void check_parquet_support();
 
+/// An output column. It gets the first of its `types`, or is text if it has none.
 struct ParquetColumn {
-  enum class Type {
-    kText,
-    kNumber,    ///< 64-bit floating point.
-    kInferred,  ///< Integer, floating point or Boolean if that loses nothing (unlike 007), or text.
-  };
+  static constexpr unsigned kInteger = 1;
+  static constexpr unsigned kNumber = 2;  ///< 64-bit floating point.
+  static constexpr unsigned kBoolean = 4;
 
   std::string name;
-  Type type = Type::kInferred;
+  unsigned types = kInteger | kNumber | kBoolean;
+
+  /// Removes the types that would lose something of `field`, as all would of 007 or 12E3.
+  void admit(std::string_view field);
 };
+
+auto as_tuple(MaybeConst<ParquetColumn> auto& column) {
+  return std::tie(column.name, column.types);
+}
 
 /// Collects rows in a temporary file and converts them at the end. Not thread-safe.
 class ParquetWriter {
  public:
   /// Throws like check_parquet_support().
-  explicit ParquetWriter(std::vector<ParquetColumn> columns);
+  ParquetWriter();
   ~ParquetWriter();
 
   /// Appends RFC 4180 rows in UTF-8, without a header. An empty field is null. A row may span
   /// several calls. Throws Error(kFailed) if the disk is full.
   void append_csv(std::string_view rows);
   /// Passes the Parquet file to `write` in chunks. Throws Error if the conversion fails.
-  void finish(const std::function<void(std::string_view)>& write);
+  void finish(const std::vector<ParquetColumn>& columns,
+              const std::function<void(std::string_view)>& write);
 
  private:
-  std::vector<ParquetColumn> columns_;
   std::unique_ptr<TableWorker> worker_;
   SpillFile rows_;
 };

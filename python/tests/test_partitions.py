@@ -1,0 +1,111 @@
+"""Nodes read, encode and predict stored tables in partitions, which these tests make tiny."""
+
+import shlex
+
+import numpy as np
+import pandas as pd
+import pyarrow.parquet as pq
+import pytest
+
+from test_pretrained_cli import Workspace
+
+TRAIN = "train --label y --members 2 --hidden 4 --epochs 1"
+PREDICT = "job submit predict --model shop --keep note,x"
+ROWS = 3000
+
+
+def write_tables(root):
+    x = np.random.default_rng(0).normal(size=ROWS).round(4)
+    frame = pd.DataFrame({"id": range(ROWS), "x": x, "y": np.where(x > 0, "up", "down")})
+    frame["note"] = np.resize(['a,\n"b"', "007", "c"], ROWS)
+    frame["region"] = np.repeat(["east", "west"], ROWS // 2)
+    root.mkdir()
+    frame.to_csv(root / "t.csv", index=False)
+    frame.to_csv(root / "t.csv.gz", index=False)
+    frame.to_csv(root / "utf16.csv", index=False, encoding="utf-16")
+    frame.to_parquet(root / "groups.parquet", row_group_size=800)
+    frame.to_parquet(root / "one.parquet")
+    frame.to_parquet(root / "hive", partition_cols=["region"])
+    frame[:0].drop(columns="region").to_parquet(root / "hive/region=east/empty.parquet")
+    (root / "ragged.csv").write_text((root / "t.csv").read_text() + "last,0.5\n")
+    (root / "cut.parquet").write_bytes((root / "one.parquet").read_bytes()[:-100])
+    frame.rename(columns={"x": "z"}).to_parquet(root / "other.parquet")
+
+
+def start(workspace, **node):
+    workspace.environment["GRADMILL_TEST_PARTITION_BYTES"] = "12000"
+    workspace.serve()
+    workspace.start_node(**node)
+    write_tables(workspace.directory / "t")
+    workspace.text("file put --recursive t t")
+    return workspace
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    with Workspace() as workspace:
+        start(workspace).json(f"{TRAIN} store:t/t.csv --model shop")
+        yield workspace
+
+
+def assert_same_as_local(cluster, stored, local):
+    remote = cluster.json(f"{TRAIN} store:t/{stored} --model other")
+    expected = cluster.client(*shlex.split(f"{TRAIN} t/{local}"), at="")
+    assert remote["parameters_sha256"] == expected["parameters_sha256"]
+    assert remote["table"]["columns"] == expected["table"]["columns"]
+    assert remote["table"]["rows"] == ROWS
+    assert "read in partitions" in str(remote["table"])
+    assert "region" in [column["name"] for column in remote["table"]["columns"]]
+
+
+@pytest.mark.parametrize("stored", ["t.csv", "t.csv.gz", "utf16.csv", "hive"])
+def test_nodes_train_the_same_model_as_one_process(cluster, stored):
+    assert_same_as_local(cluster, stored, "t.csv" if ".csv" in stored else stored)
+
+
+def test_the_coordinator_decodes_parquet_for_nodes_without_the_extra():
+    with Workspace() as workspace:
+        start(workspace, python="/bin/false")
+        assert_same_as_local(workspace, "groups.parquet", "groups.parquet")
+
+
+@pytest.mark.parametrize(
+    ("data", "cause"),
+    [
+        ("ragged.csv", "line 4002 has 2"),
+        ("cut.parquet", "cut.parquet@1: is truncated"),
+        ("one.parquet store:t/other.parquet", "other.parquet@1: has no column"),
+    ],
+)
+def test_bad_data_is_one_error(cluster, data, cause):
+    assert cause in cluster.text(f"{TRAIN} store:t/{data}", code=2).stderr
+
+
+@pytest.mark.parametrize(
+    ("data", "output", "options"),
+    [
+        ("t.csv", "p.csv", "--labelled --top 2"),
+        ("ragged.csv", "p.csv", ""),
+        ("ragged.csv", "p.parquet", ""),
+        ("groups.parquet", "p.csv", ""),
+        ("one.parquet", "p.csv", ""),
+        ("hive", "p.parquet", ""),
+    ],
+)
+def test_nodes_write_the_same_predictions_as_the_client(cluster, data, output, options):
+    expected = cluster.json(f"{PREDICT} {options} --data t/{data} --output local-{output}")
+    job = cluster.json(f"{PREDICT} {options} --data store:t/{data} --output store:{output}")
+    assert (job["rows"], job["accuracy"]) == (expected["rows"], expected["accuracy"])
+    assert "has written a file" in cluster.text(f"job output {job['job_id']}", code=2).stderr
+    cluster.text(f"file get {output} stored-{output}")
+    cluster.text(f"job output {job['job_id']} --output fetched-{output}")
+    local, stored, fetched = (
+        cluster.directory / f"{kind}-{output}" for kind in ("local", "stored", "fetched")
+    )
+    assert stored.read_bytes() == fetched.read_bytes()
+    if output.endswith(".csv"):
+        assert stored.read_bytes() == local.read_bytes()
+    else:
+        assert pq.read_metadata(stored).num_rows == job["rows"]
+        assert pq.read_table(stored, page_checksum_verification=True) == pq.read_table(local)
+    stored.unlink()

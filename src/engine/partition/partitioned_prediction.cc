@@ -1,0 +1,316 @@
+#include "engine/partition/partitioned_prediction.h"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+#include "base/binary_codec.h"
+#include "engine/evaluate/evaluation.h"
+#include "engine/partition/split.h"
+#include "engine/predict/prediction_writer.h"
+#include "job/kinds/prediction_kind.h"
+#include "protocol/file_name.h"
+#include "protocol/specification_check.h"
+#include "table/cell_text.h"
+#include "table/read/formats/parquet_footer.h"
+
+namespace gradmill::engine {
+
+/// All but the input.
+auto as_tuple(MaybeConst<PredictionSource> auto& source) {
+  return std::tie(source.reading, source.keep, source.top, source.interval, source.is_parquet);
+}
+auto as_tuple(MaybeConst<PredictionFile> auto& file) {
+  return std::tie(file.chunks, file.is_parquet, file.errors, file.warnings);
+}
+
+namespace {
+
+using TypedColumns = std::vector<table::ParquetColumn>;
+
+/// The attachments are the partition's chunks, followed by the model file.
+struct PredictRequest {
+  PredictionSource options;
+  bool labelled = false;
+  Partition partition{};
+};
+
+/// Describes predicted rows. In a task's output, they follow it as CSV.
+struct PredictedRows {
+  std::uint64_t rows = 0;
+  std::uint64_t labelled = 0;
+  std::uint64_t misclassified = 0;
+  std::uint64_t errors = 0;
+  std::string first_error;
+  TypedColumns columns;  ///< They end with `error` only if there are errors.
+  Diagnostics warnings;
+  FileDecimals decimals;
+
+  void append(const PredictedRows& next, const std::string& path) {
+    const auto common = [](const PredictedRows& part) {
+      return std::span(part.columns).first(part.columns.size() - (part.errors > 0 ? 1 : 0));
+    };
+    const auto name = &table::ParquetColumn::name;
+    BinaryReader::require(next.errors == 0 || !next.columns.empty());
+    require_input(rows == 0 || next.rows == 0 ||
+                      std::ranges::equal(common(*this), common(next), {}, name, name),
+                  path +
+                      ": its passed-through columns, or their order, differ from those of the "
+                      "preceding files");
+    for (std::size_t k = 0; k < next.columns.size(); ++k) {
+      (k < columns.size() ? columns[k] : columns.emplace_back(next.columns[k])).types &=
+          next.columns[k].types;
+    }
+    first_error = errors == 0 ? next.first_error : first_error;
+    rows += next.rows;
+    labelled += next.labelled;
+    misclassified += next.misclassified;
+    errors += next.errors;
+    std::ranges::copy(next.warnings, std::back_inserter(warnings));
+    merge_decimals(decimals, next.decimals);
+  }
+};
+
+auto as_tuple(MaybeConst<PredictRequest> auto& request) {
+  return std::tie(request.options, request.labelled, request.partition);
+}
+auto as_tuple(MaybeConst<PredictedRows> auto& part) {
+  return std::tie(part.rows,
+                  part.labelled,
+                  part.misclassified,
+                  part.errors,
+                  part.first_error,
+                  part.columns,
+                  part.warnings,
+                  part.decimals);
+}
+
+void count_misclassified(const PredictionInput& input,
+                         const model::Signature& signature,
+                         const PredictionsView& predictions,
+                         PredictedRows& part) {
+  const model::Rows rows = signature.labelled_rows(input.table);
+  const std::vector<std::uint16_t> labels = signature.ground_truth(input.table, rows).labels;
+  part.labelled = labels.size();
+  for (std::size_t n = 0; n < labels.size(); ++n) {
+    const std::optional<RowPrediction> prediction = predictions.at(rows[n]);
+    part.misclassified += prediction && prediction->index == labels[n] ? 0U : 1U;
+  }
+  std::ranges::move(ground_truth(input, signature).warnings, std::back_inserter(part.warnings));
+}
+
+std::string predict_stage(const job::StageInput& task) {
+  const auto [options, labelled, partition] = decode_binary<PredictRequest>(task.request);
+  BinaryReader::require(!task.attachments.empty());
+  const formats::ModelFile file = formats::decode_model(task.attachments.back().bytes, "the model");
+  const auto loaded = model::load_model(file, "the model", model::Probabilities::kAsServed);
+  const model::Signature& signature = loaded->signature();
+  PartitionRows rows = read_partition(
+      partition, input_read_options(signature, options.reading, options.keep), task.attachments);
+  PredictedRows part;
+  part.rows = rows.table.rows();
+  part.decimals = rows.decimals;
+  if (part.rows == 0) {
+    return encode_binary(part);
+  }
+  const std::string name = "the partition from " + rows.origins.describe(0);
+  const PredictionInput input =
+      identified_table_input(signature, std::move(rows.table), name, options.keep);
+  const Predictions predicted =
+      predict_range(*loaded, input, 0, input.rows(), {task.threads, task.stop});
+  const PredictionsView predictions = predicted.view(loaded->layout());
+  part.warnings = input.warnings;
+  if (labelled) {
+    count_misclassified(input, signature, predictions, part);
+  }
+  for (Diagnostic& warning : part.warnings) {
+    warning = rows.origins.locate(warning);
+    warning.message.insert(0, name + ": ");
+  }
+  for (std::size_t row = 0; row < part.rows; ++row) {
+    if (const std::optional<RowError> error = predictions.error_at(row);
+        error && ++part.errors == 1) {
+      part.first_error = rows.origins.describe(row) + ": " + input.details.error(row, *error);
+    }
+  }
+  OutputOptions output = {
+      .format = options.is_parquet ? OutputFormat::kParquet : OutputFormat::kCsv,
+      .top = options.top,
+      .details = input.details,
+      .is_part = true};
+  if (options.interval) {
+    output.intervals.emplace(file, *options.interval);
+  }
+  const OutputNames names(
+      {.model = {}, .file = {}, .labels = signature.labels, .layout = loaded->layout()},
+      signature.encoder.header());
+  std::string csv;
+  PredictionWriter writer(names, std::move(output), [&](std::string_view bytes) { csv += bytes; });
+  writer.write(predictions);
+  writer.finish();
+  part.columns = writer.columns();
+  return encode_binary(part) + csv;
+}
+
+/// Returns the CSV rows of predict_stage(), with an empty error if only other parts have that
+/// column.
+std::string rows_with_columns(const Blob& predicted, const TypedColumns& columns) {
+  BinaryReader reader{stage_result(predicted)};
+  if (reader.next<PredictedRows>().columns.size() == columns.size()) {
+    return std::string(reader.rest);
+  }
+  std::string csv;
+  bool is_quoted = false;
+  for (const char byte : reader.rest) {
+    is_quoted = is_quoted != (byte == '"');
+    if (byte == '\n' && !is_quoted) {
+      csv += ',';
+    }
+    csv += byte;
+  }
+  return csv;
+}
+
+/// Converts its attachment, once the types that fit all partitions are known.
+std::string write_parquet_stage(const job::StageInput& task) {
+  const auto columns = decode_binary<TypedColumns>(task.request);
+  BinaryReader::require(task.attachments.size() == 1);
+  table::ParquetWriter writer;
+  writer.append_csv(rows_with_columns(task.attachments.front(), columns));
+  std::string file;
+  writer.finish(columns, [&](std::string_view bytes) { file += bytes; });
+  return file;
+}
+
+/// Concatenates the outputs of the last tasks, and returns the chunks of the file.
+std::vector<BlobRef> join_output(const std::vector<BlobRef>& parts,
+                                 const TypedColumns& columns,
+                                 bool is_parquet,
+                                 StageRunner& runner) {
+  std::vector<BlobRef> chunks;
+  std::string chunk;
+  const auto write = [&](std::string_view bytes) {
+    while (!bytes.empty()) {
+      if (chunk.size() == kFileChunkBytesMax) {
+        chunks.push_back(runner.keep(std::exchange(chunk, {})));
+      }
+      const std::string_view fitting = bytes.substr(0, kFileChunkBytesMax - chunk.size());
+      chunk += fitting;
+      bytes.remove_prefix(fitting.size());
+    }
+  };
+  if (is_parquet) {
+    std::vector<Blob> loaded;
+    std::vector<std::string_view> files;
+    std::ranges::transform(parts, std::back_inserter(loaded), runner.loader());
+    std::ranges::transform(loaded, std::back_inserter(files), stage_result);
+    table::concatenate_parquet(files, write);
+  } else {
+    for (const table::ParquetColumn& column : columns) {
+      write(table::csv_field(table::escape_for_spreadsheet(column.name)) +
+            (&column == &columns.back() ? '\n' : ','));
+    }
+    for (const BlobRef& part : parts) {
+      write(rows_with_columns(runner.load(part), columns));
+    }
+  }
+  chunks.push_back(runner.keep(std::move(chunk)));
+  return chunks;
+}
+
+}  // namespace
+
+std::string PredictionSource::encode() const { return encode_binary(*this) + input.encode(); }
+
+PredictionSource PredictionSource::decode(std::string_view bytes) {
+  BinaryReader reader{bytes};
+  auto source = reader.next<PredictionSource>();
+  source.reading.format.check();
+  source.input = Manifest::decode(reader.rest);
+  BinaryReader::require(source.input.images.empty());
+  return source;
+}
+
+PredictionFile PredictionFile::decode(std::string_view bytes) {
+  return decode_binary<PredictionFile>(bytes);
+}
+
+PredictionJob make_partitioned_prediction_job(const PredictionSource& source, PredictionPlan plan) {
+  const Blob encoded = make_blob(source.encode());
+  plan.source = encoded.ref;
+  plan.batch_rows = 1;  // The workflow reports the size of its partitions instead.
+  PredictionJob job = {{std::move(plan), source.input.blobs()}, {encoded}, {}};
+  check_specification(job.specification);
+  return job;
+}
+
+void register_prediction_stages() {
+  job::register_stage("predict", reporting_errors<predict_stage>);
+  job::register_stage("write_parquet", reporting_errors<write_parquet_stage>);
+}
+
+void predict_partitions(const PredictionPlan& plan, StageRunner& runner, job::WorkflowStep& step) {
+  PredictRequest request = {PredictionSource::decode(*runner.load(plan.source.value()).bytes),
+                            plan.labelled};
+  const PredictionSource& source = request.options;
+  const auto signature = model::Signature::of(
+      formats::decode_model(runner.load(plan.model.file).bytes, "the model"), "the model");
+  const std::optional<PartitionedTable> split =
+      split_files(source.input.files.training,
+                  source.input,
+                  input_read_options(signature, source.reading, source.keep),
+                  0,
+                  runner);
+  if (!split) {
+    throw invalid_input("the input files must be all CSV or all Parquet");
+  }
+  std::vector<StageCall> calls;
+  for (const Partition& partition : split->partitions) {
+    request.partition = partition;
+    calls.push_back({job::stage_input("predict", encode_binary(request), partition.chunks()),
+                     partition.rows()});
+    calls.back().input.attachments.push_back({plan.model.file, nullptr});
+  }
+  job::Summary& summary = step.commit.summary;
+  summary.rows = split->rows;
+  summary.unlabelled = split->rows;  // The accuracy is unknown until all tasks have finished.
+  summary.batch_rows = static_cast<std::uint32_t>(split->rows / calls.size());
+  step.counts_rows = true;
+  std::vector<BlobRef> parts = runner.run(std::exchange(calls, {}));
+  step.counts_rows = false;
+
+  PredictedRows all;
+  all.warnings = split->notes;
+  for (std::size_t n = 0; n < parts.size(); ++n) {
+    all.append(decode_binary<PredictedRows>(stage_result(runner.load(parts[n]))),
+               split->partitions[n].ranges.front().path);
+  }
+  summary.rows = summary.rows_done = all.rows;
+  summary.misclassified = all.misclassified;
+  summary.unlabelled = all.rows - all.labelled;
+  if (source.is_parquet) {
+    for (const BlobRef& part : parts) {
+      calls.push_back(
+          {job::stage_input("write_parquet", encode_binary(all.columns), {{part, nullptr}})});
+    }
+    parts = runner.run(std::move(calls));
+  }
+  step.commit.outputs[job::kFileOutput] = make_blob(runner.once([&] {
+    PredictionFile file = {join_output(parts, all.columns, source.is_parquet, runner),
+                           source.is_parquet,
+                           all.errors,
+                           condense(all.warnings)};
+    if (all.errors > 0) {
+      file.warnings.push_back(
+          {.code = "unusable_rows",
+           .message = fmt::format("rows without a prediction: {} of {}, first at {}",
+                                  all.errors,
+                                  all.rows,
+                                  all.first_error)});
+    }
+    return encode_binary(file);
+  }));
+  step.outcome = job::prediction_outcome(plan, summary);
+}
+
+}  // namespace gradmill::engine

@@ -1,0 +1,45 @@
+// Batch prediction from stored files to a file, with a task per partition.
+#pragma once
+
+#include "engine/partition/stage_runner.h"
+#include "engine/predict/prediction_job.h"
+#include "engine/read/manifest.h"
+
+namespace gradmill::engine {
+
+/// The content of PredictionPlan::source.
+struct PredictionSource {
+  Manifest input{};  ///< Its training files are predicted. They must satisfy can_split().
+  table::ReadOptions reading{};      ///< Overrides the format that is stored with the model.
+  std::vector<std::string> keep{};   ///< The columns to pass through, besides identifiers.
+  std::uint64_t top = 0;             ///< See OutputOptions.
+  std::optional<double> interval{};  ///< The coverage of the prediction intervals.
+  bool is_parquet = false;           ///< Otherwise the output is CSV.
+
+  [[nodiscard]] std::string encode() const;
+  /// Safe for untrusted bytes. Throws Error(kInvalidInput).
+  [[nodiscard]] static PredictionSource decode(std::string_view bytes);
+};
+
+/// The content of a job's output job::kFileOutput.
+struct PredictionFile {
+  std::vector<BlobRef> chunks;  ///< Further outputs of the job, each fit for the file store.
+  bool is_parquet = false;
+  std::uint64_t errors = 0;  ///< The rows without a prediction.
+  Diagnostics warnings;
+
+  /// Safe for untrusted bytes. Throws Error(kInvalidInput).
+  [[nodiscard]] static PredictionFile decode(std::string_view bytes);
+};
+
+/// Creates the job for a model without a backbone. Throws Error(kInvalidInput) for an invalid plan.
+[[nodiscard]] PredictionJob make_partitioned_prediction_job(const PredictionSource& source,
+                                                            PredictionPlan plan);
+
+/// Lets this process run the tasks of predict_partitions().
+void register_prediction_stages();
+
+/// The workflow of such a job; see replay().
+void predict_partitions(const PredictionPlan& plan, StageRunner& runner, job::WorkflowStep& step);
+
+}  // namespace gradmill::engine

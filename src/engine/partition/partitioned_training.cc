@@ -1,0 +1,311 @@
+#include "engine/partition/partitioned_training.h"
+
+#include <algorithm>
+#include <bitset>
+
+#include <fmt/core.h>
+
+#include "base/binary_codec.h"
+#include "base/formats/text.h"
+#include "base/freed_memory.h"
+#include "base/stop.h"
+#include "engine/encode/stored_shards.h"
+#include "engine/encode/table_encoding.h"
+#include "engine/partition/sample_plan.h"
+#include "engine/partition/split.h"
+#include "engine/plan/plan_notes.h"
+#include "engine/plan/sample_weights.h"
+#include "ml/mlp/mlp_learner.h"
+#include "protocol/specification_codec.h"
+#include "table/profile/diagnostics.h"
+
+namespace gradmill::engine {
+namespace {
+
+/// The attachments of a task on a partition are its chunks, followed by the plan for encoding.
+struct PartitionRequest {
+  Partition partition{};
+  table::ReadOptions reading{};
+  OptionValues options{};
+  ProfileOptions profile{};
+  bool is_validation = false;
+};
+
+/// The attachments are the profiles of the training table, and then those of the validation table.
+struct PlanRequest {
+  OptionValues options{};
+  DataFiles files{};
+  DataLimits limits{};
+  std::uint64_t training_profiles = 0;
+  Diagnostics notes{};
+};
+
+auto as_tuple(MaybeConst<PartitionRequest> auto& request) {
+  return std::tie(
+      request.partition, request.reading, request.options, request.profile, request.is_validation);
+}
+auto as_tuple(MaybeConst<PlanRequest> auto& request) {
+  return std::tie(request.options,
+                  request.files.training,
+                  request.files.validation,
+                  request.files.ignored,
+                  request.limits,
+                  request.training_profiles,
+                  request.notes);
+}
+
+std::optional<SamplePlan> decode_sample_plan(const Blob& output) {
+  return decode_binary<std::optional<SamplePlan>>(stage_result(output));
+}
+
+std::string profile_stage(const job::StageInput& input) {
+  const auto request = decode_binary<PartitionRequest>(input.request);
+  return profile_partition(read_partition(request.partition, request.reading, input.attachments),
+                           parse_training_options(request.options).columns,
+                           request.profile);
+}
+
+std::string plan_stage(const job::StageInput& input) {
+  const auto request = decode_binary<PlanRequest>(input.request);
+  BinaryReader::require(request.training_profiles <= input.attachments.size() &&
+                        !request.files.training.empty());
+  TrainingOptions options = parse_training_options(request.options);
+  options.feature_bytes_max = request.limits.feature_bytes;
+  options.slots = request.limits.slots;
+  options.stop = input.stop;
+  std::vector<std::string_view> profiles;
+  std::ranges::transform(input.attachments, std::back_inserter(profiles), stage_result);
+  const std::span<const std::string_view> all = profiles;
+  TableProfile training(all.first(request.training_profiles), options.columns);
+  const TableProfile validation(all.subspan(request.training_profiles), options.columns);
+  return encode_binary(plan_from_samples(training,
+                                         request.files.validation.empty() ? nullptr : &validation,
+                                         request.files,
+                                         options,
+                                         request.notes));
+}
+
+std::string encode_stage(const job::StageInput& input) {
+  const auto request = decode_binary<PartitionRequest>(input.request);
+  BinaryReader::require(!input.attachments.empty());
+  const SamplePlan plan = decode_sample_plan(input.attachments.back()).value();
+  return encode_partition(read_partition(request.partition, request.reading, input.attachments),
+                          request.is_validation ? plan.validation : plan.training);
+}
+
+/// Returns the rate that samples 65,536 rows, or fewer if they are long, with default partitions.
+double sample_rate_of(const PartitionedTable& table, std::uint64_t partition_bytes) {
+  constexpr double kRowsMin = 1000;
+  constexpr double kRowBytesMin = 128;
+  const auto rows = static_cast<double>(table.rows);
+  return std::max(kRowsMin / rows,
+                  static_cast<double>(partition_bytes) /
+                      std::max(kRowBytesMin * rows, static_cast<double>(table.bytes)));
+}
+
+/// Replaces the warnings that count rows of the sample.
+void report_exact_counts(const Stripes& stripes,
+                         const std::vector<std::string>& labels,
+                         table::Schema& schema) {
+  std::erase_if(schema.warnings, [](const Diagnostic& warning) {
+    return warning.code == "rare_classes" || warning.code == "invalid_values";
+  });
+  for (Diagnostic& warning : schema.warnings) {
+    if (warning.code == "missing_labels" && !warning.column.empty()) {
+      warning.message = fmt::format("skipping {} of {} rows with a missing{} label",
+                                    stripes.unlabelled,
+                                    schema.rows,
+                                    schema.has_classes() ? "" : " or non-numeric");
+    }
+  }
+  for (const auto& [column, cells] : stripes.invalid) {
+    schema.warnings.push_back(
+        {.code = "invalid_values",
+         .column = column,
+         .message = fmt::format("column {} has invalid numbers or dates in {} of its rows, first "
+                                "{}; they are treated as missing",
+                                formats::in_quotes(column),
+                                cells.rows,
+                                cells.first),
+         .remedy = {"as", join_list({column + "=category"}), "to keep them, use {}"}});
+  }
+  const std::vector<double> rows = class_totals(stripes, labels.size(), /*is_weighted=*/false);
+  std::map<std::string_view, double> by_label;
+  for (std::size_t n = 0; n < labels.size(); ++n) {
+    by_label[labels[n]] = rows[n];
+  }
+  for (auto* const list :
+       {&schema.classes, &schema.columns[schema.targets.front()].most_frequent}) {
+    for (auto& [label, count] : *list) {
+      count = by_label.contains(label) ? static_cast<std::uint64_t>(by_label[label]) : count;
+    }
+  }
+  table::warn_about_rare_classes(schema);
+}
+
+void check_folds_have_rows(const Stripes& stripes, std::uint32_t folds) {
+  std::bitset<UINT8_MAX + 1> used;
+  for (const auto& [shard, parts] : stripes.by_shard) {
+    for (const formats::ShardView& part : parts) {
+      for (std::size_t row = 0; row < part.blocks.size() && used.count() < folds; ++row) {
+        used.set(static_cast<std::uint8_t>(part.blocks[row]) % folds);
+      }
+    }
+  }
+  if (used.count() < folds) {
+    throw invalid_option("members",
+                         fmt::format("the table has too few usable rows for {} folds", folds));
+  }
+}
+
+/// Replaces the moments of the sample's regression targets with those of all rows.
+void standardize_targets(ml::Portfolio& portfolio, std::span<const Blob> shards) {
+  const ml::Standardization moments = target_standardization(shards);
+  for (ml::LearnerPtr& candidate : portfolio.candidates) {
+    ml::TrainingConfig config = dynamic_cast<const ml::MlpLearner&>(*candidate).config();
+    config.standardization = moments;
+    candidate = std::make_shared<const ml::MlpLearner>(std::move(config));
+  }
+}
+
+class PartitionedTraining {
+ public:
+  PartitionedTraining(const Manifest& manifest, const TrainingOptions& options, StageRunner& runner)
+      : manifest_(manifest), options_(options), runner_(runner) {}
+
+  std::optional<TrainingJob> prepare() {
+    if (!profile(options_.reading, /*is_validation=*/false)) {
+      return std::nullopt;
+    }
+    const std::size_t training = partitions_.size();
+    if (!manifest_.files.validation.empty() &&
+        !profile(validation_options(), /*is_validation=*/true)) {
+      return std::nullopt;
+    }
+    const PlanRequest request = {
+        options_.values, manifest_.files, manifest_.limits, training, notes_};
+    const BlobRef planned =
+        runner_.run({{job::stage_input("plan", encode_binary(request), profiles_), rows_}}).front();
+    const std::optional<SamplePlan> plan = decode_sample_plan(runner_.load(planned));
+    if (!plan) {
+      return std::nullopt;
+    }
+    std::vector<StageCall> calls;
+    for (const PartitionRequest& partition : partitions_) {
+      calls.emplace_back(call("encode", partition)).input.attachments.push_back({planned, nullptr});
+    }
+    std::vector<Blob> encoded;
+    std::ranges::transform(
+        runner_.run(std::move(calls)), std::back_inserter(encoded), runner_.loader());
+    release_freed_memory();
+    return join(*plan, std::span(encoded).first(training), std::span(encoded).subspan(training));
+  }
+
+ private:
+  static StageCall call(const char* stage, const PartitionRequest& request) {
+    return {job::stage_input(stage, encode_binary(request), request.partition.chunks()),
+            request.partition.rows()};
+  }
+
+  /// Splits and profiles a table. Returns false if it cannot be split.
+  bool profile(const table::ReadOptions& reading, bool is_validation) {
+    const DataFiles& files = manifest_.files;
+    const std::optional<PartitionedTable> split =
+        is_validation ? split_files(files.validation, manifest_, reading, 0, runner_)
+                      : split_files(files.training,
+                                    manifest_,
+                                    reading,
+                                    kPartitionsOfLargeTable * manifest_.partition_bytes,
+                                    runner_);
+    if (!split) {
+      return false;
+    }
+    rows_ += split->rows;
+    std::ranges::copy(split->notes, std::back_inserter(notes_));
+    const ProfileOptions how = {sample_rate_of(*split, manifest_.partition_bytes),
+                                files.training.size() + files.validation.size()};
+    std::vector<StageCall> calls;
+    for (const Partition& partition : split->partitions) {
+      partitions_.push_back({partition, reading, options_.values, how, is_validation});
+      calls.push_back(call("profile", partitions_.back()));
+    }
+    for (const BlobRef& output : runner_.run(std::move(calls))) {
+      profiles_.push_back({output, nullptr});
+    }
+    return true;
+  }
+
+  [[nodiscard]] table::ReadOptions validation_options() {
+    const Blob first = runner_.load(profiles_.front().ref);
+    return table::options_like(
+        TableProfile(std::array{stage_result(first)}, options_.columns).sample(), options_.reading);
+  }
+
+  [[nodiscard]] TrainingJob join(const SamplePlan& plan,
+                                 std::span<const Blob> training,
+                                 std::span<const Blob> validation) const {
+    TrainingJob job = {
+        decode_specification(plan.specification), {}, table::decode_schema(plan.schema)};
+    auto& ensemble = std::get<EnsemblePlan>(job.specification.plan);
+    const std::vector<std::string>& labels = plan.training.labels;
+    Stripes stripes;
+    for (const Blob& partition : training) {
+      stripes.add(stage_result(partition));
+    }
+    check_folds_have_rows(stripes, ensemble.portfolio.folds());
+    report_exact_counts(stripes, labels, job.schema);
+    std::vector<double> factors;
+    if (!options_.class_weights.empty()) {
+      factors = class_factors(labels,
+                              options_.class_weights,
+                              class_totals(stripes, labels.size(), /*is_weighted=*/true));
+      ensemble.class_weights = ensemble.has_sample_weights ? factors : std::vector<double>();
+    }
+    job.specification.shards.clear();
+    for (const auto& [shard, parts] : stripes.by_shard) {
+      throw_if_stopped(options_.stop);
+      job.specification.shards.push_back(job.blobs.emplace_back(join_stripes(parts, factors)).ref);
+    }
+    if (labels.empty()) {
+      standardize_targets(ensemble.portfolio, job.blobs);
+    }
+    stripes = {};
+    for (const Blob& partition : validation) {
+      stripes.add(stage_result(partition));
+    }
+    for (const formats::ShardView& part : stripes.by_shard[0]) {
+      ensemble.validation.push_back(job.blobs.emplace_back(join_stripes({part}, {})).ref);
+    }
+    finish_job(job, options_);
+    return job;
+  }
+
+  const Manifest& manifest_;
+  const TrainingOptions& options_;
+  StageRunner& runner_;
+  std::vector<PartitionRequest> partitions_;
+  std::vector<Blob> profiles_;  // Without bytes.
+  Diagnostics notes_;
+  std::uint64_t rows_ = 0;
+};
+
+}  // namespace
+
+void register_training_stages() {
+  job::register_stage("profile", reporting_errors<profile_stage>);
+  job::register_stage("plan", reporting_errors<plan_stage>);
+  job::register_stage("encode", reporting_errors<encode_stage>);
+}
+
+std::optional<TrainingJob> plan_and_encode_partitions(const Manifest& manifest,
+                                                      const TrainingOptions& options,
+                                                      StageRunner& runner) {
+  if (!options.uses_default_recipe() || !options.backbone.empty() || !options.init_from.empty() ||
+      options.target_count > 0) {
+    return std::nullopt;
+  }
+  register_training_stages();
+  return PartitionedTraining(manifest, options, runner).prepare();
+}
+
+}  // namespace gradmill::engine

@@ -1,0 +1,25 @@
+// Prepares a training job on a large table by map and reduce: split, profile, plan, encode and
+// join.
+#pragma once
+
+#include <optional>
+
+#include "engine/partition/stage_runner.h"
+#include "engine/plan/training_job.h"
+#include "engine/read/manifest.h"
+
+namespace gradmill::engine {
+
+/// Lets this process run the tasks of plan_and_encode_partitions().
+void register_training_stages();
+
+/// The counterpart of plan_and_encode() for the files of `manifest`. The job depends on the files
+/// and the order of their rows, but not on `runner`.
+///
+/// Returns nullopt if the table must be read as a whole, because it is small, cannot be split or is
+/// mostly unlabelled, or because the job does not train a new model by the default recipe.
+[[nodiscard]] std::optional<TrainingJob> plan_and_encode_partitions(const Manifest& manifest,
+                                                                    const TrainingOptions& options,
+                                                                    StageRunner& runner);
+
+}  // namespace gradmill::engine

@@ -1,0 +1,186 @@
+#include "engine/partition/sample_plan.h"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+#include "engine/encode/table_encoding.h"
+#include "engine/plan/outliers.h"
+#include "engine/plan/plan_notes.h"
+#include "engine/plan/split_warnings.h"
+#include "protocol/specification_codec.h"
+
+namespace gradmill::engine {
+namespace {
+
+bool has_too_few_labels(const TableProfile& profile) {
+  return 20 * profile.totals().labelled <= profile.totals().rows;
+}
+
+/// Sets the rule's weight column if `sample`, which includes the largest weight, has it.
+void set_weight_rule(const table::Table& sample, const table::Schema& schema, EncodingRule& rule) {
+  for (const table::Column& column : sample.columns) {
+    if (schema.weight && column.name == schema.columns[*schema.weight].name) {
+      rule.weight = column.name;
+      rule.largest_weight = 0;
+      for (const table::Cell cell : column.cells) {
+        rule.largest_weight = std::max(rule.largest_weight, cell.is_number() ? cell.number() : 0);
+      }
+    }
+  }
+}
+
+EncodingRule training_rule(const TablePlan& plan) {
+  const table::Table& sample = plan.data.training;
+  const table::Schema& schema = plan.job.schema;
+  EncodingRule rule = {.encoder = plan.job.specification.training().table.encoder,
+                       .labels = plan.signature.labels,
+                       .total = schema.total};
+  set_weight_rule(sample, schema, rule);
+  RowPlacement& placement =
+      rule.placement.emplace(RowPlacement{plan.shards.size(), plan.candidates.front().members});
+  if (schema.group) {
+    rule.group = sample.columns[*schema.group].name;
+    placement.fit_keys(row_keys({}, &sample.columns[*schema.group], plan.rows), true);
+    return rule;
+  }
+  // A sample without repeated inputs does not show that the table has none.
+  std::vector<std::uint64_t> inputs = input_hashes(sample, schema, plan.rows);
+  std::ranges::sort(inputs);
+  if (plan.repeats != RepeatedRows::kIndependent ||
+      std::ranges::adjacent_find(inputs) == inputs.end()) {
+    placement.fit_keys(row_keys(plan.signature.features(sample, plan.rows), nullptr, plan.rows),
+                       false);
+  }
+  if (schema.time) {
+    rule.time = schema.columns[*schema.time].name;
+    rule.time_format = schema.columns[*schema.time].date_format;
+    placement.periods =
+        TimePeriods::of(read_row_times(sample.columns[*schema.time], rule.time_format, plan.rows));
+  }
+  return rule;
+}
+
+EncodingRule validation_rule(const TablePlan& plan) {
+  if (!plan.data.validation) {
+    return {};
+  }
+  const TableOrigin& origin = plan.job.specification.training().table;
+  EncodingRule rule = {origin.encoder, plan.signature.labels};
+  set_weight_rule(*plan.data.validation, plan.job.schema, rule);
+  for (const std::size_t target : plan.job.schema.targets) {
+    if (const table::Column& column = plan.data.training.columns[target]; origin.outliers_removed) {
+      rule.target_bounds[column.name] = inlier_bounds(column, plan.rows);
+    }
+  }
+  return rule;
+}
+
+/// Applies duplicate_files_warning() to tables with one row per file.
+std::string duplicate_partitioned_files(const TableProfile& training,
+                                        const TableProfile* validation) {
+  const auto list =
+      [](const TableProfile& profile, table::Table& rows, std::vector<std::string>& paths) {
+        RowKeys keys;
+        for (const auto& [file, hash] : profile.totals().file_hashes) {
+          keys.push_back(hash);
+          rows.file_ends.push_back(keys.size());
+          paths.push_back(profile.origins().paths.at(file));
+        }
+        return keys;
+      };
+  DataSet data;
+  const RowKeys of_training = list(training, data.training, data.files.training);
+  const RowKeys of_validation =
+      validation == nullptr ? RowKeys()
+                            : list(*validation, data.validation.emplace(), data.files.validation);
+  return duplicate_files_warning(data, of_training, of_validation);
+}
+
+/// Makes a diagnostic about a sample true of its table.
+Diagnostic restate(Diagnostic diagnostic,
+                   const TableProfile& training,
+                   const TableProfile* validation) {
+  const std::string& text = diagnostic.message;
+  const bool is_about_validation =
+      validation != nullptr &&
+      (text.find("validation data") != text.npos || text.starts_with("validation rows") ||
+       text.starts_with(validation->origins().paths.begin()->second + ':'));
+  const TableProfile& profile = is_about_validation ? *validation : training;
+  const bool has_counts = is_about_validation || diagnostic.code == "duplicate_rows" ||
+                          diagnostic.code == "constant_label" ||
+                          diagnostic.code == "too_many_classes";
+  if (has_counts && profile.sample().rows() < profile.totals().rows) {
+    diagnostic.message += fmt::format(" (found in a sample of {} rows)", profile.sample().rows());
+  }
+  return profile.origins().locate(std::move(diagnostic));
+}
+
+void restate_schema(TablePlan& plan, const TableProfile& training, const TableProfile* validation) {
+  table::Schema& schema = plan.job.schema;
+  training.complete_schema(schema);
+  const auto is_artefact = [&](const Diagnostic& diagnostic) {
+    if (diagnostic.code == "dominant_weight") {
+      const ColumnTotals& weights = training.totals().columns.at(diagnostic.column);
+      return 2 * weights.maximum <= weights.sum;
+    }
+    return diagnostic.code == "duplicate_files" || diagnostic.code == "categories_merged";
+  };
+  for (Diagnostics* const list : {&schema.notes, &schema.warnings}) {
+    std::erase_if(*list, is_artefact);
+    for (Diagnostic& diagnostic : *list) {
+      diagnostic = restate(diagnostic, training, validation);
+    }
+  }
+  std::ranges::move(merged_category_notes(plan.signature.encoder, schema),
+                    std::back_inserter(schema.notes));
+  if (const std::string same = duplicate_partitioned_files(training, validation); !same.empty()) {
+    schema.warnings.push_back({.code = "duplicate_files", .message = same});
+  }
+  schema.notes.push_back(
+      {.code = "partitioned",
+       .message = fmt::format("the table is read in partitions; types, bins and the numbers of "
+                              "distinct values are estimated from {} of its {} rows",
+                              training.sample().rows(),
+                              schema.rows)});
+}
+
+}  // namespace
+
+std::optional<SamplePlan> plan_from_samples(TableProfile& training,
+                                            const TableProfile* validation,
+                                            const DataFiles& files,
+                                            const TrainingOptions& options,
+                                            Diagnostics notes) try {
+  if (has_too_few_labels(training) || (validation != nullptr && has_too_few_labels(*validation))) {
+    return std::nullopt;
+  }
+  DataSet data = {files, training.sample()};
+  std::ranges::copy(training.totals().notes, std::back_inserter(notes));
+  std::uint64_t rows = training.totals().rows;
+  if (validation != nullptr) {
+    data.validation = validation->sample();
+    std::ranges::copy(validation->totals().notes, std::back_inserter(notes));
+    rows += validation->totals().rows;
+  }
+  data.training.notes = condense(notes);
+  const Population population = {training.totals().labelled,
+                                 std::bind_front(&TableProfile::infer_schema, &training),
+                                 std::bind_front(&TableProfile::frequencies, &training)};
+  TablePlan plan = plan_table(std::move(data), options, {}, &population);
+  plan.signature.check_encoded_size(rows, options.feature_bytes_max);
+  SamplePlan result = {{}, {}, training_rule(plan), validation_rule(plan)};
+  restate_schema(plan, training, validation);
+  // A specification needs shards to be valid, and a few rows will do.
+  plan.shards = {{plan.rows.front(), plan.rows.back()}};
+  plan.blocks.clear();
+  plan.validation_shards.clear();
+  const TrainingJob job = encode_planned_table(std::move(plan));
+  result.specification = encode_specification(job.specification);
+  result.schema = table::encode_schema(job.schema);
+  return result;
+} catch (const Error& error) {
+  throw Error(error.code(), restate(error.diagnostic(), training, validation));
+}
+
+}  // namespace gradmill::engine

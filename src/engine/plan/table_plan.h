@@ -1,0 +1,53 @@
+// The plan stage: infers the schema, fits the encoder, chooses the recipe and divides the rows.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <vector>
+
+#include "engine/plan/repeated_rows.h"
+#include "engine/plan/sample_weights.h"
+#include "engine/plan/training_job.h"
+#include "engine/plan/warm_start.h"
+
+namespace gradmill::engine {
+
+/// A job whose tables have yet to be encoded.
+struct TablePlan {
+  DataSet data;
+  TrainingOptions options;
+  ColumnEmbeddings embeddings;
+  TrainingJob job{};  ///< Without shards, standardization and learners.
+  model::Signature signature{};
+  std::optional<WarmStart> warm_start{};
+  std::vector<ml::TrainingConfig> candidates{};  ///< Of an ensemble.
+  model::Rows rows{};                            ///< The training rows.
+  RepeatedRows repeats = RepeatedRows::kIndependent;
+  std::vector<std::uint8_t> blocks{};  ///< Of `rows`; see ml::Shard::blocks.
+  std::vector<model::Rows> shards{};   ///< A division of `rows`.
+  RowWeights weights{};
+  /// Rows of the validation table, or else rows that are held out of the training table.
+  std::vector<model::Rows> validation_shards{};
+  std::vector<double> validation_weights{};
+
+  /// Returns the network that is trained in rounds, or the first candidate.
+  [[nodiscard]] ml::TrainingConfig& network();
+  /// Turns the candidates into the learners of the job.
+  void create_learners();
+};
+
+/// The table of which the training data is a sample.
+struct Population {
+  std::uint64_t rows = 0;  ///< Those with a label.
+  /// Replaces table::infer_schema().
+  std::function<table::Schema(table::Table&, const table::SchemaOptions&)> infer_schema;
+  decltype(table::EncoderOptions::frequencies) frequencies;
+};
+
+/// The first half of plan_and_encode(). `population` requires the default recipe.
+[[nodiscard]] TablePlan plan_table(DataSet data,
+                                   TrainingOptions options,
+                                   ColumnEmbeddings embeddings,
+                                   const Population* population = nullptr);
+
+}  // namespace gradmill::engine

@@ -1,0 +1,50 @@
+#include "job/stage.h"
+
+#include <map>
+#include <mutex>
+#include <utility>
+
+#include "base/error.h"
+#include "job/kinds/validation_task.h"
+
+namespace gradmill::job {
+namespace {
+
+struct StageRegistry {
+  std::mutex mutex;
+  /// Starts with the stages of this layer.
+  std::map<std::string, Stage> stages = {{kValidationStage, run_validation}};
+};
+
+StageRegistry& stage_registry() {
+  static StageRegistry registry;
+  return registry;
+}
+
+Stage find_stage(const std::string& name) {
+  StageRegistry& registry = stage_registry();
+  const std::lock_guard lock(registry.mutex);
+  require_input(registry.stages.contains(name), "the task's stage is unknown");
+  return registry.stages.at(name);
+}
+
+}  // namespace
+
+void register_stage(const std::string& name, Stage stage) {
+  StageRegistry& registry = stage_registry();
+  const std::lock_guard lock(registry.mutex);
+  registry.stages[name] = stage;
+}
+
+TaskInput stage_input(std::string name, std::string request, std::vector<Blob> attachments) {
+  return {.operation = Operation::kStage,
+          .weights = make_blob(std::move(request)),
+          .attachments = std::move(attachments),
+          .stage = std::move(name)};
+}
+
+std::string run_stage(const TaskInput& input, int threads, const std::stop_token& stop) {
+  return find_stage(input.stage)({*input.weights.bytes, input.attachments, threads, stop});
+}
+
+}  // namespace gradmill::job

@@ -1,0 +1,40 @@
+// Stages: named pure functions from blobs to a blob, which run as tasks on any node.
+#pragma once
+
+#include <span>
+#include <stop_token>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "protocol/task.h"
+
+namespace gradmill::job {
+
+/// The arguments of a stage.
+struct StageInput {
+  std::string_view request;
+  std::span<const Blob> attachments;  ///< All have bytes.
+  int threads = 1;                    ///< Must not affect the output.
+  std::stop_token stop{};
+};
+
+/// Returns the output of a task. It may throw Error(kCancelled) after a stop request. A cluster
+/// blames any other exception on the node, so a stage reports bad data in its output.
+using Stage = std::string (*)(const StageInput& input);
+
+/// Makes a stage of a higher layer available in this process. Thread-safe and idempotent.
+void register_stage(const std::string& name, Stage stage);
+
+/// Returns the input of a task that runs the stage `name`. On a cluster, the attachments need
+/// digests.
+[[nodiscard]] TaskInput stage_input(std::string name,
+                                    std::string request,
+                                    std::vector<Blob> attachments);
+
+/// Runs the stage of a task whose blobs have bytes. Throws Error(kInvalidInput) if it is unknown.
+[[nodiscard]] std::string run_stage(const TaskInput& input,
+                                    int threads,
+                                    const std::stop_token& stop);
+
+}  // namespace gradmill::job

@@ -1,0 +1,273 @@
+// Training on tables that are read in partitions, which these tests make tiny.
+#include <map>
+#include <set>
+
+#include <fmt/core.h>
+#include <gmock/gmock.h>
+
+#include "engine/partition/split.h"
+#include "engine/test_tables.h"
+#include "model/formats/shard_blob.h"
+#include "table/read/formats/parquet_footer.h"
+
+namespace gradmill::engine {
+namespace {
+
+using testing::ContainsRegex;
+using testing::HasSubstr;
+
+class Partitions : public testing::Test {
+ protected:
+  static constexpr int kRows = 6000;  // The sample has about 1,000.
+
+  static std::string csv(std::string text,
+                         const std::function<std::string(int)>& row,
+                         int rows = kRows) {
+    for (int n = 0; n < rows; ++n) {
+      text += '\n' + row(n);
+    }
+    return text + '\n';
+  }
+  static std::string xy(int n) { return fmt::format("{:.7f},{}", std::sin(n), n % 2); }
+
+  TrainingJob create(const std::vector<std::string>& texts,
+                     OptionValues options = {},
+                     const std::string& validation = "") {
+    DataPaths paths;
+    for (const std::string& text : texts) {
+      paths.training.push_back(text.starts_with("store:") ? text
+                                                          : files_.emplace_back(text).path());
+    }
+    paths.validation = validation.empty() ? "" : files_.emplace_back(validation).path();
+    options.insert({{"members", "4"}, {"hidden", "4"}, {"epochs", "1"}});
+    return create_training_job(paths, parse_training_options(options), resolvers_);
+  }
+
+  std::string error(const std::vector<std::string>& texts, const OptionValues& options = {}) try {
+    create(texts, options);
+    return "";
+  } catch (const Error& cause) {
+    EXPECT_EQ(cause.code(), ErrorCode::kInvalidInput);
+    return cause.what();
+  }
+
+  static std::string message(const Diagnostics& all, const std::string& code) {
+    const auto found = std::ranges::find(all, code, &Diagnostic::code);
+    return found == all.end() ? "" : found->message;
+  }
+
+  static std::vector<ml::Shard> shards(const TrainingJob& job) {
+    EXPECT_NE(message(job.schema.notes, "partitioned"), "");
+    std::vector<ml::Shard> all;
+    for (const Blob& blob : job.blobs) {
+      all.push_back(formats::decode_shard(*blob.bytes));
+    }
+    return all;
+  }
+
+  static void expect_same_cells_as_whole_file(const std::string& text) {
+    const table::TableFile file(text);
+    LocalStageRunner runner(1, {});
+    const Manifest manifest = {.contents = {{file.path(), runner.add_file(file.path())}},
+                               .partition_bytes = 37};
+    const table::Table whole = table::table_of(text);
+    const auto split = split_files(std::array{file.path()}, manifest, {}, 0, runner).value();
+    EXPECT_GT(split.partitions.size(), 3U);
+    std::map<std::string, std::vector<std::string>> cells;
+    for (const Partition& partition : split.partitions) {
+      std::vector<Blob> chunks = partition.chunks();
+      std::ranges::transform(chunks, chunks.begin(), runner.loader(), &Blob::ref);
+      const table::Table part = read_partition(partition, {}, chunks).table;
+      for (std::size_t n = 0; n < part.columns.size(); ++n) {
+        std::ranges::copy(table::column_strings(part, n),
+                          std::back_inserter(cells[part.columns[n].name]));
+      }
+    }
+    EXPECT_EQ(cells.size(), whole.columns.size());
+    for (std::size_t n = 0; n < whole.columns.size(); ++n) {
+      EXPECT_EQ(cells[whole.columns[n].name], table::column_strings(whole, n));
+    }
+  }
+
+  std::deque<table::TableFile> files_;
+  Resolvers resolvers_ = {.partition_bytes = 8192, .threads = 2};
+};
+
+TEST_F(Partitions, HaveTheCellsOfTheWholeFile) {
+  for (const auto& [start, row] :
+       std::vector<std::pair<std::string, std::string>>{{"a,b\n", "{},\"one\n2,\"\"two\"\"\"\n"},
+                                                        {"\xEF\xBB\xBF"
+                                                         "a,b\r\n",
+                                                         "{},5\" disk\r\n\r\n"},
+                                                        {"a,b\r", "{},x\r"},
+                                                        {"", "{},0.5\n"},
+                                                        {",\n", "{},0.5\n"},
+                                                        {"a;b;\n", "{0};{0},5;\n"},
+                                                        {"Report\n\na,b,c\n", "BZh,{},2\n"},
+                                                        {"# a,b\n", "{},2\n# note\n"},
+                                                        {"\"a\" \"b\"\n", "\"{0}\" {0} 2\n"},
+                                                        {"a,b\n", "{0},1\n{0},2\na,b\n"},
+                                                        {"\"a\nb\",c\n", "{},2\n"}}) {
+    SCOPED_TRACE(start + row);
+    std::string text = start;
+    for (int n = 0; n < 50; ++n) {
+      text += fmt::format(fmt::runtime(row), n * n);
+    }
+    text.pop_back();
+    expect_same_cells_as_whole_file(text);
+  }
+}
+
+TEST_F(Partitions, GiveOneModelForAnyThreadsAndChunks) {
+  const std::string text = text_of(tree_rows(2000));
+  const TrainingJob local = create({text});
+  EXPECT_EQ(shards(local).front().rows, 2000U);
+  resolvers_.threads = 1;
+  EXPECT_EQ(job_digest(create({text}).specification), job_digest(local.specification));
+
+  std::vector<Blob> chunks;
+  resolvers_.stored_file = [&](const FileRef& file) {
+    StoredFile stored = {{file.name, 1}, {}};
+    for (std::size_t at = 0; at < text.size(); at += 5000) {
+      const BlobRef ref = chunks.emplace_back(make_blob(text.substr(at, 5000))).ref;
+      stored.content.push_back({ref, 0, ref.bytes});
+    }
+    return stored;
+  };
+  TrainingJob stored = create({"store:t.csv"});
+  stored.deferred_blobs = loader_of(chunks);
+  EXPECT_EQ(ml::parameters_digest(model_of(stored, {.threads = 2}).members),
+            ml::parameters_digest(model_of(local).members));
+}
+
+TEST_F(Partitions, OfASortedFileGiveMixedShardsWithoutItsRowNumbers) {
+  const TrainingJob job = create(
+      {csv("n,x,y", [](int n) { return fmt::format("{},{},{}", n, std::sin(n), 2 * n / kRows); })},
+      {{"strategy", "rounds"}});
+  EXPECT_FALSE(job.schema.columns[0].is_used);
+  ASSERT_GT(job.blobs.size(), 1U);
+  for (const ml::Shard& shard : shards(job)) {
+    EXPECT_NEAR(static_cast<double>(shard.rows * job.blobs.size()), kRows, kRows / 5.0);
+    EXPECT_NEAR(
+        static_cast<double>(std::count(shard.labels.begin(), shard.labels.begin() + 300, 1)),
+        150,
+        50);
+  }
+}
+
+TEST_F(Partitions, KeepClassesAndValuesThatASampleMisses) {
+  const TrainingJob job = create({csv("user,shop,flag,y", [](int n) {
+    return fmt::format("u{},{},{},{}",
+                       n % 2000,
+                       n % 1500,
+                       n == 4321 ? 1 : 0,
+                       n == 5555   ? "fir"
+                       : n == 5556 ? ""
+                       : n % 7 < 3 ? "elm"
+                                   : "ash");
+  })});
+  const auto encoder = table::Encoder::from_text(job.specification.training().table.encoder);
+  ASSERT_EQ(encoder.columns().size(), 3U);
+  EXPECT_EQ(std::get<table::CategoricalInput>(encoder.columns()[0].input).values.size(), 2000U);
+  EXPECT_EQ(std::get<table::NumericInput>(encoder.columns()[1].input).codes.size(), 1500U);
+  EXPECT_EQ(shards(job).front().classes, 3U);
+  EXPECT_THAT(message(job.schema.warnings, "rare_classes"), ContainsRegex("fir.* has 1"));
+  EXPECT_THAT(message(job.schema.warnings, "missing_labels"), HasSubstr("1 of 6000"));
+}
+
+TEST_F(Partitions, KeepTheSpellingOfCodes) {
+  const TrainingJob job = create({csv(
+      "x,y", [](int n) { return fmt::format("{},{}", std::sin(n), n < 4000 ? "3.1" : "3.10"); })});
+  EXPECT_THAT(job.specification.training().table.labels, testing::ElementsAre("3.1", "3.10"));
+  EXPECT_EQ(std::ranges::count(shards(job).front().labels, 1), 2000);
+}
+
+TEST_F(Partitions, ReportALateChangeOfType) {
+  const TrainingJob job = create({csv("x,y", [](int n) { return n < 5990 ? xy(n) : "high,1"; })});
+  EXPECT_THAT(message(job.schema.warnings, "invalid_values"),
+              ContainsRegex("10 of its rows.*high.* line 5992 of " + files_.back().path()));
+}
+
+TEST_F(Partitions, NameTheFileAndLineOfAnError) {
+  const std::string text =
+      csv("x,y,w,note", [](int n) { return fmt::format("{},{},\"a\nb\"", xy(n), n % 9 + 1); });
+  EXPECT_THAT(error({text + "0.5"}), ContainsRegex("gradmill-table.*line 12002 has 1"));
+  EXPECT_THAT(error({text + "0.5,1,1,\"a"}), HasSubstr("line 12002 has an unclosed quote"));
+  EXPECT_THAT(error({text + "0.5,1,-1,a"}, {{"sample_weight", "w"}}), HasSubstr("line 12002 of /"));
+  EXPECT_THAT(error({text + "0.5,1,,a"}, {{"time", "w"}}), HasSubstr("line 12002 of /"));
+  EXPECT_THAT(error({text, "x,y,v,note\n1,1,1,a\n"}), HasSubstr("has no column"));
+  EXPECT_THAT(error({text, ""}), HasSubstr("is empty"));
+  EXPECT_EQ(error({"x,y,w,note\n", text, "y,x,note,w\n1,0.5,a,1\n"}), "");
+  EXPECT_THAT(message(create({text, text}).schema.warnings, "duplicate_files"),
+              HasSubstr("count twice"));
+}
+
+TEST_F(Partitions, KeepGroupsAndCopiesInOneFold) {
+  for (const int distinct : {5, 3000}) {
+    const std::string text = csv("x,y,g", [&](int n) {
+      return fmt::format("{:.9f},{},g{}", std::sin(n % distinct), n % 2, n % distinct);
+    });
+    std::map<float, std::set<int>> folds_by_input;
+    std::set<int> folds;
+    for (const ml::Shard& shard : shards(
+             create({text}, {{distinct == 5 ? "group" : "ignore", "g"}, {"strategy", "rounds"}}))) {
+      for (std::size_t row = 0; row < shard.rows; ++row) {
+        folds_by_input[shard.value(row, 0)].insert(shard.blocks[row] % 4);
+        folds.insert(shard.blocks[row] % 4);
+      }
+    }
+    EXPECT_EQ(folds.size(), 4U);
+    EXPECT_TRUE(std::ranges::all_of(folds_by_input,
+                                    [](const auto& input) { return input.second.size() == 1; }));
+  }
+}
+
+TEST_F(Partitions, MarkTheLatestRowsAndSkipATotal) {
+  const std::string text =
+      csv("day,y", [](int n) { return fmt::format("{}-05-17,{}", 1900 + n / 50, n + 0.5); });
+  const TrainingJob job = create({text + "2020-01-01,18000000\n"}, {{"time", "day"}});
+  const ml::Shard shard = shards(job).front();
+  ASSERT_EQ(shard.rows, 6000U);
+  EXPECT_EQ(first_candidate(job).standardization.mean.back(), 3000);
+  for (std::size_t row = 0; row < shard.rows; ++row) {
+    ASSERT_TRUE(shard.blocks[row] >= 8 ? shard.targets[row] > 4500 : shard.targets[row] < 5100);
+  }
+}
+
+TEST_F(Partitions, BalanceClassesExactlyAndEncodeAllValidationRows) {
+  const auto row = [](int n) {
+    return fmt::format("{},{},{}", std::sin(n), n % 3, n % 100 == 0 ? 1 : 0);
+  };
+  const std::vector<ml::Shard> all =
+      shards(create({csv("x,w,y", row)},
+                    {{"sample_weight", "w"}, {"class_weight", "balanced"}},
+                    csv("x,w,y", row, 3000)));
+  std::array<double, 2> sums{};
+  for (std::size_t n = 0; n < all.front().rows; ++n) {
+    sums.at(all.front().labels[n]) += all.front().weights.at(n);
+  }
+  EXPECT_NEAR(sums[0] / sums[1], 1, 1e-5);
+  std::size_t weighted = 0;
+  for (const ml::Shard& shard : all) {
+    weighted += shard.weights.size();
+  }
+  EXPECT_EQ(weighted, 4000U + 2000U);
+}
+
+TEST_F(Partitions, AreNotUsedForATableWithFewLabels) {
+  const TrainingJob job = create({csv("x,y", [](int n) { return n < 30 ? xy(n) : "0.12345,"; })});
+  EXPECT_EQ(message(job.schema.notes, "partitioned"), "");
+}
+
+TEST(ParquetFooter, RejectsMalformedMetadata) {
+  for (const std::string& footer : {std::string(),
+                                    std::string(1000, '\x1C'),
+                                    std::string("\x49\xFC\xFF\xFF\xFF\x7F"),
+                                    "\x16" + std::string(20, '\xFF')}) {
+    EXPECT_THROW(static_cast<void>(table::parquet_row_groups(footer)), Error);
+  }
+}
+
+}  // namespace
+
+}  // namespace gradmill::engine

@@ -1,0 +1,215 @@
+// The default recipe as whole fits and in rounds.
+#include <cmath>
+#include <random>
+#include <string>
+
+#include <fmt/core.h>
+#include <gtest/gtest.h>
+
+#include "engine/pipeline/preparer.h"
+#include "engine/test_tables.h"
+#include "job/kind_driver.h"
+#include "job/task_runner.h"
+#include "ml/ensemble/early_stopping.h"
+#include "ml/inputs/target_statistics.h"
+#include "ml/rounds/round_messages.h"
+
+namespace gradmill::engine {
+namespace {
+
+/// The target has noise with a deviation of 0.29. Each of the first three columns adds about 1.
+std::string shop_sales(unsigned rows) {
+  std::mt19937 random(1);
+  const auto effect = [](std::uint64_t id) { return ml::SplitMix64(id).next() % 2 == 0 ? 1 : -1; };
+  std::string text = "shop,product,x,day,weight,y\n";
+  for (unsigned row = 0; row < rows; ++row) {
+    const auto shop = random() % 100;
+    const auto product = random() % 100;
+    const double x = static_cast<double>(random() % 10'000) / 2500;
+    const double y =
+        effect(shop) + effect(1000 + product) + x + static_cast<double>(random() % 1000) / 1000;
+    text += fmt::format("{},p{},{},{},{},{}\n", shop, product, x, row / 10, 1 + row % 3, y);
+  }
+  return text;
+}
+
+TrainingJob shop_job(unsigned rows, const OptionValues& values) {
+  return job_of({shop_sales(rows)}, parse_training_options(values));
+}
+
+/// Runs real tasks in a random order, like a cluster with many slots.
+class ShuffledEnsemble : public job::KindDriver {
+ protected:
+  void define(const TrainingJob& training) {
+    load = [this, inputs = loader_of(training.blobs)](const BlobRef& ref) {
+      const auto found = std::ranges::find_if(
+          durable.outputs, [&](const auto& output) { return output.second == ref; });
+      return found == durable.outputs.end() ? inputs(ref) : make_blob(outputs.at(found->first));
+    };
+    definition = define_planned_job(training.specification, load);
+  }
+
+  std::string output_of(const job::Task& task) {
+    TaskInput input = task.input;
+    for (Blob& blob : input.attachments) {
+      blob = blob.bytes == nullptr ? load(blob.ref) : blob;
+    }
+    job::TaskResources resources;
+    resources.shard = [&] { return job::prepare_shard(load(input.shard), input); };
+    std::string output(*job::TaskRunner(1).run(task.key, input, resources, {}).result.output.bytes);
+    EXPECT_LE(output.size(), task.output_bytes_max);
+    return output;
+  }
+
+  /// Restarts after every `restart_interval` tasks, and expects the model of the local executor.
+  void expect_local_model(const TrainingJob& training, unsigned restart_interval) {
+    reports.clear();
+    submit();
+    settle();
+    for (unsigned count = 1; !outcome; ++count) {
+      ASSERT_TRUE(!tasks.empty() && count < 2000);
+      const job::Task task =
+          std::next(tasks.begin(), static_cast<int>(random() % tasks.size()))->second;
+      ++tasks_by_round[task.key.round];
+      now += std::chrono::seconds(1);
+      finish(task.key, output_of(task));
+      if (count % restart_interval == 0) {
+        restart();
+      }
+      settle();
+    }
+    const job::AssembledModel expected = train_locally(training, {.threads = 2});
+    const job::AssembledModel actual =
+        job::assemble_model({"", definition, durable, reports}, load);
+    EXPECT_EQ(ml::parameters_digest(actual.file.members),
+              ml::parameters_digest(expected.file.members));
+    EXPECT_EQ(reports.back().validation_error,
+              value_of(metric_by_name("", ml::Objective::kSquaredError), expected.metrics));
+  }
+
+  std::mt19937 random{1};
+  std::map<std::uint32_t, int> tasks_by_round;
+};
+
+TEST_F(ShuffledEnsemble, RoundsResumeFromCheckpointsAndGiveTheSameModel) {
+  for (OptionValues values :
+       {OptionValues{{"time", "day"}},
+        OptionValues{{"group", "day"}, {"sample_weight", "weight"}, {"precision", "double"}}}) {
+    values.insert({{"strategy", "rounds"},
+                   {"preset", "fast"},
+                   {"members", "2"},
+                   {"epochs", "6"},
+                   {"hidden", "8"}});
+    const TrainingJob training = shop_job(600, values);
+    define(training);
+    ASSERT_GT(definition.shard_rows.size(), 1U);
+    expect_local_model(training, 37);  // Too often for a fit that starts again each time.
+  }
+}
+
+TEST_F(ShuffledEnsemble, SpeculativeFitsAndValidationTasksDoNotChangeTheModel) {
+  TrainingJob training = shop_job(200, {{"members", "4"}, {"epochs", "2"}, {"hidden", "8"}});
+  ml::Portfolio& portfolio = training.specification.ensemble()->portfolio;
+  portfolio.candidates.push_back(portfolio.candidates.front()->larger(ml::Growth::kGradual));
+  portfolio.pilot_folds = 1;
+  portfolio.may_grow = true;
+  portfolio.growth_steps = 2;
+  define(training);
+  definition.shard_rows = {1'000'000'000};  // Makes both kinds of task worthwhile.
+  for (const unsigned restart_interval : {3U, 7U, 1000U, 1000U}) {
+    expect_local_model(training, restart_interval);
+  }
+  EXPECT_GT(tasks_by_round[0], 0) << "validations";
+  EXPECT_GT(tasks_by_round[2], 0) << "speculation beside the pilots";
+  EXPECT_GT(tasks_by_round[3], 0) << "speculation beside a grown candidate";
+}
+
+TEST_F(ShuffledEnsemble, ARoundReturnsOnlyTheEmbeddingsThatItTouched) {
+  define(shop_job(600,
+                  {{"strategy", "rounds"},
+                   {"members", "2"},
+                   {"epochs", "1"},
+                   {"batch_size", "8"},
+                   {"hidden", "8"}}));
+  submit();
+  settle();
+  for (const auto& [key, task] : std::map(tasks)) {
+    finish(key, output_of(task));
+  }
+  settle();
+  job::Task task = tasks.begin()->second;
+  const auto answer = ml::decode_fields<ml::RoundAnswer<float>>(output_of(task));
+  EXPECT_FALSE(answer.touched.empty());
+  EXPECT_LE(answer.embedding_deltas.size(), 8U * 8);
+
+  auto message = ml::decode_fields<ml::RoundMessage<float>>(*task.input.weights.bytes);
+  message.accumulators.push_back(0);
+  task.input.weights = make_blob(ml::encode_fields(message));
+  EXPECT_THROW(output_of(task), Error);
+}
+
+TEST(FitInRounds, LearnsFromNumericCodesAndEmbeddings) {
+  const job::AssembledModel trained = train_locally(shop_job(
+      6000, {{"strategy", "rounds"}, {"preset", "fast"}, {"members", "2"}, {"hidden", "16"}}));
+  EXPECT_LT(value_of(metric_by_name("", ml::Objective::kSquaredError), trained.metrics).value(),
+            0.6);
+}
+
+TEST(FitInRounds, ReportsDivergence) {
+  const TrainingJob training = shop_job(600,
+                                        {{"strategy", "rounds"},
+                                         {"members", "2"},
+                                         {"hidden", "8"},
+                                         {"optimizer", "sgd"},
+                                         {"learning_rate", "1e20"}});
+  EXPECT_THROW(static_cast<void>(train_locally(training)), Error);
+}
+
+TEST(FitInRounds, MergedStatisticsEqualThoseOfAWholeFit) {
+  constexpr std::uint32_t kRows = 600;
+  constexpr std::uint32_t kParts = 3;
+  const ml::InputLayout layout = {{{ml::InputEncoding::kStatistics, 1, 20}}, 3, 2};
+  std::mt19937 random(1);
+  std::vector<float> ids;
+  std::vector<std::uint16_t> labels;
+  std::vector<model::Rows> parts(kParts);
+  ml::RowGroups blocks;
+  for (std::uint32_t row = 0; row < kRows; ++row) {
+    labels.push_back(row % 2 == 0 ? 0 : 1);
+    ids.push_back(static_cast<float>(random() % (row % 2 == 0 ? 20 : 12)));
+    parts[blocks.emplace_back(row % kParts)].push_back(row);
+  }
+  const ml::SampleRows<float> samples(ml::Shard{kRows, 1, 2, 0, ids, labels}, {}, true);
+  const model::Rows all = model::rows_from(0, kRows);
+  const ml::TargetStatistics whole = ml::fit_target_statistics(layout, {samples, all, 2}, blocks);
+  std::vector<std::vector<double>> summaries;
+  for (const model::Rows& part : parts) {
+    summaries.push_back(ml::summarize_labels(layout, {samples, part, 2}));
+  }
+  const std::vector<std::vector<float>> merged = ml::merge_target_statistics(layout, summaries);
+  for (std::size_t n = 0; n < whole.rows.size(); ++n) {
+    const std::size_t at = 2 * static_cast<std::size_t>(ids[n / 2]) + n % 2;
+    ASSERT_NEAR(merged[0][at], whole.tables[at], 1e-5);
+    ASSERT_NEAR(merged[1 + blocks[n / 2]][at], whole.rows[n], 1e-5);
+  }
+}
+
+TEST(EarlyStopping, TellsOverfittingFromAHighLearningRateAndFromNoise) {
+  const auto metrics = [](double loss, std::uint64_t rows) {
+    return ml::FoldMetrics{loss * 100, loss, loss, 0, rows, 100};
+  };
+  ml::FitState state;
+  ml::set_best_epoch(state, 1, metrics(1, 100'000));
+  ml::TrainingConfig rule = {.epochs = 8};
+  EXPECT_TRUE(ml::is_overfitting(rule, state, 5, metrics(1.1, 100'000), 0.9));
+  EXPECT_FALSE(ml::is_overfitting(rule, state, 3, metrics(1.1, 100'000), 0.9));
+  EXPECT_FALSE(ml::is_overfitting(rule, state, 5, metrics(1.1, 100'000), 1.05));
+  EXPECT_FALSE(ml::is_overfitting(rule, state, 5, metrics(1.1, 500), 0.9));
+  rule.objective = ml::Objective::kSquaredError;
+  EXPECT_FALSE(ml::is_overfitting(rule, state, 5, metrics(1.1, 100'000), 1.05 / 2));
+  EXPECT_TRUE(ml::keeps_last_epoch(state, metrics(1.03, 500)));
+  EXPECT_FALSE(ml::keeps_last_epoch(state, metrics(1.03, 100'000)));
+}
+
+}  // namespace
+}  // namespace gradmill::engine
