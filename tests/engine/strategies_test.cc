@@ -13,6 +13,7 @@
 #include "ml/ensemble/early_stopping.h"
 #include "ml/inputs/target_statistics.h"
 #include "ml/rounds/round_messages.h"
+#include "model/formats/shard_blob.h"
 
 namespace gradmill::engine {
 namespace {
@@ -153,6 +154,30 @@ TEST(FitInRounds, LearnsFromNumericCodesAndEmbeddings) {
       6000, {{"strategy", "rounds"}, {"preset", "fast"}, {"members", "2"}, {"hidden", "16"}}));
   EXPECT_LT(value_of(metric_by_name("", ml::Objective::kSquaredError), trained.metrics).value(),
             0.6);
+}
+
+TEST(FitInRounds, KeepsAGroupInOneShardSoThatStatisticsCannotRevealItsLabel) {
+  std::string text = "patient,x,y\n";
+  for (int row = 0; row < 600; ++row) {
+    text += fmt::format("p{},{},{}.5\n", row % 100, row % 37, row % 100);
+  }
+  const TrainingJob training =
+      job_of({text}, parse_training_options({{"strategy", "rounds"}, {"group", "patient"}}));
+  ASSERT_EQ(training.blobs.size(), 4U);
+  std::map<double, BlobRef> shard_of;
+  for (const Blob& shard : training.blobs) {
+    for (const double target : formats::decode_shard(*shard.bytes).targets) {
+      ASSERT_EQ(shard_of.try_emplace(target, shard.ref).first->second, shard.ref);
+    }
+  }
+}
+
+TEST(FitInRounds, AcceptsShardsWithoutTrainingOrHeldOutRows) {
+  const TrainingJob training =
+      job_of({"x,y\n1.5,a\n2.5,a\n3.5,b\n4.5,b\n"},
+             parse_training_options({{"strategy", "rounds"}, {"hidden", "4"}, {"epochs", "2"}}));
+  EXPECT_EQ(training.specification.shards.size(), 4U);
+  EXPECT_EQ(train_locally(training).file.members.size(), 4U);
 }
 
 TEST(FitInRounds, ReportsDivergence) {

@@ -77,8 +77,8 @@ class TableEncoding {
       plan_.embeddings.append_to(shard, part, rows, plan_.signature.text_columns);
       part = {};
       if (const std::size_t index = job_.blobs.size(); index < plan_.shards.size()) {
-        for (std::size_t n = index; n < plan_.blocks.size(); n += plan_.shards.size()) {
-          shard.blocks.push_back(plan_.blocks[n]);
+        if (!plan_.blocks.empty()) {
+          shard.blocks = std::move(plan_.blocks[index]);
         }
         shard.weights = shard_weights(plan_.weights.of_row, plan_.shards[index]);
       } else {

@@ -13,6 +13,7 @@
 #include "base/formats/text.h"
 #include "base/secret_hash.h"
 #include "engine/plan/row_split.h"
+#include "ml/numerics/split_mix.h"
 #include "table/date_text.h"
 
 namespace gradmill::engine {
@@ -184,6 +185,27 @@ std::vector<std::uint8_t> assign_blocks(const table::Table& table,
     }
   }
   return blocks;
+}
+
+std::vector<std::vector<std::uint32_t>> assign_shards(const table::Table& table,
+                                                      const table::Schema& schema,
+                                                      std::span<const std::uint32_t> rows,
+                                                      std::size_t shards,
+                                                      RepeatedRows repeats) {
+  std::vector<std::uint32_t> first = model::rows_from(0, rows.size());
+  if (schema.group) {
+    const RowGroups groups = find_row_groups(table.columns[*schema.group], rows);
+    first = first_copies({groups.of_row.begin(), groups.of_row.end()});
+  } else if (repeats == RepeatedRows::kShareFold) {
+    first = first_copies(input_hashes(table, schema, rows));
+  }
+  std::vector<std::vector<std::uint32_t>> positions(shards);
+  for (std::uint32_t n = 0; n < first.size(); ++n) {
+    // Blocks are dealt in turn too, so each turn starts at a random shard.
+    positions[(ml::SplitMix64(first[n] / shards).next() + first[n]) % shards].push_back(n);
+  }
+  std::erase(positions, std::vector<std::uint32_t>());
+  return positions;
 }
 
 std::vector<std::uint32_t> hold_out_fold(const table::Table& table,

@@ -64,6 +64,16 @@ struct TimePeriods {
                                                       std::uint32_t folds,
                                                       RepeatedRows repeats = {});
 
+/// Deals `rows` to up to `shards` shards, and returns the positions in `rows` of each. Target
+/// statistics are cross-fitted by shard, so rows that share a fold also share a shard, unless they
+/// are many.
+[[nodiscard]] std::vector<std::vector<std::uint32_t>> assign_shards(
+    const table::Table& table,
+    const table::Schema& schema,
+    std::span<const std::uint32_t> rows,
+    std::size_t shards,
+    RepeatedRows repeats);
+
 /// Removes a validation set from `rows` and returns it: the latest fifth, whole groups, or the
 /// result of hold_out(). Throws like fold_count() and assign_blocks().
 [[nodiscard]] std::vector<std::uint32_t> hold_out_fold(const table::Table& table,

@@ -241,9 +241,8 @@ std::size_t training_shard_count(const DataShape& data, const TrainingOptions& o
   // An epoch makes little more progress than the steps on one shard, so shards must stay long.
   constexpr std::size_t kShardRows = 300'000;
   constexpr std::size_t kShardBytesMax = std::size_t{64} << 20U;
-  constexpr std::size_t kShardRowsMin = 2 * ml::kMembersMax;  // One for each block.
   const std::size_t wanted = std::clamp<std::size_t>(data.rows / kShardRows, 4, 32);
-  return std::max(std::min(wanted, data.rows / kShardRowsMin), 1 + bytes / kShardBytesMax);
+  return std::max(wanted, 1 + bytes / kShardBytesMax);
 }
 
 }  // namespace gradmill::engine

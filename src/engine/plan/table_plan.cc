@@ -352,6 +352,26 @@ class TablePlanner {
     }
   }
 
+  void choose_ensemble_shards() {
+    const std::uint32_t folds = network().members;
+    std::vector<std::uint8_t> blocks =
+        assign_blocks(data_.training, job_.schema, rows_, folds, repeats_);
+    if (shard_count_ == 1) {
+      result_.shards = {rows_};
+      result_.blocks.push_back(std::move(blocks));
+      return;
+    }
+    result_.shards = assign_shards(data_.training, job_.schema, rows_, shard_count_, repeats_);
+    for (model::Rows& shard : result_.shards) {
+      std::vector<std::uint8_t>& of_shard = result_.blocks.emplace_back();
+      for (std::uint32_t& position : shard) {
+        of_shard.push_back(blocks.empty() ? static_cast<std::uint8_t>(position % (2 * folds))
+                                          : blocks[position]);
+        position = rows_[position];
+      }
+    }
+  }
+
   void choose_shards() {
     if (options_.shards_by_file()) {
       result_.shards = split_by_file(rows_, data_.training);
@@ -360,9 +380,7 @@ class TablePlanner {
             .remedy = {.option = "optimizer", .advice = "or use another {}"}});
       std::erase(result_.shards, model::Rows());
     } else if (is_ensemble()) {
-      result_.shards = split_round_robin(rows_, shard_count_);
-      result_.blocks =
-          assign_blocks(data_.training, job_.schema, rows_, network().members, repeats_);
+      choose_ensemble_shards();
     } else {
       result_.shards = split_round_robin(rows_, shard_count(row_count(), feature_count()));
     }

@@ -23,8 +23,8 @@ struct TablePlan {
   std::vector<ml::TrainingConfig> candidates{};  ///< Of an ensemble.
   model::Rows rows{};                            ///< The training rows.
   RepeatedRows repeats = RepeatedRows::kIndependent;
-  std::vector<std::uint8_t> blocks{};  ///< Of `rows`; see ml::Shard::blocks.
-  std::vector<model::Rows> shards{};   ///< A division of `rows`.
+  std::vector<std::vector<std::uint8_t>> blocks{};  ///< Of an ensemble's shards; see ml::Shard.
+  std::vector<model::Rows> shards{};                ///< A division of `rows`.
   RowWeights weights{};
   /// Rows of the validation table, or else rows that are held out of the training table.
   std::vector<model::Rows> validation_shards{};
