@@ -41,6 +41,7 @@ void check_quorum(const RoundsPlan& plan, std::size_t shards) {
 
 void check_plan(const EnsemblePlan& plan, const std::vector<BlobRef>& shards) {
   const ml::Portfolio& portfolio = plan.portfolio;
+  check_number_of(shards, "training");
   require_input(portfolio.growth_steps <= ml::kGrowthStepsMax, "there are too many growth steps");
   require_input(
       portfolio.listed() > 0 && portfolio.listed() <= ml::kListedCandidatesMax &&

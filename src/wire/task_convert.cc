@@ -172,7 +172,7 @@ TaskRequest request_from(const RunTaskRequest& request, const Blob& uploaded) {
     input.rule = std::make_shared<const ml::TrainingConfig>(rule_from(request.rule));
   }
   input.rounds = unsigned_from<std::uint32_t>(request.rounds, "the number of rounds");
-  if (input.rule != nullptr && (to.id.round < 1 || to.id.round > input.rounds)) {
+  if (to.id.round < 1 || to.id.round > input.rounds) {
     throw invalid_input("the task's round is out of range");
   }
   input.shard = blob_from(request.shard, "the shard");

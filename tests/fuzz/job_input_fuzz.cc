@@ -4,6 +4,7 @@
 #include "engine/read/manifest.h"
 #include "fuzz/target.h"
 #include "protocol/specification_codec.h"
+#include "table/read/formats/parquet_footer.h"
 #include "table/table_codec.h"
 
 namespace gradmill::fuzz {
@@ -30,5 +31,10 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   fuzz::check_round_trip(input, engine::Manifest::decode, std::mem_fn(&engine::Manifest::encode));
   fuzz::check_round_trip(input, table::decode_table, table::encode_table);
   fuzz::check_round_trip(input, table::decode_schema, table::encode_schema);
+  try {
+    static_cast<void>(table::parquet_row_groups(input));
+  } catch (const Error& error) {
+    GRADMILL_CHECK(error.code() == ErrorCode::kInvalidInput);
+  }
   return 0;
 }

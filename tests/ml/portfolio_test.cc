@@ -114,9 +114,11 @@ TEST_F(PortfolioJob, GrowsStepByStepUntilAStepGainsLittle) {
   portfolio.members_max = 3;
   for (const bool is_temporal : {false, true}) {
     portfolio.is_temporal = is_temporal;
-    run([](std::uint32_t candidate) {
-      return candidate % 3 == 1 ? std::vector{1.0, 0.5, 0.2, 0.199}.at(candidate / 3) : 9;
-    });
+    run(
+        [](std::uint32_t candidate) {
+          return candidate % 3 == 1 ? std::vector{1.0, 0.5, 0.2, 0.199}.at(candidate / 3) : 9;
+        },
+        /*best_epoch=*/100);
     EXPECT_EQ(done.size(), is_temporal ? 6U + 3 : 12U + 1);
     EXPECT_EQ(networks(), std::vector(3, member_spec(config_of(10))));
     EXPECT_GT(fit_work(config_of(10), 1), 2 * fit_work(config_of(7), 1));

@@ -131,7 +131,8 @@ TEST(JobConvert, RejectsMalformedSpecifications) {
                      {"/rounds/network/units", "[]", "the topology"},
                      {"/network", "{}", "exactly one plan"}});
   expect_rejections(portfolio_job(),
-                    {{"/shards", "[]", "exactly one training shard"},
+                    {{"/shards", "[]", "training shards"},
+                     {"/ensemble/growth_steps", "99", "growth steps"},
                      {"/ensemble/candidates", "[]", "1 to 8 candidates"},
                      {"/ensemble/pilot_folds", "0", "a pilot fold"},
                      {"/ensemble/candidates/0/learner", R"("oracle")", "unknown learner"},

@@ -65,6 +65,7 @@ Task fit_task(const Definition& definition, TaskKey key, const ml::FitSpec& spec
   Task task = {.key = key,
                .input = {.operation = Operation::kFit,
                          .learner = learner,
+                         .rounds = key.round,
                          .weights = make_blob(ml::encode_fit_request({spec})),
                          .shard = definition.specification->shards.front()},
                .rows = definition.shard_rows.front(),
