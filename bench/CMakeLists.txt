@@ -11,6 +11,7 @@ function(gradmill_benchmark target)
 endfunction()
 
 add_subdirectory(micro)
+add_subdirectory(scale)
 
 # These programs start clusters with the library of the system tests, which GRADMILL_TESTS adds.
 if(TARGET gradmill_system)

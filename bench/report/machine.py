@@ -18,6 +18,10 @@ def _cpu(field: str) -> str:
     return found.group(1) if found else "?"
 
 
+def processor() -> str:
+    return f"{_cpu('model name')} (family {_cpu('cpu family')}, model {_cpu('model')})"
+
+
 def _caches() -> str:
     parts: list[str] = []
     for index in sorted(Path("/sys/devices/system/cpu/cpu0/cache").glob("index*")):
@@ -42,7 +46,7 @@ def description() -> dict[str, str]:
     """Describes this machine, in display order."""
     blas = run([PYTHON, "-B", str(ROOT / "bench" / "peers" / "blas.py")]).stdout.strip()
     result = {
-        "processor": f"{_cpu('model name')} (family {_cpu('cpu family')}, model {_cpu('model')})",
+        "processor": processor(),
         "cores": f"{len(os.sched_getaffinity(0))} in use",
         "caches": _caches(),
         "flags": " ".join(f for f in _cpu("flags").split() if re.fullmatch(FLAGS, f)),

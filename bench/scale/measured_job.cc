@@ -1,0 +1,96 @@
+#include "measured_job.h"
+
+#include <ctime>
+#include <fstream>
+
+#include <nlohmann/json.hpp>
+
+#include "base/error.h"
+#include "base/spilled_bytes.h"
+#include "engine/pipeline/submission.h"
+
+namespace gradmill::bench {
+
+double cpu_seconds(const std::function<void()>& work) {
+  const std::clock_t start = std::clock();
+  work();
+  return static_cast<double>(std::clock() - start) / CLOCKS_PER_SEC;
+}
+
+std::vector<BlobRef> blobs_of(const TaskInput& input) {
+  std::vector<BlobRef> blobs = {input.weights.ref};
+  if (input.has_shard()) {
+    blobs.push_back(input.shard);
+  }
+  for (const Blob& attachment : input.attachments) {
+    blobs.push_back(attachment.ref);
+  }
+  return blobs;
+}
+
+MeasuredJob::MeasuredJob(const std::string& path,
+                         const std::map<std::string, std::string>& options,
+                         std::size_t replays)
+    : replays_(replays) {
+  engine::StoredFile file = {{"train.csv", 1}, {}};
+  std::ifstream stream(path, std::ios::binary);
+  require_input(stream.is_open(), "cannot open " + path);
+  while (stream.peek() != EOF) {
+    std::string chunk(kFileChunkBytesMax, '\0');
+    chunk.resize(static_cast<std::size_t>(stream.read(chunk.data(), std::ssize(chunk)).gcount()));
+    const BlobRef ref = {sha256(chunk), chunk.size()};
+    store({ref, share_or_spill(std::move(chunk))});
+    file.content.push_back({ref, 0, ref.bytes});
+  }
+  const engine::TrainingOptions parsed = engine::parse_training_options(options);
+  require_input(parsed.uses_default_recipe(), "only the default recipe can be replayed");
+  const engine::TrainingJob training =
+      engine::create_training_job(engine::DataPaths{{"store:train.csv"}},
+                                  parsed,
+                                  {.stored_file = [&](const FileRef&) { return file; },
+                                   .stored_chunk = std::bind_front(&MeasuredJob::load, this)});
+  for (const Blob& blob : training.blobs) {
+    store(blob);
+  }
+  definition_.specification = std::make_shared<const JobSpecification>(training.specification);
+}
+
+MeasuredTask MeasuredJob::measure(TaskKey key, TaskInput input) {
+  MeasuredTask task = {input.learner != nullptr ? input.learner->settings().dump() : input.stage};
+  for (const BlobRef& blob : blobs_of(input)) {
+    task.identity += blob.digest.hex();
+  }
+  if (const auto known = tasks_.find(task.identity); known != tasks_.end()) {
+    return known->second;
+  }
+  for (Blob& attachment : input.attachments) {
+    if (attachment.bytes == nullptr) {
+      attachment = load(attachment.ref);
+    }
+  }
+  std::shared_ptr<const job::PreparedShard> shard;
+  if (input.has_shard()) {
+    task.decoding_seconds =
+        cpu_seconds([&] { shard = job::prepare_shard(load(input.shard), input); });
+    task.decoded_shard = {sha256(input.shard.digest.hex() + input.learner->data_key()),
+                          shard->bytes};
+  }
+  task.seconds = cpu_seconds([&] {
+    task.run = runner_.run(key, input, {[&] { return shard; }, {}, {}}, {});
+    if (Blob& output = task.run.result.output; output.ref.bytes > kInlineBytesMax) {
+      output.ref.digest = sha256(*output.bytes);
+    }
+  });
+  task.run.result.compute_seconds = task.seconds;
+  return tasks_[task.identity] = task;
+}
+
+void MeasuredJob::release(const MeasuredTask& task, const void* replay) {
+  released_by_[task.identity].insert(replay);
+  if (released_by_[task.identity].size() == replays_) {
+    released_by_.erase(task.identity);
+    tasks_.erase(task.identity);
+  }
+}
+
+}  // namespace gradmill::bench

@@ -1,0 +1,199 @@
+"""The measurements. Each part returns a record that page.py renders."""
+from __future__ import annotations
+
+import json
+import os
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+from typing import Any, Iterable, NamedTuple, Optional, Sequence
+
+import pandas as pd
+from memory import peak_anonymous_mb
+
+from bench.common.cluster import Cluster
+from bench.common.processes import BIN, Failed
+from bench.scale import peers, replay, tables
+from bench.scale.tables import Table
+from bench.training import time_to_error
+
+Record = dict[str, Any]
+LARGE_ROWS = 1_200_000
+LOSS_ROWS = (50_000, 200_000, LARGE_ROWS)
+NODES = (1, 2, 4, 8, 16)
+
+
+class Settings(NamedTuple):
+    directory: Path  # For generated tables and models.
+    size: float = 1
+    preset: str = "auto"
+    real_tables: Sequence[Table] = ()
+    simulated_table: str = "clicks"
+
+    def rows(self, full: int) -> int:
+        return round(full * self.size)
+
+    def table(self, name: str, full: int) -> Table:
+        return tables.synthetic(name, self.rows(full), self.directory)
+
+
+class Program(NamedTuple):
+    name: str
+    process: subprocess.Popen
+
+
+def log(message: str) -> None:
+    print(f"{time.strftime('%H:%M:%S')} {message}", file=sys.stderr, flush=True)
+
+
+def _cpu_seconds(server: Program) -> float:
+    fields = Path(f"/proc/{server.process.pid}/stat").read_text().rpartition(")")[2].split()
+    return sum(map(int, fields[11:15])) / os.sysconf("SC_CLK_TCK")
+
+
+def _client(words: Sequence[object], cluster: Optional[Cluster] = None, samples_memory: bool = False) -> Record:
+    """Runs a command. Returns its output, its wall time, and the CPU time and peak memory of each process."""
+    servers = []
+    if cluster:
+        servers = [Program(f"node {number}", node) for number, node in enumerate(cluster.servers[:-1], 1)]
+        servers.append(Program("coordinator", cluster.servers[-1]))
+    environment = {**os.environ, "GRADMILL_COORDINATOR": ":".join(cluster.address) if cluster else ""}
+    before = {server: _cpu_seconds(server) for server in servers}
+    start, children, peaks = time.monotonic(), sum(os.times()[2:4]), {}
+    with tempfile.TemporaryFile("w+") as output, tempfile.TemporaryFile("w+") as errors, subprocess.Popen(
+        [BIN / "gradmill", *map(str, words)], env=environment, stdout=output, stderr=errors,
+    ) as client:
+        try:
+            if samples_memory:
+                peaks = peak_anonymous_mb([Program("client", client), *servers], client.wait)
+            client.wait()
+        finally:
+            client.kill()
+        output.seek(0)
+        errors.seek(0)
+        if client.returncode != 0:
+            raise Failed(f"gradmill {words[0]}: exit code {client.returncode}: {errors.read()[-400:]}")
+        return {"output": output.read(), "seconds": time.monotonic() - start,
+                "cpu_seconds": {"client": sum(os.times()[2:4]) - children,
+                                **{server.name: _cpu_seconds(server) - before[server] for server in servers}},
+                "megabytes": {program.name: peak for program, peak in peaks.items()}}
+
+
+def _train(settings: Settings, table: Table, nodes: int, *options: object, samples_memory: bool = False) -> Record:
+    """Trains on a stored copy of the table on new servers or, with 0 nodes, in process."""
+    log(f"{table.name} ({table.train.name}), nodes: {nodes}, {' '.join(map(str, options))}")
+    words = ["--label", table.label, "--preset", settings.preset, "--format", "json",
+             "--output", settings.directory / "model.safetensors", *options]
+    if nodes == 0:
+        run = _client(["train", table.train, *words], None, samples_memory)
+    else:
+        with Cluster(nodes) as servers:
+            _client(["file", "put", table.train, "train.csv"], servers)
+            run = _client(["train", "store:train.csv", *words], servers, samples_memory)
+    return {"nodes": nodes, "parameters_sha256": json.loads(run.pop("output"))["parameters_sha256"], **run}
+
+
+def _score(settings: Settings, table: Table, strategy: str) -> Record:
+    """Trains and predicts in process, like peers.train()."""
+    output = settings.directory / "predictions.csv"
+    runs = [_train(settings, table, 0, "--strategy", strategy, "--threads", 1),
+            _client(["predict", settings.directory / "model.safetensors", table.test,
+                     "--labelled", "--output", output])]
+    return {"cpu_seconds": sum(run["cpu_seconds"]["client"] for run in runs),
+            "loss": tables.loss(table, pd.read_csv(output))}
+
+
+def _require_one_model(runs: Iterable[Record]) -> None:
+    if len({run["parameters_sha256"] for run in runs}) != 1:
+        raise Failed("runs of the same job gave different weights")
+
+
+def loss(settings: Settings) -> Record:
+    """test loss and CPU time against LightGBM, on 50,000 to 1.2 million rows"""
+    def compare(table: Table) -> Record:
+        return {"rows": len(tables.read(table, table.train)[1]),
+                "metric": "RMSE" if table.is_regression else "log loss",
+                "gradmill": _score(settings, table, "auto"), "LightGBM": peers.train(table)}
+
+    return {"synthetic": {name: [compare(settings.table(name, rows)) for rows in LOSS_ROWS] for name in tables.SCORED},
+            "real": {table.name: [compare(table)] for table in settings.real_tables}}
+
+
+def strategies(settings: Settings) -> Record:
+    """test loss of --strategy rounds against ensemble, on 1.2 million rows"""
+    chosen = [*(settings.table(name, LARGE_ROWS) for name in tables.SCORED), *settings.real_tables]
+    return {"tables": {table.name: {strategy: _score(settings, table, strategy) for strategy in ("ensemble", "rounds")}
+                       for table in chosen}}
+
+
+def cluster(settings: Settings) -> Record:
+    """1.2 million clicks in process and on one and two nodes, and the replay of those runs"""
+    table, results = settings.table("clicks", LARGE_ROWS), {}
+    for strategy in "auto", "rounds":
+        local = _train(settings, table, 0, "--strategy", strategy, "--threads", 1)
+        real = [_train(settings, table, nodes, "--strategy", strategy) for nodes in (1, 2)]
+        log("replaying these runs")
+        replays = replay.run(table, {"preset": settings.preset, "strategy": strategy},
+                             [*({**replay.LOOPBACK, "nodes": run["nodes"]} for run in real),
+                              *({**replay.GIGABIT, "nodes": nodes} for nodes in NODES)])
+        _require_one_model([local, *real, *replays])
+        results[strategy] = {"local": local, "real": real, "replayed": replays[:2], "simulated": replays[2:]}
+    return {"rows": settings.rows(LARGE_ROWS), "strategies": results}
+
+
+def simulation(settings: Settings) -> Record:
+    """10 million rows on up to 16 simulated nodes"""
+    name, rows = settings.simulated_table, 10_000_000
+    clusters = [{**replay.GIGABIT, "nodes": nodes} for nodes in NODES]
+    # Rounds are the default at the full size. The last cluster shows how much of the limit is the network.
+    replays = replay.run(settings.table(name, rows), {"preset": settings.preset, "strategy": "rounds"},
+                         [*clusters, {**clusters[-1], "link_seconds_per_byte": 8e-10}])
+    _require_one_model(replays)
+    return {"table": name, "rows": settings.rows(rows), "simulated": replays[:-1], "faster_link": replays[-1]}
+
+
+def letters(settings: Settings) -> Record:
+    """the letters on one and two nodes"""
+    def seconds(nodes: int) -> float:
+        with Cluster(nodes) as servers:
+            return servers.train("--preset", settings.preset, timeout=600).seconds
+
+    one, two = zip(*((seconds(1), seconds(2)) for _ in range(3)))
+    return {"seconds": [statistics.median(one), statistics.median(two)]}
+
+
+def encoding(settings: Settings) -> Record:
+    """reading and encoding a million rows against Polars and LightGBM"""
+    table = settings.table("numbers", 1_000_000)
+
+    def submit() -> float:
+        with Cluster(1) as servers:
+            run = _client(["job", "submit", "train", "--no-wait", "--data", table.train, "--label", table.label],
+                          servers)
+        return run["cpu_seconds"]["client"]
+
+    ours, theirs = zip(*((submit(), peers.encode(table)) for _ in range(3)))
+    return {"rows": settings.rows(1_000_000), "gradmill": statistics.median(ours), "peer": statistics.median(theirs)}
+
+
+def memory(settings: Settings) -> Record:
+    """peak anonymous memory during one epoch on 20 million rows"""
+    table = settings.table("numbers", 20_000_000)
+    local = _train(settings, table, 0, "--epochs", 1, "--threads", 2, samples_memory=True)
+    stored = _train(settings, table, 2, "--epochs", 1, samples_memory=True)
+    return {"rows": settings.rows(20_000_000),
+            "megabytes": {"in process, two threads": local["megabytes"]["client"], **stored["megabytes"]}}
+
+
+def torch(_settings: Settings) -> Record:
+    """time to 3 % error on the letters against PyTorch; ignores --size and --preset"""
+    metrics, _, _ = time_to_error.compare(5, log)
+    if "time_to_3pct_vs_torch" not in metrics:
+        raise Failed("gradmill or PyTorch did not reach 3 % error")
+    return {"gradmill": metrics["time_to_3pct_s"], "peer": metrics["torch_time_to_3pct_s"]}
+
+
+PARTS = {part.__name__: part for part in (loss, strategies, cluster, simulation, letters, encoding, memory, torch)}
