@@ -61,8 +61,9 @@ class WitnessSearch {
  public:
   explicit WitnessSearch(Selection& selection)
       : selection_(selection), order_(model::rows_from(0, selection.size())) {
-    std::ranges::stable_partition(
-        order_, [&](std::uint32_t row) { return selection[row] == Sampled::kDrawn; });
+    std::stable_partition(order_.begin(), order_.end(), [&](std::uint32_t row) {
+      return selection[row] == Sampled::kDrawn;
+    });
   }
 
   void search(const table::Table& rows, const table::SchemaOptions& options) {
