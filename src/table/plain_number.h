@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <cstring>
 #include <limits>
+#include <string_view>
 
 #include <fast_float/fast_float.h>
 
@@ -97,9 +98,8 @@ inline constexpr auto kPowersOfTen = std::to_array<double>(
 }
 
 /// Completes read_plain_number() for a number with an exponent or over 15 digits. `digits` and
-/// `layout` describe the text from `at` to `scan`.
-[[gnu::always_inline]] inline PlainNumber finish_long_number(const char* at,
-                                                             const char* scan,
+/// `layout` describe its `mantissa`.
+[[gnu::always_inline]] inline PlainNumber finish_long_number(std::string_view mantissa,
                                                              const char* end,
                                                              char decimal,
                                                              std::uint64_t digits,
@@ -107,6 +107,8 @@ inline constexpr auto kPowersOfTen = std::to_array<double>(
                                                              const auto& on_layout) {
   constexpr unsigned kDigitsMax = std::numeric_limits<std::uint64_t>::digits10;
   constexpr unsigned kRoundTripDigits = std::numeric_limits<double>::max_digits10;
+  const char* const at = mantissa.data();
+  const char* scan = at + mantissa.size();
   const unsigned count = layout.width + layout.places;
   // Programs print measurements like this. Checking their text would cost more than parsing it.
   if (*scan == 'e' || *scan == 'E') {
@@ -182,7 +184,7 @@ inline constexpr auto kPowersOfTen = std::to_array<double>(
       .has_padded_fraction = scan[-1] == '0',
       .is_regular = scan[-1] != decimal && digits >= static_cast<std::uint64_t>(minus)};
   if (count > kDigitsOfDouble || *scan == 'e' || *scan == 'E') {
-    return finish_long_number(at, scan, end, decimal, digits, layout, on_layout);
+    return finish_long_number({at, scan}, end, decimal, digits, layout, on_layout);
   }
   on_layout(layout);
   // Both operands are exact, so the quotient is correctly rounded. See Clinger, "How to Read

@@ -160,7 +160,7 @@ Blob LocalStageRunner::load(const BlobRef& ref) {
 }
 
 BlobRef LocalStageRunner::keep(std::string bytes) {
-  const SharedBytes kept = share_or_spill(std::move(bytes));
+  SharedBytes kept = share_or_spill(std::move(bytes));
   return add(kept->size(), [kept] { return kept; });
 }
 

@@ -286,11 +286,9 @@ std::string numbers_or_nan(OnnxGraph& graph,
         input + ".is_marker",
         {numbers,
          graph.scalar(input + ".marker", is_rounded ? static_cast<float>(marker) : marker)});
-    numbers = graph.node("Where",
-                         input + ".unmarked",
-                         {is_marker,
-                          graph.scalar(input + ".nan", std::numeric_limits<double>::quiet_NaN()),
-                          numbers});
+    const std::string nan = graph.scalar(input + ".nan", std::numeric_limits<double>::quiet_NaN());
+    const std::string name = input + ".unmarked";
+    numbers = graph.node("Where", name, {is_marker, nan, numbers});
   }
   return numbers;
 }

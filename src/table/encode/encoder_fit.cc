@@ -202,14 +202,15 @@ NumericInput date_input(const Column& column,
 }
 
 /// Adds the frequencies of the whole data to those of a sample.
-void complete_categories(std::vector<ValueFrequency>& all, std::vector<ValueFrequency> whole) {
+void complete_categories(std::vector<ValueFrequency>& all,
+                         const std::vector<ValueFrequency>& whole) {
   std::map<std::string, std::uint64_t> rows;
   bool has_zero_fractions = false;
   for (ValueFrequency& entry : std::exchange(all, {})) {
     has_zero_fractions = has_zero_fractions || entry.value.ends_with(".0");
     rows[std::move(entry.value)] = entry.rows;
   }
-  for (auto& [value, count] : whole) {
+  for (auto [value, count] : whole) {
     if (!has_zero_fractions && value.ends_with(".0") && is_numeric_field(value)) {
       value.resize(value.size() - 2);  // Schema inference reads 7.0 beside 7 as 7.
     }
