@@ -58,15 +58,12 @@ TEST(LocalTraining, TheBudgetBoundsTheSearch) {
   const Blob shard = loader_of(job.blobs)(job.specification.shards.front());
   ml::Shard sample = formats::decode_rows(formats::view_shard(*shard.bytes), 0, 60);
   sample.labels.clear();
-  bool more_slots_help = false;
-  for (std::size_t rows = 1'000'000; rows < 1'000'000'000'000 && !more_slots_help; rows *= 4) {
-    const auto on = [&](std::uint64_t slots) {
-      return candidates_within_budget(
-          std::chrono::hours(1), portfolio, networks, rows, sample, slots);
-    };
-    more_slots_help = on(64) > 100 + 4 * on(1);
-  }
-  EXPECT_TRUE(more_slots_help);
+  ml::Portfolio search = portfolio;
+  search.search = 256;
+  const double total = ml::job_work_max(search, 1000);
+  EXPECT_EQ(work_per_slot(search, 1000, 1), total);
+  EXPECT_GT(work_per_slot(search, 1000, 8), total / 8);
+  EXPECT_LT(work_per_slot(search, 1000, 8), total / 6);
   EXPECT_EQ(candidates_within_budget(std::chrono::hours(100), portfolio, networks, 60, sample),
             256U);
   EXPECT_EQ(

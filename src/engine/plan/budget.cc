@@ -55,7 +55,8 @@ BudgetTime measure_time_per_work(std::span<const ml::TrainingConfig> networks,
   return time / work;
 }
 
-/// Bounds the work of the busiest slot (Graham 1969). Each stage ends with its longest fit.
+}  // namespace
+
 double work_per_slot(const ml::Portfolio& portfolio, std::size_t rows, std::uint64_t slots) {
   double longest = 0;
   for (std::uint32_t n = 0; n < portfolio.search; ++n) {
@@ -70,8 +71,6 @@ double work_per_slot(const ml::Portfolio& portfolio, std::size_t rows, std::uint
   return std::min(total,
                   total / static_cast<double>(std::max<std::uint64_t>(slots, 1)) + critical_path);
 }
-
-}  // namespace
 
 std::uint32_t candidates_within_budget(std::chrono::duration<double> budget,
                                        ml::Portfolio portfolio,

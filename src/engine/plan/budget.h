@@ -10,6 +10,12 @@
 
 namespace gradmill::engine {
 
+/// Estimates the work of the busiest slot: an equal share of ml::job_work_max(), plus the longest
+/// fits, with which the stages end (Graham 1969).
+[[nodiscard]] double work_per_slot(const ml::Portfolio& portfolio,
+                                   std::size_t rows,
+                                   std::uint64_t slots);
+
 /// Estimates the largest search with which `slots` cores like this machine's finish `portfolio` on
 /// `rows` rows within `budget`. Returns 0 if no search fits.
 ///
