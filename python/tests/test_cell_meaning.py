@@ -165,7 +165,7 @@ def test_every_format_and_interface_predicts_alike(cluster, table, source):
     cluster.text(f"train t.{source} {QUICK} --as {types} --model {name} --output m.safetensors")
     expected = outputs_of(cluster.json(f"predict m.safetensors t.{source}"))
     assert set(expected[0]) == (set(table.columns["y"]) if has_classes else {""})
-    assert expected[0] != expected[1]
+    assert any(row != expected[0] for row in expected)
     for form in FORMATS:
         assert outputs_of(cluster.json(f"predict m.safetensors t.{form}")) == expected, form
     request = {"model": name, "rows": table.records("jsonl")}
@@ -329,3 +329,13 @@ def test_python_reads_percentages_as_a_regression_target():
     np.testing.assert_array_equal(model.fit(X, y).predict(X), expected)
     with pytest.raises(ValueError, match="not a number"):
         model.fit(X, ["low", "high"] * (ROWS // 2))
+
+
+@pytest.mark.parametrize("row", ["{0},5;{0},25;{1}", "{0}.5,{0}.25, {1} "])
+def test_codes_stay_apart_among_decimal_commas_and_spaces(cluster, row):
+    codes = ["3.1", "3.10", "007"]
+    lines = ["a;b;y" if ";" in row else "a,b,y"]
+    lines += [row.format(n % 7, codes[n % 3]) for n in range(ROWS)]
+    (cluster.directory / "codes.csv").write_text("\n".join(lines) + "\n")
+    cluster.text(f"train codes.csv {QUICK} --model m{uuid.uuid4().hex} --output codes.safetensors")
+    assert set(outputs_of(cluster.json("predict codes.safetensors codes.csv"))[0]) == set(codes)

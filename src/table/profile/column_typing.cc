@@ -54,6 +54,19 @@ bool has_counting_fraction(const std::string& code) {
   return fraction.size() < 2 || (fraction.size() == 2 && fraction >= "10" && fraction < "50");
 }
 
+/// Returns whether a possible code fits no Notation of its file, such as 3.10 among decimal commas.
+bool has_literal_codes(const Column& column) {
+  const TextPool& literals = column.spellings.literals();
+  for (std::uint32_t n = 0; n < literals.size(); ++n) {
+    const std::string text(formats::trimmed(literals.prefix(n)));
+    if (!text.empty() && text.find_first_not_of(".0123456789") == std::string::npos &&
+        has_counting_fraction(text)) {
+      return true;
+    }
+  }
+  return false;
+}
+
 /// Returns whether either of the two texts occurs only once.
 bool is_typo(const Column& column, const MergedCodes& codes) {
   const Cell number = Cell::of_number(parse_formatted_number(codes.first, '.').value_or(0));
@@ -88,7 +101,8 @@ std::optional<MergedCodes> find_merged_codes(const Column& column, const ValueCo
   constexpr std::size_t kFewCodes = 16;
   const bool are_long = has_long_integers(column, counts);
   if (!are_long &&
-      (counts.numbers > kDistinctCodesMax || column.spellings.has_one_notation(column.cells))) {
+      (counts.numbers > kDistinctCodesMax ||
+       (column.spellings.has_one_notation(column.cells) && !has_literal_codes(column)))) {
     return std::nullopt;
   }
   std::optional<MergedCodes> merged;
