@@ -3,8 +3,8 @@ gradmill_sources(gradmill_engine_training
           embed/head_training.cc
           encode/item_sharder.cc encode/stored_shards.cc encode/table_encoding.cc
           local/local_executor.cc local/local_training.cc
-          plan/budget.cc plan/candidates.cc plan/folds.cc plan/head_recipe.cc plan/outliers.cc
-          plan/plan_notes.cc plan/recipe.cc plan/repeated_rows.cc
+          plan/budget.cc plan/candidates.cc plan/folds.cc plan/head_recipe.cc plan/held_out_folds.cc
+          plan/outliers.cc plan/plan_notes.cc plan/recipe.cc plan/repeated_rows.cc
           plan/row_split.cc plan/sample_weights.cc plan/split_suggestions.cc
           plan/split_warnings.cc plan/training_job.cc plan/training_labels.cc plan/validation_set.cc
           plan/table_plan.cc plan/warm_start.cc

@@ -259,6 +259,67 @@ TEST_F(Partitions, AreNotUsedForATableWithFewLabels) {
   EXPECT_EQ(message(job.schema.notes, "partitioned"), "");
 }
 
+/// Plans a large table for one member. The parameter is the size of a partition.
+class HeldOutFolds : public Partitions, public testing::WithParamInterface<std::uint64_t> {
+ protected:
+  static constexpr int kLargeRows = 101'000;
+
+  /// Sets `members_`, and counts the rows of each class that the first member holds out.
+  void plan(const std::string& role_of_key,
+            const std::function<std::pair<int, int>(int)>& key_and_class) {
+    const auto row = [&](int n) {
+      const auto [key, label] = key_and_class(n);
+      return fmt::format("{},{}.5,c{}", key, n * 7919 % kLargeRows, label);
+    };
+    DataPaths paths;
+    paths.training = {files_.emplace_back(csv("key,x,y", row, kLargeRows)).path()};
+    resolvers_.partition_bytes = GetParam();
+    const TrainingJob job = create_training_job(
+        paths, parse_training_options({{role_of_key, "key"}, {"strategy", "rounds"}}), resolvers_);
+    const ml::Portfolio& portfolio = job.specification.ensemble()->portfolio;
+    members_ = portfolio.members();
+    for (const Blob& blob : job.blobs) {
+      const ml::Shard shard = formats::decode_shard(*blob.bytes);
+      for (std::size_t n = 0; n < shard.rows; ++n) {
+        if (shard.blocks[n] % portfolio.folds() == 0) {
+          ++held_out_[shard.labels[n]];
+        }
+      }
+    }
+  }
+
+  void expect_one_member_that_holds_out_only_class_0() const {
+    EXPECT_EQ(members_, 1U);
+    EXPECT_THAT(held_out_, testing::ElementsAre(testing::Pair(0, testing::Gt(1000))));
+  }
+
+  std::uint32_t members_ = 0;
+  std::map<int, int> held_out_;
+};
+
+INSTANTIATE_TEST_SUITE_P(PartitionedAndWhole, HeldOutFolds, testing::Values(400'000, 8'000'000));
+
+TEST_P(HeldOutFolds, ExcludeTheLatestPeriods) {
+  plan("time", [](int n) { return std::pair(n / 10, n > kLargeRows - 4000 ? 1 : 0); });
+  expect_one_member_that_holds_out_only_class_0();
+}
+
+TEST_P(HeldOutFolds, ExcludeAHugeGroup) {
+  plan("group", [](int n) { return n < 70'000 ? std::pair(-1, n % 2) : std::pair(n % 90, 0); });
+  expect_one_member_that_holds_out_only_class_0();
+}
+
+TEST_P(HeldOutFolds, ExcludeVeryRareClasses) {
+  plan("ignore", [](int n) { return std::pair(0, n <= 15 ? n : 0); });
+  expect_one_member_that_holds_out_only_class_0();
+}
+
+TEST_P(HeldOutFolds, AreTwoIfEachIsTooLargeOrTooSmall) {
+  plan("group", [](int n) { return std::pair(n < 200 ? 3 : n % 3, n % 2); });
+  EXPECT_EQ(members_, 2U);
+  EXPECT_GT(held_out_[0], 1000);
+}
+
 TEST(ParquetFooter, RejectsMalformedMetadata) {
   for (const std::string& footer : {std::string(),
                                     std::string(1000, '\x1C'),

@@ -4,6 +4,7 @@
 
 #include "base/checksum.h"
 #include "base/formats/text.h"
+#include "engine/plan/held_out_folds.h"
 #include "model/signature.h"
 
 namespace gradmill::engine {
@@ -68,7 +69,7 @@ RowPlacement::Place RowPlacement::place(std::uint64_t key,
   if (periods) {
     chosen.block = periods->block(time, folds, chosen.block);
   }
-  return chosen;
+  return {chosen.shard, renumber_fold(chosen.block, fold_numbers)};
 }
 
 }  // namespace gradmill::engine

@@ -34,6 +34,7 @@ struct RowPlacement {
   std::uint32_t folds = 2;
   std::map<std::uint64_t, KnownKey> known{};  ///< If empty, rows are placed regardless of keys.
   std::optional<TimePeriods> periods{};
+  std::vector<std::uint8_t> fold_numbers{};  ///< See choose_held_out_folds().
 
   /// Keeps rows with equal keys together, and balances the folds by the `keys` of a sample.
   void fit_keys(std::span<const std::uint64_t> keys, bool are_groups);
@@ -46,7 +47,7 @@ auto as_tuple(MaybeConst<TimePeriods> auto& periods) {
   return std::tie(periods.starts, periods.latest);
 }
 auto as_tuple(MaybeConst<RowPlacement> auto& rule) {
-  return std::tie(rule.shards, rule.folds, rule.known, rule.periods);
+  return std::tie(rule.shards, rule.folds, rule.known, rule.periods, rule.fold_numbers);
 }
 
 }  // namespace gradmill::engine

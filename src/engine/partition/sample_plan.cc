@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 
 #include "engine/encode/table_encoding.h"
+#include "engine/plan/held_out_folds.h"
 #include "engine/plan/outliers.h"
 #include "engine/plan/plan_notes.h"
 #include "engine/plan/split_warnings.h"
@@ -30,7 +31,16 @@ void set_weight_rule(const table::Table& sample, const table::Schema& schema, En
   }
 }
 
-EncodingRule training_rule(const TablePlan& plan) {
+/// A sample without repeated inputs does not show that the table has none.
+bool keeps_copies_together(const TablePlan& plan) {
+  std::vector<std::uint64_t> inputs = input_hashes(plan.data.training, plan.job.schema, plan.rows);
+  std::ranges::sort(inputs);
+  return plan.repeats != RepeatedRows::kIndependent ||
+         std::ranges::adjacent_find(inputs) == inputs.end();
+}
+
+/// May add a member to `plan`; see choose_held_out_folds().
+EncodingRule training_rule(TablePlan& plan, const RowOrigins& origins) {
   const table::Table& sample = plan.data.training;
   const table::Schema& schema = plan.job.schema;
   EncodingRule rule = {.encoder = plan.job.specification.training().table.encoder,
@@ -39,25 +49,27 @@ EncodingRule training_rule(const TablePlan& plan) {
   set_weight_rule(sample, schema, rule);
   RowPlacement& placement =
       rule.placement.emplace(RowPlacement{plan.shards.size(), plan.candidates.front().members});
+  std::vector<std::uint64_t> keys(plan.rows.size());
   if (schema.group) {
     rule.group = sample.columns[*schema.group].name;
-    placement.fit_keys(row_keys({}, &sample.columns[*schema.group], plan.rows), true);
-    return rule;
+    keys = row_keys({}, &sample.columns[*schema.group], plan.rows);
+    placement.fit_keys(keys, true);
+  } else if (keeps_copies_together(plan)) {
+    keys = row_keys(plan.signature.features(sample, plan.rows), nullptr, plan.rows);
+    placement.fit_keys(keys, false);
   }
-  // A sample without repeated inputs does not show that the table has none.
-  std::vector<std::uint64_t> inputs = input_hashes(sample, schema, plan.rows);
-  std::ranges::sort(inputs);
-  if (plan.repeats != RepeatedRows::kIndependent ||
-      std::ranges::adjacent_find(inputs) == inputs.end()) {
-    placement.fit_keys(row_keys(plan.signature.features(sample, plan.rows), nullptr, plan.rows),
-                       false);
-  }
-  if (schema.time) {
+  std::vector<double> times(plan.rows.size());
+  if (schema.time && !schema.group) {
     rule.time = schema.columns[*schema.time].name;
     rule.time_format = schema.columns[*schema.time].date_format;
-    placement.periods =
-        TimePeriods::of(read_row_times(sample.columns[*schema.time], rule.time_format, plan.rows));
+    times = read_row_times(sample.columns[*schema.time], rule.time_format, plan.rows);
+    placement.periods = TimePeriods::of(times);
   }
+  std::vector<std::uint8_t> blocks(plan.rows.size());
+  for (std::size_t n = 0; n < blocks.size(); ++n) {
+    blocks[n] = placement.place(keys[n], position_hash(origins.rows[plan.rows[n]]), times[n]).block;
+  }
+  placement.fold_numbers = choose_held_out_folds(plan, blocks);
   return rule;
 }
 
@@ -169,7 +181,7 @@ std::optional<SamplePlan> plan_from_samples(TableProfile& training,
                                  std::bind_front(&TableProfile::frequencies, &training)};
   TablePlan plan = plan_table(std::move(data), options, {}, &population);
   plan.signature.check_encoded_size(rows, options.feature_bytes_max);
-  SamplePlan result = {{}, {}, training_rule(plan), validation_rule(plan)};
+  SamplePlan result = {{}, {}, training_rule(plan, training.origins()), validation_rule(plan)};
   restate_schema(plan, training, validation);
   // A specification needs shards to be valid, and a few rows will do.
   plan.shards = {{plan.rows.front(), plan.rows.back()}};

@@ -19,6 +19,7 @@
 #include "engine/plan/budget.h"
 #include "engine/plan/folds.h"
 #include "engine/plan/head_recipe.h"
+#include "engine/plan/held_out_folds.h"
 #include "engine/plan/outliers.h"
 #include "engine/plan/plan_notes.h"
 #include "engine/plan/recipe.h"
@@ -356,6 +357,17 @@ class TablePlanner {
     const std::uint32_t folds = network().members;
     std::vector<std::uint8_t> blocks =
         assign_blocks(data_.training, job_.schema, rows_, folds, repeats_);
+    if (shard_count_ > 1 || job_.specification.ensemble()->portfolio.members_max > 0) {
+      for (std::size_t n = blocks.size(); n < rows_.size(); ++n) {
+        blocks.push_back(static_cast<std::uint8_t>(n % (std::size_t{2} * folds)));
+      }
+    }
+    if (population_ == nullptr) {  // The rows of partitions get other blocks.
+      const std::vector<std::uint8_t> numbers = choose_held_out_folds(result_, blocks);
+      for (std::uint8_t& block : blocks) {
+        block = renumber_fold(block, numbers);
+      }
+    }
     if (shard_count_ == 1) {
       result_.shards = {rows_};
       result_.blocks.push_back(std::move(blocks));
@@ -365,8 +377,7 @@ class TablePlanner {
     for (model::Rows& shard : result_.shards) {
       std::vector<std::uint8_t>& of_shard = result_.blocks.emplace_back();
       for (std::uint32_t& position : shard) {
-        of_shard.push_back(blocks.empty() ? static_cast<std::uint8_t>(position % (2 * folds))
-                                          : blocks[position]);
+        of_shard.push_back(blocks[position]);
         position = rows_[position];
       }
     }
