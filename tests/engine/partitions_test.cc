@@ -175,6 +175,16 @@ TEST_F(Partitions, KeepClassesAndValuesThatASampleMisses) {
   EXPECT_THAT(message(job.schema.warnings, "missing_labels"), HasSubstr("1 of 6000"));
 }
 
+TEST_F(Partitions, KeepValuesThatRepeatOnlyAcrossPartitions) {
+  resolvers_.partition_bytes = 30'000;
+  const auto row = [](int n) { return fmt::format("r{0},u{1},{1},{2}", n, n % 3000, n % 7 % 2); };
+  const TrainingJob job = create({csv("row,user,shop,y", row, 30'000)});
+  const auto encoder = table::Encoder::from_text(job.specification.training().table.encoder);
+  ASSERT_EQ(encoder.columns().size(), 2U);
+  EXPECT_EQ(std::get<table::CategoricalInput>(encoder.columns()[0].input).values.size(), 3000U);
+  EXPECT_EQ(std::get<table::NumericInput>(encoder.columns()[1].input).codes.size(), 3000U);
+}
+
 TEST_F(Partitions, KeepTheSpellingOfCodes) {
   const TrainingJob job = create({csv(
       "x,y", [](int n) { return fmt::format("{},{}", std::sin(n), n < 4000 ? "3.1" : "3.10"); })});

@@ -38,6 +38,12 @@ struct PlanRequest {
   DataLimits limits{};
   std::uint64_t training_profiles = 0;
   Diagnostics notes{};
+  bool may_recount = true;
+};
+
+struct PlanResponse {
+  std::optional<SamplePlan> plan{};
+  std::vector<std::string> columns_to_count{};  ///< If there are any, planning needs new profiles.
 };
 
 auto as_tuple(MaybeConst<PartitionRequest> auto& request) {
@@ -51,11 +57,15 @@ auto as_tuple(MaybeConst<PlanRequest> auto& request) {
                   request.files.ignored,
                   request.limits,
                   request.training_profiles,
-                  request.notes);
+                  request.notes,
+                  request.may_recount);
+}
+auto as_tuple(MaybeConst<PlanResponse> auto& response) {
+  return std::tie(response.plan, response.columns_to_count);
 }
 
-std::optional<SamplePlan> decode_sample_plan(const Blob& output) {
-  return decode_binary<std::optional<SamplePlan>>(stage_result(output));
+PlanResponse decode_plan_response(const Blob& output) {
+  return decode_binary<PlanResponse>(stage_result(output));
 }
 
 std::string profile_stage(const job::StageInput& input) {
@@ -77,18 +87,22 @@ std::string plan_stage(const job::StageInput& input) {
   std::ranges::transform(input.attachments, std::back_inserter(profiles), stage_result);
   const std::span<const std::string_view> all = profiles;
   TableProfile training(all.first(request.training_profiles), options.columns);
+  if (const auto columns = training.columns_to_count(); request.may_recount && !columns.empty()) {
+    return encode_binary(PlanResponse{.columns_to_count = columns});
+  }
   const TableProfile validation(all.subspan(request.training_profiles), options.columns);
-  return encode_binary(plan_from_samples(training,
-                                         request.files.validation.empty() ? nullptr : &validation,
-                                         request.files,
-                                         options,
-                                         request.notes));
+  return encode_binary(
+      PlanResponse{plan_from_samples(training,
+                                     request.files.validation.empty() ? nullptr : &validation,
+                                     request.files,
+                                     options,
+                                     request.notes)});
 }
 
 std::string encode_stage(const job::StageInput& input) {
   const auto request = decode_binary<PartitionRequest>(input.request);
   BinaryReader::require(!input.attachments.empty());
-  const SamplePlan plan = decode_sample_plan(input.attachments.back()).value();
+  const SamplePlan plan = decode_plan_response(input.attachments.back()).plan.value();
   return encode_partition(read_partition(request.partition, request.reading, input.attachments),
                           request.is_validation ? plan.validation : plan.training);
 }
@@ -182,11 +196,8 @@ class PartitionedTraining {
         !profile(validation_options(), /*is_validation=*/true)) {
       return std::nullopt;
     }
-    const PlanRequest request = {
-        options_.values, manifest_.files, manifest_.limits, training, notes_};
-    const BlobRef planned =
-        runner_.run({{job::stage_input("plan", encode_binary(request), profiles_), rows_}}).front();
-    const std::optional<SamplePlan> plan = decode_sample_plan(runner_.load(planned));
+    const BlobRef planned = run_planning(training);
+    const std::optional<SamplePlan> plan = decode_plan_response(runner_.load(planned)).plan;
     if (!plan) {
       return std::nullopt;
     }
@@ -233,6 +244,32 @@ class PartitionedTraining {
       profiles_.push_back({output, nullptr});
     }
     return true;
+  }
+
+  /// Runs the plan stage. If it lacks value counts, the `training` partitions are profiled again.
+  BlobRef run_planning(std::size_t training) {
+    PlanRequest request = {options_.values, manifest_.files, manifest_.limits, training, notes_};
+    const auto run = [&] {
+      return runner_.run({{job::stage_input("plan", encode_binary(request), profiles_), rows_}})
+          .front();
+    };
+    const BlobRef planned = run();
+    const std::vector<std::string> columns =
+        decode_plan_response(runner_.load(planned)).columns_to_count;
+    if (columns.empty()) {
+      return planned;
+    }
+    std::vector<StageCall> calls;
+    for (PartitionRequest& partition : std::span(partitions_).first(training)) {
+      partition.profile.counted = columns;
+      calls.push_back(call("profile", partition));
+    }
+    const std::vector<BlobRef> outputs = runner_.run(std::move(calls));
+    for (std::size_t n = 0; n < training; ++n) {
+      profiles_[n].ref = outputs[n];
+    }
+    request.may_recount = false;
+    return run();
   }
 
   [[nodiscard]] table::ReadOptions validation_options() {

@@ -33,6 +33,8 @@ auto as_tuple(MaybeConst<TableTotals> auto& totals) {
 
 namespace {
 
+constexpr std::size_t kCountedValuesMax = 250'000;  // More than an encoder can hold.
+
 /// Why a row is in a sample.
 enum class Sampled : std::uint8_t { kNo, kDrawn, kWitness };
 using Selection = std::vector<Sampled>;
@@ -188,7 +190,8 @@ void add_totals(ColumnTotals& to, const ColumnTotals& part) {
         to.integers + part.integers,
         std::min(to.minimum, part.minimum),
         std::max(to.maximum, part.maximum),
-        to.sum + part.sum};
+        to.sum + part.sum,
+        to.uncounted + part.uncounted};
 }
 
 ColumnTotals column_totals(const table::Cells& cells) {
@@ -205,14 +208,14 @@ ColumnTotals column_totals(const table::Cells& cells) {
 }
 
 /// Serialises each value of a column as its length in a byte, its text and its count. Returns
-/// nothing if the values are almost unique, since they then exceed any vocabulary.
-std::string encode_counts(table::Column column) {
+/// nullopt for almost unique values unless `is_required`, since they usually exceed any vocabulary.
+std::optional<std::string> encode_counts(table::Column column, bool is_required) {
   constexpr std::size_t kFewValues = 1000;
   column.restore_text();
   const table::ValueCounts counts = table::count_values(column);
   const std::size_t repeats = column.cells.size() - counts.missing - counts.values.size();
-  if (counts.values.size() > kFewValues && 50 * repeats < counts.values.size()) {
-    return "";
+  if (!is_required && counts.values.size() > kFewValues && 50 * repeats < counts.values.size()) {
+    return std::nullopt;
   }
   BinaryWriter writer;
   for (const auto& [cell, rows] : counts.values) {
@@ -274,20 +277,22 @@ std::string profile_partition(const PartitionRows& rows,
                : Sampled::kNo;
   });
   BinaryWriter writer;
-  writer.write(totals);
   writer.write(table::encode_table(take_sample(all, columns, selection, origins)));
   writer.write(selection);
   writer.write(origins);
   for (const table::Column& column : all.columns) {
-    const ColumnTotals& cells = totals.columns[column.name];
+    ColumnTotals& cells = totals.columns[column.name];
     const std::uint64_t strings = all.rows() - cells.numbers - cells.missing;
     const bool has_names =
         cells.numbers - cells.integers <= 10 * strings || columns.types.contains(column.name);
-    writer.write(has_names && std::ranges::count(columns.ignored, column.name) == 0
-                     ? encode_counts(column)
-                     : "");
+    std::optional<std::string> counts = "";
+    if (has_names && std::ranges::count(columns.ignored, column.name) == 0) {
+      counts = encode_counts(column, std::ranges::count(options.counted, column.name) > 0);
+    }
+    cells.uncounted = counts ? 0 : 1;
+    writer.write(std::move(counts).value_or(""));
   }
-  return std::move(writer.bytes);
+  return encode_binary(totals) + writer.bytes;
 }
 
 TableProfile::TableProfile(std::span<const std::string_view> profiles,
@@ -327,16 +332,35 @@ TableProfile::TableProfile(std::span<const std::string_view> profiles,
   }
 }
 
+std::vector<std::string> TableProfile::columns_to_count() const {
+  std::vector<std::string> names;
+  for (const table::Column& column : sample_.columns) {
+    const ColumnTotals& cells = totals_.columns.at(column.name);
+    if (cells.uncounted == 0) {
+      continue;
+    }
+    const table::ValueCounts counts = table::count_values(column);
+    const std::uint64_t drawn = sample_.rows() - counts.missing;
+    const std::uint64_t repeats = drawn - counts.values.size();
+    // By the birthday problem, the table has about drawn * drawn / (2 * repeats) distinct values.
+    const std::uint64_t values_max =
+        2 * std::min<std::uint64_t>(kCountedValuesMax, totals_.rows - cells.missing);
+    if (drawn * drawn < 2 * repeats * values_max) {
+      names.push_back(column.name);
+    }
+  }
+  return names;
+}
+
 std::vector<table::ValueFrequency> TableProfile::frequencies(std::size_t column) {
-  constexpr std::size_t kValuesMax = 250'000;  // More than an encoder can hold.
   CountsByValue counts;
   for (const std::string_view part : counts_.at(sample_.columns[column].name)) {
     for (BinaryReader reader{part}; !reader.rest.empty();) {
       std::uint64_t& rows = counts[reader.take(reader.next<std::uint8_t>())];
       rows += reader.next<std::uint32_t>();
     }
-    if (counts.size() > 2 * kValuesMax) {
-      keep_most_frequent(counts, kValuesMax);
+    if (counts.size() > 2 * kCountedValuesMax) {
+      keep_most_frequent(counts, kCountedValuesMax);
     }
   }
   distinct_[column] = counts.size();

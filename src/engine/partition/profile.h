@@ -19,6 +19,7 @@ struct ColumnTotals {
   double minimum = HUGE_VAL;
   double maximum = -HUGE_VAL;
   double sum = 0;
+  std::uint64_t uncounted = 0;  ///< The partitions that omit its value counts as almost unique.
 };
 
 /// What is counted over all rows.
@@ -34,7 +35,13 @@ struct TableTotals {
 struct ProfileOptions {
   double sample_rate = 1;
   std::uint64_t files = 1;  ///< Of the job. If there are several, their rows are hashed.
+  std::vector<std::string>
+      counted{};  ///< Columns whose values are counted even if they are unique.
 };
+
+auto as_tuple(MaybeConst<ProfileOptions> auto& options) {
+  return std::tie(options.sample_rate, options.files, options.counted);
+}
 
 /// Returns the serialised profile of a partition.
 [[nodiscard]] std::string profile_partition(const PartitionRows& rows,
@@ -55,6 +62,10 @@ class TableProfile {
   [[nodiscard]] const TableTotals& totals() const { return totals_; }
   [[nodiscard]] const table::Table& sample() const { return sample_; }
   [[nodiscard]] const RowOrigins& origins() const { return origins_; }  ///< Of the sample.
+
+  /// Returns the columns that need ProfileOptions::counted: their values are unique within a
+  /// partition but repeat in the sample, like the IDs of panel data that is sorted by time.
+  [[nodiscard]] std::vector<std::string> columns_to_count() const;
 
   /// Returns the most frequent values of a column, as written. They are not counted in partitions
   /// where they are measurements or unique. Not thread-safe.
