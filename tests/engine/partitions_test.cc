@@ -267,6 +267,19 @@ TEST_F(Partitions, BalanceClassesExactlyAndEncodeAllValidationRows) {
 TEST_F(Partitions, AreNotUsedForATableWithFewLabels) {
   const TrainingJob job = create({csv("x,y", [](int n) { return n < 30 ? xy(n) : "0.12345,"; })});
   EXPECT_EQ(message(job.schema.notes, "partitioned"), "");
+  EXPECT_THAT(message(job.schema.notes, "not_partitioned"), HasSubstr("have a label"));
+}
+
+TEST_F(Partitions, AreReportedAsUnusedOnlyForALargeTable) {
+  const auto note = [&](int rows) {
+    DataPaths paths;
+    paths.training = {files_.emplace_back(csv("x,y", xy, rows)).path()};
+    const TrainingJob job =
+        create_training_job(paths, parse_training_options({{"rounds", "1"}}), resolvers_);
+    return message(job.schema.notes, "not_partitioned");
+  };
+  EXPECT_THAT(note(kRows), HasSubstr("default recipe"));
+  EXPECT_EQ(note(100), "");
 }
 
 /// Plans a large table for one member. The parameter is the size of a partition.

@@ -326,6 +326,29 @@ class PartitionedTraining {
   std::uint64_t rows_ = 0;
 };
 
+bool options_allow_partitions(const TrainingOptions& options) {
+  return options.uses_default_recipe() && options.backbone.empty() && options.init_from.empty() &&
+         options.target_count == 0;
+}
+
+/// Explains why a table was not read in partitions. Returns nothing for a small table.
+std::string reason_for_reading_whole(const Manifest& manifest,
+                                     const TrainingOptions& options,
+                                     const BlobLoader& load) {
+  const std::uint64_t bytes_min = kPartitionsOfLargeTable * manifest.partition_bytes;
+  if (!can_split(manifest.files.training, manifest.contents, bytes_min, load)) {
+    return total_file_bytes(manifest.files.training, manifest.contents) < bytes_min
+               ? ""
+               : "its files are not all CSV or all Parquet";
+  }
+  if (!options_allow_partitions(options)) {
+    return "the job does not train a new model by the default recipe";
+  }
+  return can_split(manifest.files.validation, manifest.contents, 0, load)
+             ? "at most 5 % of the training or validation rows have a label"
+             : "the validation data is not in CSV or Parquet files";
+}
+
 }  // namespace
 
 void register_training_stages() {
@@ -334,15 +357,23 @@ void register_training_stages() {
   job::register_stage("encode", reporting_errors<encode_stage>);
 }
 
-std::optional<TrainingJob> plan_and_encode_partitions(const Manifest& manifest,
-                                                      const TrainingOptions& options,
-                                                      StageRunner& runner) {
-  if (!options.uses_default_recipe() || !options.backbone.empty() || !options.init_from.empty() ||
-      options.target_count > 0) {
-    return std::nullopt;
+TrainingJob plan_and_encode_partitions(const Manifest& manifest,
+                                       const TrainingOptions& options,
+                                       StageRunner& runner,
+                                       const std::function<TrainingJob()>& read_whole) {
+  if (options_allow_partitions(options)) {
+    register_training_stages();
+    if (std::optional<TrainingJob> job = PartitionedTraining(manifest, options, runner).prepare()) {
+      return *std::move(job);
+    }
   }
-  register_training_stages();
-  return PartitionedTraining(manifest, options, runner).prepare();
+  const std::string reason = reason_for_reading_whole(manifest, options, runner.loader());
+  TrainingJob job = read_whole();
+  if (!reason.empty()) {
+    job.schema.notes.push_back({.code = "not_partitioned",
+                                .message = "one process reads the whole table, because " + reason});
+  }
+  return job;
 }
 
 }  // namespace gradmill::engine

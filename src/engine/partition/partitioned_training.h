@@ -2,7 +2,7 @@
 // join.
 #pragma once
 
-#include <optional>
+#include <functional>
 
 #include "engine/partition/stage_runner.h"
 #include "engine/plan/training_job.h"
@@ -16,10 +16,12 @@ void register_training_stages();
 /// The counterpart of plan_and_encode() for the files of `manifest`. The job depends on the files
 /// and the order of their rows, but not on `runner`.
 ///
-/// Returns nullopt if the table must be read as a whole, because it is small, cannot be split or is
-/// mostly unlabelled, or because the job does not train a new model by the default recipe.
-[[nodiscard]] std::optional<TrainingJob> plan_and_encode_partitions(const Manifest& manifest,
-                                                                    const TrainingOptions& options,
-                                                                    StageRunner& runner);
+/// Calls `read_whole` instead if the table is small, cannot be split or is mostly unlabelled, or if
+/// the job does not train a new model by the default recipe. A large table then gets a note.
+[[nodiscard]] TrainingJob plan_and_encode_partitions(
+    const Manifest& manifest,
+    const TrainingOptions& options,
+    StageRunner& runner,
+    const std::function<TrainingJob()>& read_whole);
 
 }  // namespace gradmill::engine

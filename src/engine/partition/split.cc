@@ -328,21 +328,25 @@ class FileSplitter {
 
 }  // namespace
 
+std::uint64_t total_file_bytes(std::span<const std::string> paths, const FileContents& contents) {
+  std::uint64_t bytes = 0;
+  for (const std::string& path : paths) {
+    bytes += contents.contains(path) ? content_size(contents.at(path)) : 0;
+  }
+  return bytes;
+}
+
 bool can_split(std::span<const std::string> paths,
                const FileContents& contents,
                std::uint64_t bytes_min,
                const BlobLoader& load) {
   constexpr std::uint64_t kCompressionMax = 64;  // Small files are not even opened.
-  std::uint64_t bytes = 0;
-  for (const std::string& path : paths) {
-    if (!contents.contains(path)) {
-      return false;
-    }
-    bytes += content_size(contents.at(path));
-  }
-  if (std::exchange(bytes, 0) * kCompressionMax < bytes_min) {
+  if (!std::ranges::all_of(paths,
+                           [&](const std::string& path) { return contents.contains(path); }) ||
+      total_file_bytes(paths, contents) * kCompressionMax < bytes_min) {
     return false;
   }
+  std::uint64_t bytes = 0;
   std::size_t parquet_files = 0;
   for (const std::string& path : paths) {
     const FileContent& content = contents.at(path);

@@ -21,6 +21,10 @@ auto as_tuple(MaybeConst<PartitionedTable> auto& table) {
   return std::tie(table.partitions, table.rows, table.bytes, table.notes);
 }
 
+/// Returns the total size of those `paths` that are in `contents`.
+[[nodiscard]] std::uint64_t total_file_bytes(std::span<const std::string> paths,
+                                             const FileContents& contents);
+
 /// Returns whether the files are all delimited text or all Parquet, and have at least `bytes_min`
 /// bytes as uncompressed text. Reads only their ends.
 [[nodiscard]] bool can_split(std::span<const std::string> paths,

@@ -100,11 +100,9 @@ class DataPreparer final : public job::Preparer {
       }
       const job::StageContext context = {*specification.source(), load, stop};
       const SourceData source(context);
-      std::optional<TrainingJob> planned =
-          plan_and_encode_partitions(source.manifest, source.options, runner);
+      const auto read_whole = [&] { return plan_and_encode(source.read_tables(), source.options); };
       step.commit = succeed_with(
-          planned ? *std::move(planned) : plan_and_encode(source.read_tables(), source.options),
-          source);
+          plan_and_encode_partitions(source.manifest, source.options, runner, read_whole), source);
     });
   }
 

@@ -49,10 +49,7 @@ class JobCreator {
     manifest_.files = find_data_files(paths, files_of);
     resolvers_.check_files(manifest_.files);
     if (stored_.empty()) {
-      if (std::optional<TrainingJob> planned = plan_local_partitions()) {
-        return *std::move(planned);
-      }
-      return (*this)(read_data_set(manifest_.files, read_options_for(options_, initial_model())));
+      return plan_local_files();
     }
     add_files(manifest_.files.training, files_of);
     add_files(manifest_.files.validation, files_of);
@@ -125,19 +122,20 @@ class JobCreator {
   }
 
   /// Runs the stages of a large local table on the threads of this process.
-  [[nodiscard]] std::optional<TrainingJob> plan_local_partitions() const {
+  [[nodiscard]] TrainingJob plan_local_files() {
     LocalStageRunner runner(resolvers_.threads > 0 ? resolvers_.threads : usable_processors(),
                             options_.stop);
     Manifest local = manifest_;
     for (const auto* const paths : {&local.files.training, &local.files.validation}) {
       for (const std::string& path : *paths) {
-        if (path == "-" || !table::local_files().is_regular_file(path)) {
-          return std::nullopt;
+        if (path != "-" && table::local_files().is_regular_file(path)) {
+          local.contents[path] = runner.add_file(path);
         }
-        local.contents[path] = runner.add_file(path);
       }
     }
-    return plan_and_encode_partitions(local, options_, runner);
+    return plan_and_encode_partitions(local, options_, runner, [this] {
+      return (*this)(read_data_set(manifest_.files, read_options_for(options_, initial_model())));
+    });
   }
 
   const SharedBytes& initial_model() {
