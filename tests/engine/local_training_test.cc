@@ -61,9 +61,13 @@ TEST(LocalTraining, TheBudgetBoundsTheSearch) {
   ml::Portfolio search = portfolio;
   search.search = 256;
   const double total = ml::job_work_max(search, 1000);
-  EXPECT_EQ(work_per_slot(search, 1000, 1), total);
-  EXPECT_GT(work_per_slot(search, 1000, 8), total / 8);
-  EXPECT_LT(work_per_slot(search, 1000, 8), total / 6);
+  EXPECT_EQ(work_per_slot(search, 1000, {1}), total);
+  EXPECT_GT(work_per_slot(search, 1000, {8}), total / 8);
+  EXPECT_LT(work_per_slot(search, 1000, {8}), total / 6);
+  search.search = 2;
+  search.members_max = 1;
+  EXPECT_LT(work_per_slot(search, 1000, {.slots = 32, .shards = 32}),
+            ml::job_work_max(search, 1000) / 8);
   EXPECT_EQ(candidates_within_budget(std::chrono::hours(100), portfolio, networks, 60, sample),
             256U);
   EXPECT_EQ(

@@ -57,7 +57,7 @@ BudgetTime measure_time_per_work(std::span<const ml::TrainingConfig> networks,
 
 }  // namespace
 
-double work_per_slot(const ml::Portfolio& portfolio, std::size_t rows, std::uint64_t slots) {
+double work_per_slot(const ml::Portfolio& portfolio, std::size_t rows, Parallelism parallelism) {
   double longest = 0;
   for (std::uint32_t n = 0; n < portfolio.search; ++n) {
     const ml::LearnerPtr trial = portfolio.candidate(2 * portfolio.listed() + n);
@@ -68,8 +68,9 @@ double work_per_slot(const ml::Portfolio& portfolio, std::size_t rows, std::uint
   const double critical_path =
       2 * (longest + ml::job_work_max(without_search, rows) / portfolio.members());
   const double total = ml::job_work_max(portfolio, rows);
-  return std::min(total,
-                  total / static_cast<double>(std::max<std::uint64_t>(slots, 1)) + critical_path);
+  const double slots = std::max(1.0, static_cast<double>(parallelism.slots));
+  const double slots_per_fit = std::min(slots, static_cast<double>(parallelism.shards));
+  return std::min(total, total / slots + critical_path / slots_per_fit);
 }
 
 std::uint32_t candidates_within_budget(std::chrono::duration<double> budget,
@@ -77,14 +78,14 @@ std::uint32_t candidates_within_budget(std::chrono::duration<double> budget,
                                        std::span<const ml::TrainingConfig> networks,
                                        std::size_t rows,
                                        const ml::Shard& sample,
-                                       std::uint64_t slots) {
+                                       Parallelism parallelism) {
   const auto start = BudgetClock::now();
   const BudgetTime time_per_work = measure_time_per_work(networks, sample);
   budget -= BudgetClock::now() - start;
   std::uint32_t affordable = 0;
   for (std::uint32_t too_many = kBudgetCandidatesMax + 1; too_many - affordable > 1;) {
     portfolio.search = (affordable + too_many) / 2;
-    const BudgetTime time = time_per_work * work_per_slot(portfolio, rows, slots) +
+    const BudgetTime time = time_per_work * work_per_slot(portfolio, rows, parallelism) +
                             kOverheadPerFit * ml::fit_count_max(portfolio);
     (time <= budget ? affordable : too_many) = portfolio.search;
   }

@@ -10,13 +10,19 @@
 
 namespace gradmill::engine {
 
+/// How far a job's work can be divided.
+struct Parallelism {
+  std::uint64_t slots = 1;
+  std::uint64_t shards = 1;  ///< One fit can use this many slots.
+};
+
 /// Estimates the work of the busiest slot: an equal share of ml::job_work_max(), plus the longest
 /// fits, with which the stages end (Graham 1969).
 [[nodiscard]] double work_per_slot(const ml::Portfolio& portfolio,
                                    std::size_t rows,
-                                   std::uint64_t slots);
+                                   Parallelism parallelism);
 
-/// Estimates the largest search with which `slots` cores like this machine's finish `portfolio` on
+/// Estimates the largest search with which slots like this machine's cores finish `portfolio` on
 /// `rows` rows within `budget`. Returns 0 if no search fits.
 ///
 /// The estimate times its `networks` on `sample`, the features of a few hundred rows. It assumes
@@ -26,6 +32,6 @@ namespace gradmill::engine {
                                                      std::span<const ml::TrainingConfig> networks,
                                                      std::size_t rows,
                                                      const ml::Shard& sample,
-                                                     std::uint64_t slots = 1);
+                                                     Parallelism parallelism = {});
 
 }  // namespace gradmill::engine

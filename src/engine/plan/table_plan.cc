@@ -267,7 +267,7 @@ class TablePlanner {
                                                  result_.candidates,
                                                  row_count(),
                                                  sample,
-                                                 options_.slots)
+                                                 {options_.slots, shard_count_})
                       : 0;
     if (candidates == 0) {
       note({.code = "budget",
