@@ -28,6 +28,11 @@ def write_tables(root):
     frame.to_parquet(root / "hive", partition_cols=["region"])
     frame[:0].drop(columns="region").to_parquet(root / "hive/region=east/empty.parquet")
     (root / "ragged.csv").write_text((root / "t.csv").read_text() + "last,0.5\n")
+    frame.assign(x=frame.x.where(frame.id > 1000, 1e300)).to_csv(root / "burst.csv", index=False)
+    frame.assign(x="err").to_csv(root / "hopeless.csv", index=False)
+    (root / "reordered").mkdir()
+    frame.to_csv(root / "reordered/a.csv", index=False)
+    frame.iloc[:, ::-1].to_csv(root / "reordered/b.csv", index=False)
     (root / "cut.parquet").write_bytes((root / "one.parquet").read_bytes()[:-100])
     frame.rename(columns={"x": "z"}).to_parquet(root / "other.parquet")
 
@@ -81,12 +86,21 @@ def test_bad_data_is_one_error(cluster, data, cause):
     assert cause in cluster.text(f"{TRAIN} store:t/{data}", code=2).stderr
 
 
+def test_prediction_needs_a_usable_row_in_some_partition(cluster):
+    command = f"{PREDICT} --data store:t/hopeless.csv --output store:none.csv"
+    assert "no row is usable: line 2 of" in cluster.text(command, code=2).stderr
+
+
 @pytest.mark.parametrize(
     ("data", "output", "options"),
     [
         ("t.csv", "p.csv", "--labelled --top 2"),
         ("ragged.csv", "p.csv", ""),
         ("ragged.csv", "p.parquet", ""),
+        ("burst.csv", "p.csv", "--labelled"),
+        ("burst.csv", "p.parquet", ""),
+        ("reordered", "p.csv", ""),
+        ("reordered", "p.parquet", ""),
         ("groups.parquet", "p.csv", ""),
         ("one.parquet", "p.csv", ""),
         ("hive", "p.parquet", ""),

@@ -9,6 +9,7 @@
 
 #include <fmt/core.h>
 
+#include "base/error.h"
 #include "base/formats/text.h"
 #include "table/date_text.h"
 
@@ -60,6 +61,12 @@ bool is_unparsable_text(table::Cell cell,
   const std::string_view text = column.texts.prefix(cell.text());
   return !input.treats_as_missing(text) &&
          (input.date_format.empty() || !table::parse_date_or_iso(text, input.date_format));
+}
+
+void require_usable_row(const table::Table& table, const std::string& name) {
+  if (!table.bad_rows.empty() && table.bad_rows.size() == table.rows()) {
+    throw with_context(name, invalid_input("no row is usable: " + table.bad_rows.front().message));
+  }
 }
 
 void fill_bad_rows(table::Column& column,

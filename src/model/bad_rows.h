@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <span>
+#include <string>
 
 #include "table/encode/encoder.h"
 #include "table/table.h"
@@ -20,6 +21,9 @@ namespace gradmill::model {
 /// Adds the rows with a value that can be neither used nor imputed to `table.bad_rows`. The columns
 /// must have the encoder's names, and dates must be text.
 void find_bad_rows(table::Table& table, const table::Encoder& encoder);
+
+/// Throws Error(kInvalidInput), prefixed with `name`, if `table` has rows and all are bad.
+void require_usable_row(const table::Table& table, const std::string& name);
 
 /// Replaces the cells of `bad_rows` with a value that can be encoded without a warning.
 void fill_bad_rows(table::Column& column,

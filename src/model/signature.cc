@@ -242,9 +242,6 @@ Diagnostics Signature::prepare_table(table::Table& table,
     incomplete->resize(table.bad_rows.size());
     std::ranges::transform(table.bad_rows, incomplete->begin(), &table::BadRow::row);
   }
-  if (!table.bad_rows.empty() && table.bad_rows.size() == table.rows()) {
-    throw invalid_input("no row is usable: " + table.bad_rows.front().message);
-  }
   for (const table::EncodedColumn& known : encoder.columns()) {
     const auto column = by_name.find(known.name);
     if (column == by_name.end()) {

@@ -66,9 +66,9 @@ struct Signature {
   /// Occasional invalid numbers become missing values. Warnings about these, and about data unlike
   /// the training data, are returned. `name` identifies the table in messages.
   ///
-  /// If `incomplete` is not null, rows may have values that can be neither used nor imputed, as
-  /// long as a usable row remains. Such rows get placeholders, and are listed in `table.bad_rows`
-  /// and in `incomplete`. The caller must discard their predictions.
+  /// If `incomplete` is not null, rows may have values that can be neither used nor imputed. Such
+  /// rows get placeholders, and are listed in `table.bad_rows` and in `incomplete`. The caller must
+  /// discard their predictions; see also require_usable_row().
   Diagnostics prepare_table(table::Table& table,
                             const std::string& name,
                             Rows* incomplete = nullptr) const;

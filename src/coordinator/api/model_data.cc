@@ -5,6 +5,7 @@
 #include <ctime>
 
 #include "base/number_text.h"
+#include "model/bad_rows.h"
 #include "model/evaluation/measurement.h"
 #include "model/formats/shard_blob.h"
 #include "wire/job_convert.h"
@@ -34,6 +35,7 @@ ModelRows rows_of_stored_table(const Call& call,
   rows.table = uploads.read(
       file, signature.encoder.header().read_options({.on_bad_rows = table::OnBadRows::kSkip}));
   signature.prepare_table(rows.table, file.info.name, &rows.incomplete);
+  model::require_usable_row(rows.table, file.info.name);
   return rows;
 }
 

@@ -14,6 +14,7 @@
 #include "base/formats/text.h"
 #include "engine/evaluate/evaluation.h"
 #include "engine/evaluate/validation_reuse.h"
+#include "model/bad_rows.h"
 #include "model/evaluation/outlier_rows.h"
 #include "model/formats/shard_blob.h"
 #include "protocol/model_name.h"
@@ -124,7 +125,9 @@ SharedRows rows_of_file(const PromotionOptions& options,
   model::Rows candidate;
   model::Rows incumbent;
   newer.prepare_table(rows.of_newer, file, &candidate);
+  model::require_usable_row(rows.of_newer, file);
   older.prepare_table(rows.of_older, file, &incumbent);
+  model::require_usable_row(rows.of_older, file);
   rows.weights = evaluation_weights(rows.of_newer, newer);
   if (rows.weights.empty()) {
     rows.weights = evaluation_weights(rows.of_older, older);

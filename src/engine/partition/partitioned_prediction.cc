@@ -28,6 +28,20 @@ namespace {
 
 using TypedColumns = std::vector<table::ParquetColumn>;
 
+/// Returns the position in `all` of each of `columns`, or all.size(). Equal names match in order.
+std::vector<std::size_t> positions_by_name(const TypedColumns& columns, const TypedColumns& all) {
+  std::vector<std::size_t> positions;
+  for (const table::ParquetColumn& column : columns) {
+    std::size_t at = 0;
+    while (at < all.size() &&
+           (all[at].name != column.name || std::ranges::count(positions, at) > 0)) {
+      ++at;
+    }
+    positions.push_back(at);
+  }
+  return positions;
+}
+
 /// The attachments are the partition's chunks, followed by the model file.
 struct PredictRequest {
   PredictionSource options;
@@ -53,13 +67,16 @@ struct PredictedRows {
     const auto name = &table::ParquetColumn::name;
     BinaryReader::require(next.errors == 0 || !next.columns.empty());
     require_input(rows == 0 || next.rows == 0 ||
-                      std::ranges::equal(common(*this), common(next), {}, name, name),
-                  path +
-                      ": its passed-through columns, or their order, differ from those of the "
-                      "preceding files");
-    for (std::size_t k = 0; k < next.columns.size(); ++k) {
-      (k < columns.size() ? columns[k] : columns.emplace_back(next.columns[k])).types &=
-          next.columns[k].types;
+                      std::ranges::is_permutation(common(*this), common(next), {}, name, name),
+                  path + ": its passed-through columns differ from those of the preceding files");
+    const std::size_t known = columns.size();
+    const std::vector<std::size_t> positions = positions_by_name(next.columns, columns);
+    for (std::size_t k = 0; k < positions.size(); ++k) {
+      if (positions[k] < known) {
+        columns[positions[k]].types &= next.columns[k].types;
+      } else {
+        columns.push_back(next.columns[k]);
+      }
     }
     first_error = errors == 0 ? next.first_error : first_error;
     rows += next.rows;
@@ -115,7 +132,7 @@ std::string predict_stage(const job::StageInput& task) {
   }
   const std::string name = "the partition from " + rows.origins.describe(0);
   const PredictionInput input =
-      identified_table_input(signature, std::move(rows.table), name, options.keep);
+      table_part_input(signature, std::move(rows.table), name, options.keep);
   const Predictions predicted =
       predict_range(*loaded, input, 0, input.rows(), {task.threads, task.stop});
   const PredictionsView predictions = predicted.view(loaded->layout());
@@ -152,21 +169,33 @@ std::string predict_stage(const job::StageInput& task) {
   return encode_binary(part) + csv;
 }
 
-/// Returns the CSV rows of predict_stage(), with an empty error if only other parts have that
-/// column.
+/// Returns the CSV rows of predict_stage() in the order of `columns`, with an empty error if only
+/// other parts have that column.
 std::string rows_with_columns(const Blob& predicted, const TypedColumns& columns) {
   BinaryReader reader{stage_result(predicted)};
-  if (reader.next<PredictedRows>().columns.size() == columns.size()) {
-    return std::string(reader.rest);
+  const TypedColumns own = reader.next<PredictedRows>().columns;
+  const std::vector<std::size_t> positions = positions_by_name(columns, own);
+  const std::string_view rows = reader.rest;
+  if (own.size() == columns.size() && std::ranges::is_sorted(positions)) {
+    return std::string(rows);
   }
   std::string csv;
+  std::vector<std::string_view> fields;
   bool is_quoted = false;
-  for (const char byte : reader.rest) {
-    is_quoted = is_quoted != (byte == '"');
-    if (byte == '\n' && !is_quoted) {
-      csv += ',';
+  for (std::size_t begin = 0, at = 0; at < rows.size(); ++at) {
+    is_quoted = is_quoted != (rows[at] == '"');
+    if (is_quoted || (rows[at] != ',' && rows[at] != '\n')) {
+      continue;
     }
-    csv += byte;
+    fields.push_back(rows.substr(begin, at - begin));
+    begin = at + 1;
+    if (rows[at] == '\n') {
+      fields.resize(own.size() + 1);
+      for (std::size_t k = 0; k < positions.size(); ++k) {
+        csv.append(fields[positions[k]]) += k + 1 < positions.size() ? ',' : '\n';
+      }
+      fields.clear();
+    }
   }
   return csv;
 }
@@ -285,6 +314,7 @@ void predict_partitions(const PredictionPlan& plan, StageRunner& runner, job::Wo
     all.append(decode_binary<PredictedRows>(stage_result(runner.load(parts[n]))),
                split->partitions[n].ranges.front().path);
   }
+  require_input(all.errors == 0 || all.errors < all.rows, "no row is usable: " + all.first_error);
   summary.rows = summary.rows_done = all.rows;
   summary.misclassified = all.misclassified;
   summary.unlabelled = all.rows - all.labelled;

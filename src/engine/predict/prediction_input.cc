@@ -9,6 +9,7 @@
 
 #include "base/error.h"
 #include "base/formats/text.h"
+#include "model/bad_rows.h"
 
 namespace gradmill::engine {
 namespace {
@@ -32,6 +33,16 @@ std::vector<table::Column> passed_columns(const table::Table& table,
                                      formats::in_quotes(table.columns.back().name)));
   }
   return columns;
+}
+
+PredictionInput prepared_input(const model::Signature& signature,
+                               table::Table table,
+                               const std::string& name) {
+  PredictionInput input = {std::move(table)};
+  input.warnings.insert(input.warnings.end(), input.table.notes.begin(), input.table.notes.end());
+  std::ranges::move(signature.prepare_table(input.table, name, &input.incomplete),
+                    std::back_inserter(input.warnings));
+  return input;
 }
 
 }  // namespace
@@ -90,10 +101,8 @@ table::ReadOptions input_read_options(const model::Signature& signature,
 PredictionInput table_input(const model::Signature& signature,
                             table::Table table,
                             const std::string& name) {
-  PredictionInput input = {std::move(table)};
-  input.warnings.insert(input.warnings.end(), input.table.notes.begin(), input.table.notes.end());
-  std::ranges::move(signature.prepare_table(input.table, name, &input.incomplete),
-                    std::back_inserter(input.warnings));
+  PredictionInput input = prepared_input(signature, std::move(table), name);
+  model::require_usable_row(input.table, name);
   input.details = RowDetails::of(input.table, {});
   return input;
 }
@@ -102,15 +111,24 @@ PredictionInput identified_table_input(const model::Signature& signature,
                                        table::Table table,
                                        const std::string& name,
                                        const std::vector<std::string>& keep) {
+  PredictionInput input = table_part_input(signature, std::move(table), name, keep);
+  model::require_usable_row(input.table, name);
+  return input;
+}
+
+PredictionInput table_part_input(const model::Signature& signature,
+                                 table::Table table,
+                                 const std::string& name,
+                                 const std::vector<std::string>& keep) {
   try {
     signature.name_columns(table);
   } catch (const Error& error) {
     throw with_context(name, error);
   }
-  // The columns are copied before table_input() replaces invalid values.
+  // The columns are copied before prepared_input() replaces invalid values.
   const std::vector<table::Column> passed =
       passed_columns(table, signature.encoder.header().identifiers, keep);
-  PredictionInput input = table_input(signature, std::move(table), name);
+  PredictionInput input = prepared_input(signature, std::move(table), name);
   input.details = RowDetails::of(input.table, passed);
   if (signature.takes_items()) {
     input.items = table_texts(input.table, signature, {}, input.warnings);
