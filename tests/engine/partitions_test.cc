@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 #include <gmock/gmock.h>
 
+#include "base/binary_codec.h"
 #include "engine/partition/split.h"
 #include "engine/test_tables.h"
 #include "model/formats/shard_blob.h"
@@ -262,6 +263,28 @@ TEST_F(Partitions, BalanceClassesExactlyAndEncodeAllValidationRows) {
     weighted += shard.weights.size();
   }
   EXPECT_EQ(weighted, 4000U + 2000U);
+}
+
+TEST_F(Partitions, OfACraftedParquetFooterAreBounded) {
+  const auto varint = [](std::uint64_t number) {
+    std::string bytes;
+    for (; number > 127; number >>= 7U) {
+      bytes += static_cast<char>(number | 128U);
+    }
+    return bytes + static_cast<char>(number);
+  };
+  const auto group = [&](std::uint64_t offset, std::uint64_t bytes, std::uint64_t rows) {
+    return "\x19\x1C\x3C\x76\x02\x26" + varint(2 * offset) + '\0' + '\0' + '\x16' +
+           varint(2 * bytes) + '\x16' + varint(2 * rows) + '\0';
+  };
+  std::string footer = "\x49\xFC" + varint(1001);
+  for (std::uint64_t n = 0; n < 1000; ++n) {
+    footer += group(4 + n, 1, 1);
+  }
+  footer += group(4, std::uint64_t{1} << 40U, 1000) + '\0';
+  EXPECT_THAT(error({"PAR1\x15" + std::string(2000, '\0') + footer +
+                     encode_binary(static_cast<std::uint32_t>(footer.size())) + "PAR1"}),
+              HasSubstr("too many row groups"));
 }
 
 TEST_F(Partitions, AreNotUsedForATableWithFewLabels) {

@@ -196,7 +196,18 @@ class FileSplitter {
     bool starts_with_header = false;
   };
 
+  /// Bounds the memory of the partitions, which a crafted Parquet footer could make quadratic.
+  void count_extents(const FileContent& content) {
+    constexpr std::uint64_t kExtentsMax = 1'000'000;
+    extents_ += 1 + content.size();
+    require_input(extents_ <= kExtentsMax,
+                  "the table has too many row groups or files; write it again with larger ones");
+  }
+
   void add(FileRange range, std::uint64_t bytes) {
+    for (const auto& [offset, content] : range.contents) {
+      count_extents(content);
+    }
     if (table_.partitions.empty() || last_bytes_ + bytes > target_bytes_) {
       require_input(
           table_.partitions.size() < kShardsMax,
@@ -236,6 +247,7 @@ class FileSplitter {
     for (const table::ParquetRowGroup& group : index.groups) {
       range.contents[index.footer_offset] = footer;
       range.contents[group.begin] = content_range(content, group.begin, group.end);
+      count_extents(range.contents[group.begin]);
       rows += group.rows;
       bytes += bytes_as_text(group);
       input.check_size(2 * (range.first_row + rows) * group.columns);
@@ -323,6 +335,7 @@ class FileSplitter {
   const BlobFiles files_;
   std::uint64_t target_bytes_;
   std::uint64_t last_bytes_ = 0;  // Of the last partition.
+  std::uint64_t extents_ = 0;
   PartitionedTable table_;
 };
 
