@@ -287,6 +287,13 @@ TEST_F(Partitions, OfACraftedParquetFooterAreBounded) {
               HasSubstr("too many row groups"));
 }
 
+TEST_F(Partitions, SpreadALookupTableThatHardlyRepeatsInTheSample) {
+  const TrainingJob job = create({csv("shop,item,y", [](int n) {
+    return fmt::format("s{},i{},{}", n % 25, n / 25 % 40, std::sin(n));
+  })});
+  EXPECT_EQ(message(job.schema.notes, "repeated_rows"), "");
+}
+
 TEST_F(Partitions, AreNotUsedForATableWithFewLabels) {
   const TrainingJob job = create({csv("x,y", [](int n) { return n < 30 ? xy(n) : "0.12345,"; })});
   EXPECT_EQ(message(job.schema.notes, "partitioned"), "");

@@ -1,6 +1,7 @@
 #include "engine/plan/repeated_rows.h"
 
 #include <algorithm>
+#include <array>
 #include <string>
 
 #include "ml/training_config.h"
@@ -69,9 +70,28 @@ struct RepeatCounts {
   std::size_t labels = 0;  ///< Distinct labels.
 };
 
+/// Estimates the distinct values among `table_rows` rows from those that occur once and twice in a
+/// smaller, sorted `sample` (Chao and Lin 2012).
+std::size_t estimate_distinct_hashes(std::span<const std::uint64_t> sample,
+                                     std::size_t table_rows) {
+  std::array<double, 3> values{};
+  for (auto first = sample.begin(); first != sample.end();) {
+    const auto end = std::upper_bound(first, sample.end(), *first);
+    ++values[std::min(static_cast<std::size_t>(end - first), values.size()) - 1];
+    first = end;
+  }
+  const auto [once, twice, more_often] = values;
+  const double odds =
+      static_cast<double>(sample.size()) / static_cast<double>(table_rows - sample.size());
+  const double unseen = once == 0 ? 0 : once * once / (2 * twice + odds * once);
+  return std::min(table_rows, static_cast<std::size_t>(once + twice + more_often + unseen));
+}
+
+/// The inputs and copies are extrapolated from `rows` to `table_rows` rows.
 RepeatCounts count_repeats(const table::Table& table,
                            const table::Schema& schema,
-                           std::span<const std::uint32_t> rows) {
+                           std::span<const std::uint32_t> rows,
+                           std::size_t table_rows) {
   std::vector<std::uint64_t> hashes = input_hashes(table, schema, rows);
   const table::Cells& target = table.columns[schema.targets.front()].cells;
   RepeatCounts counts = {.copies = rows.size()};
@@ -83,6 +103,12 @@ RepeatCounts count_repeats(const table::Table& table,
     }
   }
   counts.inputs = count_distinct_hashes(hashes);
+  if (const std::size_t repeats = rows.size() - counts.inputs; repeats == 0) {
+    counts.inputs = table_rows;
+  } else if (table_rows > rows.size()) {
+    counts.inputs = estimate_distinct_hashes(hashes, table_rows);
+    counts.copies = counts.copies * (table_rows - counts.inputs) / repeats;
+  }
   return counts;
 }
 
@@ -119,15 +145,17 @@ std::vector<std::uint64_t> input_hashes(const table::Table& table,
 RepeatedRows classify_repeated_rows(const table::Table& table,
                                     const table::Schema& schema,
                                     std::span<const std::uint32_t> rows,
-                                    std::uint32_t folds) {
+                                    std::uint32_t folds,
+                                    std::size_t table_rows) {
   if (schema.group) {
     return RepeatedRows::kIndependent;
   }
-  const auto [inputs, copies, labels] = count_repeats(table, schema, rows);
-  const std::size_t repeats = rows.size() - inputs;
+  table_rows = std::max(table_rows, rows.size());
+  const auto [inputs, copies, labels] = count_repeats(table, schema, rows, table_rows);
+  const std::size_t repeats = table_rows - inputs;
   // Few inputs are enough only if the repeats are plain copies.
   const bool are_few_copies =
-      copies > 0 && copies == repeats && rows.size() <= kCopiesPerInputMax * inputs;
+      copies > 0 && copies == repeats && table_rows <= kCopiesPerInputMax * inputs;
   const std::size_t inputs_min =
       are_few_copies ? std::clamp<std::size_t>(std::size_t{4} * folds, 32, ml::kMembersMax)
                      : ml::kMembersMax;
@@ -135,7 +163,7 @@ RepeatedRows classify_repeated_rows(const table::Table& table,
   // Survey weights can be as large as counts, so the rows must show that they were aggregated: they
   // have hardly any copies, and list either the outcomes of each input or the possible inputs.
   const bool has_few_labels = 2 * labels <= rows.size();
-  const bool lists_outcomes = has_few_labels && 10 * repeats >= rows.size();
+  const bool lists_outcomes = has_few_labels && 10 * repeats >= table_rows;
   const bool lists_inputs = (has_few_labels || (repeats == 0 && !can_hold_out_inputs)) &&
                             covers_input_grid(schema, inputs);
   const bool has_counts =
@@ -151,8 +179,8 @@ RepeatedRows classify_repeated_rows(const table::Table& table,
   // Such a table is a lookup problem: holding an input out would stop the model from learning it.
   const bool have_varying_labels = 10 * (repeats - copies) > inputs;
   const bool samples_few_inputs =
-      !has_counts && (have_varying_labels ? rows.size() >= 3 * inputs
-                                          : rows.size() > kCopiesPerInputMax * inputs &&
+      !has_counts && (have_varying_labels ? table_rows >= 3 * inputs
+                                          : table_rows > kCopiesPerInputMax * inputs &&
                                                 has_only_discrete_inputs(schema, inputs));
   return repeats > 0 && can_hold_out_inputs && !samples_few_inputs ? RepeatedRows::kShareFold
                                                                    : RepeatedRows::kIndependent;

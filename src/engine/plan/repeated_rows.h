@@ -28,9 +28,11 @@ enum class RepeatedRows {
 
 /// Classifies the usable `rows`, which must be in canonical order. Returns kIndependent if the
 /// schema has a group column. `folds` is the number of validation folds. Takes O(n log n) time.
+/// If `rows` are a random sample, `table_rows` is the size of their table.
 [[nodiscard]] RepeatedRows classify_repeated_rows(const table::Table& table,
                                                   const table::Schema& schema,
                                                   std::span<const std::uint32_t> rows,
-                                                  std::uint32_t folds);
+                                                  std::uint32_t folds,
+                                                  std::size_t table_rows = 0);
 
 }  // namespace gradmill::engine

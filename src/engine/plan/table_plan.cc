@@ -284,7 +284,7 @@ class TablePlanner {
   /// Decides how the split treats repeated rows. An ensemble must have been planned already.
   void handle_repeated_rows() {
     repeats_ = classify_repeated_rows(
-        data_.training, job_.schema, rows_, is_ensemble() ? network().members : 1);
+        data_.training, job_.schema, rows_, is_ensemble() ? network().members : 1, row_count());
     if (repeats_ == RepeatedRows::kSpanFolds && population_ != nullptr) {
       repeats_ = RepeatedRows::kShareFold;  // Only a small table can be stored once per fold.
     }
