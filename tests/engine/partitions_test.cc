@@ -6,6 +6,7 @@
 #include <gmock/gmock.h>
 
 #include "base/binary_codec.h"
+#include "engine/partition/row_placement.h"
 #include "engine/partition/split.h"
 #include "engine/test_tables.h"
 #include "model/formats/shard_blob.h"
@@ -292,6 +293,27 @@ TEST_F(Partitions, SpreadALookupTableThatHardlyRepeatsInTheSample) {
     return fmt::format("s{},i{},{}", n % 25, n / 25 % 40, std::sin(n));
   })});
   EXPECT_EQ(message(job.schema.notes, "repeated_rows"), "");
+}
+
+TEST_F(Partitions, AgreeOnPointsAmongDecimalCommasOrSaySo) {
+  const auto with_two_places_from = [&](int first) {
+    return create({csv("x;z;y", [&](int n) {
+      return fmt::format(
+          "{0},5;{0},25;{1:.{2}f}", n % 97, 2 + std::sin(n), n >= first && n < first + 600 ? 2 : 3);
+    })});
+  };
+  EXPECT_LE(std::ranges::max(shards(with_two_places_from(0)).front().targets), 3);
+  EXPECT_THAT(
+      with_two_places_from(5000).schema.notes,
+      testing::Contains(testing::Field(&Diagnostic::message, HasSubstr("other partitions"))));
+}
+
+TEST(RowKeys, IgnoreThePrecisionOfTimestamps) {
+  const table::Table rows =
+      table::table_of("t,y\n2020-01-10,1\n2020-01-10 00:00:00.000,2\n2020-01-10 00:00:00.001,3\n");
+  const auto keys = row_keys({}, &rows.columns.front(), model::rows_from(0, 3));
+  EXPECT_EQ(keys[0], keys[1]);
+  EXPECT_NE(keys[0], keys[2]);
 }
 
 TEST_F(Partitions, AreNotUsedForATableWithFewLabels) {

@@ -9,11 +9,13 @@
 #include <fmt/core.h>
 
 #include "base/binary_codec.h"
+#include "base/formats/text.h"
 #include "base/plain_text.h"
 #include "base/spill_file.h"
 #include "engine/read/blob_files.h"
 #include "model/signature.h"
 #include "table/cell_text.h"
+#include "table/read/csv/decimal_separator.h"
 #include "table/read/csv/text_buffer.h"
 #include "table/read/formats/arrow_table.h"
 #include "table/read/join_files.h"
@@ -72,6 +74,25 @@ table::FileTable read_parquet_range(const FileRange& range,
   return file;
 }
 
+/// Reads 1.234 among decimal commas as the file's first rows imply, or warns if this range differs.
+void apply_point_columns(const TextRange& text, table::FileTable& file) {
+  for (std::size_t n = 0; n < file.table.columns.size(); ++n) {
+    table::Column& column = file.table.columns[n];
+    if (std::ranges::binary_search(text.point_columns, n)) {
+      table::reread_as_fractions(column, '.');
+    } else if (table::has_decimal_points(column)) {
+      file.table.notes.push_back(
+          {.code = "ambiguous_decimal",
+           .column = column.name,
+           .message =
+               fmt::format("{}: column {} has decimal points only after its first rows, so 1.234 "
+                           "may be read as 1234 in other partitions; write it with decimal commas",
+                           file.name,
+                           formats::in_quotes(column.name))});
+    }
+  }
+}
+
 table::FileTable read_text_range(const FileRange& range,
                                  table::ReadOptions options,
                                  const BlobLoader& load,
@@ -99,6 +120,9 @@ table::FileTable read_text_range(const FileRange& range,
   }
   if (!text.names.empty()) {
     table::set_names(rows, text.names, file.name);
+  }
+  if (file.decimal == ',' && !options.has_legacy_decimals) {
+    apply_point_columns(text, file);
   }
   for (; rows.columns.size() > text.columns; rows.columns.pop_back()) {
     const table::Cells& cells = rows.columns.back().cells;

@@ -41,6 +41,8 @@ struct TextRange {
   std::string header_row;          ///< As written, to recognise its repetitions. May be empty.
   std::vector<std::string> names;  ///< Empty if the table has no header.
   std::uint64_t columns = 0;       ///< Without the empty columns that trailing delimiters create.
+  /// The columns whose first rows have decimal points, although the file has decimal commas.
+  std::vector<std::uint64_t> point_columns;
 };
 
 /// Consecutive rows of one file.
@@ -66,7 +68,7 @@ struct Partition {
 };
 
 auto as_tuple(MaybeConst<TextRange> auto& text) {
-  return std::tie(text.layout, text.header_row, text.names, text.columns);
+  return std::tie(text.layout, text.header_row, text.names, text.columns, text.point_columns);
 }
 auto as_tuple(MaybeConst<FileRange> auto& range) {
   return std::tie(range.file, range.path, range.text, range.contents, range.first_row, range.rows);

@@ -8,6 +8,19 @@
 #include "model/signature.h"
 
 namespace gradmill::engine {
+namespace {
+
+/// Removes the zeros by which partitions may differ: those of 7.0, and of a timestamp's precision.
+std::string_view canonical_group(std::string_view name) {
+  constexpr std::size_t kDateBytes = 10;
+  name = formats::trimmed(name);
+  if (name.size() > kDateBytes && name[4] == '-' && name[7] == '-' && name[kDateBytes] == ' ') {
+    return name.substr(0, std::max(kDateBytes, name.find_last_not_of("0:. ") + 1));
+  }
+  return name.substr(0, name.size() - (name.ends_with(".0") ? 2 : 0));
+}
+
+}  // namespace
 
 std::vector<std::uint64_t> row_keys(const ml::Shard& encoded,
                                     const table::Column* group,
@@ -19,10 +32,7 @@ std::vector<std::uint64_t> row_keys(const ml::Shard& encoded,
     if (group == nullptr) {
       keys[n] = checksum(features.substr(n * width, width));
     } else if (!group->cells[rows[n]].is_missing()) {
-      const std::string text = group->original_text(rows[n]);
-      std::string_view name = formats::trimmed(text);
-      name.remove_suffix(name.ends_with(".0") ? 2 : 0);  // Some files may write 7 as 7.0.
-      keys[n] = checksum(name);
+      keys[n] = checksum(canonical_group(group->original_text(rows[n])));
     }
   }
   return keys;
