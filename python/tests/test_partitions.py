@@ -29,6 +29,7 @@ def write_tables(root):
     frame[:0].drop(columns="region").to_parquet(root / "hive/region=east/empty.parquet")
     (root / "ragged.csv").write_text((root / "t.csv").read_text() + "last,0.5\n")
     frame.assign(x=frame.x.where(frame.id > 1000, 1e300)).to_csv(root / "burst.csv", index=False)
+    frame.assign(x=frame.x.where(frame.id > 600, "soon")).to_csv(root / "run.csv", index=False)
     frame.assign(x="err").to_csv(root / "hopeless.csv", index=False)
     (root / "reordered").mkdir()
     frame.to_csv(root / "reordered/a.csv", index=False)
@@ -86,6 +87,16 @@ def test_bad_data_is_one_error(cluster, data, cause):
     assert cause in cluster.text(f"{TRAIN} store:t/{data}", code=2).stderr
 
 
+def test_a_date_format_allows_partitions_without_dates(cluster):
+    days = pd.Series(pd.date_range("2010-01-01", periods=ROWS))
+    frame = pd.DataFrame({"day": days.where(days.index < 500), "y": days.dt.day_name()})
+    frame.to_csv(cluster.directory / "days.csv", index=False, date_format="%m/%d/%Y")
+    cluster.text("file put days.csv days.csv")
+    cluster.json(f"{TRAIN} days.csv --model days")
+    options = "--model days --data store:days.csv --date-format %m/%d/%Y --output store:d.csv"
+    assert cluster.json(f"job submit predict {options}")["rows"] == ROWS
+
+
 def test_prediction_needs_a_usable_row_in_some_partition(cluster):
     command = f"{PREDICT} --data store:t/hopeless.csv --output store:none.csv"
     assert "no row is usable: line 2 of" in cluster.text(command, code=2).stderr
@@ -99,6 +110,7 @@ def test_prediction_needs_a_usable_row_in_some_partition(cluster):
         ("ragged.csv", "p.parquet", ""),
         ("burst.csv", "p.csv", "--labelled"),
         ("burst.csv", "p.parquet", ""),
+        ("run.csv", "p.csv", ""),
         ("reordered", "p.csv", ""),
         ("reordered", "p.parquet", ""),
         ("groups.parquet", "p.csv", ""),

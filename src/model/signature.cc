@@ -101,7 +101,10 @@ Diagnostics interpret_columns(table::Table& table, const Signature& signature) {
     if (const auto found = features.find(column.name); found != features.end()) {
       const auto* const number = std::get_if<table::NumericInput>(&found->second->input);
       if (!date_format.empty() && number != nullptr && !number->date_format.empty()) {
-        uses_date_format |= table::convert_dates_to_iso(column, date_format);
+        uses_date_format |= table::convert_dates_to_iso(column, date_format) ||
+                            std::all_of(column.cells.begin(),
+                                        column.cells.end(),
+                                        [](table::Cell cell) { return cell.is_missing(); });
       }
       if (!overrides_decimal && number != nullptr && number->date_format.empty()) {
         report(table::apply_training_decimal(column, header));

@@ -47,6 +47,7 @@ struct PredictRequest {
   PredictionSource options;
   bool labelled = false;
   Partition partition{};
+  bool imputes_all = false;  ///< See table_part_input().
 };
 
 /// Describes predicted rows. In a task's output, they follow it as CSV.
@@ -89,7 +90,7 @@ struct PredictedRows {
 };
 
 auto as_tuple(MaybeConst<PredictRequest> auto& request) {
-  return std::tie(request.options, request.labelled, request.partition);
+  return std::tie(request.options, request.labelled, request.partition, request.imputes_all);
 }
 auto as_tuple(MaybeConst<PredictedRows> auto& part) {
   return std::tie(part.rows,
@@ -117,7 +118,8 @@ void count_misclassified(const PredictionInput& input,
 }
 
 std::string predict_stage(const job::StageInput& task) {
-  const auto [options, labelled, partition] = decode_binary<PredictRequest>(task.request);
+  const auto [options, labelled, partition, imputes_all] =
+      decode_binary<PredictRequest>(task.request);
   BinaryReader::require(!task.attachments.empty());
   const formats::ModelFile file = formats::decode_model(task.attachments.back().bytes, "the model");
   const auto loaded = model::load_model(file, "the model", model::Probabilities::kAsServed);
@@ -132,7 +134,7 @@ std::string predict_stage(const job::StageInput& task) {
   }
   const std::string name = "the partition from " + rows.origins.describe(0);
   const PredictionInput input =
-      table_part_input(signature, std::move(rows.table), name, options.keep);
+      table_part_input(signature, std::move(rows.table), name, options.keep, imputes_all);
   const Predictions predicted =
       predict_range(*loaded, input, 0, input.rows(), {task.threads, task.stop});
   const PredictionsView predictions = predicted.view(loaded->layout());
@@ -247,6 +249,43 @@ std::vector<BlobRef> join_output(const std::vector<BlobRef>& parts,
   return chunks;
 }
 
+StageCall predict_call(PredictRequest request, const Partition& partition, const BlobRef& model) {
+  request.partition = partition;
+  StageCall call = {job::stage_input("predict", encode_binary(request), partition.chunks()),
+                    partition.rows()};
+  call.input.attachments.push_back({model, nullptr});
+  return call;
+}
+
+/// Invalid values are imputed if they fill at most a quarter of a column. Predicts the `parts`
+/// again that exceed this limit, unless the whole table does.
+void impute_runs_of_invalid_values(PredictRequest request,
+                                   std::span<const Partition> partitions,
+                                   const BlobRef& model,
+                                   std::vector<BlobRef>& parts,
+                                   StageRunner& runner) {
+  request.imputes_all = true;
+  std::uint64_t rows = 0;
+  std::uint64_t errors = 0;
+  std::vector<std::size_t> repeated;
+  std::vector<StageCall> calls;
+  for (std::size_t n = 0; n < parts.size(); ++n) {
+    const auto part = decode_binary<PredictedRows>(stage_result(runner.load(parts[n])));
+    rows += part.rows;
+    errors += part.errors;
+    if (4 * part.errors > part.rows) {
+      repeated.push_back(n);
+      calls.push_back(predict_call(request, partitions[n], model));
+    }
+  }
+  if (!calls.empty() && 4 * errors <= rows) {
+    const std::vector<BlobRef> outputs = runner.run(std::move(calls));
+    for (std::size_t n = 0; n < outputs.size(); ++n) {
+      parts[repeated[n]] = outputs[n];
+    }
+  }
+}
+
 }  // namespace
 
 std::string PredictionSource::encode() const { return encode_binary(*this) + input.encode(); }
@@ -279,8 +318,8 @@ void register_prediction_stages() {
 }
 
 void predict_partitions(const PredictionPlan& plan, StageRunner& runner, job::WorkflowStep& step) {
-  PredictRequest request = {PredictionSource::decode(*runner.load(plan.source.value()).bytes),
-                            plan.labelled};
+  const PredictRequest request = {PredictionSource::decode(*runner.load(plan.source.value()).bytes),
+                                  plan.labelled};
   const PredictionSource& source = request.options;
   const auto signature = model::Signature::of(
       formats::decode_model(runner.load(plan.model.file).bytes, "the model"), "the model");
@@ -295,10 +334,7 @@ void predict_partitions(const PredictionPlan& plan, StageRunner& runner, job::Wo
   }
   std::vector<StageCall> calls;
   for (const Partition& partition : split->partitions) {
-    request.partition = partition;
-    calls.push_back({job::stage_input("predict", encode_binary(request), partition.chunks()),
-                     partition.rows()});
-    calls.back().input.attachments.push_back({plan.model.file, nullptr});
+    calls.push_back(predict_call(request, partition, plan.model.file));
   }
   job::Summary& summary = step.commit.summary;
   summary.rows = split->rows;
@@ -307,6 +343,7 @@ void predict_partitions(const PredictionPlan& plan, StageRunner& runner, job::Wo
   step.counts_rows = true;
   std::vector<BlobRef> parts = runner.run(std::exchange(calls, {}));
   step.counts_rows = false;
+  impute_runs_of_invalid_values(request, split->partitions, plan.model.file, parts, runner);
 
   PredictedRows all;
   all.warnings = split->notes;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -33,6 +34,39 @@ std::vector<table::Column> passed_columns(const table::Table& table,
                                      formats::in_quotes(table.columns.back().name)));
   }
   return columns;
+}
+
+/// Makes the invalid numbers and dates that the model can impute missing, and adds notes on them.
+void clear_invalid_cells(const model::Signature& signature, table::Table& table) {
+  table::Table typed = table;
+  signature.interpret_table(typed);
+  std::map<std::string_view, const table::NumericInput*> inputs;
+  for (const table::EncodedColumn& known : signature.encoder.columns()) {
+    inputs[known.name] = std::get_if<table::NumericInput>(&known.input);
+  }
+  for (std::size_t n = 0; n < typed.columns.size(); ++n) {
+    const table::Column& column = typed.columns[n];
+    const table::NumericInput* const input = inputs[column.name];
+    if (input == nullptr || !input->median) {
+      continue;
+    }
+    std::size_t count = 0;
+    table.columns[n].reinterpret([&](table::Cell cell, std::size_t row) {
+      const bool is_invalid = model::is_unparsable_text(column.cells[row], column, *input);
+      count += is_invalid ? 1 : 0;
+      return is_invalid ? table::Cell() : cell;
+    });
+    if (count > 0) {
+      table.notes.push_back(
+          {.code = "invalid_values",
+           .column = column.name,
+           .message =
+               fmt::format("column {}: {} of {} values are not valid; they are treated as missing",
+                           formats::in_quotes(column.name),
+                           count,
+                           typed.rows())});
+    }
+  }
 }
 
 PredictionInput prepared_input(const model::Signature& signature,
@@ -119,7 +153,8 @@ PredictionInput identified_table_input(const model::Signature& signature,
 PredictionInput table_part_input(const model::Signature& signature,
                                  table::Table table,
                                  const std::string& name,
-                                 const std::vector<std::string>& keep) {
+                                 const std::vector<std::string>& keep,
+                                 bool imputes_all) {
   try {
     signature.name_columns(table);
   } catch (const Error& error) {
@@ -128,6 +163,9 @@ PredictionInput table_part_input(const model::Signature& signature,
   // The columns are copied before prepared_input() replaces invalid values.
   const std::vector<table::Column> passed =
       passed_columns(table, signature.encoder.header().identifiers, keep);
+  if (imputes_all) {
+    clear_invalid_cells(signature, table);
+  }
   PredictionInput input = prepared_input(signature, std::move(table), name);
   input.details = RowDetails::of(input.table, passed);
   if (signature.takes_items()) {

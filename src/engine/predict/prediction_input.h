@@ -55,10 +55,12 @@ struct PredictionInput {
                                                      const std::vector<std::string>& keep = {});
 
 /// Like identified_table_input(), for a part of a table, which need not have a usable row.
+/// With `imputes_all`, invalid numbers and dates are imputed however many the part has.
 [[nodiscard]] PredictionInput table_part_input(const model::Signature& signature,
                                                table::Table table,
                                                const std::string& name,
-                                               const std::vector<std::string>& keep);
+                                               const std::vector<std::string>& keep,
+                                               bool imputes_all = false);
 
 /// Predicts `count` rows of `input`, starting at `first`. Throws like Model::predict().
 [[nodiscard]] Predictions predict_range(const model::Model& model,
