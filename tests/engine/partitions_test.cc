@@ -316,6 +316,12 @@ TEST(RowKeys, IgnoreThePrecisionOfTimestamps) {
   EXPECT_NE(keys[0], keys[2]);
 }
 
+TEST_F(Partitions, ReportLeakedRowsAsALowerBound) {
+  EXPECT_THAT(create({csv("x,y", xy)}, {}, csv("x,y", xy, 300)).schema.warnings,
+              testing::Contains(
+                  testing::Field(&Diagnostic::message, ContainsRegex("^at least .* of 300"))));
+}
+
 TEST_F(Partitions, AreNotUsedForATableWithFewLabels) {
   const TrainingJob job = create({csv("x,y", [](int n) { return n < 30 ? xy(n) : "0.12345,"; })});
   EXPECT_EQ(message(job.schema.notes, "partitioned"), "");

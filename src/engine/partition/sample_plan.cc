@@ -125,6 +125,9 @@ Diagnostic restate(Diagnostic diagnostic,
   if (has_counts && profile.sample().rows() < profile.totals().rows) {
     diagnostic.message += fmt::format(" (found in a sample of {} rows)", profile.sample().rows());
   }
+  if (text.find(" validation rows also occur ") != text.npos) {
+    diagnostic.message.insert(0, "at least ");  // Only sampled training rows were compared.
+  }
   return profile.origins().locate(std::move(diagnostic));
 }
 
