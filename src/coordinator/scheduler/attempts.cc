@@ -85,6 +85,7 @@ void start_attempt(ClusterState& state, Run& run, ScheduledTask& task, Member& n
   task.report.attempts += task.yielded_on ? 0U : 1U;
   task.yielded_on.reset();
   task.moved_from.reset();
+  run.locality.record(task.definition->input, node.id);
   run.tasks.add_attempt(task, {node.id, id.attempt, state.now});
   job.highest_attempt = std::max(job.highest_attempt, id.attempt);
   if (task.is_resumable()) {

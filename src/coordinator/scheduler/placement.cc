@@ -140,7 +140,7 @@ bool start_waiting_task(ClusterState& state, Run& run) {
       return false;
     }
     if (Member& node = state.nodes.at(*picked); available_slots(state, run, node) > 0) {
-      start_and_log_move(state, run, task, node);
+      start_and_log_move(state, run, run.locality.best_task(waiting, task, node.id), node);
       run.postponed_until.reset();
       return true;
     }

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "coordinator/scheduler/backoff.h"
+#include "coordinator/scheduler/data_locality.h"
 #include "coordinator/scheduler/fair_share.h"
 #include "coordinator/scheduler/job_table.h"
 #include "coordinator/scheduler/node_partition.h"
@@ -49,6 +50,7 @@ struct Run {
   SpeedEstimate speed;
   std::vector<SpeedEstimate> node_speeds;  ///< By node; covers every node that has been eligible.
   SlidingMedian task_times;
+  DataLocality locality;
 
   /// The tasks in flight when contact with a node was lost, and whether it had confirmed each.
   std::map<NodeId, std::map<TaskKey, bool>> crash_suspects;

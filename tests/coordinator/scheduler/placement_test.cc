@@ -1,5 +1,7 @@
 // Rules 6 and 8: placement, backoff, the capacity timeout and speculation.
 
+#include <set>
+
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -45,6 +47,19 @@ TEST_F(Placement, KeepsAHundredNodesBusy) {
   start(100);
   submit("job", {.rounds = 2, .tasks = 200, .task_time = 1s});
   EXPECT_LT(finish("job"), 4010ms);
+}
+
+TEST_F(Placement, SendsALargeShardToOneNodeUntilThatIsLost) {
+  start(4);
+  submit("job", {.rounds = 20, .tasks = 8, .shard_bytes = 1U << 24U});
+  run_for(2s);
+  std::set<std::pair<NodeId, Digest>> uploads;
+  for (const StartAttempt& attempt : all<StartAttempt>()) {
+    uploads.emplace(attempt.node, attempt.request.input.shard.digest);
+  }
+  EXPECT_EQ(uploads.size(), 8U);
+  kill(0);
+  EXPECT_LT(finish("job"), 10s);
 }
 
 TEST_F(Placement, ARefusedTaskGoesToTheNextNodeAtOnce) {

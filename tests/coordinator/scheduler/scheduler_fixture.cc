@@ -58,6 +58,7 @@ class TestKind final : public job::Kind {
     }
     for (std::uint32_t shard = 0; shard < plan_.tasks; ++shard) {
       effects.tasks.push_back({{summary_.round + 1, shard}, {plan_.operation}, plan_.rows});
+      effects.tasks.back().input.shard = {sha256(std::to_string(shard)), plan_.shard_bytes};
     }
   }
 

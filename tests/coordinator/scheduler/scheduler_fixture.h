@@ -30,6 +30,7 @@ struct TestJob {
   JobPriority priority{};
   NodeFilter nodes{};
   bool runs_backbone = false;
+  std::uint64_t shard_bytes = 0;  ///< Each task of a round has a shard of its own.
 };
 
 inline constexpr std::uint32_t kEndless = 1'000'000;
