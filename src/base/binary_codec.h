@@ -105,8 +105,13 @@ struct BinaryReader {
       read(element);
     }
   }
-  template <class Key, class T>
-  void read(std::map<Key, T>& entries) {
+  template <class First, class Second>
+  void read(std::pair<First, Second>& pair) {
+    read(pair.first);
+    read(pair.second);
+  }
+  template <class Key, class T, class Order>
+  void read(std::map<Key, T, Order>& entries) {
     for (auto left = next<std::uint64_t>(); left > 0; --left) {
       read(entries[next<Key>()]);
     }

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "model/evaluation/measurement.h"
+#include "job/model_evaluation.h"
 #include "model/evaluation/trained_model.h"
 
 namespace gradmill::job {
@@ -19,6 +19,31 @@ formats::ModelFile with_backbone(formats::ModelFile head,
   return head;
 }
 
+std::vector<Blob> load_results(const TrainingOutputs& outputs, const BlobLoader& load) {
+  if (!outputs.has_model()) {
+    throw Error(ErrorCode::kNotFound,
+                "job " + outputs.job + " has no model: " +
+                    (outputs.round == 0 ? "no round was completed"
+                                        : "the search ended before it produced a model"));
+  }
+  std::vector<Blob> results(outputs.results.size());
+  std::ranges::transform(outputs.results, results.begin(), load);
+  return results;
+}
+
+/// Collects the members without weighting the candidates again.
+evaluation::TrainedMembers evaluated_members(const JobSpecification& specification,
+                                             std::span<const Blob> results,
+                                             const ModelEvaluation& evaluated) {
+  const EnsemblePlan* const plan = specification.ensemble();
+  if (plan == nullptr) {
+    return evaluation::trained_members(specification, results);
+  }
+  const ml::Selection selection = {evaluated.candidates};
+  return {ml::assemble_ensemble(plan->portfolio, evaluation::fit_records(results), selection),
+          selection};
+}
+
 }  // namespace
 
 TrainingOutputs::TrainingOutputs(std::string id,
@@ -29,7 +54,9 @@ TrainingOutputs::TrainingOutputs(std::string id,
       specification(definition.specification),
       round(state.summary.best_round > 0 ? state.summary.best_round : state.summary.round) {
   for (const auto& [key, output] : state.outputs) {
-    if (key != kModelOutput) {
+    if (key == kEvaluationOutput) {
+      evaluated = output;
+    } else if (key != kModelOutput) {
       results.push_back(output);
     }
   }
@@ -51,39 +78,34 @@ std::optional<double> TrainingOutputs::validation_error() const {
 }
 
 evaluation::TrainedMembers select_members(const TrainingOutputs& outputs, const BlobLoader& load) {
-  if (!outputs.has_model()) {
-    throw Error(ErrorCode::kNotFound,
-                "job " + outputs.job + " has no model: " +
-                    (outputs.round == 0 ? "no round was completed"
-                                        : "the search ended before it produced a model"));
-  }
-  std::vector<Blob> results(outputs.results.size());
-  std::ranges::transform(outputs.results, results.begin(), load);
-  return evaluation::trained_members(*outputs.specification, results);
+  return evaluation::trained_members(*outputs.specification, load_results(outputs, load));
 }
 
 AssembledModel assemble_model(const TrainingOutputs& outputs,
                               const BlobLoader& load,
                               const std::stop_token& stop) {
   const JobSpecification& specification = *outputs.specification;
-  const evaluation::TrainedMembers trained = select_members(outputs, load);
-  evaluation::Measurement measured = evaluation::measure(specification, trained, load, stop);
-  const evaluation::Outcome outcome = {outputs.job,
-                                       outputs.round,
-                                       outputs.validation_error(),
-                                       measured.scores.metrics(),
-                                       std::move(measured.sample)};
+  const std::vector<Blob> results = load_results(outputs, load);
   std::vector<double> errors;
   errors.reserve(outputs.errors.size());
   for (const auto& [round, error] : outputs.errors) {
     errors.push_back(error);
   }
+  ModelEvaluation evaluated = outputs.evaluated
+                                  ? decode_evaluation(*load(*outputs.evaluated).bytes)
+                                  : evaluate_results(specification, results, errors, load, stop);
+  const evaluation::TrainedMembers trained = evaluated_members(specification, results, evaluated);
+  const evaluation::Outcome outcome = {outputs.job,
+                                       outputs.round,
+                                       outputs.validation_error(),
+                                       evaluated.metrics,
+                                       evaluated.residual_quantiles};
   return {with_backbone(evaluation::trained_model(specification, outcome, trained),
                         specification.training().table,
                         load),
           outcome.metrics,
-          measured.scores.confusions(),
-          evaluation::quality_warning(specification, measured.scores, outcome.metrics, errors)};
+          std::move(evaluated.confusions),
+          evaluated.quality_warning};
 }
 
 formats::ModelFile unevaluated_model(const TrainingOutputs& outputs, const BlobLoader& load) {

@@ -27,6 +27,7 @@ struct TrainingOutputs {
   std::uint32_t round;           ///< The round or fit that completed the model; 0 if there is none.
   std::vector<BlobRef> results;  ///< See evaluation::trained_members().
   std::map<std::uint32_t, double> errors;  ///< The validation errors by round.
+  std::optional<BlobRef> evaluated;        ///< The output kEvaluationOutput.
 
   /// Returns false if no round has finished, or if a search has only run trials.
   [[nodiscard]] bool has_model() const;
@@ -47,7 +48,8 @@ struct AssembledModel {
   std::string quality_warning{};  ///< See evaluation::quality_warning().
 };
 
-/// Selects, evaluates and describes the model. `stop` causes Error(kCancelled).
+/// Selects and evaluates the model, unless a node has, and describes it. `stop` causes
+/// Error(kCancelled).
 [[nodiscard]] AssembledModel assemble_model(const TrainingOutputs& outputs,
                                             const BlobLoader& load,
                                             const std::stop_token& stop = {});

@@ -96,6 +96,8 @@ inline constexpr std::uint64_t kWeightsOutput = 0;
 inline constexpr std::uint64_t kModelOutput = std::uint64_t{1} << 62U;
 /// The key of the description of the file that a job with a PredictionPlan::source has written.
 inline constexpr std::uint64_t kFileOutput = kModelOutput + 1;
+/// The key of the ModelEvaluation of a complete ensemble, if a node has computed it.
+inline constexpr std::uint64_t kEvaluationOutput = kModelOutput + 2;
 
 /// What a job computes. Immutable.
 struct Definition {

@@ -13,7 +13,8 @@ namespace {
 struct StageRegistry {
   std::mutex mutex;
   /// Starts with the stages of this layer.
-  std::map<std::string, Stage> stages = {{kValidationStage, run_validation}};
+  std::map<std::string, Stage> stages = {{kValidationStage, run_validation},
+                                         {kSelectionStage, run_selection}};
 };
 
 StageRegistry& stage_registry() {

@@ -30,6 +30,13 @@ ml::Stage replay_stages(const ml::Portfolio& portfolio, std::span<const Blob> re
   return all;
 }
 
+/// Returns a copy of a task's result with its digest. The copy releases the result's cache space.
+Blob hashed_copy(const Blob& result) {
+  std::string bytes(verified_bytes(result));
+  return result.ref.digest == Digest{} ? make_blob(std::move(bytes))
+                                       : Blob{result.ref, share_bytes(std::move(bytes))};
+}
+
 /// A fit is running, then finished, and then accepted, which makes it the job's output of that
 /// index.
 class EnsembleKind final : public Kind, private FitObserver {
@@ -62,8 +69,11 @@ class EnsembleKind final : public Kind, private FitObserver {
       start(now, effects);
     } else if (std::holds_alternative<Committed>(event)) {
       ++acknowledged_;
+    } else if (task != nullptr && is_selection(task->key)) {
+      start_fits(selection_of(task->result), effects);
     } else if (task != nullptr && task->key.round == kValidationRound) {
-      accept(validation_of(task->result), now, effects);
+      evaluation_ = make_blob(std::string(*task->result.output.bytes));
+      accept(validation_of(task->result, definition_.specification->objective()), now, effects);
     } else if (failure != nullptr && failure->key.round == kValidationRound) {
       accept({.error = NAN}, now, effects);
     } else {
@@ -77,8 +87,7 @@ class EnsembleKind final : public Kind, private FitObserver {
   }
 
   [[nodiscard]] std::string task_name(TaskKey key) const override {
-    return key.round == kValidationRound ? fmt::format("the validation after fit {}", key.shard + 1)
-                                         : fits_->task_name(key);
+    return key.round == kValidationRound ? validation_task_name(key) : fits_->task_name(key);
   }
 
  private:
@@ -157,10 +166,21 @@ class EnsembleKind final : public Kind, private FitObserver {
     for (std::uint32_t fit = summary_.round; fit < specs_.size(); ++fit) {
       results.push_back(finished_.at(fit).data);
     }
-    const auto plan = [this, results, job = definition_.specification](
-                          const BlobLoader& /*load*/,
-                          const std::stop_token& /*stop*/) -> Continuation {
-      std::ranges::for_each(results, verified_bytes);
+    const auto plan =
+        [this, results, job = definition_.specification, on_nodes = validates_on_nodes_](
+            const BlobLoader& /*load*/, const std::stop_token& /*stop*/) -> Continuation {
+      std::vector<Blob> hashed = results;
+      for (Blob& result : hashed) {
+        if (const std::string_view bytes = verified_bytes(result);
+            on_nodes && result.ref.digest == Digest{}) {
+          result.ref.digest = sha256(bytes);
+        }
+      }
+      if (on_nodes) {
+        return [task = selection_task(*job, hashed)](TimePoint /*now*/, Effects& later) {
+          later.tasks.push_back(task);
+        };
+      }
       const ml::Stage stage =
           ml::next_stage(job->ensemble()->portfolio, evaluation::fit_records(results));
       return [this, stage](TimePoint /*now*/, Effects& later) { start_fits(stage, later); };
@@ -178,8 +198,7 @@ class EnsembleKind final : public Kind, private FitObserver {
                       on_nodes = validates_on_nodes_](const BlobLoader& load,
                                                       const std::stop_token& stop) -> Continuation {
       std::vector<Blob> results = earlier;
-      // The copy releases the cache space of the task's result.
-      results.push_back(make_blob(std::string(verified_bytes(fit.data))));
+      results.push_back(hashed_copy(fit.data));
       std::optional<Task> task;
       ValidationResult validation;
       if (const bool has_model = results.size() > ml::trial_count(job->ensemble()->portfolio);
@@ -217,6 +236,9 @@ class EnsembleKind final : public Kind, private FitObserver {
     accepted_.push_back(result.data);
     Commit& commit = commit_entry(fit, std::nullopt, effects);
     commit.outputs[fit] = result.data;
+    if (evaluation_ && summary_.round == summary_.rounds) {
+      commit.outputs[kEvaluationOutput] = *evaluation_;
+    }
     RoundReport& report = commit.report.emplace();
     report.round = summary_.round;
     report.validation_error = validation.error;
@@ -277,6 +299,7 @@ class EnsembleKind final : public Kind, private FitObserver {
   std::uint64_t commits_ = 0;
   std::uint64_t acknowledged_ = 0;
   std::optional<std::uint32_t> first_diverged_;
+  std::optional<Blob> evaluation_;  // The output of the latest validation task.
 
   // These containers, the entries and the outputs are indexed by fit.
   std::vector<ml::FitSpec> specs_;                        // Up to the end of the current stage.

@@ -110,15 +110,17 @@ class RoundFits final : public RunningFits {
           blob.ref.digest = sha256(*blob.bytes);
         }
       }
-      if (next.result && !ml::fit_record_defect(next.result->delta, *learner, spec).empty()) {
-        next.result->diverged = true;
+      Blob record;
+      if (next.result) {
+        next.result->diverged |= !ml::fit_record_defect(next.result->delta, *learner, spec).empty();
+        record = make_blob(std::exchange(next.result->delta, {}));
       }
-      return [this, index, next = std::move(next)](TimePoint now, Effects& later) mutable {
+      return [this, index, record, next = std::move(next)](TimePoint now, Effects& later) {
         if (!fits_.contains(index)) {
           return;
         }
         if (next.result) {
-          end(index, std::move(*next.result), next.progress, later);
+          end(index, record, *next.result, next.progress, later);
         } else {
           start_round(index, next, now, later);
         }
@@ -153,7 +155,8 @@ class RoundFits final : public RunningFits {
   }
 
   void end(std::uint32_t index,
-           ml::TrainingResult result,
+           const Blob& record,
+           const ml::TrainingResult& result,
            const ml::FitProgress& progress,
            Effects& effects) {
     TaskReport report = std::move(fits_.extract(index).mapped().report);
@@ -165,7 +168,7 @@ class RoundFits final : public RunningFits {
     report.loss = result.loss;
     report.curve = progress.curve;
     effects.fit_progress[index] = progress;
-    observer_.finished(index, {unhashed_blob(std::move(result.delta)), std::move(report)}, effects);
+    observer_.finished(index, {record, std::move(report)}, effects);
   }
 
   const Definition& definition_;

@@ -1,19 +1,66 @@
 #include "job/kinds/validation_task.h"
 
+#include <cmath>
 #include <numeric>
 
+#include <fmt/core.h>
+
 #include "base/binary_codec.h"
-#include "model/evaluation/measurement.h"
+#include "job/model_evaluation.h"
+#include "model/evaluation/trained_members.h"
 #include "model/formats/shard_blob.h"
 #include "protocol/specification_codec.h"
+
+namespace gradmill::ml {
+
+auto as_tuple(MaybeConst<FitSpec> auto& spec) {
+  return std::tie(spec.candidate, spec.fold, spec.refit_epoch, spec.keeps_member);
+}
+auto as_tuple(MaybeConst<Stage> auto& stage) {
+  return std::tie(stage.fits, stage.fit_count, stage.likely_fits);
+}
+
+}  // namespace gradmill::ml
 
 namespace gradmill::job {
 namespace {
 
-struct ValidationOutput {
-  double error = 0;
-  std::uint64_t rows_left_out = 0;
-};
+/// Bounds either output, apart from the confusion matrix.
+constexpr std::uint64_t kSummaryBytesMax = std::uint64_t{16} << 20U;
+
+void check_fit_results(const ml::Portfolio& portfolio, std::span<const Blob> results) {
+  for (const Blob& result : results) {
+    for (const ml::FitRecord& record : ml::decode_fit_records(*result.bytes)) {
+      const ml::LearnerPtr learner = portfolio.candidate(record.spec.candidate);
+      BinaryReader::require(learner != nullptr &&
+                            (record.best_epoch == 0 ||
+                             ml::fit_record_defect(*result.bytes, *learner, record.spec).empty()));
+    }
+  }
+}
+
+bool has_known_candidates(const ml::Portfolio& portfolio, const auto& list) {
+  return std::ranges::all_of(
+      list, [&](const auto& entry) { return portfolio.candidate(entry.candidate) != nullptr; });
+}
+
+bool is_valid_evaluation(const ml::Portfolio& portfolio, const TaskResult& result) try {
+  return has_known_candidates(portfolio, decode_evaluation(*result.output.bytes).candidates);
+} catch (const Error&) {
+  return false;
+}
+
+bool is_valid_selection(const ml::Portfolio& portfolio,
+                        std::size_t done,
+                        const TaskResult& result) try {
+  const ml::Stage stage = selection_of(result);
+  return has_known_candidates(portfolio, stage.fits) &&
+         has_known_candidates(portfolio, stage.likely_fits) &&
+         stage.fit_count >= done + stage.fits.size() &&
+         stage.fit_count <= (stage.fits.empty() ? done : ml::fit_count_max(portfolio));
+} catch (const Error&) {
+  return false;
+}
 
 }  // namespace
 
@@ -29,20 +76,41 @@ bool is_costly_to_validate(const Definition& definition) {
 }
 
 Task validation_task(const JobSpecification& specification, std::vector<Blob> results) {
-  const TaskKey key = {kValidationRound, static_cast<std::uint32_t>(results.size() - 1)};
+  const TaskKey key = {kValidationRound, static_cast<std::uint32_t>(2 * results.size() - 1)};
+  const ml::Portfolio& portfolio = specification.ensemble()->portfolio;
+  const std::uint64_t classes = std::uint64_t{portfolio.problem().class_count()} + 1;
   for (const BlobRef& shard : specification.training().validation) {
     results.push_back({shard, nullptr});
   }
-  return {.key = key,
-          .input = stage_input(
-              kValidationStage, encode_specification(specification), std::move(results)),
-          .rows = ml::kHeldOutValuesMax,
-          .output_bytes_max = sizeof(ValidationOutput),
-          .verify = [](const TaskResult& result) {
-            return result.output.bytes->size() == sizeof(ValidationOutput)
-                       ? ""
-                       : "sent a malformed validation result";
-          }};
+  return {
+      .key = key,
+      .input =
+          stage_input(kValidationStage, encode_specification(specification), std::move(results)),
+      .rows = ml::kHeldOutValuesMax,
+      .output_bytes_max = kSummaryBytesMax + 16 * classes * classes,
+      .verify = [portfolio](const TaskResult& result) {
+        return is_valid_evaluation(portfolio, result) ? "" : "sent a malformed validation result";
+      }};
+}
+
+Task selection_task(const JobSpecification& specification, std::vector<Blob> results) {
+  const std::size_t done = results.size();
+  return {
+      .key = {kValidationRound, static_cast<std::uint32_t>(2 * done - 2)},
+      .input =
+          stage_input(kSelectionStage, encode_specification(specification), std::move(results)),
+      .rows = ml::kHeldOutValuesMax,
+      .output_bytes_max = kSummaryBytesMax,
+      .verify = [done, portfolio = specification.ensemble()->portfolio](const TaskResult& result) {
+        return is_valid_selection(portfolio, done, result) ? "" : "sent a malformed list of fits";
+      }};
+}
+
+bool is_selection(TaskKey key) { return key.round == kValidationRound && key.shard % 2 == 0; }
+
+std::string validation_task_name(TaskKey key) {
+  return fmt::format(
+      "the {} after fit {}", is_selection(key) ? "selection" : "validation", key.shard / 2 + 1);
 }
 
 std::string run_validation(const StageInput& input) {
@@ -51,14 +119,7 @@ std::string run_validation(const StageInput& input) {
   BinaryReader::require(plan != nullptr && input.attachments.size() > plan->validation.size());
   const std::span<const Blob> results =
       input.attachments.first(input.attachments.size() - plan->validation.size());
-  for (const Blob& result : results) {
-    for (const ml::FitRecord& record : ml::decode_fit_records(*result.bytes)) {
-      const ml::LearnerPtr learner = plan->portfolio.candidate(record.spec.candidate);
-      BinaryReader::require(learner != nullptr &&
-                            (record.best_epoch == 0 ||
-                             ml::fit_record_defect(*result.bytes, *learner, record.spec).empty()));
-    }
-  }
+  check_fit_results(plan->portfolio, results);
   const ml::Problem& problem = plan->portfolio.problem();
   const std::vector<Blob> shards(input.attachments.begin() + std::ssize(results),
                                  input.attachments.end());
@@ -68,14 +129,33 @@ std::string run_validation(const StageInput& input) {
                           rows.classes <= problem.outputs + 1 &&
                           rows.target_count == problem.target_count());
   }
-  const ValidationResult validation =
-      evaluation::validate(specification, results, loader_of(shards), input.stop);
-  return encode_binary(ValidationOutput{validation.error.value(), validation.rows_left_out});
+  return encode_evaluation(
+      evaluate_results(specification, results, {}, loader_of(shards), input.stop));
 }
 
-ValidationResult validation_of(const TaskResult& result) {
-  const auto output = decode_binary<ValidationOutput>(*result.output.bytes);
-  return {output.error, result.compute_seconds, output.rows_left_out};
+std::string run_selection(const StageInput& input) {
+  const JobSpecification specification = decode_specification(input.request);
+  const EnsemblePlan* const plan = specification.ensemble();
+  BinaryReader::require(plan != nullptr);
+  check_fit_results(plan->portfolio, input.attachments);
+  const std::vector<ml::FitRecord> done = evaluation::fit_records(input.attachments);
+  BinaryReader::require(
+      std::ranges::any_of(done, [](const ml::FitRecord& fit) { return fit.spec.candidate == 0; }) &&
+      std::ranges::none_of(done, [](const ml::FitRecord& fit) {
+        return fit.spec.candidate == 0 && fit.best_epoch == 0;
+      }));
+  return encode_binary(ml::next_stage(plan->portfolio, done));
+}
+
+ValidationResult validation_of(const TaskResult& result, ml::Objective objective) {
+  const ModelEvaluation evaluated = decode_evaluation(*result.output.bytes);
+  return {value_of(metric_by_name("", objective), evaluated.metrics).value_or(NAN),
+          result.compute_seconds,
+          evaluated.rows_left_out};
+}
+
+ml::Stage selection_of(const TaskResult& result) {
+  return decode_binary<ml::Stage>(*result.output.bytes);
 }
 
 }  // namespace gradmill::job

@@ -213,9 +213,10 @@ formats::ModelFile trained_model(const JobSpecification& specification,
     model.metadata["candidates"] =
         candidates_text(ensemble->portfolio, trained.selection.candidates);
   }
-  const ml::HeldOut& held_out =
-      ensemble != nullptr ? trained.selection.out_of_fold : outcome.validation_sample;
-  if (std::string residuals = residual_quantiles(model.problem, held_out); !residuals.empty()) {
+  std::string residuals = outcome.residual_quantiles.empty()
+                              ? residual_quantiles(model.problem, trained.selection.out_of_fold)
+                              : outcome.residual_quantiles;
+  if (!residuals.empty()) {
     model.metadata[kResidualQuantilesKey] = std::move(residuals);
   }
   return model;

@@ -23,7 +23,7 @@ struct Outcome {
   std::uint32_t round = 0;
   std::optional<double> validation_error{};
   Metrics metrics{};
-  ml::HeldOut validation_sample{};  ///< See Measurement::sample.
+  std::string residual_quantiles{};  ///< By default, those of the out-of-fold predictions.
 };
 
 /// Returns the class labels by class index, or an empty list for regression.
