@@ -17,6 +17,9 @@ namespace {
 constexpr double kFinalistWeightMin = 3.0 / 16;
 /// The limit on the work of a fit of a candidate that has grown at once.
 constexpr double kGrownWorkMax = 4e11;
+/// Each step of gradual growth triples the work, and gains at most about half as much as the step
+/// before. Growth therefore ends with the first step that lowers the loss by less than this share.
+constexpr double kGrowthGainMin = 0.02;
 
 std::uint32_t searched_finalists_max(const Portfolio& portfolio) {
   return std::min((portfolio.search + 3) / 4, 4U);
@@ -105,7 +108,7 @@ class PilotResults {
   /// Returns the next larger version of the best listed candidate, if the last seems to underfit.
   [[nodiscard]] std::optional<std::uint32_t> candidate_to_grow() const {
     if (steps_ == growth_step_count(portfolio_) ||
-        (steps_ > 0 && !clearly_beats(grown(steps_), {grown(steps_ - 1)}))) {
+        (steps_ > 0 && !clearly_beats(grown(steps_), {grown(steps_ - 1)}, kGrowthGainMin))) {
       return std::nullopt;
     }
     const std::vector<const FitRecord*>& fits = history_.candidates().at(grown(steps_)).folds;
@@ -150,16 +153,17 @@ class PilotResults {
   }
 
   /// Returns whether a grown candidate has a lower loss than the best blend of `others`, beyond
-  /// noise.
+  /// noise and by at least the share `gain`.
   [[nodiscard]] bool clearly_beats(std::uint32_t candidate,
-                                   const std::vector<std::uint32_t>& others) const {
+                                   const std::vector<std::uint32_t>& others,
+                                   double gain = 0) const {
     if (!history_.candidates().contains(candidate)) {
       return false;
     }
     const std::uint32_t folds = growth_fold_count(portfolio_);
     const HeldOut blend = history_.compare(others, folds).out_of_fold;
     return history_.compare({candidate}, folds).candidates.front().loss <=
-           (1 - noise_margin(blend.rows.size())) *
+           (1 - std::max(gain, noise_margin(blend.rows.size()))) *
                held_out_loss(blend, portfolio_.problem().objective);
   }
 
