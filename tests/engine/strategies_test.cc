@@ -72,6 +72,7 @@ class ShuffledEnsemble : public job::KindDriver {
       const job::Task task =
           std::next(tasks.begin(), static_cast<int>(random() % tasks.size()))->second;
       ++tasks_by_round[task.key.round];
+      ++tasks_by_stage[task.input.stage];
       now += std::chrono::seconds(1);
       finish(task.key, output_of(task));
       if (count % restart_interval == 0) {
@@ -84,12 +85,15 @@ class ShuffledEnsemble : public job::KindDriver {
         job::assemble_model({"", definition, durable, reports}, load);
     EXPECT_EQ(ml::parameters_digest(actual.file.members),
               ml::parameters_digest(expected.file.members));
+    EXPECT_EQ(actual.file.metadata, expected.file.metadata);
+    EXPECT_EQ(actual.quality_warning, expected.quality_warning);
     EXPECT_EQ(reports.back().validation_error,
               value_of(metric_by_name("", ml::Objective::kSquaredError), expected.metrics));
   }
 
   std::mt19937 random{1};
   std::map<std::uint32_t, int> tasks_by_round;
+  std::map<std::string, int> tasks_by_stage;
 };
 
 TEST_F(ShuffledEnsemble, RoundsResumeFromCheckpointsAndGiveTheSameModel) {
@@ -120,7 +124,9 @@ TEST_F(ShuffledEnsemble, SpeculativeFitsAndValidationTasksDoNotChangeTheModel) {
   for (const unsigned restart_interval : {3U, 7U, 1000U, 1000U}) {
     expect_local_model(training, restart_interval);
   }
-  EXPECT_GT(tasks_by_round[0], 0) << "validations";
+  EXPECT_GT(tasks_by_stage["validate"], 0);
+  EXPECT_GT(tasks_by_stage["select"], 0);
+  EXPECT_TRUE(durable.outputs.contains(job::kEvaluationOutput));
   EXPECT_GT(tasks_by_round[2], 0) << "speculation beside the pilots";
   EXPECT_GT(tasks_by_round[3], 0) << "speculation beside a grown candidate";
 }
@@ -141,7 +147,7 @@ TEST_F(ShuffledEnsemble, ARoundReturnsOnlyTheEmbeddingsThatItTouched) {
   job::Task task = tasks.begin()->second;
   const auto answer = ml::decode_fields<ml::RoundAnswer<float>>(output_of(task));
   EXPECT_FALSE(answer.touched.empty());
-  EXPECT_LE(answer.embedding_deltas.size(), 8U * 8);
+  EXPECT_LE(answer.embedding_deltas.codes.size(), 8U * 8);
 
   auto message = ml::decode_fields<ml::RoundMessage<float>>(*task.input.weights.bytes);
   message.accumulators.push_back(0);
@@ -217,6 +223,35 @@ TEST(FitInRounds, MergedStatisticsEqualThoseOfAWholeFit) {
     ASSERT_NEAR(merged[0][at], whole.tables[at], 1e-5);
     ASSERT_NEAR(merged[1 + blocks[n / 2]][at], whole.rows[n], 1e-5);
   }
+}
+
+TEST(FitInRounds, MoreTrafficGivesLongerRounds) {
+  ml::TrainingConfig rule = {.epochs = 8};
+  rule.topology = {{200, 128, 128, 2}};
+  rule.members = 16;
+  rule.batch_size = 128;
+  const auto rounds = [&](std::size_t shards) {
+    return ml::round_schedule(rule, std::vector<std::uint64_t>(shards, 300'000)).rounds;
+  };
+  EXPECT_GT(rounds(4), 2 * rounds(32));
+  rule.inputs = {{{ml::InputEncoding::kEmbedding, 1, 50'000}}};
+  EXPECT_LT(rounds(4), 16U);
+  EXPECT_EQ(rounds(32), 8U);
+}
+
+TEST(Quantization, BoundsTheErrorOfEachBlockAndRevealsDivergence) {
+  const std::vector<float> values = {-1000, 333, 0.001F, -0.0003F, 0, 0, 1, INFINITY, 7};
+  ml::Quantized<float> blocks;
+  blocks.append(values, 2);
+  std::vector<float> decoded(values.size());
+  blocks.add_to(decoded, 2);
+  for (const std::size_t n : {0U, 1U, 2U, 3U, 4U, 5U, 8U}) {
+    EXPECT_NEAR(decoded[n], values[n], std::abs(values[n - n % 2]) / 254);
+  }
+  EXPECT_TRUE(std::isnan(decoded[7]));
+  EXPECT_THROW(blocks.add_to(decoded, 3), Error);
+  EXPECT_NEAR(
+      ml::from_bfloat16<double>(ml::to_bfloat16<double>({3e-20})).front(), 3e-20, 3e-20 / 256);
 }
 
 TEST(EarlyStopping, TellsOverfittingFromAHighLearningRateAndFromNoise) {

@@ -103,7 +103,9 @@ class RoundMerge {
  private:
   /// The sums of a round's updates.
   struct Update {
-    DenseState<T> dense{};
+    std::vector<T> layers{};
+    std::vector<T> second_moments{};
+    std::vector<T> input_scales{};
     double training_loss = 0;
     std::vector<T> embeddings{};
     std::vector<std::uint32_t> touches{};
@@ -128,14 +130,14 @@ class RoundMerge {
         next_.blobs.push_back(round_blob(bytes_from<float>(tables)));
       }
     }
-    std::vector<T>& flat = message_.dense.layers;  // So far, all parameters of a warm start.
+    std::vector<T>& flat = message_.layers;  // So far, all parameters of a warm start.
     if (flat.empty()) {
       flat = seeded_parameters<T>(member_rule(rule_, message_.spec.fold % rule_.members),
                                   message_.relevance);
     }
     const std::size_t layers = parameter_count(rule_.topology);
-    message_.embeddings.assign(flat.data() + layers,
-                               flat.data() + layers + member_spec(rule_).embedding_size());
+    message_.embeddings.append({flat.data() + layers, member_spec(rule_).embedding_size()},
+                               rule_.topology.units[1]);
     message_.accumulators.resize(rule_.inputs.embedding_rows());
     flat.resize(layers);
     outer_.velocity.resize(layers);
@@ -144,7 +146,8 @@ class RoundMerge {
 
   /// Each round validates the result of the round before, which saves a barrier.
   void advance() {
-    Update update = {.embeddings = std::vector<T>(message_.embeddings.size()),
+    Update update = {.layers = std::vector<T>(message_.layers.size()),
+                     .embeddings = std::vector<T>(message_.embeddings.codes.size()),
                      .touches = std::vector<std::uint32_t>(message_.accumulators.size())};
     std::vector<FoldMetrics> metrics;
     for (std::size_t shard = 0; shard < answers_.size(); ++shard) {
@@ -173,15 +176,15 @@ class RoundMerge {
   void add_answer(const RoundAnswer<T>& answer, Update& update) {
     const double share = answer.weight / total_weight_;
     update.training_loss += share * answer.training_loss;
-    add_multiple(update.dense.layers, answer.dense.layers, share);
-    add_multiple(update.dense.second_moments, answer.dense.second_moments, share);
-    add_multiple(update.dense.input_scales, answer.dense.input_scales, share);
-    update.dense.beta1_power = answer.dense.beta1_power;
-    update.dense.beta2_power = answer.dense.beta2_power;
+    answer.layer_deltas.add_to(update.layers, kLayerBlockWidth, static_cast<T>(share));
+    add_multiple(update.second_moments, from_bfloat16<T>(answer.optimizer.second_moments), share);
+    add_multiple(update.input_scales, answer.optimizer.input_scales, share);
+    message_.optimizer.beta1_power = answer.optimizer.beta1_power;
+    message_.optimizer.beta2_power = answer.optimizer.beta2_power;
     const std::size_t units = rule_.topology.units[1];
+    answer.embedding_deltas.check_shape(answer.touched.size() * units, units);
     require_input(
-        answer.embedding_deltas.size() == answer.touched.size() * units &&
-            answer.accumulator_deltas.size() == answer.touched.size() &&
+        answer.accumulator_deltas.size() == answer.touched.size() &&
             std::ranges::all_of(answer.touched,
                                 [&](std::size_t row) { return row < update.touches.size(); }),
         kMalformedRound);
@@ -189,30 +192,31 @@ class RoundMerge {
       const std::size_t row = answer.touched[n];
       ++update.touches[row];
       message_.accumulators[row] += answer.accumulator_deltas[n];
-      for (std::size_t k = 0; k < units; ++k) {
-        update.embeddings[row * units + k] += answer.embedding_deltas[n * units + k];
-      }
+      answer.embedding_deltas.add_block(n, units, 1, &update.embeddings[row * units]);
     }
   }
 
   void apply(Update update) {
     const auto momentum = static_cast<T>(kOuterMomentum);
-    std::vector<T>& layers = update.dense.layers;
+    std::vector<T>& layers = message_.layers;
     require_input(layers.size() == outer_.velocity.size(), kMalformedRound);
     for (std::size_t n = 0; n < layers.size(); ++n) {
       T& velocity = outer_.velocity[n];
-      velocity = momentum * velocity + (layers[n] - message_.dense.layers[n]);
-      layers[n] += momentum * velocity;
+      velocity = momentum * velocity + update.layers[n];
+      layers[n] += update.layers[n] + momentum * velocity;
     }
-    message_.dense = std::move(update.dense);
+    message_.optimizer.second_moments = to_bfloat16(update.second_moments);
+    message_.optimizer.input_scales = std::move(update.input_scales);
 
     const std::size_t units = rule_.topology.units[1];
     for (std::size_t row = 0; row < update.touches.size(); ++row) {
       const T share = 1 / static_cast<T>(std::max(1U, update.touches[row]));
       for (std::size_t at = row * units; at < (row + 1) * units; ++at) {
-        message_.embeddings[at] += share * update.embeddings[at];
+        update.embeddings[at] *= share;
       }
     }
+    std::exchange(message_.embeddings, {}).add_to(update.embeddings, units);
+    message_.embeddings.append(update.embeddings, units);
   }
 
   /// Takes the `metrics` of the message's parameters, and returns whether to continue.
@@ -259,7 +263,7 @@ class RoundMerge {
       record.held_out.append(part);
     }
     const std::string parameters = bytes_from<T>(flat_parameters(
-        message_, next_.blobs.size() > kFirstTables ? &next_.blobs[kFirstTables] : nullptr));
+        rule_, message_, next_.blobs.size() > kFirstTables ? &next_.blobs[kFirstTables] : nullptr));
     record.parameters = record.spec.keeps_member ? std::string_view(parameters) : "";
     next_.result = {.delta = encode_fit_record(record),
                     .epochs = outer_.kept_epoch,
@@ -284,10 +288,9 @@ class MlpInRounds final : public FitInRounds {
                                  std::span<const std::uint64_t> shard_rows) const override {
     require_input(request.start.empty() || request.start.size() == network_bytes(rule_),
                   kMalformedRound);
-    const std::uint64_t rows = std::reduce(shard_rows.begin(), shard_rows.end());
     RoundMessage<T> message = {.spec = request.spec,
-                               .schedule = round_schedule(rule_, rows / shard_rows.size()),
-                               .dense = {parameters_from<T>(request.start)}};
+                               .schedule = round_schedule(rule_, shard_rows),
+                               .layers = parameters_from<T>(request.start)};
     OuterState<T> outer;
     const Blob first = round_blob(encode_fields(message));
     return {{first, first, round_blob(encode_fields(outer))}};
@@ -333,21 +336,28 @@ class MlpInRounds final : public FitInRounds {
 
 }  // namespace
 
-RoundSchedule round_schedule(const TrainingConfig& rule, std::uint64_t shard_rows) {
-  // The floating-point operations that take about 25 times as long as each overhead.
+RoundSchedule round_schedule(const TrainingConfig& rule,
+                             std::span<const std::uint64_t> shard_rows) {
+  // The floating-point operations that take 10 to 25 times as long as each overhead.
   constexpr double kWorkPerTask = 1e9;
-  constexpr double kWorkPerByte = 4000;
   constexpr double kWorkPerShuffledRow = 5000;
-  constexpr double kRoundsMin = 32;
-  const auto rows = static_cast<double>(shard_rows);
-  const auto bytes =
-      static_cast<double>(element_bytes(rule.precision) * (2 * parameter_count(rule.topology) +
-                                                           member_spec(rule).embedding_size()));
-  const double worthwhile = fit_work(rule, shard_rows) /
-                            (kWorkPerTask + kWorkPerByte * bytes + kWorkPerShuffledRow * rows);
+  constexpr double kWorkPerByte =
+      2500;  // Of all shards, because they share the coordinator's link.
+  // A short fit converges better with more rounds, and gets them while its traffic is negligible.
+  constexpr double kNegligibleBytes = 32e6;
+  const std::uint64_t mean_rows =
+      std::reduce(shard_rows.begin(), shard_rows.end()) / shard_rows.size();
+  const auto rows = static_cast<double>(mean_rows);
+  const auto answer_bytes =
+      static_cast<double>(shard_rows.size() * (3 * parameter_count(rule.topology) +
+                                               member_spec(rule).embedding_size()));
+  const double worthwhile =
+      fit_work(rule, mean_rows) /
+      (kWorkPerTask + kWorkPerByte * answer_bytes + kWorkPerShuffledRow * rows);
+  const double fewest = std::clamp(kNegligibleBytes / answer_bytes, 8.0, 32.0);
   const double steps = rule.epochs * std::ceil(rows * (1 - 1.0 / rule.members) / rule.batch_size);
   const double rounds =
-      std::floor(std::min<double>({std::max(kRoundsMin, worthwhile), steps, kStepsMax}));
+      std::floor(std::min<double>({std::max(fewest, worthwhile), steps, kStepsMax}));
   return {static_cast<std::uint32_t>(rounds),
           static_cast<std::uint32_t>(std::min<double>(std::ceil(steps / rounds), kStepsMax))};
 }

@@ -15,8 +15,9 @@ struct RoundSchedule {
 };
 
 /// Returns the shortest rounds whose counted computation far outweighs their communication, but
-/// enough of them for averaging to converge. `shard_rows` is the mean size of a shard.
-[[nodiscard]] RoundSchedule round_schedule(const TrainingConfig& rule, std::uint64_t shard_rows);
+/// enough of them for averaging to converge. `shard_rows` must not be empty.
+[[nodiscard]] RoundSchedule round_schedule(const TrainingConfig& rule,
+                                           std::span<const std::uint64_t> shard_rows);
 
 /// Returns local SGD with an outer Nesterov step (DiLoCo, Douillard et al. 2023), or null if `rule`
 /// is not that of an ensemble member. `rule` must pass check_config().

@@ -8,20 +8,24 @@
 #include "ml/ensemble/byte_archive.h"
 #include "ml/ensemble/fold_metrics.h"
 #include "ml/rounds/mlp_rounds.h"
+#include "ml/rounds/quantization.h"
 
 namespace gradmill::ml {
 
-/// The dense part of a network and of its optimiser. First moments are left out, because a few
-/// steps restore them.
+/// The block width of RoundAnswer::layer_deltas. In embeddings, each row is a block.
+inline constexpr std::size_t kLayerBlockWidth = 64;
+
+/// The state of the layers' optimiser. First moments are left out, because a few steps restore
+/// them.
 template <class T>
-struct DenseState {
-  std::vector<T> layers{};
-  std::vector<T> second_moments{};  ///< Empty before the first step, and without Adam.
-  std::vector<T> input_scales{};    ///< See InputScales::state(). Empty before the first step.
+struct RoundOptimizerState {
+  /// In bfloat16. Empty before the first step, and without Adam.
+  std::vector<std::uint16_t> second_moments{};
+  std::vector<T> input_scales{};  ///< See InputScales::state(). Empty before the first step.
   double beta1_power = 1;
   double beta2_power = 1;
 
-  auto fields() { return std::tie(layers, second_moments, input_scales, beta1_power, beta2_power); }
+  auto fields() { return std::tie(second_moments, input_scales, beta1_power, beta2_power); }
 };
 
 template <class T>
@@ -32,8 +36,9 @@ struct RoundMessage {
   std::uint32_t round = 0;
   bool validates = false;              ///< Whether to score these parameters on the held-out rows.
   std::uint64_t predicted_values = 0;  ///< If positive, the most held-out outputs to return.
-  DenseState<T> dense{};
-  std::vector<T> embeddings{};    ///< [rows, units of the first layer].
+  std::vector<T> layers{};
+  RoundOptimizerState<T> optimizer{};
+  Quantized<T> embeddings{};      ///< [rows, units of the first layer].
   std::vector<T> accumulators{};  ///< Adagrad's, [rows].
   std::vector<float> relevance{};
 
@@ -46,10 +51,12 @@ struct RoundMessage {
                                    round,
                                    validates,
                                    predicted_values,
-                                   embeddings,
+                                   layers,
+                                   embeddings.scales,
+                                   embeddings.codes,
                                    accumulators,
                                    relevance),
-                          dense.fields());
+                          optimizer.fields());
   }
 };
 
@@ -61,9 +68,10 @@ struct RoundAnswer {
   std::vector<float> relevance{};
 
   double training_loss = 0;  ///< The mean per row.
-  DenseState<T> dense{};
+  Quantized<T> layer_deltas{};
+  RoundOptimizerState<T> optimizer{};
   std::vector<std::uint32_t> touched{};  ///< The embedding rows that have changed.
-  std::vector<T> embedding_deltas{};     ///< [touched, units of the first layer].
+  Quantized<T> embedding_deltas{};       ///< [touched, units of the first layer].
   std::vector<T> accumulator_deltas{};   ///< [touched].
 
   FoldMetrics metrics{};
@@ -74,15 +82,18 @@ struct RoundAnswer {
                                    label_summary,
                                    relevance,
                                    training_loss,
+                                   layer_deltas.scales,
+                                   layer_deltas.codes,
                                    touched,
-                                   embedding_deltas,
+                                   embedding_deltas.scales,
+                                   embedding_deltas.codes,
                                    accumulator_deltas,
                                    metrics,
                                    held_out.rows,
                                    held_out.truth,
                                    held_out.weights,
                                    held_out.outputs),
-                          dense.fields());
+                          optimizer.fields());
   }
 };
 
@@ -106,14 +117,18 @@ template <class Value>
 
 /// Returns a member's flat parameters. `tables` has its target statistics as floats, or is null.
 template <class T>
-[[nodiscard]] std::vector<T> flat_parameters(const RoundMessage<T>& message, const Blob* tables) {
-  std::vector<T> flat = message.dense.layers;
+[[nodiscard]] std::vector<T> flat_parameters(const TrainingConfig& rule,
+                                             const RoundMessage<T>& message,
+                                             const Blob* tables) {
+  std::vector<T> flat = message.layers;
   const std::vector<float> statistics =
       tables == nullptr ? std::vector<float>()
                         : parameters_from<float>(tables->bytes->substr(
                               0, tables->bytes->size() / sizeof(float) * sizeof(float)));
-  flat.reserve(flat.size() + message.embeddings.size() + statistics.size());
-  flat.insert(flat.end(), message.embeddings.begin(), message.embeddings.end());
+  const std::size_t embeddings = member_spec(rule).embedding_size();
+  flat.reserve(flat.size() + embeddings + statistics.size());
+  flat.resize(flat.size() + embeddings);
+  message.embeddings.add_to(std::span(flat).last(embeddings), rule.topology.units[1]);
   flat.insert(flat.end(), statistics.begin(), statistics.end());
   return flat;
 }

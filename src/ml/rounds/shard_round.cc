@@ -35,9 +35,9 @@ class ShardRound {
     if (!rows_.training.empty() && message_.round == 0) {
       summarize();
     } else if (!rows_.training.empty() && message_.trains()) {
-      resume(tables.empty() ? nullptr : &tables.back());
+      const std::vector<T> start = resume(tables.empty() ? nullptr : &tables.back());
       train();
-      write_update();
+      write_update(start);
     }
     return std::move(answer_);
   }
@@ -58,7 +58,7 @@ class ShardRound {
   }
 
   void evaluate(const Blob* tables) {
-    trainer_.start(rule_, flat_parameters(message_, tables));
+    trainer_.start(rule_, flat_parameters(rule_, message_, tables));
     trainer_.kernel().set_stop_token(control_.stop);
     const T* const block = trainer_.block().data();
     if (message_.validates) {
@@ -69,22 +69,24 @@ class ShardRound {
     }
   }
 
-  void resume(const Blob* tables) {
-    require_input(message_.embeddings.size() == member_spec(rule_).embedding_size() &&
+  /// Returns the parameters that the round starts from.
+  std::vector<T> resume(const Blob* tables) {
+    require_input(message_.layers.size() == parameter_count(rule_.topology) &&
                       message_.accumulators.size() == rule_.inputs.embedding_rows(),
                   kMalformedRound);
-    const DenseState<T>& dense = message_.dense;
+    const RoundOptimizerState<T>& optimizer = message_.optimizer;
     TrainerSnapshot<T> snapshot = {
-        flat_parameters(message_, tables),
-        std::vector<T>(rule_.optimizer == Optimizer::kSgd ? 0 : dense.layers.size()),
-        dense.second_moments,
-        dense.beta1_power,
-        dense.beta2_power,
+        flat_parameters(rule_, message_, tables),
+        std::vector<T>(rule_.optimizer == Optimizer::kSgd ? 0 : message_.layers.size()),
+        from_bfloat16<T>(optimizer.second_moments),
+        optimizer.beta1_power,
+        optimizer.beta2_power,
         message_.accumulators};
     snapshot.inputs.insert(
-        snapshot.inputs.end(), dense.input_scales.begin(), dense.input_scales.end());
+        snapshot.inputs.end(), optimizer.input_scales.begin(), optimizer.input_scales.end());
     trainer_.start(rule_, snapshot.parameters, {.relevance = message_.relevance});
     require_input(message_.round == 1 || trainer_.restore(snapshot), kMalformedRound);
+    return std::move(snapshot.parameters);
   }
 
   void train() {
@@ -103,27 +105,24 @@ class ShardRound {
     answer_.training_loss /= static_cast<double>(std::max<std::size_t>(seen, 1));
   }
 
-  void write_update() {
+  void write_update(const std::vector<T>& start) {
     TrainerSnapshot<T> trained = trainer_.snapshot();
-    const auto embeddings = trained.parameters.begin() + std::ssize(message_.dense.layers);
-    answer_.dense = {
-        {trained.parameters.begin(), embeddings},
-        std::move(trained.second),
+    const std::span<T> deltas(trained.parameters.data(),
+                              message_.layers.size() + message_.embeddings.codes.size());
+    std::transform(deltas.begin(), deltas.end(), start.begin(), deltas.begin(), std::minus<>());
+    answer_.layer_deltas.append(deltas.first(message_.layers.size()), kLayerBlockWidth);
+    answer_.optimizer = {
+        to_bfloat16(trained.second),
         {trained.inputs.begin() + std::ssize(message_.accumulators), trained.inputs.end()},
         trained.beta1_power,
         trained.beta2_power};
     const std::size_t units = rule_.topology.units[1];
     for (std::uint32_t row = 0; row < message_.accumulators.size(); ++row) {
-      const T* const before = &message_.embeddings[row * units];
-      const T* const after = &*embeddings + row * units;
-      if (!std::equal(before, before + units, after)) {
+      const std::span<const T> delta = deltas.subspan(message_.layers.size() + row * units, units);
+      if (std::ranges::any_of(delta, [](T value) { return value != 0; })) {
         answer_.touched.push_back(row);
         answer_.accumulator_deltas.push_back(trained.inputs[row] - message_.accumulators[row]);
-        std::transform(after,
-                       after + units,
-                       before,
-                       std::back_inserter(answer_.embedding_deltas),
-                       std::minus<>());
+        answer_.embedding_deltas.append(delta, units);
       }
     }
   }
