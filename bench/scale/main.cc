@@ -1,8 +1,9 @@
 // Replays one training job on several simulated clusters; see replay.py, which calls it.
 //
-// Reads {"table": PATH, "options": {NAME: VALUE}, "clusters": [ClusterModel]} from stdin, and
-// prints a ReplayResult for each cluster.
+// Reads {"table": PATH, "model": PATH, "options": {NAME: VALUE}, "clusters": [ClusterModel]} from
+// stdin. Writes the model, and prints a ReplayResult for each cluster.
 #include <deque>
+#include <fstream>
 #include <iostream>
 
 #include <nlohmann/json.hpp>
@@ -50,6 +51,8 @@ nlohmann::json replay_all(const nlohmann::json& request) {
   while (!std::ranges::all_of(replays, &Replay::has_ended)) {
     std::ranges::min_element(replays, {}, progress)->advance();
   }
+  std::ofstream(request.at("model").get<std::string>(), std::ios::binary)
+      << *replays.at(0).result().model;
   nlohmann::json results;
   for (const Replay& replay : replays) {
     results.push_back(replay.result());

@@ -37,8 +37,8 @@ def _loss(part: Record) -> Iterator[str]:
 def _strategies(part: Record) -> Iterator[str]:
     yield "## Rounds against ensembles"
     yield markdown(("Table", "Loss, rounds", "Loss, ensemble", "Ratio", "CPU s, rounds", "CPU s, ensemble"), (
-        [*_row(name, runs["rounds"]["loss"], runs["ensemble"]["loss"]),
-         *(number(runs[strategy]["cpu_seconds"]) for strategy in ("rounds", "ensemble"))]
+        [*_row(name, runs["rounds"]["loss"], runs["auto"]["loss"]),
+         *(number(runs[strategy]["cpu_seconds"]) for strategy in ("rounds", "auto"))]
         for name, runs in part["tables"].items()))
 
 
@@ -77,8 +77,10 @@ def _cluster(part: Record) -> Iterator[str]:
 
 
 def _simulation(part: Record) -> Iterator[str]:
-    yield f"## {part['rows']:,} stored rows of {part['table']} in rounds, simulated"
-    yield _replays([*part["simulated"], part["faster_link"]])
+    for name, runs in part["tables"].items():
+        yield f"## {part['rows']:,} stored rows of {name} in rounds, simulated"
+        yield _replays([*runs["simulated"], runs["faster_link"]])
+        yield f"The tasks really ran, and their model has a test loss of {number(runs['loss'])}."
 
 
 def _letters(part: Record) -> Iterator[str]:

@@ -1,6 +1,7 @@
 """The measurements. Each part returns a record that page.py renders."""
 from __future__ import annotations
 
+import functools
 import json
 import os
 import statistics
@@ -30,8 +31,12 @@ class Settings(NamedTuple):
     directory: Path  # For generated tables and models.
     size: float = 1
     preset: str = "auto"
-    real_tables: Sequence[Table] = ()
-    simulated_table: str = "clicks"
+    real_tables: tuple[Table, ...] = ()
+    simulated_tables: tuple[str, ...] = ("clicks",)
+
+    @property
+    def model(self) -> Path:
+        return self.directory / "model.safetensors"
 
     def rows(self, full: int) -> int:
         return round(full * self.size)
@@ -86,7 +91,7 @@ def _train(settings: Settings, table: Table, nodes: int, *options: object, sampl
     """Trains on a stored copy of the table on new servers or, with 0 nodes, in process."""
     log(f"{table.name} ({table.train.name}), nodes: {nodes}, {' '.join(map(str, options))}")
     words = ["--label", table.label, "--preset", settings.preset, "--format", "json",
-             "--output", settings.directory / "model.safetensors", *options]
+             "--output", settings.model, *options]
     if nodes == 0:
         run = _client(["train", table.train, *words], None, samples_memory)
     else:
@@ -96,14 +101,21 @@ def _train(settings: Settings, table: Table, nodes: int, *options: object, sampl
     return {"nodes": nodes, "parameters_sha256": json.loads(run.pop("output"))["parameters_sha256"], **run}
 
 
-def _score(settings: Settings, table: Table, strategy: str) -> Record:
-    """Trains and predicts in process, like peers.train()."""
+def _test(settings: Settings, table: Table) -> Record:
+    """Scores the latest model on the test rows."""
     output = settings.directory / "predictions.csv"
-    runs = [_train(settings, table, 0, "--strategy", strategy, "--threads", 1),
-            _client(["predict", settings.directory / "model.safetensors", table.test,
-                     "--labelled", "--output", output])]
-    return {"cpu_seconds": sum(run["cpu_seconds"]["client"] for run in runs),
-            "loss": tables.loss(table, pd.read_csv(output))}
+    run = _client(["predict", settings.model, table.test, "--labelled", "--output", output])
+    return {"cpu_seconds": run["cpu_seconds"]["client"], "loss": tables.loss(table, pd.read_csv(output))}
+
+
+@functools.cache
+def _score(settings: Settings, table: Table, strategy: str) -> Record:
+    """Trains and predicts in process, like peers.train(). Parts share the results."""
+    training = _train(settings, table, 0, "--strategy", strategy, "--threads", 1)
+    score = _test(settings, table)
+    score["cpu_seconds"] += training["cpu_seconds"]["client"]
+    log(f"loss {score['loss']:.5g} after {score['cpu_seconds']:.0f} CPU s")
+    return score
 
 
 def _require_one_model(runs: Iterable[Record]) -> None:
@@ -123,9 +135,9 @@ def loss(settings: Settings) -> Record:
 
 
 def strategies(settings: Settings) -> Record:
-    """test loss of --strategy rounds against ensemble, on 1.2 million rows"""
+    """test loss of --strategy rounds against the default, which is an ensemble at 1.2 million rows"""
     chosen = [*(settings.table(name, LARGE_ROWS) for name in tables.SCORED), *settings.real_tables]
-    return {"tables": {table.name: {strategy: _score(settings, table, strategy) for strategy in ("ensemble", "rounds")}
+    return {"tables": {table.name: {strategy: _score(settings, table, strategy) for strategy in ("auto", "rounds")}
                        for table in chosen}}
 
 
@@ -136,7 +148,7 @@ def cluster(settings: Settings) -> Record:
         local = _train(settings, table, 0, "--strategy", strategy, "--threads", 1)
         real = [_train(settings, table, nodes, "--strategy", strategy) for nodes in (1, 2)]
         log("replaying these runs")
-        replays = replay.run(table, {"preset": settings.preset, "strategy": strategy},
+        replays = replay.run(table, settings.model, {"preset": settings.preset, "strategy": strategy},
                              [*({**replay.LOOPBACK, "nodes": run["nodes"]} for run in real),
                               *({**replay.GIGABIT, "nodes": nodes} for nodes in NODES)])
         _require_one_model([local, *real, *replays])
@@ -146,13 +158,19 @@ def cluster(settings: Settings) -> Record:
 
 def simulation(settings: Settings) -> Record:
     """10 million rows on up to 16 simulated nodes"""
-    name, rows = settings.simulated_table, 10_000_000
+    rows = 10_000_000
     clusters = [{**replay.GIGABIT, "nodes": nodes} for nodes in NODES]
-    # Rounds are the default at the full size. The last cluster shows how much of the limit is the network.
-    replays = replay.run(settings.table(name, rows), {"preset": settings.preset, "strategy": "rounds"},
-                         [*clusters, {**clusters[-1], "link_seconds_per_byte": 8e-10}])
-    _require_one_model(replays)
-    return {"table": name, "rows": settings.rows(rows), "simulated": replays[:-1], "faster_link": replays[-1]}
+
+    def simulate(table: Table) -> Record:
+        log(f"replaying {table.name}")
+        # Rounds are the default at the full size. The last cluster shows how much of the limit is the network.
+        replays = replay.run(table, settings.model, {"preset": settings.preset, "strategy": "rounds"},
+                             [*clusters, {**clusters[-1], "link_seconds_per_byte": 8e-10}])
+        _require_one_model(replays)
+        return {"simulated": replays[:-1], "faster_link": replays[-1], "loss": _test(settings, table)["loss"]}
+
+    return {"rows": settings.rows(rows),
+            "tables": {name: simulate(settings.table(name, rows)) for name in settings.simulated_tables}}
 
 
 def letters(settings: Settings) -> Record:

@@ -10,12 +10,16 @@ from bench.common.figures import save
 from bench.scale.page import Record
 
 
-def loss(tables: Record, path: Path) -> None:
+def loss(record: Record, path: Path) -> None:
+    tables, largest = record["loss"]["synthetic"], record.get("simulation", {"tables": {}})
     figure, panels = pyplot.subplots(1, len(tables), figsize=(9, 3))
     for axes, (name, runs) in zip(panels, tables.items()):
-        rows = [run["rows"] for run in runs]
-        for system in "gradmill", "LightGBM":
-            axes.plot(rows, [run[system]["loss"] for run in runs], marker="o", label=system)
+        curves = {system: {run["rows"]: run[system]["loss"] for run in runs} for system in ("gradmill", "LightGBM")}
+        if name in largest["tables"]:
+            curves["gradmill"][largest["rows"]] = largest["tables"][name]["loss"]
+        for system, curve in curves.items():
+            axes.plot(list(curve), list(curve.values()), marker="o", label=system)
+        rows = list(curves["gradmill"])
         axes.set(title=f"{name} (synthetic)", xscale="log", xlabel="training rows", ylabel=f"test {runs[0]['metric']}")
         axes.set_xticks(rows, map(EngFormatter(sep=""), rows))
         axes.minorticks_off()
@@ -27,7 +31,7 @@ def speed_up(record: Record, path: Path) -> None:
     """Draws real runs as filled points, and simulated runs as hollow points on dashed lines."""
     jobs = []
     if part := record.get("simulation"):
-        jobs.append((f"{part['table']}, {part['rows']:,} rows, rounds", part))
+        jobs += [(f"{name}, {part['rows']:,} rows, rounds", runs) for name, runs in part["tables"].items()]
     if part := record.get("cluster"):
         jobs += [(f"clicks, {part['rows']:,} rows, {strategy}", runs) for strategy, runs in part["strategies"].items()]
     styles = {"simulated": {"linestyle": "--", "fillstyle": "none", "markersize": 9}, "real": {"markersize": 5}}

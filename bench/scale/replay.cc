@@ -201,6 +201,7 @@ void Replay::perform(const coordinator::Finalize& finalize) {
     const job::AssembledModel model =
         job::assemble_model({"", job.definition, job.durable, job.rounds}, load_);
     const SharedBytes file = formats::encode_model_file(model.file);
+    result_.model = file;
     last = job::model_commit(job.durable.summary, model, {{sha256(*file), file->size()}, file});
   });
   cores_.use(seconds, [this, finalize, last] {

@@ -22,6 +22,7 @@ struct ClusterModel {
 /// What a replay has found.
 struct ReplayResult {
   std::string parameters_sha256{};  ///< Empty until the job has succeeded.
+  SharedBytes model{};
   std::uint64_t tasks = 0;
   double seconds = 0;              ///< From submission to model.
   double preparation_seconds = 0;  ///< Until the first fit starts.

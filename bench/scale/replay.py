@@ -9,6 +9,7 @@ import statistics
 import subprocess
 import tempfile
 import time
+from pathlib import Path
 from typing import Any, Mapping, Sequence
 
 from bench.common.processes import BIN, Failed
@@ -43,13 +44,15 @@ def _store_seconds(size: int) -> float:
         return time.monotonic() - start
 
 
-def run(table: Table, options: Mapping[str, str], clusters: Sequence[Mapping[str, float]]) -> list[dict[str, Any]]:
+def run(table: Table, output: Path, options: Mapping[str, str],
+        clusters: Sequence[Mapping[str, float]]) -> list[dict[str, Any]]:
     """Returns the ClusterModel and ReplayResult (replay.h) of each cluster, which is a network and its `nodes`."""
     costs = {"receive_seconds_per_byte": statistics.median(_receive_seconds() for _ in range(5)) / PROBE_BYTES,
              "store_seconds_per_byte": statistics.median(_store_seconds(PROBE_BYTES) for _ in range(5)) / PROBE_BYTES,
              "commit_seconds": statistics.median(_store_seconds(4096) for _ in range(5))}
     models = [{**costs, **cluster} for cluster in clusters]
-    request = {"table": str(table.train), "options": {"label": table.label, **options}, "clusters": models}
+    request = {"table": str(table.train), "model": str(output), "options": {"label": table.label, **options},
+               "clusters": models}
     done = subprocess.run([PROGRAM], input=json.dumps(request), text=True, capture_output=True)
     if done.returncode != 0:
         raise Failed(f"scale_replay: exit code {done.returncode}: {done.stderr[-400:]}")

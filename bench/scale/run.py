@@ -33,8 +33,8 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--preset", choices=("auto", "fast", "accurate"), default="auto", help="default: auto")
     parser.add_argument("--tables", type=Path, metavar="DIR",
                         help="real tables for loss and strategies, listed in index.tsv")
-    parser.add_argument("--simulate", choices=tables.GENERATORS, default="clicks",
-                        help="the table of the part simulation (default: clicks, which needs the most traffic)")
+    parser.add_argument("--simulate", choices=tables.GENERATORS, nargs="+", default=["clicks", "terrain"],
+                        help="the tables of the part simulation (default: clicks terrain)")
     parser.add_argument("--output", type=Path, metavar="DIR",
                         help="default: bench/results, or build/scale with another size or preset")
     options = parser.parse_args()
@@ -49,7 +49,7 @@ def render(record: page.Record, directory: Path) -> None:
     text = page.render(record)
     (directory / "scale.md").write_text(text)
     if "loss" in record:
-        plots.loss(record["loss"]["synthetic"], directory / "scale_loss.svg")
+        plots.loss(record, directory / "scale_loss.svg")
     if record.keys() & {"cluster", "simulation"}:
         plots.speed_up(record, directory / "scale_nodes.svg")
     print(text)
@@ -67,16 +67,16 @@ def main() -> None:
     options.output.mkdir(parents=True, exist_ok=True)
     path = options.output / "scale.json"
     record, failures = json.loads(path.read_text()) if path.exists() else {}, []
-    for name in options.only:
-        log(f"part: {name}")
-        try:
-            with tempfile.TemporaryDirectory(prefix="gradmill-bench-") as directory:
-                settings = Settings(Path(directory), options.size, options.preset, real_tables, options.simulate)
+    with tempfile.TemporaryDirectory(prefix="gradmill-bench-") as directory:
+        settings = Settings(Path(directory), options.size, options.preset, tuple(real_tables), tuple(options.simulate))
+        for name in options.only:
+            log(f"part: {name}")
+            try:
                 record[name] = PARTS[name](settings) | {"environment": environment}
-            path.write_text(json.dumps(record, indent=2) + "\n")
-        except Failed as error:
-            log(f"{name} failed: {error}")
-            failures.append(name)
+                path.write_text(json.dumps(record, indent=2) + "\n")
+            except Failed as error:
+                log(f"{name} failed: {error}")
+                failures.append(name)
     if record:
         render(record, options.output)
     if failures:

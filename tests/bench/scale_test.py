@@ -31,7 +31,7 @@ class Replay(unittest.TestCase):
 
     def test_nodes_share_the_link_and_cache_their_shards(self) -> None:
         table, seconds_per_byte = self.settings.table("clicks", parts.LARGE_ROWS), 1e-6
-        one, four = replay.run(table, {"preset": "fast", "strategy": "rounds"},
+        one, four = replay.run(table, table.train.with_suffix(".model"), {"preset": "fast", "strategy": "rounds"},
                                [{**replay.GIGABIT, "link_seconds_per_byte": seconds_per_byte, "nodes": nodes}
                                 for nodes in (1, 4)])
         self.assertGreater(one["seconds"],
