@@ -132,8 +132,11 @@ class EnsembleKind final : public Kind, private FitObserver {
       }
     }
     const auto planned = static_cast<std::uint32_t>(specs_.size());
-    const std::size_t likely =
-        std::min<std::size_t>(stage.likely_fits.size(), stage.fit_count - planned);
+    // If no fit runs, the next stage is planned at once. After a restart, its fits may already have
+    // results or checkpoints, which a speculative task would ignore.
+    const std::size_t likely = running_.empty() ? 0
+                                                : std::min<std::size_t>(stage.likely_fits.size(),
+                                                                        stage.fit_count - planned);
     fits_->speculate(std::span(stage.likely_fits).first(likely), planned, effects);
     is_planning_ = false;
     advance(effects);
