@@ -1,7 +1,7 @@
 gradmill_optimise_tests()
 
 add_library(gradmill_simulator OBJECT
-  cluster.cc coordinator.cc fault_scenario.cc main.cc monitor.cc node.cc oracle.cc preparer.cc
+  cluster.cc coordinator.cc fault_scenario.cc learner.cc main.cc monitor.cc node.cc oracle.cc preparer.cc
   rule_scenarios.cc scale.cc store.cc workload.cc)
 gradmill_compile_together(gradmill_simulator)
 target_include_directories(gradmill_simulator PRIVATE "${PROJECT_SOURCE_DIR}/tests")

@@ -31,6 +31,31 @@ Workload random_rounds_job(Random& random, const std::string& id) {
   return job;
 }
 
+Workload random_ensemble_job(Random& random, const std::string& id) {
+  const bool has_stages = random.chance(0.6);
+  const std::uint32_t shards = random.chance(0.35) ? random.between(2U, 3U) : 1;
+  const std::uint32_t members = random.between(2U, has_stages ? 3U : 5U);
+  FitBehaviour fits = {random.chance(0.7) ? 1e11 : 1, random.between(1U, 4U)};
+  if (random.chance(0.2)) {
+    fits.diverges = {random.between(0U, has_stages ? 2U : 0U), random.between(0U, members - 1)};
+  }
+  const Duration fit_time = has_stages ? random.between(100ms, 3s) : random.between(500ms, 10s);
+  Workload job =
+      ensemble_job(id, shards == 1 ? fit_time : fit_time / (shards * fits.rounds), members, fits);
+  for (std::uint32_t shard = 1; shard < shards; ++shard) {
+    job.specification.shards.push_back(make_blob(id + std::to_string(shard)).ref);
+  }
+  job.shard_rows.assign(shards, random.chance(0.3) ? 200'000 : 100);  // Nodes validate large jobs.
+  if (has_stages) {
+    ml::Portfolio& portfolio = job.specification.ensemble()->portfolio;
+    portfolio.candidates.push_back(portfolio.candidates.front());
+    portfolio.search = random.chance(0.3) ? 2 : 0;
+    portfolio.may_grow = random.chance(0.5);
+    portfolio.growth_steps = random.between(0U, 2U);
+  }
+  return job;
+}
+
 Workload random_job(Random& random, const std::string& id) {
   if (random.chance(0.45)) {
     return random_rounds_job(random, id);
@@ -39,13 +64,7 @@ Workload random_job(Random& random, const std::string& id) {
     const std::uint32_t batch_rows = random.between(4U, 30U);
     return prediction_job(id, random.between(20ms, 500ms), 100, batch_rows);
   }
-  const std::uint32_t members = random.between(2U, 5U);
-  Workload job = random.chance(0.3) ? ensemble_job(id, random.between(100ms, 2s), 2, 4)
-                                    : ensemble_job(id, random.between(500ms, 10s), members);
-  if (random.chance(0.1)) {
-    job.diverges = TaskKey{1, random.between(0U, members - 1)};
-  }
-  return job;
+  return random_ensemble_job(random, id);
 }
 
 void configure_randomly(Cluster& cluster) {

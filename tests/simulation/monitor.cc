@@ -3,9 +3,29 @@
 #include <algorithm>
 #include <utility>
 
+#include "job/kinds/saved_fit.h"
 #include "simulation/world.h"
 
 namespace gradmill::simulation {
+namespace {
+
+/// Checks that an attempt of a fit does not repeat work that is durable.
+void check_fit_resumes(const job::DurableState& durable, const TaskRequest& request) {
+  const TaskInput& input = request.input;
+  const ml::FitSpec spec = ml::decode_fit_request(*input.weights.bytes).spec;
+  for (const auto& [fit, entry] : durable.entries) {
+    const std::string_view saved = *entry.blobs.front().bytes;
+    if (ml::decode_fit_request(saved).spec == spec) {
+      require(!job::SavedFit::restore(entry).report, "fitted_once", describe(request.id));
+      require(input.is_resumable() ? input.checkpoint.has_value()
+                                   : input.weights.bytes->starts_with(saved),
+              "fit_resumes",
+              describe(request.id));
+    }
+  }
+}
+
+}  // namespace
 
 std::string describe(const TaskId& task) {
   return fmt::format("{} task {}.{} attempt {:x}", task.job, task.round, task.shard, task.attempt);
@@ -28,6 +48,9 @@ void Monitor::started(const coordinator::Scheduler& scheduler,
   require(node.consecutive_faults == 0 || now >= node.open_until, "circuit_breaker", task);
   require(occupied <= node.hello.slots, "slot_limit", task);
   require(allows_node(job->options.nodes, node.hello.name, node.address), "node_filter", task);
+  if (start.request.input.learner) {
+    check_fit_resumes(job->durable, start.request);
+  }
   if (const SourcePlan* const source = job->definition.specification->source()) {
     require(
         !job->durable.outputs.contains(job::output_key(start.request.id.key())) || source->backbone,

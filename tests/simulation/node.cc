@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "job/kinds/validation_task.h"
 #include "ml/kernel/kernels.h"
 #include "protocol/items.h"
 
@@ -13,10 +14,18 @@ using coordinator::AttemptStatus;
 
 namespace {
 
-constexpr Duration kEmbeddingTime = 400ms;
+constexpr Duration kStageTime = 400ms;
 
-std::string checkpoint_prefix(const TaskId& task) {
-  return fmt::format("{} {} ", task.job, task.shard);
+bool diverges(const Workload& job, const TaskRequest& request) {
+  const TaskInput& input = request.input;
+  return input.operation == Operation::kFit
+             ? job.fits.diverges == ml::decode_fit_request(*input.weights.bytes).spec
+             : input.operation == Operation::kTrainShard && job.diverges == request.id.key();
+}
+
+/// Like the message of a round and like a record, a checkpoint starts with its ml::FitSpec.
+std::string checkpoint_prefix(const TaskId& task, const TaskInput& input) {
+  return fmt::format("{}{} ", *input.weights.bytes, task.job);
 }
 
 Duration work_in_checkpoint(const TaskRequest& request) {
@@ -24,7 +33,7 @@ Duration work_in_checkpoint(const TaskRequest& request) {
     return {};
   }
   const std::string text(*request.input.checkpoint->bytes);
-  const std::string prefix = checkpoint_prefix(request.id);
+  const std::string prefix = checkpoint_prefix(request.id, request.input);
   require(text.starts_with(prefix), "own_checkpoint", describe(request.id));
   return Duration(std::stoll(text.substr(prefix.size())));
 }
@@ -97,12 +106,11 @@ void Node::run(std::uint64_t epoch,
   if (job.poison == request.id.key()) {
     return crash(500ms);
   }
-  const bool prepares =
-      request.input.operation == Operation::kEmbedWhole || request.input.stage == "echo";
-  const Duration work = prepares ? kEmbeddingTime : job.task_time - done;
-  const AttemptStatus status = !prepares && job.diverges == request.id.key()
-                                   ? AttemptStatus::kDiverged
-                                   : AttemptStatus::kDone;
+  const Operation operation = request.input.operation;
+  const bool is_stage = operation == Operation::kEmbedWhole || operation == Operation::kStage;
+  const Duration work = is_stage ? kStageTime : job.task_time - done;
+  const AttemptStatus status =
+      diverges(job, request) ? AttemptStatus::kDiverged : AttemptStatus::kDone;
   world_.after(work * conditions.slowdown,
                [this, task = request.id, status] { end(task, status); });
   report_progress(request.id, request.input.is_resumable() ? 200ms : 1s);
@@ -140,11 +148,16 @@ TaskResult Node::result_of(const TaskId& task, const Attempt& attempt, bool yiel
   if (yielded) {
     require(attempt.input.is_resumable(), "only_fits_yield", describe(task));
     const Duration done = attempt.resumed_from + elapsed / attempt.slowdown;
-    output = checkpoint_prefix(task) + std::to_string(done.count());
+    output = checkpoint_prefix(task, attempt.input) + std::to_string(done.count());
   } else if (attempt.input.operation == Operation::kEmbedWhole) {
     output = embedding_output(split_items(attempt.input.batch->values).front().bytes);
   } else if (attempt.input.stage == "echo") {
     output = *attempt.input.weights.bytes;
+  } else if (attempt.input.stage == job::kValidationStage) {
+    output.resize(sizeof(double) + sizeof(std::uint64_t));  // No errors, and no rows left out.
+  } else if (attempt.input.operation == Operation::kFitRound) {
+    output =
+        round_output(attempt.input.shard, *attempt.input.weights.bytes, attempt.input.attachments);
   } else if (attempt.input.batch) {
     output = prediction_output(attempt.input.batch->values);
   } else {

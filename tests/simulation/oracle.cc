@@ -3,10 +3,38 @@
 #include <algorithm>
 #include <vector>
 
+#include "ml/rounds/fit_in_rounds.h"
 #include "model/formats/shard_blob.h"
 #include "simulation/world.h"
 
 namespace gradmill::simulation {
+namespace {
+
+std::string sequential_fit(const Workload& job, const ml::FitSpec& spec) {
+  if (job.fits.diverges == spec) {
+    require(spec.candidate > 0, "reproducible_divergence", job.id);
+    return ml::encode_fit_record({spec});
+  }
+  const ml::LearnerPtr learner = job.specification.ensemble()->portfolio.candidate(spec.candidate);
+  if (job.shard_rows.size() == 1) {
+    return fit_output(learner->seed(), {spec});
+  }
+  const auto rounds = learner->in_rounds();
+  ml::RoundState state = rounds->start({spec}, job.shard_rows);
+  while (!state.result) {
+    std::vector<std::string> answers(job.shard_rows.size());
+    for (std::size_t shard = 0; shard < answers.size(); ++shard) {
+      answers[shard] = round_output(job.specification.shards[shard],
+                                    *state.blobs.front().bytes,
+                                    rounds->attachments(state.blobs, shard));
+    }
+    state =
+        rounds->merge(state.blobs, std::vector<std::string_view>(answers.begin(), answers.end()));
+  }
+  return state.result->delta;
+}
+
+}  // namespace
 
 Oracle::Oracle(const Workload& job)
     : job_(job), weights_(job.weights.bytes ? *job.weights.bytes : "") {
@@ -58,12 +86,10 @@ void Oracle::check(const coordinator::StateChanged& change) const {
   } else if (change.end.reason == kInvalidInputReason) {
     require(!is_planned_ && job_.preparation->has_bad_data, "justified_failure", job_.id);
   } else if (change.end.reason == "diverged") {
-    const TaskKey key = job_.diverges.value_or(TaskKey{});
-    const std::uint32_t round =
-        job_.specification.ensemble() != nullptr ? key.shard + 1 : key.round;
-    require(job_.diverges && round == expected_.round + 1 && !is_complete(),
-            "reproducible_divergence",
-            job_.id);
+    const bool is_next = expected_.round < fits_.size()
+                             ? job_.fits.diverges == fits_[expected_.round]
+                             : job_.diverges && job_.diverges->round == expected_.round + 1;
+    require(is_next && !is_complete(), "reproducible_divergence", job_.id);
   }
 }
 
@@ -80,8 +106,7 @@ void Oracle::check_preparation(const job::Commit& commit) {
 
 void Oracle::check_fit(const job::Commit& commit) {
   const std::uint32_t fit = expected_.round - 1;
-  const std::string record =
-      training_output(job_, {1, fit}, ml::encode_fit_request({fits_.at(fit)}));
+  const std::string record = sequential_fit(job_, fits_.at(fit));
   require(commit.outputs.size() == 1 && *commit.outputs.at(fit).bytes == record,
           "identical_weights",
           job_.id);

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "base/checksum.h"
-#include "ml/mlp/mlp_learner.h"
 #include "ml/parameter_bytes.h"
 #include "model/formats/shard_blob.h"
 #include "simulation/random.h"
@@ -60,15 +59,13 @@ Workload rounds_job(std::string id,
 Workload ensemble_job(std::string id,
                       Duration task_time,
                       std::uint32_t members,
-                      std::uint32_t candidates) {
-  ml::TrainingConfig network;
-  network.topology.units = {4, 4};
-  network.members = members;
-  network.epochs = 1;
+                      const FitBehaviour& fits) {
   EnsemblePlan plan;
-  plan.portfolio = {{std::make_shared<ml::MlpLearner>(network)}, candidates};
+  plan.portfolio = {{make_learner(members, checksum(id), fits)}};
   const BlobRef shard = make_blob(id).ref;
-  return {std::move(id), task_time, {plan, {shard}}, {100}};
+  Workload job = {std::move(id), task_time, {plan, {shard}}, {100}};
+  job.fits = fits;
+  return job;
 }
 
 Workload prediction_job(std::string id,
@@ -105,15 +102,7 @@ std::string training_output(const Workload& job, TaskKey key, std::string_view w
   if (const RoundsPlan* const plan = job.specification.rounds()) {
     return random_floats(seed ^ plan->rule.seed ^ checksum(weights), weights.size());
   }
-  const ml::FitSpec spec = ml::decode_fit_request(weights).spec;
-  if (job.diverges == key) {
-    return ml::encode_fit_record({spec});
-  }
-  const ml::LearnerPtr learner = job.specification.ensemble()->portfolio.candidate(spec.candidate);
-  const ml::TrainingConfig& own = dynamic_cast<const ml::MlpLearner&>(*learner).config();
-  const std::string network = random_floats(seed, spec.keeps_member ? ml::network_bytes(own) : 0);
-  const auto logit = static_cast<double>(seed % 4);
-  return ml::encode_fit_record({spec, 1, {{spec.fold}, {0}, {}, {logit, 0, 0, 0}}, network});
+  return fit_output(checksum(job.id), ml::decode_fit_request(weights));
 }
 
 std::string prediction_output(std::string_view features) {

@@ -9,6 +9,7 @@
 
 #include "job/kinds.h"
 #include "protocol/submit_options.h"
+#include "simulation/learner.h"
 
 namespace gradmill::simulation {
 
@@ -29,9 +30,10 @@ struct Workload {
   std::vector<Blob> shards{};  ///< Prediction jobs only; no other kind reads its shards.
   Blob weights{};
   SubmitOptions options{};
-  std::optional<TaskKey> diverges{};
-  std::optional<TaskKey> poison{};  ///< Crashes every node that runs it.
+  std::optional<TaskKey> diverges{};  ///< Of a job with a RoundsPlan.
+  std::optional<TaskKey> poison{};    ///< Crashes every node that runs it.
   std::optional<Preparation> preparation{};
+  FitBehaviour fits{};
 
   [[nodiscard]] job::Definition planned() const;
   /// Has a SourcePlan if the job has a `preparation`.
@@ -42,11 +44,11 @@ struct Workload {
                                   Duration task_time,
                                   std::uint32_t rounds,
                                   std::uint32_t shards);
-/// `candidates` is the size of the hyperparameter search, or 0 for none.
+/// The job has one candidate and one shard.
 [[nodiscard]] Workload ensemble_job(std::string id,
                                     Duration task_time,
                                     std::uint32_t members,
-                                    std::uint32_t candidates = 0);
+                                    const FitBehaviour& fits = {});
 /// The job has two shards of `shard_rows` rows, each with one byte feature and the label 0.
 [[nodiscard]] Workload prediction_job(std::string id,
                                       Duration task_time,
