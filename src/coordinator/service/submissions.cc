@@ -64,6 +64,16 @@ std::map<std::string, int> count_runtimes(const NodeFilter& filter, const Schedu
 std::string most_common_runtime(const NodeFilter& filter, const Scheduler& scheduler) {
   std::map<std::string, int> counts = count_runtimes(filter, scheduler);
   counts.erase("");
+  const auto may_become_usable = [&](const Node* node) {
+    return node->state != NodeState::kLeft &&
+           (!node->last_contact || !node->hello.runtime.empty()) &&
+           allows_node(filter, node->hello.name, node->address);
+  };
+  if (counts.empty() && std::ranges::any_of(scheduler.nodes(), may_become_usable)) {
+    // Clients retry this error. After a restart, they can be faster than the first heartbeats.
+    throw Error(ErrorCode::kUnavailable,
+                "no node that can run pretrained models is responding; see gradmill node list");
+  }
   if (counts.empty()) {
     throw Error(ErrorCode::kFailed,
                 fmt::format("no {}node can run pretrained models; run {} on the nodes and restart "
