@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/program/exit_code.h"
+#include "system/backbone.h"
 #include "system/cluster.h"
 #include "system/process.h"
 
@@ -39,14 +40,27 @@ std::vector<std::string> client_args(const JobKind& kind,
   }
   words.insert(words.end(), kind.words.begin(), kind.words.end());
   words.insert(words.end(), {"--format", "json", "--id", id});
-  return system_test::command("client", words);
+  words = system_test::command("client", words);
+  const std::string setting =
+      "GRADMILL_TEST_PARTITION_BYTES=" + std::to_string(kind.partition_bytes);
+  return kind.partition_bytes > 0 ? system_test::with({"/usr/bin/env", setting}, words) : words;
 }
 
 }  // namespace
 
-std::vector<JobKind> job_kinds() {
+std::vector<JobKind> job_kinds(const system_test::ScratchDirectory& directory) {
+  system_test::write_tiny_backbone(directory);
   return {
       {"full-batch", {"60", "20", "24", "0.0001", "--min-loss-change", "0"}, ""},
+      {"backbone",
+       {"--backbone", directory.path("image-backbone.safetensors"), "--preset", "fast"},
+       "",
+       directory.path("images")},
+      {"partitions",
+       {"--strategy", "rounds", "--members", "2", "--hidden", "16", "--epochs", "4"},
+       "",
+       kStoredTable,
+       8000},
       {"ensemble", {"--members", "4", "--hidden", "16,16"}, "", kStoredTable},
       {"search", {"--search", "4", "--members", "2", "--hidden", "16,16"}, "", kLocalTable},
       {"sgd", {"12", "2", "48", "0.01", "--optimizer", "sgd", "--standardize"}, ""},

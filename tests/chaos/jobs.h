@@ -10,19 +10,22 @@
 #include <vector>
 
 #include "chaos/run_clock.h"
+#include "system/cluster.h"
 
 namespace gradmill::chaos {
 
 /// A specification of a job.
 struct JobKind {
   std::string name;
-  std::vector<std::string> words;  ///< The client's arguments after host and port.
-  std::string hash;                ///< `parameters_sha256` of a run without faults.
-  std::string table{};             ///< The training file; empty for the letters dataset.
+  std::vector<std::string> words;     ///< The client's arguments after host and port.
+  std::string hash;                   ///< `parameters_sha256` of a run without faults.
+  std::string table{};                ///< The training data; empty for the letters dataset.
+  std::uint32_t partition_bytes = 0;  ///< If positive, it replaces the default size.
 };
 
 /// Returns jobs with different training methods. Each takes a second or two on two processors.
-[[nodiscard]] std::vector<JobKind> job_kinds();
+/// Writes a backbone and its images to `directory`.
+[[nodiscard]] std::vector<JobKind> job_kinds(const system_test::ScratchDirectory& directory);
 
 /// Stores the data, trains each kind once through `port`, and records the hashes. Throws if a job
 /// fails.

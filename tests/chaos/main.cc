@@ -32,8 +32,8 @@ using namespace gradmill::chaos;
 constexpr std::chrono::seconds kLastJobs{300};
 /// Jobs are submitted for this long after the last fault, so that recovery is observable.
 constexpr std::chrono::seconds kRecoveryTime{5};
-/// Idle connections are closed by the other end within 30 s.
-constexpr std::chrono::seconds kQuiet{60};
+/// Idle connections are closed by the other end within 30 s, and idle workers end after 60 s.
+constexpr std::chrono::seconds kQuiet{90};
 constexpr int kUsage = 2;
 constexpr int kInterrupted = 130;
 
@@ -115,7 +115,8 @@ std::vector<ResourceSample> quiet_resources(const Stage& stage,
 Record run(const Options& options) {
   const RunClock clock;
   CoordinatorLog log(clock);
-  std::vector<JobKind> kinds = job_kinds();
+  const system_test::ScratchDirectory data;
+  std::vector<JobKind> kinds = job_kinds(data);
   const Plan plan = make_plan(
       options.seed, std::chrono::milliseconds(static_cast<std::int64_t>(options.minutes * 60'000)));
   Stage stage({.seed = options.seed,

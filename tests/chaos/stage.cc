@@ -5,6 +5,8 @@
 #include <stdexcept>
 #include <utility>
 
+#include "system/backbone.h"
+
 namespace gradmill::chaos {
 
 namespace {
@@ -113,6 +115,8 @@ std::vector<std::string> Stage::command_of(Place place) const {
                                             "1s",
                                             "--failed-after",
                                             "2s",
+                                            "--embedding-cache-size",
+                                            "0",  // Every job on a backbone must embed.
                                             "--keep-jobs",
                                             "20",
                                             "--log-format",
@@ -133,7 +137,9 @@ std::vector<std::string> Stage::command_of(Place place) const {
   if (place == Place::kSparedNode) {
     return command_of_spared(std::move(words));
   }
-  return system_test::command("compute_node", words);
+  // Only the nodes that suffer faults compute embeddings.
+  return system_test::with({"/usr/bin/env", system_test::kWithPython},
+                           system_test::command("compute_node", words));
 }
 
 std::vector<std::string> Stage::command_of_spared(std::vector<std::string> words) const {

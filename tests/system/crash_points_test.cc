@@ -1,10 +1,12 @@
 // Crashes the coordinator at each write, from the upload of a data set to the registration of its
-// model. No acknowledged round may be lost.
+// model. No acknowledged round may be lost, and the model must not change.
 
 #include <csignal>
+#include <filesystem>
 
 #include <gtest/gtest.h>
 
+#include "system/backbone.h"
 #include "system/cluster.h"
 #include "system/strike_points.h"
 
@@ -24,10 +26,27 @@ struct Death {
 
 class CrashPoints : public testing::TestWithParam<const char*> {
  protected:
-  void SetUp() override { ASSERT_EQ(undisturbed_.size(), 64U) << undisturbed_; }
+  /// Crashes the coordinator at successive calls of the injection point. The client's arguments
+  /// `job` read store:data, which is a copy of `data_`.
+  void sweep(Cluster& cluster, const std::vector<std::string>& job, const std::string& hash) {
+    ASSERT_EQ(hash.size(), 64U) << hash;
+    int deaths = 0;
+    for (int occurrence = 1; !HasFailure(); occurrence += strike_step(GetParam())) {
+      SCOPED_TRACE(GetParam() + (":" + std::to_string(occurrence)));
+      if (!die_and_go_on(cluster, job, hash, occurrence).came) {
+        break;  // The injection point is reached fewer times.
+      }
+      ++deaths;
+    }
+    EXPECT_GE(deaths, 1);
+  }
 
   /// Runs a job on a new state directory, with a crash at the injection point.
-  Death die_and_go_on(Cluster& cluster, const std::string& directory, int occurrence) {
+  Death die_and_go_on(Cluster& cluster,
+                      const std::vector<std::string>& job,
+                      const std::string& hash,
+                      int occurrence) {
+    const std::string directory = scratch_.path(std::to_string(occurrence));
     cluster.use_state_directory(directory);
     cluster.relaunch_coordinator(
         struck_at(cluster, GetParam() + (":" + std::to_string(occurrence))));
@@ -41,16 +60,14 @@ class CrashPoints : public testing::TestWithParam<const char*> {
                             "put",
                             "--recursive",
                             data_.path(),
-                            "letters",
+                            "data",
                             "--coordinator",
                             "127.0.0.1:" + std::to_string(cluster.port())}));
     restart_if_struck(cluster, upload, death);
     EXPECT_EQ(upload.wait(seconds(60)), 0) << upload.err();
-    std::vector<std::string> stored_job = job_;
-    stored_job.front() = "store:letters";
-    Process client(command("client", cluster.train_args(stored_job)));
+    Process client(command("client", job));
     restart_if_struck(cluster, client, death);
-    EXPECT_EQ(finish(client), undisturbed_) << client.err();
+    EXPECT_EQ(finish(client), hash) << client.err();
     EXPECT_EQ(nlohmann::json::parse(client.out()).at("rounds").size(), kRounds);
     expect_kept(cluster, death.rounds_seen);
     if (!death.came) {
@@ -59,7 +76,7 @@ class CrashPoints : public testing::TestWithParam<const char*> {
       cluster.restart_coordinator();
     }
     EXPECT_EQ(cluster.ask({"job", "list"}).size(), 1U);
-    EXPECT_EQ(cluster.ask({"model", "list", "letters"}).size(), 1U);
+    EXPECT_EQ(cluster.ask({"model", "list", "data"}).size(), 1U);
     EXPECT_EQ(cluster.client({"job", "output", "job", "--output", directory + ".safetensors"}).code,
               0);
     return death;
@@ -85,22 +102,37 @@ class CrashPoints : public testing::TestWithParam<const char*> {
   }
 
   const ScratchDirectory data_;
-  const std::vector<std::string> job_ = struck_job(data_, kRounds);
-  const std::string undisturbed_ = hash_of(Cluster().train(job_));
+  const ScratchDirectory scratch_;
 };
 
 TEST_P(CrashPoints, LoseNoAcknowledgedRound) {
-  const ScratchDirectory directory;
+  std::vector<std::string> job = struck_job(data_, kRounds);
+  const std::string hash = hash_of(Cluster().train(job));
+  job.front() = "store:data";
   Cluster cluster(with_paced_rounds());
-  int deaths = 0;
-  for (int occurrence = 1; !HasFailure(); occurrence += strike_step(GetParam())) {
-    SCOPED_TRACE(GetParam() + (":" + std::to_string(occurrence)));
-    if (!die_and_go_on(cluster, directory.path(std::to_string(occurrence)), occurrence).came) {
-      break;  // The injection point is reached fewer times.
-    }
-    ++deaths;
+  sweep(cluster, cluster.train_args(job), hash);
+}
+
+TEST_P(CrashPoints, DoNotChangeAHeadOnABackbone) {
+  if (std::string_view(GetParam()) == "write-log") {
+    GTEST_SKIP() << "it takes minutes, and sync-log strikes the same transactions";
   }
-  EXPECT_GE(deaths, 1);
+  write_tiny_backbone(scratch_);
+  std::filesystem::copy(
+      scratch_.path("images"), data_.path(), std::filesystem::copy_options::recursive);
+  Cluster::Options options = with_paced_rounds();
+  options.node_limits = std::string("export '") + kWithPython + "'";
+  options.node_options = with(options.node_options, {"--slots", "1"});
+  options.coordinator_options = {"--embedding-cache-size", "0"};  // Every job must embed.
+  Cluster cluster(options);
+  std::vector<std::string> job = {"train", data_.path(), "--id", "job", "--format", "json"};
+  job = with(job, {"--coordinator", "127.0.0.1:" + std::to_string(cluster.port())});
+  job = with(job, {"--backbone", scratch_.path("image-backbone.safetensors"), "--model", "data"});
+  // As in struck_job(), the checkpoints are large enough to be stored in files.
+  job = with(job, {"--rounds", std::to_string(kRounds), "--hidden", "256,256", "--epochs", "1"});
+  const std::string hash = hash_of(run("client", job));
+  job[1] = "store:data";
+  sweep(cluster, job, hash);
 }
 
 INSTANTIATE_TEST_SUITE_P(Of, CrashPoints, strike_points(), strike_point_name);
