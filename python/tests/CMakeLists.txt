@@ -23,6 +23,9 @@ gradmill_suite(real-models TESTS python.test_real_models)
 gradmill_pytest(spark_ray 1200 python/tests/spark_ray/guide.py)
 gradmill_suite(spark-ray TESTS python.spark_ray)
 
+add_test(NAME python.heic COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/heic.sh")
+gradmill_suite(extras TESTS python.heic)
+
 add_test(NAME python.lint COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/lint.sh" --no-types)
 add_test(NAME python.types COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/lint.sh")
 gradmill_suite(lint TESTS python.types)

@@ -72,6 +72,28 @@ def test_formats(images, format):
         assert probabilities.sum() == pytest.approx(1)
 
 
+def test_heic_photographs(images):
+    heif = pytest.importorskip("pillow_heif", reason="heic.sh installs the plugin")
+    assert heif.__version__ in images.request("hello").header["runtime"]
+
+    def encode(pixels, mode="RGB", **options):
+        output = io.BytesIO()
+        heif.encode(mode, pixels.shape[1::-1], pixels.tobytes(), output, **options)
+        return output.getvalue()
+
+    pixels = np.full((128, 256, 3), (200, 30, 30), np.uint8)
+    expected = images.embed(tiny.encode(Image.fromarray(pixels)))
+    exif = Image.Exif()
+    exif[ExifTags.Base.Orientation] = 6
+    portrait = encode(pixels, exif=exif.tobytes(), tile_size=64)
+    ten_bits = encode(pixels.astype(np.uint16) * 257, "RGB;16")
+    assert "error" in images.request("thumbnail", portrait[:-50], size=64).header
+    for photo, size in (portrait, (32, 64)), (ten_bits, (64, 32)):
+        np.testing.assert_allclose(images.embed(photo), expected, atol=0.1)
+        thumbnail = images.request("thumbnail", photo, size=64).payload
+        assert Image.open(io.BytesIO(thumbnail)).size == size
+
+
 @pytest.mark.parametrize(
     ("mode", "value", "format", "rgb"),
     [

@@ -95,6 +95,8 @@ def decode(
             raise InvalidInputError(f"the format is none of {', '.join(_FORMATS)}") from None
         except Image.DecompressionBombError:
             raise InvalidInputError(_TOO_LARGE, "too_large") from None
+        if image.format == "HEIF" and _is_truncated_heif(item):
+            raise InvalidInputError("the image file is truncated")
         if draft_size:
             image.draft(None, (draft_size, draft_size))
         elif image.width * image.height > _MAX_PIXELS:
@@ -115,6 +117,18 @@ def thumbnail(item: bytes, size: int) -> bytes:
     output = io.BytesIO()
     image.save(output, "JPEG", quality=85)
     return output.getvalue()
+
+
+def _is_truncated_heif(item: bytes) -> bool:
+    """Return whether the file ends within its media box. libheif paints missing tiles green."""
+    start = 0
+    while size := int.from_bytes(item[start : start + 4]):
+        if size == 1:  # A 64-bit size follows the type.
+            size = int.from_bytes(item[start + 8 : start + 16])
+        if start + size > len(item):
+            return item[start + 4 : start + 8] == b"mdat"
+        start += max(size, 8)
+    return False
 
 
 def _to_rgb(image: Image.Image) -> Image.Image:
