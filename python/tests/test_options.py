@@ -87,10 +87,11 @@ class Interfaces(Workspace):
     frame = make_frame()
 
     def http(self, path, body=None):
+        is_file = isinstance(body, bytes)
         request = urllib.request.Request(
             f"http://127.0.0.1:{self.coordinators[0].http_port}{path}",
-            body and json.dumps(body).encode(),
-            {"Content-Type": "application/json"},
+            body if is_file else body and json.dumps(body).encode(),
+            {"Content-Type": "application/octet-stream" if is_file else "application/json"},
         )
         try:
             response = urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request)
@@ -246,6 +247,19 @@ def test_rest_starts_from_a_stored_model_but_not_from_a_path(interfaces):
     path = str(interfaces.directory / "start.safetensors")
     by_path = ENSEMBLE | {"data_id": "store:table.csv", "init_from": path}
     assert "job_id" not in interfaces.http("/api/v1/jobs", by_path)
+
+
+def test_rest_ignores_a_nested_parquet_column(interfaces):
+    frame = interfaces.frame.copy()
+    frame.insert(0, "tags", [[n, 1] for n in range(len(frame))])
+    data_id = interfaces.http("/api/v1/data?name=nested.parquet", frame.to_parquet())["data_id"]
+    describe = f"/api/v1/data/{data_id}:describe"
+    assert interfaces.http(describe, {"label": "y"})["diagnostic"]["column"] == "tags"
+    assert "schema" in interfaces.http(describe, {"ignore": ["tags"]})
+    refused = interfaces.http("/api/v1/jobs", ENSEMBLE | {"data_id": data_id})
+    assert refused["diagnostic"]["code"] == "nested_column"
+    job = interfaces.rest(ENSEMBLE | {"ignore": ["tags"]}, "nested.parquet")
+    assert job["parameters_sha256"] == interfaces.rest(ENSEMBLE)["parameters_sha256"]
 
 
 def test_each_interface_spells_a_remedy_in_its_own_way(interfaces):
