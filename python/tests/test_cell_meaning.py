@@ -7,6 +7,7 @@ import uuid
 from dataclasses import dataclass
 from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
+from pathlib import Path
 from random import Random
 
 import hypothesis
@@ -310,15 +311,29 @@ def test_one_row_has_the_decimal_separators_of_training(cluster):
         assert predict_text(cluster, f"a;b\n{given}\n") == (expected, ["ambiguous_decimal"])
 
 
-@pytest.mark.parametrize(
-    ("notation", "meant", "codes"), [("{}%", "0.12", []), ("0.{}", "12", ["mixed_units"])]
-)
-def test_only_a_network_without_an_encoder_warns_about_percentages(cluster, notation, meant, codes):
+@pytest.mark.parametrize("notation", ["{}%", "0.{}"])
+def test_a_percentage_is_a_fraction_with_and_without_an_encoder(cluster, notation):
     rows = [f"{notation.format(n)},{n % 3},{n / 7}\n" for n in range(10, 90)]
     (cluster.directory / "t.csv").write_text("".join(rows))
     manual = "--optimizer gd --rounds 2 --epochs 5 --hidden 8 --learning-rate 0.0001"
-    cluster.text(f"train t.csv {manual} --output m.safetensors")
-    assert predict_text(cluster, "12%,1\n") == (predict_text(cluster, f"{meant},1\n")[0], codes)
+    name = cluster.json(f"train t.csv {manual} --model plain --output m.safetensors")["registered"]
+    expected = predict_text(cluster, "0.12,1\n")[0]
+    assert predict_text(cluster, "12%,1\n") == (expected, [])
+    assert cluster.json(f"predict {name} new.csv")["predictions"][0]["value"] == expected
+    served = cluster.http("/api/v1/predictions", {"model": name, "rows": [["12%", 1], [0.12, 1]]})
+    assert served["predictions"][0] == served["predictions"][1]
+
+
+def test_an_old_network_without_an_encoder_keeps_its_percentages(cluster):
+    old = Path(__file__).parents[2] / "tests/data/models-0.1/letters-mlp.safetensors"
+    cluster.text(f"model export {old} --output converted.safetensors")
+    cluster.text("model import converted.safetensors --model old")
+    (cluster.directory / "new.csv").write_text("".join(f"{x}{',5' * 15}\n" for x in ("12%", 12)))
+    for model in old, "converted.safetensors", "old":
+        response = cluster.json(f"predict {model} new.csv")
+        first, second = response["predictions"]
+        assert first["probability"] == second["probability"]
+        assert "mixed_units" in [warning["code"] for warning in response["warnings"]]
 
 
 def test_python_reads_percentages_as_a_regression_target():

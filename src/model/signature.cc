@@ -22,6 +22,14 @@
 namespace gradmill::model {
 namespace {
 
+/// Returns the encoder of a model that stores none.
+table::Encoder identity_encoder(const formats::ModelFile& model, std::size_t targets) {
+  const table::Encoder plain = table::Encoder::plain(model.problem.row_width, targets);
+  table::Header header = plain.header();
+  header.has_legacy_cells = model.metadata.contains("legacy_cells");
+  return {std::move(header), plain.columns()};
+}
+
 /// Looks up the target columns by name. Throws Error(kInvalidInput) if one is absent.
 std::vector<const table::Column*> targets_in(const table::Table& table,
                                              const std::vector<std::string>& names) {
@@ -210,7 +218,7 @@ Signature Signature::of(const formats::ModelFile& model, const std::string& name
   }
   signature.encoder = model.metadata.contains("encoder")
                           ? table::Encoder::from_text(model.metadata_value("encoder"))
-                          : table::Encoder::plain(model.problem.row_width, targets);
+                          : identity_encoder(model, targets);
   if (signature.encoder.features() + embedded != model.problem.row_width ||
       signature.encoder.header().targets.size() != targets) {
     throw invalid_input("its encoder does not match its tensor shapes");

@@ -24,7 +24,8 @@ namespace {
 class PredictCommandTest : public testing::Test {
  protected:
   PredictCommandTest() {
-    link_.served = {.model = "letters", .version = 3, .file = {}, .features = 2, .labels = {}};
+    link_.served = {
+        .model = "letters", .version = 3, .file = {Digest{}, 1}, .features = 2, .labels = {}};
     for (char label = 'A'; label <= 'Z'; ++label) {
       link_.served.labels.emplace_back(1, label);
     }

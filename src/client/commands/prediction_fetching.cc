@@ -67,7 +67,8 @@ JobPredictions find_predictions(CoordinatorClient& link,
 
 /// Returns the column names of a model's training table, or generic names if the model was deleted.
 table::Header header_of(const ServedModel& model, CoordinatorClient& link) try {
-  return signature_of(link, model).encoder.header();
+  return (model.has_encoder ? signature_of(link, model) : model::Signature::plain(model))
+      .encoder.header();
 } catch (const Error& error) {
   if (error.code() != ErrorCode::kNotFound) {
     throw;

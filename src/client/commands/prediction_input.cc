@@ -165,9 +165,9 @@ model::Signature fetch_signature(CoordinatorClient& link,
   const bool names_targets = model.layout.target_count > 1 ||
                              (!arguments.output.empty() && !arguments.output.ends_with(".npy"));
   const bool needs_file =
-      model.has_encoder &&
-      (!engine::takes_items(model) || names_targets ||
-       (arguments.items.text.empty() && std::ranges::any_of(arguments.paths, has_table)));
+      !engine::takes_items(model) ||
+      (model.has_encoder && (names_targets || (arguments.items.text.empty() &&
+                                               std::ranges::any_of(arguments.paths, has_table))));
   return needs_file ? signature_of(link, model) : model::Signature::plain(model);
 }
 

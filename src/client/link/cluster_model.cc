@@ -12,10 +12,15 @@ formats::ModelFile fetch_model(CoordinatorClient& link, const BlobRef& file) {
   return formats::decode_model(link.get_blob(file).bytes, "the model file");
 }
 
-model::Signature signature_of(CoordinatorClient& link, const ServedModel& model) {
-  return model.has_encoder
+model::Signature signature_of(CoordinatorClient& link, const ServedModel& model) try {
+  return model.has_encoder || !model.backbone
              ? model::Signature::of(fetch_model(link, model.file), reference_of(model))
              : model::Signature::plain(model);
+} catch (const Error& error) {
+  if (model.has_encoder || error.code() != ErrorCode::kNotFound) {
+    throw;
+  }
+  return model::Signature::plain(model);  // The prediction reports that the model was deleted.
 }
 
 std::string reference_of(const ServedModel& model) {

@@ -11,7 +11,7 @@ namespace gradmill::client {
 
 /// Downloads and decodes a model file.
 [[nodiscard]] formats::ModelFile fetch_model(CoordinatorClient& link, const BlobRef& file);
-/// Returns a model's input and output signature. Downloads the model only if it has an encoder.
+/// Returns a model's input and output signature. Downloads the model only if it reads tables.
 [[nodiscard]] model::Signature signature_of(CoordinatorClient& link, const ServedModel& model);
 
 /// Returns NAME@VERSION for a registered model, or the path of a local model file.

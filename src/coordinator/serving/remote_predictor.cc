@@ -91,16 +91,14 @@ std::shared_ptr<const model::Signature> RemotePredictor::signature(const ServedM
   }
   const auto loaded = std::make_shared<model::Signature>();
   std::uint64_t bytes = metadata_bytes(version);
-  if (version.has_encoder) {
+  if (version.has_encoder || !version.backbone) {
     const std::string name = version_reference(version.model, version.version);
     const formats::ModelFile file = formats::decode_model(models_.file(version.file).bytes, name);
     *loaded = model::Signature::of(file, name);
     bytes += file.metadata_value("encoder").size();
-  } else if (version.backbone) {  // It has no feature columns.
+  } else {  // It has no feature columns.
     loaded->labels = version.labels;
     loaded->backbone = version.backbone;
-  } else {
-    *loaded = model::Signature::plain(version);
   }
   signatures_.put(version.file.digest, loaded, bytes);
   return loaded;

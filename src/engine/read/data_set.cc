@@ -81,8 +81,11 @@ formats::ModelFile decode_initial_model(const SharedBytes& file, const TrainingO
   check_not_onnx(name);
   require_input(file != nullptr, name + ": is not among the job's files");
   const formats::ImportOptions defaults = {std::string(name_of(options.rule.activation))};
-  return file->starts_with("PK\x03\x04") ? formats::decode_npz(*file, name, defaults)
-                                         : formats::decode_model(file, name, defaults);
+  formats::ModelFile model = file->starts_with("PK\x03\x04")
+                                 ? formats::decode_npz(*file, name, defaults)
+                                 : formats::decode_model(file, name, defaults);
+  model.metadata.erase("legacy_cells");  // Training must read cells as the new model will.
+  return model;
 }
 
 table::ReadOptions read_options_for(const TrainingOptions& options,

@@ -82,6 +82,9 @@ Manifest upgrade_model(const std::string& format,
     return manifest;
   }
   stored.metadata.erase("topology");
+  if (!is_foreign && !stored.metadata.contains("encoder")) {
+    stored.metadata["legacy_cells"] = "true";  // An encoder records this itself.
+  }
   ml::MemberSettings settings;
   if (const std::string named = stored.take("activation");
       !named.empty() || !options.activation.empty()) {

@@ -270,8 +270,7 @@ Encoder Encoder::plain(std::size_t features, std::size_t targets) {
   identity.median.reset();
   identity.is_clipped = false;
   Header header;
-  header.has_legacy_cells =
-      true;  // Nothing tells an older model without an encoder from a new one.
+  header.has_legacy_cells = true;  // Only its file can tell that a model is newer.
   std::vector<EncodedColumn> columns;
   for (std::size_t n = 1; n <= features + targets; ++n) {
     const std::string& name = header.names.emplace_back(std::to_string(n));

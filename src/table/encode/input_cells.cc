@@ -153,7 +153,7 @@ std::optional<Diagnostic> ambiguous_percentage_warning(const Column& column,
   return Diagnostic{.code = "mixed_units",
                     .column = column.name,
                     .message = "column " + formats::in_quotes(column.name) +
-                               " has percentages, but to a model without an encoder 12% is 12, not "
+                               " has percentages, but to a model from 0.1 or 0.2, 12% is 12, not "
                                "0.12; write plain numbers on the scale of the training data"};
 }
 
