@@ -128,6 +128,7 @@ TEST_P(CrashPoints, DoNotChangeAHeadOnABackbone) {
   std::vector<std::string> job = {"train", data_.path(), "--id", "job", "--format", "json"};
   job = with(job, {"--coordinator", "127.0.0.1:" + std::to_string(cluster.port())});
   job = with(job, {"--backbone", scratch_.path("image-backbone.safetensors"), "--model", "data"});
+  job = with(job, {"--output", scratch_.path("head.safetensors")});
   // As in struck_job(), the checkpoints are large enough to be stored in files.
   job = with(job, {"--rounds", std::to_string(kRounds), "--hidden", "256,256", "--epochs", "1"});
   const std::string hash = hash_of(run("client", job));
