@@ -24,7 +24,7 @@ wire::ImageTrainingCheck check_images(Call& call, const wire::Nothing& /*request
   try {
     check_image_training(call.backend.coordinator);
   } catch (const Error& error) {
-    if (error.code() != ErrorCode::kFailed) {
+    if (error.code() != ErrorCode::kFailed && error.code() != ErrorCode::kUnavailable) {
       throw;
     }
     check.error_message = error.what();
