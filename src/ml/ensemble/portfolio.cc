@@ -77,7 +77,8 @@ std::vector<FitSpec> completing_fits(const Portfolio& portfolio,
   return fits;
 }
 
-/// Search trials come first, so that every later fit adds to the model.
+/// Search trials come first, so that every later fit adds to the model. The fits of a candidate
+/// take equally long, so starting them together leaves the fewest slots idle at the end.
 std::vector<FitSpec> pilot_fits(const Portfolio& portfolio) {
   const std::uint32_t folds = pilot_fold_count(portfolio);
   const std::uint32_t listed = portfolio.listed();
@@ -88,7 +89,7 @@ std::vector<FitSpec> pilot_fits(const Portfolio& portfolio) {
                     .keeps_member = false});
   }
   for (std::uint32_t n = 0; n < listed * folds; ++n) {
-    fits.push_back({.candidate = n % listed, .fold = pilot_fold(portfolio, n / listed)});
+    fits.push_back({.candidate = n / folds, .fold = pilot_fold(portfolio, n % folds)});
   }
   return fits;
 }
