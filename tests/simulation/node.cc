@@ -4,7 +4,9 @@
 
 #include "base/error.h"
 #include "job/kinds/validation_task.h"
+#include "job/model_evaluation.h"
 #include "ml/kernel/kernels.h"
+#include "model/evaluation/trained_members.h"
 #include "protocol/items.h"
 
 namespace gradmill::simulation {
@@ -154,7 +156,11 @@ TaskResult Node::result_of(const TaskId& task, const Attempt& attempt, bool yiel
   } else if (attempt.input.stage == "echo") {
     output = *attempt.input.weights.bytes;
   } else if (attempt.input.stage == job::kValidationStage) {
-    output.resize(sizeof(double) + sizeof(std::uint64_t));  // No errors, and no rows left out.
+    output = job::encode_evaluation({.metrics = {{"error", 0}}});
+  } else if (attempt.input.stage == job::kSelectionStage) {
+    output =
+        job::encode_selection(ml::next_stage(attempt.job->specification.ensemble()->portfolio,
+                                             evaluation::fit_records(attempt.input.attachments)));
   } else if (attempt.input.operation == Operation::kFitRound) {
     output =
         round_output(attempt.input.shard, *attempt.input.weights.bytes, attempt.input.attachments);

@@ -107,7 +107,8 @@ void Oracle::check_preparation(const job::Commit& commit) {
 void Oracle::check_fit(const job::Commit& commit) {
   const std::uint32_t fit = expected_.round - 1;
   const std::string record = sequential_fit(job_, fits_.at(fit));
-  require(commit.outputs.size() == 1 && *commit.outputs.at(fit).bytes == record,
+  require(commit.outputs.size() == 1 + commit.outputs.count(job::kEvaluationOutput) &&
+              *commit.outputs.at(fit).bytes == record,
           "identical_weights",
           job_.id);
   result_ += record;

@@ -144,8 +144,10 @@ std::string run_selection(const StageInput& input) {
       std::ranges::none_of(done, [](const ml::FitRecord& fit) {
         return fit.spec.candidate == 0 && fit.best_epoch == 0;
       }));
-  return encode_binary(ml::next_stage(plan->portfolio, done));
+  return encode_selection(ml::next_stage(plan->portfolio, done));
 }
+
+std::string encode_selection(const ml::Stage& stage) { return encode_binary(stage); }
 
 ValidationResult validation_of(const TaskResult& result, ml::Objective objective) {
   const ModelEvaluation evaluated = decode_evaluation(*result.output.bytes);

@@ -33,6 +33,9 @@ inline constexpr std::uint32_t kValidationRound = 0;
 [[nodiscard]] std::string run_validation(const StageInput& input);
 [[nodiscard]] std::string run_selection(const StageInput& input);
 
+/// Returns the output of a selection task.
+[[nodiscard]] std::string encode_selection(const ml::Stage& stage);
+
 /// Decode results that have passed their task's verification.
 [[nodiscard]] ValidationResult validation_of(const TaskResult& result, ml::Objective objective);
 [[nodiscard]] ml::Stage selection_of(const TaskResult& result);
