@@ -23,6 +23,7 @@
 #include "client/report/json_output.h"
 #include "client/report/output_file.h"
 #include "client/request/program_name.h"
+#include "client/request/store_path.h"
 #include "engine/predict/prediction_job.h"
 #include "model/evaluation/prediction_intervals.h"
 #include "protocol/specification_check.h"
@@ -83,10 +84,12 @@ int save(const PredictFileRequest& request, CoordinatorClient& link, const Conso
     output.top = request.items.top;
     output.interval = request.rows.interval;
   }
-  // The job summary replaces the report on the saved file.
+  // The job summary replaces the report on the saved file, unless that names a stored version.
+  const bool prints =
+      request.output == "-" || (is_store_path(request.output) && request.format == Format::kText);
   std::ostringstream discarded;
   const Console quiet{discarded, console.err, console.columns, console.interrupted};
-  return write_predictions(output, job, link, request.output == "-" ? console : quiet);
+  return write_predictions(output, job, link, prints ? console : quiet);
 }
 
 /// If a job with this id was already submitted with the same model reference, returns the version
