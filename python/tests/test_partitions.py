@@ -97,6 +97,20 @@ def test_a_date_format_allows_partitions_without_dates(cluster):
     assert cluster.json(f"job submit predict {options}")["rows"] == ROWS
 
 
+def test_prediction_never_reads_points_in_two_ways(cluster):
+    rows = (f"{2 + np.sin(n):.{2 if n > 5000 else 3}f};c;east;0,5;1,5\n" for n in range(6000))
+    (cluster.directory / "points.csv").write_text("x;note;region;a;b\n" + "".join(rows))
+    cluster.text("file put points.csv points.csv")
+    command = f"{PREDICT} --data store:points.csv --output store:points-out.csv"
+    assert "in column 'x', some rows imply" in cluster.text(command, code=2).stderr
+    cluster.text(f"{command} --decimal .")
+
+
+def test_prediction_names_the_stored_file(cluster):
+    command = f"{PREDICT} --data store:t/t.csv --output store:named.csv"
+    assert "saved to store:named.csv@1" in cluster.text(command).stdout
+
+
 def test_prediction_needs_a_usable_row_in_some_partition(cluster):
     command = f"{PREDICT} --data store:t/hopeless.csv --output store:none.csv"
     assert "no row is usable: line 2 of" in cluster.text(command, code=2).stderr

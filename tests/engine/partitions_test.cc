@@ -200,6 +200,14 @@ TEST_F(Partitions, ReportALateChangeOfType) {
               ContainsRegex("10 of its rows.*high.* line 5992 of " + files_.back().path()));
 }
 
+TEST_F(Partitions, KeepASparseNumericColumnWithTypos) {
+  const TrainingJob job = create({csv("v,x,y", [](int n) {
+    const std::string number = n % 20 == 0 ? std::to_string(std::cos(n)) : "";
+    return (n % 400 == 7 ? fmt::format("e{}", n) : number) + ',' + xy(n);
+  })});
+  EXPECT_THAT(message(job.schema.warnings, "invalid_values"), HasSubstr("15 of its rows"));
+}
+
 TEST_F(Partitions, NameTheFileAndLineOfAnError) {
   const std::string text =
       csv("x,y,w,note", [](int n) { return fmt::format("{},{},\"a\nb\"", xy(n), n % 9 + 1); });
@@ -295,17 +303,20 @@ TEST_F(Partitions, SpreadALookupTableThatHardlyRepeatsInTheSample) {
   EXPECT_EQ(message(job.schema.notes, "repeated_rows"), "");
 }
 
-TEST_F(Partitions, AgreeOnPointsAmongDecimalCommasOrSaySo) {
-  const auto with_two_places_from = [&](int first) {
-    return create({csv("x;z;y", [&](int n) {
+TEST_F(Partitions, AgreeOnPointsAmongDecimalCommasOrFail) {
+  const auto with_two_places = [&](const std::function<bool(int)>& has_two) {
+    return csv("x;z;v;y", [&](int n) {
       return fmt::format(
-          "{0},5;{0},25;{1:.{2}f}", n % 97, 2 + std::sin(n), n >= first && n < first + 600 ? 2 : 3);
-    })});
+          "{0},5;{0},25;{1:.{2}f};{3}", n % 97, 2 + std::sin(n), has_two(n) ? 2 : 3, n % 2);
+    });
   };
-  EXPECT_LE(std::ranges::max(shards(with_two_places_from(0)).front().targets), 3);
-  EXPECT_THAT(
-      with_two_places_from(5000).schema.notes,
-      testing::Contains(testing::Field(&Diagnostic::message, HasSubstr("other partitions"))));
+  const std::string late = with_two_places([](int n) { return n > 5000; });
+  EXPECT_THAT(error({late}), HasSubstr("in column 'v', some rows imply"));
+  EXPECT_THAT(error({with_two_places([](int n) { return n < 600; })}), HasSubstr("in column 'v'"));
+  EXPECT_EQ(error({late}, {{"ignore", "v"}}), "");
+  EXPECT_EQ(error({late}, {{"decimal", "."}}), "");
+  EXPECT_EQ(error({with_two_places([](int n) { return n % 5 == 0; })}), "");
+  EXPECT_EQ(error({with_two_places([](int) { return false; })}), "");
 }
 
 TEST(RowKeys, IgnoreThePrecisionOfTimestamps) {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <charconv>
 #include <set>
+#include <utility>
 
 #include <fmt/core.h>
 
@@ -15,7 +16,6 @@
 #include "engine/read/blob_files.h"
 #include "model/signature.h"
 #include "table/cell_text.h"
-#include "table/read/csv/decimal_separator.h"
 #include "table/read/csv/text_buffer.h"
 #include "table/read/formats/arrow_table.h"
 #include "table/read/join_files.h"
@@ -74,25 +74,6 @@ table::FileTable read_parquet_range(const FileRange& range,
   return file;
 }
 
-/// Reads 1.234 among decimal commas as the file's first rows imply, or warns if this range differs.
-void apply_point_columns(const TextRange& text, table::FileTable& file) {
-  for (std::size_t n = 0; n < file.table.columns.size(); ++n) {
-    table::Column& column = file.table.columns[n];
-    if (std::ranges::binary_search(text.point_columns, n)) {
-      table::reread_as_fractions(column, '.');
-    } else if (table::has_decimal_points(column)) {
-      file.table.notes.push_back(
-          {.code = "ambiguous_decimal",
-           .column = column.name,
-           .message =
-               fmt::format("{}: column {} has decimal points only after its first rows, so 1.234 "
-                           "may be read as 1234 in other partitions; write it with decimal commas",
-                           file.name,
-                           formats::in_quotes(column.name))});
-    }
-  }
-}
-
 table::FileTable read_text_range(const FileRange& range,
                                  table::ReadOptions options,
                                  const BlobLoader& load,
@@ -121,9 +102,6 @@ table::FileTable read_text_range(const FileRange& range,
   if (!text.names.empty()) {
     table::set_names(rows, text.names, file.name);
   }
-  if (file.decimal == ',' && !options.has_legacy_decimals) {
-    apply_point_columns(text, file);
-  }
   for (; rows.columns.size() > text.columns; rows.columns.pop_back()) {
     const table::Cells& cells = rows.columns.back().cells;
     const auto value = std::find_if(
@@ -141,6 +119,30 @@ table::FileTable read_text_range(const FileRange& range,
     origins.rows.push_back({range.file, lines[row]});
   }
   return file;
+}
+
+void add_decimal(FileDecimals& all,
+                 const std::string& path,
+                 const std::string& column,
+                 char decimal) {
+  if (all[path].try_emplace(column, decimal).first->second == decimal) {
+    return;
+  }
+  if (column.empty()) {
+    throw invalid_input(Diagnostic{
+        .code = "ambiguous_decimal",
+        .message =
+            plain_line(path) + ": some rows imply a decimal point and others a decimal comma",
+        .remedy = {.option = "decimal", .advice = "choose one with {}"}});
+  }
+  throw invalid_input(Diagnostic{
+      .code = "ambiguous_decimal",
+      .column = column,
+      .message = fmt::format("{}: in column {}, some rows imply that 1.234 is a fraction and "
+                             "others that it is 1234; write the column with decimal commas",
+                             plain_line(path),
+                             formats::in_quotes(column)),
+      .remedy = {"decimal", ".", "or use {} if no column has decimal commas"}});
 }
 
 }  // namespace
@@ -190,13 +192,35 @@ Diagnostic RowOrigins::locate(Diagnostic diagnostic) const {
 }
 
 void merge_decimals(FileDecimals& all, const FileDecimals& next) {
-  for (const auto& [path, decimal] : next) {
-    if (all.try_emplace(path, decimal).first->second != decimal) {
-      throw invalid_input(Diagnostic{
-          .code = "ambiguous_decimal",
-          .message =
-              plain_line(path) + ": some rows imply a decimal point and others a decimal comma",
-          .remedy = {.option = "decimal", .advice = "choose one with {}"}});
+  for (const auto& [path, columns] : next) {
+    for (const auto& [column, decimal] : columns) {
+      add_decimal(all, path, column, decimal);
+    }
+  }
+}
+
+void add_column_decimals(FileDecimals& all,
+                         const table::Column& column,
+                         const RowOrigins& origins) {
+  // Among decimal commas, a number with a point is a literal. Numbers in free text do not matter.
+  const auto has_commas = [](const auto& file) { return file.second.at("") == ','; };
+  const auto is_number = [](table::Cell cell) { return cell.is_number(); };
+  if (column.spellings.literals().size() == 0 || std::ranges::none_of(all, has_commas) ||
+      std::cmp_less(std::count_if(column.cells.begin(), column.cells.end(), is_number),
+                    column.texts.size())) {
+    return;
+  }
+  for (std::size_t row = 0; row < column.cells.size(); ++row) {
+    const table::Cell cell = column.cells[row];
+    const std::string text = cell.is_number() ? column.original_text(row) : "";
+    if (text.find('.') == std::string::npos) {
+      continue;
+    }
+    const bool by_point = table::parse_formatted_number(text, '.') == cell.number();
+    const bool by_comma = table::parse_formatted_number(text, ',') == cell.number();
+    const auto file = all.find(origins.paths.at(origins.rows.at(row).file));
+    if (by_point != by_comma && file != all.end() && has_commas(*file)) {
+      add_decimal(all, file->first, column.name, by_point ? '.' : ',');
     }
   }
 }
@@ -221,7 +245,7 @@ PartitionRows read_partition(const Partition& partition,
     file.table.format = options.format;
     file.table.format.prefers_decimal_comma = file.decimal == ',';
     if (file.decimal) {
-      result.decimals[range.path] = *file.decimal;
+      result.decimals[range.path][""] = *file.decimal;
     }
   }
   for (table::BadRow& bad : files.front().table.bad_rows) {  // The others are named below.

@@ -41,8 +41,6 @@ struct TextRange {
   std::string header_row;          ///< As written, to recognise its repetitions. May be empty.
   std::vector<std::string> names;  ///< Empty if the table has no header.
   std::uint64_t columns = 0;       ///< Without the empty columns that trailing delimiters create.
-  /// The columns whose first rows have decimal points, although the file has decimal commas.
-  std::vector<std::uint64_t> point_columns;
 };
 
 /// Consecutive rows of one file.
@@ -68,7 +66,7 @@ struct Partition {
 };
 
 auto as_tuple(MaybeConst<TextRange> auto& text) {
-  return std::tie(text.layout, text.header_row, text.names, text.columns, text.point_columns);
+  return std::tie(text.layout, text.header_row, text.names, text.columns);
 }
 auto as_tuple(MaybeConst<FileRange> auto& range) {
   return std::tie(range.file, range.path, range.text, range.contents, range.first_row, range.rows);
@@ -98,11 +96,16 @@ auto as_tuple(MaybeConst<RowOrigins> auto& origins) {
   return std::tie(origins.rows, origins.paths, origins.has_lines);
 }
 
-/// The decimal separators that were detected, by path.
-using FileDecimals = std::map<std::string, char>;
+/// The decimal separators that were detected, by path and column. The column "" is the whole file.
+using FileDecimals = std::map<std::string, std::map<std::string, char>>;
 
-/// Adds the separators of a further partition. Throws Error(kInvalidInput) if a file has two.
+/// Adds the separators of a further partition. Throws Error(kInvalidInput) if they differ.
 void merge_decimals(FileDecimals& all, const FileDecimals& next);
+
+/// Adds the separator with which the points in `column` were read, in files with decimal commas.
+/// There, each partition infers from its own rows whether 1.234 is a fraction. Throws like
+/// merge_decimals().
+void add_column_decimals(FileDecimals& all, const table::Column& column, const RowOrigins& origins);
 
 struct PartitionRows {
   table::Table table;  ///< May have no rows.

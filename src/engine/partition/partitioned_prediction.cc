@@ -135,6 +135,12 @@ std::string predict_stage(const job::StageInput& task) {
   const std::string name = "the partition from " + rows.origins.describe(0);
   const PredictionInput input =
       table_part_input(signature, std::move(rows.table), name, options.keep, imputes_all);
+  const auto used = signature.used_columns();
+  for (const table::Column& column : input.table.columns) {
+    if (used.contains(column.name)) {
+      add_column_decimals(part.decimals, column, rows.origins);
+    }
+  }
   const Predictions predicted =
       predict_range(*loaded, input, 0, input.rows(), {task.threads, task.stop});
   const PredictionsView predictions = predicted.view(loaded->layout());

@@ -52,6 +52,13 @@ table::Schema special_columns(const table::Table& rows, const table::SchemaOptio
   return schema;
 }
 
+/// Returns whether `options` let the column with this name or number be read as quantities.
+bool may_be_numeric(const std::string& column, const table::SchemaOptions& options) {
+  const auto type = options.types.find(column);
+  return std::ranges::count(options.ignored, column) == 0 &&
+         (type == options.types.end() || type->second == table::ColumnType::kNumber);
+}
+
 bool is_whole_number(double number) {
   return std::abs(number) >= table::kExactIntegerLimit ||
          number == static_cast<double>(static_cast<std::int64_t>(number));
@@ -259,6 +266,10 @@ std::string profile_partition(const PartitionRows& rows,
   std::vector<std::string> names;
   for (const table::Column& column : all.columns) {
     totals.columns[names.emplace_back(column.name)] = column_totals(column.cells);
+    if (may_be_numeric(column.name, columns) &&
+        may_be_numeric(std::to_string(names.size()), columns)) {
+      add_column_decimals(totals.decimals, column, rows.origins);
+    }
   }
   if (const auto targets = special_columns(all, columns).targets; !targets.empty()) {
     totals.labelled -= totals.columns[names[targets.front()]].missing;
@@ -384,6 +395,15 @@ std::optional<table::ColumnType> TableProfile::corrected_type(const table::Colum
   }
   if (column.type != ColumnType::kIdentifier && column.type != ColumnType::kText) {
     return std::nullopt;
+  }
+  // Witnesses overstate the share of strings. The ratio is that of table::has_measurements().
+  if (const std::uint64_t strings = totals_.rows - cells.missing - cells.numbers;
+      strings > 0 && cells.numbers >= 10 * strings && cells.maximum < table::kExactIntegerLimit &&
+      !table::is_identifier_name(column.name)) {
+    const table::ValueCounts counts = table::count_values(sample_.columns[position]);
+    if (2 * counts.numbers >= counts.values.size()) {  // Otherwise, the type would be rejected.
+      return ColumnType::kNumber;
+    }
   }
   std::uint64_t repeats = 0;  // Values that are unique in a sample may repeat in the table.
   for (const table::ValueFrequency& frequency : frequencies(position)) {

@@ -7,7 +7,6 @@
 #include "base/binary_codec.h"
 #include "base/plain_text.h"
 #include "table/read/array_table.h"
-#include "table/read/csv/decimal_separator.h"
 #include "table/read/csv/quoted_lines.h"
 #include "table/read/csv/text_buffer.h"
 #include "table/read/formats/file_format.h"
@@ -281,12 +280,6 @@ class FileSplitter {
                                               options,
                                               kRowsPerFileMin + kRowsOfAllFiles / paths_.size(),
                                               texts[n].range.layout));
-      const std::vector<table::Column>& columns = starts.back().table.columns;
-      for (std::size_t k = 0; k < columns.size() && starts.back().decimal == ','; ++k) {
-        if (table::has_decimal_points(columns[k])) {
-          texts[n].range.point_columns.push_back(k);
-        }
-      }
       options.format.prefers_decimal_comma |= starts.back().decimal == ',';
       std::ranges::copy(starts.back().table.notes, std::back_inserter(table_.notes));
     }
