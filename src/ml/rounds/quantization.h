@@ -38,7 +38,6 @@ struct Quantized {
     const std::int8_t* const first = &codes[block * width];
     const std::size_t size = std::min(width, codes.size() - block * width);
     const T scale = factor * scales[block];
-#pragma omp simd
     for (std::size_t n = 0; n < size; ++n) {
       sum[n] += scale * static_cast<T>(first[n]);
     }
@@ -72,7 +71,6 @@ struct Quantized {
     const T inverse = kCodeMax / peak;
     const T* const values = block.data();
     std::int8_t* const first = &codes[codes.size() - block.size()];
-#pragma omp simd
     for (std::size_t n = 0; n < block.size(); ++n) {
       first[n] = static_cast<std::int8_t>(values[n] * inverse + std::copysign(T{0.5}, values[n]));
     }
