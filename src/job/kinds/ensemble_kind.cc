@@ -147,7 +147,7 @@ class EnsembleKind final : public Kind, private FitObserver {
       plan_next_stage(effects);
     }
     // The commit of the job's last fit must have the final count, so it waits for the plan.
-    if (is_planning_ || is_validating_) {
+    if (is_validating_ || (is_planning_ && summary_.round + 1 >= specs_.size())) {
       return;
     }
     const std::uint32_t next = summary_.round;
