@@ -33,8 +33,8 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--preset", choices=("auto", "fast", "accurate"), default="auto", help="default: auto")
     parser.add_argument("--tables", type=Path, metavar="DIR",
                         help="real tables for loss and strategies, listed in index.tsv")
-    parser.add_argument("--simulate", choices=tables.GENERATORS, nargs="+", default=["clicks", "terrain"],
-                        help="the tables of the part simulation (default: clicks terrain)")
+    parser.add_argument("--simulate", choices=tables.GENERATORS, nargs="+", default=["clicks"],
+                        help="the tables of the part simulation (default: clicks, which needs the most traffic)")
     parser.add_argument("--output", type=Path, metavar="DIR",
                         help="default: bench/results, or build/scale with another size or preset")
     options = parser.parse_args()
