@@ -13,6 +13,10 @@ endfunction()
 add_subdirectory(micro)
 add_subdirectory(scale)
 
+add_test(NAME bench_tables COMMAND ${PROJECT_SOURCE_DIR}/build/venv/bin/python -B
+         ${PROJECT_SOURCE_DIR}/tests/bench/tables_test.py)
+set_tests_properties(bench_tables PROPERTIES LABELS suite:bench TIMEOUT 60)
+
 # These programs start clusters with the library of the system tests, which GRADMILL_TESTS adds.
 if(TARGET gradmill_system)
   gradmill_benchmark(forgetful_coordinator training/forgetful_coordinator.cc

@@ -2,7 +2,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+import textwrap
 from pathlib import Path
 from statistics import geometric_mean
 
@@ -12,78 +12,119 @@ from matplotlib import pyplot
 from bench.common.figures import save
 from bench.common.tables import markdown
 
-NAMES = {"default": "gradmill", "fast": "gradmill --preset fast", "search": "gradmill --search",
-         "catboost-defaults": "CatBoost (defaults)", "catboost": "CatBoost", "xgboost": "XGBoost",
-         "lightgbm": "LightGBM", "tfidf-words": "TF-IDF (words)", "tfidf-ngrams": "TF-IDF (words and characters)"}
-BASELINES = {**NAMES, "reference": "Recorded XGBoost"}
-# Suite, system and baseline.
+# The systems in the summary and the plot.
+COMPARED = {"default": "gradmill", "fast": "gradmill --preset fast", "accurate": "gradmill --preset accurate",
+            "search": "gradmill --search", "autogluon": "AutoGluon", "recorded-autogluon": "AutoGluon (recorded)",
+            "catboost-defaults": "CatBoost (defaults)", "recorded-catboost": "CatBoost (defaults, recorded)",
+            "catboost": "CatBoost", "xgboost": "XGBoost", "lightgbm": "LightGBM"}
+NAMES = {**COMPARED, "baseline-default": "Baseline gradmill", "baseline-fast": "Baseline gradmill --preset fast",
+         "recorded-0.2": "gradmill 0.2 (recorded)", "tfidf-words": "TF-IDF (words)",
+         "tfidf-ngrams": "TF-IDF (words and characters)"}
+BASELINES = {**NAMES, "reference": "XGBoost (recorded)"}
+# A recorded system is omitted from a comparison if the measured system covers its tables.
+MEASURED = {"recorded-autogluon": "autogluon", "recorded-catboost": "catboost-defaults"}
+SUITES = {"large": "Large tables", "balanced": "Balanced accuracy (higher is better)",
+          "text": "Text", "small": "Small tables"}
+DEVELOPMENT = {"real": "used to develop versions 0.2 and 0.3",
+               "arena": "unseen by version 0.2, but their validation losses were used to develop 0.3"}
+# System and baseline.
 PAIRS = [
-    ("mixed", "default", "catboost-defaults"),
-    ("mixed", "default", "reference"),
-    ("mixed", "fast", "xgboost"),
-    ("mixed", "fast", "reference"),
-    ("mixed", "search", "default"),
-    ("mixed", "search", "catboost-defaults"),
-    ("text", "default", "tfidf-words"),
-    ("text", "default", "tfidf-ngrams"),
+    ("default", "autogluon"),
+    ("default", "recorded-autogluon"),
+    ("default", "catboost-defaults"),
+    ("default", "recorded-catboost"),
+    ("default", "reference"),
+    ("default", "baseline-default"),
+    ("fast", "default"),
+    ("fast", "baseline-fast"),
+    ("fast", "baseline-default"),
+    ("fast", "recorded-0.2"),
+    ("fast", "xgboost"),
+    ("accurate", "default"),
+    ("search", "accurate"),
+    ("default", "tfidf-words"),
+    ("default", "tfidf-ngrams"),
 ]
+TIMES = {"cpu_seconds": "Training time", "row_seconds": "Predicting one row", "batch_seconds": "100,000 rows"}
 
 
-def _by_table(results: pd.DataFrame, suite: str, quantity: str) -> pd.DataFrame:
+def _by_table(rows: pd.DataFrame, quantity: str) -> pd.DataFrame:
     """Returns means over seeds, with a row per table and a column per baseline; NaN if not measured."""
-    rows = results[results.suite == suite]
-    values = rows.pivot_table(quantity, "table", "system").reindex(columns=list(NAMES))
-    return values.assign(reference=rows.groupby("table").reference.first())
+    means = rows.reindex(columns=["table", "system", quantity]).groupby(["table", "system"])[quantity].mean()
+    values = means.unstack().reindex(columns=list(BASELINES))
+    return values.assign(reference=rows.groupby("table").reference.first()) if quantity == "loss" else values
 
 
-def _ratios(results: pd.DataFrame, suite: str, system: str, baseline: str, quantity: str) -> pd.Series:
-    values = _by_table(results, suite, quantity)
+def _ratios(rows: pd.DataFrame, system: str, baseline: str, quantity: str = "loss") -> pd.Series:
+    values = _by_table(rows, quantity)
     return (values[system] / values[baseline]).dropna()
 
 
+def _mean(ratios: pd.Series) -> str:
+    return "" if ratios.empty else f"{geometric_mean(ratios):.3f}"
+
+
+def _collections(results: pd.DataFrame) -> dict[str, pd.DataFrame]:
+    return dict(iter(results[results.suite == "mixed"].groupby("collection")))
+
+
+def _caption(collection: str, rows: pd.DataFrame) -> str:
+    return f"{collection}: {rows.table.nunique()} tables, {DEVELOPMENT.get(collection, 'use in development unknown')}"
+
+
 def _pairs(results: pd.DataFrame) -> str:
-    rows = []
-    for suite, system, baseline in PAIRS:
-        loss = _ratios(results, suite, system, baseline, "loss")
-        if loss.empty:
-            continue
-        # The recorded losses come without CPU times.
-        cpu = "" if baseline == "reference" else (
-            f"{geometric_mean(_ratios(results, suite, system, baseline, 'cpu_seconds')):.3f}")
-        rows.append([NAMES[system], BASELINES[baseline], str(len(loss)), f"{geometric_mean(loss):.3f}",
-                     f"{loss.max():.3f} ({loss.idxmax()})", cpu])
-    return markdown(["System", "Baseline", "Tables", "Loss ratio", "Worst loss ratio", "CPU time ratio"], rows)
+    groups = _collections(results)
+    lines = []
+    for group, rows in [*groups.items(), *results[results.suite.isin(["large", "text"])].groupby("suite")]:
+        for system, baseline in PAIRS:
+            loss = _ratios(rows, system, baseline)
+            if not loss.empty:
+                lines.append([f"{group} ({len(loss)})", NAMES[system], BASELINES[baseline], _mean(loss),
+                              f"{loss.max():.3f} ({loss.idxmax()})",
+                              *(_mean(_ratios(rows, system, baseline, time)) for time in TIMES)])
+    return markdown(["Tables", "System", "Relative to", "Loss", "Worst loss", *TIMES.values()], lines)
 
 
-def _comparisons(results: pd.DataFrame) -> Iterable[tuple[str, pd.Series, pd.Series]]:
-    """Yields each system with its loss and CPU time relative to the default recipe, by table."""
-    for system in NAMES:
-        loss, cpu = (_ratios(results, "mixed", system, "default", what) for what in ("loss", "cpu_seconds"))
-        if not loss.empty:
-            yield system, loss, cpu
+def _comparisons(rows: pd.DataFrame) -> dict[str, pd.Series]:
+    """Returns each system's losses relative to the default recipe, by table."""
+    losses = {system: _ratios(rows, system, "default") for system in COMPARED}
+    for recorded, measured in MEASURED.items():
+        if losses[recorded].index.isin(losses[measured].index).all():
+            del losses[recorded]
+    return {system: loss for system, loss in losses.items() if not loss.empty}
 
 
 def _summary(results: pd.DataFrame) -> str:
-    return markdown(
-        ["Relative to gradmill's default", "Test loss", "CPU time", "The default wins", "The default loses on"],
-        ([NAMES[system], f"{geometric_mean(loss):.3f}", f"{geometric_mean(cpu):.2f}",
-          f"{(loss > 1).sum()} of {len(loss)}", ", ".join(loss.index[loss < 1]) or "none"]
-         for system, loss, cpu in _comparisons(results) if system != "default"))
+    mixed, collections = results[results.suite == "mixed"], _collections(results)
+    table = markdown(
+        ["Relative to gradmill's default", "Test loss", *(f"On {name}" for name in collections), "CPU time",
+         "The default wins"],
+        ([NAMES[system], _mean(loss), *(_mean(loss[loss.index.isin(rows.table)]) for rows in collections.values()),
+          _mean(_ratios(mixed, system, "default", "cpu_seconds")), f"{(loss > 1).sum()} of {len(loss)}"]
+         for system, loss in _comparisons(mixed).items() if system != "default"))
+    return "\n".join([table, "", *(f"- {_caption(*item)}." for item in collections.items()),
+                      "- Recorded losses come with the data, without CPU times; this benchmark did not measure them."])
 
 
-def _details(results: pd.DataFrame, suite: str) -> str:
-    loss = _by_table(results, suite, "loss").dropna(axis="columns", how="all")
-    cpu = _by_table(results, suite, "cpu_seconds")
-    metric = results[results.suite == suite].groupby("table").metric.first()
+def _details(rows: pd.DataFrame) -> str:
+    loss = _by_table(rows, "loss").dropna(axis="columns", how="all")
+    cpu = _by_table(rows, "cpu_seconds")
+    metric = rows.groupby("table").metric.first()
 
     def cell(table: str, system: str) -> str:
         if pd.isna(value := loss.at[table, system]):
             return ""
-        return f"{value:.5g}" + (f" ({cpu.at[table, system]:.1f} s)" if system in NAMES else "")
+        return f"{value:.5g}" + (f" ({cpu.at[table, system]:.1f} s)" if pd.notna(cpu.at[table, system]) else "")
 
-    reference = "Limit" if suite == "small" else "Recorded XGBoost"
+    reference = "Limit" if (rows.suite == "small").all() else BASELINES["reference"]
     return markdown(["Table", "Metric", *(NAMES.get(system, reference) for system in loss)],
                     ([table, metric[table], *(cell(table, system) for system in loss)] for table in loss.index))
+
+
+def _versions(results: pd.DataFrame) -> str:
+    counts = results.groupby(["system", "version"]).size()
+    return markdown(["System", "Version", "Measurements"],
+                    ([NAMES[system], version, str(count)] for (system, version), count in counts.items()))
 
 
 def report(results: pd.DataFrame) -> str:
@@ -92,30 +133,47 @@ def report(results: pd.DataFrame) -> str:
              "Generated by `scripts/bench --tables` from `tables.csv`; see "
              "[the method](../../docs/design/accuracy.md).\n"
              "Times are CPU seconds of training. Ratios are geometric means over tables, and lower is better.\n"
-             "\"Recorded XGBoost\" and \"Limit\" come with the data; they were not measured in this run.\n"
-             f"Peers: {', '.join(sorted(set(results.version.dropna()))) or 'none'}."]
-    for suite, title in ("mixed", "Mixed tables"), ("text", "Text"), ("small", "Small tables"):
+             "Recorded losses and limits come with the data; this benchmark did not measure them."]
+    for collection, rows in _collections(results).items():
+        parts += [f"## {_caption(collection, rows)}", _details(rows)]
+    for suite, title in SUITES.items():
         if (results.suite == suite).any():
-            parts += [f"## {title}", _details(results, suite)]
-    return "\n\n".join([*parts, "## Summary", _summary(results), "## Selected pairs", _pairs(results)]) + "\n"
+            parts += [f"## {title}", _details(results[results.suite == suite])]
+    return "\n\n".join([*parts, "## Summary", _summary(results), "## Selected ratios", _pairs(results),
+                        "## Versions", _versions(results)]) + "\n"
 
 
-def plot(results: pd.DataFrame, path: Path) -> None:
-    """Draws each system's geometric mean as a large marker, and its tables as small ones."""
-    figure, axes = pyplot.subplots(figsize=(8, 4.2))
-    for (system, loss, cpu), marker in zip(_comparisons(results), "ov^sDPX"):
-        mean = axes.scatter(geometric_mean(cpu), geometric_mean(loss), s=110, marker=marker, edgecolors="black",
-                            zorder=3, label=NAMES[system])
-        axes.scatter(cpu, loss, s=12, marker=marker, color=mean.get_facecolor(), alpha=0.45)
+def _draw(axes: pyplot.Axes, rows: pd.DataFrame) -> None:
+    for system, loss in _comparisons(rows).items():
+        style = [name for name in COMPARED if name not in MEASURED].index(MEASURED.get(system, system))
+        color, marker = f"C{style}", "ov<^*sDPX"[style]
+        if system in MEASURED:
+            axes.axhline(geometric_mean(loss), color=color, linestyle="--", label=NAMES[system])
+            continue
+        cpu = _ratios(rows, system, "default", "cpu_seconds")
+        axes.scatter(geometric_mean(cpu), geometric_mean(loss), s=110, marker=marker, color=color, edgecolors="black",
+                     zorder=3, label=NAMES[system])
+        axes.scatter(cpu, loss, s=12, marker=marker, color=color, alpha=0.45)
     axes.axhline(1, color="grey", linewidth=0.6)
-    axes.set(xscale="log", yscale="log", xlabel="CPU time relative to gradmill's default",
-             ylabel="test loss relative to gradmill's default")
+    axes.set(xscale="log", yscale="log", xlabel="CPU time relative to gradmill's default")
     axes.xaxis.set_major_formatter("{x:g}")
     axes.yaxis.set_major_formatter("{x:g}")
     axes.yaxis.set_minor_formatter("{x:g}")
-    if axes.collections:
-        axes.legend(title="large: geometric mean\nsmall: one table", loc="upper left", bbox_to_anchor=(1, 1),
-                    frameon=False)
+
+
+def plot(results: pd.DataFrame, path: Path) -> None:
+    """Draws a panel per collection. A recorded loss has no CPU time, so it is a horizontal line."""
+    collections = {name: rows for name, rows in _collections(results).items() if _comparisons(rows)}
+    if not collections:
+        return
+    figure, (panels,) = pyplot.subplots(ncols=len(collections), figsize=(3 + 4 * len(collections), 4.6), squeeze=False)
+    for axes, (collection, rows) in zip(panels, collections.items()):
+        _draw(axes, rows)
+        axes.set_title(textwrap.fill(_caption(collection, rows), 45), fontsize=10)
+    panels[0].set_ylabel("test loss relative to gradmill's default")
+    legend = {label: handle for axes in panels for handle, label in zip(*axes.get_legend_handles_labels())}
+    panels[-1].legend(legend.values(), legend.keys(), title="large or dashed: geometric mean\nsmall: one table",
+                      loc="upper left", bbox_to_anchor=(1, 1), frameon=False)
     save(figure, path)
 
 

@@ -1,14 +1,15 @@
 """Trains one system on one table, on one thread, and measures its test error and CPU time."""
 from __future__ import annotations
 
+import hashlib
 import json
-import os
+import resource
 import tempfile
 import time
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from importlib import import_module
 from pathlib import Path
-from statistics import fmean
+from statistics import fmean, median
 from typing import Any
 
 import catboost
@@ -23,24 +24,34 @@ from sklearn.model_selection import train_test_split
 from sklearn.pipeline import make_pipeline, make_union
 from threadpoolctl import threadpool_limits
 
-from bench.common.processes import run
+from bench.common.processes import ROOT, run
 
-GRADMILL_OPTIONS = {"default": [], "fast": ["--preset", "fast"], "search": ["--search"]}
+PRESETS = {"default": [], "fast": ["--preset", "fast"], "accurate": ["--preset", "accurate"], "search": ["--search"]}
+GRADMILL_OPTIONS = PRESETS | {f"baseline-{name}": PRESETS[name] for name in ("default", "fast")}
+AUTOGLUON_PYTHON = str(ROOT / "build" / "autogluon" / "bin" / "python")
 BOOSTERS = ["catboost-defaults", "catboost", "xgboost", "lightgbm"]
 TFIDF_MODELS = ["tfidf-words", "tfidf-ngrams"]
 TREES_MAX = 5000
 PATIENCE = 50
+TIMEOUT_SECONDS = 4 * 3600
 
 
 @dataclass(frozen=True)
 class Table:
     """A data set. Each of its `splits` is a directory with train.csv and test.csv, optionally gzipped."""
-    suite: str  # "mixed", "text" or "small"
+    suite: str  # "mixed", "large", "balanced", "text" or "small"
     name: str
     splits: list[Path]
     label: str
-    metric: str  # "log_loss", "rmse" or "error"
+    metric: str  # "log_loss", "rmse", "error" or "balanced_accuracy"
     reference: float | None = None  # A recorded value of the metric to compare with.
+    collection: str = ""  # The name of the directory whose index.tsv lists the table.
+    recorded: dict[str, float] = field(default_factory=dict)  # Further losses from index.tsv, by system.
+
+    def result(self, system: str, seed: int, **values: Any) -> dict[str, Any]:
+        """Returns a row of the results file."""
+        return {"suite": self.suite, "collection": self.collection, "table": self.name, "system": system,
+                "seed": seed, "metric": self.metric, "reference": self.reference, **values}
 
 
 def _file(split: Path, part: str) -> Path:
@@ -58,27 +69,57 @@ def _score(metric: str, truth: Any, predicted: Any, classes: Any) -> float:
     return float(-np.log((predicted * is_true).sum(axis=1).clip(1e-15)).mean())
 
 
-def _gradmill(program: Path, system: str, table: Table, split: Path, seed: int) -> tuple[float, float]:
-    def command(*words: Any) -> str:
-        return run([str(program), *map(str, words)], timeout=4 * 3600).stdout
-
-    test = _file(split, "test")
-    task = "regression" if table.metric == "rmse" else "classification"
-    with tempfile.TemporaryDirectory() as scratch:
-        model = Path(scratch, "model.safetensors")
-        before = sum(os.times()[2:4])
-        command("train", _file(split, "train"), "--label", table.label, "--task", task, "--seed", seed,
-                "--threads", 1, "--output", model, *GRADMILL_OPTIONS[system])
-        seconds = sum(os.times()[2:4]) - before
-        output = json.loads(command("predict", model, test, "--labelled", "--format", "json"))
-    if table.suite == "small":
-        return output["metrics"][table.metric], seconds
-    # Comparisons with a peer use the same scoring code for both.
+def _score_json(table: Table, test: Path, predictions: list[dict[str, Any]]) -> float:
+    """Scores predictions in gradmill's JSON format, with the same code as for the peers."""
     truth = pd.read_csv(test, dtype=str)[table.label]
     if table.metric == "rmse":
-        return _score("rmse", truth.astype(float), [row["value"] for row in output["predictions"]], None), seconds
-    probabilities = pd.DataFrame(row["probabilities"] for row in output["predictions"])
-    return _score(table.metric, truth, probabilities.to_numpy(), probabilities.columns), seconds
+        return _score("rmse", truth.astype(float), [row["value"] for row in predictions], None)
+    if table.metric == "balanced_accuracy":
+        return float(metrics.balanced_accuracy_score(truth, [str(row["label"]) for row in predictions]))
+    probabilities = pd.DataFrame(row["probabilities"] for row in predictions)
+    return _score(table.metric, truth, probabilities.to_numpy(), probabilities.columns)
+
+
+def _output(*command: Any) -> str:
+    return run(list(map(str, command)), TIMEOUT_SECONDS).stdout
+
+
+def _cpu_seconds(*command: Any) -> float:
+    before = sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
+    _output(*command)
+    return sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2]) - before
+
+
+def _prediction_times(program: Path, model: Path, test: Path, label: str) -> dict[str, float]:
+    """Returns the CPU times of whole `predict` commands, which include loading the model."""
+    rows = pd.read_csv(test, dtype=str, keep_default_na=False).drop(columns=label)
+    source, times = model.with_name("rows.csv"), {}
+    for name, count, runs in ("row_seconds", 1, 9), ("batch_seconds", 100_000, 1):
+        rows.sample(count, replace=True, random_state=1).to_csv(source, index=False)
+        times[name] = median(_cpu_seconds(program, "predict", model, source, "--output", "-") for _ in range(runs))
+    return times
+
+
+def _gradmill(program: Path, system: str, table: Table, split: Path, seed: int) -> dict[str, float]:
+    test = _file(split, "test")
+    task = "regression" if table.metric == "rmse" else "classification"
+    options = GRADMILL_OPTIONS[system] + (["--metric", table.metric] if table.suite == "balanced" else [])
+    with tempfile.TemporaryDirectory() as scratch:
+        model = Path(scratch, "model.safetensors")
+        seconds = _cpu_seconds(program, "train", _file(split, "train"), "--label", table.label, "--task", task,
+                               "--seed", seed, "--threads", 1, "--output", model, *options)
+        output = json.loads(_output(program, "predict", model, test, "--labelled", "--format", "json"))
+        times = _prediction_times(program, model, test, table.label) if table.suite == "mixed" and not options else {}
+    loss = (output["metrics"][table.metric] if table.suite == "small"
+            else _score_json(table, test, output["predictions"]))
+    return {"loss": loss, "cpu_seconds": seconds, **times}
+
+
+def _autogluon(table: Table, split: Path) -> dict[str, float]:
+    test = _file(split, "test")
+    output = json.loads(_output(AUTOGLUON_PYTHON, "-B", "-m", "bench.accuracy.autogluon_fit", _file(split, "train"),
+                                test, table.label, table.metric))
+    return {"loss": _score_json(table, test, output["predictions"]), "cpu_seconds": output["cpu_seconds"]}
 
 
 def _tree_features(frame: pd.DataFrame, training_rows: int) -> pd.DataFrame:
@@ -124,7 +165,7 @@ def _fit_tfidf(system: str, texts: pd.Series, y: Any) -> Any:
     return make_pipeline(make_union(*features), LogisticRegression(C=30, max_iter=200)).fit(texts, y)
 
 
-def _peer(system: str, table: Table, split: Path, seed: int) -> tuple[float, float]:
+def _peer(system: str, table: Table, split: Path, seed: int) -> dict[str, float]:
     parts = [pd.read_csv(_file(split, part), na_values=" ", low_memory=False) for part in ("train", "test")]
     rows = len(parts[0])
     frame = pd.concat(parts, ignore_index=True)
@@ -136,20 +177,29 @@ def _peer(system: str, table: Table, split: Path, seed: int) -> tuple[float, flo
         model = (_fit_tfidf(system, X[:rows], y[:rows]) if system in TFIDF_MODELS
                  else _fit_booster(system, X[:rows], y[:rows], is_regression, seed))
         seconds = time.process_time() - before
-    if is_regression:
-        return _score("rmse", y[rows:], model.predict(X[rows:]), None), seconds
-    return _score(table.metric, y[rows:], model.predict_proba(X[rows:]), model.classes_), seconds
+    loss = (_score("rmse", y[rows:], model.predict(X[rows:]), None) if is_regression
+            else _score(table.metric, y[rows:], model.predict_proba(X[rows:]), model.classes_))
+    return {"loss": loss, "cpu_seconds": seconds}
+
+
+def version(system: str, program: Path) -> str:
+    """Identifies the software of a system. A hash distinguishes builds of gradmill with the same version."""
+    if system in GRADMILL_OPTIONS:
+        return f"{_output(program, '--version').strip()} {hashlib.sha256(program.read_bytes()).hexdigest()[:8]}"
+    if system == "autogluon":
+        return _output(AUTOGLUON_PYTHON, "-c", "from importlib.metadata import version\n"
+                       "print('autogluon', version('autogluon.tabular'))").strip()
+    library = "sklearn" if system in TFIDF_MODELS else system.removesuffix("-defaults")
+    return f"{library} {import_module(library).__version__}"
 
 
 def measure(table: Table, system: str, program: Path, seed: int) -> dict[str, Any]:
     """Returns a row of the results file, with means over the table's splits. Needs a process to itself."""
+    row = table.result(system, seed, version=version(system, program))
     if system in GRADMILL_OPTIONS:
         results = [_gradmill(program, system, table, split, seed) for split in table.splits]
-        version = ""
+    elif system == "autogluon":
+        results = [_autogluon(table, split) for split in table.splits]
     else:
         results = [_peer(system, table, split, seed) for split in table.splits]
-        library = "sklearn" if system in TFIDF_MODELS else system.removesuffix("-defaults")
-        version = f"{library} {import_module(library).__version__}"
-    loss, seconds = map(fmean, zip(*results))
-    return {"suite": table.suite, "table": table.name, "system": system, "seed": seed, "metric": table.metric,
-            "loss": loss, "cpu_seconds": seconds, "reference": table.reference, "version": version}
+    return row | {name: fmean(result[name] for result in results) for name in results[0]}
