@@ -14,6 +14,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   set(GRADMILL_SHARED_OPENMP gomp)
   target_compile_options(gradmill_openmp INTERFACE ${OpenMP_CXX_FLAGS})
   target_link_libraries(gradmill_openmp INTERFACE "$<IF:${is_executable},-l:libgomp.a,gomp>" ${CMAKE_DL_LIBS})
+  # XGBoost uses the shared runtime, and must not find some of its functions in the static one.
+  target_link_options(gradmill_openmp INTERFACE "LINKER:--exclude-libs,libgomp.a")
 else()
   set(GRADMILL_SHARED_OPENMP ${OpenMP_CXX_LIBRARIES})
   target_link_libraries(gradmill_openmp INTERFACE OpenMP::OpenMP_CXX)

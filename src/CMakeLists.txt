@@ -8,7 +8,7 @@ set(headers <algorithm> <array> <chrono> <condition_variable> <deque> <filesyste
 gradmill_precompile(gradmill_headers_WARM FLAGS ${GRADMILL_WARM_FLAGS} LINK fmt::fmt HEADERS ${headers})
 
 gradmill_library(base LINK fmt::fmt nlohmann_json::nlohmann_json Threads::Threads HOT all)
-gradmill_library(ml USES base HOT training fits WARM learners)
+gradmill_library(ml USES base HOT training fits trees boosting WARM learners)
 gradmill_library(model USES ml HOT rows WARM files jobs schema)
 gradmill_library(engine USES model WARM training prediction partitions COLD exchange)
 gradmill_library(blob USES base COLD stores)

@@ -515,6 +515,8 @@ struct ModelDetails {
   26: map<string, double> metrics,             // Validation metrics at `round`, such as accuracy,
                                                // log_loss and auc, or rmse, mae and r2.
   27: string metric,                           // Name of the model selection metric.
+  36: optional string positive_class,          // Of two classes, the label that f1,
+                                               // average_precision and the threshold refer to.
   28: optional common.Digest validation_rows,  // Fingerprint of the validation rows and targets,
                                                // independent of their encoding.
   29: optional common.Diagnostic quality_warning,                  // A warning that explains why the version was not
@@ -866,6 +868,7 @@ struct ServedModelResponse {
   2: i32 version,
   3: i32 features,         // Number of features per row.
   4: list<string> labels,  // The class labels, ordered by class index.
+  13: i32 positive_class = 1,  // The index of the positive class, if there are two classes.
   5: common.BlobRef file,  // The model file, in safetensors format.
   6: i32 target_count,     // Number of regression targets; 0 for a classifier.
   7: i32 probabilities,    // Number of class probabilities returned per row, or 0 if only the
@@ -876,7 +879,9 @@ struct ServedModelResponse {
                            // name and the model has no champion.
   10: optional common.BackboneInfo backbone,  // Set if the model has a pretrained network. Each
                            // row's values then end with a 32-bit float: 0, or a warning's code.
-  11: i32 embedding        // If positive, a prediction is this many 32-bit floats, without a class.
+  11: i32 embedding,       // If positive, a prediction is this many 32-bit floats, without a class.
+  12: bool has_scales      // True if a row's predicted values are followed by a 32-bit float for
+                           // each: the factor on the width of its prediction interval.
 }
 
 /** Requests online predictions for a batch of rows. The call is read-only and safe to retry. */

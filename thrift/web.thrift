@@ -238,13 +238,22 @@ struct JobImageRequest {
 
 struct PredictModelRequest {
   1: string model,  // A model reference: NAME, NAME@VERSION or NAME@ALIAS.
-  2: string node    // Predict only on these nodes: comma-separated names or host:port addresses.
+  2: string node,   // Predict only on these nodes: comma-separated names or host:port addresses.
+  3: string threshold  // Overrides the decision threshold: P for the positive class, or LABEL=P.
+}
+
+struct PredictionQuery {
+  1: string model,  // A model reference: NAME, NAME@VERSION or NAME@ALIAS.
+  2: string node,   // Predict only on these nodes: comma-separated names or host:port addresses.
+  3: optional double interval, // Adds prediction intervals with this coverage, such as 0.9.
+  4: string threshold  // Overrides the decision threshold: P for the positive class, or LABEL=P.
 }
 
 struct PredictVersionRequest {
   1: string model,
   2: string version,  // A version number or an alias.
-  3: string node      // Predict only on these nodes: comma-separated names or host:port addresses.
+  3: string node,     // Predict only on these nodes: comma-separated names or host:port addresses.
+  4: string threshold  // Overrides the decision threshold: P for the positive class, or LABEL=P.
 }
 
 struct JobChangeRequest {
@@ -256,9 +265,11 @@ struct JobOutputRequest {
   1: string job_id,
   2: i64 first_row,        // Zero-based index of the first row to return.
   3: i32 rows_max = 1000,  // Maximum number of rows, from 1 to 65536.
-  4: bool acknowledge      // With `first_row` at the end of the output, acknowledges that the
+  4: bool acknowledge,     // With `first_row` at the end of the output, acknowledges that the
                            // caller has saved every row. The job may then be garbage-collected
                            // early.
+  5: optional double interval, // Adds prediction intervals with this coverage, such as 0.9.
+  6: string threshold  // Overrides the decision threshold: P for the positive class, or LABEL=P.
 }
 
 /**
@@ -272,7 +283,7 @@ struct Residuals {
 
 struct ClassCurvesRequest {
   1: string model,          // A model reference: NAME, NAME@VERSION or NAME@ALIAS.
-  2: optional string label  // The positive class. Defaults to the last class.
+  2: optional string label  // The positive class. Defaults to the model's, or the last class.
 }
 
 struct CurvePoint {

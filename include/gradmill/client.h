@@ -40,6 +40,7 @@ struct ServedPredictions {
   /// Has no probabilities if the model is a single network without a table encoder.
   PredictionResult result;
   std::vector<std::array<std::string, 2>> target_labels{};  ///< See Model::target_labels().
+  std::size_t positive_class = 1;  ///< Its index, if there are two `labels`.
 };
 
 /// A handle to a cluster. Each call opens its own connection, so a client is immutable, thread-safe

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <span>
 #include <stop_token>
 #include <string>
@@ -36,6 +37,15 @@ struct PredictionResult {
   std::vector<std::int32_t> classes;
   std::map<std::size_t, std::string> errors;  ///< Why a row has no prediction, by row index.
   std::vector<Diagnostic> warnings;           ///< Such as categories that were unseen in training.
+  /// The relative size of each value's error, for Model::intervals(). Empty unless the model has
+  /// learned that some rows are harder than others.
+  std::vector<float> scales{};
+
+  /// Overrides the model's decision: `classes` becomes `label` where that class has a probability
+  /// of at least `threshold`, and the most probable other class elsewhere. Throws
+  /// Error(kInvalidInput) unless there are probabilities for `label` and the threshold is in [0,
+  /// 1].
+  void apply_threshold(std::size_t label, double threshold);
 };
 
 /// The bounds of prediction intervals, each with the layout of PredictionResult::values.
@@ -73,6 +83,12 @@ class Model {
   [[nodiscard]] bool has_trained_weights() const;
   /// Returns the class labels by class index; empty unless the model classifies a single target.
   [[nodiscard]] const std::vector<std::string>& labels() const;
+  /// Returns the index of the class that "f1", "average_precision" and threshold() refer to, if
+  /// there are two labels().
+  [[nodiscard]] std::optional<std::size_t> positive_class() const;
+  /// Returns the probability above which the positive_class() is predicted, if there is such a
+  /// class.
+  [[nodiscard]] std::optional<double> threshold() const;
   /// Returns the negative and positive class of each target; empty unless the model is multi-label.
   [[nodiscard]] const std::vector<std::array<std::string, 2>>& target_labels() const;
   /// Returns the names of the training table's columns in order, without the targets.

@@ -13,13 +13,16 @@ from gradmill import _core
 from gradmill._auto_base import AutoEstimator
 from gradmill._columns import add_column
 from gradmill._labels import (
+    Threshold,
     are_exact_doubles,
     check_label_columns,
     check_labels,
     class_options,
     match_classes,
     match_targets,
+    predicted_classes,
     predicted_targets,
+    reject_threshold,
     target_probabilities,
 )
 from gradmill._recipe import with_training_options
@@ -76,7 +79,11 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
     class_weight : dict or "balanced", default=None
         A positive weight by label. "balanced" gives every class the same total weight.
     metric : str, default=None
-        The metric that compares rounds and model versions, such as "auc" or "log_loss".
+        The metric to optimise; by default, "log_loss" or "rmse". "f1", "f1_macro", "mcc" and
+        "balanced_accuracy" also tune the decision of `predict`, but not the probabilities.
+        For regression, "mae", "rmsle" and "mape" also choose the loss.
+    positive_class : label, default=None
+        The class that "f1", "average_precision" and thresholds refer to; by default, the rarer.
     random_state : int, RandomState or None, default=1
         The seed. The default is that of `gradmill train`; None draws a seed for each fit.
     n_jobs : int, default=None
@@ -90,6 +97,10 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
     ----------
     classes_ : ndarray of shape (n_classes,) or (n_targets, 2)
         The sorted class labels, of each target if there are several.
+    positive_class_ : label or None
+        The positive class, if there are two classes.
+    threshold_ : float or None
+        The probability above which `predict` returns `positive_class_`.
     metrics_ : dict of str to float
         The validation metrics, such as "accuracy" and "log_loss".
     notes_ : list of Diagnostic
@@ -104,14 +115,17 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
         Their names, if they had any.
     """
 
-    def predict(self, X: Any) -> NDArray[Any]:
-        """Predict the most probable class of each row.
+    def predict(self, X: Any, *, threshold: Threshold = None) -> NDArray[Any]:
+        """Predict the class of each row.
 
         Parameters
         ----------
         X : array-like or table of shape (n_samples, n_features)
             Columns are matched by name if both `X` and the training data have names,
             and otherwise by position.
+        threshold : float or dict, default=None
+            Overrides the model's decision: the positive class, or the class in ``{label: p}``,
+            is predicted if and only if it has at least this probability.
 
         Returns
         -------
@@ -120,8 +134,10 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
         """
         result = self._predict(X)
         if self._model.target_labels:
+            reject_threshold(threshold)
             return predicted_targets(result.values, self.classes_, self._class_of_output)
-        return np.asarray(self.classes_[self._class_of_output[result.classes]])
+        classes = self.classes_[self._class_of_output]
+        return predicted_classes(result, classes, self._model.positive_class, threshold)
 
     def predict_proba(self, X: Any) -> NDArray[np.float32]:
         """Predict the class probabilities of each row.
@@ -172,6 +188,11 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
             self.classes_, self._class_of_output = match_targets(model.target_labels, targets)
         else:
             self.classes_, self._class_of_output = match_classes(model.labels, targets)
+        index = model.positive_class
+        self.positive_class_ = (
+            None if index is None else self.classes_[self._class_of_output[index]]
+        )
+        self.threshold_ = model.threshold
 
 
 @with_training_options(without="classification")
@@ -185,7 +206,7 @@ class AutoRegressor(MultiOutputMixin, RegressorMixin, AutoEstimator):
     Attributes
     ----------
     metrics_ : dict of str to float
-        The validation metrics "rmse", "mae" and "r2".
+        The validation metrics, such as "rmse", "mae" and "r2".
     notes_ : list of Diagnostic
         The choices that `fit` made, such as which columns it ignored.
     warnings_ : list of Diagnostic

@@ -6,6 +6,7 @@ import functools
 import json
 import os
 import warnings
+from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, cast
 
@@ -151,7 +152,9 @@ class Client(BaseClient):
             raise ValueError(f"version must be at least 1, not {version}")
         self._handle().delete_model(name, version or 0)
 
-    def predict(self, reference: str, X: Any) -> NDArray[Any]:
+    def predict(
+        self, reference: str, X: Any, *, threshold: float | Mapping[Any, float] | None = None
+    ) -> NDArray[Any]:
         """Predict labels or values on the cluster's nodes.
 
         Parameters
@@ -160,21 +163,32 @@ class Client(BaseClient):
             The model version.
         X : array-like or table of shape (n_samples, n_features)
             The rows, as for `AutoClassifier.predict`, or a list of images or texts.
+        threshold : float or dict, default=None
+            Overrides the model's decision: the positive class, or the class in ``{label: p}``,
+            is predicted if and only if it has at least this probability.
 
         Returns
         -------
         ndarray of shape (n_samples,) or (n_samples, n_targets)
             The same values as from ``load_model(reference).predict(X)``.
         """
-        from gradmill._labels import match_targets, parse_labels, predicted_targets
+        from gradmill._labels import (
+            match_targets,
+            parse_labels,
+            predicted_classes,
+            predicted_targets,
+            reject_threshold,
+        )
 
         served = self._predict(reference, X)
         result = served.result
         raise_row_error(result.errors)
+        if served.labels:
+            classes = parse_labels(served.labels)
+            return predicted_classes(result, classes, served.positive_class, threshold)
+        reject_threshold(threshold)
         if served.target_labels:
             return predicted_targets(result.values, *match_targets(served.target_labels, None))
-        if served.labels:
-            return parse_labels(served.labels)[result.classes]
         return result.values[:, 0] if result.values.shape[1] == 1 else result.values
 
     def predict_proba(self, reference: str, X: Any) -> NDArray[np.float32]:

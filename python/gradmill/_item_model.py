@@ -10,7 +10,7 @@ from sklearn.exceptions import NotFittedError
 from gradmill import _core
 from gradmill._diagnostics import raise_row_error, warn_all, warn_row_errors
 from gradmill._items import read_items
-from gradmill._labels import match_classes
+from gradmill._labels import Threshold, match_classes, predicted_classes
 from gradmill._threads import thread_count
 
 
@@ -24,13 +24,16 @@ class ItemModel:
 
     n_jobs: int | None
 
-    def predict(self, X: Any) -> NDArray[Any]:
-        """Predict the most probable class of each image or text.
+    def predict(self, X: Any, *, threshold: Threshold = None) -> NDArray[Any]:
+        """Predict the class of each image or text.
 
         Parameters
         ----------
         X : sequence of length n_samples
             Images as paths, the bytes of files or PIL images; for a text model, strings.
+        threshold : float or dict, default=None
+            Overrides the model's decision: the positive class, or the class in ``{label: p}``,
+            is predicted if and only if it has at least this probability.
 
         Returns
         -------
@@ -47,7 +50,8 @@ class ItemModel:
         result = model.predict_items(items, thread_count(self.n_jobs))
         warn_all(result.warnings)
         raise_row_error({row: _with_path(items[row], why) for row, why in result.errors.items()})
-        return np.asarray(self.classes_[self._class_of_output[result.classes]])
+        classes = self.classes_[self._class_of_output]
+        return predicted_classes(result, classes, model.positive_class, threshold)
 
     def predict_proba(self, X: Any) -> NDArray[np.float32]:
         """Predict the class probabilities of each image or text.

@@ -12,6 +12,8 @@ from sklearn.utils.multiclass import check_classification_targets
 from gradmill import _core
 from gradmill._recipe import option_text
 
+Threshold = float | Mapping[Any, float] | None
+
 
 def check_labels(y: Any) -> NDArray[Any]:
     """Validate the targets of a classifier and return them as a vector."""
@@ -63,6 +65,31 @@ def match_classes(
     key = float if are_exact_doubles(classes) else str
     positions = {key(label): n for n, label in enumerate(classes.tolist())}
     return classes, np.array([positions[key(label)] for label in labels], dtype=np.intp)
+
+
+def predicted_classes(
+    result: _core.PredictionResult,
+    classes: NDArray[Any],
+    positive_class: int | None,
+    threshold: Threshold,
+) -> NDArray[Any]:
+    """Return each row's element of `classes`, which are in the order of the model's outputs."""
+    if isinstance(threshold, Mapping):
+        if len(threshold) != 1 or next(iter(threshold)) not in classes.tolist():
+            raise ValueError(f"threshold must name exactly one of the classes, got {threshold}")
+        ((label, least),) = threshold.items()
+        result.apply_threshold(classes.tolist().index(label), least)
+    elif threshold is not None:
+        if positive_class is None or len(classes) != 2:
+            raise ValueError(f"the model has {len(classes)} classes; use threshold={{label: p}}")
+        result.apply_threshold(positive_class, threshold)
+    return np.asarray(classes[result.classes])
+
+
+def reject_threshold(threshold: Threshold) -> None:
+    """Raise ValueError if a model that predicts no single class is given a threshold."""
+    if threshold is not None:
+        raise ValueError("threshold requires a classifier with a single target")
 
 
 def match_targets(

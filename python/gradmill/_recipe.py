@@ -40,6 +40,7 @@ _TYPES: dict[_core.OptionType, tuple[str, list[Any]]] = {
 
 RECIPE_CONSTRAINTS: dict[str, Any] = {
     **{name: [*_TYPES[option.type][1], None] for name, option in _OPTIONS.items()},
+    "positive_class": [str, Real, "boolean", None],
     "random_state": ["random_state"],
     "n_jobs": [Integral, None],
     "cluster": [str, BaseClient, None],
@@ -89,6 +90,8 @@ def option_values(parameters: Mapping[str, Any]) -> dict[str, str]:
     given = {**parameters, "random_state": engine_seed(parameters["random_state"])}
     if given["preset"] == "auto":
         del given["preset"]  # Naming a preset would change manually configured rounds.
+    if given.get("positive_class") is not None:
+        given["positive_class"] = str(given["positive_class"])
     return {
         option.name: option_text(option.type, given[name])
         for name, option in _OPTIONS.items()

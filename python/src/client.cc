@@ -86,6 +86,7 @@ void bind_client(nb::module_& module) {
   nb::class_<ServedPredictions>(module, "ServedPredictions")
       .def_ro("labels", &ServedPredictions::labels)
       .def_ro("target_labels", &ServedPredictions::target_labels)
+      .def_ro("positive_class", &ServedPredictions::positive_class)
       .def_ro("result", &ServedPredictions::result);
 
   nb::class_<Client>(module, "Client")

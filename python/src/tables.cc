@@ -98,6 +98,7 @@ void bind_model(nb::module_& module) {
                      return nb::ndarray<nb::numpy, std::int32_t>(result.classes.data(),
                                                                  {result.classes.size()});
                    })
+      .def("apply_threshold", &PredictionResult::apply_threshold)
       .def_ro("errors", &PredictionResult::errors)
       .def_ro("warnings", &PredictionResult::warnings);
 
@@ -122,6 +123,8 @@ void bind_model(nb::module_& module) {
       .def_prop_ro("backbone", &Model::backbone)
       .def_prop_ro("has_trained_weights", &Model::has_trained_weights)
       .def_prop_ro("labels", &Model::labels)
+      .def_prop_ro("positive_class", &Model::positive_class)
+      .def_prop_ro("threshold", &Model::threshold)
       .def_prop_ro("target_labels", &Model::target_labels)
       .def_prop_ro("input_names", &Model::input_names)
       .def_prop_ro("used_input_names", &Model::used_input_names)

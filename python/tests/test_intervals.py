@@ -1,4 +1,8 @@
-"""Conformal prediction intervals, in Python and on the command line."""
+"""Conformal prediction intervals, in every interface."""
+
+import io
+import json
+import urllib.request
 
 import numpy as np
 import pandas as pd
@@ -16,6 +20,22 @@ def sales(rows, seed=1):
     random = np.random.default_rng(seed)
     area = random.uniform(0, 10, rows).round(3)
     return pd.DataFrame({"area": area, "revenue": area * random.uniform(5, 15, rows)})
+
+
+def deliveries(rows, seed=1, sea_noise=10):
+    """The route affects only the noise."""
+    random = np.random.default_rng(seed)
+    route = random.choice(["road", "rail", "sea"], rows, p=[0.5, 0.3, 0.2])
+    size = random.uniform(0, 1, rows).round(3)
+    hours = 100 + 20 * size + random.normal(0, np.where(route == "sea", sea_noise, 1))
+    return pd.DataFrame({"route": route, "size": size, "hours": hours})
+
+
+def http(cluster, path, body=None, accept="application/json"):
+    url = f"http://127.0.0.1:{cluster.coordinators[0].http_port}/api/v1/{path}"
+    request = urllib.request.Request(url, body, {"Content-Type": "text/csv", "Accept": accept})
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as response:
+        return io.BytesIO(response.read())
 
 
 @pytest.fixture(scope="module")
@@ -40,7 +60,52 @@ def test_coverage_holds_for_small_and_large_values(cluster):
         lower, upper = model.predict_interval(test[["area"]], coverage)
         by_size = test.revenue.between(lower, upper).groupby(test.area < 4).mean()
         np.testing.assert_allclose(by_size, coverage, atol=0.05)
-        assert lower.min() == 0
+        assert lower.min() >= 0
+
+
+@pytest.mark.parametrize("options", [["--preset", "fast"], ["--hidden", "16", "--rounds", "20"]])
+def test_a_feature_widens_the_intervals_in_every_interface(cluster, options):
+    name, test = options[0].strip("-"), deliveries(3000, seed=2)
+    deliveries(5000).to_csv(cluster.directory / "deliveries.csv", index=False)
+    test.to_csv(cluster.directory / "new.csv", index=False)
+    cluster.client("train", "deliveries.csv", *options, "--output", "local.npz", at="")
+    expected = gradmill.load(cluster.directory / "local.npz").predict_interval(test.iloc[:, :2])
+    is_covered = test.hours.between(*expected)
+    assert is_covered.mean() == pytest.approx(0.9, abs=0.03)
+    assert is_covered.groupby(test.route).mean().min() > 0.8
+
+    cluster.client("train", "deliveries.csv", *options, "--model", name)
+    cluster.client("job", "submit", "predict", "--model", name, "--data", "new.csv", "--id", name)
+    request = f"predictions?model={name}&interval=0.9", test.to_csv(index=False).encode()
+    for output in (
+        cluster.client("predict", name, "new.csv", "--interval", "0.9"),
+        cluster.client("job", "output", name, "--interval", "0.9"),
+        json.load(http(cluster, *request)),
+        json.load(http(cluster, f"jobs/{name}/predictions?interval=0.9&rows_max=3000")),
+    ):
+        bounds = pd.DataFrame(output["predictions"])[["lower", "upper"]]
+        np.testing.assert_array_equal(bounds.T, expected)
+    appended = pd.read_csv(http(cluster, *request, accept="text/csv"))
+    np.testing.assert_allclose(appended[["hours lower", "hours upper"]].T, expected)
+
+
+@pytest.mark.parametrize(("rows", "sea_noise"), [(700, 1), (100, 10)])
+def test_even_noise_or_few_rows_give_one_width(rows, sea_noise):
+    table = deliveries(rows, sea_noise=sea_noise)
+    model = gradmill.AutoRegressor(preset="fast").fit(table.iloc[:, :2], table.hours)
+    lower, upper = model.predict_interval(table.iloc[:, :2])
+    assert np.ptp(upper - lower) < 1e-9
+
+
+@pytest.mark.parametrize(
+    ("old", "new"), [(b'columns\\":[1,0]', b'columns\\":[2,0]'), (b"powers", b"towers")]
+)
+def test_a_malformed_difficulty_model_is_refused(cluster, old, new):
+    train_locally(cluster, ENSEMBLE)
+    file = cluster.directory / "local.safetensors"
+    file.write_bytes(file.read_bytes().replace(old, new))
+    with pytest.raises(ValueError, match="difficulty is malformed"):
+        gradmill.load(file)
 
 
 def test_half_width_is_the_residual_of_conformal_rank(cluster):

@@ -34,6 +34,7 @@ CASES = {
     "class_weight": ({0: 5}, ENSEMBLE),
     "preset": ("fast", ENSEMBLE),
     "strategy": ("rounds", COMMON),
+    "learners": (["mlp", "trees"], ENSEMBLE),
     "metric": ("error", ROUNDS | {"rounds": 12, "validate_every": 1}),
     "hidden": ([3, 2], ENSEMBLE),
     "activation": ("tanh", ENSEMBLE),
@@ -166,7 +167,7 @@ def test_each_option_changes_the_model_alike_in_all_interfaces(interfaces, subte
         lambda text, data: interfaces.rest(json.loads(text), data)["parameters_sha256"]
     )
     for name, schema in interfaces.table.items():
-        if name in PLANNED or schema["x-group"] == "File format":
+        if name in PLANNED | {"positive_class"} or schema["x-group"] == "File format":
             continue
         with subtests.test(name):
             value, base = case_of(name, schema)
@@ -176,6 +177,14 @@ def test_each_option_changes_the_model_alike_in_all_interfaces(interfaces, subte
             assert baseline(json.dumps(base), data) not in (None, expected)
             assert interfaces.rest(options, data)["parameters_sha256"] == expected
             assert interfaces.python(options).parameters_sha256_ == expected
+
+
+def test_the_positive_class_changes_the_scores_alike_in_all_interfaces(interfaces):
+    for label in "01":
+        options = ENSEMBLE | {"positive_class": label}
+        scores = interfaces.python(options | {"positive_class": int(label)}).metrics_
+        for job in interfaces.cli(options), interfaces.rest(options):
+            assert job["metrics"]["f1"] == scores["f1"] == scores[f"f1 of {label}"]
 
 
 def test_each_file_format_option_works_alike_in_the_cli_and_rest(interfaces, subtests):

@@ -106,6 +106,29 @@ def test_prediction_never_reads_points_in_two_ways(cluster):
     cluster.text(f"{command} --decimal .")
 
 
+def test_nodes_write_the_same_intervals_as_the_client(cluster):
+    x, noise = np.random.default_rng(0).normal(size=(2, 3000)).round(4)
+    frame = pd.DataFrame({"x": x, "y": noise * np.where(x > 0, 10, 1)})
+    frame.to_csv(cluster.directory / "noisy.csv", index=False)
+    cluster.text("file put noisy.csv noisy.csv")
+    cluster.text("train store:noisy.csv --preset fast --model noisy")
+    command = "job submit predict --model noisy --interval 0.9"
+    cluster.text(f"{command} --data noisy.csv --output direct.csv")
+    cluster.text(f"{command} --data store:noisy.csv --output store:bounds.csv")
+    cluster.text("file get bounds.csv bounds.csv")
+    bounds = pd.read_csv(cluster.directory / "bounds.csv")
+    assert bounds.equals(pd.read_csv(cluster.directory / "direct.csv"))
+    width = bounds.upper - bounds.lower
+    assert width[x > 0].mean() > 4 * width[x < 0].mean()
+
+
+def test_nodes_apply_a_threshold(cluster):
+    label = cluster.json("model show shop")["labels"][0]
+    cluster.text(f"{PREDICT} --data store:t/t.csv --output store:all.csv --threshold {label}=0")
+    cluster.text("file get all.csv all.csv")
+    assert (pd.read_csv(cluster.directory / "all.csv", dtype=str) == label).all().any()
+
+
 def test_prediction_names_the_stored_file(cluster):
     command = f"{PREDICT} --data store:t/t.csv --output store:named.csv"
     assert "saved to store:named.csv@1" in cluster.text(command).stdout

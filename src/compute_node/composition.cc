@@ -20,6 +20,7 @@
 #include "compute_node/worker/worker.h"
 #include "engine/pipeline/preparer.h"
 #include "ml/kernel/kernels.h"
+#include "ml/learner.h"
 #include "model/pretrained/runtime.h"
 #include "net/faults/fault_injector.h"
 #include "net/rpc/server.h"
@@ -39,8 +40,8 @@ constexpr std::chrono::milliseconds kCertificateCheckInterval{250};
 
 void log_kernel() {
   log_event({.event = "kernel_chosen",
-             .fields = {{"kernel_id", ml::kernel_id()}, {"instructions", ml::kernels().name}},
-             .message = fmt::format("kernel {} for {}", ml::kernel_id(), ml::kernels().name),
+             .fields = {{"kernel_id", ml::arithmetic_id()}, {"instructions", ml::kernels().name}},
+             .message = fmt::format("kernel {} for {}", ml::arithmetic_id(), ml::kernels().name),
              .plain = true});
 }
 

@@ -4,10 +4,10 @@ gradmill_sources(gradmill_engine_training
           encode/item_sharder.cc encode/stored_shards.cc encode/table_encoding.cc
           local/local_executor.cc local/local_training.cc
           plan/budget.cc plan/candidates.cc plan/folds.cc plan/head_recipe.cc plan/held_out_folds.cc
-          plan/outliers.cc plan/plan_notes.cc plan/recipe.cc plan/repeated_rows.cc
+          plan/metric_choice.cc plan/outliers.cc plan/plan_notes.cc plan/recipe.cc plan/repeated_rows.cc
           plan/row_split.cc plan/sample_weights.cc plan/split_suggestions.cc
           plan/split_warnings.cc plan/training_job.cc plan/training_labels.cc plan/validation_set.cc
-          plan/table_plan.cc plan/warm_start.cc
+          plan/table_plan.cc plan/warm_start.cc plan/learners.cc plan/tree_candidates.cc
           pipeline/preparer.cc pipeline/submission.cc
           read/blob_files.cc read/data_set.cc read/image_files.cc read/image_set.cc read/item_set.cc read/manifest.cc)
 gradmill_sources(gradmill_engine_exchange

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "job/model_evaluation.h"
+#include "model/evaluation/measurement.h"
 #include "model/evaluation/trained_model.h"
 
 namespace gradmill::job {
@@ -99,7 +100,8 @@ AssembledModel assemble_model(const TrainingOutputs& outputs,
                                        outputs.round,
                                        outputs.validation_error(),
                                        evaluated.metrics,
-                                       evaluated.residual_quantiles};
+                                       evaluated.intervals,
+                                       evaluated.decision};
   return {with_backbone(evaluation::trained_model(specification, outcome, trained),
                         specification.training().table,
                         load),
@@ -110,7 +112,8 @@ AssembledModel assemble_model(const TrainingOutputs& outputs,
 
 formats::ModelFile unevaluated_model(const TrainingOutputs& outputs, const BlobLoader& load) {
   const evaluation::TrainedMembers trained = select_members(outputs, load);
-  const evaluation::Outcome outcome = {outputs.job, outputs.round, outputs.validation_error()};
+  evaluation::Outcome outcome = {outputs.job, outputs.round, outputs.validation_error()};
+  outcome.decision = evaluation::trained_decision(*outputs.specification, trained, load);
   return with_backbone(evaluation::trained_model(*outputs.specification, outcome, trained),
                        outputs.specification->training().table,
                        load);

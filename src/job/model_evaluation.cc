@@ -2,7 +2,6 @@
 
 #include "base/binary_codec.h"
 #include "model/evaluation/measurement.h"
-#include "model/evaluation/prediction_intervals.h"
 #include "model/evaluation/trained_model.h"
 
 namespace gradmill::job {
@@ -12,26 +11,35 @@ auto as_tuple(MaybeConst<ModelEvaluation> auto& evaluated) {
                   evaluated.metrics,
                   evaluated.confusions,
                   evaluated.quality_warning,
-                  evaluated.residual_quantiles,
-                  evaluated.rows_left_out);
+                  evaluated.intervals.residual_quantiles,
+                  evaluated.intervals.difficulty,
+                  evaluated.rows_left_out,
+                  evaluated.decision.positive_class,
+                  evaluated.decision.factors);
 }
 
 ModelEvaluation evaluate_results(const JobSpecification& specification,
                                  std::span<const Blob> results,
                                  std::span<const double> errors,
                                  const BlobLoader& load,
-                                 const std::stop_token& stop) {
+                                 const std::stop_token& stop,
+                                 bool calibrates) {
   const evaluation::TrainedMembers trained = evaluation::trained_members(specification, results);
   const evaluation::Measurement measured = evaluation::measure(specification, trained, load, stop);
-  const Metrics metrics = measured.scores.metrics();
+  Metrics metrics = measured.scores.metrics();
+  if (const std::optional<double> threshold = measured.decision.threshold()) {
+    metrics[kThresholdKey] = *threshold;
+  }
   const ml::HeldOut& held_out =
       specification.ensemble() != nullptr ? trained.selection.out_of_fold : measured.sample;
   return {trained.selection.candidates,
           metrics,
           measured.scores.confusions(),
           evaluation::quality_warning(specification, measured.scores, metrics, errors),
-          evaluation::residual_quantiles(specification.learner()->problem(), held_out),
-          measured.rows_left_out};
+          calibrates ? evaluation::calibrate_intervals(specification, held_out, load)
+                     : evaluation::IntervalCalibration(),
+          measured.rows_left_out,
+          measured.decision};
 }
 
 std::string encode_evaluation(const ModelEvaluation& evaluated) { return encode_binary(evaluated); }

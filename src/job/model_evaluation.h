@@ -7,8 +7,10 @@
 #include <vector>
 
 #include "base/blob_loader.h"
+#include "ml/decision.h"
 #include "ml/ensemble/portfolio.h"
 #include "ml/metrics/scores.h"
+#include "model/evaluation/interval_calibration.h"
 #include "protocol/job_specification.h"
 
 namespace gradmill::job {
@@ -18,18 +20,21 @@ struct ModelEvaluation {
   std::vector<ml::CandidateResult> candidates{};  ///< Empty for a single network.
   Metrics metrics{};
   ml::Scores::Confusions confusions{};
-  std::string quality_warning{};     ///< See evaluation::quality_warning().
-  std::string residual_quantiles{};  ///< See evaluation::residual_quantiles().
+  std::string quality_warning{};  ///< See evaluation::quality_warning().
+  evaluation::IntervalCalibration intervals{};
   std::uint64_t rows_left_out = 0;
+  ml::Decision decision{};
 };
 
 /// `results` are those of evaluation::trained_members(), and `errors` the validation errors of a
-/// single network's rounds. Throws like evaluation::measure().
+/// single network's rounds. Only if it `calibrates` the intervals does it load
+/// evaluation::calibration_shards(). Throws like evaluation::measure().
 [[nodiscard]] ModelEvaluation evaluate_results(const JobSpecification& specification,
                                                std::span<const Blob> results,
                                                std::span<const double> errors,
                                                const BlobLoader& load,
-                                               const std::stop_token& stop);
+                                               const std::stop_token& stop,
+                                               bool calibrates = true);
 
 [[nodiscard]] std::string encode_evaluation(const ModelEvaluation& evaluated);
 /// Throws Error(kInvalidInput) for malformed bytes.

@@ -1,5 +1,5 @@
 # The numerical code is optimised in every build without sanitizers.
-foreach(component IN ITEMS gradmill_ml_training gradmill_ml_fits)
+foreach(component IN ITEMS gradmill_ml_training gradmill_ml_fits gradmill_ml_trees)
   target_link_libraries(${component} PRIVATE gradmill_openmp)
   if(NOT GRADMILL_SANITIZE)
     target_compile_options(${component} PRIVATE -O3)
@@ -61,13 +61,17 @@ gradmill_sources(gradmill_ml_training
           training/initial_parameters.cc training/input_scales.cc training/optimizer.cc training/row_order.cc
           training/schedule.cc training/trainer.cc)
 gradmill_sources(gradmill_ml_fits
-  SOURCES hyperparameters.cc input_layout.cc member.cc mlp/mlp_member.cc problem.cc
+  SOURCES hyperparameters.cc input_layout.cc member.cc member_settings.cc mlp/mlp_member.cc problem.cc
           standardization.cc ensemble/completed_fits.cc
           ensemble/ensemble_selection.cc ensemble/fit_checkpoint.cc ensemble/fit_record.cc ensemble/fit_start.cc
           ensemble/fold_metrics.cc ensemble/member.cc ensemble/portfolio.cc ensemble/portfolio_model.cc
           ensemble/resumable_fit.cc mlp/search.cc gradient/gradient_reference.cc network/array_source.cc
           network/checks.cc network/codec.cc network/fit.cc network/packed_network.cc network/solver.cc
           network/task.cc network/validation_score.cc training/server_optimizer.cc
+          ensemble/decision_tuning.cc ensemble/selection_loss.cc metrics/class_totals.cc
           metrics/class_curves.cc metrics/metric.cc metrics/roc_auc.cc metrics/scores.cc
           rounds/mlp_rounds.cc rounds/shard_round.cc)
-gradmill_sources(gradmill_ml_learners SOURCES config_check.cc learner.cc mlp/mlp_learner.cc)
+gradmill_sources(gradmill_ml_trees
+  SOURCES trees/boosting_loss.cc trees/forest.cc trees/tree_inputs.cc trees/tree_member.cc)
+gradmill_sources(gradmill_ml_boosting SOURCES trees/boosting.cc trees/tree_grower.cc LINK ${GRADMILL_XGBOOST})
+gradmill_sources(gradmill_ml_learners SOURCES config_check.cc learner.cc mlp/mlp_learner.cc trees/tree_learner.cc)

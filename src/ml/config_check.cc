@@ -47,19 +47,13 @@ void check_numbers(const TrainingConfig& rule) {
                 "exactly one of epochs and steps-per-round must be set");
 }
 
-void check_inputs_and_output(const TrainingConfig& rule) {
+void check_inputs(const TrainingConfig& rule) {
   require_input(rule.inputs.empty() || rule.inputs.dense_inputs() == rule.topology.features(),
                 "the input layout does not match the topology");
   require_input(rule.inputs.empty() || rule.optimizer != Optimizer::kGd,
                 "an input layout cannot be used with optimizer gd");
   require_input(rule.inputs.statistics_size() == 0 || rule.members > 0,
                 "target statistics require an ensemble");
-  const OutputTransform& output = rule.output;
-  require_input(std::isfinite(output.lowest) && std::isfinite(output.highest) &&
-                    output.lowest <= output.highest,
-                "the bounds of the predictions must be finite and in ascending order");
-  require_input(!has_classes(rule.objective) || output.link == Link::kIdentity,
-                "a link function requires numeric targets");
 }
 
 void check_search(const TrainingConfig& rule) {
@@ -67,12 +61,11 @@ void check_search(const TrainingConfig& rule) {
   require_input(rule.activation != Activation::kMlPy, "a search cannot use activation ml-py");
 }
 
-void check_standardization(const TrainingConfig& rule) {
-  const auto& [mean, deviation] = rule.standardization;
+void check_standardization(const Problem& problem) {
+  const auto& [mean, deviation] = problem.standardization;
   const auto fits = [&](const std::vector<double>& list) {
-    return list.size() == (rule.standardization.empty()
-                               ? 0
-                               : columns_of(rule.objective, rule.topology, row_width(rule)));
+    return list.size() ==
+           (problem.standardization.empty() ? 0 : problem.row_width + problem.target_count());
   };
   require_input(fits(mean) && fits(deviation),
                 "standardization requires one mean and one standard deviation per column");
@@ -90,7 +83,7 @@ void check_standardization(const TrainingConfig& rule) {
 void check_config(const TrainingConfig& rule) {
   check_topology(rule);
   check_numbers(rule);
-  check_inputs_and_output(rule);
+  check_inputs(rule);
   if (rule.search > 0) {
     check_search(rule);
   }
@@ -101,7 +94,18 @@ void check_config(const TrainingConfig& rule) {
   require_input(
       rule.optimizer != Optimizer::kGd || rule.schedule == Schedule::kConstant,
       "schedule " + std::string(name_of(rule.schedule)) + " cannot be used with optimizer gd");
-  check_standardization(rule);
+  check_problem(problem_of(rule), rule.output);
+}
+
+void check_problem(const Problem& problem, const OutputTransform& output) {
+  require_input(std::isfinite(output.lowest) && std::isfinite(output.highest) &&
+                    output.lowest <= output.highest,
+                "the bounds of the predictions must be finite and in ascending order");
+  require_input(!has_classes(problem.objective) || output.link == Link::kIdentity,
+                "a link function requires numeric targets");
+  require_input(problem.is_multi_label == (output.link == Link::kLogit),
+                "only multi-label classification uses the logit link");
+  check_standardization(problem);
 }
 
 }  // namespace gradmill::ml

@@ -7,14 +7,18 @@
 
 #include "base/error.h"
 #include "base/plain_text.h"
+#include "ml/kernel/kernels.h"
 #include "ml/mlp/mlp_learner.h"
+#include "ml/trees/tree_grower.h"
+#include "ml/trees/tree_learner.h"
 
 namespace gradmill::ml {
 namespace {
 
 struct LearnerRegistry {
   std::mutex mutex;
-  std::map<std::string, LearnerFactory> factories = {{"mlp", &MlpLearner::from_settings}};
+  std::map<std::string, LearnerFactory> factories = {{"mlp", &MlpLearner::from_settings},
+                                                     {"trees", &TreeLearner::from_settings}};
 };
 
 LearnerRegistry& learner_registry() {
@@ -39,6 +43,8 @@ void register_learner(const std::string& name, LearnerFactory factory) {
   const std::lock_guard lock(registry.mutex);
   registry.factories[name] = factory;
 }
+
+std::string arithmetic_id() { return kernel_id() + ("+xgboost-" + xgboost_version()); }
 
 nlohmann::json write_json(const LearnerPtr& learner) {
   return {{"learner", learner->name()}, {"settings", learner->settings()}};

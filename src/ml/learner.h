@@ -35,7 +35,7 @@ struct LearnerData {
 
 /// What a fit needs, for choosing candidates and for bounding messages.
 struct FitCost {
-  double work = 0;               ///< Floating-point operations, without early stopping.
+  double work = 0;               ///< A network's floating-point operations, or their equivalent.
   std::uint64_t parameters = 0;  ///< An upper bound on the values in the fitted member.
   std::uint64_t bytes_max = 0;   ///< An upper bound on its parameter bytes and on any checkpoint.
 };
@@ -116,8 +116,12 @@ class Learner {
 /// Creates a learner from untrusted settings. Throws Error(kInvalidInput) or a JSON exception.
 using LearnerFactory = LearnerPtr (*)(const nlohmann::json& settings);
 
-/// Lets jobs have candidates of the algorithm `name`. "mlp" is built in. Thread-safe.
+/// Lets jobs have candidates of the algorithm `name`. "mlp" and "trees" are built in. Thread-safe.
 void register_learner(const std::string& name, LearnerFactory factory);
+
+/// Returns kernel_id() and the versions of the libraries that learners use. Processes with equal
+/// IDs give bit-identical results.
+[[nodiscard]] std::string arithmetic_id();
 
 /// Convert a learner to and from {"learner": NAME, "settings": …}; see base/json_codec.h.
 [[nodiscard]] nlohmann::json write_json(const LearnerPtr& learner);

@@ -8,14 +8,28 @@
 
 namespace gradmill::ml {
 
-/// Each link is trained with its canonical loss, whose negative gradient is the target minus the
-/// prediction. A network therefore estimates the mean, and needs no retransformation correction.
+/// How an output z becomes a prediction, and the loss that trains it. The first four estimate the
+/// mean, and need no retransformation correction. Absolute errors are smoothed near zero.
 enum class Link : std::uint8_t {
   kIdentity,  ///< mean + deviation * z, with the squared error.
-  kLog,       ///< mean * exp(z), with the Poisson deviance. For non-negative targets.
+  kLog,       ///< mean * exp(z), with the Poisson deviance.
   kLogit,     ///< sigmoid(z), with the binary cross-entropy. For multi-label classification.
+  kGamma,   ///< Like kLog, with the gamma deviance, in which small targets count as much as large.
+  kMedian,  ///< Like kIdentity, with the absolute error.
+  kLogMedian,  ///< Like kLog, with the absolute error.
+  kRelative,   ///< Like kLog, with the absolute error divided by the target.
+  kLog1p,      ///< (1 + mean) * exp(log1p_scale() * z) - 1, with the squared error of z.
 };
-inline constexpr std::array<std::string_view, 3> kLinkNames = {"identity", "log", "logit"};
+inline constexpr std::array<std::string_view, 8> kLinkNames = {
+    "identity", "log", "logit", "gamma", "median", "log-median", "relative", "log1p"};
+
+/// Returns whether predictions grow exponentially in z. Such a link needs non-negative targets.
+[[nodiscard]] constexpr bool is_exponential(Link link) {
+  return link != Link::kIdentity && link != Link::kLogit && link != Link::kMedian;
+}
+
+/// Approximates the standard deviation of log(1 + target) from the target's own moments.
+[[nodiscard]] double log1p_scale(double mean, double deviation);
 
 /// Converts a network's outputs to predictions. Softmax classifiers do not use it.
 struct OutputTransform {
@@ -33,9 +47,12 @@ struct OutputTransform {
 struct LinkLoss {
   double loss = 0;  ///< Half the deviance. Not finite unless the output is.
   double negative_gradient = 0;
+  /// A positive weight for Newton steps in z: an estimate of the expected second derivative or, for
+  /// an absolute error, the weight of iteratively reweighted least squares.
+  double curvature = 1;
 };
 
-/// Returns the canonical loss of the output `z`. `target` is SampleRows::link_target().
+/// Returns the loss of the output `z`. `target` is SampleRows::link_target().
 [[nodiscard]] LinkLoss link_loss(Link link, double target, double z);
 
 }  // namespace gradmill::ml

@@ -4,13 +4,15 @@
 #include <mutex>
 
 #include "ml/mlp/mlp_member.h"
+#include "ml/trees/tree_member.h"
 
 namespace gradmill::ml {
 namespace {
 
 struct MemberKinds {
   std::mutex mutex;
-  std::map<std::string, MemberKind> by_learner = {{MlpMember::kLearner, &MlpMember::loader}};
+  std::map<std::string, MemberKind> by_learner = {{MlpMember::kLearner, &MlpMember::loader},
+                                                  {TreeMember::kLearner, &TreeMember::loader}};
 };
 
 MemberKinds& member_kinds() {

@@ -12,6 +12,7 @@
 
 #include "base/error.h"
 #include "ml/predictor.h"
+#include "model/evaluation/difficulty.h"
 #include "model/tabular_model.h"
 
 namespace gradmill::model {
@@ -67,7 +68,8 @@ class PredictorPool {
 
 Predictions run_predictor(ml::Predictor& predictor,
                           const RawRows& rows,
-                          const PredictionLayout& layout) {
+                          const PredictionLayout& layout,
+                          const ml::Decision& decision) {
   Predictions result;
   result.classes.resize(rows.rows * layout.class_bytes());
   result.values.resize(rows.rows * layout.value_bytes());
@@ -76,16 +78,18 @@ Predictions run_predictor(ml::Predictor& predictor,
   const auto start = std::chrono::steady_clock::now();
   if (layout.target_count > 0) {
     predictor.predict_outputs(view_of(rows), reinterpret_cast<double*>(result.values.data()));
-  } else if (layout.probabilities == 0) {
+  } else if (layout.probabilities == 0 && !decision.is_tuned()) {
     predictor.predict(view_of(rows), classes, probabilities);
   } else {
-    std::vector<double> all(std::size_t{rows.rows} * layout.probabilities);
+    const std::size_t width = decision.is_tuned() ? decision.factors.size() : layout.probabilities;
+    std::vector<double> all(rows.rows * width);
     predictor.predict_outputs(view_of(rows), all.data());
-    std::copy(all.begin(), all.end(), probabilities);
+    float* next = probabilities;
     for (std::size_t row = 0; row < rows.rows; ++row) {
-      const double* const first = &all[row * layout.probabilities];
-      classes[row] =
-          static_cast<std::uint16_t>(std::max_element(first, first + layout.probabilities) - first);
+      const std::span<const double> own(&all[row * width], width);
+      classes[row] = static_cast<std::uint16_t>(decision.choose(own));
+      next = std::ranges::copy(layout.probabilities > 0 ? own : own.subspan(classes[row], 1), next)
+                 .out;
     }
   }
   result.compute_ns = std::chrono::nanoseconds(std::chrono::steady_clock::now() - start).count();
@@ -115,18 +119,29 @@ class EnsembleModel final : public TabularModel {
         served_layout_(served_layout(
             file.problem, file.members.size(), file.backbone || file.metadata.contains("encoder"))),
         layout_(served_layout_),
-        prepared_(std::make_shared<const ml::PreparedModel>(file.problem, file.members)) {
+        prepared_(std::make_shared<const ml::PreparedModel>(file.problem, file.members)),
+        difficulty_(evaluation::Difficulty::of(file)) {
+    if (difficulty_) {
+      prepared_difficulty_ = std::make_shared<const ml::PreparedModel>(
+          difficulty_->network.problem, difficulty_->network.members);
+      layout_.has_scales = served_layout_.has_scales = true;
+    }
     if (probabilities == Probabilities::kAll) {
       layout_.probabilities = file.problem.class_count();
     }
   }
   EnsembleModel(const EnsembleModel&) = delete;
   EnsembleModel& operator=(const EnsembleModel&) = delete;
-  ~EnsembleModel() override { pool_->evict(prepared_); }
+  ~EnsembleModel() override {
+    pool_->evict(prepared_);
+    pool_->evict(prepared_difficulty_);
+  }
 
   [[nodiscard]] const Signature& signature() const override { return signature_; }
   [[nodiscard]] PredictionLayout layout() const override { return layout_; }
-  [[nodiscard]] std::uint64_t bytes() const override { return prepared_->bytes(); }
+  [[nodiscard]] std::uint64_t bytes() const override {
+    return prepared_->bytes() + (difficulty_ ? prepared_difficulty_->bytes() : 0);
+  }
 
  private:
   [[nodiscard]] std::size_t chunk_rows(const Batch& batch) const override {
@@ -142,19 +157,43 @@ class EnsembleModel final : public TabularModel {
           fmt::format("the rows have {} features, the model has {}", rows.features, features));
     }
     std::unique_ptr<ml::Predictor> predictor = pool_->acquire(prepared_);
-    Predictions predictions = run_predictor(*predictor, rows, layout_);
+    Predictions predictions = run_predictor(*predictor, rows, layout_, signature_.decision);
     if (layout_ != served_layout_) {
       // Nodes use a faster top-class kernel that rounds differently, and the results must agree.
-      copy_top_class(run_predictor(*predictor, rows, served_layout_), layout_, predictions);
+      copy_top_class(run_predictor(*predictor, rows, served_layout_, signature_.decision),
+                     layout_,
+                     predictions);
     }
     pool_->release(prepared_, std::move(predictor));
+    if (difficulty_) {
+      insert_scales(*difficulty_, rows, predictions);
+    }
     return predictions;
+  }
+
+  /// `predictions` has its final size, but starts with the predicted values of all rows.
+  void insert_scales(const evaluation::Difficulty& difficulty,
+                     const RawRows& rows,
+                     Predictions& predictions) const {
+    const std::size_t targets = layout_.target_count;
+    std::vector<double> values(rows.rows * targets);
+    std::memcpy(values.data(), predictions.values.data(), values.size() * sizeof(double));
+    std::unique_ptr<ml::Predictor> predictor = pool_->acquire(prepared_difficulty_);
+    const std::vector<float> scales = difficulty.scales(*predictor, view_of(rows), values);
+    pool_->release(prepared_difficulty_, std::move(predictor));
+    for (std::size_t row = 0; row < rows.rows; ++row) {
+      char* const to = &predictions.values[row * layout_.value_bytes()];
+      std::memcpy(to, &values[row * targets], targets * sizeof(double));
+      std::memcpy(to + targets * sizeof(double), &scales[row * targets], targets * sizeof(float));
+    }
   }
 
   Signature signature_;
   PredictionLayout served_layout_;
   PredictionLayout layout_;
   PredictorPool::Prepared prepared_;
+  std::optional<evaluation::Difficulty> difficulty_;
+  PredictorPool::Prepared prepared_difficulty_;
   std::shared_ptr<PredictorPool> pool_ = PredictorPool::shared();
 };
 

@@ -199,12 +199,15 @@ Rows rows_from(std::size_t first, std::size_t count) {
 Signature Signature::plain(const ServedModel& model) {
   return {table::Encoder::plain(model.features, std::max(1U, model.layout.target_count)),
           model.labels,
-          model.backbone};
+          model.backbone,
+          {},
+          {model.positive_class}};
 }
 
 Signature Signature::of(const formats::ModelFile& model, const std::string& name) try {
   Signature signature;
   signature.labels = formats::labels_of(model);
+  signature.decision = formats::decision_of(model);
   const std::size_t targets = std::max(1U, model.problem.target_count());
   std::size_t embedded = 0;
   if (model.backbone) {

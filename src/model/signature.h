@@ -32,6 +32,7 @@ struct Signature {
   std::optional<BackboneInfo> backbone{};  ///< Set if the model has a pretrained network.
   /// The columns that the backbone embeds. They are not among the encoder's feature columns.
   std::vector<std::string> text_columns{};
+  ml::Decision decision{};  ///< plain() knows only its positive class.
 
   /// Returns whether an input is one image or one text, rather than a table row.
   [[nodiscard]] bool takes_items() const {

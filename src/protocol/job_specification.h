@@ -69,6 +69,8 @@ struct TrainingPlan {
   bool has_sample_weights = false;
   /// Each class's factor in the weights of the training shards, or empty. Metrics divide it out.
   std::vector<double> class_weights{};
+  std::uint32_t positive_class = 1;  ///< See ml::Decision.
+  bool tunes_decision = false;  ///< Whether the decision is tuned for `metric` on held-out rows.
 };
 
 /// Trains one network by averaging the updates of all shards in each round.

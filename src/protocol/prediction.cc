@@ -139,6 +139,10 @@ std::optional<RowPrediction> PredictionsView::at(std::size_t row) const {
     prediction.values.resize(layout.target_count);
     for (std::size_t k = 0; k < layout.target_count; ++k) {
       prediction.values[k] = element_at<double>(own, k);
+      if (layout.has_scales) {
+        prediction.scales.push_back(
+            element_at<float>(own.substr(layout.target_count * sizeof(double)), k));
+      }
     }
     return std::isnan(prediction.values.front()) ? std::nullopt : std::optional(prediction);
   }
@@ -277,6 +281,11 @@ void check_predictions(const PredictionsView& predictions,
                                    [](double value) { return std::isfinite(value); })) {
       throw invalid_input("a predicted value is not finite");
     }
+    if (prediction && !std::ranges::all_of(prediction->scales, [](float scale) {
+          return scale > 0 && std::isfinite(scale);
+        })) {
+      throw invalid_input("the scale of a prediction interval is not a positive number");
+    }
   }
 }
 
@@ -308,6 +317,7 @@ std::uint32_t rows_of_part(const ServedModel& model) {
 }
 
 void check_served_model(const ServedModel& model) {
+  require_input(model.positive_class < 2, "the positive class must be 0 or 1");
   const std::uint32_t target_count = model.layout.target_count;
   if (model.backbone) {
     check_backbone_info(*model.backbone);

@@ -57,7 +57,7 @@ void check_rows(const RawRows& rows);
 [[nodiscard]] ml::RowsView view_of(const RawRows& rows);
 
 /// The little-endian binary layout of predictions. A classifier has a 16-bit class index and float
-/// probabilities per row; a regressor has only doubles. Classes and values are separate arrays.
+/// probabilities per row; a regressor has doubles. Classes and values are separate arrays.
 struct PredictionLayout {
   /// The number of regression targets, or 0 for a classifier.
   std::uint32_t target_count = 0;
@@ -67,6 +67,8 @@ struct PredictionLayout {
   std::uint32_t embedding = 0;
   /// Whether a row's values end with its RowWarning as a float, as for models with a backbone.
   bool has_warnings = false;
+  /// Whether the targets are followed by a float for each; see RowPrediction::scales.
+  bool has_scales = false;
 
   /// Returns the number of probabilities, targets or embedding dimensions.
   [[nodiscard]] constexpr std::uint32_t outputs() const {
@@ -81,8 +83,8 @@ struct PredictionLayout {
   }
   /// Returns the size of a row's outputs, or 0 if only the top probability is included.
   [[nodiscard]] constexpr std::uint64_t output_bytes() const {
-    return target_count * sizeof(double) + probabilities * sizeof(float) +
-           embedding * sizeof(float);
+    return target_count * (sizeof(double) + (has_scales ? sizeof(float) : 0)) +
+           probabilities * sizeof(float) + embedding * sizeof(float);
   }
   [[nodiscard]] constexpr std::uint64_t row_bytes() const { return class_bytes() + value_bytes(); }
 
@@ -106,6 +108,8 @@ struct RowPrediction {
   float probability = 0;               ///< The probability of that class.
   std::vector<double> values;          ///< The regression targets or the embedding.
   std::vector<float> probabilities{};  ///< Of all classes, if the layout has them.
+  /// The factor on the width of each target's prediction interval, or empty if all are 1.
+  std::vector<float> scales{};
 };
 
 /// A non-owning view of predictions in row order. A row with an error has NaN values, whose payload
@@ -187,6 +191,7 @@ struct ServedModel {
   bool is_fallback = false;  ///< Whether it substitutes for a missing champion.
   /// If set, rows are items and `features` is 1.
   std::optional<BackboneInfo> backbone{};
+  std::uint32_t positive_class = 1;  ///< See ml::Decision.
 };
 
 /// Describes `model` as a function from images or texts to the embeddings of its backbone. Throws

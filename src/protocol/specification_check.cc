@@ -179,7 +179,16 @@ void check_specification(const JobSpecification& specification) {
                              [](double factor) { return factor >= 1e-30 && factor <= 1; })) {
       throw invalid_input("the class weights of a plan must be from 1e-30 to 1");
     }
-    static_cast<void>(metric_by_name(specification.training().metric, specification.objective()));
+    const TrainingPlan& plan = specification.training();
+    const Metric& metric = metric_by_name(plan.metric, specification.objective());
+    const ml::SelectionGoal goal = specification.ensemble() != nullptr
+                                       ? specification.ensemble()->portfolio.goal
+                                       : ml::SelectionGoal();
+    static_cast<void>(metric_by_name(goal.metric, specification.objective()));
+    require_input(plan.positive_class < 2 && goal.positive_class < 2,
+                  "the positive class must be 0 or 1");
+    require_input(metric.tunes_decision || !plan.tunes_decision,
+                  "the metric has no decision threshold");
   }
 }
 

@@ -21,6 +21,8 @@ void visit_training_fields(auto& plan, const auto& field) {
   field("validation", plan.validation);
   field("initial_weights", plan.initial_weights);
   field("metric", plan.metric);
+  field("positive_class", plan.positive_class);
+  field("tunes_decision", plan.tunes_decision);
   field("has_sample_weights", plan.has_sample_weights);
   field("class_weights", plan.class_weights);
   field("encoder", plan.table.encoder);
@@ -60,6 +62,9 @@ void visit_fields(MaybeConst<EnsemblePlan> auto& plan, const auto& field) {
   field("is_temporal", plan.portfolio.is_temporal);
   field("growth_steps", plan.portfolio.growth_steps);
   field("members_max", plan.portfolio.members_max);
+  field("selection_metric", plan.portfolio.goal.metric);
+  field("selection_class", plan.portfolio.goal.positive_class);
+  field("spans_magnitudes", plan.portfolio.goal.spans_magnitudes);
 }
 
 void visit_fields(MaybeConst<PredictionPlan> auto& plan, const auto& field) {
@@ -68,10 +73,12 @@ void visit_fields(MaybeConst<PredictionPlan> auto& plan, const auto& field) {
   field("file", plan.model.file);
   field("features", plan.model.features);
   field("labels", plan.model.labels);
+  field("positive_class", plan.model.positive_class);
   field("regression_targets", plan.model.layout.target_count);
   field("probabilities", plan.model.layout.probabilities);
   field("embedding", plan.model.layout.embedding);
   field("has_warnings", plan.model.layout.has_warnings);
+  field("has_scales", plan.model.layout.has_scales);
   field("has_encoder", plan.model.has_encoder);
   field("backbone", plan.model.backbone);
   field("batch_rows", plan.batch_rows);

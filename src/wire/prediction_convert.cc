@@ -38,9 +38,11 @@ Message model_fields_to_wire(const ServedModel& model) {
   to.file = to_wire(model.file);
   to.features = static_cast<std::int32_t>(model.features);
   to.labels = model.labels;
+  to.positive_class = static_cast<std::int32_t>(model.positive_class);
   to.target_count = static_cast<std::int32_t>(model.layout.target_count);
   to.probabilities = static_cast<std::int32_t>(model.layout.probabilities);
   to.embedding = static_cast<std::int32_t>(model.layout.embedding);
+  to.has_scales = model.layout.has_scales;
   if (model.backbone) {
     to.__set_backbone(to_wire(*model.backbone));
   }
@@ -55,10 +57,12 @@ ServedModel model_fields_from(const Message& message) {
   to.file = blob_from(message.file, "the model file");
   to.features = unsigned_from<std::uint32_t>(message.features, "the number of features");
   to.labels = message.labels;
+  to.positive_class = unsigned_from<std::uint32_t>(message.positive_class, "the positive class");
   to.layout = {
       unsigned_from<std::uint32_t>(message.target_count, "the number of regression targets"),
       unsigned_from<std::uint32_t>(message.probabilities, "the number of probabilities"),
       unsigned_from<std::uint32_t>(message.embedding, "the embedding width")};
+  to.layout.has_scales = message.has_scales;
   if (message.__isset.backbone) {
     to.backbone = backbone_from(message.backbone);
     to.layout.has_warnings = true;

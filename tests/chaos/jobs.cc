@@ -62,6 +62,7 @@ std::vector<JobKind> job_kinds(const system_test::ScratchDirectory& directory) {
        kStoredTable,
        8000},
       {"ensemble", {"--members", "4", "--hidden", "16,16"}, "", kStoredTable},
+      {"trees", {"--learners", "mlp,trees", "--members", "3", "--hidden", "16"}, "", kStoredTable},
       {"search", {"--search", "4", "--members", "2", "--hidden", "16,16"}, "", kLocalTable},
       {"sgd", {"12", "2", "48", "0.01", "--optimizer", "sgd", "--standardize"}, ""},
       {"adam", {"8", "1", "64,32", "0.002", "--optimizer", "adam", "--standardize"}, ""},

@@ -27,6 +27,7 @@ const std::set<std::string>& may_be_null() {
                                                "data_sha256",
                                                "encoder",
                                                "validation_rows",
+                                               "positive_class",
                                                "ended",
                                                "cause",
                                                "remedy",

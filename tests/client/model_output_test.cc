@@ -73,6 +73,7 @@ TEST_F(ModelOutputTest, RecordsTrainingMetadata) {
   EXPECT_EQ(formats::first_network(model).activation(), ml::Activation::kTanh);
   const std::map<std::string, std::string> expected = {
       {"labels", R"(["0","1"])"},
+      {"positive_class", "1"},
       {"job", "j"},
       {"round", "2"},
       {"hyperparameters",

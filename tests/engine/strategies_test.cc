@@ -131,6 +131,30 @@ TEST_F(ShuffledEnsemble, SpeculativeFitsAndValidationTasksDoNotChangeTheModel) {
   EXPECT_GT(tasks_by_round[3], 0) << "speculation beside a grown candidate";
 }
 
+TEST_F(ShuffledEnsemble, EveryExecutorFitsTheSameDifficultyModel) {
+  std::string text = "route,x,y\n";
+  for (unsigned row = 0; row < 4000; ++row) {
+    const double noise = static_cast<double>(ml::SplitMix64(row).next() % 1000) / 1000 - 0.5;
+    const bool is_hard = row % 3 == 0;
+    text += fmt::format(
+        "{},{},{}\n", is_hard ? "sea" : "road", row % 97, row % 97 + noise * (is_hard ? 100 : 5));
+  }
+  for (const char* strategy : {"ensemble", "rounds"}) {
+    const TrainingJob training = job_of(
+        {text},
+        parse_training_options(
+            {{"strategy", strategy}, {"preset", "fast"}, {"members", "2"}, {"epochs", "20"}}));
+    define(training);
+    if (definition.shard_rows.size() == 1) {  // In rounds, the rows determine the steps.
+      definition.shard_rows = {100'001};      // Moves the validation to a task.
+    }
+    expect_local_model(training, 1000);
+    const job::AssembledModel model = job::assemble_model({"", definition, durable, reports}, load);
+    EXPECT_TRUE(model.file.metadata.contains("difficulty")) << strategy;
+  }
+  EXPECT_GT(tasks_by_stage["validate"], 0);
+}
+
 TEST_F(ShuffledEnsemble, ARoundReturnsOnlyTheEmbeddingsThatItTouched) {
   define(shop_job(600,
                   {{"strategy", "rounds"},

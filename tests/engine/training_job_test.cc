@@ -171,6 +171,9 @@ TEST(Recipe, ComparesCandidatesUnlessTheTableIsTinyOrTheNetworkIsGiven) {
   };
   TrainingOptions automatic;
   automatic.rule = default_recipe_rule();
+  EXPECT_EQ(candidates(600, automatic), 4U);
+  EXPECT_EQ(candidates(600, parse_training_options({{"search", "3"}})), 7U);
+  automatic.learners = {"mlp"};
   EXPECT_EQ(candidates(600, automatic), 3U);
   EXPECT_EQ(candidates(100, automatic), 1U);
   EXPECT_EQ(candidates(600, small_recipe()), 1U);
@@ -184,9 +187,19 @@ TEST(Recipe, UsesTheLogLinkOnlyForNonNegativeTargetsWithALongTail) {
     }
     return first_candidate(job_of({text})).output;
   };
-  EXPECT_EQ(output(0).link, ml::Link::kLog);
+  EXPECT_EQ(output(0).link, ml::Link::kGamma);
+  EXPECT_EQ(output(100).link, ml::Link::kLog);
   EXPECT_EQ(output(1e6), ml::OutputTransform{.lowest = 0});
   EXPECT_EQ(output(-5), ml::OutputTransform{});
+}
+
+TEST(Recipe, KeepsThePoissonLossForSmallCounts) {
+  std::string text = "x,y\n";
+  for (int n = 0; n < 400; ++n) {
+    text += std::to_string(n) + ',' + std::to_string(std::lround(std::exp(n / 60.0))) + '\n';
+  }
+  const TrainingJob job = job_of({text}, parse_training_options({{"task", "regression"}}));
+  EXPECT_EQ(first_candidate(job).output.link, ml::Link::kLog);
 }
 
 TEST(TrainingJob, DropsATotalsRowWithAWarning) {

@@ -22,6 +22,7 @@
 #include "fuzz/connection.h"
 #include "fuzz/jobs.h"
 #include "ml/mlp/mlp_learner.h"
+#include "ml/trees/tree_member.h"
 #include "model/formats/item_shard.h"
 #include "model/formats/model_file.h"
 #include "model/formats/npz_file.h"
@@ -446,6 +447,11 @@ void write_formats() {
   write("npz_file", "standardized", '\0' + formats::encode_npz(model));
   write("npz_file", "arrays", npz_arrays(model));
   write("model_file", "members", std::string(*formats::encode_model_file(formats::mixed_model())));
+  const ml::TreeMember trees(
+      {.inputs = {{{ml::InputEncoding::kStatistics, 1, 1}}, 3, 2}, .depth = 1},
+      {{0}, {0, 0, 1, 1}, {{1, -1, -1}, {0.5F, -1, 1}}});
+  model = {{.row_width = 1, .outputs = 2}, {{std::make_shared<ml::TreeMember>(trees)}}};
+  write("model_file", "trees", formats::file_bytes(model));
 }
 
 }  // namespace

@@ -47,6 +47,11 @@ class Upgrade(unittest.TestCase):
                 model = VERSION_02 / f"orders-{name}.safetensors"
                 self.assertEqual(*self.predict(model, VERSION_02 / "orders.csv", *interval))
 
+    def test_f1_of_0_2_is_the_macro_average(self):
+        for name, expected in (("classifier", {"f1_macro"}), ("multiclass", {"f1", "f1_macro"})):
+            shown = self.place.client("model", "show", VERSION_02 / f"orders-{name}.safetensors", at="")
+            self.assertEqual(shown["metrics"].keys() & {"f1", "f1_macro"}, expected)
+
     def test_models_with_a_backbone_predict_the_same_up_to_rounding(self):
         """Embeddings depend on the CPU and on the version of ONNX Runtime."""
         for name, data in (("orders-backbone", "orders.csv"), ("images-head", "images")):

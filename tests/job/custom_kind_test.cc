@@ -12,7 +12,7 @@
 #include "base/overload.h"
 #include "coordinator/scheduler/scheduler.h"
 #include "engine/local/local_executor.h"
-#include "ml/kernel/kernels.h"
+#include "ml/learner.h"
 #include "ml/random_shard.h"
 #include "ml/train_shard.h"
 #include "model/formats/shard_blob.h"
@@ -148,7 +148,7 @@ TEST_F(CustomKind, ExceptionsReachTheCallerInProcess) {
 coordinator::Actions perform(coordinator::Scheduler& scheduler, const coordinator::Action& action) {
   using namespace coordinator;
   const auto watch = [&](const WatchNode& node) {
-    const NodeHello hello = {node.address.text(), std::string(ml::kernel_id())};
+    const NodeHello hello = {node.address.text(), ml::arithmetic_id()};
     return scheduler.heartbeat(node.node, {hello}, {});
   };
   const auto start = [&](const StartAttempt& attempt) {

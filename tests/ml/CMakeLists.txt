@@ -4,14 +4,15 @@ set(sanitizer_environment "LSAN_OPTIONS=print_suppressions=0:suppressions=${CMAK
 # Multi-threaded tests, which also run under ThreadSanitizer.
 gradmill_test(ml_threads_test unit
   SOURCES batch_kernel_test.cc block_kernel_test.cc flush_subnormals_test.cc parallel_test.cc sparse_tiles_test.cc
-  LINK gradmill_ml gradmill_openmp)
+    trees_test.cc
+  LINK gradmill_ml gradmill_openmp ${GRADMILL_XGBOOST})
 if(only_threads)
   return()
 endif()
 
 gradmill_test(ml_fit_test unit
   SOURCES compact_test.cc ensemble_test.cc known_checksums_test.cc portfolio_test.cc resumable_fit_test.cc
-    class_curves_test.cc roc_auc_test.cc
+    class_curves_test.cc roc_auc_test.cc ensemble_selection_test.cc
   LINK gradmill_ml)
 
 gradmill_test(ml_test unit

@@ -157,11 +157,14 @@ TEST(InputLayout, RoundTripsThroughTextAndRejectsInvalidFields) {
 }
 
 TEST(Link, LossMatchesItsGradientAndPredictionsAreBounded) {
-  for (const Link link : {Link::kIdentity, Link::kLog, Link::kLogit}) {
+  for (std::size_t n = 0; n < kLinkNames.size(); ++n) {
+    const auto link = static_cast<Link>(n);
     for (const double z : {-20.0, -1.0, 0.5, 12.0}) {
       const double slope =
           (link_loss(link, 1, z + 1e-4).loss - link_loss(link, 1, z - 1e-4).loss) / 2e-4;
       EXPECT_NEAR(link_loss(link, 1, z).negative_gradient, -slope, 1e-6);
+      EXPECT_GT(link_loss(link, 1, z).curvature, 0);
+      EXPECT_TRUE(std::isfinite(link_loss(link, 0, z).loss));
     }
     EXPECT_TRUE(std::isnan(OutputTransform{link}.apply(HUGE_VAL, 1, 1)));
   }

@@ -5,7 +5,7 @@
 #include "base/error.h"
 #include "job/kinds/validation_task.h"
 #include "job/model_evaluation.h"
-#include "ml/kernel/kernels.h"
+#include "ml/learner.h"
 #include "model/evaluation/trained_members.h"
 #include "protocol/items.h"
 
@@ -46,7 +46,7 @@ Node::Node(World& world, Monitor& monitor, std::string name, std::uint32_t slots
     : world_(world),
       monitor_(monitor),
       hello_{.incarnation = name,
-             .kernel_id = std::string(ml::kernel_id()),
+             .kernel_id = ml::arithmetic_id(),
              .slots = slots,
              .name = std::move(name)} {}
 

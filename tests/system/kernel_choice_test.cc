@@ -54,8 +54,7 @@ TEST(EigenKernel, GivesNodesOfAnotherKernelNoTask) {
   const Cluster cluster(options);
   const Ended result = cluster.train(short_job());
   EXPECT_EQ(result.code, 1);
-  EXPECT_NE(result.err.find("its kernel 'lanes64-3' may not be bit-identical to 'eigen-3."),
-            std::string::npos)
+  EXPECT_NE(result.err.find("' may not be bit-identical to 'eigen-3."), std::string::npos)
       << result.err;
   EXPECT_EQ(cluster.stats(0).at("tasks"), 0);
 }

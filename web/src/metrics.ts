@@ -1,14 +1,34 @@
 // The names, formats and directions of evaluation metrics.
 import { number, percent, words } from "./text";
 
-export const CLASSIFICATION_METRICS = ["accuracy", "balanced_accuracy", "log_loss", "auc", "f1"];
-export const REGRESSION_METRICS = ["rmse", "mae", "r2"];
+export const CLASSIFICATION_METRICS = [
+  "accuracy",
+  "balanced_accuracy",
+  "log_loss",
+  "auc",
+  "average_precision",
+  "f1",
+  "f1_macro",
+  "mcc",
+];
+export const REGRESSION_METRICS = ["rmse", "mae", "r2", "rmsle", "mape"];
 
-const NAMES: Record<string, string> = { error: "error rate", auc: "AUC", f1: "F1", rmse: "RMSE", mae: "MAE", r2: "R²" };
+const NAMES: Record<string, string> = {
+  error: "error rate",
+  auc: "AUC",
+  f1: "F1",
+  f1_macro: "macro F1",
+  mcc: "MCC",
+  rmsle: "RMSLE",
+  mape: "MAPE",
+  rmse: "RMSE",
+  mae: "MAE",
+  r2: "R²",
+};
 
 export const metricName = (metric: string) => NAMES[metric] ?? words(metric);
-export const isPercentage = (metric: string) => /accuracy$|^error$/.test(metric);
-export const higherIsBetter = (metric: string) => !/loss$|^(error|rmse|mae)$/.test(metric);
+export const isPercentage = (metric: string) => /accuracy$|^(error|mape)$/.test(metric);
+export const higherIsBetter = (metric: string) => !/loss$|^(error|rmse|mae|rmsle|mape)$/.test(metric);
 export const metricValue = (metric: string, value?: number) => (isPercentage(metric) ? percent(value) : number(value));
 
 /** Formats the selection metric of a job or model summary. The map has at most one entry. */

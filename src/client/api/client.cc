@@ -70,7 +70,8 @@ ServedPredictions Client::predict(const std::string& reference, Dataset data) co
     return ServedPredictions{
         served.signature().labels,
         engine::predict_table(served, std::move(data), {.threads = 1, .stop = stop_}),
-        served.signature().encoder.header().target_classes};
+        served.signature().encoder.header().target_classes,
+        served.signature().decision.positive_class};
   });
 }
 
@@ -82,7 +83,9 @@ ServedPredictions Client::predict_items(const std::string& reference,
         link, version, options_.nodes, model::Signature::plain(version));
     return ServedPredictions{
         served.signature().labels,
-        engine::predict_input_items(served, items, {.threads = 1, .stop = stop_})};
+        engine::predict_input_items(served, items, {.threads = 1, .stop = stop_}),
+        {},
+        version.positive_class};
   });
 }
 

@@ -43,8 +43,7 @@ std::vector<NamedOutput> outputs_to_show(const model::Signature& signature,
                                          const std::vector<double>& prediction,
                                          std::optional<std::size_t> chosen) {
   if (!signature.labels.empty()) {
-    const std::size_t index = chosen.value_or(
-        static_cast<std::size_t>(std::ranges::max_element(prediction) - prediction.begin()));
+    const std::size_t index = chosen.value_or(signature.decision.choose(prediction));
     return {{index, "probability of " + signature.labels[index]}};
   }
   const table::Header& header = signature.encoder.header();

@@ -267,6 +267,9 @@ void show_model_file(const std::string& path, Format format, const Console& cons
   model.standardized = ml::changes_features(file.problem.standardization, file.problem.row_width);
   model.has_encoder = file.metadata.contains("encoder");
   model.labels = signature.labels;
+  if (model.labels.size() == 2) {
+    model.__set_positive_class(model.labels[signature.decision.positive_class]);
+  }
   model.file_sha256 = wire::to_wire(whole.digest);
   model.file_bytes = static_cast<std::int64_t>(whole.bytes);
   model.parameters_sha256 = wire::to_wire(ml::parameters_digest(file.members));

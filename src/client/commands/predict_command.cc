@@ -68,7 +68,8 @@ class ModelRunner {
     if (coverage_) {
       intervals_.emplace(fetch_model(link, model_.file), *coverage_);
     }
-    const bool needs_all = request.threshold || request.items.top > 0 || !request.output.empty();
+    const bool needs_all =
+        !request.rows.threshold.empty() || request.items.top > 0 || !request.output.empty();
     if (!needs_all || model_.layout.output_bytes() > 0) {
       loaded_ = std::make_shared<const ClusterModel>(
           link, model_, request.nodes, fetch_signature(link, model_, input_arguments(request)));
@@ -126,6 +127,7 @@ class ModelRunner {
     model_.has_encoder = file.metadata.contains("encoder");
     loaded_ = model::load_model(file, reference_of(model_), model::Probabilities::kAll);
     model_.labels = signature().labels;
+    model_.positive_class = signature().decision.positive_class;
     model_.layout = loaded_->layout();
     model_.backbone = signature().backbone;
     rows_per_chunk_ = model_.backbone ? kItemsPerChunk : rows_at_once(model_);
@@ -158,12 +160,20 @@ engine::GroundTruth weighted_truth(const engine::PredictionInput& input,
   return truth;
 }
 
+std::string scores_text(const Metrics& metrics, const ServedModel& model) {
+  std::string text = metrics_text(metrics);
+  if (model.labels.size() == 2) {
+    text += "; the positive class is " + formats::in_quotes(model.labels[model.positive_class]);
+  }
+  return text;
+}
+
 void show_scores(const Metrics& metrics,
                  std::uint64_t rows,
                  const ServedModel& model,
                  const Console& console) {
   if (model.has_encoder) {
-    console.print_line(metrics_text(metrics));
+    console.print_line(scores_text(metrics, model));
   }
   const auto accuracy = metrics.find(model.labels.empty() ? "subset_accuracy" : "accuracy");
   if (accuracy != metrics.end()) {
@@ -174,19 +184,6 @@ void show_scores(const Metrics& metrics,
   } else if (metrics.contains("rmse")) {
     console.print_line(fmt::format("root mean squared error {:g}", metrics.at("rmse")));
   }
-}
-
-std::size_t class_of(const Threshold& threshold, const std::vector<std::string>& labels) {
-  if (labels.empty()) {
-    throw invalid_input(
-        "--threshold requires a classifier, but this is a regression model or has several labels");
-  }
-  if (threshold.label.empty() && labels.size() != 2) {
-    throw invalid_input(fmt::format(
-        "--threshold: the model has {} classes; select one with LABEL=P", labels.size()));
-  }
-  return threshold.label.empty() ? 1
-                                 : model::find_class_index(labels, threshold.label, "threshold");
 }
 
 struct SavedOutput {
@@ -231,8 +228,7 @@ int predict_input(const PredictRequest& request,
                   const Console& console) {
   const ServedModel& model = runner.model();
   const model::Signature& signature = runner.signature();
-  const std::size_t positive_class =
-      request.threshold ? class_of(*request.threshold, model.labels) : 0;
+  const auto threshold = engine::Threshold::parse(request.rows.threshold, model);
   const InputArguments arguments = input_arguments(request);
   engine::PredictionInput input = read_input(arguments, model, signature, console);
   const engine::GroundTruth truth =
@@ -257,8 +253,8 @@ int predict_input(const PredictRequest& request,
     }
     const std::size_t count = std::min(runner.rows_per_chunk(), input.rows() - first);
     Predictions predictions = runner.predict(input, first, count);
-    if (request.threshold) {
-      engine::apply_threshold(predictions, model.layout, positive_class, request.threshold->least);
+    if (threshold) {
+      threshold->apply(predictions, model.layout);
     }
     writer.write(predictions.view(model.layout), input.row_names(first, count));
     engine::score_predictions(scores, truth, first, predictions.view(model.layout));
@@ -279,7 +275,7 @@ int predict_input(const PredictRequest& request,
   }
   console.warn(writer.warnings());
   if (!metrics.empty() && !truth.weights.empty()) {
-    console.print_line(metrics_text(metrics));
+    console.print_line(scores_text(metrics, model));
     console.print_line(scores.rows(),
                        " rows, weighted by column ",
                        formats::in_quotes(signature.encoder.header().weight));

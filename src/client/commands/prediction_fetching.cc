@@ -24,6 +24,7 @@
 #include "client/report/json_output.h"
 #include "client/report/output_file.h"
 #include "client/request/program_name.h"
+#include "engine/predict/class_decision.h"
 #include "wire/description.h"
 #include "wire/job_convert.h"
 #include "wire/json.h"
@@ -100,6 +101,7 @@ std::optional<Fetched> fetch(const wire::JobStatus& job,
                              const Console& console) {
   const ServedModel& model = plan.model;
   reject_item_options({.top = request.top}, request.output, model);
+  const auto threshold = engine::Threshold::parse(request.threshold, model);
   engine::OutputOptions options = {
       .format = format_of_path(request.output).value_or(printed_format(request.format)),
       .has_names = engine::takes_items(model),
@@ -123,10 +125,13 @@ std::optional<Fetched> fetch(const wire::JobStatus& job,
     if (console.interrupted) {
       return std::nullopt;
     }
-    const JobPredictions update = find_predictions(link, job.job_id, model, writer.rows());
+    JobPredictions update = find_predictions(link, job.job_id, model, writer.rows());
     check_same_job(job.job_id, job.submitted, update.submitted_ms);
     if (engine::takes_items(model) && update.names.size() != update.rows) {
       throw mismatched_response();
+    }
+    if (threshold) {
+      threshold->apply(update.predictions, model.layout);
     }
     writer.write(update.predictions.view(model.layout), update.names);
     if (!console.out) {
@@ -135,7 +140,9 @@ std::optional<Fetched> fetch(const wire::JobStatus& job,
     }
     ended = update.ended;
   }
-  const std::optional<double> accuracy = fetch_accuracy(job.job_id, link);
+  // The job has measured the model's own decision.
+  const std::optional<double> accuracy =
+      threshold ? std::nullopt : fetch_accuracy(job.job_id, link);
   writer.finish(writer.warnings(),
                 metric_members(accuracy ? Metrics{{"accuracy", *accuracy}} : Metrics()));
   console.warn(writer.warnings());

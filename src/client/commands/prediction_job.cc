@@ -24,6 +24,7 @@
 #include "client/report/output_file.h"
 #include "client/request/program_name.h"
 #include "client/request/store_path.h"
+#include "engine/predict/class_decision.h"
 #include "engine/predict/prediction_job.h"
 #include "model/evaluation/prediction_intervals.h"
 #include "protocol/specification_check.h"
@@ -83,6 +84,7 @@ int save(const PredictFileRequest& request, CoordinatorClient& link, const Conso
   if (!job.__isset.output) {  // Otherwise the nodes have applied them.
     output.top = request.items.top;
     output.interval = request.rows.interval;
+    output.threshold = request.rows.threshold;
   }
   // The job summary replaces the report on the saved file, unless that names a stored version.
   const bool prints =
@@ -177,6 +179,7 @@ int run(const PredictFileRequest& request, CoordinatorClient& link, const Consol
     static_cast<void>(
         evaluation::PredictionIntervals(fetch_model(link, model.file), *request.rows.interval));
   }
+  static_cast<void>(engine::Threshold::parse(request.rows.threshold, model));
   const Submission submission = prepare_file_prediction(request, model, link, console);
   submit(link, request.job, submission);
   if (earlier && earlier != request.model) {

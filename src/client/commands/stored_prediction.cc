@@ -56,7 +56,8 @@ std::optional<Submission> partitioned_prediction(const PredictFileRequest& reque
                                      request.rows.keep,
                                      request.items.top,
                                      request.rows.interval,
-                                     is_parquet};
+                                     is_parquet,
+                                     engine::Threshold::parse(request.rows.threshold, model)};
   for (const std::string& file : table::list_table_files(path, engine::BlobFiles(stored))) {
     source.input.files.training.push_back(file);
     source.input.contents[file] = stored.at(file);
@@ -76,9 +77,9 @@ std::string save_prediction_file(const engine::PredictionFile& file,
                                  const JobOutputRequest& request,
                                  CoordinatorClient& link,
                                  const Console& console) {
-  require_input(
-      request.top == 0 && !request.interval,
-      "the job has already written its output; give --top and --interval when you submit it");
+  require_input(request.top == 0 && !request.interval && request.threshold.empty(),
+                "the job has already written its output; give --threshold, --top and --interval "
+                "when you submit it");
   require_input(format_of_path(request.output) ==
                     (file.is_parquet ? engine::OutputFormat::kParquet : engine::OutputFormat::kCsv),
                 std::string("the job has written a file; fetch it with --output FILE.") +

@@ -17,7 +17,7 @@ std::string metrics_text(const Metrics& metrics) {
               fmt::format(" {:.{}g}", *value, std::abs(*value) < 1000 ? 4 : 7);
     }
   }
-  for (const char* const name : {"hamming_loss", "subset_accuracy"}) {  // Of multi-label models.
+  for (const char* const name : {"hamming_loss", "subset_accuracy", kThresholdKey}) {
     if (const auto found = metrics.find(name); found != metrics.end()) {
       text += fmt::format(", {} {:.4g}", name, found->second);
     }

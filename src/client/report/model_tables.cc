@@ -110,6 +110,9 @@ Properties training_properties(const wire::ModelDetails& model) {
       {"job", model.job_id.empty() ? "imported" : model.job_id},
       {"round", std::to_string(model.round)},
       {"seed", std::to_string(static_cast<std::uint64_t>(model.seed))}};
+  if (model.__isset.positive_class) {
+    all.emplace_back("positive class", model.positive_class);
+  }
   for (const wire::MemberGroup& group : model.member_groups) {
     all.emplace_back("members", member_group_text(group));
   }

@@ -121,7 +121,7 @@ std::optional<Request> parse_output(const Words& words) {
                     "",
                     "output file: .safetensors, .npz or .onnx for a model; .csv, .parquet, .npy "
                     "or text for predictions (default: stdout)");
-        add_interval_option(line);
+        add_decision_options(line);
         add_top_option(line);
       });
   if (!arguments) {
@@ -129,6 +129,7 @@ std::optional<Request> parse_output(const Words& words) {
   }
   request.output = arguments->text("--output");
   request.interval = read_interval(*arguments);
+  request.threshold = arguments->text("--threshold");
   request.top = read_item_options(*arguments).top;
   return request;
 }

@@ -3,7 +3,6 @@
 #include <cstddef>
 
 #include "base/error.h"
-#include "base/number.h"
 #include "client/request/command.h"
 #include "client/request/common_options.h"
 #include "client/request/item_options.h"
@@ -12,16 +11,6 @@
 
 namespace gradmill::client {
 namespace {
-
-Threshold parse_threshold(const std::string& text) {
-  const std::size_t equals = text.rfind('=');
-  const std::optional<double> least = parse_real<double>(text.substr(equals + 1));
-  if (!least || !(*least >= 0 && *least <= 1)) {
-    throw invalid_input("--threshold: " + program::in_quotes(text) +
-                        " is not P or LABEL=P, with P from 0 to 1");
-  }
-  return {equals == std::string::npos ? "" : text.substr(0, equals), *least};
-}
 
 program::CommandLine predict_command_line() {
   program::CommandLine line(program_name() + " predict",
@@ -36,10 +25,6 @@ program::CommandLine predict_command_line() {
               "FILE",
               "",
               "write the predictions as CSV, or to a .parquet file; - is stdout")
-      .option("--threshold",
-              "P",
-              std::nullopt,
-              "decision threshold for the second of two classes, or LABEL=P for a named class")
       .flag("--labelled", "the input includes the label column; also report metrics");
   add_row_options(line);
   add_top_option(line);
@@ -93,9 +78,6 @@ std::optional<Request> parse_predict(const std::vector<std::string>& words) {
   } else if (arguments->given(file)) {
     request.tables = extra_files;
     request.tables.insert(request.tables.begin(), arguments->text(file));
-  }
-  if (arguments->given("--threshold")) {
-    request.threshold = parse_threshold(arguments->text("--threshold"));
   }
   request.nodes = read_node_filter(*arguments);
   if (request.is_local && !request.nodes.empty()) {

@@ -82,6 +82,7 @@ struct RowOptions {
   table::ReadOptions reading{};      ///< Overrides the format that is stored with the model.
   std::vector<std::string> keep{};   ///< The columns to pass through, besides identifiers.
   std::optional<double> interval{};  ///< The coverage of the prediction intervals, if any.
+  std::string threshold{};           ///< For engine::Threshold::parse().
 };
 
 /// The arguments of `gradmill job submit predict`, which runs batch prediction on the cluster.
@@ -129,6 +130,7 @@ struct JobOutputRequest : CommonRequest {
   std::string output;   ///< The output path. If empty, predictions are written to stdout.
   std::size_t top = 0;  ///< See ItemOptions.
   std::optional<double> interval;  ///< See RowOptions.
+  std::string threshold;           ///< See RowOptions.
 };
 
 /// The arguments of `gradmill job set`, which changes the batch size of a running prediction job.
@@ -198,14 +200,6 @@ struct ClearFaultsRequest : CommonRequest {
   FaultTarget target;
 };
 
-/// A decision threshold: the class `label` is predicted when its probability reaches the threshold.
-struct Threshold {
-  /// The class to which the decision threshold applies; empty selects a binary model's second
-  /// class.
-  std::string label;
-  double least = 0;
-};
-
 /// The arguments of `gradmill predict`. The input is a single row, a list of files, or stdin.
 struct PredictRequest : CommonRequest {
   std::string model;  ///< A reference to a registered model, or the path of a model file.
@@ -213,9 +207,8 @@ struct PredictRequest : CommonRequest {
   /// The paths of the files to predict; ignored if a single row is given on the command line.
   std::vector<std::string> tables = {"-"};
   bool labelled = false;  ///< Whether to score predictions against the labels.
-  std::optional<Threshold> threshold;
-  std::string output;  ///< The CSV or Parquet file. "-" prints CSV, and "" text or JSON.
-  NodeFilter nodes;    ///< The nodes that may predict.
+  std::string output;     ///< The CSV or Parquet file. "-" prints CSV, and "" text or JSON.
+  NodeFilter nodes;       ///< The nodes that may predict.
   ItemOptions items;
   RowOptions rows;
 };

@@ -6,11 +6,15 @@
 
 namespace gradmill::client {
 
-void add_interval_option(program::CommandLine& line) {
+void add_decision_options(program::CommandLine& line) {
   line.option("--interval",
               "P",
               std::nullopt,
               "add a prediction interval with this coverage, such as 0.9; for regression");
+  line.option("--threshold",
+              "P",
+              "",
+              "decision threshold for the positive class, or LABEL=P for a named class");
 }
 
 std::optional<double> read_interval(const program::Arguments& arguments) {
@@ -29,7 +33,7 @@ std::optional<double> read_interval(const program::Arguments& arguments) {
 void add_row_options(program::CommandLine& line) {
   line.option(
       "--keep", "LIST", std::nullopt, "input columns to copy to the output, besides identifiers");
-  add_interval_option(line);
+  add_decision_options(line);
   add_read_options(line);
 }
 
@@ -37,7 +41,8 @@ RowOptions read_row_options(const program::Arguments& arguments) {
   return {
       .reading = parse_read_options(arguments),
       .keep = arguments.given("--keep") ? arguments.names("--keep") : std::vector<std::string>(),
-      .interval = read_interval(arguments)};
+      .interval = read_interval(arguments),
+      .threshold = arguments.text("--threshold")};
 }
 
 }  // namespace gradmill::client

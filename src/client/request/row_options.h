@@ -8,11 +8,12 @@
 
 namespace gradmill::client {
 
-void add_interval_option(program::CommandLine& line);
+/// Adds --interval and --threshold.
+void add_decision_options(program::CommandLine& line);
 /// Returns the coverage given by --interval. Throws Error(kInvalidInput) unless it is in (0, 1).
 [[nodiscard]] std::optional<double> read_interval(const program::Arguments& arguments);
 
-/// Adds --keep, --interval and the options for parsing tables.
+/// Adds --keep, --interval, --threshold and the options for parsing tables.
 void add_row_options(program::CommandLine& line);
 /// Throws Error(kInvalidInput), naming the option, if a value is invalid.
 [[nodiscard]] RowOptions read_row_options(const program::Arguments& arguments);

@@ -100,9 +100,11 @@ std::optional<Request> parse_predict_file(const Words& words) {
   request.wait = !arguments->flag("--no-wait");
   check_waiting(*arguments, std::array{"--output"});
   request.rows = read_row_options(*arguments);
-  if (request.rows.interval && request.output.empty()) {
-    throw invalid_input("--interval requires --output; or give it later to " + program_name() +
-                        " job output");
+  for (const std::string option : {"--interval", "--threshold"}) {
+    if (arguments->given(option) && request.output.empty()) {
+      throw invalid_input(option + " requires --output; or give it later to " + program_name() +
+                          " job output");
+    }
   }
   request.job = read_job_id(*arguments);
   request.priority = {read_priority(*arguments), read_job_weight(*arguments)};

@@ -11,7 +11,7 @@
 #include "base/error.h"
 #include "base/random_id.h"
 #include "compute_node/worker/thread_group.h"
-#include "ml/kernel/kernels.h"
+#include "ml/learner.h"
 #include "ml/threads/parallel.h"
 
 namespace gradmill::node {
@@ -113,7 +113,7 @@ Worker::~Worker() {
 
 NodeHello Worker::hello() const {
   return {.incarnation = incarnation_,
-          .kernel_id = ml::kernel_id(),
+          .kernel_id = ml::arithmetic_id(),
           .slots = options_.slots,
           .load_probability = load_.probability(),
           .name = options_.name,

@@ -23,6 +23,9 @@ nlohmann::ordered_json value_in(const std::string& text, const wire::FieldDescri
   if (const auto number = parse_integer<std::int64_t>(text); number && kind == Kind::kInteger) {
     return *number;
   }
+  if (const auto number = parse_real<double>(text); number && kind == Kind::kDouble) {
+    return *number;
+  }
   if (kind == Kind::kBool && (text.empty() || text == "true" || text == "1" || text == "false")) {
     return text != "false";
   }

@@ -5,29 +5,41 @@
 #include "net/http/message.h"
 
 namespace gradmill::coordinator::web {
+namespace {
+
+constexpr std::uint64_t kJsonNumberBytesMax = 26;
+
+}  // namespace
 
 TableModel describe_outputs(std::shared_ptr<const ServedModel> served,
                             const table::Header& header) {
-  constexpr std::uint64_t kNumberBytesMax = 26;
   TableModel model;
   model.outputs = {*served, header};
   model.json_row_bytes =
-      (3 + served->layout.target_count + served->layout.embedding) * kNumberBytesMax;
+      (3 + served->layout.target_count + served->layout.embedding) * kJsonNumberBytesMax;
   std::size_t longest = 0;
   for (const std::string& label : model.outputs.labels_in_json) {
     const std::size_t bytes = label.size();
-    model.json_row_bytes += served->layout.probabilities > 0 ? bytes + kNumberBytesMax : 0;
+    model.json_row_bytes += served->layout.probabilities > 0 ? bytes + kJsonNumberBytesMax : 0;
     longest = std::max(longest, bytes);
   }
   // A multi-label prediction has a label and a separator per target.
   const std::size_t label_bytes = longest + (longest + 2) * served->layout.target_count;
   model.json_row_bytes += label_bytes;
   // All probabilities are in memory until the table is written.
-  model.csv_row_bytes = std::min<std::uint64_t>(model.json_row_bytes,
-                                                3 * kNumberBytesMax + label_bytes +
-                                                    served->layout.target_count * kNumberBytesMax +
-                                                    served->layout.value_bytes());
+  model.csv_row_bytes = std::min<std::uint64_t>(
+      model.json_row_bytes,
+      3 * kJsonNumberBytesMax + label_bytes + served->layout.target_count * kJsonNumberBytesMax +
+          served->layout.value_bytes());
   model.served = std::move(served);
+  return model;
+}
+
+TableModel with_intervals(TableModel model, evaluation::PredictionIntervals intervals) {
+  const std::uint64_t bytes = kJsonNumberBytesMax * 2 * (1 + model.served->layout.target_count);
+  model.json_row_bytes += bytes;
+  model.csv_row_bytes += bytes;
+  model.intervals = std::move(intervals);
   return model;
 }
 

@@ -28,11 +28,16 @@ struct TableModel {
   engine::OutputNames outputs;
   std::uint64_t json_row_bytes = 0;  ///< An upper bound for one prediction in JSON.
   std::uint64_t csv_row_bytes = 0;   ///< The same for CSV, which has only the top class.
+  std::optional<evaluation::PredictionIntervals> intervals;  ///< Set only for one request.
 };
 
 /// Returns what is needed to write predictions: everything except the description of the inputs.
 [[nodiscard]] TableModel describe_outputs(std::shared_ptr<const ServedModel> served,
                                           const table::Header& header);
+
+/// Returns a model whose responses include `intervals`.
+[[nodiscard]] TableModel with_intervals(TableModel model,
+                                        evaluation::PredictionIntervals intervals);
 
 /// Throws http::HttpError(413) if `rows` predictions could exceed kResponseBytesMax.
 void check_response_size(std::uint64_t row_bytes, std::size_t rows);

@@ -9,7 +9,8 @@ ServedModel served_model_of(const ModelVersion& version) {
                         .features = version.backbone ? 1 : version.row_width,
                         .labels = version.labels,
                         .has_encoder = version.has_encoder,
-                        .backbone = version.backbone};
+                        .backbone = version.backbone,
+                        .positive_class = version.positive_class};
   if (!version.members.empty()) {
     served.layout = served_layout({version.objective, version.row_width, version.outputs},
                                   ml::member_count(version.members),
@@ -20,6 +21,7 @@ ServedModel served_model_of(const ModelVersion& version) {
     served.layout.embedding = version.backbone->embedding;
   }
   served.layout.has_warnings = version.backbone.has_value();
+  served.layout.has_scales = version.has_scales;
   return served;
 }
 

@@ -87,6 +87,8 @@ struct ModelVersion {
   std::vector<ml::MemberGroup> members{};  ///< Empty for a pretrained model without a head.
   bool has_encoder = false;                ///< Whether the file includes a feature encoder.
   std::optional<BackboneInfo> backbone{};
+  bool has_scales = false;           ///< See PredictionLayout.
+  std::uint32_t positive_class = 1;  ///< See ml::Decision.
 
   friend bool operator==(const ModelVersion&, const ModelVersion&) = default;
 };

@@ -43,8 +43,15 @@ std::string error_text(const std::optional<double>& error) {
 /// version's metrics are ignored, because they were measured on unknown rows.
 std::optional<double> recorded(const ModelVersion& of, const ModelVersion& judge) {
   const std::string& metric = judge.lineage.metric;
-  return metric.empty() || !of.lineage.validation_error
-             ? of.lineage.validation_error
+  if (metric.empty() || !of.lineage.validation_error) {
+    return of.lineage.validation_error;
+  }
+  if (metric == "f1" && judge.labels.size() == 2) {  // The positive classes may differ.
+    const std::string name = std::string(kF1Of) + judge.labels.at(judge.positive_class);
+    return value_of({name, judge.objective}, of.lineage.metrics);
+  }
+  return uses_positive_class(metric) && of.positive_class != judge.positive_class
+             ? std::nullopt
              : value_of(metric_by_name(metric, judge.objective), of.lineage.metrics);
 }
 

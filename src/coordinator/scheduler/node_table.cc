@@ -14,7 +14,7 @@
 #include <fmt/format.h>
 
 #include "job/planted.h"
-#include "ml/kernel/kernels.h"
+#include "ml/learner.h"
 
 namespace gradmill::coordinator::sched {
 namespace {
@@ -105,7 +105,7 @@ void NodeTable::heartbeat(Member& node, const Heartbeat& beat, TimePoint now) {
   const bool restarted = node.hello.incarnation != beat.hello.incarnation;
   const bool is_first = !node.last_contact;
   const bool was_suspected = node.state == NodeState::kSuspect || node.state == NodeState::kFailed;
-  if (was_suspected && !restarted && !is_first && node.hello.kernel_id == ml::kernel_id()) {
+  if (was_suspected && !restarted && !is_first && node.hello.kernel_id == ml::arithmetic_id()) {
     ++node.false_suspicions;
   }
   node.hello = beat.hello;
@@ -354,10 +354,11 @@ void NodeTable::classify(Member& node, bool leaving) const {
   if (leaving) {
     node.state = NodeState::kLeft;
     node.state_reason = "is leaving";
-  } else if (node.hello.kernel_id != ml::kernel_id()) {
+  } else if (node.hello.kernel_id != ml::arithmetic_id()) {
     node.state = NodeState::kFailed;
-    node.state_reason = fmt::format(
-        "its kernel '{}' may not be bit-identical to '{}'", node.hello.kernel_id, ml::kernel_id());
+    node.state_reason = fmt::format("its kernel '{}' may not be bit-identical to '{}'",
+                                    node.hello.kernel_id,
+                                    ml::arithmetic_id());
   } else if (primary != aliases.end()) {
     node.duplicate_of = (*primary)->id;
     node.state = NodeState::kLeft;

@@ -186,6 +186,7 @@ void check_model_matches(const ServedModel& described, const ModelVersion& versi
     return;
   }
   if (version.row_width != described.features ||
+      version.has_scales != described.layout.has_scales ||
       version.outputs != described.labels.size() + described.layout.target_count ||
       served_model_of(version).layout.target_count != described.layout.target_count) {
     throw invalid_input(fmt::format(

@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/number.h"
 #include "ml/config_names.h"
+#include "model/evaluation/difficulty.h"
 #include "model/evaluation/trained_model.h"
 #include "model/formats/model_file.h"
 #include "protocol/model_metadata.h"
@@ -97,7 +98,9 @@ ModelAdded version_of(const std::string& model, const formats::ModelFile& file, 
   version.standardized = ml::changes_features(problem.standardization, problem.row_width);
   version.members = ml::group_members(file.members);
   version.has_encoder = file.metadata.contains("encoder");
+  version.has_scales = evaluation::Difficulty::of(file).has_value();
   version.labels = formats::labels_of(file);
+  version.positive_class = formats::decision_of(file).positive_class;
   if (file.backbone) {
     version.backbone = file.backbone->info;
   }

@@ -153,6 +153,9 @@ wire::ModelDetails report_model(const ModelRegistry& registry, std::string_view 
     report.__set_backbone(wire::to_wire(*version.backbone));
   }
   report.metric = metric_by_name(version.lineage.metric, version.objective).name;
+  if (version.labels.size() == 2) {
+    report.__set_positive_class(version.labels.at(version.positive_class));
+  }
   report.file_sha256 = wire::to_wire(version.file.digest);
   report.file_bytes = static_cast<std::int64_t>(version.file.bytes);
   report.parameters_sha256 = wire::to_wire(version.parameters);

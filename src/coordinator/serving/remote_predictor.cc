@@ -104,6 +104,22 @@ std::shared_ptr<const model::Signature> RemotePredictor::signature(const ServedM
   return loaded;
 }
 
+evaluation::PredictionIntervals RemotePredictor::intervals(const ServedModel& version,
+                                                           double coverage) {
+  if (const auto cached = calibrations_.find(version.file.digest)) {
+    return {*cached, coverage};
+  }
+  const std::lock_guard lock(loading_);
+  const formats::ModelFile file = formats::decode_model(
+      models_.file(version.file).bytes, version_reference(version.model, version.version));
+  const std::string quantiles = file.metadata_value(evaluation::kResidualQuantilesKey);
+  const auto reduced = std::make_shared<formats::ModelFile>();
+  reduced->problem = file.problem;
+  reduced->metadata[evaluation::kResidualQuantilesKey] = quantiles;
+  calibrations_.put(version.file.digest, reduced, metadata_bytes(version) + quantiles.size());
+  return {*reduced, coverage};
+}
+
 ModelPredictions RemotePredictor::predict(const std::string& reference,
                                           const RawRows& rows,
                                           const PredictionCaller& caller) {

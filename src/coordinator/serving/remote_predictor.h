@@ -12,6 +12,7 @@
 #include "base/lru_cache.h"
 #include "coordinator/service/statistics/model_recorders.h"
 #include "coordinator/serving/batcher.h"
+#include "model/evaluation/prediction_intervals.h"
 #include "model/model.h"
 
 namespace gradmill::wire {
@@ -37,6 +38,10 @@ class RemotePredictor final : public NodeListener {
   }
   /// Returns a version's signature. The first call may read the model file.
   [[nodiscard]] std::shared_ptr<const model::Signature> signature(const ServedModel& version);
+  /// Returns a version's intervals, and throws like their constructor. The first call may read the
+  /// model file.
+  [[nodiscard]] evaluation::PredictionIntervals intervals(const ServedModel& version,
+                                                          double coverage);
 
   /// Predicts a batch as model::Model::predict() does. Also throws Error(kNotFound) for an unknown
   /// model or node name, Error(kUnavailable) if the queue is full or no node responds, and
@@ -74,6 +79,8 @@ class RemotePredictor final : public NodeListener {
   PredictionListener* listener_ = nullptr;
   std::atomic<bool> is_active_ = false;
   LruCache<Digest, model::Signature> signatures_{std::uint64_t{64} << 20U};
+  // Files that are reduced to what intervals need.
+  LruCache<Digest, formats::ModelFile> calibrations_{std::uint64_t{16} << 20U};
   std::mutex loading_;  // Lets concurrent requests for a new version read its file only once.
 };
 

@@ -188,11 +188,13 @@ void visit_fields(MaybeConst<ModelVersion> auto& version, const auto& field) {
   field("outputs", version.outputs);
   field("standardized", version.standardized);
   field("labels", version.labels);
+  field("positive_class", version.positive_class);
   field("lineage", version.lineage);
   field("created_ms", version.created_ms);
   field("member_groups", version.members);
   field("has_encoder", version.has_encoder);
   field("backbone", version.backbone);
+  field("has_scales", version.has_scales);
 }
 
 /// The fields that a ModelVersion of release 0.2 has instead of its shape and member groups. They
@@ -204,7 +206,7 @@ struct LegacyNetworks {
   std::uint32_t members = 1;
   std::uint32_t spec_row_width = 0;
 
-  /// Does nothing if the record has no such fields.
+  /// Also renames its scores. Does nothing if the record has no such fields.
   void upgrade(ModelVersion& version) const {
     if (!topology.units.empty()) {
       version.row_width = spec_row_width > 0 ? spec_row_width : topology.features();
@@ -212,6 +214,13 @@ struct LegacyNetworks {
       const ml::MemberDescription description = {
           topology_text(topology), {{"activation", activation}, {"precision", precision}}};
       version.members = {{"mlp", description, members, 1}};
+      ModelLineage& lineage = version.lineage;
+      upgrade_metrics(lineage.metrics, version.labels.size());
+      if (lineage.metric == "f1") {
+        using Entry = std::pair<std::string, std::string>;
+        lineage.metric = "f1_macro";
+        std::ranges::replace(lineage.rule, Entry("metric", "f1"), Entry("metric", lineage.metric));
+      }
     }
   }
 };

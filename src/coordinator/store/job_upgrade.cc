@@ -27,6 +27,9 @@ void split_training_plan(nlohmann::json& job) {
   nlohmann::json plan = with_api_names(specification.at("training"));
   specification.erase("training");
   plan["outliers_removed"] = plan.at("lacks_far_rows");
+  if (plan.value("metric", "") == "f1") {
+    plan["metric"] = "f1_macro";
+  }
   const nlohmann::json first = plan["network"] = with_api_names(plan.at("rule"));
   if (first.at("members") == 0) {
     specification["rounds"] = std::move(plan);

@@ -11,6 +11,7 @@
 #include "coordinator/store/record_writer.h"
 #include "coordinator/store/sql/schema.h"
 #include "ml/kernel/kernels.h"
+#include "ml/learner.h"
 
 namespace gradmill::coordinator::storage {
 namespace {
@@ -65,12 +66,13 @@ class StateLoader {
   /// Fails the unfinished jobs if the arithmetic has changed, as the Eigen kernel's does on another
   /// CPU. Refusing to start would instead tie the store's models and files to the old hardware.
   void adopt_kernel_id() {
-    const std::string current = ml::kernel_id();
+    const std::string current = ml::arithmetic_id();
     if (kernel_id_ == current) {
       return;
     }
+    const bool is_upgrade = kernel_id_ == ml::kernel_id();  // Version 0.2 used only the kernel.
     for (StoredJob& job : state_.jobs) {
-      if (!has_ended(job.state)) {
+      if (!is_upgrade && !has_ended(job.state)) {
         fail(job,
              "kernel_changed",
              "the coordinator's kernel changed to " + current +

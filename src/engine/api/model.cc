@@ -11,6 +11,8 @@
 #include "base/processors.h"
 #include "engine/api/api_access.h"
 #include "engine/evaluate/evaluation.h"
+#include "engine/predict/class_decision.h"
+#include "model/evaluation/difficulty.h"
 #include "model/evaluation/prediction_intervals.h"
 #include "model/evaluation/trained_model.h"
 #include "model/exchange/model_format.h"
@@ -77,6 +79,7 @@ PredictionResult engine::to_prediction_result(const PredictionsView& view,
   result.rows = view.rows();
   result.outputs = view.layout.outputs();
   result.values.assign(result.rows * result.outputs, std::numeric_limits<double>::quiet_NaN());
+  result.scales.assign(view.layout.has_scales ? result.values.size() : 0, 1);
   result.classes.assign(is_classifier ? result.rows : 0, -1);
   for (std::size_t row = 0; row < result.rows; ++row) {
     double* const values = result.values.data() + row * result.outputs;
@@ -87,9 +90,21 @@ PredictionResult engine::to_prediction_result(const PredictionsView& view,
       std::ranges::copy(predicted->probabilities, values);
     } else {
       std::ranges::copy(predicted->values, values);
+      std::ranges::copy(predicted->scales, result.scales.data() + row * predicted->scales.size());
     }
   }
   return result;
+}
+
+void PredictionResult::apply_threshold(std::size_t label, double threshold) {
+  require_input(classes.size() == rows && label < outputs,
+                "a threshold requires the predicted probabilities of its class");
+  require_input(threshold >= 0 && threshold <= 1, "a threshold must be from 0 to 1");
+  for (std::size_t row = 0; row < rows; ++row) {
+    if (const double* const first = &values[row * outputs]; classes[row] >= 0) {
+      classes[row] = engine::Threshold{label, threshold}.choose({first, first + outputs});
+    }
+  }
 }
 
 int engine::thread_count(const RunOptions& options) {
@@ -168,6 +183,16 @@ const std::vector<std::string>& Model::labels() const { return impl_->loaded->si
 
 const std::vector<std::array<std::string, 2>>& Model::target_labels() const {
   return impl_->loaded->signature().encoder.header().target_classes;
+}
+
+std::optional<std::size_t> Model::positive_class() const {
+  const std::size_t index = impl_->loaded->signature().decision.positive_class;
+  return labels().size() == 2 ? std::optional(index) : std::nullopt;
+}
+
+std::optional<double> Model::threshold() const {
+  const double value = impl_->loaded->signature().decision.threshold().value_or(0.5);
+  return labels().size() == 2 ? std::optional(value) : std::nullopt;
 }
 
 std::vector<std::string> Model::input_names() const { return impl_->input_names; }
@@ -262,9 +287,17 @@ IntervalResult Model::intervals(const PredictionResult& predictions, double cove
   if (predictions.outputs != impl_->file.problem.outputs) {
     throw invalid_input("the predictions come from a model with a different number of targets");
   }
+  const std::size_t width =
+      impl_->file.metadata.contains(evaluation::kDifficultyKey) ? predictions.outputs : 0;
+  require_input(predictions.scales.size() == (predictions.values.size() + predictions.outputs - 1) /
+                                                 predictions.outputs * width,
+                "the predictions do not have the scales of this model");
   IntervalResult result;
   for (std::size_t n = 0; n < predictions.values.size(); ++n) {
-    const auto [lower, upper] = conformal.around(n % predictions.outputs, predictions.values[n]);
+    const auto scales =
+        std::span(predictions.scales).subspan(n / predictions.outputs * width, width);
+    const auto [lower, upper] =
+        conformal.around(n % predictions.outputs, predictions.values[n], scales);
     result.lower.push_back(lower);
     result.upper.push_back(upper);
   }

@@ -44,10 +44,11 @@ void score_predictions(ml::Scores& scores,
                        const PredictionsView& predictions);
 
 /// Predicts `input` and returns all metrics, using GroundTruth::weights from `weights`. Throws like
-/// ground_truth() and Model::predict().
+/// ground_truth() and Model::predict(). `positive_class` overrides the model's own.
 [[nodiscard]] Metrics evaluate(const model::Model& model,
                                const PredictionInput& input,
                                std::vector<float> weights,
-                               const model::PredictOptions& options);
+                               const model::PredictOptions& options,
+                               std::optional<std::uint32_t> positive_class = {});
 
 }  // namespace gradmill::engine

@@ -290,9 +290,14 @@ Promotion evaluate_both(const LoadedVersion& newer,
     promotion.notes = exclude_dominant_outliers(newer, older, options, rows);
   }
   const std::string& metric = newer.details.metric;
+  const std::uint32_t positive_class =
+      (uses_positive_class(metric) ? newer : older).loaded->signature().decision.positive_class;
   const auto measure = [&](const LoadedVersion& version, table::Table& table) {
-    Metrics metrics =
-        evaluate(*version.loaded, {std::move(table), rows.excluded}, rows.weights, options.run);
+    Metrics metrics = evaluate(*version.loaded,
+                               {std::move(table), rows.excluded},
+                               rows.weights,
+                               options.run,
+                               positive_class);
     if (!metrics.contains(metric)) {
       throw invalid_input(metric + " cannot be computed on these rows");
     }

@@ -9,6 +9,7 @@
 #include "engine/local/local_executor.h"
 #include "engine/pipeline/preparer.h"
 #include "job/kinds.h"
+#include "model/evaluation/interval_calibration.h"
 #include "model/evaluation/validation_rows.h"
 #include "model/model.h"
 #include "model/pretrained/runtime.h"
@@ -133,11 +134,13 @@ class LocalTraining {
 
   /// Returns whether a shard's blob is needed even after it has been converted for `key`.
   [[nodiscard]] bool is_needed_later(const BlobRef& shard, const std::string& key) const {
-    const EnsemblePlan* const ensemble = definition_.specification->ensemble();
+    const JobSpecification& specification = *definition_.specification;
+    const EnsemblePlan* const ensemble = specification.ensemble();
     const auto has_other_key = [&](const ml::LearnerPtr& learner) {
       return learner->data_key() != key;
     };
-    return std::ranges::count(definition_.specification->training().validation, shard) > 0 ||
+    return std::ranges::count(specification.training().validation, shard) > 0 ||
+           std::ranges::count(evaluation::calibration_shards(specification), shard) > 0 ||
            (ensemble != nullptr &&
             std::ranges::any_of(ensemble->portfolio.candidates, has_other_key));
   }

@@ -54,6 +54,15 @@ void store_column_types(Target to, Value value) {
   }
 }
 
+void store_learners(Target to, Value value) {
+  const std::vector<std::string> names = value.texts();
+  to.learners = {names.begin(), names.end()};
+  if (names.empty() ||
+      to.learners.size() != to.learners.count("mlp") + to.learners.count("trees")) {
+    value.reject("'mlp', 'trees' or 'mlp,trees'");
+  }
+}
+
 void store_class_weights(Target to, Value value) {
   to.class_weights.balanced = value.text() == kClassWeightKeywords.front();
   if (to.class_weights.balanced) {
@@ -226,12 +235,23 @@ std::vector<Option> recipe_rows() {
        .default_text = "auto",
        .is_common = true,
        .store = [](Target to, Value value) { to.strategy = value.choice<Strategy>(); }},
+      {.name = "learners",
+       .type = OptionType::kTextList,
+       .help = "what an ensemble compares: mlp, trees (gradient boosting) or both",
+       .default_text = "mlp,trees",
+       .store = store_learners},
       {.name = "metric",
        .type = OptionType::kChoice,
        .choices = kMetricChoices,
-       .help = "metric for model selection",
+       .help = "metric to optimise (default: log_loss or rmse)",
        .is_common = true,
        .store = [](Target to, Value value) { to.metric = kMetricChoices.at(value.choice()); }},
+      {.name = "positive_class",
+       .placeholder = "LABEL",
+       .help = "the class that f1, average_precision and thresholds refer to (default: the rarer "
+               "of two)",
+       .scopes = {&scope::kSingleLabel, &scope::kClassification},
+       .store = [](Target to, Value value) { to.positive_class = value.text(); }},
       {.name = "class_weight",
        .type = OptionType::kMapping,
        .choices = kClassWeightKeywords,

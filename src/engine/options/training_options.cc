@@ -193,6 +193,10 @@ TrainingOptions parse_training_options(const OptionValues& values) {
       options.given.emplace(name);
     }
   }
+  if (values.contains("search") && !values.contains("preset")) {
+    options.effort =
+        Effort::kAccurate;  // A varied fixed portfolio gains more than the first trials.
+  }
   options.uses_preset_learning_rate = !values.contains("learning_rate");
   check_known_scopes(options);
   check_complete(options, preset);

@@ -75,14 +75,17 @@ struct TrainingOptions {
   /// options.
   std::uint32_t target_count = 0;
   ClassWeights class_weights;
-  std::string metric;     ///< Metric for model selection; empty selects the default.
-  std::string init_from;  ///< The user's name for the model of a warm start, or empty.
-  std::string backbone;   ///< The user's name for the pretrained model; images have a default.
+  std::string positive_class;  ///< A label; empty selects the rarer of two classes.
+  std::string metric;          ///< Metric for model selection; empty selects the default.
+  std::string init_from;       ///< The user's name for the model of a warm start, or empty.
+  std::string backbone;        ///< The user's name for the pretrained model; images have a default.
 
   std::uint64_t feature_bytes_max = UINT64_MAX;  ///< Limit on the size of the encoded features.
   std::stop_token stop{};  ///< Makes planning throw Error(kCancelled) between its steps.
   Effort effort = Effort::kAuto;
   Strategy strategy = Strategy::kAuto;
+  /// The learners that the user named. If empty, they follow from the data and the other options.
+  std::set<std::string> learners;
   std::uint64_t slots = 1;  ///< The tasks that the job can run at once. Only `budget` uses it.
   /// The time budget that determines how many hyperparameter candidates to try. If 0,
   /// the configured candidate count, `rule.search`, is used.

@@ -18,7 +18,12 @@ namespace gradmill::engine {
 
 /// All but the input.
 auto as_tuple(MaybeConst<PredictionSource> auto& source) {
-  return std::tie(source.reading, source.keep, source.top, source.interval, source.is_parquet);
+  return std::tie(source.reading,
+                  source.keep,
+                  source.top,
+                  source.interval,
+                  source.is_parquet,
+                  source.threshold);
 }
 auto as_tuple(MaybeConst<PredictionFile> auto& file) {
   return std::tie(file.chunks, file.is_parquet, file.errors, file.warnings);
@@ -141,8 +146,11 @@ std::string predict_stage(const job::StageInput& task) {
       add_column_decimals(part.decimals, column, rows.origins);
     }
   }
-  const Predictions predicted =
-      predict_range(*loaded, input, 0, input.rows(), {task.threads, task.stop});
+  Predictions predicted = predict_range(*loaded, input, 0, input.rows(), {task.threads, task.stop});
+  if (options.threshold) {
+    BinaryReader::require(options.threshold->label < loaded->layout().probabilities);
+    options.threshold->apply(predicted, loaded->layout());
+  }
   const PredictionsView predictions = predicted.view(loaded->layout());
   part.warnings = input.warnings;
   if (labelled) {

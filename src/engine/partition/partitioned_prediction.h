@@ -2,6 +2,7 @@
 #pragma once
 
 #include "engine/partition/stage_runner.h"
+#include "engine/predict/class_decision.h"
 #include "engine/predict/prediction_job.h"
 #include "engine/read/manifest.h"
 
@@ -15,6 +16,7 @@ struct PredictionSource {
   std::uint64_t top = 0;             ///< See OutputOptions.
   std::optional<double> interval{};  ///< The coverage of the prediction intervals.
   bool is_parquet = false;           ///< Otherwise the output is CSV.
+  std::optional<Threshold> threshold{};
 
   [[nodiscard]] std::string encode() const;
   /// Safe for untrusted bytes. Throws Error(kInvalidInput).

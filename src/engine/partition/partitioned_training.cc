@@ -13,9 +13,9 @@
 #include "engine/encode/table_encoding.h"
 #include "engine/partition/sample_plan.h"
 #include "engine/partition/split.h"
+#include "engine/plan/learners.h"
 #include "engine/plan/plan_notes.h"
 #include "engine/plan/sample_weights.h"
-#include "ml/mlp/mlp_learner.h"
 #include "protocol/specification_codec.h"
 #include "table/profile/diagnostics.h"
 
@@ -172,16 +172,6 @@ void check_folds_have_rows(const Stripes& stripes, std::uint32_t folds) {
   }
 }
 
-/// Replaces the moments of the sample's regression targets with those of all rows.
-void standardize_targets(ml::Portfolio& portfolio, std::span<const Blob> shards) {
-  const ml::Standardization moments = target_standardization(shards);
-  for (ml::LearnerPtr& candidate : portfolio.candidates) {
-    ml::TrainingConfig config = dynamic_cast<const ml::MlpLearner&>(*candidate).config();
-    config.standardization = moments;
-    candidate = std::make_shared<const ml::MlpLearner>(std::move(config));
-  }
-}
-
 class PartitionedTraining {
  public:
   PartitionedTraining(const Manifest& manifest, const TrainingOptions& options, StageRunner& runner)
@@ -304,7 +294,8 @@ class PartitionedTraining {
       job.specification.shards.push_back(job.blobs.emplace_back(join_stripes(parts, factors)).ref);
     }
     if (labels.empty()) {
-      standardize_targets(ensemble.portfolio, job.blobs);
+      // The plan has only the moments of its sample.
+      set_standardization(ensemble.portfolio, target_standardization(job.blobs));
     }
     stripes = {};
     for (const Blob& partition : validation) {

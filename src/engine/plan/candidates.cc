@@ -4,6 +4,7 @@
 #include <cmath>
 #include <vector>
 
+#include "engine/plan/metric_choice.h"
 #include "ml/mlp/search.h"
 
 namespace gradmill::engine {
@@ -60,6 +61,13 @@ class CandidateBuilder {
         make_wide();
         weigh_by_relevance();
         break;
+      case CandidateKind::kSparse:
+        make_selective();
+        enlarge({128, 128}, 4);
+        break;
+      case CandidateKind::kDeep:
+        make_deep();
+        break;
       case CandidateKind::kShallow:
         make_shallow();
         break;
@@ -67,6 +75,8 @@ class CandidateBuilder {
         make_fast();
         break;
     }
+    rule_.output = output_for_metric(data_, options_.metric).value_or(rule_.output);
+    relax_clipping();
     if (is_large(data_)) {
       adapt_to_many_rows(kind);
     }
@@ -83,8 +93,19 @@ class CandidateBuilder {
 
  private:
   [[nodiscard]] bool has_classes() const { return ml::has_classes(data_.objective); }
+  [[nodiscard]] bool has_many_classes() const {
+    return has_classes() && data_.outputs > kOutputsWithStatisticsMax;
+  }
   [[nodiscard]] bool has_fields(InputEncoding encoding) const {
     return count_fields(rule_.inputs, encoding) > 0;
+  }
+
+  /// More folds also mean more rows per member, but further candidates gain more.
+  [[nodiscard]] std::uint32_t fold_count() const {
+    if (options_.effort == Effort::kAccurate) {
+      return data_.inputs.empty() || has_only_text(data_) ? 16 : 10;
+    }
+    return options_.effort == Effort::kFast ? 4 : 8;
   }
 
   void set_common_hyperparameters() {
@@ -101,10 +122,7 @@ class CandidateBuilder {
     rule_.dropout_fade = 0.5;
     rule_.learning_rate_fan_in = 100;
     rule_.smooth_start = has_classes() && options_.init_from.empty() ? 0.7 : 0;
-    // More folds also mean more rows per member.
-    rule_.members = options_.effort == Effort::kFast       ? 4
-                    : options_.effort == Effort::kAccurate ? 16
-                                                           : 8;
+    rule_.members = fold_count();
     rule_.output.link = data_.targets.is_multi_label ? ml::Link::kLogit : ml::Link::kIdentity;
   }
 
@@ -121,7 +139,7 @@ class CandidateBuilder {
       rule_.output.lowest = 0;
     }
     if (data_.targets.is_skewed) {
-      rule_.output.link = ml::Link::kLog;
+      rule_.output.link = data_.targets.spans_magnitudes ? ml::Link::kGamma : ml::Link::kLog;
       rule_.output.highest = 2 * data_.targets.largest;  // Bounds exponential extrapolation.
     }
   }
@@ -131,6 +149,8 @@ class CandidateBuilder {
       make_wide();
       epochs_ =
           std::min(epochs_, standard_epochs(data_.rows) * (data_.rows < kRowsOfSmallTable ? 1 : 2));
+    } else if (has_many_classes() && options_.effort == Effort::kAccurate && !is_large(data_)) {
+      make_wide_for_many_classes();
     } else if (!has_classes()) {
       rule_.dropout = 0.05;
     }
@@ -138,9 +158,42 @@ class CandidateBuilder {
 
   void make_wide() {
     if (data_.rows >= kRowsOfTinyTable) {
-      hidden_ = {options_.effort == Effort::kAccurate && data_.rows >= 10'000 ? 512U : 256U, 256};
+      hidden_ = {256, 256};
     }
     epochs_ = data_.rows < kRowsOfTinyTable ? kEpochsOfTinyTable : generous_epochs(data_.rows);
+  }
+
+  void enlarge(std::vector<std::uint32_t> hidden, double longer) {
+    hidden_ = std::move(hidden);
+    epochs_ *= longer;
+    rule_.dropout = 0.15;
+    rule_.input_l1 = 0.05;
+  }
+
+  /// Many classes need width, and gain from label smoothing. The temperature restores calibration.
+  void make_wide_for_many_classes() {
+    make_wide();
+    epochs_ *= 1.5;
+    rule_.dropout = 0.15;
+    rule_.label_smoothing = 0.1;
+  }
+
+  void make_deep() {
+    make_smooth();
+    if (has_many_classes()) {
+      make_wide_for_many_classes();
+    } else {
+      enlarge({128, 128, 128}, 2);
+    }
+  }
+
+  /// Clipping protects against outliers, but distorts a target that follows a long-tailed column.
+  /// Many rows have enough examples in that tail.
+  void relax_clipping() {
+    if (!has_classes() && !ml::is_exponential(rule_.output.link) && !rule_.inputs.empty()) {
+      rule_.inputs.clip =
+          std::clamp(static_cast<float>(data_.rows) / 5000, rule_.inputs.clip, 30.0F);
+    }
   }
 
   void make_shallow() {
@@ -166,6 +219,9 @@ class CandidateBuilder {
   }
 
   void make_selective() {
+    if (rule_.output.link == ml::Link::kGamma) {  // Lets validation choose between the losses.
+      rule_.output.link = ml::Link::kLog;
+    }
     if (has_classes() && data_.outputs <= kOutputsWithStatisticsMax) {
       recode_days(InputEncoding::kCode);
       recode_fields(rule_.inputs, InputEncoding::kEmbedding, InputEncoding::kStatistics);
@@ -216,9 +272,8 @@ class CandidateBuilder {
   }
 
   void use_statistics() {
-    if (data_.outputs <= kOutputsWithStatisticsMax &&
-        (has_fields(InputEncoding::kCode) || has_fields(InputEncoding::kStatistics))) {
-      rule_.inputs.statistics = (has_classes() && data_.outputs == 2 ? 1 : data_.outputs) + 1;
+    if (has_fields(InputEncoding::kCode) || has_fields(InputEncoding::kStatistics)) {
+      rule_.inputs.statistics = statistics_per_field(data_);
     }
   }
 
@@ -277,6 +332,17 @@ void recode_fields(ml::InputLayout& layout, InputEncoding from, InputEncoding to
 
 bool has_many_columns(const DataShape& data) {
   return data.columns > 16 && 16 * data.columns > data.rows;
+}
+
+std::uint32_t statistics_per_field(const DataShape& data) {
+  if (data.outputs > kOutputsWithStatisticsMax) {
+    return 0;
+  }
+  return (ml::has_classes(data.objective) && data.outputs == 2 ? 1 : data.outputs) + 1;
+}
+
+bool has_only_text(const DataShape& data) {
+  return data.columns > 0 && count_fields(data.inputs, InputEncoding::kBag) == data.columns;
 }
 
 }  // namespace gradmill::engine

@@ -21,6 +21,8 @@ enum class CandidateKind {
   kSelective,  ///< A small network that shrinks useless inputs, and uses target statistics.
   kSmooth,     ///< No bins and longer training, for smooth functions.
   kWide,       ///< Like kBinned, but large enough for hard problems without a chance to grow.
+  kSparse,     ///< Like kSelective, but larger and trained for longer.
+  kDeep,       ///< Like kSmooth, but larger and more regularised.
   kShallow,    ///< One hidden layer, for text.
   kFast,       ///< The network of the fast preset.
 };
@@ -37,5 +39,10 @@ void recode_fields(ml::InputLayout& layout, ml::InputEncoding from, ml::InputEnc
 
 /// Returns whether a table has so many columns for its rows that noise would drown the signal.
 [[nodiscard]] bool has_many_columns(const DataShape& data);
+
+/// Returns ml::InputLayout::statistics, or 0 if there are too many outputs for target statistics.
+[[nodiscard]] std::uint32_t statistics_per_field(const DataShape& data);
+
+[[nodiscard]] bool has_only_text(const DataShape& data);
 
 }  // namespace gradmill::engine

@@ -18,19 +18,21 @@ std::string ensemble_note(const ml::Portfolio& portfolio) {
                        portfolio.search,
                        ml::fit_count_max(portfolio));
   }
-  if (portfolio.listed() == 1 && portfolio.may_grow) {
+  const bool is_network = portfolio.candidate(0)->name() == "mlp";
+  if (portfolio.listed() == 1 && is_network && portfolio.may_grow) {
     return fmt::format("growing a network while validation supports it: up to {} fits",
                        ml::fit_count_max(portfolio));
   }
   if (portfolio.listed() > 1) {
     return fmt::format(
-        "comparing {} kinds of network, then training {} of each useful kind: up to {} fits",
+        "comparing {} kinds of model, then training {} of each useful kind: up to {} fits",
         portfolio.listed(),
         portfolio.members(),
         ml::fit_count_max(portfolio));
   }
-  return fmt::format("training {} network{} of {}, {}",
+  return fmt::format("training {} {}{} of {}, {}",
                      portfolio.members(),
+                     is_network ? "network" : "model",
                      portfolio.members() == 1 ? "" : "s",
                      portfolio.candidate(0)->member("", 1)->description().topology,
                      portfolio.is_temporal ? "after a backtest on the latest rows"

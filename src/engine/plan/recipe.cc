@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "engine/options/option_scope.h"
 #include "engine/plan/candidates.h"
+#include "engine/plan/metric_choice.h"
 #include "engine/plan/row_split.h"
 #include "ml/ensemble/portfolio.h"
 #include "ml/hyperparameters.h"
@@ -15,10 +16,6 @@
 
 namespace gradmill::engine {
 namespace {
-
-bool has_only_text(const DataShape& data) {
-  return data.columns > 0 && count_fields(data.inputs, ml::InputEncoding::kBag) == data.columns;
-}
 
 /// Returns whether the user has left the choice of networks to validation.
 bool may_compare_candidates(const DataShape& data, const TrainingOptions& options) {
@@ -42,9 +39,7 @@ std::vector<CandidateKind> candidate_kinds(const DataShape& data, const Training
   };
   const bool is_accurate = options.effort == Effort::kAccurate;
   const bool tries_all = data.rows >= kRowsOfTinyTable || is_accurate;
-  std::vector<CandidateKind> kinds = {is_accurate && data.rows >= kRowsToGrow && !is_large(data)
-                                          ? CandidateKind::kWide
-                                          : CandidateKind::kBinned};
+  std::vector<CandidateKind> kinds = {CandidateKind::kBinned};
   if (tries_all || has_many_columns(data) || has(ml::InputEncoding::kCode) ||
       has(ml::InputEncoding::kEmbedding)) {
     kinds.push_back(CandidateKind::kSelective);
@@ -54,6 +49,9 @@ std::vector<CandidateKind> candidate_kinds(const DataShape& data, const Training
   }
   if (has(ml::InputEncoding::kBag)) {
     kinds.push_back(CandidateKind::kShallow);
+  }
+  if (is_accurate && !is_large(data)) {
+    kinds.insert(kinds.end(), {CandidateKind::kSparse, CandidateKind::kDeep});
   }
   return kinds;
 }
@@ -67,6 +65,7 @@ ml::Portfolio small_table_portfolio(const DataShape& data,
   constexpr std::uint32_t kEmbeddingRowsToGrowMax = 8192;
   const bool adapts = rules.size() > 1 && options.effort == Effort::kAuto;
   std::uint32_t pilot_folds = data.rows < 10'000 ? 4 : 2;
+
   if (adapts && ml::fit_work(rules.front(), data.rows) > kWorkOfCostlyFit) {
     pilot_folds = 1;
     for (ml::TrainingConfig& rule : rules) {
@@ -74,7 +73,7 @@ ml::Portfolio small_table_portfolio(const DataShape& data,
     }
   }
   return {.pilot_folds = std::min(pilot_folds, rules.front().members),
-          .may_grow = adapts && data.rows >= kRowsToGrow &&
+          .may_grow = rules.size() > 1 && data.rows >= kRowsToGrow &&
                       data.inputs.embedding_rows() <= kEmbeddingRowsToGrowMax};
 }
 
@@ -139,6 +138,10 @@ RoundsPlan explicit_round_plan(const DataShape& data, const TrainingOptions& opt
                            {"task", "regression", "choose another optimiser, or use {}"});
     }
     plan.rule.output.link = ml::Link::kLogit;
+  }
+  if (const auto output = output_for_metric(data, options.metric);
+      output && !options.shards_by_file()) {
+    plan.rule.output = *output;
   }
   if (data.inputs.embedding_rows() > 0 && !options.given.contains("embedding-rate")) {
     plan.rule.embedding_rate = kEmbeddingRate;  // The embeddings come from a warm start.

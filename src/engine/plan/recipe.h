@@ -18,6 +18,10 @@ struct TargetProfile {
   bool is_non_negative = false;
   bool is_skewed = false;  ///< Every target is non-negative and has a long right tail.
   double largest = 0;
+  double smallest = 0;
+  bool has_zero = false;
+  /// Every target is skewed, and its 95th percentile is over 100 times its positive 5th percentile.
+  bool spans_magnitudes = false;
 };
 
 /// The dimensions of the encoded training data, and the training objective.

@@ -20,6 +20,8 @@
 #include "engine/plan/folds.h"
 #include "engine/plan/head_recipe.h"
 #include "engine/plan/held_out_folds.h"
+#include "engine/plan/learners.h"
+#include "engine/plan/metric_choice.h"
 #include "engine/plan/outliers.h"
 #include "engine/plan/plan_notes.h"
 #include "engine/plan/recipe.h"
@@ -31,7 +33,6 @@
 #include "engine/plan/warm_start.h"
 #include "ml/ensemble/portfolio.h"
 #include "ml/metrics/metric.h"
-#include "ml/mlp/mlp_learner.h"
 #include "table/profile/row_order.h"
 
 namespace gradmill::engine {
@@ -62,8 +63,9 @@ bool depends_on_task(const TrainingOptions& options) {
   const bool has_class_metric = std::ranges::any_of(kMetrics, [&](const Metric& metric) {
     return metric.name == options.metric && ml::has_classes(metric.objective);
   });
-  return has_class_metric || options.classes || !options.class_weights.empty() ||
-         options.given.contains("label-smoothing") || options.shards_by_file();
+  return has_class_metric || !options.positive_class.empty() || options.classes ||
+         !options.class_weights.empty() || options.given.contains("label-smoothing") ||
+         options.shards_by_file();
 }
 
 table::ColumnType type_in_model(const table::EncodedColumn& column) {
@@ -225,7 +227,8 @@ class TablePlanner {
     if (!warm_start_) {
       fit_encoder();
     }
-    DataShape shape = {
+    DataShape& shape = result_.shape;
+    shape = {
         .rows = row_count(),
         .features = static_cast<std::uint32_t>(feature_count()),
         .outputs = static_cast<std::uint32_t>(has_classes() ? signature_.labels.size()
@@ -233,7 +236,7 @@ class TablePlanner {
         .objective = has_classes() ? ml::Objective::kCrossEntropy : ml::Objective::kSquaredError};
     shape.set_columns(signature_.encoder);
     if (!has_classes()) {
-      shape.targets = profile_targets(signature_, data_.training, rows_);
+      shape.targets = targets_ = profile_targets(signature_, data_.training, rows_);
     }
     if (options_.uses_default_recipe() && held_out_.empty()) {
       shape.folds_max = fold_count(data_.training, job_.schema, rows_, folds_max_);
@@ -243,9 +246,10 @@ class TablePlanner {
     result_.candidates = std::move(recipe.networks);
     shard_count_ = recipe.shards;
     check_data_scopes(shape, options_, is_ensemble(), data_.validation.has_value());
+    check_learners(shape, options_);
     if (warm_start_) {
       warm_start_->adopt(network());
-      if (network().output.link == ml::Link::kLog && !shape.targets.is_non_negative) {
+      if (ml::is_exponential(network().output.link) && !shape.targets.is_non_negative) {
         throw invalid_option(
             "init_from",
             options_.init_from +
@@ -278,7 +282,11 @@ class TablePlanner {
     network().search = candidates;
     note({.code = "budget",
           .message = "the budget allows " + std::to_string(candidates) + " candidates",
-          .remedy = {"search", std::to_string(candidates), "use {} to reproduce this run"}});
+          .remedy = {"search",
+                     std::to_string(candidates),
+                     options_.values.contains("preset")
+                         ? "use {} to reproduce this run"
+                         : "use {} and the preset auto to reproduce this run"}});
   }
 
   /// Decides how the split treats repeated rows. An ensemble must have been planned already.
@@ -320,12 +328,7 @@ class TablePlanner {
     if (options_.budget.count() > 0) {
       size_search_to_budget();
     }
-    const ml::Objective objective = network().objective;
-    const std::string default_metric =
-        has_classes() && !options_.class_weights.empty() ? "balanced_accuracy" : plan().metric;
-    const Metric& metric =
-        metric_by_name(options_.metric.empty() ? default_metric : options_.metric, objective);
-    plan().metric = metric.name == metric_by_name("", objective).name ? "" : metric.name;
+    choose_metric(job_, options_, signature_.labels, targets_);
     if (!data_.has_appended_weights) {
       set_weight_column(signature_.encoder, job_.schema);
     }
@@ -418,6 +421,11 @@ class TablePlanner {
     for (Diagnostic& diagnostic : merged_category_notes(signature_.encoder, job_.schema)) {
       note(std::move(diagnostic));
     }
+    std::ranges::move(learner_notes(result_.shape, options_),
+                      std::back_inserter(job_.schema.notes));
+    if (warm_start_) {
+      warn(warm_start_->dropped_members_warning());
+    }
     if (!held_out_.empty() && job_.schema.time) {
       warn({.code = "latest_rows_held_out",
             .column = job_.schema.columns[*job_.schema.time].name,
@@ -453,6 +461,7 @@ class TablePlanner {
   RepeatedRows& repeats_ = result_.repeats;
   model::Rows held_out_;         // Rows of the training table reserved for validation.
   std::size_t shard_count_ = 1;  // Of an ensemble.
+  TargetProfile targets_;
   std::uint32_t folds_max_ = ml::kMembersMax;
 };
 
@@ -465,7 +474,9 @@ ml::TrainingConfig& TablePlan::network() {
 
 void TablePlan::create_learners() {
   if (EnsemblePlan* const ensemble = job.specification.ensemble()) {
-    ensemble->portfolio.candidates = ml::mlp_portfolio(candidates).candidates;
+    const std::uint32_t limit = ensemble->portfolio.members_max;
+    ensemble->portfolio.candidates =
+        choose_learners(shape, options, candidates, limit > 0 ? limit : network().members);
     ensemble->portfolio.search = network().search;
   }
 }

@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "engine/plan/recipe.h"
 #include "engine/plan/repeated_rows.h"
 #include "engine/plan/sample_weights.h"
 #include "engine/plan/training_job.h"
@@ -20,8 +21,9 @@ struct TablePlan {
   TrainingJob job{};  ///< Without shards, standardization and learners.
   model::Signature signature{};
   std::optional<WarmStart> warm_start{};
-  std::vector<ml::TrainingConfig> candidates{};  ///< Of an ensemble.
-  model::Rows rows{};                            ///< The training rows.
+  std::vector<ml::TrainingConfig> candidates{};  ///< The networks of an ensemble.
+  DataShape shape{};
+  model::Rows rows{};  ///< The training rows.
   RepeatedRows repeats = RepeatedRows::kIndependent;
   std::vector<std::vector<std::uint8_t>> blocks{};  ///< Of an ensemble's shards; see ml::Shard.
   std::vector<model::Rows> shards{};                ///< A division of `rows`.
@@ -32,7 +34,7 @@ struct TablePlan {
 
   /// Returns the network that is trained in rounds, or the first candidate.
   [[nodiscard]] ml::TrainingConfig& network();
-  /// Turns the candidates into the learners of the job.
+  /// Sets the learners of the job: those of the networks, and the trees.
   void create_learners();
 };
 

@@ -91,6 +91,23 @@ bool has_long_tail(const ml::Shard& truth, std::size_t target) {
   return variation > 0.25 && third_moment > variance * variation;  // A skewness above 1.
 }
 
+bool spans_magnitudes(const ml::Shard& truth, std::size_t target) {
+  std::vector<double> values;
+  for (std::size_t n = target; n < truth.targets.size(); n += truth.target_count) {
+    values.push_back(truth.targets[n]);
+  }
+  const auto percentile = [&](std::ptrdiff_t percent) {
+    const auto nth = values.begin() + (std::ssize(values) - 1) * percent / 100;
+    std::ranges::nth_element(values, nth);
+    return *nth;
+  };
+  const double low = percentile(5);
+  // Small counts have large relative errors by chance alone, so they do not widen the range.
+  constexpr double kPreciseCountMin = 20;
+  const bool are_counts = std::ranges::all_of(values, [](double y) { return y == std::floor(y); });
+  return low > 0 && percentile(95) > 100 * std::max(low, are_counts ? kPreciseCountMin : 0);
+}
+
 }  // namespace
 
 void check_classes(const table::Schema& schema, std::size_t rows, const TrainingOptions& options) {
@@ -143,9 +160,13 @@ TargetProfile profile_targets(const model::Signature& signature,
   check_targets(truth, rows, signature.encoder.header().targets);
   TargetProfile profile;
   profile.largest = std::ranges::max(truth.targets);
-  profile.is_skewed = profile.is_non_negative = std::ranges::min(truth.targets) >= 0;
+  profile.smallest = std::ranges::min(truth.targets);
+  profile.has_zero = std::ranges::count(truth.targets, 0.0) > 0;
+  profile.spans_magnitudes = profile.is_skewed = profile.is_non_negative = profile.smallest >= 0;
   for (std::size_t k = 0; k < truth.target_count; ++k) {
     profile.is_skewed = profile.is_skewed && has_long_tail(truth, k);
+    profile.spans_magnitudes =
+        profile.spans_magnitudes && profile.is_skewed && spans_magnitudes(truth, k);
   }
   return profile;
 }

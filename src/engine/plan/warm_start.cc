@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/core.h>
+
 #include "base/error.h"
 #include "base/formats/text.h"
 #include "engine/read/data_set.h"
@@ -103,7 +105,9 @@ WarmStart::WarmStart(const SharedBytes& file, TrainingOptions& options)
                    {.option = "backbone", .advice = "use {} to train on top of it"});
   }
   if (networks_.empty()) {
-    throw_conflict("no neural network to continue from; train a new model");
+    throw_conflict(
+        "no neural network to continue from",
+        {"learners", "mlp", "train a new model, with {} if you want to continue it later"});
   }
   inherit_targets(options);
   inherit_architecture(options);
@@ -202,6 +206,24 @@ Blob WarmStart::weights(const ml::TrainingConfig& rule) const {
   return make_blob(rule.precision == ml::Precision::kDouble
                        ? ml::bytes_from<double>(grown)
                        : ml::bytes_from<float>(std::vector<float>(grown.begin(), grown.end())));
+}
+
+Diagnostic WarmStart::dropped_members_warning() const {
+  double share = 0;
+  for (const ml::MemberGroup& group : ml::group_members(model_.members)) {
+    share += group.learner == ml::MlpMember::kLearner ? 0 : group.weight;
+  }
+  if (share == 0) {
+    return {};
+  }
+  return {
+      .code = "trees_dropped",
+      .message = fmt::format(
+          "only networks can be continued, so the trees of {} ({:.0f}% of its weight) are dropped",
+          path_,
+          100 * share),
+      .remedy = {.option = "init_from",
+                 .advice = "training on all rows without {} may be more accurate"}};
 }
 
 }  // namespace gradmill::engine

@@ -38,6 +38,9 @@ class WarmStart {
   /// Marks the features for which the model has no input as unused, with a warning for each.
   void exclude_new_columns(table::Schema& schema) const;
 
+  /// Returns a warning if the model has members that are not networks, or else an empty message.
+  [[nodiscard]] Diagnostic dropped_members_warning() const;
+
  private:
   void inherit_architecture(TrainingOptions& options) const;
   void inherit_targets(TrainingOptions& options) const;

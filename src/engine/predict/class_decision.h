@@ -3,18 +3,29 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
+#include <string>
 #include <vector>
 
 #include "protocol/prediction.h"
 
 namespace gradmill::engine {
 
-/// Assigns each row the class `label` if its probability is at least `threshold`, and otherwise the
-/// most probable other class. `layout` must include all probabilities.
-void apply_threshold(Predictions& predictions,
-                     const PredictionLayout& layout,
-                     std::size_t label,
-                     double threshold);
+/// Overrides a model's decision: predicts the class `label` if its probability is at least `least`,
+/// and otherwise the most probable other class.
+struct Threshold {
+  std::size_t label = 0;
+  double least = 0;
+
+  /// Parses "P", for the positive class, or "LABEL=P". Returns nullopt for an empty text. Throws
+  /// Error(kInvalidInput) if the text is malformed or does not suit the model.
+  [[nodiscard]] static std::optional<Threshold> parse(const std::string& text,
+                                                      const ServedModel& model);
+
+  [[nodiscard]] std::uint16_t choose(std::vector<float> probabilities) const;
+  /// Replaces the predicted classes. `layout` must include all probabilities.
+  void apply(Predictions& predictions, const PredictionLayout& layout) const;
+};
 
 /// Returns up to `count` classes: the predicted class, which a threshold may have chosen, and then
 /// the most probable others. Returns none unless the prediction has all probabilities.

@@ -47,9 +47,15 @@ void add_text_columns(const OutputNames& names,
   }
 }
 
-void add_appended_columns(const OutputNames& names, std::vector<OutputColumn>& columns) {
+void add_appended_columns(const OutputNames& names,
+                          const OutputOptions& options,
+                          std::vector<OutputColumn>& columns) {
   for (std::size_t k = 0; k < names.targets.size(); ++k) {
     columns.push_back({"predicted " + names.targets[k], target_kind(names), k});
+    if (options.intervals) {
+      columns.push_back({names.targets[k] + " lower", ColumnKind::kLower, k});
+      columns.push_back({names.targets[k] + " upper", ColumnKind::kUpper, k});
+    }
   }
   for (std::size_t k = 0; !names.labels.empty() && k < names.targets.size(); ++k) {
     columns.push_back(names.is_multi_label()
@@ -128,7 +134,7 @@ std::vector<OutputColumn> output_columns(const OutputNames& names,
   if (options.format == OutputFormat::kText) {
     add_text_columns(names, options, columns);
   } else if (options.format == OutputFormat::kAppendedCsv) {
-    add_appended_columns(names, columns);
+    add_appended_columns(names, options, columns);
   } else {
     add_table_columns(names, options, has_errors, columns);
   }

@@ -81,7 +81,9 @@ void append_json_members(std::string& to,
         [&](std::size_t k) { return names.labels_in_json.at(target_label_index(k, values[k])); });
   }
   if (options.intervals) {  // A bound that overflows becomes null.
-    const auto around = [&](std::size_t k) { return options.intervals->around(k, values[k]); };
+    const auto around = [&](std::size_t k) {
+      return options.intervals->around(k, values[k], prediction.scales);
+    };
     add(", \"lower\"", [&](std::size_t k) { return nlohmann::json(around(k).lower).dump(); });
     add(", \"upper\"", [&](std::size_t k) { return nlohmann::json(around(k).upper).dump(); });
   }

@@ -286,9 +286,9 @@ std::string PredictionWriter::field(const OutputColumn& column,
     case Kind::kTargetProbability:
       return number(static_cast<float>(std::max(values[k], 1 - values[k])));
     case Kind::kLower:
-      return number(options_.intervals.value().around(k, values[k]).lower);
+      return number(options_.intervals.value().around(k, values[k], prediction.scales).lower);
     case Kind::kUpper:
-      return number(options_.intervals.value().around(k, values[k]).upper);
+      return number(options_.intervals.value().around(k, values[k], prediction.scales).upper);
   }
   return {};
 }

@@ -198,6 +198,7 @@ class EnsembleKind final : public Kind, private FitObserver {
                       fit,
                       job = definition_.specification,
                       earlier = accepted_,
+                      is_last = summary_.round + 1 == summary_.rounds,
                       on_nodes = validates_on_nodes_](const BlobLoader& load,
                                                       const std::stop_token& stop) -> Continuation {
       std::vector<Blob> results = earlier;
@@ -206,7 +207,7 @@ class EnsembleKind final : public Kind, private FitObserver {
       ValidationResult validation;
       if (const bool has_model = results.size() > ml::trial_count(job->ensemble()->portfolio);
           has_model && on_nodes) {
-        task = validation_task(*job, results);
+        task = validation_task(*job, results, is_last);
       } else if (has_model) {
         validation = evaluation::validate(*job, results, load, stop);
       }

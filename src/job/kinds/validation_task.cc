@@ -75,12 +75,17 @@ bool is_costly_to_validate(const Definition& definition) {
          std::reduce(definition.shard_rows.begin(), definition.shard_rows.end()) > kTrainingRows;
 }
 
-Task validation_task(const JobSpecification& specification, std::vector<Blob> results) {
+Task validation_task(const JobSpecification& specification,
+                     std::vector<Blob> results,
+                     bool is_last) {
   const TaskKey key = {kValidationRound, static_cast<std::uint32_t>(2 * results.size() - 1)};
   const ml::Portfolio& portfolio = specification.ensemble()->portfolio;
   const std::uint64_t classes = std::uint64_t{portfolio.problem().class_count()} + 1;
   for (const BlobRef& shard : specification.training().validation) {
     results.push_back({shard, nullptr});
+  }
+  if (is_last && !evaluation::calibration_shards(specification).empty()) {
+    results.insert(results.begin(), {specification.shards.front(), nullptr});
   }
   return {
       .key = key,
@@ -116,21 +121,23 @@ std::string validation_task_name(TaskKey key) {
 std::string run_validation(const StageInput& input) {
   const JobSpecification specification = decode_specification(input.request);
   const EnsemblePlan* const plan = specification.ensemble();
-  BinaryReader::require(plan != nullptr && input.attachments.size() > plan->validation.size());
-  const std::span<const Blob> results =
-      input.attachments.first(input.attachments.size() - plan->validation.size());
+  // The attachments are an optional training shard, the results, and the validation shards.
+  const bool calibrates = !input.attachments.empty() && !specification.shards.empty() &&
+                          input.attachments.front().ref == specification.shards.front();
+  const std::span<const Blob> rest = input.attachments.subspan(calibrates ? 1 : 0);
+  BinaryReader::require(plan != nullptr && rest.size() > plan->validation.size());
+  const std::span<const Blob> results = rest.first(rest.size() - plan->validation.size());
   check_fit_results(plan->portfolio, results);
   const ml::Problem& problem = plan->portfolio.problem();
-  const std::vector<Blob> shards(input.attachments.begin() + std::ssize(results),
-                                 input.attachments.end());
-  for (const Blob& shard : shards) {
+  for (const Blob& shard : rest.subspan(results.size())) {
     const ml::BorrowedShard rows = formats::borrow_shard(*shard.bytes);
     BinaryReader::require(rows.features == problem.row_width &&
                           rows.classes <= problem.outputs + 1 &&
                           rows.target_count == problem.target_count());
   }
+  const BlobLoader load = loader_of({input.attachments.begin(), input.attachments.end()});
   return encode_evaluation(
-      evaluate_results(specification, results, {}, loader_of(shards), input.stop));
+      evaluate_results(specification, results, {}, load, input.stop, calibrates));
 }
 
 std::string run_selection(const StageInput& input) {

@@ -20,9 +20,10 @@ inline constexpr std::uint32_t kValidationRound = 0;
 [[nodiscard]] bool is_costly_to_validate(const Definition& definition);
 
 /// Returns the task whose output is the encoded ModelEvaluation of the leading fits' `results`.
-/// Here and below, they need digests.
+/// Here and below, they need digests. Only the task that `is_last` calibrates the intervals.
 [[nodiscard]] Task validation_task(const JobSpecification& specification,
-                                   std::vector<Blob> results);
+                                   std::vector<Blob> results,
+                                   bool is_last);
 /// Returns the task that computes ml::next_stage(). It precedes the validation of its last fit.
 [[nodiscard]] Task selection_task(const JobSpecification& specification, std::vector<Blob> results);
 [[nodiscard]] bool is_selection(TaskKey key);

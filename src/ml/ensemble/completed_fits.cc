@@ -36,7 +36,7 @@ std::uint32_t pilot_fold_count(const Portfolio& portfolio) {
 }
 
 CompletedFits::CompletedFits(const Portfolio& portfolio, std::span<const FitRecord> done)
-    : objective_(portfolio.problem().objective) {
+    : objective_(portfolio.problem().objective), goal_(portfolio.goal) {
   std::set<std::uint32_t> diverged;
   for (const FitRecord& record : done) {
     const FitSpec& spec = record.spec;
@@ -73,10 +73,10 @@ Selection CompletedFits::compare(const std::vector<std::uint32_t>& chosen,
     const double inverse_temperature = has_classes(objective_) ? calibrate(model) : 1;
     selection.candidates.push_back({.candidate = candidate,
                                     .folds = folds,
-                                    .loss = held_out_loss(model, objective_),
+                                    .loss = held_out_loss(model, objective_, goal_),
                                     .inverse_temperature = inverse_temperature});
   }
-  const std::vector<double> weights = greedy_weights(models, objective_);
+  const std::vector<double> weights = greedy_weights(models, objective_, goal_);
   std::vector<double> mean(models.front().outputs.size());
   for (std::size_t n = 0; n < models.size(); ++n) {
     selection.candidates[n].weight = weights[n];

@@ -39,6 +39,7 @@ class CompletedFits {
 
  private:
   Objective objective_;
+  SelectionGoal goal_;
   std::map<std::uint32_t, CandidateFits> candidates_;
 };
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <cmath>
 #include <cstddef>
-#include <functional>
+#include <optional>
 
-#include "ml/metrics/losses.h"
+#include "ml/ensemble/selection_loss.h"
 #include "ml/numerics/exact_math.h"
 
 namespace gradmill::ml {
@@ -13,10 +13,6 @@ namespace {
 
 std::size_t held_out_width(const HeldOut& model) {
   return model.outputs.size() / std::max<std::size_t>(model.rows.size(), 1);
-}
-
-double held_out_weight(const HeldOut& model, std::size_t row) {
-  return model.weights.empty() ? 1.0 : model.weights[row];
 }
 
 void tempered_softmax(std::span<double> logits, double inverse_temperature) {
@@ -45,38 +41,59 @@ double temperature_step(const HeldOut& model, double inverse_temperature) {
       mean += probabilities[k] * margin;
       square += probabilities[k] * margin * margin;
     }
-    slope += held_out_weight(model, row) * mean;
-    curvature += held_out_weight(model, row) * (square - mean * mean);
+    slope += model.weight(row) * mean;
+    curvature += model.weight(row) * (square - mean * mean);
   }
   const double step = -slope / std::max(curvature, 1e-12);
   return std::isnan(step) ? 0 : step;
 }
 
-/// Returns the values on which the loss depends: each row's probability of its true class, or each
-/// residual. Averaging models averages these values.
-std::vector<double> loss_terms(const HeldOut& model, Objective objective) {
-  const std::size_t width = held_out_width(model);
-  std::vector<double> terms(model.truth.size());
-  for (std::size_t n = 0; n < terms.size(); ++n) {
-    terms[n] = has_classes(objective)
-                   ? model.outputs[n * width + static_cast<std::size_t>(model.truth[n])]
-                   : model.outputs[n] - model.truth[n];
-  }
-  return terms;
-}
+/// Chooses the models of a blend one by one.
+struct GreedySelector {
+  BlendLoss metric;
+  /// Decides among the models within `errors` standard errors of the best `metric`.
+  std::optional<BlendLoss> steadier{};
+  double errors = 0;
+  /// Whether the root of `metric` multiplies the steadier loss. Extreme rows may be real, so a
+  /// small gain on the others must not outweigh them.
+  bool hedges = false;
 
-/// Returns the loss on the rows of `model` if its loss_terms() are term(0), term(1) and so on.
-double loss_of_terms(const HeldOut& model, Objective objective, const auto& term) {
-  const std::size_t per_row = has_classes(objective) ? 1 : held_out_width(model);
-  WeightedMean loss;
-  for (std::size_t row = 0; row < model.rows.size(); ++row) {
-    const double weight = held_out_weight(model, row);
-    for (std::size_t k = 0; k < per_row; ++k) {
-      const double value = term(row * per_row + k);
-      loss.add(has_classes(objective) ? log_loss(value) : value * value, weight);
+  /// Adds the best of `count` models to the blend, and returns its index.
+  std::size_t add_best(std::size_t count) {
+    std::vector<BlockLosses> losses(count);
+    for (std::size_t n = 0; n < count; ++n) {
+      losses[n] = metric.with(n);
     }
+    const BlockLosses lowest = std::ranges::min(losses, {}, &BlockLosses::total);
+    std::vector<double> costs(count, HUGE_VAL);
+    for (std::size_t n = 0; n < count; ++n) {
+      if (!losses[n].exceeds(lowest, errors)) {
+        costs[n] = steadier ? steadier->with(n).total() : 0;
+        costs[n] *= hedges ? std::sqrt(losses[n].total()) : 1;
+      }
+    }
+    const auto best = static_cast<std::size_t>(std::ranges::min_element(costs) - costs.begin());
+    metric.add(best);
+    if (steadier) {
+      steadier->add(best);
+    }
+    return best;
   }
-  return loss.total_weight > 0 ? loss.value() : 0;
+};
+
+GreedySelector selector_for(std::span<const HeldOut> models,
+                            Objective objective,
+                            const SelectionGoal& goal) {
+  const RowLoss loss = row_loss_of(objective, goal.metric);
+  if (loss == RowLoss::kSquared) {
+    // A lead that comes from k rows has at most about sqrt(k) standard errors.
+    const RowLoss steadier = goal.spans_magnitudes ? RowLoss::kSymmetric : RowLoss::kAbsolute;
+    return {{models, loss}, BlendLoss(models, steadier), 2, !goal.spans_magnitudes};
+  }
+  if (loss == RowLoss::kLog && !goal.metric.empty() && goal.metric != "log_loss") {
+    return {{models, goal}, BlendLoss(models, loss), 1};
+  }
+  return {{models, loss}};
 }
 
 }  // namespace
@@ -104,32 +121,21 @@ double calibrate(HeldOut& classifier) {
   return inverse;
 }
 
-double held_out_loss(const HeldOut& model, Objective objective) {
-  const std::vector<double> terms = loss_terms(model, objective);
-  return loss_of_terms(model, objective, [&](std::size_t n) { return terms[n]; });
+double held_out_loss(const HeldOut& model, Objective objective, const SelectionGoal& goal) {
+  return BlendLoss({&model, 1}, row_loss_of(objective, goal.metric)).with(0).total();
 }
 
-std::vector<double> greedy_weights(std::span<const HeldOut> models, Objective objective) {
+std::vector<double> greedy_weights(std::span<const HeldOut> models,
+                                   Objective objective,
+                                   const SelectionGoal& goal) {
   constexpr int kSelectionSteps = 16;
   if (models.size() == 1) {
     return {1.0};
   }
-  std::vector<std::vector<double>> terms;
-  terms.reserve(models.size());
-  for (const HeldOut& model : models) {
-    terms.push_back(loss_terms(model, objective));
-  }
+  GreedySelector selector = selector_for(models, objective, goal);
   std::vector<double> weights(models.size());
-  std::vector<double> losses(models.size());
-  std::vector<double> sum(terms.front().size());
-  for (int step = 1; step <= kSelectionSteps; ++step) {
-    std::ranges::transform(terms, losses.begin(), [&](const std::vector<double>& added) {
-      return loss_of_terms(
-          models.front(), objective, [&](std::size_t n) { return (sum[n] + added[n]) / step; });
-    });
-    const auto best = static_cast<std::size_t>(std::ranges::min_element(losses) - losses.begin());
-    std::ranges::transform(sum, terms[best], sum.begin(), std::plus<>());
-    weights[best] += 1.0 / kSelectionSteps;
+  for (int step = 0; step < kSelectionSteps; ++step) {
+    weights[selector.add_best(models.size())] += 1.0 / kSelectionSteps;
   }
   return weights;
 }

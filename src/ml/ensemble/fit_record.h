@@ -39,6 +39,9 @@ struct HeldOut {
   std::vector<double> outputs{};      ///< [rows, outputs]; regression uses the targets' units.
 
   void append(const HeldOut& more);
+  [[nodiscard]] double weight(std::size_t row) const {
+    return weights.empty() ? 1.0 : weights[row];
+  }
 };
 
 struct FitRecord {

@@ -1,6 +1,7 @@
 // Everything that a fit derives from its training rows before the first step.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <span>
 #include <string_view>
@@ -28,6 +29,28 @@ template <class T>
     (is_held_out ? rows.held_out : rows.training).push_back(row);
   }
   return rows;
+}
+
+/// Returns up to `count` evenly spaced `rows` with their labels and weights, but without outputs.
+template <class T>
+[[nodiscard]] HeldOut held_out_truth(const SampleRows<T>& samples,
+                                     std::span<const std::uint32_t> rows,
+                                     std::size_t count) {
+  HeldOut held_out;
+  count = std::min(count, rows.size());
+  for (std::size_t n = 0; n < count; ++n) {
+    const std::uint32_t row = held_out.rows.emplace_back(rows[n * rows.size() / count]);
+    if (samples.target_count() == 0) {
+      held_out.truth.push_back(samples.labels()[row]);
+    }
+    for (std::size_t k = 0; k < samples.target_count(); ++k) {
+      held_out.truth.push_back(samples.raw_targets(row)[k]);
+    }
+    if (!samples.weights().empty()) {
+      held_out.weights.push_back(samples.weights()[row]);
+    }
+  }
+  return held_out;
 }
 
 /// Returns whether a fit scales its inputs by input_relevance().

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "ml/ensemble/fit_start.h"
 #include "ml/metrics/losses.h"
 #include "ml/numerics/exact_math.h"
 
@@ -115,9 +116,11 @@ FoldMetrics evaluate_fold(const TrainingConfig& rule,
     errors.add(metrics.error, weight);
   };
   for_each_output_row(samples, rows, kernel, parameters, rule.topology.outputs(), add);
+  const Link link = rule.output.link;
+  const bool ranks_by_squares = link == Link::kIdentity || link == Link::kLogit;
   return {.loss = loss.sum,
-          .squares = squares.value(),
-          .score = (rule.output.link == Link::kLog ? loss : squares).value(),
+          .squares = (ranks_by_squares || link == Link::kLog ? squares : loss).value(),
+          .score = (ranks_by_squares ? squares : loss).value(),
           .error = metric_of(rule.objective, errors.value(), 1),
           .rows = rows.size(),
           .weight = loss.total_weight};
@@ -131,23 +134,12 @@ HeldOut predict_fold(const TrainingConfig& rule,
                      const T* parameters,
                      std::uint64_t values_max) {
   const std::size_t width = rule.topology.outputs();
-  HeldOut held_out;
-  held_out.rows.resize(std::min<std::size_t>(rows.size(), values_max / width));
-  for (std::size_t n = 0; n < held_out.rows.size(); ++n) {
-    held_out.rows[n] = rows[n * rows.size() / held_out.rows.size()];
-  }
-  const auto append = [&](std::uint32_t row, std::span<double> outputs) {
-    if (has_classes(rule.objective)) {
-      held_out.truth.push_back(samples.labels()[row]);
-    }
+  HeldOut held_out = held_out_truth(samples, rows, values_max / width);
+  const auto append = [&](std::uint32_t /*row*/, std::span<double> outputs) {
     for (std::size_t k = 0; k < samples.target_count(); ++k) {
-      held_out.truth.push_back(samples.raw_targets(row)[k]);
       outputs[k] = samples.prediction(rule.output, outputs[k], k);
     }
     held_out.outputs.insert(held_out.outputs.end(), outputs.begin(), outputs.end());
-    if (!samples.weights().empty()) {
-      held_out.weights.push_back(samples.weights()[row]);
-    }
   };
   for_each_output_row(samples, held_out.rows, kernel, parameters, width, append);
   return held_out;

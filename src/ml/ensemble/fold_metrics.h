@@ -14,6 +14,7 @@ struct FoldMetrics {
   /// The weighted sum of the label-smoothed cross-entropy, or of the link's deviance.
   double loss = 0;
   /// The weighted Brier score, or the weighted mean squared error of the standardised targets.
+  /// Links that are meant to discount large errors have their mean deviance instead.
   double squares = 0;
   double score = 0;  ///< Ranks epochs: the mean deviance for the log link, otherwise `squares`.
   double error = 0;  ///< See EpochMetrics::validation_error.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <numeric>
 #include <optional>
 
@@ -13,8 +14,9 @@
 namespace gradmill::ml {
 namespace {
 
-/// A listed candidate with less weight in the pilot ensemble is not worth its remaining folds.
-constexpr double kFinalistWeightMin = 3.0 / 16;
+/// A longer list of candidates spreads the weight, so a small one is no sign of a useless
+/// candidate.
+constexpr std::uint32_t kShortListMax = 5;
 /// The limit on the work of a fit of a candidate that has grown at once.
 constexpr double kGrownWorkMax = 4e11;
 /// Each step of gradual growth triples the work, and gains at most about half as much as the step
@@ -104,7 +106,7 @@ class PilotResults {
         steps_(steps),
         history_(portfolio, done),
         listed_(history_.compare(survivors(0, portfolio.listed()), folds_)),
-        best_listed_(std::ranges::min(listed_.candidates, {}, &CandidateResult::loss).candidate) {}
+        best_listed_(origin_of_growth()) {}
 
   /// Returns the next larger version of the best listed candidate, if the last seems to underfit.
   [[nodiscard]] std::optional<std::uint32_t> candidate_to_grow() const {
@@ -149,6 +151,22 @@ class PilotResults {
   }
 
  private:
+  /// Returns the best listed candidate. Gradual growth starts small, so it gets its chance even if
+  /// a candidate that cannot grow is better.
+  [[nodiscard]] std::uint32_t origin_of_growth() const {
+    const auto rank = [&](const CandidateResult& result) {
+      return std::pair(
+          growth_of(portfolio_) == Growth::kGradual &&
+              portfolio_.candidate(grown_index(portfolio_, result.candidate, 1)) == nullptr,
+          result.loss);
+    };
+    return std::ranges::min(listed_.candidates, {}, rank).candidate;
+  }
+
+  [[nodiscard]] std::string learner_of(std::uint32_t candidate) const {
+    return std::string(portfolio_.candidate(candidate)->name());
+  }
+
   [[nodiscard]] std::uint32_t grown(std::uint32_t steps) const {
     return grown_index(portfolio_, best_listed_, steps);
   }
@@ -165,7 +183,7 @@ class PilotResults {
     const HeldOut blend = history_.compare(others, folds).out_of_fold;
     return history_.compare({candidate}, folds).candidates.front().loss <=
            (1 - std::max(gain, noise_margin(blend.rows.size()))) *
-               held_out_loss(blend, portfolio_.problem().objective);
+               held_out_loss(blend, portfolio_.problem().objective, portfolio_.goal);
   }
 
   /// Returns the candidates in [first, end) that were tried and have not diverged.
@@ -185,12 +203,20 @@ class PilotResults {
   }
 
   /// Returns the useful candidates. One that has grown at once is so costly that it must be clearly
-  /// the best, and then replaces the others.
+  /// the best of its learner, and then replaces that learner's other candidates.
   [[nodiscard]] std::vector<std::uint32_t> default_finalists() const {
     std::vector<std::uint32_t> tried = survivors(0, portfolio_.listed());
-    if (steps_ == 0 || growth_of(portfolio_) == Growth::kAtOnce) {
-      return steps_ > 0 && clearly_beats(grown(1), tried) ? std::vector{grown(1)}
-                                                          : useful_candidates(listed_);
+    if (steps_ == 0) {
+      return useful_candidates(listed_);
+    }
+    if (growth_of(portfolio_) == Growth::kAtOnce) {
+      std::vector<std::uint32_t> replaced;
+      std::vector<std::uint32_t> kept = {grown(1)};
+      for (const std::uint32_t candidate : tried) {
+        (learner_of(candidate) == learner_of(best_listed_) ? replaced : kept).push_back(candidate);
+      }
+      return useful_candidates(clearly_beats(grown(1), replaced) ? history_.compare(kept, 1)
+                                                                 : listed_);
     }
     for (std::uint32_t step = 1; step <= steps_ && history_.candidates().contains(grown(step));
          ++step) {
@@ -199,11 +225,20 @@ class PilotResults {
     return useful_candidates(history_.compare(tried, folds_));
   }
 
-  [[nodiscard]] static std::vector<std::uint32_t> useful_candidates(const Selection& blend) {
-    const double heaviest = std::ranges::max(blend.candidates, {}, &CandidateResult::weight).weight;
+  /// Returns the candidates with enough weight in `blend` to be worth their remaining folds.
+  [[nodiscard]] std::vector<std::uint32_t> useful_candidates(const Selection& blend) const {
+    const double weight_min = portfolio_.listed() > kShortListMax ? 2.0 / 16 : 3.0 / 16;
+    // Different learners make different errors, so even a small share of each helps.
+
+    std::map<std::string, double> heaviest;
+    for (const CandidateResult& result : blend.candidates) {
+      double& weight = heaviest[learner_of(result.candidate)];
+      weight = std::max(weight, result.weight);
+    }
     std::vector<std::uint32_t> finalists;
     for (const CandidateResult& result : blend.candidates) {
-      if (result.weight >= std::min(heaviest, kFinalistWeightMin)) {
+      if (result.weight > 0 &&
+          result.weight >= std::min(heaviest[learner_of(result.candidate)], weight_min)) {
         finalists.push_back(result.candidate);
       }
     }

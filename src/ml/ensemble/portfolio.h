@@ -15,6 +15,13 @@
 
 namespace gradmill::ml {
 
+/// What the selection of candidates optimises.
+struct SelectionGoal {
+  std::string metric{};              ///< One of kMetrics. If empty, the log loss or the RMSE.
+  std::uint32_t positive_class = 1;  ///< See Decision.
+  bool spans_magnitudes = false;     ///< Whether the RMSE would ignore most targets as too small.
+};
+
 /// The candidates of an ensemble job, and how they are compared.
 struct Portfolio {
   std::vector<LearnerPtr> candidates{};  ///< At least one. They share their problem and folds.
@@ -30,6 +37,7 @@ struct Portfolio {
   /// If positive, a candidate is trained for only this many of the folds. With many rows, a small
   /// fold is enough for validation, and further members gain little.
   std::uint32_t members_max = 0;
+  SelectionGoal goal{};
 
   [[nodiscard]] std::uint32_t listed() const {
     return static_cast<std::uint32_t>(candidates.size());
@@ -45,7 +53,7 @@ struct Portfolio {
   [[nodiscard]] LearnerPtr candidate(std::uint32_t index) const;
 };
 
-inline constexpr std::size_t kListedCandidatesMax = 8;
+inline constexpr std::size_t kListedCandidatesMax = 16;
 inline constexpr std::uint32_t kGrowthStepsMax = 8;
 
 /// Returns an upper bound on a job's fits. It is exact for one candidate that may not grow.
@@ -70,7 +78,7 @@ struct Stage {
 struct CandidateResult {
   std::uint32_t candidate = 0;
   std::uint32_t folds = 0;
-  double loss = 0;    ///< The log loss or RMSE on the pilot folds.
+  double loss = 0;    ///< The log loss, RMSE, RMSLE, MAE or MAPE on the pilot folds.
   double weight = 0;  ///< Its share of the ensemble.
   double inverse_temperature = 1;
 };

@@ -6,6 +6,7 @@
 #include "ml/ensemble/completed_fits.h"
 #include "ml/ensemble/ensemble_selection.h"
 #include "ml/ensemble/portfolio.h"
+#include "ml/ensemble/selection_loss.h"
 
 namespace gradmill::ml {
 namespace {
@@ -48,7 +49,10 @@ Selection select_ensemble(const Portfolio& portfolio, std::span<const FitRecord>
       result.loss = history.compare({candidate}, pilots).candidates.front().loss;
     }
     result.folds = folds;
-    result.loss = has_classes(portfolio.problem().objective) ? result.loss : std::sqrt(result.loss);
+    const RowLoss loss = row_loss_of(portfolio.problem().objective, portfolio.goal.metric);
+    if (loss == RowLoss::kSquared || loss == RowLoss::kSquaredLog) {
+      result.loss = std::sqrt(result.loss);
+    }
     selection.candidates.push_back(result);
   }
   return selection;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cmath>
 
+#include "ml/numerics/exact_math.h"
+
 namespace gradmill::ml {
 
 template <class T>
@@ -50,11 +52,15 @@ void SampleRows<T>::keep_compact(const BorrowedShard& shard) {
 
 template <class T>
 T SampleRows<T>::link_target(Link link, std::size_t row, std::size_t k) const {
-  if (link == Link::kIdentity) {
+  if (link == Link::kIdentity || link == Link::kMedian) {
     return targets(row)[k];
   }
   const double mean = target_moments_.mean[k];
-  return static_cast<T>(raw_targets(row)[k] / (link == Link::kLog && mean > 0 ? mean : 1));
+  if (link == Link::kLog1p) {
+    const double ratio = (1 + std::max(raw_targets(row)[k], 0.0)) / (1 + std::abs(mean));
+    return static_cast<T>(exact_log(ratio) / log1p_scale(mean, target_deviation(k)));
+  }
+  return static_cast<T>(raw_targets(row)[k] / (is_exponential(link) && mean > 0 ? mean : 1));
 }
 
 template <class T>

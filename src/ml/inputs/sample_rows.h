@@ -61,8 +61,7 @@ class SampleRows {
   [[nodiscard]] const double* raw_targets(std::size_t row) const {
     return raw_targets_.data() + row * target_count_;
   }
-  /// Returns target k of a row as `link` is trained on it: standardised, over its mean, or as it
-  /// is.
+  /// Returns target k of a row on the scale on which `link` is trained.
   [[nodiscard]] T link_target(Link link, std::size_t row, std::size_t k) const;
   /// Converts a network's output for target k to the target's units.
   [[nodiscard]] double prediction(const OutputTransform& output, double z, std::size_t k) const {

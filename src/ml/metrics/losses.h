@@ -67,6 +67,12 @@ template <class T>
   return squares.value();
 }
 
+/// Returns the squared error of log(1 + value). Negative values count as 0.
+[[nodiscard]] inline double squared_log_error(double target, double predicted) {
+  const double error = exact_log((1 + std::max(predicted, 0.0)) / (1 + std::max(target, 0.0)));
+  return error * error;
+}
+
 /// Returns R^2. As in scikit-learn, a constant target scores 1 if it is predicted exactly, or else
 /// 0.
 template <class T>

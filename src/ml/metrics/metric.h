@@ -15,14 +15,17 @@ namespace gradmill {
 /// Finite values by name. A class's F1 score is named kF1Of followed by its label.
 using Metrics = std::map<std::string, double>;
 inline constexpr std::string_view kF1Of = "f1 of ";
+/// A model's validation metrics include the tuned threshold at which they were measured.
+inline constexpr const char* kThresholdKey = "threshold";
 /// Models with more classes than this have no per-class scores.
 inline constexpr std::size_t kClassesNamed = 1000;
 
-/// A metric that can rank rounds and model versions.
+/// A metric that can rank candidates, rounds and model versions.
 struct Metric {
   std::string_view name;
   ml::Objective objective;
   bool higher_is_better = false;
+  bool tunes_decision = false;  ///< Whether the most probable class is not the best prediction.
 
   /// Converts a value to a cost, for which lower is better.
   [[nodiscard]] constexpr double cost(double value) const {
@@ -31,16 +34,21 @@ struct Metric {
 };
 
 /// The first metric of each objective is its validation error.
-inline constexpr std::array<Metric, 9> kMetrics = {{
+inline constexpr std::array<Metric, 14> kMetrics = {{
     {"error", ml::Objective::kCrossEntropy},
     {"accuracy", ml::Objective::kCrossEntropy, true},
-    {"balanced_accuracy", ml::Objective::kCrossEntropy, true},
+    {"balanced_accuracy", ml::Objective::kCrossEntropy, true, true},
     {"log_loss", ml::Objective::kCrossEntropy},
     {"auc", ml::Objective::kCrossEntropy, true},
-    {"f1", ml::Objective::kCrossEntropy, true},
+    {"average_precision", ml::Objective::kCrossEntropy, true},
+    {"f1", ml::Objective::kCrossEntropy, true, true},
+    {"f1_macro", ml::Objective::kCrossEntropy, true, true},
+    {"mcc", ml::Objective::kCrossEntropy, true, true},
     {"rmse", ml::Objective::kSquaredError},
     {"mae", ml::Objective::kSquaredError},
     {"r2", ml::Objective::kSquaredError, true},
+    {"rmsle", ml::Objective::kSquaredError},
+    {"mape", ml::Objective::kSquaredError},
 }};
 
 /// Looks up a metric; an empty name selects the validation error. Throws Error(kInvalidInput),
@@ -49,5 +57,13 @@ inline constexpr std::array<Metric, 9> kMetrics = {{
 
 /// Returns the metric's value, or nullopt if it was not measured.
 [[nodiscard]] std::optional<double> value_of(const Metric& metric, const Metrics& metrics);
+
+/// Returns whether a metric of two classes depends on which class is positive.
+[[nodiscard]] constexpr bool uses_positive_class(std::string_view metric) {
+  return metric == "f1" || metric == "average_precision";
+}
+
+/// Renames the scores of releases up to 0.2, whose `f1` was a macro average even for two classes.
+void upgrade_metrics(Metrics& metrics, std::size_t classes);
 
 }  // namespace gradmill

@@ -41,6 +41,27 @@ class ScoreDistribution {
     return below_.back() - (below_[first] + below_[end]) / 2;
   }
 
+  /// Treats this distribution as the positives; see RocAuc::average_precision().
+  [[nodiscard]] double average_precision(std::span<const WeightedScore> negatives,
+                                         double negative_weight) const {
+    std::vector<double> reaching(scores_.size());  // By the highest score that a negative reaches.
+    for (const auto [score, weight] : negatives) {
+      if (score >= scores_.front()) {
+        const std::size_t next = count_below(scores_, score);
+        reaching[next < scores_.size() && scores_[next] == score ? next : next - 1] += weight;
+      }
+    }
+    double sum = 0;
+    double false_positives = 0;
+    for (std::size_t n = scores_.size(); n-- > 0;) {
+      false_positives += negative_weight * reaching[n];
+      if (const double found = below_.back() - below_[n]; found > 0) {
+        sum += (below_[n + 1] - below_[n]) * found / (found + false_positives);
+      }
+    }
+    return sum / below_.back();
+  }
+
  private:
   std::vector<float> scores_;        // Distinct and ascending.
   std::vector<double> below_ = {0};  // The weight below each score, and finally the total.
@@ -70,6 +91,13 @@ std::optional<double> RocAuc::value() const {
   const double negatives = total_weight(negatives_);
   return (has_fewer_positives ? won_by_fewer : positives * negatives - won_by_fewer) / positives /
          negatives;
+}
+
+std::optional<double> RocAuc::average_precision(double negative_weight) const {
+  if (positives_.empty() || negatives_.empty()) {
+    return std::nullopt;
+  }
+  return ScoreDistribution(positives_).average_precision(negatives_, negative_weight);
 }
 
 std::optional<double> RocAuc::null_standard_error() const {

@@ -1,4 +1,4 @@
-// The one-vs-rest area under the ROC curve (AUC).
+// The one-vs-rest areas under the ROC curve (AUC) and the precision-recall curve.
 #pragma once
 
 #include <cstddef>
@@ -27,6 +27,9 @@ class RocAuc {
 
   /// Returns the AUC, or nullopt if either class is empty.
   [[nodiscard]] std::optional<double> value() const;
+  /// Returns the mean precision at the positives' scores, or nullopt if either class is empty. If
+  /// the negatives are a sample, each stands for `negative_weight` rows.
+  [[nodiscard]] std::optional<double> average_precision(double negative_weight = 1) const;
   /// Returns the standard error of the AUC of random scores (Mann and Whitney, 1947), or nullopt if
   /// either class is empty.
   [[nodiscard]] std::optional<double> null_standard_error() const;

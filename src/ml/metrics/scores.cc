@@ -19,12 +19,17 @@ Metrics finite_metrics(Metrics metrics) {
 
 }  // namespace
 
-Scores::Scores(std::vector<std::string> labels, std::uint64_t rows, bool is_multi_label)
+Scores::Scores(std::vector<std::string> labels,
+               std::uint64_t rows,
+               bool is_multi_label,
+               std::uint32_t positive_class)
     : labels_(std::move(labels)),
       is_multi_label_(is_multi_label),
+      positive_class_(positive_class),
       sampled_every_(1 + rows * labels_.size() / kProbabilitiesKept),
       example_every_(1 + rows / kExamplesKept),
-      classes_(labels_.size()) {}
+      classes_(labels_.size()),
+      rankings_(labels_.size()) {}
 
 void Scores::add(std::uint32_t label,
                  std::uint32_t predicted,
@@ -33,15 +38,9 @@ void Scores::add(std::uint32_t label,
   const bool is_known = label < classes_.size();
   ++rows_;
   weight_ += weight;
-  if (is_known) {
-    classes_[label].rows += weight;
-    classes_[label].correct += label == predicted ? weight : 0;
-  }
-  if (predicted < classes_.size()) {
-    classes_[predicted].predictions += weight;
-    if (is_known) {
-      ++confusions_[{label, predicted}];
-    }
+  count_prediction(classes_, label, predicted, weight);
+  if (is_known && predicted < classes_.size()) {
+    ++confusions_[{label, predicted}];
   }
   if (probabilities.empty()) {
     return;
@@ -50,11 +49,9 @@ void Scores::add(std::uint32_t label,
   log_loss_.add(log_loss(is_known ? probabilities[label] : 0), weight);
   for (std::size_t k = 0; k < classes_.size(); ++k) {
     if (k == label) {
-      classes_[k].roc.add_positive(static_cast<float>(probabilities[k]),
-                                   static_cast<float>(weight));
+      rankings_[k].add_positive(static_cast<float>(probabilities[k]), static_cast<float>(weight));
     } else if (is_sampled) {
-      classes_[k].roc.add_negative(static_cast<float>(probabilities[k]),
-                                   static_cast<float>(weight));
+      rankings_[k].add_negative(static_cast<float>(probabilities[k]), static_cast<float>(weight));
     }
   }
 }
@@ -75,6 +72,10 @@ void Scores::add(std::span<const double> targets,
     sums.spread += weight * from_mean * (target - sums.mean);
     sums.squares += weight * (predicted[k] - target) * (predicted[k] - target);
     sums.absolute_errors += weight * std::abs(predicted[k] - target);
+    // A sum that is not finite makes its metric undefined.
+    sums.relative_errors += weight * std::abs(predicted[k] / targets[k] - 1);
+    sums.log_squares +=
+        targets[k] < 0 ? HUGE_VAL : weight * squared_log_error(targets[k], predicted[k]);
   }
   if (is_multi_label_) {
     add_labels(targets, predicted, weight);
@@ -95,7 +96,7 @@ void Scores::add_labels(std::span<const double> targets,
 }
 
 ClassCurves Scores::curves(std::size_t positive) const {
-  const RocAuc& roc = classes_.at(positive).roc;
+  const RocAuc& roc = rankings_.at(positive);
   return class_curves(
       roc.positive_scores(), roc.negative_scores(), static_cast<double>(sampled_every_));
 }
@@ -109,31 +110,28 @@ Metrics Scores::metrics() const {
 Metrics Scores::classification_metrics() const {
   Metrics all;
   double correct = 0;
-  WeightedMean recall;
-  WeightedMean f1;
   WeightedMean auc;
+  WeightedMean precision;
   for (std::size_t k = 0; k < classes_.size(); ++k) {
-    const ClassCounts& counts = classes_[k];
+    const ClassTotals& counts = classes_[k];
     correct += counts.correct;
-    if (counts.rows > 0) {
-      recall.add(counts.correct / counts.rows);
+    if (counts.rows + counts.predictions > 0 && classes_.size() <= kClassesNamed) {
+      all[std::string(kF1Of) + labels_[k]] = counts.f1();
     }
-    if (counts.rows + counts.predictions > 0) {
-      const double own_f1 = 2 * counts.correct / (counts.rows + counts.predictions);
-      f1.add(own_f1);
-      if (classes_.size() <= kClassesNamed) {
-        all[std::string(kF1Of) + labels_[k]] = own_f1;
-      }
-    }
-    if (const std::optional<double> area = counts.roc.value()) {
+    if (const std::optional<double> area = rankings_[k].value()) {
       auc.add(*area);
+      if (classes_.size() != 2 || k == positive_class_) {
+        precision.add(rankings_[k].average_precision(static_cast<double>(sampled_every_)).value());
+      }
     }
   }
   const double rows = std::max(weight_, correct);  // The sums round differently.
   all["error"] = (rows - correct) / rows;
   all["accuracy"] = correct / rows;
-  all["balanced_accuracy"] = recall.value();
-  all["f1"] = f1.value();
+  for (const char* const name : {"balanced_accuracy", "f1", "f1_macro", "mcc"}) {
+    all[name] = class_score(name, classes_, positive_class_);
+  }
+  all["average_precision"] = precision.value();
   all["auc"] = auc.value();
   all["log_loss"] = log_loss_.value();
   return all;
@@ -144,10 +142,14 @@ Metrics Scores::regression_metrics() const {
   long double squares = 0;
   long double absolute_errors = 0;
   WeightedMean r2;
+  WeightedMean rmsle;
+  WeightedMean mape;
   for (const TargetSums& sums : targets_) {
     squares += sums.squares;
     absolute_errors += sums.absolute_errors;
     r2.add(r2_score(sums.squares, sums.spread));
+    rmsle.add(std::sqrt(sums.log_squares / weight_));
+    mape.add(sums.relative_errors / weight_);
   }
   Metrics all = {{"rmse", static_cast<double>(std::sqrt(squares / count))},
                  {"mae", static_cast<double>(absolute_errors / count)},
@@ -156,14 +158,17 @@ Metrics Scores::regression_metrics() const {
     all["hamming_loss"] = wrong_labels_ / static_cast<double>(count);
     all["subset_accuracy"] = exact_matches_ / weight_;
     all["log_loss"] = log_loss_.value();
+  } else {
+    all["rmsle"] = rmsle.value();
+    all["mape"] = mape.value();
   }
   return all;
 }
 
 double Scores::auc_null_standard_error() const {
   WeightedMean mean;
-  for (const ClassCounts& counts : classes_) {
-    if (const std::optional<double> error = counts.roc.null_standard_error()) {
+  for (const RocAuc& ranking : rankings_) {
+    if (const std::optional<double> error = ranking.null_standard_error()) {
       mean.add(*error);
     }
   }
@@ -184,7 +189,7 @@ Metrics Scores::baseline(std::span<const double> means) const {
   double majority = 0;
   double entropy = 0;
   double classes = 0;
-  for (const ClassCounts& counts : classes_) {
+  for (const ClassTotals& counts : classes_) {
     if (counts.rows > 0) {
       majority = std::max(majority, counts.rows / rows);
       entropy -= counts.rows / rows * exact_log(counts.rows / rows);
@@ -194,10 +199,16 @@ Metrics Scores::baseline(std::span<const double> means) const {
   if (classes == 0) {
     return {};
   }
+  const bool is_binary = classes_.size() == 2;
+  const double prevalence = is_binary ? classes_[positive_class_].rows / rows : 1 / classes;
+  const double f1_macro = 2 * majority / (1 + majority) / classes;
   return {{"error", 1 - majority},
           {"accuracy", majority},
           {"balanced_accuracy", 1 / classes},
-          {"f1", 2 * majority / (1 + majority) / classes},
+          {"f1", is_binary ? 2 * prevalence / (1 + prevalence) : f1_macro},  // Always positive.
+          {"f1_macro", f1_macro},
+          {"mcc", 0},
+          {"average_precision", prevalence},
           {"auc", 0.5},
           {"log_loss", entropy}};
 }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "ml/metrics/class_curves.h"
+#include "ml/metrics/class_totals.h"
 #include "ml/metrics/losses.h"
 #include "ml/metrics/metric.h"
 #include "ml/metrics/roc_auc.h"
@@ -27,7 +28,11 @@ class Scores {
   /// Creates a metrics accumulator for the class `labels` (empty for regression). `rows` is the
   /// expected number of rows and determines the subsampling rates. Multi-label classification is
   /// scored as a regression of probabilities on targets of 0 and 1, with further metrics.
-  Scores(std::vector<std::string> labels, std::uint64_t rows, bool is_multi_label = false);
+  /// `positive_class` matters only for two classes.
+  Scores(std::vector<std::string> labels,
+         std::uint64_t rows,
+         bool is_multi_label = false,
+         std::uint32_t positive_class = 1);
 
   /// Adds one classification result. An out-of-range index denotes an unknown label or a missing
   /// prediction and counts as an error. `probabilities` has one entry per class, or is empty.
@@ -46,33 +51,31 @@ class Scores {
   [[nodiscard]] const std::vector<std::pair<double, double>>& examples() const { return examples_; }
   /// Returns all metrics that are defined for the rows added so far.
   ///
-  /// `auc` (one-vs-rest), `f1` and `balanced_accuracy` are macro averages; `r2` is averaged over
-  /// the targets. Beyond a million probabilities, `auc` subsamples the negative examples.
-  /// Multi-label scores add `hamming_loss`, `subset_accuracy` and the mean `log_loss` per label.
+  /// `auc` is a one-vs-rest macro average, as are `f1` and `average_precision` beyond two classes.
+  /// Beyond a million probabilities, the areas subsample the negative examples. `r2` and `rmsle`
+  /// are averaged over the targets. `rmsle` needs non-negative targets, and `mape` non-zero
+  /// targets. Multi-label scores add `hamming_loss`, `subset_accuracy` and the mean `log_loss` per
+  /// label.
   [[nodiscard]] Metrics metrics() const;
   /// Returns the curves of the class with the index `positive`. Throws like class_curves().
   [[nodiscard]] ClassCurves curves(std::size_t positive) const;
   /// Returns an upper bound on the standard error of `auc` for an uninformative model, exact for
   /// two classes without ties. Returns NaN if `auc` is undefined.
   [[nodiscard]] double auc_null_standard_error() const;
-  /// Returns the metrics, except `mae`, of a baseline that ignores the features and predicts the
+  /// Returns the metrics of a baseline that ignores the features and predicts the
   /// majority class or the mean. `means` has one value per regression target, or is empty to use
-  /// the means of the added rows.
+  /// the means of the added rows. Regression has only `rmse` and `r2`.
   [[nodiscard]] Metrics baseline(std::span<const double> means = {}) const;
 
  private:
-  struct ClassCounts {
-    double rows = 0;
-    double predictions = 0;
-    double correct = 0;
-    RocAuc roc;  // Scored by the predicted probability of this class.
-  };
   /// Running sums for one regression target, in long double because squares can overflow a double.
   struct TargetSums {
     long double mean = 0;
     long double spread = 0;   // Sum of squared deviations from the mean.
     long double squares = 0;  // Sum of squared errors.
     long double absolute_errors = 0;
+    double relative_errors = 0;
+    double log_squares = 0;
   };
 
   void add_labels(std::span<const double> targets,
@@ -83,6 +86,7 @@ class Scores {
 
   std::vector<std::string> labels_;
   bool is_multi_label_;
+  std::uint32_t positive_class_;
   double wrong_labels_ = 0;
   double exact_matches_ = 0;  // Rows whose labels are all correct.
   std::uint64_t sampled_every_;
@@ -91,7 +95,8 @@ class Scores {
   std::uint64_t rows_with_probabilities_ = 0;
   double weight_ = 0;  // Of all rows.
   WeightedMean log_loss_;
-  std::vector<ClassCounts> classes_;
+  std::vector<ClassTotals> classes_;
+  std::vector<RocAuc> rankings_;  // By the predicted probability of each class.
   std::vector<TargetSums> targets_;
   Confusions confusions_;
   std::vector<std::pair<double, double>> examples_;

@@ -7,9 +7,8 @@
 
 #include "base/check.h"
 #include "base/error.h"
-#include "base/number.h"
-#include "base/number_text.h"
 #include "ml/activation_name.h"
+#include "ml/member_settings.h"
 
 namespace gradmill::ml {
 namespace {
@@ -129,44 +128,22 @@ MemberLoader MlpMember::loader(const Problem& problem, const MemberSettings& set
     throw invalid_input(
         "it does not specify an activation; add it with `gradmill model import --activation NAME`");
   }
+  MemberSettings shared = settings;
+  const auto function = std::ranges::find(kActivationNames, settings.at("activation"));
+  if (function != kActivationNames.end()) {
+    shared.erase("activation");  // Otherwise it is reported like any unsupported setting.
+  }
   MemberSpec spec;
-  Activation activation = Activation::kRelu;
-  for (const auto& [name, value] : settings) {
-    const auto function = std::ranges::find(kActivationNames, value);
-    const auto link = std::ranges::find(kLinkNames, value);
-    const std::optional<double> number = parse_real<double>(value);
-    if (name == "activation" && function != kActivationNames.end()) {
-      activation = static_cast<Activation>(function - kActivationNames.begin());
-    } else if (name == "link" && link != kLinkNames.end()) {
-      spec.output.link = static_cast<Link>(link - kLinkNames.begin());
-    } else if (name == "lowest" && number) {
-      spec.output.lowest = *number;
-    } else if (name == "highest" && number) {
-      spec.output.highest = *number;
-    } else if (name == "inputs") {
-      spec.inputs = InputLayout::from_text(value);
-    } else {
-      throw invalid_input(fmt::format("its {:.40} '{:.40}' is not supported", name, value));
-    }
-  }
-  if (spec.output.lowest > spec.output.highest) {
-    throw invalid_input("a member has an empty output range");
-  }
+  read_member_settings(shared, spec.inputs, spec.output);
+  const auto activation = static_cast<Activation>(function - kActivationNames.begin());
   return [&problem, spec = std::move(spec), activation](std::span<const Tensor> stored) {
     return load_network(problem, spec, activation, stored);
   };
 }
 
 MemberSettings MlpMember::settings() const {
-  MemberSettings all = {{"activation", std::string(name_of(activation_))}};
-  if (!spec_.inputs.empty()) {
-    all["inputs"] = spec_.inputs.text();
-  }
-  if (spec_.output != OutputTransform()) {
-    all["link"] = kLinkNames.at(static_cast<std::size_t>(spec_.output.link));
-    all["lowest"] = number_text(spec_.output.lowest);
-    all["highest"] = number_text(spec_.output.highest);
-  }
+  MemberSettings all = member_settings(spec_.inputs, spec_.output);
+  all["activation"] = name_of(activation_);
   return all;
 }
 

@@ -1,24 +1,13 @@
 #include "ml/mlp/search.h"
 
 #include <algorithm>
-#include <initializer_list>
+#include <cmath>
 #include <utility>
 
-#include "ml/numerics/exact_math.h"
-#include "ml/numerics/split_mix.h"
+#include "ml/numerics/random_draws.h"
 
 namespace gradmill::ml {
 namespace {
-
-template <class T>
-T draw_one_of(SplitMix64& random, std::initializer_list<T> choices) {
-  return choices.begin()[random.below(static_cast<std::uint32_t>(choices.size()))];
-}
-
-double draw_log_uniform(SplitMix64& random, double least, double most) {
-  constexpr std::uint32_t kLevels = 1024;
-  return most * exact_exp(exact_log(least / most) * random.below(kLevels + 1) / kLevels);
-}
 
 void resize_network(TrainingConfig& rule,
                     std::uint32_t depth,
@@ -112,11 +101,13 @@ TrainingConfig varied_config(TrainingConfig rule,
   if (!rule.inputs.empty()) {
     vary_inputs(random, rule);
   }
-  double row_work = 0;
+  double least_work = HUGE_VAL;
+  double most_work = 0;
   for (const TrainingConfig* const network : listed) {
-    row_work = std::max(row_work, fit_work(*network, 1));
+    least_work = std::min(least_work, fit_work(*network, 1));
+    most_work = std::max(most_work, fit_work(*network, 1));
   }
-  return with_varied_size(random, rule, 4 * row_work);
+  return with_varied_size(random, rule, std::max(4 * least_work, most_work));
 }
 
 }  // namespace gradmill::ml

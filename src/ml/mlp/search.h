@@ -17,7 +17,8 @@ namespace gradmill::ml {
 [[nodiscard]] TrainingConfig widened_config(TrainingConfig rule);
 
 /// Returns trial `number` of a random search (Bergstra and Bengio 2012) around `rule`, which is
-/// among the `listed` networks. Its work is at most four times that of the most expensive of them.
+/// among the `listed` networks. Its work is at most that of the most expensive of them, or four
+/// times that of the cheapest.
 [[nodiscard]] TrainingConfig varied_config(TrainingConfig rule,
                                            std::span<const TrainingConfig* const> listed,
                                            std::uint32_t number);

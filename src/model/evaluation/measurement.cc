@@ -6,6 +6,7 @@
 
 #include "base/stop.h"
 #include "base/time.h"
+#include "ml/ensemble/decision_tuning.h"
 #include "ml/predictor.h"
 #include "model/evaluation/trained_model.h"
 #include "model/formats/shard_blob.h"
@@ -16,13 +17,22 @@ namespace {
 /// Adds every n-th of a job's held-out rows to a Measurement.
 class RowScorer {
  public:
-  RowScorer(const JobSpecification& specification, std::uint64_t rows, std::uint64_t rows_max)
+  RowScorer(const JobSpecification& specification,
+            ml::Decision decision,
+            std::uint64_t rows,
+            std::uint64_t rows_max)
       : problem_(specification.learner()->problem()),
         is_double_(specification.rounds() != nullptr &&
                    specification.rounds()->rule.precision == ml::Precision::kDouble),
+        shards_(specification.training().validation.size()),
+        tunes_decision_(specification.training().tunes_decision),
         stride_(static_cast<std::uint32_t>(1 + rows / rows_max)),
         sample_stride_(1 + rows / stride_ * problem_.outputs / ml::kHeldOutValuesMax),
-        result_{ml::Scores(labels_of(specification), rows / stride_, problem_.is_multi_label)} {}
+        result_{.scores = ml::Scores(labels_of(specification),
+                                     rows / stride_,
+                                     problem_.is_multi_label,
+                                     specification.training().positive_class),
+                .decision = std::move(decision)} {}
 
   void add_out_of_fold(const ml::HeldOut& held_out, const TrainingPlan& plan) {
     const std::size_t width = problem_.outputs;
@@ -36,12 +46,13 @@ class RowScorer {
                   outputs,
                   label < plan.class_weights.size() ? weight / plan.class_weights[label] : weight);
       } else {
-        add_targets({&held_out.truth[row * width], width}, outputs, weight);
+        add_targets({&held_out.truth[row * width], width}, outputs, weight, held_out.rows[row]);
       }
     }
   }
 
   void add_shard(const formats::ShardView& shard,
+                 std::size_t number,
                  ml::Predictor& predictor,
                  const std::stop_token& stop) {
     constexpr std::uint32_t kChunkRows = 256;
@@ -63,7 +74,8 @@ class RowScorer {
         if (chunk.target_count == 0) {
           add_class(chunk.labels[row], outputs, weight);
         } else {
-          add_targets({&chunk.targets[row * width], width}, outputs, weight);
+          const std::size_t index = (done + row) * stride_ * shards_ + number;
+          add_targets({&chunk.targets[row * width], width}, outputs, weight, index);
         }
       }
     }
@@ -75,10 +87,15 @@ class RowScorer {
   void add_class(std::uint32_t label, std::span<const double> probabilities, double weight) {
     if (std::isnan(probabilities.front())) {
       result_.scores.add(label, problem_.outputs, {}, weight);
-    } else {
-      const auto best = std::ranges::max_element(probabilities) - probabilities.begin();
-      result_.scores.add(label, static_cast<std::uint32_t>(best), probabilities, weight);
+      return;
     }
+    if (ml::HeldOut& sample = result_.sample;
+        tunes_decision_ && result_.scores.rows() % sample_stride_ == 0) {
+      sample.truth.push_back(label);
+      sample.weights.push_back(static_cast<float>(weight));
+      sample.outputs.insert(sample.outputs.end(), probabilities.begin(), probabilities.end());
+    }
+    result_.scores.add(label, result_.decision.choose(probabilities), probabilities, weight);
   }
 
   /// Returns whether the standardized targets fit the kernel's precision. Per-round validation
@@ -94,12 +111,14 @@ class RowScorer {
 
   void add_targets(std::span<const double> targets,
                    std::span<const double> predicted,
-                   double weight) {
+                   double weight,
+                   std::size_t index) {
     if (std::isnan(predicted.front()) || !fit_precision(targets)) {
       ++result_.rows_left_out;
       return;
     }
     if (ml::HeldOut& sample = result_.sample; result_.scores.rows() % sample_stride_ == 0) {
+      sample.rows.push_back(static_cast<std::uint32_t>(index));
       sample.truth.insert(sample.truth.end(), targets.begin(), targets.end());
       sample.weights.push_back(static_cast<float>(weight));
       sample.outputs.insert(sample.outputs.end(), predicted.begin(), predicted.end());
@@ -109,21 +128,22 @@ class RowScorer {
 
   const ml::Problem problem_;
   const bool is_double_;
+  const std::size_t shards_;
+  const bool tunes_decision_;
   const std::uint32_t stride_;
   const std::uint64_t sample_stride_;
   Measurement result_;
 };
 
-}  // namespace
-
-Measurement measure(const JobSpecification& specification,
-                    const TrainedMembers& trained,
-                    const BlobLoader& load,
-                    const std::stop_token& stop,
-                    std::uint64_t rows_max) {
+Measurement measure_with(const ml::Decision& decision,
+                         const JobSpecification& specification,
+                         const TrainedMembers& trained,
+                         const BlobLoader& load,
+                         const std::stop_token& stop,
+                         std::uint64_t rows_max) {
   const std::vector<BlobRef>& shards = specification.training().validation;
   if (shards.empty() || trained.members.empty()) {
-    RowScorer scorer(specification, trained.selection.out_of_fold.rows.size(), rows_max);
+    RowScorer scorer(specification, decision, trained.selection.out_of_fold.rows.size(), rows_max);
     scorer.add_out_of_fold(trained.selection.out_of_fold, specification.training());
     return scorer.finish();
   }
@@ -131,12 +151,39 @@ Measurement measure(const JobSpecification& specification,
   for (const BlobRef& shard : shards) {
     rows += formats::view_shard(*load(shard).bytes).rows;
   }
-  RowScorer scorer(specification, rows, rows_max);
+  RowScorer scorer(specification, decision, rows, rows_max);
   ml::Predictor predictor(specification.learner()->problem(), trained.members);
-  for (const BlobRef& shard : shards) {
-    scorer.add_shard(formats::view_shard(*load(shard).bytes), predictor, stop);
+  for (std::size_t n = 0; n < shards.size(); ++n) {
+    scorer.add_shard(formats::view_shard(*load(shards[n]).bytes), n, predictor, stop);
   }
   return scorer.finish();
+}
+
+}  // namespace
+
+ml::Decision trained_decision(const JobSpecification& specification,
+                              const TrainedMembers& trained,
+                              const BlobLoader& load,
+                              const std::stop_token& stop) {
+  const TrainingPlan& plan = specification.training();
+  if (!plan.tunes_decision) {
+    return {plan.positive_class};
+  }
+  // Without its members, an ensemble is measured out of fold.
+  const TrainedMembers source = specification.ensemble() != nullptr
+                                    ? TrainedMembers{.selection = trained.selection}
+                                    : trained;
+  const Measurement untuned = measure_with({}, specification, source, load, stop, UINT64_MAX);
+  return ml::tune_decision(untuned.sample, plan.metric, plan.positive_class);
+}
+
+Measurement measure(const JobSpecification& specification,
+                    const TrainedMembers& trained,
+                    const BlobLoader& load,
+                    const std::stop_token& stop,
+                    std::uint64_t rows_max) {
+  const ml::Decision decision = trained_decision(specification, trained, load, stop);
+  return measure_with(decision, specification, trained, load, stop, rows_max);
 }
 
 ValidationResult validate(const JobSpecification& specification,

@@ -4,6 +4,7 @@
 #include <stop_token>
 
 #include "base/blob_loader.h"
+#include "ml/decision.h"
 #include "ml/metrics/scores.h"
 #include "model/evaluation/trained_members.h"
 #include "protocol/validation_result.h"
@@ -13,8 +14,16 @@ namespace gradmill::evaluation {
 struct Measurement {
   ml::Scores scores;
   std::uint64_t rows_left_out = 0;  ///< Regression rows whose target or prediction overflowed.
-  ml::HeldOut sample{};             ///< Evenly spaced regression rows, without their indices.
+  ml::HeldOut sample{};             ///< Evenly spaced rows; of a classifier only if it is tuned.
+  ml::Decision decision{};          ///< Made the predictions that were scored.
 };
+
+/// Returns the decision of a job's model. It is tuned, if the plan asks for that, on an ensemble's
+/// out-of-fold predictions or on a single network's validation rows. Throws like measure().
+[[nodiscard]] ml::Decision trained_decision(const JobSpecification& specification,
+                                            const TrainedMembers& trained,
+                                            const BlobLoader& load,
+                                            const std::stop_token& stop = {});
 
 /// Scores `trained` on the job's validation shards or, if it has none, by its out-of-fold
 /// predictions. The rows are subsampled evenly to about `rows_max`. Errors of `load` propagate, and

@@ -25,6 +25,22 @@ struct HeldOutResidual {
   double weight = 1;
 };
 
+/// Returns the finite scores of one target.
+std::vector<HeldOutResidual> scaled_residuals(const ml::HeldOut& held_out,
+                                              std::span<const float> scales,
+                                              std::size_t target,
+                                              std::size_t targets) {
+  const auto& [rows, actual, weights, predicted] = held_out;
+  std::vector<HeldOutResidual> residuals;
+  for (std::size_t n = target; n < actual.size(); n += targets) {
+    const double magnitude = std::abs(actual[n] - predicted[n]) / (scales.empty() ? 1 : scales[n]);
+    if (std::isfinite(magnitude)) {
+      residuals.push_back({predicted[n], magnitude, weights.empty() ? 1 : weights[n / targets]});
+    }
+  }
+  return residuals;
+}
+
 /// The stored form: the bin edges of each target, and the quantiles of all bins in target order.
 struct ResidualTable {
   std::vector<std::vector<double>> edges;
@@ -54,9 +70,11 @@ std::vector<double> conformal_quantiles(std::span<HeldOutResidual> bin) {
 }
 
 /// Appends one target's bins, which have similar sizes. Equal predictions share a bin.
-void append_residual_bins(std::span<HeldOutResidual> rest,
-                          std::size_t bins_max,
+void append_residual_bins(std::vector<HeldOutResidual> residuals,
+                          std::size_t targets,
                           ResidualTable& to) {
+  const std::size_t bins_max = std::min(kResidualBinsPerTargetMax, kResidualBinsMax / targets);
+  std::span<HeldOutResidual> rest = residuals;
   std::sort(rest.begin(), rest.end(), [](auto a, auto b) { return a.predicted < b.predicted; });
   const std::size_t bins = std::clamp<std::size_t>(rest.size() / kResidualsPerBinMin, 1, bins_max);
   const std::size_t size = rest.size() / bins;
@@ -125,24 +143,41 @@ bool supports_intervals(const ml::Problem& problem) {
          problem.outputs <= kResidualBinsMax;
 }
 
-std::string residual_quantiles(const ml::Problem& problem, const ml::HeldOut& held_out) {
-  const auto& [rows, actual, weights, predicted] = held_out;
-  if (!supports_intervals(problem) || actual.empty()) {
+std::string residual_quantiles(const ml::Problem& problem,
+                               const ml::HeldOut& held_out,
+                               std::span<const float> scales) {
+  if (!supports_intervals(problem) || held_out.truth.empty()) {
     return "";
   }
   const std::size_t targets = problem.outputs;
   ResidualTable table;
   for (std::size_t target = 0; target < targets; ++target) {
-    std::vector<HeldOutResidual> residuals;
-    for (std::size_t n = target; n < actual.size(); n += targets) {
-      if (const double magnitude = std::abs(actual[n] - predicted[n]); std::isfinite(magnitude)) {
-        residuals.push_back({predicted[n], magnitude, weights.empty() ? 1 : weights[n / targets]});
-      }
-    }
-    append_residual_bins(
-        residuals, std::min(kResidualBinsPerTargetMax, kResidualBinsMax / targets), table);
+    append_residual_bins(scaled_residuals(held_out, scales, target, targets), targets, table);
   }
   return nlohmann::json{{"edges", table.edges}, {"quantiles", table.quantiles}}.dump();
+}
+
+std::vector<double> interval_losses(const ml::Problem& problem,
+                                    const ml::HeldOut& held_out,
+                                    std::span<const float> scales,
+                                    std::size_t target) {
+  constexpr std::size_t kPercent = 90;
+  const auto& [rows, actual, weights, predicted] = held_out;
+  const std::size_t targets = problem.outputs;
+  ResidualTable table;
+  append_residual_bins(scaled_residuals(held_out, scales, target, targets), targets, table);
+  const std::vector<double>& edges = table.edges.front();
+  std::vector<double> losses;
+  for (std::size_t n = target; n < actual.size(); n += targets) {
+    const auto bin = std::ranges::upper_bound(edges, predicted[n]) - edges.begin();
+    const std::vector<double>& quantiles = table.quantiles[static_cast<std::size_t>(bin)];
+    const double quantile = quantiles.size() < kPercent ? HUGE_VAL : quantiles[kPercent - 1];
+    const double miss =
+        std::abs(actual[n] - predicted[n]) - quantile * (scales.empty() ? 1 : scales[n]);
+    losses.push_back((weights.empty() ? 1 : weights[n / targets]) * miss *
+                     (kPercent / 100.0 - (miss < 0 ? 1 : 0)));
+  }
+  return losses;
 }
 
 PredictionIntervals::PredictionIntervals(const formats::ModelFile& model, double coverage) {
@@ -169,10 +204,13 @@ PredictionIntervals::PredictionIntervals(const formats::ModelFile& model, double
   }
 }
 
-Interval PredictionIntervals::around(std::size_t target, double predicted) const {
+Interval PredictionIntervals::around(std::size_t target,
+                                     double predicted,
+                                     std::span<const float> scales) const {
   const Bins& bins = targets_.at(target);
   const auto bin = std::ranges::upper_bound(bins.edges, predicted) - bins.edges.begin();
-  const double half_width = bins.half_widths[static_cast<std::size_t>(bin)];
+  const double half_width =
+      bins.half_widths[static_cast<std::size_t>(bin)] * (scales.empty() ? 1 : scales[target]);
   return {std::max(predicted - half_width, lowest_), predicted + half_width};
 }
 

@@ -1,10 +1,12 @@
-// Prediction intervals by Mondrian conformal regression (Boström and Johansson 2020).
+// Prediction intervals by normalised conformal regression (Papadopoulos et al. 2002).
 //
-// The held-out rows are divided into bins of similar predicted value. An interval's half-width is a
-// quantile of the absolute residuals in its bin, so it grows where the model is less accurate.
+// A held-out row's score is its absolute residual divided by its scale (difficulty.h). The scores
+// are divided into bins of similar predicted value (Boström and Johansson 2020). An interval's
+// half-width is its row's scale times a quantile of the scores in its bin.
 #pragma once
 
 #include <cstddef>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -21,9 +23,17 @@ inline constexpr const char* kResidualQuantilesKey = "residual_quantiles";
 
 /// Summarises predictions for held-out rows as JSON of at most 250 kB. With sample weights, a
 /// coverage is a share of the weight. Returns an empty string without rows or unless
-/// supports_intervals().
+/// supports_intervals(). `scales` is [rows, targets], or empty if all are 1.
 [[nodiscard]] std::string residual_quantiles(const ml::Problem& problem,
-                                             const ml::HeldOut& held_out);
+                                             const ml::HeldOut& held_out,
+                                             std::span<const float> scales = {});
+
+/// Returns the weighted pinball loss of each row's 90% interval for `target`, in row order. It
+/// penalises both width and misses. The residuals must be finite.
+[[nodiscard]] std::vector<double> interval_losses(const ml::Problem& problem,
+                                                  const ml::HeldOut& held_out,
+                                                  std::span<const float> scales,
+                                                  std::size_t target);
 
 struct Interval {
   double lower = 0;
@@ -39,7 +49,10 @@ class PredictionIntervals {
 
   /// Returns the interval around the `predicted` value of the zero-based `target`. The lower bound
   /// is not below the model's smallest possible prediction. Both bounds are NaN for NaN.
-  [[nodiscard]] Interval around(std::size_t target, double predicted) const;
+  /// `scales` are those of the row; see RowPrediction::scales.
+  [[nodiscard]] Interval around(std::size_t target,
+                                double predicted,
+                                std::span<const float> scales) const;
 
  private:
   struct Bins {

@@ -11,6 +11,7 @@
 #include "base/number_text.h"
 #include "base/plain_text.h"
 #include "ml/config_names.h"
+#include "model/evaluation/difficulty.h"
 #include "model/evaluation/prediction_intervals.h"
 #include "protocol/model_metadata.h"
 
@@ -66,9 +67,12 @@ std::string rounded_text(double value) {
   return text.str();
 }
 
-/// Returns the gain over the baseline that chance can explain: one binomial standard error for a
-/// proportion, and 1% for other metrics.
+/// Returns the gain over the baseline that chance can explain: one standard error for a
+/// proportion or a correlation, and 1% for other metrics.
 double chance_margin(const Metric& metric, double baseline_value, std::uint64_t rows) {
+  if (metric.name == "mcc") {
+    return 1 / std::sqrt(static_cast<double>(rows));
+  }
   if (ml::has_classes(metric.objective) && metric.name != "log_loss") {
     return std::sqrt(baseline_value * (1 - baseline_value) / static_cast<double>(rows));
   }
@@ -98,6 +102,25 @@ bool ranks_rare_classes_well(const ml::Scores& scores,
   return auc != metrics.end() && baseline_error < kMinorityShareMax &&
          auc->second - 0.5 >
              std::max(kAucGainMin, kStandardErrors * scores.auc_null_standard_error());
+}
+
+/// Returns whether a regression is clearly better by `metric` than any of about 20 quantiles of the
+/// target. A model that was trained to discount large errors need not have a good RMSE.
+bool beats_every_constant(const Metric& metric, const ml::Scores& scores) {
+  std::vector<std::pair<double, double>> examples = scores.examples();
+  std::ranges::sort(examples);
+  const auto loss = [&](const double* constant) {
+    ml::Scores sample({}, examples.size());
+    for (const auto& [actual, predicted] : examples) {
+      sample.add({&actual, 1}, {constant != nullptr ? constant : &predicted, 1});
+    }
+    return value_of(metric, sample.metrics()).value_or(0);
+  };
+  double best = HUGE_VAL;
+  for (std::size_t n = 0; n < examples.size(); n += 1 + examples.size() / 20) {
+    best = std::min(best, loss(&examples[n].first));
+  }
+  return loss(nullptr) < best - out_of_fold_margin(metric, best, examples.size());
 }
 
 std::string poor_model_warning(const std::string& message,
@@ -208,16 +231,20 @@ formats::ModelFile trained_model(const JobSpecification& specification,
                                  const TrainedMembers& trained) {
   formats::ModelFile model = {
       specification.learner()->problem(), trained.members, job_metadata(specification, outcome)};
+  formats::store_decision(outcome.decision, model);
   const EnsemblePlan* const ensemble = specification.ensemble();
   if (ensemble != nullptr && trained.selection.candidates.size() > 1) {
     model.metadata["candidates"] =
         candidates_text(ensemble->portfolio, trained.selection.candidates);
   }
-  std::string residuals = outcome.residual_quantiles.empty()
+  std::string residuals = outcome.intervals.residual_quantiles.empty()
                               ? residual_quantiles(model.problem, trained.selection.out_of_fold)
-                              : outcome.residual_quantiles;
+                              : outcome.intervals.residual_quantiles;
   if (!residuals.empty()) {
     model.metadata[kResidualQuantilesKey] = std::move(residuals);
+  }
+  if (!outcome.intervals.difficulty.empty()) {
+    model.metadata[kDifficultyKey] = outcome.intervals.difficulty;
   }
   return model;
 }
@@ -230,8 +257,8 @@ void check_model_fits_file(const JobSpecification& specification) {
   if (!specification.is_training()) {
     return;
   }
-  // Reserve header space for the metrics, the residuals and the layers that a search may choose.
-  constexpr std::size_t kSpareBytes = 512U << 10U;
+  // Reserve header space for the metrics, the intervals and the layers that a search may choose.
+  constexpr std::size_t kSpareBytes = 768U << 10U;
   const TrainingPlan& plan = specification.training();
   Outcome last = {.job = std::string(kSpareBytes, ' ')};
   if (plan.table.labels.size() <= kClassesNamed) {
@@ -352,6 +379,10 @@ std::string quality_warning(const JobSpecification& specification,
                                   chance_margin(error, baseline_error, scores.rows())) {
     return unstable_training_warning(errors.back(), *best, rounds->takes_best_round());
   }
+  const Metric& asked = metric_by_name(plan.metric, specification.objective());
+  if (!has_classes && !value_of(asked, baseline) && beats_every_constant(asked, scores)) {
+    return "";
+  }
   if (!has_classes && value_of(error, metrics) > 10 * baseline_error) {
     return encoded_warning(
         "poor_model",
@@ -360,7 +391,6 @@ std::string quality_warning(const JobSpecification& specification,
          .advice =
              "try a smaller {}, and check that the validation data resembles the training data"});
   }
-  const Metric& asked = metric_by_name(plan.metric, specification.objective());
   const Metric& metric = has_classes && value_of(asked, metrics) ? asked : error;
   const double baseline_value = *value_of(metric, baseline);
   const double reached = value_of(metric, metrics).value_or(baseline_value);

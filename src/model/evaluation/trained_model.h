@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "ml/metrics/scores.h"
+#include "model/evaluation/interval_calibration.h"
 #include "model/evaluation/trained_members.h"
 #include "model/formats/model_file.h"
 #include "protocol/job_specification.h"
@@ -23,7 +24,8 @@ struct Outcome {
   std::uint32_t round = 0;
   std::optional<double> validation_error{};
   Metrics metrics{};
-  std::string residual_quantiles{};  ///< By default, those of the out-of-fold predictions.
+  IntervalCalibration intervals{};  ///< By default, from the unscaled out-of-fold residuals.
+  ml::Decision decision{};
 };
 
 /// Returns the class labels by class index, or an empty list for regression.

@@ -15,6 +15,7 @@
 #include "base/plain_text.h"
 #include "gradmill/options.h"
 #include "ml/mlp/mlp_member.h"
+#include "ml/trees/tree_member.h"
 #include "model/exchange/onnx_encoder.h"
 #include "model/exchange/onnx_graph.h"
 #include "model/exchange/onnx_member.h"
@@ -31,6 +32,9 @@ constexpr std::int64_t kMlOpset = 2;
 auto exporter_factory(std::string_view learner) {
   if (learner == ml::MlpMember::kLearner) {
     return &make_mlp_exporter;
+  }
+  if (learner == ml::TreeMember::kLearner) {
+    return &make_tree_exporter;
   }
   throw invalid_input("ONNX export does not support the learner '" + std::string(learner) +
                       "'; save the model as .safetensors");
@@ -78,8 +82,12 @@ void add_members(OnnxGraph& graph,
 }
 
 void add_label(OnnxGraph& graph, const formats::ModelFile& model) {
-  const std::string best =
-      graph.node("ArgMax", "class", {kProbabilities}, {{"axis", 1}, {"keepdims", 0}});
+  const std::vector<double> factors = formats::decision_of(model).factors;
+  const std::string scores =
+      factors.empty()
+          ? kProbabilities
+          : graph.with_floats("Mul", "decision", kProbabilities, {factors.begin(), factors.end()});
+  const std::string best = graph.node("ArgMax", "class", {scores}, {{"axis", 1}, {"keepdims", 0}});
   graph.node("Gather", kLabel, {graph.list("labels", formats::labels_of(model)), best});
   graph.output(kLabel, onnx::TensorProto::STRING, std::nullopt);
 }
@@ -139,7 +147,8 @@ std::string encode_onnx(const formats::ModelFile& model) {
   const char* const output = has_classes ? kProbabilities : kRegressionOutput;
   add_members(graph, model, features, output);
   graph.output(output, onnx::TensorProto::FLOAT, model.problem.outputs);
-  if (has_classes && !model.metadata_value("encoder").empty()) {
+  if (has_classes &&
+      (!model.metadata_value("encoder").empty() || formats::decision_of(model).is_tuned())) {
     add_label(graph, model);
   }
   if (graph.uses_ml_domain()) {

@@ -2,7 +2,8 @@
 //
 // The graph contains the encoder, the standardization, and the average of the ensemble members. Its
 // output is "probabilities" (classification) or "predictions" (regression), float [N, outputs]. A
-// classifier with an encoder also outputs "label", string [N]. Metadata becomes metadata_props.
+// classifier with an encoder or a tuned decision also outputs "label", string [N].
+// Metadata becomes metadata_props.
 //
 // A purely numeric model has one input, "features" [N, used columns]. A model with categories or
 // dates has one [N, 1] input per column, named after the column; an underscore is appended if that

@@ -124,12 +124,19 @@ std::string OnnxGraph::look_up(const std::string& categories,
   return name;
 }
 
+std::string OnnxGraph::ml_node(const char* type,
+                               const std::string& name,
+                               const std::string& input) {
+  std::string added = node(type, name, {input});
+  graph_.mutable_node()->rbegin()->set_domain(kMlDomain);
+  uses_ml_domain_ = true;
+  return added;
+}
+
 std::string OnnxGraph::label_encoder(const std::string& input,
                                      const std::vector<float>& values,
                                      float other) {
-  std::string name = node("LabelEncoder", input + ".code", {input});
-  graph_.mutable_node()->rbegin()->set_domain(kMlDomain);
-  uses_ml_domain_ = true;
+  std::string name = ml_node("LabelEncoder", input + ".code", input);
   attribute("values_floats", onnx::AttributeProto::FLOATS)
       .mutable_floats()
       ->Add(values.begin(), values.end());

@@ -71,6 +71,11 @@ class OnnxGraph {
                       const std::vector<float>& values,
                       float other);
 
+  /// Adds a node whose operator belongs to kMlDomain.
+  std::string ml_node(const char* type, const std::string& name, const std::string& input);
+  /// Adds an attribute to the most recently added node. The reference stays valid.
+  onnx::AttributeProto& attribute(const char* name, onnx::AttributeProto::AttributeType type);
+
   [[nodiscard]] bool uses_ml_domain() const { return uses_ml_domain_; }
 
  private:
@@ -82,8 +87,6 @@ class OnnxGraph {
   onnx::TensorProto& constant(const std::string& name,
                               Type type,
                               const std::vector<std::int64_t>& shape);
-  /// Adds an attribute to the most recently added ONNX graph node.
-  onnx::AttributeProto& attribute(const char* name, onnx::AttributeProto::AttributeType type);
 
   onnx::GraphProto& graph_;
   std::set<std::string> names_;

@@ -3,7 +3,9 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
+#include "ml/link.h"
 #include "ml/member.h"
 #include "model/exchange/onnx_graph.h"
 
@@ -22,10 +24,31 @@ class MemberExporter {
                           const std::string& output) = 0;
 };
 
+/// Returns raw float32 bytes. Throws Error(kInvalidInput), naming `what`, if a value overflows.
+[[nodiscard]] std::string as_floats(const std::vector<double>& values, const std::string& what);
+
+/// Standardises the rows `input`, and returns the result's name. `problem` must have statistics.
+std::string add_standardization(OnnxGraph& graph,
+                                const ml::Problem& problem,
+                                const std::string& input);
+
+/// Adds the equivalent of ml::OutputTransform::apply() on `z`, float [N, outputs], as the value
+/// `output`, and returns its unique name.
+std::string add_output_transform(OnnxGraph& graph,
+                                 const ml::Problem& problem,
+                                 const ml::OutputTransform& transform,
+                                 const std::string& z,
+                                 const std::string& output);
+
 /// Creates the exporter of MLPs. `rows` names the encoded rows, float [N, problem.row_width].
 /// `graph` and `problem` must outlive the result.
 [[nodiscard]] std::unique_ptr<MemberExporter> make_mlp_exporter(OnnxGraph& graph,
                                                                 const ml::Problem& problem,
                                                                 const std::string& rows);
+
+/// The same for boosted trees.
+[[nodiscard]] std::unique_ptr<MemberExporter> make_tree_exporter(OnnxGraph& graph,
+                                                                 const ml::Problem& problem,
+                                                                 const std::string& rows);
 
 }  // namespace gradmill::exchange

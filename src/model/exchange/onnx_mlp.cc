@@ -1,7 +1,5 @@
 // Translates MLPs into ONNX graph nodes.
 #include <algorithm>
-#include <cmath>
-#include <limits>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -30,18 +28,6 @@ const char* operator_of(ml::Activation activation) {
   return nullptr;
 }
 
-std::string as_floats(const std::vector<double>& values, const std::string& what) {
-  std::vector<float> floats;
-  floats.reserve(values.size());
-  for (const double value : values) {
-    floats.push_back(static_cast<float>(value));
-    if (!std::isfinite(floats.back())) {
-      throw invalid_input(what + " of the model is too large for ONNX in float");
-    }
-  }
-  return ml::bytes_from<float>(floats);
-}
-
 /// Returns a tensor's values as raw float32 bytes.
 std::string float_bytes(const ml::Tensor& tensor) {
   return tensor.type == ml::TensorType::kFloat
@@ -53,46 +39,6 @@ std::string float_bytes(const ml::Tensor& tensor) {
 std::vector<float> lookup_table(std::span<const ml::Tensor> tensors, std::string_view name) {
   const auto found = std::ranges::find(tensors, name, &ml::Tensor::name);
   return ml::parameters_from<float>(found == tensors.end() ? "" : float_bytes(*found));
-}
-
-/// Returns a slice of a standardization, which lists features first and regression targets last.
-ml::Standardization part_of(const ml::Standardization& all, std::size_t first, std::size_t count) {
-  const auto part = [&](const std::vector<double>& numbers) {
-    const auto begin = numbers.begin() + static_cast<std::ptrdiff_t>(first);
-    return std::vector<double>(begin, begin + static_cast<std::ptrdiff_t>(count));
-  };
-  return {part(all.mean), part(all.deviation)};
-}
-
-std::string deviations_as_floats(const std::vector<double>& deviations) {
-  for (const double deviation : deviations) {
-    // Smaller values become subnormal or zero as floats.
-    if (deviation < std::numeric_limits<float>::min()) {
-      throw invalid_input("a standard deviation of the model is too small for ONNX in float");
-    }
-  }
-  return as_floats(deviations, "a standard deviation");
-}
-
-std::string add_standardization(OnnxGraph& graph,
-                                const ml::Standardization& standardization,
-                                const std::string& input) {
-  const auto& [mean, deviation] = standardization;
-  const auto features = static_cast<std::int64_t>(mean.size());
-  const std::string means = graph.tensor("mean", {features}, as_floats(mean, "a mean"));
-  const std::string deviations = graph.tensor("std", {features}, deviations_as_floats(deviation));
-  std::string centered = graph.node("Sub", "centered", {input, means});
-  // Rounding a large mean to float can cause an error comparable to the standard deviation, so the
-  // rounding residual is subtracted in a second step.
-  std::vector<double> rest(mean.size());
-  std::transform(mean.begin(), mean.end(), rest.begin(), [](double value) {
-    return value - static_cast<double>(static_cast<float>(value));
-  });
-  if (std::any_of(rest.begin(), rest.end(), [](double value) { return value != 0; })) {
-    const std::string rests = graph.tensor("mean_rest", {features}, as_floats(rest, "a mean"));
-    centered = graph.node("Sub", "centered_exactly", {centered, rests});
-  }
-  return graph.node("Div", "standardized", {centered, deviations});
 }
 
 class MlpExporter final : public MemberExporter {
@@ -108,19 +54,7 @@ class MlpExporter final : public MemberExporter {
     if (ml::has_classes(problem_.objective)) {
       return graph_.node("Softmax", output, {z}, {{"axis", 1}});
     }
-    const ml::OutputTransform& transform = network.spec().output;
-    if (transform == ml::OutputTransform{.link = transform.link}) {
-      return add_link(transform.link, z, output);
-    }
-    const auto bound = [](double limit) {
-      constexpr double kFloatMax = std::numeric_limits<float>::max();
-      return static_cast<float>(std::clamp(limit, -kFloatMax, kFloatMax));
-    };
-    const std::string value = add_link(transform.link, z, z + ".value");
-    return graph_.node(
-        "Identity",
-        output,
-        {graph_.clip_floats(value, bound(transform.lowest), bound(transform.highest))});
+    return add_output_transform(graph_, problem_, network.spec().output, z, output);
   }
 
  private:
@@ -135,8 +69,7 @@ class MlpExporter final : public MemberExporter {
                     const std::string& prefix) {
     if (layout.empty()) {
       if (!standardized_ && !problem_.standardization.empty()) {
-        standardized_ = add_standardization(
-            graph_, part_of(problem_.standardization, 0, problem_.row_width), rows_);
+        standardized_ = add_standardization(graph_, problem_, rows_);
       }
       return {standardized_.value_or(rows_)};
     }
@@ -176,26 +109,6 @@ class MlpExporter final : public MemberExporter {
       }
     }
     return last;
-  }
-
-  /// Converts the raw output `z` to the targets' original units.
-  std::string add_link(ml::Link link, const std::string& z, const std::string& output) {
-    if (link == ml::Link::kLogit) {
-      return graph_.node("Sigmoid", output, {z});
-    }
-    const std::uint32_t count = problem_.outputs;
-    const ml::Standardization targets =
-        problem_.standardization.empty()
-            ? ml::Standardization{std::vector<double>(count, 0), std::vector<double>(count, 1)}
-            : part_of(problem_.standardization, problem_.row_width, count);
-    const std::string means =
-        graph_.tensor(z + ".mean", {count}, as_floats(targets.mean, "a mean"));
-    if (link == ml::Link::kLog) {
-      return graph_.node("Mul", output, {graph_.node("Exp", z + ".exp", {z}), means});
-    }
-    const std::string deviations =
-        graph_.tensor(z + ".std", {count}, deviations_as_floats(targets.deviation));
-    return graph_.node("Add", output, {graph_.node("Mul", z + ".scaled", {z, deviations}), means});
   }
 
   OnnxGraph& graph_;

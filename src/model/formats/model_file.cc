@@ -269,6 +269,33 @@ std::vector<std::string> labels_of(const ModelFile& model) {
   return labels;
 }
 
+ml::Decision decision_of(const ModelFile& model) {
+  const std::string positive = model.metadata_value("positive_class");
+  require_input(positive.empty() || positive == "0" || positive == "1",
+                "the model file's positive class is not 0 or 1");
+  ml::Decision decision = {.positive_class = positive == "0" ? 0U : 1U};
+  if (const std::string text = model.metadata_value("class_factors"); !text.empty()) {
+    const json factors = parse_metadata_list(text, "the model file's list of class factors");
+    const auto is_valid = [](const json& factor) {
+      return factor.is_number() && factor >= 1e-30 && factor <= 1e30;
+    };
+    require_input(factors.is_array() && factors.size() == model.problem.class_count() &&
+                      std::all_of(factors.begin(), factors.end(), is_valid),
+                  "the model file's class factors are not one positive number per class");
+    factors.get_to(decision.factors);
+  }
+  return decision;
+}
+
+void store_decision(const ml::Decision& decision, ModelFile& model) {
+  if (model.problem.class_count() == 2) {
+    model.metadata["positive_class"] = std::to_string(decision.positive_class);
+  }
+  if (decision.is_tuned()) {
+    model.metadata["class_factors"] = json(decision.factors).dump();
+  }
+}
+
 ModelFile decode_model(std::string_view bytes, const std::string& name) {
   ModelFile model = parse_model(bytes, name, {});
   if (model.backbone) {

@@ -13,6 +13,7 @@
 
 #include "base/blob.h"
 #include "base/error.h"
+#include "ml/decision.h"
 #include "ml/member.h"
 #include "ml/problem.h"
 #include "protocol/backbone_info.h"
@@ -59,6 +60,12 @@ struct ImportOptions {
 /// Returns the class labels from the metadata, defaulting to "0", "1", and so on. The result is
 /// empty for regression. Throws Error(kInvalidInput) unless each class has one unique label.
 [[nodiscard]] std::vector<std::string> labels_of(const ModelFile& model);
+
+/// Returns the decision from the metadata, or the default. Throws Error(kInvalidInput) if it is
+/// malformed.
+[[nodiscard]] ml::Decision decision_of(const ModelFile& model);
+/// Adds `decision` to the metadata, unless it has no meaning for the model's problem.
+void store_decision(const ml::Decision& decision, ModelFile& model);
 
 /// Returns the default class labels "0", "1", ..., up to `classes - 1`.
 [[nodiscard]] std::vector<std::string> numbered_labels(std::uint32_t classes);

@@ -5,9 +5,11 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/formats/strict_json.h"
 #include "base/formats/text.h"
 #include "base/number_text.h"
 #include "base/plain_text.h"
+#include "ml/metrics/metric.h"
 #include "ml/mlp/mlp_member.h"
 
 namespace gradmill::formats {
@@ -28,6 +30,23 @@ void upgrade_labels(StoredModel& stored) {
     }
   }
   stored.metadata["labels"] = nlohmann::json(labels).dump();
+}
+
+/// Renames `f1` to `f1_macro`, as a score and as the selection metric.
+void upgrade_scores(StoredModel& stored, std::size_t classes) try {
+  if (const auto rule = stored.metadata.find("hyperparameters"); rule != stored.metadata.end()) {
+    constexpr std::string_view kOld = "metric f1,";
+    if (const std::size_t at = (rule->second + ',').find(kOld); at != std::string::npos) {
+      rule->second.insert(at + kOld.size() - 1, "_macro");
+    }
+  }
+  if (const auto scores = stored.metadata.find("metrics"); scores != stored.metadata.end()) {
+    auto metrics = parse_strict_json(scores->second, "metrics").get<Metrics>();
+    upgrade_metrics(metrics, classes);
+    scores->second = nlohmann::json(metrics).dump();
+  }
+} catch (const std::exception&) {
+  return;  // Malformed scores do not prevent predictions.
 }
 
 /// Adds the members of `member_specs`. The first member defines the problem.
@@ -109,6 +128,9 @@ Manifest upgrade_model(const std::string& format,
   }
   problem.row_width = problem.row_width > 0 ? problem.row_width : first.features();
   problem.outputs = first.outputs();
+  if (!is_foreign) {
+    upgrade_scores(stored, problem.class_count());
+  }
   if (is_foreign && problem.class_count() == 1 && manifest.members.size() == 1) {
     convert_logistic_to_softmax(stored, first.layers() - 1);
     problem.outputs = 2;

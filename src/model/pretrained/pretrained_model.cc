@@ -185,7 +185,9 @@ std::shared_ptr<const Model> load_pretrained(const formats::ModelFile& file, Sig
   std::shared_ptr<const Model> head;
   if (!file.members.empty()) {
     width = file.problem.row_width;
-    head = load_ensemble(file, {}, Probabilities::kAsServed);
+    head = load_ensemble(file,
+                         {.encoder = {}, .labels = {}, .decision = signature.decision},
+                         Probabilities::kAsServed);
   }
   return std::make_shared<const PretrainedModel>(
       std::move(signature),

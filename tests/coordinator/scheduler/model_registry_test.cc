@@ -158,6 +158,21 @@ TEST_F(ModelRegistryTest, IgnoresImportedMetrics) {
             "");
 }
 
+TEST_F(ModelRegistryTest, AVersionDoesNotWinByChangingThePositiveClass) {
+  ModelVersion version = version_of("fraud", 0.1);
+  version.labels = {"no", "yes"};
+  version.lineage.metric = "f1";
+  version.lineage.metrics = {{"f1", 0.5}, {"f1 of no", 0.9}, {"f1 of yes", 0.5}};
+  ModelVersion other = version;
+  other.positive_class = 0;
+  other.lineage.metrics["f1"] = 0.9;
+  registry_.add(version);
+  registry_.add(other);
+  EXPECT_NE(refusal(ErrorCode::kInvalidInput,
+                    [&] { return registry_.promote("fraud@2", "champion", false, 9); }),
+            "");
+}
+
 TEST_F(ModelRegistryTest, AVersionDoesNotWinByChangingTheMetric) {
   const auto add_with = [&](const std::string& metric, double error, double balanced) {
     ModelVersion version = version_of("fraud", error);

@@ -14,7 +14,7 @@
 #include <gtest/gtest.h>
 
 #include "base/overload.h"
-#include "ml/kernel/kernels.h"
+#include "ml/learner.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -84,7 +84,7 @@ void SchedulerFixture::start(std::uint32_t nodes, const std::string& policy, std
 NodeId SchedulerFixture::add_node(NodeSource source, std::uint32_t slots) {
   const auto id = static_cast<NodeId>(nodes_.size());
   nodes_.emplace_back().beat.hello = {
-      fmt::format("process{}", id), ml::kernel_id(), slots, 0, fmt::format("n{}", id)};
+      fmt::format("process{}", id), ml::arithmetic_id(), slots, 0, fmt::format("n{}", id)};
   perform(scheduler_->add_node({"node", static_cast<std::uint16_t>(id + 1)}, source, now_));
   beat_forever(id);
   return id;

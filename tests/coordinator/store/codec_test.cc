@@ -44,6 +44,14 @@ TEST(StoreCodec, UpgradesTheModelVersionsOfRelease02) {
   EXPECT_TRUE(deserialize<ModelVersion>(R"({"units":[],"members":0})").members.empty());
 }
 
+TEST(StoreCodec, RenamesTheMacroF1OfRelease02) {
+  const std::string rest = R"("labels":["a","b"],"lineage":{"metric":"f1","metrics":{"f1":0.7}}})";
+  const ModelLineage old = deserialize<ModelVersion>(R"({"units":[3,2],)" + rest).lineage;
+  EXPECT_EQ(old.metric, "f1_macro");
+  EXPECT_EQ(old.metrics, (Metrics{{"f1_macro", 0.7}}));
+  EXPECT_EQ(deserialize<ModelVersion>('{' + rest).lineage.metric, "f1");
+}
+
 TEST(StoreCodec, RealNumbersAreExact) {
   RoundReport report;
   for (const double seconds : {1.0 / 3, 5e-324, HUGE_VAL, -HUGE_VAL}) {

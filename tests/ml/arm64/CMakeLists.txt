@@ -27,7 +27,7 @@ gradmill_library(base HOT all)
 gradmill_sources(gradmill_base_all SOURCES ${base})
 target_compile_definitions(gradmill_base_all PUBLIC FMT_HEADER_ONLY XXH_INLINE_ALL)
 
-gradmill_library(ml USES base HOT training fits learners)
+gradmill_library(ml USES base HOT training fits trees boosting learners)
 add_subdirectory("${PROJECT_SOURCE_DIR}/src/ml" ml)
 
 # Emulated arithmetic is slow, so this omits the tests that sweep over large networks.

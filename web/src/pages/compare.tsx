@@ -80,7 +80,7 @@ function Metrics({ part, runs }: Props) {
   const rowOf = (metric: string) => {
     const best = (higherIsBetter(metric) ? Math.max : Math.min)(...all.flatMap((values) => values[metric] ?? []));
     const cell = (value?: number) =>
-      value === best ? <b>{metricValue(metric, value)}</b> : metricValue(metric, value);
+      value === best && metric !== "threshold" ? <b>{metricValue(metric, value)}</b> : metricValue(metric, value);
     return { name: metricName(metric), cells: all.map((values) => cell(values[metric])) };
   };
   const rows = [

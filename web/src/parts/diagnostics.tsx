@@ -87,8 +87,8 @@ function CurvePlots({ of }: { of: Api["ClassCurves"] }) {
   );
 }
 
-function ClassCurves({ version, labels }: { version: string; labels: string[] }) {
-  const [label, setLabel] = useState(labels.at(-1)!);
+function ClassCurves({ version, model: { labels, positive_class } }: { version: string; model: Api["ModelDetails"] }) {
+  const [label, setLabel] = useState(positive_class ?? labels.at(-1)!);
   const query = useQuery(
     () => unwrap(api.GET("/api/v1/models/{model}/curves", { params: { path: { model: version }, query: { label } } })),
     [version, label],
@@ -113,7 +113,7 @@ export function Diagnostics({ model }: { model: Api["ModelDetails"] }) {
   return model.job_id ? (
     <>
       {hasImportance && <Importance version={version} />}
-      {model.confusion && model.labels.length > 0 && <ClassCurves version={version} labels={model.labels} />}
+      {model.confusion && model.labels.length > 0 && <ClassCurves version={version} model={model} />}
     </>
   ) : null;
 }

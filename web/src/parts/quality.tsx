@@ -1,6 +1,7 @@
 // Model evaluation: metrics, confusion matrix and residuals.
 import { api, unwrap, jobParams, type Api } from "../api/client";
 import { useQuery, useMayOperate } from "../api/hooks";
+import { metricName, metricValue } from "../metrics";
 import { number, percent } from "../text";
 import { Card, KeyValues, Table, Warning } from "./basics";
 import { Chart } from "./chart";
@@ -107,6 +108,15 @@ const splitText = (split: string) =>
 export function Quality({ model }: Props) {
   const mayOperate = useMayOperate();
   const { accuracy, balanced_accuracy, auc, log_loss, mae, rmse, r2, hamming_loss, subset_accuracy } = model.metrics;
+  const measured = (...names: string[]) =>
+    Object.fromEntries(
+      names
+        .filter((name) => name in model.metrics)
+        .map((name) => [
+          metricName(name).replace(/^./, (first) => first.toUpperCase()),
+          metricValue(name, model.metrics[name]),
+        ]),
+    );
   const isWeighted = model.hyperparameters.some(({ name }) => name === "weighted");
   if (model.backbone && model.members === 0) {
     const { source, revision, input, embedding } = model.backbone;
@@ -143,6 +153,8 @@ export function Quality({ model }: Props) {
               "Balanced accuracy": percent(balanced_accuracy),
               "AUC (1 is best)": number(auc, 3),
               "Log loss (0 is best)": number(log_loss, 3),
+              ...(model.positive_class != null && { "Positive class": model.positive_class }),
+              ...measured("threshold", "f1", "mcc", "average_precision"),
             }}
           />
         </>
@@ -162,7 +174,9 @@ export function Quality({ model }: Props) {
           <p class="verdict">
             Mean absolute error: <b>{number(mae, 3)}</b>
           </p>
-          <KeyValues of={{ "Variance explained (R²)": percent(r2), RMSE: number(rmse) }} />
+          <KeyValues
+            of={{ "Variance explained (R²)": percent(r2), RMSE: number(rmse), ...measured("rmsle", "mape") }}
+          />
           {mayOperate && model.job_id && <Residuals model={model} />}
         </>
       )}

@@ -49,7 +49,8 @@ wire::ClassCurves model_curves(Call& call, const wire::ClassCurvesRequest& reque
   }
   const std::size_t positive = request.__isset.label
                                    ? model::find_class_index(labels, request.label, "'label'")
-                                   : labels.size() - 1;
+                               : labels.size() == 2 ? version->positive_class
+                                                    : labels.size() - 1;
   const ml::Scores scores = evaluate_job(call, training_job_of(call, *version), kSampleRows);
   const ml::ClassCurves curves = scores.curves(positive);
   wire::ClassCurves report;

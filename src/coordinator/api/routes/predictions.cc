@@ -2,6 +2,7 @@
 #include "coordinator/api/json_body.h"
 #include "coordinator/api/json_rows.h"
 #include "coordinator/api/routes/routes.h"
+#include "engine/predict/class_decision.h"
 #include "engine/predict/prediction_input.h"
 #include "engine/predict/prediction_writer.h"
 #include "model/tabular_model.h"
@@ -28,6 +29,7 @@ http::Response predictions_response(const TableModel& model,
                                     engine::OutputOptions options = {}) {
   const PredictionsView view = predictions.view(model.served->layout);
   const bool is_json = options.format == engine::OutputFormat::kJson;
+  options.intervals = model.intervals;
   std::string body;
   body.reserve(128 + view.rows() * (is_json ? model.json_row_bytes : model.csv_row_bytes));
   engine::PredictionWriter writer(
@@ -174,8 +176,9 @@ http::Response predict_rows(Call& call) {
   if (type != kJson && type != kCsv && !is_image) {
     throw wrong_type(call.request(), "application/json, text/csv or image/*");
   }
-  std::string reference =
-      call.request().query.empty() ? "" : parse_url<wire::PredictModelRequest>(call).model;
+  const auto query = call.request().query.empty() ? wire::PredictionQuery()
+                                                  : parse_url<wire::PredictionQuery>(call);
+  std::string reference = query.model;
   const std::string body = is_image ? call.exchange.read_all(kItemBytesMax, 3)
                                     : call.exchange.read_all(kRowsBytesMax, kParsedFactor);
   nlohmann::json fields = type == kJson ? parse_object(body) : nlohmann::json::object();
@@ -192,8 +195,12 @@ http::Response predict_rows(Call& call) {
     throw invalid_input(
         "'model' is missing; give NAME, NAME@VERSION or NAME@ALIAS in the body or query string");
   }
-  const std::shared_ptr<const TableModel> model = call.backend.models.find(reference);
+  std::shared_ptr<const TableModel> model = call.backend.models.find(reference);
   call.requested_model = model->served;
+  if (query.__isset.interval) {
+    model = std::make_shared<const TableModel>(
+        with_intervals(*model, call.backend.predictor.intervals(*model->served, query.interval)));
+  }
   Diagnostics warnings = call.backend.models.warnings_on(reference, *model);
   if (is_image) {
     return predict_image(call, *model, body, warnings);
@@ -248,15 +255,22 @@ http::Response job_output(Call& call, const wire::JobOutputRequest& request) {
     throw invalid_input("job '" + request.job_id + "' is not a prediction job");
   }
   const auto version = std::make_shared<ServedModel>(wire::prediction_plan_of(job).model);
-  const TableModel model = describe_outputs(version, job_output_header(call, *version));
+  TableModel model = describe_outputs(version, job_output_header(call, *version));
+  if (request.__isset.interval) {
+    model = with_intervals(std::move(model),
+                           call.backend.predictor.intervals(*version, request.interval));
+  }
   const auto rows = static_cast<std::uint32_t>(std::clamp<std::uint64_t>(
       kResponseBytesMax / model.json_row_bytes, 1, wire::rows_max_from(request.rows_max)));
   call.exchange.reserve_memory(rows * model.json_row_bytes);
-  const JobPredictions known =
+  JobPredictions known =
       known_predictions(call,
                         job.status,
                         wire::unsigned_from<std::uint64_t>(request.first_row, "the first row"),
                         rows);
+  if (const auto threshold = engine::Threshold::parse(request.threshold, *version)) {
+    threshold->apply(known.predictions, version->layout);
+  }
   if (request.acknowledge && known.ended && call.principal.role >= Role::OPERATOR) {
     call.backend.coordinator.results().note_taken(request.job_id);
   }
@@ -268,8 +282,9 @@ http::Response job_output(Call& call, const wire::JobOutputRequest& request) {
     page["names"] = known.names;
   }
   http::Response response = {.type = kJson};
-  engine::PredictionWriter writer(
-      model.outputs, {}, [&](std::string_view bytes) { response.body += bytes; });
+  engine::PredictionWriter writer(model.outputs,
+                                  {.intervals = model.intervals},
+                                  [&](std::string_view bytes) { response.body += bytes; });
   writer.write(known.predictions.view(version->layout));
   // The submission returned the other warnings.
   writer.finish(RowWarnings(known.predictions.view(version->layout)).appended_to({}),
@@ -297,13 +312,19 @@ Predictions predict_batch(const Call& call,
   call.exchange.abort_if_abandoned();
 
   PredictionCaller caller = {.has_left = [&] { return call.exchange.has_hung_up(); }};
+  std::optional<engine::Threshold> threshold;
   for (const auto& [name, value] : call.request().parameters()) {
     if (name == "node") {
       const std::vector<std::string_view> names = http::split(value, ',');
       caller.nodes.assign(names.begin(), names.end());
+    } else if (name == "threshold") {
+      threshold = engine::Threshold::parse(value, version);
     }
   }
   Predictions predictions = call.backend.predictor.predict(model.served, batch, caller).rows;
+  if (threshold) {
+    threshold->apply(predictions, version.layout);
+  }
   call.exchange.reserve_memory(rows * response_row_bytes);
   return predictions;
 }
@@ -324,7 +345,7 @@ Predictions predict_records(const Call& call,
 
 Routes prediction_routes() {
   return {
-      body_route<wire::PredictModelRequest>(
+      body_route<wire::PredictionQuery>(
           "POST /api/v1/predictions",
           "predict",
           "Predict JSON rows or a CSV table of up to 8 MiB, or an image of up to 64 MiB. With "
