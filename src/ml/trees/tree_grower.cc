@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 #include <xgboost/c_api.h>
+#include <xgboost/version_config.h>
 
 #include "base/error.h"
 
@@ -107,8 +108,22 @@ void TreeGrower::restart(std::uint32_t seed) {
 }
 
 void TreeGrower::grow(std::span<float> gradients, std::span<float> hessians) {
+#if XGBOOST_VER_MAJOR * 100 + XGBOOST_VER_MINOR >= 201
+  const auto array_interface = [width = trees_per_round(config_.problem)](std::span<float> values) {
+    return fmt::format(R"({{"data":[{},true],"shape":[{},{}],"typestr":"<f4","version":3}})",
+                       reinterpret_cast<std::uintptr_t>(values.data()),
+                       values.size() / width,
+                       width);
+  };
+  check_xgboost(XGBoosterTrainOneIter(booster_.get(),
+                                      matrix_.get(),
+                                      /*iter=*/0,
+                                      array_interface(gradients).c_str(),
+                                      array_interface(hessians).c_str()));
+#else
   check_xgboost(XGBoosterBoostOneIter(
       booster_.get(), matrix_.get(), gradients.data(), hessians.data(), gradients.size()));
+#endif
 }
 
 std::span<const float> TreeGrower::sums() {
