@@ -1,4 +1,4 @@
-"""Fast, reproducible neural networks for tables, with scikit-learn's interface.
+"""Fast, reproducible neural networks and boosted trees for tables, with scikit-learn's interface.
 
 The public names are imported on first use (PEP 562). The command-line launchers therefore start
 without loading scikit-learn or the extension module.

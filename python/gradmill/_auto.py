@@ -30,18 +30,20 @@ from gradmill._recipe import with_training_options
 
 @with_training_options()
 class AutoClassifier(ClassifierMixin, AutoEstimator):
-    """An ensemble of neural networks that classifies tables without preprocessing or tuning.
+    """Neural networks and boosted trees that classify tables without preprocessing or tuning.
 
     It runs the default recipe of `gradmill train`: it encodes numbers, categories, dates, free text
     and missing values, compares several configurations by cross-validation, and combines the useful
-    ones. A very large table gets a single network. Hyperparameters that are left at None are chosen
-    from the data. Setting `n_estimators`, `hidden_layer_sizes` or `epochs` skips the comparison.
+    ones. Hyperparameters that are left at None are chosen from the data. Setting `n_estimators`,
+    `hidden_layer_sizes` or `epochs` skips the comparison and the trees.
     The other options of `gradmill train`, such as `budget` and `strategy`, are parameters too.
 
     Parameters
     ----------
-    preset : {"auto", "fast", "accurate"}, default="auto"
-        The trade-off between time and accuracy.
+    preset : {"auto", "fast", "accurate"}, default=None
+        The trade-off between time and accuracy; by default, "auto", or "accurate" with `search`.
+    learners : str or sequence of str, default=None
+        What to compare: "mlp" (networks), "trees" or, by default, "mlp,trees".
     backbone : str or path-like, default=None
         A frozen pretrained network that embeds the text columns: a model file, a source for
         `import_model` or, with `cluster`, a registered model. It becomes part of the model.
@@ -49,7 +51,7 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
         The number of additional random configurations to try, from 3 to 1024.
         By default, there is no search.
     n_estimators : int, default=None
-        The number of networks, one per cross-validation fold, from 2 to 64.
+        The number of models, one per cross-validation fold, from 2 to 64.
     hidden_layer_sizes : sequence of int, default=None
         The width of each hidden layer.
     activation : {"relu", "tanh", "sigmoid"}, default=None
@@ -197,11 +199,12 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
 
 @with_training_options(without="classification")
 class AutoRegressor(MultiOutputMixin, RegressorMixin, AutoEstimator):
-    """An ensemble of neural networks for regression on tables without preprocessing or tuning.
+    """Neural networks and boosted trees for regression on tables, without preprocessing or tuning.
 
     It has the parameters of `AutoClassifier`, except those for classes. It estimates the mean of
     one or several targets, which need no scaling or transformation. If no target is negative,
-    neither is a prediction.
+    neither is a prediction. With the `metric` "mae", "rmsle" or "mape", it minimises that error
+    instead of estimating the mean.
 
     Attributes
     ----------

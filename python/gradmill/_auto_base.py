@@ -39,7 +39,7 @@ class AutoEstimator(BaseEstimator, ABC):
 
     def __init__(
         self,
-        preset: str = "auto",
+        preset: str | None = None,
         *,
         categorical_features: Sequence[str | int] | None = None,
         numeric_features: Sequence[str | int] | None = None,

@@ -54,7 +54,7 @@ class ImageClassifier(ItemModel, ClassifierMixin, BaseEstimator):
         self,
         backbone: str | os.PathLike[str] | None = None,
         *,
-        preset: str = "auto",
+        preset: str | None = None,
         random_state: int | np.random.RandomState | None = 1,
         n_jobs: int | None = None,
         cluster: str | BaseClient | None = None,

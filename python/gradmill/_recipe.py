@@ -40,6 +40,7 @@ _TYPES: dict[_core.OptionType, tuple[str, list[Any]]] = {
 
 RECIPE_CONSTRAINTS: dict[str, Any] = {
     **{name: [*_TYPES[option.type][1], None] for name, option in _OPTIONS.items()},
+    "learners": [str, "array-like", None],
     "positive_class": [str, Real, "boolean", None],
     "random_state": ["random_state"],
     "n_jobs": [Integral, None],
@@ -88,7 +89,7 @@ def with_training_options(*, without: str = "") -> Callable[[type[_Estimator]], 
 def option_values(parameters: Mapping[str, Any]) -> dict[str, str]:
     """Convert the result of an estimator's `get_params` to the engine's options."""
     given = {**parameters, "random_state": engine_seed(parameters["random_state"])}
-    if given["preset"] == "auto":
+    if given["preset"] == "auto" and given.get("search") is None:
         del given["preset"]  # Naming a preset would change manually configured rounds.
     if given.get("positive_class") is not None:
         given["positive_class"] = str(given["positive_class"])

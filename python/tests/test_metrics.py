@@ -13,6 +13,7 @@ from sklearn import metrics
 
 import gradmill
 from gradmill import AutoClassifier, AutoRegressor
+from gradmill._recipe import option_values
 
 SMALL = {"hidden_layer_sizes": [16], "n_estimators": 3, "epochs": 15, "n_jobs": 1}
 CLASS_SCORES = {
@@ -139,6 +140,17 @@ def test_every_interface_applies_the_threshold(place, threshold):
     table = X.to_csv(index=False).encode()
     assert labels(f"predictions?model=clinic{query}", table) == expected
     assert labels(f"jobs/{job}/predictions?rows_max=3000{query}") == expected
+    tensor = {
+        "name": "features",
+        "datatype": "FP64",
+        "shape": X.shape,
+        "data": X.to_numpy().tolist(),
+    }
+    body = {"inputs": [tensor], "parameters": {"threshold": threshold}}
+    url = f"http://127.0.0.1:{place.coordinators[0].http_port}/v2/models/clinic/infer"
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    with opener.open(url, json.dumps(body).encode()) as reply:
+        assert expected in [output["data"] for output in json.load(reply)["outputs"]]
     with pytest.raises(urllib.error.HTTPError, match="400") as refused:
         labels("predictions?model=clinic&threshold=2", table)
     refused.value.close()
@@ -163,6 +175,84 @@ def test_small_targets_are_right_when_targets_span_orders_of_magnitude():
     X, y = prices(noise=0.15, slope=2.5, seed=1)
     assert np.mean(np.abs(np.log(model.predict(X) / y)) < np.log(1.5)) > 0.9
     assert any("rmsle" in str(note) for note in model.notes_)
+
+
+def codes(diagnostics):
+    return {diagnostic.code for diagnostic in diagnostics}
+
+
+@pytest.mark.filterwarnings("ignore::UserWarning")
+@pytest.mark.parametrize("learners", ["mlp", "trees"])
+@pytest.mark.parametrize("level", [0, 100])
+def test_outliers_do_not_affect_the_absolute_error(learners, level):
+    X = features(np.random.default_rng(0))[:400]
+    truth = level + 10 * X.a + X.b / 7
+    model = AutoRegressor(metric="mae", preset="fast", learners=learners, n_jobs=1)
+    model.fit(X, np.where(X.index % 100 == 5, 999_999, truth))
+    assert metrics.mean_absolute_error(truth, model.predict(X)) < 1
+
+
+@pytest.mark.filterwarnings("ignore::UserWarning")
+@pytest.mark.parametrize(
+    ("slope", "rows", "value", "is_wide"),
+    [(0.5, 900, 0.01, False), (2, 240, 0, True), (2, 1, -5, True)],
+)
+def test_the_range_of_a_target_ignores_its_floor(slope, rows, value, is_wide):
+    X, y = prices(noise=0.15, slope=slope)
+    model = AutoRegressor(**SMALL).fit(X, np.where(X.index < rows, value, y))
+    assert ("wide_target_range" in codes(model.notes_)) == is_wide
+    assert any("prevent a log link" in str(note) for note in model.notes_) == (value < 0)
+
+
+def test_naming_the_rmse_keeps_the_poisson_loss(tmp_path):
+    model = AutoRegressor(metric="rmse", **SMALL).fit(*prices(noise=0.15, slope=2.5))
+    model.save(tmp_path / "m.safetensors")
+    assert b"gamma" not in (tmp_path / "m.safetensors").read_bytes()
+
+
+@pytest.mark.filterwarnings("ignore::UserWarning")
+def test_a_loss_that_differs_from_the_metric_is_reported(tmp_path):
+    X, y = prices(noise=0.15)
+    model = AutoRegressor(metric="mape", **SMALL).fit(X, -y)
+    assert "loss_differs_from_metric" in codes(model.warnings_)
+    model.save(path := tmp_path / "m.safetensors")
+    for metric in "mae", "rmse":
+        again = AutoRegressor(metric=metric, init_from=path, **SMALL).fit(X, -y)
+        assert ("loss_differs_from_metric" in codes(again.warnings_)) == (metric == "rmse")
+
+
+@pytest.mark.filterwarnings("ignore::UserWarning")
+@pytest.mark.parametrize("learners", ["mlp", "trees"])
+def test_a_warm_start_inherits_the_metric_and_the_positive_class(learners, tmp_path):
+    first = AutoClassifier(
+        preset="fast",
+        metric="balanced_accuracy",
+        positive_class="well",
+        learners=learners,
+        n_jobs=1,
+    )
+    first.fit(*patients()).save(path := tmp_path / "m.safetensors")
+    model = AutoClassifier(preset="fast", init_from=path, n_jobs=1).fit(*patients(seed=1))
+    assert model.positive_class_ == "well"
+    assert model.threshold_ > 0.8
+    assert ("trained_anew" in codes(model.warnings_)) == (learners == "trees")
+
+
+def test_class_offsets_follow_the_priors_and_survive_a_threshold(place):
+    X, y = patients(3)
+    model = AutoClassifier(metric="balanced_accuracy", **SMALL).fit(X, y)
+    ratios = model.predict_proba(X) / np.unique(y, return_counts=True)[1]
+    own = model.predict(X)
+    assert np.mean(own == model.classes_[ratios.argmax(axis=1)]) > 0.999
+    assert (model.predict(X, threshold={"ill": 1}) == own)[own != "ill"].all()
+    model.save(place.directory / "m.safetensors")
+    assert "class offsets" in place.run("gradmill", "model", "show", "m.safetensors").stdout
+
+
+def test_a_search_extends_a_named_preset():
+    for preset in None, "auto":
+        options = option_values(AutoClassifier(preset=preset, search=3).get_params())
+        assert options.get("preset") == preset
 
 
 def test_unsuitable_options_are_rejected():

@@ -29,6 +29,10 @@ ModelEvaluation evaluate_results(const JobSpecification& specification,
   Metrics metrics = measured.scores.metrics();
   if (const std::optional<double> threshold = measured.decision.threshold()) {
     metrics[kThresholdKey] = *threshold;
+  } else if (const auto offsets = std::ranges::count_if(measured.decision.factors,
+                                                        [](double factor) { return factor != 1; });
+             offsets > 0) {
+    metrics["class_offsets"] = static_cast<double>(offsets);
   }
   const ml::HeldOut& held_out =
       specification.ensemble() != nullptr ? trained.selection.out_of_fold : measured.sample;

@@ -86,6 +86,8 @@ double OutputTransform::apply(double z, double mean, double deviation) const {
 }
 
 LinkLoss link_loss(Link link, double target, double z) {
+  constexpr double kSmoothing = 0.01;
+  constexpr double kOutlier = 1e9;  // A larger loss would hide all others in a sum.
   switch (std::isfinite(z) ? link : Link::kIdentity) {
     case Link::kLog:
       return poisson_loss(target, z);
@@ -94,12 +96,9 @@ LinkLoss link_loss(Link link, double target, double z) {
     case Link::kGamma:
       return gamma_loss(floored_log(target) - z);
     case Link::kMedian:
-      return absolute_loss(target - z, 0.01);
-    case Link::kLogMedian: {
-      const double size = std::max(target, kTargetFloor);
-      const LinkLoss relative = relative_loss(exact_log(size) - z);
-      return {size * relative.loss, size * relative.negative_gradient, size * relative.curvature};
-    }
+      return absolute_loss(std::clamp(target, -kOutlier, kOutlier) - z, kSmoothing);
+    case Link::kLogMedian:  // The median of the logarithm is the logarithm of the median.
+      return absolute_loss(floored_log(std::min(target, kOutlier)) - z, kSmoothing);
     case Link::kRelative:
       return relative_loss(floored_log(target) - z);
     case Link::kIdentity:

@@ -185,8 +185,9 @@ CommandLine positional_command_line() {
 }
 
 std::optional<Request> parse_without_command(const Words& words) {
-  CommandLine line(program_name(),
-                   "Train and serve neural networks for tabular data, locally or on a cluster.");
+  CommandLine line(
+      program_name(),
+      "Train and serve neural networks and boosted trees for tables, locally or on a cluster.");
   line.prologue(command_overview()).epilogue(kExitCodesHelp);
   return handle_missing_command(
       line,

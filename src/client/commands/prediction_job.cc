@@ -194,6 +194,12 @@ int run(const PredictFileRequest& request, CoordinatorClient& link, const Consol
     return program::kSucceeded;
   }
   const int code = follow_and_save(request, submission, link, console);
+  if (code == program::kSucceeded && request.labelled && !request.rows.threshold.empty() &&
+      !find_job(link, request.job).__isset.output) {
+    console.notify(
+        "the job's accuracy is that of the model's own decision; to measure --threshold, use the "
+        "predict command");
+  }
   if (code == program::kSucceeded && request.output.empty() && engine::takes_items(model)) {
     console.print_line("job " + request.job + " succeeded; fetch the predictions with: " +
                        program_name() + " job output " + request.job);

@@ -22,7 +22,7 @@ std::string metrics_text(const Metrics& metrics) {
       text += fmt::format(", {} {:.4g}", name, found->second);
     }
   }
-  return text;
+  return metrics.contains("class_offsets") ? text + ", with tuned class offsets" : text;
 }
 
 nlohmann::ordered_json metrics_to_json(const Metrics& metrics) {

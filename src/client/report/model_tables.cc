@@ -89,11 +89,16 @@ Properties backbone_properties(const wire::ModelDetails& model) {
 }
 
 std::string member_group_text(const wire::MemberGroup& group) {
-  std::string text = fmt::format("{} {}, weight {:.3g}, topology {}",
-                                 group.count,
-                                 group.learner,
-                                 group.weight,
-                                 group.topology);
+  // Only a network's topology is a list of numbers, which needs a caption.
+  std::string text =
+      group.learner == "mlp"
+          ? fmt::format(
+                "{} mlp, weight {:.3g}, topology {}", group.count, group.weight, group.topology)
+          : fmt::format("{} model{} ({}), weight {:.3g}",
+                        group.count,
+                        group.count == 1 ? "" : "s",
+                        group.topology,
+                        group.weight);
   for (const auto& [name, value] : group.properties) {
     text += fmt::format(", {} {}", name, value);
   }

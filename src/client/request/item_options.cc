@@ -15,7 +15,10 @@ void add_text_label_option(program::CommandLine& line) {
 }
 
 void add_top_option(program::CommandLine& line) {
-  line.option("--top", "K", std::nullopt, "list the K most probable classes of each input");
+  line.option("--top",
+              "K",
+              std::nullopt,
+              "list K classes: the predicted one, then the most probable others");
 }
 
 ItemOptions read_item_options(const program::Arguments& arguments) {

@@ -82,6 +82,9 @@ class InferenceReader final : public JsonListener {
         return member_of_request(key, value);
       case Place::kParameters:
         request_.outputs_are_binary |= key == "binary_data_output" && value == true;
+        if (key == "threshold" && !value.is_null() && !take_text(value, request_.threshold)) {
+          request_.threshold = value.dump();
+        }
         return;
       case Place::kOutput:
         has_.name = (key == "name" && take_text(value, request_.outputs.back().name)) || has_.name;

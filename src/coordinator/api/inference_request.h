@@ -30,6 +30,7 @@ struct InferenceRequest {
   std::vector<InputTensor> inputs;
   std::vector<RequestedOutput> outputs;  ///< Empty selects the default outputs.
   bool outputs_are_binary = false;       ///< The default for `is_binary`.
+  std::string threshold{};               ///< "P", "LABEL=P" or empty.
 };
 
 /// Parses a request without building a tree, which would add a tenth to its cost. Ignores unknown

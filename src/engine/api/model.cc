@@ -102,7 +102,8 @@ void PredictionResult::apply_threshold(std::size_t label, double threshold) {
   require_input(threshold >= 0 && threshold <= 1, "a threshold must be from 0 to 1");
   for (std::size_t row = 0; row < rows; ++row) {
     if (const double* const first = &values[row * outputs]; classes[row] >= 0) {
-      classes[row] = engine::Threshold{label, threshold}.choose({first, first + outputs});
+      classes[row] = engine::Threshold{label, threshold}.choose(
+          {first, first + outputs}, static_cast<std::size_t>(classes[row]));
     }
   }
 }

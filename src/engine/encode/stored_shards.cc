@@ -1,7 +1,10 @@
 #include "engine/encode/stored_shards.h"
 
+#include <algorithm>
+#include <cmath>
 #include <cstddef>
 #include <cstring>
+#include <vector>
 
 #include "base/spilled_bytes.h"
 #include "model/formats/shard_blob.h"
@@ -35,6 +38,39 @@ ml::Standardization target_standardization(std::span<const Blob> shards) {
   all.mean.insert(all.mean.begin(), features, 0);
   all.deviation.insert(all.deviation.begin(), features, 1);
   return all;
+}
+
+void use_robust_target_scale(ml::Standardization& all, std::span<const Blob> shards) {
+  constexpr std::size_t kSampleRows = 100'000;
+  constexpr double kNormalDistance = 1.645;  // 90% of a standard normal are this close to 0.
+  constexpr double kShrinkageMax = 1e15;     // Keeps standardized outliers within a float's range.
+  std::vector<std::vector<double>> samples;
+  for (const Blob& shard : shards) {
+    const formats::ShardView view = formats::view_shard(*shard.bytes);
+    samples.resize(view.target_count);
+    const std::size_t stride = 1 + view.rows * shards.size() / kSampleRows;
+    for (std::size_t row = 0; row < view.rows; row += stride) {
+      for (std::size_t k = 0; k < samples.size(); ++k) {
+        const std::size_t offset = (row * samples.size() + k) * sizeof(double);
+        std::memcpy(&samples[k].emplace_back(), &view.targets[offset], sizeof(double));
+      }
+    }
+  }
+  for (std::size_t column = all.mean.size() - samples.size();
+       std::vector<double> & values : samples) {
+    std::ranges::sort(values);
+    const double median = all.mean[column] = values[values.size() / 2];
+    std::erase(values, median);  // Most targets may be equal.
+    for (double& value : values) {
+      value = std::abs(value - median);
+    }
+    std::ranges::sort(values);
+    if (!values.empty()) {
+      all.deviation[column] = std::max(values[(values.size() - 1) * 9 / 10] / kNormalDistance,
+                                       all.deviation[column] / kShrinkageMax);
+    }
+    ++column;
+  }
 }
 
 }  // namespace gradmill::engine

@@ -18,4 +18,8 @@ namespace gradmill::engine {
 /// Like full_standardization(), but leaves the features unchanged. Requires regression targets.
 [[nodiscard]] ml::Standardization target_standardization(std::span<const Blob> shards);
 
+/// Replaces the targets' means in `all` by medians, and their deviations by a scale that up to a
+/// tenth of outliers cannot inflate. Both are estimated from a bounded sample.
+void use_robust_target_scale(ml::Standardization& all, std::span<const Blob> shards);
+
 }  // namespace gradmill::engine

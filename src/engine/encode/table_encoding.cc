@@ -8,6 +8,7 @@
 #include "base/stop.h"
 #include "engine/encode/stored_shards.h"
 #include "engine/plan/head_recipe.h"
+#include "engine/plan/metric_choice.h"
 #include "engine/plan/plan_notes.h"
 #include "engine/plan/validation_set.h"
 #include "model/evaluation/trained_model.h"
@@ -130,6 +131,9 @@ class TableEncoding {
       all = full_standardization(training_shards());
     } else if (job_.schema.task == table::Task::kRegression) {
       all = target_standardization(training_shards());
+    }
+    if (!plan_.warm_start && has_absolute_loss(plan_.network().output.link)) {
+      use_robust_target_scale(all, training_shards());
     }
     if (plan_.embeddings.width > 0) {
       std::vector<ml::Shard> decoded;

@@ -139,7 +139,10 @@ class CandidateBuilder {
       rule_.output.lowest = 0;
     }
     if (data_.targets.is_skewed) {
-      rule_.output.link = data_.targets.spans_magnitudes ? ml::Link::kGamma : ml::Link::kLog;
+      // The gamma deviance would spend the network on telling tiny values from zero.
+      rule_.output.link = data_.targets.spans_magnitudes && !data_.targets.has_mass_at_floor
+                              ? ml::Link::kGamma
+                              : ml::Link::kLog;
       rule_.output.highest = 2 * data_.targets.largest;  // Bounds exponential extrapolation.
     }
   }
@@ -219,8 +222,9 @@ class CandidateBuilder {
   }
 
   void make_selective() {
-    if (rule_.output.link == ml::Link::kGamma) {  // Lets validation choose between the losses.
-      rule_.output.link = ml::Link::kLog;
+    if (data_.targets.spans_magnitudes && ml::is_exponential(rule_.output.link)) {
+      // Lets validation choose between the losses.
+      rule_.output.link = rule_.output.link == ml::Link::kLog ? ml::Link::kGamma : ml::Link::kLog;
     }
     if (has_classes() && data_.outputs <= kOutputsWithStatisticsMax) {
       recode_days(InputEncoding::kCode);

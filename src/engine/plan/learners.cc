@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "engine/plan/candidates.h"
+#include "engine/plan/metric_choice.h"
 #include "engine/plan/tree_candidates.h"
 #include "ml/hyperparameters.h"
 #include "ml/mlp/mlp_learner.h"
@@ -116,14 +117,19 @@ Diagnostics learner_notes(const DataShape& data, const TrainingOptions& options)
 }
 
 void set_standardization(ml::Portfolio& portfolio, const ml::Standardization& moments) {
+  const auto update = [&](ml::Standardization& own, ml::Link link) {
+    if (!has_absolute_loss(link)) {
+      own = moments;
+    }
+  };
   for (ml::LearnerPtr& candidate : portfolio.candidates) {
     if (const auto* const trees = dynamic_cast<const ml::TreeLearner*>(candidate.get())) {
       ml::TreeConfig config = trees->config();
-      config.problem.standardization = moments;
+      update(config.problem.standardization, config.output.link);
       candidate = std::make_shared<const ml::TreeLearner>(std::move(config));
     } else {
       ml::TrainingConfig config = dynamic_cast<const ml::MlpLearner&>(*candidate).config();
-      config.standardization = moments;
+      update(config.standardization, config.output.link);
       candidate = std::make_shared<const ml::MlpLearner>(std::move(config));
     }
   }

@@ -24,6 +24,7 @@ void check_learners(const DataShape& data, const TrainingOptions& options);
 [[nodiscard]] Diagnostics learner_notes(const DataShape& data, const TrainingOptions& options);
 
 /// Replaces the standardization of candidates that come from choose_learners().
+/// Candidates with an absolute loss keep their robust estimates.
 void set_standardization(ml::Portfolio& portfolio, const ml::Standardization& moments);
 
 }  // namespace gradmill::engine

@@ -24,7 +24,44 @@ std::uint32_t positive_class_index(const table::Schema& schema,
   return rows(labels[0]) < rows(labels[1]) ? 0 : 1;
 }
 
+std::string_view metric_minimized_by(ml::Link link) {
+  return link == ml::Link::kLog1p      ? "rmsle"
+         : link == ml::Link::kRelative ? "mape"
+         : has_absolute_loss(link)     ? "mae"
+                                       : "rmse";
+}
+
+Diagnostic wide_range_note(const TargetProfile& targets) {
+  Diagnostic note = {
+      .code = "wide_target_range",
+      .message = "the target spans orders of magnitude, so the largest values dominate the RMSE",
+      .remedy = {"metric", "rmsle", "use {} if relative errors matter"}};
+  if (!targets.is_non_negative) {
+    note.message += ", and its few negative values prevent a log link";
+    note.remedy.advice = "if relative errors matter, remove those rows and use {}";
+  }
+  return note;
+}
+
 }  // namespace
+
+Diagnostic inherited_loss_warning(const DataShape& data,
+                                  const TrainingOptions& options,
+                                  ml::Link inherited) {
+  const std::string_view kept = metric_minimized_by(inherited);
+  if (options.metric.empty() || options.metric == kept || options.shards_by_file() ||
+      kept == metric_minimized_by(
+                  output_for_metric(data, options.metric).value_or(ml::OutputTransform()).link)) {
+    return {};
+  }
+  return {.code = "loss_differs_from_metric",
+          .message =
+              fmt::format("training continues with the loss of {}, which suits {} rather than {}",
+                          options.init_from,
+                          kept,
+                          options.metric),
+          .remedy = {.option = "init_from", .advice = "omit {} to train with a matching loss"}};
+}
 
 std::optional<ml::OutputTransform> output_for_metric(const DataShape& data,
                                                      const std::string& metric) {
@@ -90,11 +127,14 @@ void choose_metric(TrainingJob& job,
   if (EnsemblePlan* const ensemble = job.specification.ensemble()) {
     ensemble->portfolio.goal = {options.metric, plan.positive_class, targets.spans_magnitudes};
   }
-  if (targets.spans_magnitudes && !is_named) {
-    job.schema.notes.push_back(
-        {.code = "wide_target_range",
-         .message = "the target spans orders of magnitude, so the largest values dominate the RMSE",
-         .remedy = {"metric", "rmsle", "use {} if relative errors matter"}});
+  if (targets.spans_magnitudes) {
+    job.schema.notes.push_back(wide_range_note(targets));
+  }
+  if (options.metric == "mape" && !targets.is_non_negative) {
+    job.schema.warnings.push_back(
+        {.code = "loss_differs_from_metric",
+         .message = "the loss for mape needs positive targets, so training minimises the absolute "
+                    "error; remove the negative targets, or change their sign"});
   }
 }
 

@@ -10,6 +10,17 @@
 
 namespace gradmill::engine {
 
+/// Returns whether `link` estimates a median, so that outliers must not affect the targets' scale.
+[[nodiscard]] constexpr bool has_absolute_loss(ml::Link link) {
+  return link == ml::Link::kMedian || link == ml::Link::kLogMedian || link == ml::Link::kRelative;
+}
+
+/// Returns a warning if the `inherited` link of a warm start does not suit the job's metric, or
+/// else an empty message.
+[[nodiscard]] Diagnostic inherited_loss_warning(const DataShape& data,
+                                                const TrainingOptions& options,
+                                                ml::Link inherited);
+
 /// Returns the output transform whose loss matches `metric`, or nullopt if the mean is to be
 /// estimated. Throws Error(kInvalidInput) if the metric is undefined for the targets.
 [[nodiscard]] std::optional<ml::OutputTransform> output_for_metric(const DataShape& data,

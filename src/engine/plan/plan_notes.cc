@@ -12,6 +12,14 @@
 namespace gradmill::engine {
 namespace {
 
+std::string_view candidate_families(const ml::Portfolio& portfolio) {
+  const auto networks = std::ranges::count_if(
+      portfolio.candidates, [](const ml::LearnerPtr& learner) { return learner->name() == "mlp"; });
+  return networks == 0                                  ? "boosted trees"
+         : networks == std::ssize(portfolio.candidates) ? "networks"
+                                                        : "networks and boosted trees";
+}
+
 std::string ensemble_note(const ml::Portfolio& portfolio) {
   if (portfolio.search > 0) {
     return fmt::format("searching among {} candidates for a weighted ensemble: up to {} fits",
@@ -25,16 +33,18 @@ std::string ensemble_note(const ml::Portfolio& portfolio) {
   }
   if (portfolio.listed() > 1) {
     return fmt::format(
-        "comparing {} kinds of model, then training {} of each useful kind: up to {} fits",
+        "comparing {} kinds of model ({}), then training {} of each useful kind: up to {} fits",
         portfolio.listed(),
+        candidate_families(portfolio),
         portfolio.members(),
         ml::fit_count_max(portfolio));
   }
-  return fmt::format("training {} {}{} of {}, {}",
+  const std::string topology = portfolio.candidate(0)->member("", 1)->description().topology;
+  return fmt::format("training {} {}{} {}, {}",
                      portfolio.members(),
                      is_network ? "network" : "model",
                      portfolio.members() == 1 ? "" : "s",
-                     portfolio.candidate(0)->member("", 1)->description().topology,
+                     is_network ? "of " + topology : "(" + topology + ")",
                      portfolio.is_temporal ? "after a backtest on the latest rows"
                                            : "one per cross-validation fold");
 }

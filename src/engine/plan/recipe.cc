@@ -40,8 +40,8 @@ std::vector<CandidateKind> candidate_kinds(const DataShape& data, const Training
   const bool is_accurate = options.effort == Effort::kAccurate;
   const bool tries_all = data.rows >= kRowsOfTinyTable || is_accurate;
   std::vector<CandidateKind> kinds = {CandidateKind::kBinned};
-  if (tries_all || has_many_columns(data) || has(ml::InputEncoding::kCode) ||
-      has(ml::InputEncoding::kEmbedding)) {
+  if (tries_all || data.targets.spans_magnitudes || has_many_columns(data) ||
+      has(ml::InputEncoding::kCode) || has(ml::InputEncoding::kEmbedding)) {
     kinds.push_back(CandidateKind::kSelective);
   }
   if (tries_all || data.targets.is_skewed) {

@@ -20,8 +20,10 @@ struct TargetProfile {
   double largest = 0;
   double smallest = 0;
   bool has_zero = false;
-  /// Every target is skewed, and its 95th percentile is over 100 times its positive 5th percentile.
+  /// Every target has a long right tail and few negative values. Above its floor (zero, or its
+  /// lowest positive values), the 95th percentile is over 100 times the 5th.
   bool spans_magnitudes = false;
+  bool has_mass_at_floor = false;  ///< Over 5% of some target's values are at or below its floor.
 };
 
 /// The dimensions of the encoded training data, and the training objective.

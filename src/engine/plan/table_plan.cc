@@ -109,22 +109,36 @@ class TablePlanner {
     }
   }
 
+  /// Returns the model of `init_from`, whether or not its weights are used.
+  [[nodiscard]] const std::optional<WarmStart>& predecessor() const {
+    return warm_start_ ? warm_start_ : replaced_;
+  }
+
+  void read_initial_model() {
+    WarmStart initial(data_.initial_model, options_);
+    if (!initial.has_networks()) {
+      replaced_.emplace(std::move(initial));
+      options_.init_from.clear();
+      return;
+    }
+    signature_ = warm_start_.emplace(std::move(initial)).signature();
+    data_.training.format.date_format = options_.columns.date_format;
+    for (const Diagnostic& warning :
+         signature_.prepare_table(data_.training, data_.files.training.front())) {
+      data_.training.notes.push_back(warning);
+    }
+  }
+
   void plan_job() {
     if (data_.has_appended_weights) {
       options_.columns.weight = data_.training.columns.back().name;
     }
     if (!options_.init_from.empty()) {
-      warm_start_.emplace(data_.initial_model, options_);
-      signature_ = warm_start_->signature();
-      data_.training.format.date_format = options_.columns.date_format;
-      for (const Diagnostic& warning :
-           signature_.prepare_table(data_.training, data_.files.training.front())) {
-        data_.training.notes.push_back(warning);
-      }
+      read_initial_model();
     }
     analyze_table();
-    if (warm_start_) {
-      warm_start_->exclude_new_columns(job_.schema);
+    if (const auto& earlier = predecessor()) {
+      earlier->exclude_new_columns(job_.schema);
     }
     choose_embedded_columns();
     choose_labels();
@@ -145,7 +159,9 @@ class TablePlanner {
     options.tests_label_order = !depends_on_task(options_);
     if (warm_start_) {
       options.date_format.clear();  // The model has read the dates.
-      for (const table::EncodedColumn& column : signature_.encoder.columns()) {
+    }
+    if (const auto& earlier = predecessor()) {
+      for (const table::EncodedColumn& column : earlier->signature().encoder.columns()) {
         options.types.try_emplace(column.name, type_in_model(column));
       }
     }
@@ -198,6 +214,11 @@ class TablePlanner {
   void choose_labels() {
     const std::size_t inherited = signature_.labels.size();
     signature_.labels = class_labels(job_.schema, options_, signature_);
+    if (const auto& earlier = predecessor();
+        earlier && options_.positive_class.empty() && signature_.labels.size() == 2 &&
+        std::ranges::count(signature_.labels, earlier->positive_class()) > 0) {
+      options_.positive_class = earlier->positive_class();
+    }
     if (warm_start_ && signature_.labels.size() > inherited) {
       note({.code = "classes_added",
             .message = fmt::format("new classes added to those of {}: {}, e.g. {}",
@@ -236,7 +257,9 @@ class TablePlanner {
         .objective = has_classes() ? ml::Objective::kCrossEntropy : ml::Objective::kSquaredError};
     shape.set_columns(signature_.encoder);
     if (!has_classes()) {
-      shape.targets = targets_ = profile_targets(signature_, data_.training, rows_);
+      targets_ = profile_targets(signature_, data_.training, rows_);
+      targets_.spans_magnitudes &= options_.metric.empty();  // A named metric says what matters.
+      shape.targets = targets_;
     }
     if (options_.uses_default_recipe() && held_out_.empty()) {
       shape.folds_max = fold_count(data_.training, job_.schema, rows_, folds_max_);
@@ -423,8 +446,11 @@ class TablePlanner {
     }
     std::ranges::move(learner_notes(result_.shape, options_),
                       std::back_inserter(job_.schema.notes));
+    if (const auto& earlier = predecessor()) {
+      warn(earlier->dropped_members_warning());
+    }
     if (warm_start_) {
-      warn(warm_start_->dropped_members_warning());
+      warn(inherited_loss_warning(result_.shape, options_, network().output.link));
     }
     if (!held_out_.empty() && job_.schema.time) {
       warn({.code = "latest_rows_held_out",
@@ -457,6 +483,7 @@ class TablePlanner {
   TrainingJob& job_ = result_.job;
   model::Signature& signature_ = result_.signature;
   std::optional<WarmStart>& warm_start_ = result_.warm_start;
+  std::optional<WarmStart> replaced_;  // An initial model without networks.
   model::Rows& rows_ = result_.rows;
   RepeatedRows& repeats_ = result_.repeats;
   model::Rows held_out_;         // Rows of the training table reserved for validation.

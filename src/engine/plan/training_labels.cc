@@ -70,14 +70,14 @@ std::uint32_t numbered_classes(const table::Schema& schema, const TrainingOption
   return options.classes.value_or(count);
 }
 
-/// Returns whether a non-negative target has a long right tail, and varies enough relative to its
+/// Returns whether a target has a long right tail, and varies enough relative to its
 /// mean for effects to be multiplicative.
 bool has_long_tail(const ml::Shard& truth, std::size_t target) {
   double mean = 0;
   for (std::size_t n = target; n < truth.targets.size(); n += truth.target_count) {
     mean += truth.targets[n] / truth.rows;
   }
-  if (mean == 0) {
+  if (mean <= 0) {
     return false;
   }
   double variance = 0;
@@ -91,21 +91,31 @@ bool has_long_tail(const ml::Shard& truth, std::size_t target) {
   return variation > 0.25 && third_moment > variance * variation;  // A skewness above 1.
 }
 
-bool spans_magnitudes(const ml::Shard& truth, std::size_t target) {
+/// Clears `spans_magnitudes` or sets `has_mass_at_floor` if this target calls for it.
+void profile_range(const ml::Shard& truth, std::size_t target, TargetProfile& profile) {
   std::vector<double> values;
+  std::size_t negatives = 0;
   for (std::size_t n = target; n < truth.targets.size(); n += truth.target_count) {
-    values.push_back(truth.targets[n]);
+    negatives += truth.targets[n] < 0 ? 1U : 0U;
+    if (truth.targets[n] > 0) {
+      values.push_back(truth.targets[n]);
+    }
   }
   const auto percentile = [&](std::ptrdiff_t percent) {
     const auto nth = values.begin() + (std::ssize(values) - 1) * percent / 100;
     std::ranges::nth_element(values, nth);
     return *nth;
   };
-  const double low = percentile(5);
+  // A token amount such as 0.01 stands for zero, however many rows have it.
+  const double lowest = values.empty() ? 0 : percentile(1);
+  std::erase_if(values, [&](double y) { return y <= lowest; });
+  profile.has_mass_at_floor |= 20 * (truth.rows - values.size()) > truth.rows;
   // Small counts have large relative errors by chance alone, so they do not widen the range.
   constexpr double kPreciseCountMin = 20;
   const bool are_counts = std::ranges::all_of(values, [](double y) { return y == std::floor(y); });
-  return low > 0 && percentile(95) > 100 * std::max(low, are_counts ? kPreciseCountMin : 0);
+  profile.spans_magnitudes &=
+      20 * negatives <= truth.rows && 2 * values.size() > truth.rows &&
+      percentile(95) > 100 * std::max(percentile(5), are_counts ? kPreciseCountMin : 0);
 }
 
 }  // namespace
@@ -162,11 +172,15 @@ TargetProfile profile_targets(const model::Signature& signature,
   profile.largest = std::ranges::max(truth.targets);
   profile.smallest = std::ranges::min(truth.targets);
   profile.has_zero = std::ranges::count(truth.targets, 0.0) > 0;
-  profile.spans_magnitudes = profile.is_skewed = profile.is_non_negative = profile.smallest >= 0;
-  for (std::size_t k = 0; k < truth.target_count; ++k) {
-    profile.is_skewed = profile.is_skewed && has_long_tail(truth, k);
-    profile.spans_magnitudes =
-        profile.spans_magnitudes && profile.is_skewed && spans_magnitudes(truth, k);
+  profile.is_non_negative = profile.smallest >= 0;
+  bool have_long_tails = true;
+  for (std::size_t k = 0; have_long_tails && k < truth.target_count; ++k) {
+    have_long_tails = has_long_tail(truth, k);
+  }
+  profile.is_skewed = have_long_tails && profile.is_non_negative;
+  profile.spans_magnitudes = have_long_tails;
+  for (std::size_t k = 0; profile.spans_magnitudes && k < truth.target_count; ++k) {
+    profile_range(truth, k, profile);
   }
   return profile;
 }

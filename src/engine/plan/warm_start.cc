@@ -12,7 +12,9 @@
 #include "base/formats/text.h"
 #include "engine/read/data_set.h"
 #include "ml/config_names.h"
+#include "ml/metrics/metric.h"
 #include "ml/parameter_bytes.h"
+#include "model/evaluation/trained_model.h"
 
 namespace gradmill::engine {
 namespace {
@@ -104,12 +106,15 @@ WarmStart::WarmStart(const SharedBytes& file, TrainingOptions& options)
     throw_conflict("a pretrained network",
                    {.option = "backbone", .advice = "use {} to train on top of it"});
   }
-  if (networks_.empty()) {
-    throw_conflict(
-        "no neural network to continue from",
-        {"learners", "mlp", "train a new model, with {} if you want to continue it later"});
-  }
   inherit_targets(options);
+  inherit_metric(options);
+  if (!has_networks()) {
+    if (!options.uses_default_recipe() && options.hidden.empty()) {
+      throw_conflict("no network to take the topology from",
+                     {.option = "hidden", .advice = "add {}"});
+    }
+    return;
+  }
   inherit_architecture(options);
   if (options.standardize == Standardize::kRequested && networks_.front()->spec().inputs.empty() &&
       !ml::changes_features(standardization(), model_.problem.row_width)) {
@@ -121,6 +126,22 @@ WarmStart::WarmStart(const SharedBytes& file, TrainingOptions& options)
 
 void WarmStart::throw_conflict(const std::string& has, const Remedy& remedy) const {
   throw invalid_option("init_from", path_ + " has " + has, remedy);
+}
+
+std::string WarmStart::positive_class() const {
+  return signature_.labels.size() == 2 && model_.metadata.contains("positive_class")
+             ? signature_.labels[signature_.decision.positive_class]
+             : "";
+}
+
+void WarmStart::inherit_metric(TrainingOptions& options) const {
+  const ml::Objective objective = model_.problem.objective;
+  const std::string stored = evaluation::stored_selection_metric(model_, objective);
+  // Class weights imply a metric without tuning the decision. Naming it would turn tuning on.
+  if (options.metric.empty() &&
+      (signature_.decision.is_tuned() || !metric_by_name(stored, objective).tunes_decision)) {
+    options.metric = stored;
+  }
 }
 
 void WarmStart::inherit_targets(TrainingOptions& options) const {
@@ -209,6 +230,15 @@ Blob WarmStart::weights(const ml::TrainingConfig& rule) const {
 }
 
 Diagnostic WarmStart::dropped_members_warning() const {
+  if (!has_networks()) {
+    return {.code = "trained_anew",
+            .message = path_ +
+                       " has only trees, which cannot be continued, so a new model with the same "
+                       "columns and metric is trained on these rows alone",
+            .remedy = {"learners",
+                       "mlp",
+                       "include the earlier rows, or use {} for a model that can be continued"}};
+  }
   double share = 0;
   for (const ml::MemberGroup& group : ml::group_members(model_.members)) {
     share += group.learner == ml::MlpMember::kLearner ? 0 : group.weight;

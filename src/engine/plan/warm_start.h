@@ -16,11 +16,15 @@ namespace gradmill::engine {
 /// largest total weight.
 class WarmStart {
  public:
-  /// Reads the warm-start model file and updates `options` to match its task and architecture.
-  /// Throws Error(kInvalidInput), naming the file, if it is unreadable or conflicts with explicit
-  /// options.
+  /// Reads the warm-start model file and updates `options` to match its task, metric and
+  /// architecture. Throws Error(kInvalidInput), naming the file, if it is unreadable or conflicts
+  /// with explicit options.
   WarmStart(const SharedBytes& file, TrainingOptions& options);
 
+  /// Returns whether there are weights to continue from, which adopt() and weights() require.
+  [[nodiscard]] bool has_networks() const { return !networks_.empty(); }
+  /// Returns the label of the model's positive class, or an empty string if it records none.
+  [[nodiscard]] std::string positive_class() const;
   [[nodiscard]] const model::Signature& signature() const { return signature_; }
   [[nodiscard]] const ml::Standardization& standardization() const {
     return model_.problem.standardization;
@@ -43,6 +47,7 @@ class WarmStart {
 
  private:
   void inherit_architecture(TrainingOptions& options) const;
+  void inherit_metric(TrainingOptions& options) const;
   void inherit_targets(TrainingOptions& options) const;
   [[noreturn]] void throw_conflict(const std::string& has, const Remedy& remedy = {}) const;
 

@@ -41,7 +41,10 @@ std::optional<Threshold> Threshold::parse(const std::string& text, const ServedM
   return Threshold{model.positive_class, *least};
 }
 
-std::uint16_t Threshold::choose(std::vector<float> probabilities) const {
+std::uint16_t Threshold::choose(std::vector<float> probabilities, std::size_t predicted) const {
+  if (predicted != label && probabilities[label] < static_cast<float>(least)) {
+    return static_cast<std::uint16_t>(predicted);
+  }
   // Force the class to win or lose the argmax.
   probabilities[label] = probabilities[label] >= static_cast<float>(least) ? 2 : -1;
   return static_cast<std::uint16_t>(std::ranges::max_element(probabilities) -
@@ -51,7 +54,7 @@ std::uint16_t Threshold::choose(std::vector<float> probabilities) const {
 void Threshold::apply(Predictions& predictions, const PredictionLayout& layout) const {
   for (std::size_t row = 0; row < predictions.classes.size() / layout.class_bytes(); ++row) {
     if (std::optional<RowPrediction> predicted = predictions.view(layout).at(row)) {
-      const std::uint16_t index = choose(std::move(predicted->probabilities));
+      const std::uint16_t index = choose(std::move(predicted->probabilities), predicted->index);
       std::memcpy(&predictions.classes[row * sizeof index], &index, sizeof index);
     }
   }

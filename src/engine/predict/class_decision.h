@@ -12,7 +12,7 @@
 namespace gradmill::engine {
 
 /// Overrides a model's decision: predicts the class `label` if its probability is at least `least`,
-/// and otherwise the most probable other class.
+/// and otherwise the model's own choice or, if that is `label`, the most probable other class.
 struct Threshold {
   std::size_t label = 0;
   double least = 0;
@@ -22,7 +22,8 @@ struct Threshold {
   [[nodiscard]] static std::optional<Threshold> parse(const std::string& text,
                                                       const ServedModel& model);
 
-  [[nodiscard]] std::uint16_t choose(std::vector<float> probabilities) const;
+  /// Returns the class of a row for which the model chose the class `predicted`.
+  [[nodiscard]] std::uint16_t choose(std::vector<float> probabilities, std::size_t predicted) const;
   /// Replaces the predicted classes. `layout` must include all probabilities.
   void apply(Predictions& predictions, const PredictionLayout& layout) const;
 };

@@ -88,7 +88,7 @@ GreedySelector selector_for(std::span<const HeldOut> models,
   if (loss == RowLoss::kSquared) {
     // A lead that comes from k rows has at most about sqrt(k) standard errors.
     const RowLoss steadier = goal.spans_magnitudes ? RowLoss::kSymmetric : RowLoss::kAbsolute;
-    return {{models, loss}, BlendLoss(models, steadier), 2, !goal.spans_magnitudes};
+    return {{models, loss}, BlendLoss(models, steadier), 2, /*hedges=*/true};
   }
   if (loss == RowLoss::kLog && !goal.metric.empty() && goal.metric != "log_loss") {
     return {{models, goal}, BlendLoss(models, loss), 1};

@@ -157,7 +157,7 @@ MemberLoader TreeMember::loader(const Problem& problem, const MemberSettings& se
 }
 
 MemberDescription TreeMember::description() const {
-  return {fmt::format("trees of depth {}", spec_.depth)};
+  return {fmt::format("boosted trees of depth {}", spec_.depth)};
 }
 
 std::vector<Tensor> TreeMember::tensors() const {

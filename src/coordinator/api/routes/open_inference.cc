@@ -12,6 +12,7 @@
 #include "coordinator/api/json_rows.h"
 #include "coordinator/api/routes/routes.h"
 #include "coordinator/api/tensor_rows.h"
+#include "engine/predict/class_decision.h"
 #include "protocol/model_name.h"
 #include "protocol/row_warnings.h"
 
@@ -250,6 +251,7 @@ http::Response infer(Call& call) {
   const std::string_view binary = std::string_view(body).substr(head.size());
   InferenceRequest request = parse_inference_request(head);
   const std::vector<OutputTensor> outputs = outputs_wanted(request, model->served->layout);
+  const auto threshold = engine::Threshold::parse(request.threshold, *model->served);
   const bool takes_errors =
       std::ranges::find(outputs, kErrorOutput.name, &OutputTensor::name) != outputs.end();
   std::vector<std::uint32_t> invalid_rows;
@@ -266,8 +268,11 @@ http::Response infer(Call& call) {
     return takes_errors ? tensors.cells_with_placeholders(invalid_rows) : tensors.cells();
   }();
   request.outputs = std::vector<RequestedOutput>();  // Its memory is not counted from here on.
-  const Predictions predictions =
+  Predictions predictions =
       predict_records(call, *model, {&rows, count, invalid_rows, items}, body.size());
+  if (threshold) {
+    threshold->apply(predictions, model->served->layout);
+  }
   if (!takes_errors) {
     require_all_rows(predictions.view(model->served->layout));
   }
