@@ -283,10 +283,10 @@ def test_each_interface_spells_a_remedy_in_its_own_way(interfaces):
     assert raised.value.args[0].code == problem["diagnostic"]["code"] == "inapplicable_option"
 
 
-def test_the_short_help_has_at_most_27_options(interfaces):
+def test_the_short_help_has_at_most_25_options(interfaces):
     def listed(flag):
         return set(re.findall(r"--([\w-]+)", interfaces.text(f"train {flag}").stdout))
 
-    assert len(listed("--help")) <= 27
+    assert len(listed("--help")) <= 25
     assert listed("--help-all") >= {name.replace("_", "-") for name in interfaces.table}
     assert "weight" not in listed("--help-all")

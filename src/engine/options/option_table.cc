@@ -239,7 +239,6 @@ std::vector<Option> recipe_rows() {
        .type = OptionType::kTextList,
        .help = "what an ensemble compares: mlp, trees (gradient boosting) or both",
        .default_text = "mlp,trees",
-       .is_common = true,
        .store = store_learners},
       {.name = "metric",
        .type = OptionType::kChoice,
@@ -251,7 +250,6 @@ std::vector<Option> recipe_rows() {
        .placeholder = "LABEL",
        .help = "the class that f1, average_precision and thresholds refer to (default: the rarer "
                "of two)",
-       .is_common = true,
        .scopes = {&scope::kSingleLabel, &scope::kClassification},
        .store = [](Target to, Value value) { to.positive_class = value.text(); }},
       {.name = "class_weight",
