@@ -112,7 +112,7 @@ def test_onnx_runtime_gives_the_same_predictions(machine, targets):
 
 
 def test_preemption_and_a_lost_node_change_nothing(machine):
-    train = [*write_table(machine, "tier", rows=3000), "--learners", "trees", "--members", 8]
+    train = [*write_table(machine, "score", rows=4000), "--learners", "trees", "--members", 8]
     expected = machine.client(*train, "--threads", 1, at="")["parameters_sha256"]
     machine.add_coordinator()
     for _ in range(2):
@@ -121,7 +121,7 @@ def test_preemption_and_a_lost_node_change_nothing(machine):
     result = machine.attach(*train)
     wait_until(lambda: any(job["round"] for job in machine.client("job", "list")), "a fit")
     machine.nodes[0].kill()
-    urgent = "train t.csv --label tier --hidden 8 --rounds 20 --priority 9"
+    urgent = "train t.csv --label score --hidden 8 --rounds 20 --priority 9"
     machine.client(*urgent.split())
     assert result()["parameters_sha256"] == expected
 

@@ -196,7 +196,7 @@ TEST(Recipe, UsesTheLogLinkOnlyForNonNegativeTargetsWithALongTail) {
 TEST(Recipe, KeepsThePoissonLossForSmallCounts) {
   std::string text = "x,y\n";
   for (int n = 0; n < 400; ++n) {
-    text += std::to_string(n) + ',' + std::to_string(std::lround(std::exp(n / 60.0))) + '\n';
+    text += std::to_string(n % 7) + ',' + std::to_string(std::lround(std::exp(n / 60.0))) + '\n';
   }
   const TrainingJob job = job_of({text}, parse_training_options({{"task", "regression"}}));
   EXPECT_EQ(first_candidate(job).output.link, ml::Link::kLog);

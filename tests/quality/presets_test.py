@@ -14,7 +14,7 @@ import pytest
 import data_sets
 from scoring import gradmill, train_and_score
 
-pytestmark = pytest.mark.timeout(1800)  # `accurate` needs over four CPU minutes on the letters.
+pytestmark = pytest.mark.timeout(1800)  # `accurate` needs three CPU minutes on the letters.
 
 SETTINGS = {
     "fast": "--preset fast",
@@ -65,8 +65,6 @@ def test_score_is_within_its_bound(scores, name, setting, metric, bound):
     assert score <= bound
 
 
-@pytest.mark.xfail(strict=True, raises=AssertionError,
-                   reason="regression: the error was 0.0157 in version 0.1, and is 0.0194 with the recipe of 0.2")
 def test_accurate_is_as_good_on_the_letters_as_in_version_0_1(scores):
     assert scores("letters", "accurate")["error"] <= 0.0165
 

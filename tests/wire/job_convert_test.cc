@@ -133,7 +133,7 @@ TEST(JobConvert, RejectsMalformedSpecifications) {
   expect_rejections(portfolio_job(),
                     {{"/shards", "[]", "training shards"},
                      {"/ensemble/growth_steps", "99", "growth steps"},
-                     {"/ensemble/candidates", "[]", "1 to 8 candidates"},
+                     {"/ensemble/candidates", "[]", "1 to 16 candidates"},
                      {"/ensemble/pilot_folds", "0", "a pilot fold"},
                      {"/ensemble/candidates/0/learner", R"("oracle")", "unknown learner"},
                      {"/ensemble/candidates/0/settings/units", "[]", "the topology"},

@@ -71,6 +71,7 @@ TEST_F(ModelReportTest, DescribesATrainedVersion) {
                             {"inputs", nlohmann::json::array()},
                             {"members", 1},
                             {"has_encoder", false},
+                            {"positive_class", "one"},
                             {"metrics", nlohmann::json::object()},
                             {"metric", "error"},
                             {"validation_rows", nullptr},
