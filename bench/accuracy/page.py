@@ -26,7 +26,7 @@ MEASURED = {"recorded-autogluon": "autogluon", "recorded-catboost": "catboost-de
 SUITES = {"large": "Large tables", "balanced": "Balanced accuracy (higher is better)",
           "text": "Text", "small": "Small tables"}
 DEVELOPMENT = {"real": "used to develop versions 0.2 and 0.3",
-               "arena": "unseen by version 0.2, but their validation losses were used to develop 0.3"}
+               "arena": "unseen by version 0.2, but used to develop 0.3"}
 # System and baseline.
 PAIRS = [
     ("default", "autogluon"),
