@@ -89,7 +89,7 @@ std::vector<ml::LearnerPtr> choose_learners(const DataShape& data,
       learners.push_back(std::make_shared<const ml::TreeLearner>(std::move(config)));
     }
   }
-  // Very large vocabularies can leave no room in a model for the later candidates.
+  // Very large vocabularies can exceed the parameter limit, which drops later candidates.
   std::uint64_t parameters = 0;
   for (std::size_t n = 0; n < learners.size(); ++n) {
     parameters += learners[n]->cost(1).parameters * members;
