@@ -47,10 +47,21 @@ void request_yield(ClusterState& state, const RunningFit& fit) {
   }
 }
 
+/// Returns when the fit has run for `slice`. The slice grows with the size of large checkpoints, so
+/// that moving them takes a bounded share of the time.
+TimePoint end_of_slice(const RunningFit& fit, Duration slice) {
+  constexpr double kCheckpointBytesPerSlice = 24 << 20;
+  const auto bytes = static_cast<double>(fit.task->definition->output_bytes_max);
+  const auto scaled = slice * std::max(1.0, bytes / kCheckpointBytesPerSlice);
+  return scaled >= Duration::max() ? kNever
+                                   : deadline_after(fit.attempt->started_at,
+                                                    std::chrono::duration_cast<Duration>(scaled));
+}
+
 bool is_checkpoint_due(ClusterState& state, const RunningFit& fit) {
   // A straggler's checkpoint would cancel its copy before the copy could overtake it.
   return fit.task->attempts.size() == 1 && !planted("no-periodic-checkpoint") &&
-         state.is_due(deadline_after(fit.attempt->started_at, state.options.checkpoint_interval));
+         state.is_due(end_of_slice(fit, state.options.checkpoint_interval));
 }
 
 bool is_preemptible(ClusterState& state, const RunningFit& fit, const Run& by) {
@@ -58,8 +69,7 @@ bool is_preemptible(ClusterState& state, const RunningFit& fit, const Run& by) {
     return false;
   }
   return fit.attempt->yielding || by.share.priority.level > fit.run->share.priority.level ||
-         (!planted("lease-never-expires") &&
-          state.is_due(deadline_after(fit.attempt->started_at, state.options.lease)));
+         (!planted("lease-never-expires") && state.is_due(end_of_slice(fit, state.options.lease)));
 }
 
 /// Preempts at most one of `victims` for each of the run's waiting tasks, and removes it from them.

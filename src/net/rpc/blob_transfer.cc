@@ -16,6 +16,10 @@ namespace {
 // Senders recognise an out-of-order error by this suffix, so it is part of the wire protocol.
 constexpr std::string_view kOutOfOrder = " of a blob does not follow the last one";
 
+// Growing a large buffer copies it and doubles the peak memory. The announced size is reserved
+// instead, once it is at most this multiple of what the peer has really sent.
+constexpr std::uint64_t kReservationFactor = 16;
+
 }  // namespace
 
 std::optional<Blob> BlobReceiver::add(const BlobRef& blob,
@@ -34,6 +38,9 @@ std::optional<Blob> BlobReceiver::add(const BlobRef& blob,
       } else if (!directory_.empty()) {
         bytes_ = BlobBuffer(directory_);
       }
+    }
+    if ((offset + chunk.size()) * kReservationFactor >= blob.bytes) {
+      bytes_.reserve(blob.bytes);
     }
     bytes_.append(chunk);
     digest_->add(chunk);
