@@ -42,6 +42,7 @@ nav:
       - how-to/intervals.md
       - how-to/serve.md
       - how-to/pretrained.md
+      - how-to/fine-tune.md
       - how-to/web-ui.md
       - how-to/cluster.md
       - how-to/join.md

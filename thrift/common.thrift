@@ -116,8 +116,9 @@ struct HelloResponse {
                                // attempt.
   6: string incarnation,       // Nodes only. A random ID that changes when the process restarts.
   8: string name,              // Nodes only. The value of --name, which may be empty.
-  9: string runtime  // Nodes only. Identifies the CPU type and libraries that run pretrained
+  9: string runtime, // Nodes only. Identifies the CPU type and libraries that run pretrained
                      // models; empty if they are not installed.
+  10: string finetune_runtime  // Nodes only. Likewise for the libraries that train image networks.
 }
 
 /**
@@ -217,7 +218,9 @@ struct TrainingConfig {
 struct EpochMetrics {
   1: i32 epoch,               // Epoch number, starting at 1.
   2: double training_loss,    // Mean loss per training row.
-  3: double validation_error  // Error rate on the validation rows, or the RMSE for regression.
+  3: double validation_error, // Error rate on the validation rows, or the RMSE for regression.
+  4: optional double validation_loss,  // Mean loss per validation row. Image networks only.
+  5: optional double training_error    // Error rate over the epoch's batches. Image networks only.
 }
 
 /** Faults that a process injects into its own work to demonstrate or test fault tolerance. */

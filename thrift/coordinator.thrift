@@ -114,7 +114,7 @@ struct PredictionStatus {
 struct JobStatus {
   1: string job_id,
   2: string kind,                                // The job type: training, ensemble, search,
-                                                 // network or prediction.
+                                                 // cnn, network or prediction.
   3: i64 revision,                               // Increases whenever the status changes.
   4: JobState state,
   5: string pending_command,                     // The command in progress, if any: cancel, pause
@@ -214,6 +214,10 @@ struct JobSummary {
   22: string stage,
   23: i64 items,
   24: i64 items_done,
+  25: double queries_per_second,         // Tasks finished per second over the last 10 s; 0 unless
+                                         // the job is running.
+  26: double rows_per_second,            // The rows of those tasks per second.
+  27: optional double seconds_left,      // An estimate, once a running job has made progress.
   21: map<string, double> metrics,       // Validation metrics of the registered version, without
                                          // the per-class scores.
   20: map<string, double> metric         // At most one named metric: the validation error during
@@ -693,8 +697,10 @@ struct NodeStatus {
   24: i64 memory_bytes,                        // Resident set size of the process.
   25: double bytes_per_second,                 // Recent traffic to and from the node.
   26: list<string> models,                     // The loaded models, as NAME@VERSION.
-  27: string runtime  // Identifies the CPU type and libraries that run pretrained models; empty if
+  27: string runtime, // Identifies the CPU type and libraries that run pretrained models; empty if
                       // they are not installed.
+  28: string finetune_runtime  // Identifies the CPU type and libraries that train image networks;
+                               // empty if they are not installed.
 }
 
 /** Registers a node with the coordinator. The node retries until the call is acknowledged. */

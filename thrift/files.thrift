@@ -87,7 +87,8 @@ struct ListFilesRequest {
   2: string glob,       // A shell pattern for the whole name. Wildcards also match slashes.
   3: string server,     // A storage server, bucket or directory that holds a part of the file.
   4: i32 limit = 1000,  // Maximum number of entries, from 1 to 1000.
-  5: string cursor      // The previous page's `next_cursor`; empty for the first page.
+  5: string cursor,     // The previous page's `next_cursor`; empty for the first page.
+  6: bool folders       // List each folder directly below the prefix instead of its files.
 }
 
 /** Lists the versions of a file. */
@@ -100,6 +101,7 @@ struct ListFileVersionsRequest {
 /** One page of a listing. Any page may be short or empty. */
 struct FilePage {
   1: list<FileInfo> files,        // Files sorted by name, or versions sorted newest first.
+  3: list<string> folders,        // Whole names with a final slash, sorted. Empty unless requested.
   2: optional string next_cursor  // Cursor of the next page; null on the last page.
 }
 

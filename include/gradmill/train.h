@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -43,6 +44,9 @@ struct TrainResult {
   std::vector<Diagnostic> notes;     ///< The choices that were made automatically.
   std::vector<Diagnostic> warnings;  ///< Likely problems with the data or the model.
   bool interrupted = false;          ///< Whether a stop request cut training short.
+  /// The "training_loss", "training_accuracy", "validation_loss" and "validation_accuracy" of each
+  /// epoch. Empty unless a whole image network was trained.
+  std::map<std::string, std::vector<double>> history{};
 };
 
 /// Trains a model in this process. The weights are bit-identical to those from `gradmill train`,
@@ -56,7 +60,8 @@ struct TrainResult {
 
 /// Like train(), but trains a classifier on the embeddings of labelled images, which are cached on
 /// disk. The model includes the backbone. Unreadable images are skipped with a warning. Options
-/// that refer to a table's columns or rows must be empty.
+/// that refer to a table's columns or rows must be empty. With the option {"fine_tune", "true"} or
+/// {"architecture", "cnn"}, it trains a whole network instead.
 [[nodiscard]] TrainResult train_images(std::span<const InputItem> images,
                                        const TrainOptions& options = {},
                                        const RunOptions& run = {});

@@ -25,10 +25,10 @@ from gradmill._labels import (
     reject_threshold,
     target_probabilities,
 )
-from gradmill._recipe import with_training_options
+from gradmill._recipe import IMAGE_SCOPES, with_training_options
 
 
-@with_training_options()
+@with_training_options(without=IMAGE_SCOPES)
 class AutoClassifier(ClassifierMixin, AutoEstimator):
     """Neural networks and boosted trees that classify tables without preprocessing or tuning.
 
@@ -197,7 +197,7 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
         self.threshold_ = model.threshold
 
 
-@with_training_options(without="classification")
+@with_training_options(without={"classification", *IMAGE_SCOPES})
 class AutoRegressor(MultiOutputMixin, RegressorMixin, AutoEstimator):
     """Neural networks and boosted trees for regression on tables, without preprocessing or tuning.
 

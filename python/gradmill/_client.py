@@ -22,7 +22,7 @@ from gradmill._diagnostics import (
     warn_all,
     warn_row_errors,
 )
-from gradmill._items import is_item_list, read_items
+from gradmill._items import has_image_arrays, is_item_list, read_items
 
 # Methods import the estimators on demand, because scikit-learn is slow to load.
 if TYPE_CHECKING:
@@ -237,7 +237,8 @@ class Client(BaseClient):
 
     def _predict(self, reference: str, X: Any) -> _core.ServedPredictions:
         handle = self._handle()
-        if is_item_list(X) and (kind := handle.model_input(reference)) != _core.ModelInput.table:
+        has_items = is_item_list(X) or has_image_arrays(X)
+        if has_items and (kind := handle.model_input(reference)) != _core.ModelInput.table:
             served = handle.predict_items(reference, read_items(X, kind))
         else:
             served = handle.predict(reference, self._read_table(reference, X))

@@ -298,6 +298,9 @@ class TrainResult:
     def model(self) -> Model: ...
 
     @property
+    def history(self) -> dict[str, list[float]]: ...
+
+    @property
     def notes(self) -> list[Diagnostic]: ...
 
     @property

@@ -33,6 +33,8 @@ def error_response(error: Exception) -> dict[str, str]:
         return {"error": one_line(error), "kind": "invalid", "reason": error.reason}
     if isinstance(error, UnavailableError):
         return {"error": one_line(error), "kind": "unavailable"}
+    if isinstance(error, MemoryError) or "can't allocate memory" in str(error):  # As in PyTorch.
+        return {"error": "out of memory", "kind": "memory"}
     return {"error": f"{type(error).__name__}: {one_line(error)}", "kind": "internal"}
 
 

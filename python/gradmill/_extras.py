@@ -16,6 +16,7 @@ _MODULES = {
     ],
     "convert": ["onnxscript", "timm", "torch", "transformers"],
 }
+_MODULES["finetune"] = [*_MODULES["pretrained"], "onnxscript", "timm", "torch", "torchvision"]
 
 
 def has_extra(extra: str) -> bool:

@@ -1,4 +1,4 @@
-"""Image classification by transfer learning."""
+"""Image classification by transfer learning, or with a small CNN."""
 
 from __future__ import annotations
 
@@ -22,19 +22,23 @@ from gradmill._recipe import RECIPE_CONSTRAINTS, option_values, with_training_op
 from gradmill._threads import thread_count
 
 
-@with_training_options(without="tables")
+@with_training_options(without={"tables"})
 class ImageClassifier(ItemModel, ClassifierMixin, BaseEstimator):
-    """A classifier on the embeddings of a frozen pretrained network.
+    """A classifier on a frozen or fine-tuned pretrained network, or a CNN trained from scratch.
 
     It trains the same model as `gradmill train DIRECTORY` and needs `gradmill[pretrained]`.
-    Embeddings are cached on disk, so further fits on the same images train only the head.
-    The parameters after `backbone` have the same meaning as in `AutoClassifier`.
+    A frozen network's embeddings are cached, so further fits on the same images are fast.
+    Parameters that are not described here have the same meaning as in `AutoClassifier`.
 
     Parameters
     ----------
     backbone : str or path-like, default=None
         A model file, a source for `import_model` or, with `cluster`, a registered model.
-        The default is DINOv2-small.
+        The default is "dinov2", or "resnet18" with `fine_tune`.
+    fine_tune : bool, default=None
+        Whether to update all weights of the backbone. Needs `gradmill[finetune]`.
+    architecture : {"auto", "cnn"}, default=None
+        "cnn" trains a small network without a backbone. Needs `gradmill[finetune]`.
 
     Attributes
     ----------
@@ -42,6 +46,9 @@ class ImageClassifier(ItemModel, ClassifierMixin, BaseEstimator):
         The sorted class labels.
     metrics_ : dict of str to float
         The validation metrics, such as "accuracy" and "log_loss".
+    history_ : dict of str to list of float
+        The "training_loss", "training_accuracy", "validation_loss" and "validation_accuracy" of
+        each epoch. Empty if only a head was trained, or if the model was loaded.
     notes_ : list of Diagnostic
         The choices that `fit` made.
     parameters_sha256_ : str
@@ -71,17 +78,18 @@ class ImageClassifier(ItemModel, ClassifierMixin, BaseEstimator):
             setattr(self, name, value)
 
     def fit(self, X: Any, y: Any = None, *, X_val: Any = None, y_val: Any = None) -> Self:
-        """Embed the images and train the head. Unreadable images are skipped with a warning.
+        """Train the classifier. Unreadable images are skipped with a warning.
 
         Parameters
         ----------
         X : path-like or sequence of length n_samples
-            A directory with a folder per class, or images as paths, bytes or PIL images.
+            A directory with a folder per class, or images as for `predict`.
             The class folders may be inside `train`, next to an optional `validation`.
         y : array-like of shape (n_samples,), default=None
             The labels, unless `X` is a directory. Folder names are converted as in `load`.
         X_val : path-like or sequence, default=None
-            Validation images for `metrics_`. By default, the metrics are cross-validated.
+            Validation images for `metrics_`. By default, the metrics are cross-validated;
+            fine-tuning and CNNs hold out a part of `X` instead.
         y_val : array-like, default=None
             The labels of `X_val`, unless it is a directory.
 
@@ -108,6 +116,7 @@ class ImageClassifier(ItemModel, ClassifierMixin, BaseEstimator):
             else:
                 result = _cluster.train_images(self.cluster, images, options, advance)
         self._set_model(result.model, labels)
+        self.history_ = result.history
         self.notes_ = [in_python_terms(note) for note in result.notes]
         warn_all(result.warnings)
         return self
@@ -126,6 +135,7 @@ class ImageClassifier(ItemModel, ClassifierMixin, BaseEstimator):
     def __sklearn_tags__(self) -> Tags:
         tags = super().__sklearn_tags__()
         tags.input_tags.two_d_array = False
+        tags.input_tags.three_d_array = True
         tags.input_tags.string = True
         return tags
 
@@ -133,6 +143,7 @@ class ImageClassifier(ItemModel, ClassifierMixin, BaseEstimator):
         super()._set_model(model, targets)
         self.metrics_ = model.metrics
         self.parameters_sha256_ = model.parameters_sha256
+        self.history_ = {}
         self.notes_ = []
 
 

@@ -30,7 +30,9 @@ class ItemModel:
         Parameters
         ----------
         X : sequence of length n_samples
-            Images as paths, the bytes of files or PIL images; for a text model, strings.
+            Images as paths, the bytes of files, PIL images or arrays; for a text model, strings.
+            An image array has the shape (height, width) or (height, width, 1, 3 or 4 channels),
+            and holds uint8 or floats from 0 to 1. `X` may be one array of such images.
         threshold : float or dict, default=None
             Overrides the model's decision: the positive class, or the class in ``{label: p}``,
             is predicted if and only if it has at least this probability.
@@ -94,7 +96,10 @@ class ItemModel:
         return result.values.astype(np.float32)
 
     def save(self, path: str | os.PathLike[str]) -> None:
-        """Write the whole model as a safetensors file, for `load` and the `gradmill` command."""
+        """Write the whole model as a safetensors file, for `load` and the `gradmill` command.
+
+        If `path` ends in `.onnx`, an image classifier is exported as one ONNX graph instead.
+        """
         self._fitted_model().save(os.fspath(path))
 
     def _set_model(self, model: _core.Model, targets: NDArray[Any] | None) -> None:

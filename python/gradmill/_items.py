@@ -8,6 +8,7 @@ from typing import Any
 
 from gradmill import _core
 from gradmill._columns import format_object
+from gradmill._image_arrays import check_batch_shape, encode_array
 
 _PNG_MODES = {"1", "L", "LA", "I;16", "P", "RGB", "RGBA"}
 _TIFF_MODES = {"F", "I", "I;16B", "I;16L"}  # A conversion to RGB would clip their values.
@@ -16,16 +17,28 @@ _ORIENTATION_TAG = 274
 
 def is_item_list(X: Any) -> bool:
     """Return whether `X` is a one-dimensional collection of images or texts, and not a table."""
-    return (isinstance(X, Sequence) or len(getattr(X, "shape", ())) == 1) and any(map(_is_item, X))
+    return (isinstance(X, Sequence) or _dimensions(X) == 1) and any(map(_is_item, X))
+
+
+def has_image_arrays(X: Any) -> bool:
+    """Return whether the elements of `X` are arrays with more dimensions than a table's rows."""
+    is_list = isinstance(X, Sequence) or _dimensions(X) == 1
+    return any(_dimensions(value) > 1 for value in X) if is_list else _dimensions(X) > 2
 
 
 def read_items(X: Any, kind: _core.ModelInput) -> list[_core.InputItem]:
     """Convert images or, for any other kind of model, texts. Files are read later, on demand."""
     is_image = kind == _core.ModelInput.image
-    if _is_item(X) or len(getattr(X, "shape", ())) > 1:
-        expected = "paths, bytes or PIL images" if is_image else "strings"
+    if is_image and _dimensions(X) > 1:
+        check_batch_shape(tuple(X.shape))
+    elif _is_item(X) or _dimensions(X) > 1:
+        expected = "paths, bytes, PIL images or arrays" if is_image else "strings"
         raise TypeError(f"X must be a list of {expected}, not {type(X).__name__}")
     return list(map(_image_item if is_image else _text_item, X))
+
+
+def _dimensions(value: Any) -> int:
+    return len(getattr(value, "shape", ()))
 
 
 def _is_item(value: Any) -> bool:
@@ -43,9 +56,11 @@ def _image_item(image: Any) -> _core.InputItem:
         return _core.InputItem.of_file(image)
     if isinstance(image, bytes):
         return _core.InputItem.of_bytes(image)
+    if _dimensions(image) > 0:
+        return _core.InputItem.of_bytes(encode_array(image))
     if not _is_pil_image(image):
         raise TypeError(
-            f"an image must be a path, bytes or a PIL image, not {type(image).__name__}"
+            f"an image must be a path, bytes, a PIL image or an array, not {type(image).__name__}"
         )
     # Lossless and with the EXIF rotation, so that an image gives the same result as its file.
     file = io.BytesIO()

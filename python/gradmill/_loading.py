@@ -41,13 +41,13 @@ def import_model(source: str | os.PathLike[str]) -> PretrainedModel:
     """Import a pretrained network with its preprocessing and labels.
 
     This needs the extra `gradmill[pretrained]`. A source without an ONNX file, other than DINOv2,
-    also needs `gradmill[convert]`. Downloads are cached.
+    also needs `gradmill[finetune]` (timm) or `gradmill[convert]` (others). Downloads are cached.
 
     Parameters
     ----------
     source : str or path-like
-        "hf:OWNER/NAME" or "hf:OWNER/NAME@REVISION" on the Hugging Face hub, a directory or an
-        `.onnx` file.
+        A short name such as "resnet18", "hf:OWNER/NAME" or "hf:OWNER/NAME@REVISION" on the
+        Hugging Face hub, a directory or an `.onnx` file.
 
     Returns
     -------
@@ -63,9 +63,17 @@ def from_model(model: _core.Model) -> LoadedModel:
         return PretrainedModel(model)
     estimator: AutoClassifier | AutoRegressor | ImageClassifier
     if model.input == _core.ModelInput.image:
-        estimator = ImageClassifier()
+        estimator = _image_classifier(model.backbone)
     else:
         estimator = AutoClassifier() if model.labels or model.target_labels else AutoRegressor()
-    estimator.backbone = model.backbone or None
+        estimator.backbone = model.backbone or None
     estimator._set_model(model, None)
     return estimator
+
+
+def _image_classifier(source: str) -> ImageClassifier:
+    """Return an estimator that trains the kind of network that a model file names as its source."""
+    if source == "cnn":
+        return ImageClassifier(architecture="cnn")
+    original = source.removeprefix("fine-tuned ")
+    return ImageClassifier(original or None, fine_tune=True if original != source else None)

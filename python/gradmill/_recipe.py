@@ -2,7 +2,7 @@
 
 import inspect
 import os
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Set
 from datetime import timedelta
 from numbers import Integral, Real
 from typing import Any, TypeVar
@@ -24,6 +24,8 @@ _OPTIONS = {
     for option in _core.list_training_options()
     if option.name not in _IMPLIED
 }
+
+IMAGE_SCOPES = {"images", "fine-tuning and CNNs"}
 
 # The description and the constraints of each type. The engine checks ranges and choices.
 _TYPES: dict[_core.OptionType, tuple[str, list[Any]]] = {
@@ -49,11 +51,11 @@ RECIPE_CONSTRAINTS: dict[str, Any] = {
 }
 
 
-def with_training_options(*, without: str = "") -> Callable[[type[_Estimator]], type[_Estimator]]:
+def with_training_options(*, without: Set[str]) -> Callable[[type[_Estimator]], type[_Estimator]]:
     """Replace `**options` in an estimator's constructor with a parameter per training option.
 
     scikit-learn finds parameters in the signature, so they can be cloned, set and searched.
-    Options that are restricted to the scope `without`, such as "tables", are left out.
+    Options that are restricted to a scope in `without`, such as "tables", are left out.
     """
 
     def decorate(estimator: type[_Estimator]) -> type[_Estimator]:
@@ -62,7 +64,7 @@ def with_training_options(*, without: str = "") -> Callable[[type[_Estimator]], 
         added = {
             name: option
             for name, option in _OPTIONS.items()
-            if without not in option.scopes and all(name != known.name for known in declared)
+            if without.isdisjoint(option.scopes) and all(name != known.name for known in declared)
         }
         keyword = inspect.Parameter.KEYWORD_ONLY
         signature = inspect.Signature(

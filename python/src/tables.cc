@@ -193,6 +193,7 @@ void bind_table_training(nb::module_& module) {
 
   nb::class_<TrainResult>(module, "TrainResult")
       .def_ro("model", &TrainResult::model)
+      .def_ro("history", &TrainResult::history)
       .def_ro("notes", &TrainResult::notes)
       .def_ro("warnings", &TrainResult::warnings);
 

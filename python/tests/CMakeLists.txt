@@ -20,6 +20,9 @@ gradmill_pytest(slow 1800 -m slow ${files})  # tests/suites/slow.txt selects it.
 gradmill_pytest(test_real_models 2400 python/tests/test_real_models.py)
 gradmill_suite(real-models TESTS python.test_real_models)
 
+gradmill_pytest(finetune 2400 python/tests/finetune/jobs.py)
+gradmill_suite(finetune TESTS python.finetune)
+
 gradmill_pytest(spark_ray 1200 python/tests/spark_ray/guide.py)
 gradmill_suite(spark-ray TESTS python.spark_ray)
 

@@ -101,8 +101,8 @@ def test_bad_images_and_an_unwritable_cache_only_warn(place):
     (place.directory / "cache").touch()
     table = train_images(place)["table"]
     assert table["rows"] == 24
-    assert "were not cached" in table["warnings"][0]["message"]
-    assert "skipped: 2, e.g. colours/red/corrupt.jpg" in table["warnings"][1]["message"]
+    assert "were not cached" in table["warnings"][1]["message"]
+    assert "skipped: 2, e.g. colours/red/corrupt.jpg" in table["warnings"][0]["message"]
 
 
 def test_validation_folder_is_used(place):
@@ -154,7 +154,8 @@ def test_text_joins_the_other_features(place):
         ("tickets.csv --init-from language", 2, "use --backbone"),
         ("colours/red --backbone vision", 2, "a folder per class"),
         ("colours --backbone vision --init-from vision", 2, "--init-from: conflicts"),
-        ("colours --backbone vision --output head.onnx", 2, "only be saved as .safetensors"),
+        ("colours --backbone vision --output head.npz", 2, "as .safetensors or .onnx"),
+        ("tickets.csv --backbone language --output head.onnx", 2, "only be saved as .safetensors"),
         ("colours --backbone absent", 6, "there is no backbone"),
     ],
 )

@@ -8,11 +8,13 @@ import sys
 import numpy as np
 import onnx
 import pytest
-from safetensors.numpy import save_file
+from safetensors.numpy import load_file, save_file
 
 import tiny_networks as tiny
+from gradmill._backbone import model_file
 from gradmill._backbone.network import Network
 from gradmill._errors import InvalidInputError, UnavailableError
+from gradmill.importer import __main__ as importer
 from gradmill.importer.assembly import assemble
 from worker_client import labels_of, run_importer
 
@@ -131,6 +133,46 @@ def test_conversion_names_its_extra(source, monkeypatch):
     (source / "model.onnx").rename(source / "model.safetensors")
     with pytest.raises(UnavailableError, match="scripts/install --extras convert"):
         load(source)
+
+
+@pytest.fixture
+def timm(source):
+    """A timm checkpoint that needs no conversion."""
+    settings = {"input_size": [3, 16, 16], "crop_pct": 1, "interpolation": "bilinear"}
+    settings |= {"mean": [0.5] * 3, "std": [0.5] * 3}
+    config = {"architecture": "resnet18", "num_classes": 3, "pretrained_cfg": settings}
+    (source / "config.json").write_text(json.dumps(config))
+    (source / "model.safetensors").write_bytes(b"original")
+    return source
+
+
+@pytest.mark.parametrize("change", [{}, {"global_pool": "max"}, {"architecture": "inception_v3"}])
+def test_only_listed_architectures_keep_their_weights(timm, tmp_path, change):
+    update(timm / "config.json", **change)
+    tensors = load_file(importer.import_model(str(timm), tmp_path / "model"))
+    assert bytes(tensors.get("backbone.weights", b"")) == (b"" if change else b"original")
+
+
+def test_a_cached_import_without_weights_is_refreshed_once(timm, tmp_path, monkeypatch):
+    old, labels = assemble(str(timm), None)
+    old.weights = b""
+    del old.description["weights_sha256"]
+    (tmp_path / "models").mkdir()
+    with (tmp_path / "models/a%2Fb.safetensors").open("wb") as file:
+        model_file.write(file, old, labels)
+    downloads = [assemble(str(timm), None)]
+    monkeypatch.setenv("GRADMILL_CACHE", str(tmp_path))
+    monkeypatch.setattr(importer, "has_extra", lambda _: True)
+    monkeypatch.setattr("gradmill.importer.assembly.assemble", lambda *_: downloads.pop())
+    for _ in range(2):
+        assert "backbone.weights" in load_file(importer.import_model("hf:a/b"))
+
+
+def test_timm_needs_only_the_finetune_extra(timm, monkeypatch):
+    monkeypatch.setitem(sys.modules, "torch", None)
+    (timm / "model.onnx").unlink()
+    with pytest.raises(UnavailableError, match="scripts/install --extras finetune"):
+        load(timm)
 
 
 @pytest.fixture

@@ -100,6 +100,46 @@ def test_paths_bytes_and_pil_images_agree(colours, tmp_path, mode, format):
     assert (embeddings == embeddings[0]).all()
 
 
+@pytest.mark.parametrize("channels", [(), (1,), (3,), (4,)])
+def test_arrays_and_pil_images_agree(colours, channels):
+    X = np.random.default_rng(0).integers(0, 256, (2, 21, 17, *channels), np.uint8)
+    expected = colours.embed([Image.fromarray(image.squeeze()) for image in X])
+    for same in X, list(X), np.asfortranarray(X), X / 255, (X / 255).astype(np.float16):
+        assert_array_equal(colours.embed(same), expected)
+
+
+@pytest.mark.parametrize(
+    ("X", "message"),
+    [
+        (np.zeros((5, 784)), "reshape flattened"),
+        (np.zeros((8, 8, 3)), "ambiguous"),
+        (np.zeros((2, 3, 8, 8)), "channels last"),
+        ([np.zeros((0, 8))], "shape"),
+        (np.zeros((2, 8, 8), int), "not int64"),
+        (np.full((2, 8, 8), 255.0), "ranges from 255"),
+        (np.full((2, 8, 8), -0.5), "ranges from -0.5"),
+        (np.full((2, 8, 8), np.nan), "ranges from nan"),
+    ],
+)
+def test_unclear_arrays_are_refused(colours, X, message):
+    with pytest.raises((TypeError, ValueError), match=message):
+        colours.predict(X)
+
+
+def test_arrays_train_and_predict_on_a_cluster(classifier, client):
+    X = np.stack([Image.open(io.BytesIO(image)).resize((20, 20)) for image in IMAGES])
+    model = clone(classifier).set_params(fine_tune=False).fit(X, COLOURS * 8)
+    assert model.score(X, COLOURS * 8) == 1
+    for images in X[:3], list(X[:3]):
+        assert list(client.predict(client.register_model("arrays", model), images)) == COLOURS
+
+
+def test_only_the_image_classifier_has_image_options():
+    names = {"fine_tune", "architecture", "image_size", "augmentation", "shards"}
+    assert names <= ImageClassifier().get_params().keys()
+    assert names.isdisjoint(AutoClassifier().get_params() | AutoRegressor().get_params())
+
+
 def test_an_unreadable_image_affects_only_its_row(colours):
     images = [UNSEEN[0], b"corrupt", bytes(65 << 20), UNSEEN[1]]
     for method in colours.predict_proba, colours.embed:

@@ -53,6 +53,8 @@ CASES = {
 }
 # The order of the columns seeds the order of the rows, and an estimator appends these to X.
 MOVED = {"label", "sample_weight"}
+# The suite `finetune` tests them.
+IMAGE_ONLY = {"fine_tune", "architecture", "image_size", "augmentation", "shards"}
 # Their results depend on timing.
 PLANNED = {"budget", "quorum", "round_deadline"}
 
@@ -167,7 +169,7 @@ def test_each_option_changes_the_model_alike_in_all_interfaces(interfaces, subte
         lambda text, data: interfaces.rest(json.loads(text), data)["parameters_sha256"]
     )
     for name, schema in interfaces.table.items():
-        if name in PLANNED | {"positive_class"} or schema["x-group"] == "File format":
+        if name in PLANNED | IMAGE_ONLY | {"positive_class"} or schema["x-group"] == "File format":
             continue
         with subtests.test(name):
             value, base = case_of(name, schema)

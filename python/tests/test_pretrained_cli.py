@@ -109,7 +109,7 @@ def test_imports_and_predicts_without_a_coordinator(workspace):
     (workspace.directory / "names.txt").write_text("rot\ngrün\nblau\n")
     workspace.text("model import source --model mine --labels names.txt")
     assert workspace.json("model show mine")["backbone"]["embedding"] == 8
-    assert "topology" not in workspace.text("model show mine").stdout
+    assert "mlp (" not in workspace.text("model show mine").stdout
     lines = workspace.text("predict mine photos/green/0.png --top 5").stdout.splitlines()
     rows = list(csv.DictReader(line.replace("  ", ",") for line in lines))
     assert column(rows, "name") == ["photos/green/0.png"] * 3

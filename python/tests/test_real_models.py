@@ -142,6 +142,7 @@ def test_resnet50_matches_transformers():
     ("name", "features"),
     [
         ("resnet18.a1_in1k", 512),
+        ("resnet50.a1_in1k", 2048),
         ("inception_v3.tv_in1k", 2048),
         ("mobilenetv2_100.ra_in1k", 1280),
         ("efficientnet_b0.ra_in1k", 1280),

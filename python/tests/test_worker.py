@@ -59,6 +59,7 @@ def test_two_workers_agree_and_exit_with_their_parent(images, tmp_path):
 def test_without_the_extra():
     with Worker(python_options=["-S"]) as bare:
         assert bare.request("hello").header["capabilities"] == []
+        assert bare.request("hello").header["finetune_runtime"] == ""
         response = bare.request("thumbnail", RED).header
     assert response["kind"] == "unavailable"
     assert "scripts/install --extras pretrained" in response["error"]

@@ -1,5 +1,7 @@
 #include "compute_node/composition.h"
 
+#include <unistd.h>
+
 #include <functional>
 #include <memory>
 #include <optional>
@@ -111,6 +113,23 @@ int stay_enrolled(const JoinRequest& join, NodeCertificate& certificate, Joiner&
   return program::exit_code_of(error.code());
 }
 
+/// `injector` must have a value by the time the server starts.
+void install_fault_hooks(std::optional<faults::FaultInjector>& injector,
+                         rpc::ServerOptions& server,
+                         WorkerOptions& worker) {
+  server.faults.admit = [&](std::string_view method) {
+    return method == "heartbeat" ? injector->admit_heartbeat()
+                                 : !is_task_call(method) || injector->admit_call();
+  };
+  server.faults.respond = [&](std::string_view method) {
+    return method == "heartbeat" ? injector->admit_heartbeat_response()
+                                 : !is_task_call(method) || injector->admit_response();
+  };
+  worker.faults = {
+      .begin = [&] { injector->begin_task(); },
+      .slowdown_delay = [&](auto compute) { return injector->slowdown_delay(compute); }};
+}
+
 int serve(ServeRequest& request) {
   // Random draws depend on the address, which is known only once the server listens. The server
   // creates no handler before it is started.
@@ -124,13 +143,7 @@ int serve(ServeRequest& request) {
   const TlsSetup tls = set_up_tls(request);
   server_options.tls = tls.context;
   if (request.fault_injection) {
-    server_options.faults = {
-        .admit = [&](auto method) { return !is_task_call(method) || injector->admit_call(); },
-        .respond =
-            [&](auto method) { return !is_task_call(method) || injector->admit_response(); }};
-    request.options.faults = {
-        .begin = [&] { injector->begin_task(); },
-        .slowdown_delay = [&](auto compute) { return injector->slowdown_delay(compute); }};
+    install_fault_hooks(injector, server_options, request.options);
   }
   const auto parts = [&] { return NodeParts{*worker, injector ? &*injector : nullptr}; };
   rpc::Server server(
@@ -193,6 +206,10 @@ int parse_and_serve(const std::vector<std::string>& words) {
   program::raise_descriptor_limit();
   program::block_sighup();
   request->options.runtime = model::pretrained_runtime();
+  request->options.finetune_runtime = model::finetune_runtime();
+  if (::isatty(STDERR_FILENO) != 0) {
+    request->options.log_decision = log_event;
+  }
   engine::register_data_stages();
   return serve(*request);
 }

@@ -9,7 +9,8 @@ gradmill_sources(gradmill_engine_training
           plan/split_warnings.cc plan/training_job.cc plan/training_labels.cc plan/validation_set.cc
           plan/table_plan.cc plan/warm_start.cc plan/learners.cc plan/tree_candidates.cc
           pipeline/preparer.cc pipeline/submission.cc
-          read/blob_files.cc read/data_set.cc read/image_files.cc read/image_set.cc read/item_set.cc read/manifest.cc)
+          read/blob_files.cc read/data_set.cc read/idx_images.cc
+          read/image_files.cc read/image_set.cc read/item_set.cc read/manifest.cc)
 gradmill_sources(gradmill_engine_exchange
   SOURCES options/option_table.cc options/option_value.cc options/preset.cc options/training_options.cc)
 gradmill_sources(gradmill_engine_prediction
@@ -19,5 +20,5 @@ gradmill_sources(gradmill_engine_prediction
 gradmill_sources(gradmill_engine_partitions
   SOURCES partition/partition.cc partition/partitioned_prediction.cc partition/partitioned_training.cc
           partition/profile.cc partition/row_placement.cc partition/sample_plan.cc partition/split.cc
-          partition/stage_runner.cc partition/stripes.cc)
+          partition/stage_runner.cc partition/stripes.cc vision/cnn_job.cc vision/cnn_recipe.cc vision/image_decoding.cc)
 add_subdirectory(api)

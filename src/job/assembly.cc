@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <nlohmann/json.hpp>
+
 #include "job/model_evaluation.h"
 #include "model/evaluation/measurement.h"
 #include "model/evaluation/trained_model.h"
@@ -10,9 +12,24 @@ namespace gradmill::job {
 namespace {
 
 formats::ModelFile with_backbone(formats::ModelFile head,
-                                 const TableOrigin& table,
+                                 const JobSpecification& specification,
+                                 std::span<const Blob> results,
                                  const BlobLoader& load) {
-  if (table.backbone) {
+  const TableOrigin& table = specification.training().table;
+  if (const auto trained = evaluation::trained_backbone(specification, results)) {
+    head.problem.row_width = trained->features;
+    if (trained->is_frozen) {
+      std::vector<std::string> warnings = evaluation::stored_warnings(head);
+      warnings.push_back(encode_diagnostic(
+          {.code = "frozen_backbone_kept",
+           .message =
+               "fine-tuning was no better on the held-out images, so the backbone is unchanged",
+           .remedy = {.option = "learning_rate", .advice = "more images or another {} may help"}}));
+      head.metadata["warnings"] = nlohmann::json(warnings).dump();
+    }
+    formats::attach_backbone(
+        head, formats::decode_model(trained->file, "the trained backbone"), {});
+  } else if (table.backbone) {
     formats::attach_backbone(head,
                              formats::decode_model(load(*table.backbone).bytes, "the backbone"),
                              table.text_columns);
@@ -24,7 +41,7 @@ std::vector<Blob> load_results(const TrainingOutputs& outputs, const BlobLoader&
   if (!outputs.has_model()) {
     throw Error(ErrorCode::kNotFound,
                 "job " + outputs.job + " has no model: " +
-                    (outputs.round == 0 ? "no round was completed"
+                    (outputs.round == 0 ? "no round or fit was completed"
                                         : "the search ended before it produced a model"));
   }
   std::vector<Blob> results(outputs.results.size());
@@ -102,20 +119,23 @@ AssembledModel assemble_model(const TrainingOutputs& outputs,
                                        evaluated.metrics,
                                        evaluated.intervals,
                                        evaluated.decision};
-  return {with_backbone(evaluation::trained_model(specification, outcome, trained),
-                        specification.training().table,
-                        load),
-          outcome.metrics,
-          std::move(evaluated.confusions),
-          evaluated.quality_warning};
+  return {
+      with_backbone(
+          evaluation::trained_model(specification, outcome, trained), specification, results, load),
+      outcome.metrics,
+      std::move(evaluated.confusions),
+      evaluated.quality_warning};
 }
 
 formats::ModelFile unevaluated_model(const TrainingOutputs& outputs, const BlobLoader& load) {
-  const evaluation::TrainedMembers trained = select_members(outputs, load);
+  const std::vector<Blob> results = load_results(outputs, load);
+  const evaluation::TrainedMembers trained =
+      evaluation::trained_members(*outputs.specification, results);
   evaluation::Outcome outcome = {outputs.job, outputs.round, outputs.validation_error()};
   outcome.decision = evaluation::trained_decision(*outputs.specification, trained, load);
   return with_backbone(evaluation::trained_model(*outputs.specification, outcome, trained),
-                       outputs.specification->training().table,
+                       *outputs.specification,
+                       results,
                        load);
 }
 

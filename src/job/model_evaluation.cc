@@ -34,6 +34,10 @@ ModelEvaluation evaluate_results(const JobSpecification& specification,
              offsets > 0) {
     metrics["class_offsets"] = static_cast<double>(offsets);
   }
+
+  if (const auto backbone = evaluation::trained_backbone(specification, results)) {
+    metrics.insert(backbone->scores.begin(), backbone->scores.end());
+  }
   const ml::HeldOut& held_out =
       specification.ensemble() != nullptr ? trained.selection.out_of_fold : measured.sample;
   return {trained.selection.candidates,

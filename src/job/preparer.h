@@ -59,7 +59,7 @@ class Preparer {
  public:
   virtual ~Preparer() = default;
 
-  /// Derives the next step of a job without a backbone from its outputs so far. The job has a
+  /// Derives the next step of a job without embeddings from its outputs so far. The job has a
   /// SourcePlan or a PredictionPlan::source.
   [[nodiscard]] virtual WorkflowStep advance(const JobSpecification& specification,
                                              const DurableState& state,

@@ -16,9 +16,7 @@ bool is_plausible_duration(double seconds) {
 
 bool is_valid_curve(const std::vector<ml::EpochMetrics>& curve) {
   return curve.size() <= ml::kCurvePointsMax &&
-         std::all_of(curve.begin(), curve.end(), [](const ml::EpochMetrics& point) {
-           return std::isfinite(point.training_loss) && std::isfinite(point.validation_error);
-         });
+         std::ranges::all_of(curve, &ml::EpochMetrics::is_finite);
 }
 
 }  // namespace

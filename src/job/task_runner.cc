@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/stop.h"
 #include "job/stage.h"
 #include "job/task_output.h"
 #include "ml/ensemble/resumable_fit.h"
@@ -11,6 +12,7 @@
 #include "ml/rounds/fit_in_rounds.h"
 #include "model/formats/shard_blob.h"
 #include "model/model.h"
+#include "model/pretrained/torch_trainer.h"
 
 namespace gradmill::job {
 namespace {
@@ -55,16 +57,14 @@ RunResult run_network_fit(const TaskInput& input,
           {.output = unhashed_blob(std::move(fit.fit)), .progress = std::move(fit.progress)}};
 }
 
-RunResult run_fit_round(const TaskInput& input,
-                        const PreparedShard& shard,
-                        const ml::FitControl& control) {
+std::string run_fit_round(const TaskInput& input,
+                          const PreparedShard& shard,
+                          const ml::FitControl& control) {
   const std::shared_ptr<const ml::FitInRounds> rounds = input.learner->in_rounds();
   require_input(rounds != nullptr, "the learner cannot train in rounds");
   std::string output = rounds->run(shard, *input.weights.bytes, input.attachments, control);
-  if (control.stop.stop_requested()) {
-    return {.state = TaskState::kCancelled};
-  }
-  return {.result = {.output = unhashed_blob(std::move(output))}};
+  throw_if_stopped(control.stop);
+  return output;
 }
 
 RunResult run_unless_cancelled(const std::function<std::string()>& compute) {
@@ -114,7 +114,12 @@ RunResult TaskRunner::run(TaskKey key,
   if (input.operation == Operation::kStage) {
     return run_unless_cancelled([&] { return run_stage(input, threads_, control.stop); });
   }
-  const ml::FitControl fit_control = {threads_, control.stop, control.yield, control.on_progress};
+  const ml::FitControl fit_control = {threads_,
+                                      control.stop,
+                                      control.yield,
+                                      control.on_progress,
+                                      control.wants_partial_result,
+                                      model::open_torch_trainer};
   if (input.operation == Operation::kFitNetwork) {
     return run_network_fit(input, resources.shard_bytes(), fit_control);
   }
@@ -127,7 +132,7 @@ RunResult TaskRunner::run(TaskKey key,
   if (is_fit) {
     check_shard_matches(*shard, input.learner->problem());
     if (input.operation == Operation::kFitRound) {
-      return run_fit_round(input, *shard, fit_control);
+      return run_unless_cancelled([&] { return run_fit_round(input, *shard, fit_control); });
     }
     return to_run_result(
         input.learner->fit(*shard,

@@ -41,6 +41,7 @@ struct TaskControl {
   std::stop_token stop{};
   std::stop_token yield{};
   std::function<void(const ml::FitProgress&)> on_progress{};
+  bool wants_partial_result = false;
 };
 
 struct RunResult {

@@ -11,6 +11,7 @@
 #include "ml/mlp/mlp_learner.h"
 #include "ml/trees/tree_grower.h"
 #include "ml/trees/tree_learner.h"
+#include "ml/vision/cnn_learner.h"
 
 namespace gradmill::ml {
 namespace {
@@ -18,7 +19,8 @@ namespace {
 struct LearnerRegistry {
   std::mutex mutex;
   std::map<std::string, LearnerFactory> factories = {{"mlp", &MlpLearner::from_settings},
-                                                     {"trees", &TreeLearner::from_settings}};
+                                                     {"trees", &TreeLearner::from_settings},
+                                                     {"cnn", &cnn_learner_from_settings}};
 };
 
 LearnerRegistry& learner_registry() {

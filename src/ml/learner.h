@@ -2,7 +2,9 @@
 // reports its fits.
 #pragma once
 
+#include <map>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -40,6 +42,15 @@ struct FitCost {
   std::uint64_t bytes_max = 0;   ///< An upper bound on its parameter bytes and on any checkpoint.
 };
 
+/// The network that turns an input into the row of a member, if the learner has trained it too.
+struct TrainedBackbone {
+  std::string_view file;       ///< A model file without members. Views the fit's parameters.
+  std::uint32_t features = 0;  ///< The width of its output.
+  /// After fine-tuning: `frozen_METRIC` and `fine_tuned_METRIC`, on the same held-out rows.
+  std::map<std::string, double> scores{};
+  bool is_frozen = false;  ///< Whether it is unchanged, because fine-tuning was no better.
+};
+
 /// How much larger than a candidate its successor is.
 enum class Growth {
   kAtOnce,   ///< Large enough for the hardest small tables.
@@ -55,7 +66,8 @@ class Learner {
   virtual ~Learner() = default;
 
   [[nodiscard]] const Problem& problem() const { return problem_; }
-  /// Returns the number of cross-validation folds; see Shard::blocks.
+  /// Returns the number of cross-validation folds; see Shard::blocks. With one fold, a single fit
+  /// holds out block 0.
   [[nodiscard]] std::uint32_t folds() const { return folds_; }
   [[nodiscard]] std::uint64_t seed() const { return seed_; }
 
@@ -91,6 +103,19 @@ class Learner {
   [[nodiscard]] virtual MemberPtr member(std::string_view parameters,
                                          double inverse_temperature) const = 0;
 
+  /// Returns a copy that standardises with the exact `moments` of all rows, or null if this learner
+  /// keeps its own estimates.
+  [[nodiscard]] virtual LearnerPtr with_moments(const Standardization& /*moments*/) const {
+    return nullptr;
+  }
+
+  /// Returns the backbone of member(), if that does not take the learner's own rows. Such a learner
+  /// has one fold, and must be its job's only candidate.
+  [[nodiscard]] virtual std::optional<TrainedBackbone> trained_backbone(
+      std::string_view /*parameters*/) const {
+    return std::nullopt;
+  }
+
   // A learner may offer further candidates.
 
   /// Returns whether the learning curves of these fits suggest that larger() would do better.
@@ -116,7 +141,8 @@ class Learner {
 /// Creates a learner from untrusted settings. Throws Error(kInvalidInput) or a JSON exception.
 using LearnerFactory = LearnerPtr (*)(const nlohmann::json& settings);
 
-/// Lets jobs have candidates of the algorithm `name`. "mlp" and "trees" are built in. Thread-safe.
+/// Lets jobs have candidates of the algorithm `name`. "mlp", "trees" and "cnn" are built in.
+/// Thread-safe.
 void register_learner(const std::string& name, LearnerFactory factory);
 
 /// Returns kernel_id() and the versions of the libraries that learners use. Processes with equal

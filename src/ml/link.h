@@ -28,6 +28,11 @@ inline constexpr std::array<std::string_view, 8> kLinkNames = {
   return link != Link::kIdentity && link != Link::kLogit && link != Link::kMedian;
 }
 
+/// Returns whether `link` estimates a median, so that outliers must not affect the targets' scale.
+[[nodiscard]] constexpr bool has_absolute_loss(Link link) {
+  return link == Link::kMedian || link == Link::kLogMedian || link == Link::kRelative;
+}
+
 /// Approximates the standard deviation of log(1 + target) from the target's own moments.
 [[nodiscard]] double log1p_scale(double mean, double deviation);
 

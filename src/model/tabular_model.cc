@@ -45,10 +45,17 @@ std::size_t row_count(const Batch& batch) {
                                  batch);
 }
 
+std::size_t TabularModel::balanced_chunk_rows(const Batch& batch, int threads) const {
+  const auto divide_up = [](std::size_t a, std::size_t b) { return (a + b - 1) / b; };
+  const std::size_t share = divide_up(std::max<std::size_t>(row_count(batch), 1),
+                                      static_cast<std::size_t>(std::max(threads, 1)));
+  return std::max(divide_up(share, divide_up(share, chunk_rows(batch))), chunk_rows_min(batch));
+}
+
 Predictions TabularModel::predict(const Batch& batch, const PredictOptions& options) const {
   const auto encode_and_predict = [&](const auto& input) {
     const std::size_t rows = row_count(batch);
-    const std::size_t step = this->chunk_rows(batch);
+    const std::size_t step = this->balanced_chunk_rows(batch, options.threads);
     return join_chunks((rows + step - 1) / step, options, [&](std::size_t n) {
       return this->predict_chunk(input, n * step, std::min(step, rows - n * step), options.stop);
     });
@@ -60,7 +67,7 @@ Predictions TabularModel::predict(const Batch& batch, const PredictOptions& opti
 }
 
 Predictions TabularModel::predict_raw(const RawRows& batch, const PredictOptions& options) const {
-  const std::size_t step = chunk_rows(batch);
+  const std::size_t step = balanced_chunk_rows(batch, options.threads);
   if (batch.elements == ElementType::kItem) {
     const std::vector<RawRows> chunks = item_chunks(batch, step);
     return join_chunks(chunks.size(), options, [&](std::size_t n) {

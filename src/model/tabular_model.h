@@ -16,6 +16,10 @@ class TabularModel : public Model {
  private:
   /// Returns the maximum number of rows of `batch` per call of predict_features(), at least 1.
   [[nodiscard]] virtual std::size_t chunk_rows(const Batch& batch) const = 0;
+  /// Returns the size down to which chunks shrink so that all threads have equal shares.
+  [[nodiscard]] virtual std::size_t chunk_rows_min(const Batch& batch) const {
+    return chunk_rows(batch);
+  }
 
   /// Predicts one non-empty chunk. Throws Error(kInvalidInput) if its width is wrong. Thread-safe.
   [[nodiscard]] virtual Predictions predict_features(const RawRows& rows) const = 0;
@@ -27,6 +31,7 @@ class TabularModel : public Model {
     return predict_features(items);
   }
 
+  [[nodiscard]] std::size_t balanced_chunk_rows(const Batch& batch, int threads) const;
   [[nodiscard]] Predictions predict_raw(const RawRows& batch, const PredictOptions& options) const;
   [[nodiscard]] Predictions predict_chunk(const TableRows& batch,
                                           std::size_t first,

@@ -25,5 +25,8 @@ struct BackboneInfo {
 /// How to enable a machine to run pretrained models. Error messages put it after "run".
 inline constexpr std::string_view kInstallPretrained =
     "scripts/install --extras pretrained in the gradmill repository";
+/// How to enable a machine to train image networks. It is used like kInstallPretrained.
+inline constexpr std::string_view kInstallFinetune =
+    "scripts/install --extras finetune in the gradmill repository";
 
 }  // namespace gradmill

@@ -16,6 +16,7 @@ inline constexpr double kFaultSlowMax = 1000;
 inline constexpr std::uint64_t kCrashAfterMax = 1'000'000'000;
 
 /// The faults of one process. They affect task calls at a node, and client calls at a coordinator.
+/// The drop rates also apply to a node's heartbeats.
 struct FaultSettings {
   double drop_requests = 0;            ///< The fraction of calls that are not executed.
   double drop_replies = 0;             ///< The fraction of responses that are dropped.

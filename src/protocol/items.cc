@@ -1,5 +1,6 @@
 #include "protocol/items.h"
 
+#include <algorithm>
 #include <array>
 #include <bit>
 #include <cstring>
@@ -83,6 +84,14 @@ RawRows row_range(const RawRows& rows, std::size_t first, std::size_t count) {
     range.values = rows.values.substr(first * row_bytes, count * row_bytes);
   }
   return range;
+}
+
+std::uint32_t item_task_rows(InputKind input, std::uint64_t rows, std::uint64_t bytes) {
+  constexpr std::uint64_t kTextBytes = 16U << 10U;
+  constexpr std::uint64_t kTextsMax = 256;
+  const std::uint64_t texts =
+      input == InputKind::kImage ? 0 : kTextBytes * rows / std::max<std::uint64_t>(bytes, 1);
+  return std::max(item_batch_rows(input), static_cast<std::uint32_t>(std::min(texts, kTextsMax)));
 }
 
 std::vector<RawRows> item_chunks(const RawRows& items, std::size_t rows_max) {

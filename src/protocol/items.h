@@ -24,6 +24,15 @@ inline constexpr std::uint64_t kItemRecordBytesMax = kItemHeaderBytes + kItemByt
   return input == InputKind::kImage ? 8 : 32;
 }
 
+/// Returns the number of items per task of a job, for `rows` items with `bytes` bytes in total.
+/// Short texts exceed item_batch_rows(), so that a worker finds texts of equal length to batch.
+[[nodiscard]] std::uint32_t item_task_rows(InputKind input,
+                                           std::uint64_t rows,
+                                           std::uint64_t bytes);
+
+/// The maximum number of rows with texts that a worker is given at once.
+inline constexpr std::size_t kTextsPerWorker = 1024;
+
 struct ItemView {
   std::string_view bytes{};
   std::optional<RowError> error{};  ///< If set, this is the item's result.

@@ -54,8 +54,11 @@ struct SourcePlan {
   BlobRef manifest{};                            ///< An engine::Manifest.
   std::optional<BlobRef> backbone{};  ///< The model file that embeds the images or texts.
   BackboneInfo backbone_info{};
-  /// Only nodes with this NodeHello::runtime compute embeddings. The executor chooses it.
+  /// Only nodes with this NodeHello::runtime run the tasks, or with this
+  /// NodeHello::finetune_runtime if `trains_network` is set. The executor chooses it.
   std::string runtime{};
+  /// Whether the job trains all weights of an image network, instead of a head on embeddings.
+  bool trains_network = false;
 };
 
 /// What the plans of a single network and of an ensemble have in common.
@@ -96,6 +99,8 @@ struct RoundsPlan : TrainingPlan {
 /// Trains an ensemble by independent fits. If the job has several shards, each fit runs in rounds.
 struct EnsemblePlan : TrainingPlan {
   ml::Portfolio portfolio{};
+  /// If not empty, the fits run PyTorch, and only on nodes with this NodeHello::finetune_runtime.
+  std::string runtime{};
 };
 
 /// The fit of one network (ml/network/task.h). The job's only shard is NetworkTask::data.
@@ -139,7 +144,14 @@ struct JobSpecification {
   /// Returns whether the job's tasks take items, which only nodes with a runtime can process.
   [[nodiscard]] bool runs_backbone() const {
     return (prediction() != nullptr && prediction()->model.backbone) ||
-           (source() != nullptr && source()->backbone);
+           (source() != nullptr && source()->backbone && !source()->trains_network);
+  }
+  /// Returns the NodeHello::finetune_runtime that the job needs, or null if it runs no PyTorch.
+  [[nodiscard]] const std::string* finetune_runtime() const {
+    if (source() != nullptr && source()->trains_network) {
+      return &source()->runtime;
+    }
+    return ensemble() != nullptr && !ensemble()->runtime.empty() ? &ensemble()->runtime : nullptr;
   }
   /// Returns the job's input blobs, without duplicates.
   [[nodiscard]] std::vector<BlobRef> blobs() const;

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "base/address.h"
+#include "base/error.h"
 
 namespace gradmill {
 
@@ -32,5 +33,11 @@ struct JoinResult {
   std::string coordinator;  ///< The cluster id that heartbeats will carry.
   std::chrono::milliseconds heartbeat_interval{1000};
 };
+
+/// Returns the Error(kNotFound) for a --node that matches no member.
+[[nodiscard]] Error unknown_node_error(const std::string& name);
+/// Returns the Error(kInvalidInput) for a job whose nodes all lack the extra `finetune`.
+/// `is_filtered` tells whether the job selects its nodes.
+[[nodiscard]] Error no_finetune_node_error(bool is_filtered);
 
 }  // namespace gradmill

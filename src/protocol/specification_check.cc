@@ -50,8 +50,11 @@ void check_plan(const EnsemblePlan& plan, const std::vector<BlobRef>& shards) {
           "an ensemble requires a pilot fold, 1 to {} candidates and at most {} search trials",
           ml::kListedCandidatesMax,
           ml::kCandidatesMax));
-  require_input(portfolio.folds() >= 2 && portfolio.folds() <= ml::kMembersMax,
-                fmt::format("an ensemble requires 2 to {} folds", ml::kMembersMax));
+  require_input(portfolio.folds() >= 1 && portfolio.folds() <= ml::kMembersMax,
+                fmt::format("an ensemble requires 1 to {} folds", ml::kMembersMax));
+  require_input(
+      portfolio.folds() > 1 || (ml::fit_count_max(portfolio) == 1 && plan.validation.empty()),
+      "a job with one fold must have one fit, and no validation shards");
   std::uint64_t parameters = 0;
   for (const ml::LearnerPtr& learner : portfolio.candidates) {
     ml::Problem problem = learner->problem();

@@ -15,6 +15,7 @@ void visit_fields(MaybeConst<SourcePlan> auto& plan, const auto& field) {
   field("backbone", plan.backbone);
   field("backbone_info", plan.backbone_info);
   field("runtime", plan.runtime);
+  field("trains_network", plan.trains_network);
 }
 
 void visit_training_fields(auto& plan, const auto& field) {
@@ -65,6 +66,7 @@ void visit_fields(MaybeConst<EnsemblePlan> auto& plan, const auto& field) {
   field("selection_metric", plan.portfolio.goal.metric);
   field("selection_class", plan.portfolio.goal.positive_class);
   field("spans_magnitudes", plan.portfolio.goal.spans_magnitudes);
+  field("runtime", plan.runtime);
 }
 
 void visit_fields(MaybeConst<PredictionPlan> auto& plan, const auto& field) {
@@ -157,6 +159,9 @@ Digest job_digest(JobSpecification specification) {
              specification.plan);
   if (RoundsPlan* const plan = specification.rounds(); plan != nullptr && !plan->keep_best) {
     plan->validate_every = 1;
+  }
+  if (EnsemblePlan* const plan = specification.ensemble()) {
+    plan->runtime.clear();
   }
   return sha256(encode_specification(specification));
 }

@@ -149,6 +149,7 @@ struct NodeHello {
   std::string name{};           ///< From --name; may be empty and need not be unique.
   /// Nodes with equal runtimes give identical embeddings. Empty without pretrained support.
   std::string runtime{};
+  std::string finetune_runtime{};  ///< See model::finetune_runtime().
 };
 
 /// The maximum number of loaded models that a node reports.

@@ -71,12 +71,7 @@ ml::FitProgress progress_from(const TaskResponse& response) {
   }
   ml::FitProgress progress{.fraction = response.fraction};
   for (const EpochMetrics& point : response.curve) {
-    if (!std::isfinite(point.training_loss) || !std::isfinite(point.validation_error)) {
-      throw invalid_input("the learning curve is not finite");
-    }
-    progress.curve.push_back({unsigned_from<std::uint32_t>(point.epoch, "the epoch"),
-                              point.training_loss,
-                              point.validation_error});
+    progress.curve.push_back(epoch_from(point));
   }
   return progress;
 }
@@ -107,6 +102,25 @@ EpochMetrics to_wire(const ml::EpochMetrics& point) {
   to.epoch = static_cast<std::int32_t>(point.epoch);
   to.training_loss = point.training_loss;
   to.validation_error = point.validation_error;
+  if (point.validation_loss) {
+    to.__set_validation_loss(*point.validation_loss);
+  }
+  if (point.training_error) {
+    to.__set_training_error(*point.training_error);
+  }
+  return to;
+}
+
+ml::EpochMetrics epoch_from(const EpochMetrics& point) {
+  const ml::EpochMetrics to = {
+      unsigned_from<std::uint32_t>(point.epoch, "the epoch"),
+      point.training_loss,
+      point.validation_error,
+      point.__isset.validation_loss ? std::optional(point.validation_loss) : std::nullopt,
+      point.__isset.training_error ? std::optional(point.training_error) : std::nullopt};
+  if (!to.is_finite()) {
+    throw invalid_input("the learning curve is not finite");
+  }
   return to;
 }
 

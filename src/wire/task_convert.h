@@ -11,6 +11,8 @@ namespace gradmill::wire {
 [[nodiscard]] gradmill::TaskId task_from(const TaskId& task);
 
 [[nodiscard]] EpochMetrics to_wire(const ml::EpochMetrics& point);
+/// Throws Error(kInvalidInput) if a value is not finite.
+[[nodiscard]] ml::EpochMetrics epoch_from(const EpochMetrics& point);
 
 /// Inlines the weights and the checkpoint if they have at most kInlineBytesMax bytes in memory. The
 /// caller sets the fence and the wait.

@@ -24,7 +24,8 @@ namespace {
 
 constexpr std::size_t kLineBytesMax = 1000;
 
-std::vector<char*> child_environment(bool inherits_all, std::vector<std::string>& additional) {
+std::vector<char*> child_environment(const std::vector<std::string>& inherited,
+                                     std::vector<std::string>& additional) {
   constexpr std::array<std::string_view, 4> kKept = {
       "PATH=", "HOME=", "LD_LIBRARY_PATH=", "PYTHON"};
   std::vector<char*> variables(additional.size());
@@ -32,9 +33,8 @@ std::vector<char*> child_environment(bool inherits_all, std::vector<std::string>
       additional, variables.begin(), [](std::string& entry) { return entry.data(); });
   for (char** variable = environ; *variable != nullptr; ++variable) {
     const std::string_view entry = *variable;
-    if (inherits_all || std::ranges::any_of(kKept, [&](std::string_view kept) {
-          return entry.starts_with(kept);
-        })) {
+    const auto matches = [&](std::string_view prefix) { return entry.starts_with(prefix); };
+    if (std::ranges::any_of(kKept, matches) || std::ranges::any_of(inherited, matches)) {
       variables.push_back(*variable);
     }
   }
@@ -47,8 +47,7 @@ int spawn(pid_t& id, SubprocessOptions& options, int channel, int errors) {
   std::vector<char*> arguments(options.command.size() + 1);
   std::ranges::transform(
       options.command, arguments.begin(), [](std::string& word) { return word.data(); });
-  const std::vector<char*> variables =
-      child_environment(options.inherits_environment, options.variables);
+  const std::vector<char*> variables = child_environment(options.inherited, options.variables);
 
   posix_spawn_file_actions_t files;
   ::posix_spawn_file_actions_init(&files);

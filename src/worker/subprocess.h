@@ -15,8 +15,9 @@ namespace gradmill::worker {
 struct SubprocessOptions {
   std::vector<std::string> command{};  ///< The program, which is searched on PATH, and arguments.
   int channel = STDOUT_FILENO;         ///< The child's descriptor of the socket: 1 or 3.
-  /// If false, the child gets only the variables that locate Python, and so no secrets.
-  bool inherits_environment = false;
+  /// Prefixes of the NAME=VALUE entries that the child inherits, besides those that locate Python.
+  /// Other variables may hold secrets.
+  std::vector<std::string> inherited{};
   std::vector<std::string> variables{};  ///< Additional NAME=VALUE entries.
   std::function<void(const std::string& line)> on_stderr{};
 };

@@ -79,6 +79,21 @@ class JobCommandsTest : public testing::Test {
   std::atomic<bool> interrupted_ = false;
 };
 
+TEST_F(JobCommandsTest, ListFiltersByStateBeforeTheLimit) {
+  link_.summaries[1].state = wire::JobState::FAILED;
+  EXPECT_EQ(run({"job", "list", "--state", "failed", "--limit", "1", "--format", "json"}), 0);
+  ASSERT_EQ(json().size(), 1U);
+  EXPECT_EQ(json()[0].at("job_id"), "older");
+}
+
+TEST_F(JobCommandsTest, ListShowsTheQueryRateAndTheTimeLeft) {
+  link_.summaries[0].queries_per_second = 2.5;
+  link_.summaries[0].rows_per_second = 640;
+  link_.summaries[0].__set_seconds_left(42);
+  EXPECT_EQ(run({"job", "list"}), 0);
+  EXPECT_NE(out_.str().find("2.5     640  42 s"), std::string::npos) << out_.str();
+}
+
 TEST_F(JobCommandsTest, ListPrintsTableOrJsonArray) {
   link_.summaries[0].priority = -5;
   link_.summaries[0].weight = 7;
@@ -114,7 +129,7 @@ TEST_F(JobCommandsTest, ListPrintsTableOrJsonArray) {
           "-      2023-11-1"),
       0U)
       << line;
-  EXPECT_TRUE(line.ends_with("  1.2 s  diverged")) << line;
+  EXPECT_TRUE(line.ends_with("  1.2 s          -       -     -  diverged")) << line;
 
   EXPECT_EQ(run({"job", "ls", "--limit", "1", "--format", "json"}), 0);
   EXPECT_EQ(json().size(), 1U);

@@ -40,6 +40,7 @@ const std::set<std::string>& may_be_null() {
                                                "recent_share",
                                                "registered",
                                                "seconds",
+                                               "seconds_left",
                                                "submitted",
                                                "tasks",
                                                "validation_error",

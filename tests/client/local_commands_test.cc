@@ -87,7 +87,7 @@ TEST_F(LocalCommandsTest, ShowsAndPredictsWithTheMembersOfAnyLearner) {
   const auto stump = std::make_shared<ml::StumpMember>(1, 4, std::vector{1.0, 0.0, 0.25, 0.75});
   exchange::write_model_file(model, {{.row_width = 2, .outputs = 2}, {{stump}}});
   EXPECT_EQ(run({"model", "show", model}), 0);
-  EXPECT_THAT(out_.str(), HasSubstr("1 model (2 leaves), weight 1, threshold 4\n"));
+  EXPECT_THAT(out_.str(), HasSubstr("1 x stump (2 leaves), weight 1, threshold 4\n"));
   EXPECT_EQ(run({"predict", model, "--row", "0,5"}), 0);
   EXPECT_THAT(out_.str(), HasSubstr("1 1 0.75"));
 }

@@ -8,6 +8,8 @@
 
 #include <gtest/gtest.h>
 
+#include "wire/task_convert.h"
+
 namespace gradmill::client {
 namespace {
 
@@ -86,6 +88,29 @@ TEST(Progress, LogsALongFitAfterOneSecondAndThenEveryTenSeconds) {
   EXPECT_EQ(ensemble_output(0),
             "progress 2 %, 49 s left (fit 1, epoch 1, loss 0.5, error 0.125)\n"
             "progress 22 %, 39 s left (fit 1, epoch 11, loss 0.5, error 0.125)\n");
+}
+
+TEST(Progress, PrintsEachEpochOfAnImageNetworkOnce) {
+  for (const unsigned columns : {0U, 80U}) {
+    std::ostringstream err;
+    Progress progress(err, columns);
+    FollowedJob job;
+    job.status.kind = "cnn";
+    job.status.progress = 0.625;
+    std::vector curve = {wire::to_wire(ml::EpochMetrics{1, 2, 0.5, 3, 0.75})};
+    job.status.fits.emplace_back().curve = curve;
+    progress.show(job);
+    curve.push_back(wire::to_wire(ml::EpochMetrics{2, 1, 0.25, 1.5, 0.125}));
+    job.status.fits.clear();
+    job.rounds.emplace_back().tasks.emplace_back().curve = curve;
+    progress.show(job);
+    const std::string text = err.str();
+    EXPECT_EQ(std::ranges::count(text, '\n'), 2) << text;
+    EXPECT_NE(text.find("epoch 2: training loss 1.0000, accuracy 0.8750; "
+                        "validation loss 1.5000, accuracy 0.7500\n"),
+              std::string::npos);
+    EXPECT_EQ(text.find("] 62.5 %") != std::string::npos, columns > 0);
+  }
 }
 
 TEST(Progress, LogsEveryTenPercentOfPredictionJob) {

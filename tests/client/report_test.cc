@@ -5,6 +5,9 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
+#include "client/report/metric_output.h"
+#include "wire/task_convert.h"
+
 namespace gradmill::client {
 namespace {
 
@@ -59,6 +62,25 @@ TEST(Report, JsonResultIsOneObject) {
   EXPECT_EQ(result.at("rounds").at(0).at("seconds"), 0.25);
   EXPECT_EQ(result.at("nodes").at(0).at("refused"), 1);
   EXPECT_TRUE(result.at("parameters_sha256").is_null());
+}
+
+TEST(Report, JsonResultHasTheCurvesOfAnImageNetwork) {
+  FollowedJob job = reported_job(wire::JobState::SUCCEEDED);
+  job.status.kind = "cnn";
+  job.rounds[0].tasks[0].curve = {wire::to_wire(ml::EpochMetrics{1, 2, 0.5, 3, 0.75})};
+  std::ostringstream out;
+  write_result(out, job, Format::kJson);
+  EXPECT_EQ(
+      nlohmann::json::parse(out.str()).at("epochs").at(0).dump(),
+      R"({"accuracy":0.5,"epoch":1,"loss":2.0,"training_accuracy":0.25,"validation_loss":3.0})");
+}
+
+TEST(Report, NamesTheModelThatFineTuningKept) {
+  EXPECT_EQ(fine_tuning_text({{"frozen_error", 0.2}, {"fine_tuned_error", 0.1}}),
+            "validation error: frozen 0.2, fine-tuned 0.1; kept the fine-tuned model");
+  EXPECT_EQ(fine_tuning_text({{"frozen_auc", 0.9}, {"fine_tuned_auc", 0.8}}),
+            "validation auc: frozen 0.9, fine-tuned 0.8; kept the frozen model");
+  EXPECT_EQ(fine_tuning_text({{"accuracy", 0.9}}), "");
 }
 
 TEST(Report, RoundsThatWereNotValidatedHaveNoError) {

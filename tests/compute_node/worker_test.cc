@@ -116,6 +116,27 @@ TEST_F(WorkerTest, AppliesTheLoadRule) {
   EXPECT_EQ(resumed.result.delay_seconds, 0);
 }
 
+TEST_F(WorkerTest, LogsItsDecisionsAtALimitedRate) {
+  std::vector<LogEvent> lines;
+  start({.load_delay = milliseconds(1),
+         .log_decision = [&](const LogEvent& line) { lines.push_back(line); }},
+        1);
+  run(request(1));
+  TaskRequest task = request(2);
+  task.load_rule = LoadRule::kRefuseOrDelay;
+  for (std::uint32_t count = 0; count < DecisionLog::kLinesPerSecond + 2; ++count) {
+    run(task);
+  }
+  advance(seconds(1));
+  task.load_rule = LoadRule::kNone;
+  run(task);
+  ASSERT_EQ(lines.size(), DecisionLog::kLinesPerSecond + 1);
+  EXPECT_EQ(lines[0].event, "task_delayed");
+  EXPECT_EQ(lines[1].event, "task_refused");
+  EXPECT_EQ(lines.back().event, "task_accepted");
+  EXPECT_EQ(std::get<std::uint64_t>(lines.back().fields.back().value), 3U);
+}
+
 TEST_F(WorkerTest, CancellationEndsAnInjectedSlowdown) {
   Worker& worker = start(
       {.faults = {.begin = {}, .slowdown_delay = [](auto) { return std::chrono::hours(1); }}});

@@ -1,5 +1,6 @@
-#include <gtest/gtest.h>
+#include <gmock/gmock.h>
 
+#include "base/error.h"
 #include "engine/embed/backbone_source.h"
 
 namespace gradmill::engine {
@@ -12,6 +13,17 @@ TEST(HubSource, MatchesTheRepositoryAndAnOptionalCommit) {
   for (const char* const wanted :
        {"hf:a/", "hf:a/bc", "hf:a/b@01", "hf:a/b@main", "hf:a/b@1234567"}) {
     EXPECT_FALSE(matches_hub_source(wanted, "hf:a/b", "0123456789abcdef")) << wanted;
+  }
+}
+
+TEST(HubSource, RefusesToFineTuneOnlyKnownUnsuitableBackbones) {
+  for (const char* const name : {"resnet18", "resnet50", "mobilenet", "efficientnet", "mine"}) {
+    EXPECT_NO_THROW(check_fine_tunable(name));
+  }
+  for (const char* const name : {"inception", "dinov2", "minilm", "hf:facebook/dinov2-small"}) {
+    EXPECT_THAT([&] { check_fine_tunable(name); },
+                testing::ThrowsMessage<Error>(
+                    testing::EndsWith("resnet18, resnet50, mobilenet, efficientnet")));
   }
 }
 

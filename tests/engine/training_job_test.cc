@@ -10,6 +10,7 @@
 
 #include "base/diagnostic_texts.h"
 #include "base/error.h"
+#include "engine/plan/learners.h"
 #include "engine/plan/recipe.h"
 #include "engine/plan/row_split.h"
 #include "engine/test_tables.h"
@@ -177,6 +178,15 @@ TEST(Recipe, ComparesCandidatesUnlessTheTableIsTinyOrTheNetworkIsGiven) {
   EXPECT_EQ(candidates(600, automatic), 3U);
   EXPECT_EQ(candidates(100, automatic), 1U);
   EXPECT_EQ(candidates(600, small_recipe()), 1U);
+}
+
+TEST(Recipe, ReportsCandidatesBeyondTheParameterLimit) {
+  const TrainingJob job = job_of({text_of(tree_rows(100))}, small_recipe());
+  std::vector<ml::LearnerPtr> candidates(3, job.specification.learner());
+  EXPECT_TRUE(limit_parameters(candidates, 5).empty());
+  EXPECT_THAT(limit_parameters(candidates, 100'000'000).at(0).message,
+              testing::HasSubstr("only 1 of 3 candidates"));
+  EXPECT_EQ(candidates.size(), 1U);
 }
 
 TEST(Recipe, UsesTheLogLinkOnlyForNonNegativeTargetsWithALongTail) {

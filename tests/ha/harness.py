@@ -50,6 +50,8 @@ def wait_for_round(coordinator):
 class Deployment(ServerGroup):
     """A directory with a small data set, and the gradmill processes that the caller adds."""
 
+    command_timeout = 300
+
     def __init__(self, programs=BIN, environment=None):
         super().__init__()
         self.programs = programs
@@ -116,7 +118,8 @@ class Deployment(ServerGroup):
 
     def run(self, program, *arguments, stdin="", **variables):
         return subprocess.run([self.programs / program, *map(str, arguments)], cwd=self.directory, input=stdin,
-                              env={**self.environment, **variables}, text=True, capture_output=True, timeout=300)
+                              env={**self.environment, **variables}, text=True, capture_output=True,
+                              timeout=self.command_timeout)
 
     def client(self, *arguments, at=None, stdin=""):
         """Returns the JSON output of a command. `at` defaults to all coordinators; "" runs it locally."""

@@ -257,7 +257,7 @@ TEST_F(Ensembles, DivergenceWaitsForEarlierMembersAndCancelsLaterMembers) {
   EXPECT_THAT(tasks, ElementsAre(Key(TaskKey{1, 0})));
   finish_fit(0);
   settle();
-  EXPECT_THAT(outcome.value().message, HasSubstr("the loss of fit 2 is no longer finite"));
+  EXPECT_THAT(outcome.value().message, HasSubstr("the loss of fit 2 has diverged"));
   EXPECT_EQ(durable.summary.round, 1U);
 }
 

@@ -143,6 +143,20 @@ TEST(JobDigest, IgnoresWhatMayDifferInAResubmission) {
   EXPECT_EQ(job_digest({SourcePlan{.runtime = "avx2"}, {}}), job_digest({SourcePlan(), {}}));
 }
 
+TEST(JobSpecification, AnImageNetworkNeedsItsRuntimeInBothPhases) {
+  const JobSpecification reading = {
+      SourcePlan{.backbone = BlobRef(), .runtime = "torch", .trains_network = true}, {}};
+  EXPECT_FALSE(reading.runs_backbone());
+  EXPECT_EQ(*reading.finetune_runtime(), "torch");
+
+  JobSpecification fitting = {EnsemblePlan(), {}};
+  EXPECT_EQ(fitting.finetune_runtime(), nullptr);
+  const Digest digest = job_digest(fitting);
+  fitting.ensemble()->runtime = "torch";
+  EXPECT_EQ(*fitting.finetune_runtime(), "torch");
+  EXPECT_EQ(job_digest(fitting), digest);
+}
+
 TEST(JobSpecification, NamesEveryBlobThatItNeedsOnce) {
   JobSpecification job = letters();
   job.shards.push_back(job.shards.front());

@@ -64,7 +64,6 @@ TEST_F(FaultInjection, NodeFaultsTriggerWithoutChangingTheResult) {
     set(cluster, with({node}, words));
     EXPECT_EQ(hash_of(cluster.train(short_job())), undisturbed_) << name;
     EXPECT_GT(faults_of(cluster, node).at("injected").at(name), 0) << name;
-    EXPECT_EQ(cluster.standing(0).at("state"), "alive") << "heartbeats are spared: " << name;
     // With its circuit breaker open, the node might get no task of the next job.
     static_cast<void>(cluster.ask({"fault", "clear"}));
     EXPECT_TRUE(eventually([&] {
@@ -76,6 +75,19 @@ TEST_F(FaultInjection, NodeFaultsTriggerWithoutChangingTheResult) {
   const json left = faults_of(cluster, node);
   EXPECT_EQ(left.at("faults").at("slow"), 1.0);
   EXPECT_EQ(left.at("faults").at("delay_ms"), 0);
+}
+
+TEST_F(FaultInjection, DroppedHeartbeatsCauseFalseAlarms) {
+  const Cluster cluster(enabled());
+  const auto is_alive = [&] { return cluster.standing(0).at("state") == "alive"; };
+  for (const char* const option : {"--drop-requests", "--drop-replies"}) {
+    ASSERT_TRUE(eventually(is_alive));
+    set(cluster, {cluster.node_address(0), option, "1"});
+    EXPECT_TRUE(eventually([&] { return !is_alive(); })) << option;
+    static_cast<void>(cluster.ask({"fault", "clear"}));
+  }
+  ASSERT_TRUE(eventually(is_alive));
+  EXPECT_GE(cluster.stats(0).at("false_suspicions"), 2);
 }
 
 TEST_F(FaultInjection, CorruptsLargeDeltasDuringDownload) {

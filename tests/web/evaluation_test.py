@@ -91,6 +91,20 @@ class Evaluation(Case):
         self.ok(f"DELETE data/{data}")
         self.refused(404, "large.csv", "GET jobs/large/table")
 
+    def test_the_output_of_a_job_equals_that_of_the_cli(self):
+        trained = self.train(epochs=5)["job_id"]
+        # The nodes write the output of a stored table of this size themselves.
+        header, *lines = fruit(300).splitlines(keepends=True)
+        large = self.upload(b"remark," + header + b"".join(b"x" * 3000 + b"," + line for line in lines) * 30, "large.csv")
+        for job, data in ("small", self.upload()), ("large", large):
+            self.client("job", "submit", "predict", "--id", job, "--model", "fruit", "--data", data, "--output", "store:p.csv")
+        self.assertTrue(self.ok("GET jobs/large/specification")["output"])
+        for job, name in (trained, "m.safetensors"), ("small", "s.csv"), ("large", "l.csv"):
+            self.client("job", "output", job, "--output", str(self.folder / name))
+            self.assertTrue(self.ok(f"GET jobs/{job}/output") == (self.folder / name).read_bytes(), job)
+        self.ok("DELETE models/fruit")
+        self.assertEqual(len(self.ok("GET jobs/small/output").splitlines()), 61)
+
     def test_a_time_budget_and_invalid_options(self):
         self.ok(f"DELETE nodes/{self.node.address}")
         job = {"data_id": self.upload()}

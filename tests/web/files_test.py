@@ -16,6 +16,7 @@ class Files(Case):
         while cursor is not None:
             page = self.ok(f"GET {query}limit=1&cursor={cursor}")
             found += [f"{file['name']}@{file['version']}" for file in page["files"]]
+            found += page["folders"]
             cursor = page["next_cursor"]
         return found
 
@@ -38,6 +39,15 @@ class Files(Case):
         self.refused(404, "no such stored file", "GET files/d%2Fa.csv?version=1")
         self.refused(404, "as %2F", "GET files/d/b.txt")
         self.refused(400, "'..'", "PUT files/..%2Fx", b"x")
+
+    def test_folders_replace_their_files(self):
+        self.start(nodes=0)
+        for name in "a", "a.txt", "a%2F1", "a%2F2", "a%2Fb%2F3.csv", "a%2F%C3%A9", "a0", "c%2F4":
+            self.ok(f"PUT files/{name}", b"x")
+        self.assertEqual(self.listing("files?folders=true&"), ["a@1", "a.txt@1", "a/", "a0@1", "c/"])
+        self.assertEqual(self.listing("files?folders=true&prefix=a/&"), ["a/1@1", "a/2@1", "a/b/", "a/é@1"])
+        self.assertEqual(self.listing("files?folders=true&glob=*.csv&"), ["a/"])
+        self.assertEqual(self.ok("GET files?folders=true")["folders"], ["a/", "c/"])
 
     def test_large_files_are_streamed_and_corruption_is_never_served(self):
         self.start(nodes=0)

@@ -57,7 +57,7 @@ class Pretrained(Case):
         self.refused(400, "base64", "POST predictions", {"model": "image", "rows": [{"image": "photo.jpg"}]})
         self.refused(400, "no column 'text'", "POST predictions", {"model": "text", "rows": rows})
         self.refused(415, "does not take images", "POST predictions?model=text", self.images[0], PNG)
-        self.refused(400, "pretrained", "GET models/image/file?format=onnx")
+        self.refused(400, "pretrained", "GET models/text/file?format=onnx")
 
         # Merged requests must fit in one call to the node, whatever their sizes.
         padded = [image + bytes(size) for size in (0, 5 << 20, 0, 5 << 20) for image in self.images]
@@ -130,6 +130,27 @@ class Pretrained(Case):
         self.assertEqual(([(item["row"], bool(item["error"])) for item in page["items"]], page["next_row"]), ([(20, True)], None))
         self.assertEqual(self.ask("GET jobs/j/items/10/image").headers["Content-Type"], "image/jpeg")
         self.refused(404, "25 rows", "GET jobs/j/items/25/image")
+
+    def test_only_an_operator_imports_a_short_name_and_never_by_predicting(self):
+        (self.folder / "cache/models/timm%2Fresnet18.a1_in1k.safetensors").hardlink_to(self.folder / "image.safetensors")
+        self.start()
+        self.client("file", "put", "--recursive", "images", "colours")
+        self.headers = self.add_user("admin")
+        viewer, data = self.add_user("viewer"), {"data_id": "store:colours/"}
+        self.refused(403, "operator", "POST jobs", {"backbone": "resnet18", **data}, viewer)
+        self.refused(403, "operator", "POST preparations:import", {"source": "resnet18"}, viewer)
+        self.refused(404, "resnet18", "POST predictions?model=resnet18", self.images[0], PNG)
+        self.refused(404, "resnet18", "POST /v2/models/resnet18/infer", {"inputs": [tensor("image", [""])]})
+        self.refused(404, "resnet18", "POST jobs:predict", {"model": "resnet18", **data})
+        self.assertEqual(self.ok("GET models")["models"], [])
+
+        # A model with a head does not hide the short name, even if it was uploaded.
+        self.train_head("hf:tiny/image-backbone", **data)
+        self.ok("POST models?model=resnet18", self.ok("GET models/colours/file"), {"Content-Type": "application/octet-stream"})
+        self.train_head("resnet18", **data)
+        self.ok("GET models/resnet18.a1_in1k")
+        imported = self.prepared(self.ok("POST preparations:import", {"source": "resnet18"}))
+        self.assertEqual(imported["model"], "resnet18.a1_in1k@1")
 
     def test_training_and_jobs_on_texts(self):
         self.start()

@@ -109,7 +109,9 @@ TEST(JobConvert, ASourcePlanHasACanonicalForm) {
   const std::string text =
       R"({"shards":[],"source":{"backbone":null,"backbone_info":{"embedding":8,"input":"text",)"
       R"("revision":"r","source":"hf:a/b"},"manifest":[")" +
-      sha256("manifest").hex() + R"(",8],"options":{"label":"y"},"runtime":"avx2"}})";
+      sha256("manifest").hex() +
+      R"(",8],"options":{"label":"y"},"runtime":"avx2",)"
+      R"("trains_network":true}})";
   EXPECT_EQ(encode_specification(decode_specification(text)), text);
 }
 

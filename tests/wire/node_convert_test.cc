@@ -7,11 +7,26 @@
 
 #include <gtest/gtest.h>
 
+#include "wire/node_slots.h"
 #include "wire/refusals.h"
 #include "wire/wire_convert.h"
 
 namespace gradmill::wire {
 namespace {
+
+TEST(FinetuneNodes, OneSelectedNodeMustHaveTheExtraOrBeYetToRespond) {
+  std::vector<NodeStatus> nodes(2);
+  nodes[0].name = "plain";
+  nodes[1].finetune_runtime = "torch";
+  EXPECT_NO_THROW(check_finetune_nodes(nodes, {"plain"}));
+  nodes[0].__set_last_contact_seconds_ago(0);
+  nodes[1].__set_last_contact_seconds_ago(0);
+  EXPECT_NO_THROW(check_finetune_nodes(nodes, {}));
+  EXPECT_THROW(check_finetune_nodes(nodes, {"plain"}), Error);
+  EXPECT_THROW(check_finetune_nodes(nodes, {"unknown"}), Error);
+  nodes[1].state = NodeState::LEFT;
+  EXPECT_THROW(check_finetune_nodes(nodes, {}), Error);
+}
 
 TEST(NodeConvert, AnswersToAJoinRoundTrip) {
   const JoinResponse sent = to_wire({.accepted = true, .message = "m", .coordinator = "c"});

@@ -46,9 +46,11 @@ TEST(TaskConvert, CarriesOnlyValidProgress) {
         .task = {"job"}, .state = gradmill::TaskState::kRunning, .result = {.progress = progress}};
     return response_from(to_wire(response)).result.progress;
   };
-  ml::FitProgress progress = {0.5, {{1, 0.7, 0.2}}};
+  ml::FitProgress progress = {0.5, {{1, 0.7, 0.2}, {2, 0.6, 0.1, 0.5, 0.0}}};
   EXPECT_EQ(round_trip(progress).fraction, 0.5);
   EXPECT_EQ(round_trip(progress).curve, progress.curve);
+  EXPECT_THROW(round_trip({0.5, {{1, 0.7, 0.2, HUGE_VAL, 0.1}}}), Error);
+  EXPECT_THROW(round_trip({0.5, {{1, 0.7, 0.2, 0.1, HUGE_VAL}}}), Error);
   progress.curve[0].training_loss = std::numeric_limits<double>::infinity();
   EXPECT_THROW(round_trip(progress), Error);
   EXPECT_THROW(round_trip({.fraction = 2}), Error);

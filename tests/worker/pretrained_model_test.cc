@@ -78,7 +78,14 @@ TEST(PretrainedModel, ConfinesWorkerFaultsToTheirItems) {
   const program::ScopedVariable limit("GRADMILL_ITEM_TIMEOUT", "3");
   const auto is_label = testing::AnyOf("NEGATIVE", "POSITIVE");
   EXPECT_THAT(classify(*served(tiny("text")),
-                       {"good", "crash", "arm", "crash if armed", "hang", "short", "nan", "bad"}),
+                       {"good",
+                        "crash",
+                        "arm",
+                        "crash if armed",
+                        "hang for ever and ever",
+                        "short",
+                        "nan",
+                        "bad"}),
               ElementsAre("POSITIVE",
                           row_error_text(RowError::kCrashed),
                           is_label,
@@ -87,6 +94,28 @@ TEST(PretrainedModel, ConfinesWorkerFaultsToTheirItems) {
                           row_error_text(RowError::kCrashed),
                           row_error_text(RowError::kOverflow),
                           "NEGATIVE"));
+}
+
+TEST(PretrainedModel, BatchesTextsWithoutChangingTheirResults) {
+  const auto model = served(tiny("text-backbone"));
+  const std::string truncated(40 * 100, 'a');
+  const std::array<std::string_view, 7> samples = {
+      "good film", "we hate it", "\xff", "bad film", "", "we love you", truncated};
+  std::vector<std::string_view> texts;
+  std::string expected;
+  for (std::size_t n = 0; n < 200; ++n) {
+    texts.push_back(samples.at(n % samples.size()));
+    expected += predict_all(*model, {texts.back()}).values;
+  }
+  EXPECT_EQ(predict_all(*model, texts).values, expected);
+  EXPECT_THAT(classify(*served(tiny("text")), {"bad if alone", "good", "we love you"}),
+              ElementsAre("NEGATIVE", "POSITIVE", "POSITIVE"));
+}
+
+TEST(PretrainedModel, TasksHaveMoreTextsIfTheyAreShort) {
+  EXPECT_EQ(item_task_rows(InputKind::kText, 1000, 50'000), 256U);
+  EXPECT_EQ(item_task_rows(InputKind::kText, 1000, 5'000'000), 32U);
+  EXPECT_EQ(item_task_rows(InputKind::kImage, 1000, 0), 8U);
 }
 
 TEST(PretrainedModel, FeedsItsHeadTheFeaturesAndThenEachEmbedding) {
@@ -126,7 +155,8 @@ TEST(PretrainedModel, SharesWorkersOnlyBetweenEqualNetworks) {
 
 TEST(PretrainedFile, RoundTripsOnlyAsSafetensors) {
   EXPECT_TRUE(exchange::is_gradmill_model("text.safetensors"));
-  for (const formats::ModelFile& file : {tiny("image"), tiny("text-backbone"), linear_head()}) {
+  for (const formats::ModelFile& file :
+       {tiny("image-backbone"), tiny("text-backbone"), linear_head()}) {
     exchange::write_model_file("copy.safetensors", file);
     EXPECT_TRUE(exchange::is_gradmill_model("copy.safetensors"));
     const formats::ModelFile copy = formats::decode_model(*map_file("copy.safetensors"), "copy");
@@ -137,6 +167,19 @@ TEST(PretrainedFile, RoundTripsOnlyAsSafetensors) {
       EXPECT_THAT([&] { exchange::write_model_file(path, file); },
                   ThrowsMessage<Error>(HasSubstr("only as .safetensors")));
     }
+  }
+}
+
+TEST(PretrainedFile, IsNotExportedWithAHostileGraph) {
+  formats::ModelFile file = tiny("image");
+  std::string bomb(file.backbone->tensors.at("backbone.graph"));
+  for (int n = 0; n < 1'000'000; ++n) {
+    bomb.append("\x3a\x02\x0a\x00", 4);  // Adds an empty node to the graph.
+  }
+  for (const std::string& graph : {std::string("not a graph"), bomb}) {
+    file.backbone->tensors["backbone.graph"] = graph;
+    EXPECT_THAT([&] { exchange::write_model_file("copy.onnx", file); },
+                ThrowsMessage<Error>(HasSubstr("not a valid ONNX graph")));
   }
 }
 
@@ -151,6 +194,17 @@ TEST(PretrainedFile, IsRejectedIfItIsTruncatedOrInconsistent) {
   }
   formats::ModelFile head = linear_head();
   EXPECT_THROW(formats::attach_backbone(head, tiny("image"), {}), Error);
+}
+
+TEST(PretrainedFile, KeepsTheOriginalWeightsUntilAHeadIsAttached) {
+  formats::ModelFile original = tiny("text");
+  original.backbone->weights = "original";
+  const formats::ModelFile copy = formats::decode_model(formats::encode_model_file(original), "m");
+  EXPECT_EQ(copy.backbone->weights, "original");
+  formats::ModelFile head = linear_head();
+  formats::attach_backbone(head, copy, {"2", "3"});
+  EXPECT_EQ(*formats::encode_model_file(head), *formats::encode_model_file(linear_head()));
+  EXPECT_EQ(BackboneRunner::shared(head), BackboneRunner::shared(copy));
 }
 
 TEST(PretrainedImport, ReturnsTheFileOrTheCause) {

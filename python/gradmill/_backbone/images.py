@@ -45,6 +45,11 @@ class ImageTransform:
     rescale_depth: bool = True
     """Whether the range of an image with more than 8 bits is inferred from its values."""
 
+    @classmethod
+    def for_training(cls, side: int) -> Self:
+        """Return the geometry of the networks that gradmill trains."""
+        return cls(resize=(side, side), crop=(side, side), interpolation="bicubic")
+
     def whole(self) -> Self:
         """Return the transform for trained heads, which keeps the edges and the contrast.
 
@@ -52,14 +57,18 @@ class ImageTransform:
         """
         return replace(self, resize=self.crop, rescale_depth=True)
 
-    def __call__(self, item: bytes) -> tuple[NDArray[np.float32], str]:
-        """Convert an image file to a tensor [1, 3, height, width], with the warning of `decode`."""
+    def resize_and_crop(self, item: bytes) -> tuple[Image.Image, str]:
+        """Return the part of an image file that a network sees, with the warning of `decode`."""
         image, warning = decode(item, rescale_depth=self.rescale_depth)
         image = image.resize(self._resized(image), Image.Resampling[self.interpolation.upper()])
         height, width = self.crop
         left, top = self._half(image.width - width), self._half(image.height - height)
-        cropped = np.asarray(image.crop((left, top, left + width, top + height)))
-        pixels = cropped.transpose(2, 0, 1).astype(np.float32, order="C")
+        return image.crop((left, top, left + width, top + height)), warning
+
+    def __call__(self, item: bytes) -> tuple[NDArray[np.float32], str]:
+        """Convert an image file to a tensor [1, 3, height, width], with the warning of `decode`."""
+        image, warning = self.resize_and_crop(item)
+        pixels = np.asarray(image).transpose(2, 0, 1).astype(np.float32, order="C")
         pixels *= np.float32(self.scale)
         pixels -= np.array(self.mean, np.float32).reshape(-1, 1, 1)
         pixels /= np.array(self.deviation, np.float32).reshape(-1, 1, 1)

@@ -3,6 +3,7 @@
 The safetensors library cannot read from a descriptor, and writes metadata in a random order.
 """
 
+import hashlib
 import json
 import os
 import struct
@@ -12,9 +13,11 @@ from typing import IO, Any
 from gradmill._errors import blame_input
 
 MAX_GRAPH_BYTES = 1 << 30
+FINE_TUNABLE = "resnet18", "resnet50", "mobilenetv2_100", "efficientnet_b0"
+"""The timm architectures whose original weights an import keeps, and which workers may build."""
 
 _FORMAT = "gradmill 6"
-_GRAPH, _TOKENIZER = "backbone.graph", "backbone.tokenizer"
+_GRAPH, _TOKENIZER, _WEIGHTS = "backbone.graph", "backbone.tokenizer", "backbone.weights"
 _LENGTH = struct.Struct("<Q")
 _MAX_HEADER_BYTES = 16 << 20
 _MALFORMED = "the model file has no valid pretrained network"
@@ -30,6 +33,14 @@ class Backbone:
     """The ONNX model."""
     tokenizer: bytes = field(default=b"", repr=False)
     """The JSON of the tokenizers library; empty for images."""
+    weights: bytes = field(default=b"", repr=False)
+    """The original safetensors file, if the network can be fine-tuned. `read` skips it."""
+
+
+def network_digest(graph: bytes, tokenizer: bytes, preprocessing: dict[str, Any]) -> str:
+    """Return the ``sha256`` of a description."""
+    parts = graph, tokenizer, json.dumps(preprocessing, sort_keys=True).encode()
+    return hashlib.sha256(b"".join(hashlib.sha256(part).digest() for part in parts)).hexdigest()
 
 
 def write(file: IO[bytes], backbone: Backbone, labels: list[str]) -> None:
@@ -39,13 +50,14 @@ def write(file: IO[bytes], backbone: Backbone, labels: list[str]) -> None:
         metadata["labels"] = json.dumps(labels)
     header: dict[str, Any] = {"__metadata__": metadata}
     end = 0
-    for name, data in (_GRAPH, backbone.graph), (_TOKENIZER, backbone.tokenizer):
+    tensors = {_GRAPH: backbone.graph, _TOKENIZER: backbone.tokenizer, _WEIGHTS: backbone.weights}
+    for name, data in tensors.items():
         if data:
             begin, end = end, end + len(data)
             header[name] = {"dtype": "U8", "shape": [len(data)], "data_offsets": [begin, end]}
     text = json.dumps(header).encode()
     text += b" " * (-len(text) % 8)
-    file.writelines([_LENGTH.pack(len(text)), text, backbone.graph, backbone.tokenizer])
+    file.writelines([_LENGTH.pack(len(text)), text, *tensors.values()])
 
 
 def read_description(descriptor: int) -> dict[str, Any]:

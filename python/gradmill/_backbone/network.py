@@ -1,11 +1,11 @@
 """Runs a backbone with ONNX Runtime.
 
-Items run one at a time on one thread, so that a result does not depend on the rest of a batch.
+The network runs on one thread, and the result for an item never depends on other items.
 """
 
 import functools
 import os
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
 
 import numpy as np
@@ -13,6 +13,7 @@ import onnxruntime
 import tokenizers
 from numpy.typing import NDArray
 
+from gradmill._backbone.batching import TextBatcher, group_by_length
 from gradmill._backbone.images import ImageTransform
 from gradmill._backbone.model_file import Backbone
 from gradmill._errors import InvalidInputError, blame_input
@@ -47,6 +48,7 @@ class Network:
         with blame_input("invalid ONNX graph or preprocessing settings"):
             self._settings = self.description["preprocessing"]
             self._session = _create_session(backbone.graph)
+            self._batcher = TextBatcher(self._session, backbone.graph, self.description)
             inputs = [value.name for value in self._session.get_inputs()]
             if self.description["input"] == "image":
                 self._encode = _image_encoder(self._settings, inputs[0])
@@ -55,32 +57,65 @@ class Network:
 
     def logits(self, item: bytes) -> Output:
         """Return the unnormalised log-probability of each class."""
-        if not self._settings["logits_output"]:
-            raise InvalidInputError("the model has no classes; use it to embed, or as a backbone")
-        values, warning = self._run(self._settings["logits_output"], item)
-        return Output(values.ravel(), warning)
+        return self._logits([item])[0]
 
     def classify(self, item: bytes) -> Output:
         """Return the probability of each class."""
-        values, warning = self.logits(item)
-        logits = values.astype(np.float64)
-        weights = np.exp(logits - logits.max())
-        return Output(np.asarray(weights / weights.sum(), np.float32), warning)
+        return self.classify_batch([item])[0]
 
     def embed(self, item: bytes, whole: bool = False) -> Output:
         """Return the item's features. With `whole`, an image is not cropped."""
+        return self.embed_batch([item], whole)[0]
+
+    def group(self, texts: Sequence[bytes]) -> NDArray[np.uint32]:
+        """Return a batch number for each text. A text with an error or a warning stays alone."""
+        return group_by_length([self._batchable_tokens(text) for text in texts])
+
+    def classify_batch(self, items: Sequence[bytes]) -> list[Output]:
+        """Classify one item, or a batch that `group` has formed."""
+        return [Output(_softmax(values), warning) for values, warning in self._logits(items)]
+
+    def embed_batch(self, items: Sequence[bytes], whole: bool = False) -> list[Output]:
+        """Embed one item, or a batch that `group` has formed."""
         if not self._settings["features_output"]:
             raise InvalidInputError("the model's graph does not expose features")
-        output, warning = self._run(self._settings["features_output"], item, whole)
-        return Output(pool(output, self._settings["pooling"], self._settings["normalize"]), warning)
+        return [
+            Output(pool(values, self._settings["pooling"], self._settings["normalize"]), warning)
+            for values, warning in self._run(self._settings["features_output"], items, whole)
+        ]
 
-    def _run(self, output: str, item: bytes, whole: bool = False) -> Output:
+    def _batchable_tokens(self, text: bytes) -> int:
+        if not self._batcher.is_enabled:
+            return 0
+        try:
+            inputs, warning = self._encode(text, False)
+        except Exception:  # The text reports its error when it runs.
+            return 0
+        return 0 if warning else inputs["input_ids"].size
+
+    def _logits(self, items: Sequence[bytes]) -> list[Output]:
+        if not self._settings["logits_output"]:
+            raise InvalidInputError("the model has no classes; use it to embed, or as a backbone")
+        outputs = self._run(self._settings["logits_output"], items)
+        return [Output(values.ravel(), warning) for values, warning in outputs]
+
+    def _run(self, output: str, items: Sequence[bytes], whole: bool = False) -> list[Output]:
         with blame_input("the network failed"):
-            inputs, warning = self._encode(item, whole)
-            values = np.asarray(self._session.run([output], inputs)[0][0], np.float32)
-        if not np.isfinite(values).all():
-            raise InvalidInputError("the network's output is not finite", "not_finite")
-        return Output(values, warning)
+            inputs, warnings = zip(*(self._encode(item, whole) for item in items), strict=True)
+            if len(items) == 1:
+                rows = self._session.run([output], inputs[0])[0][:1]
+            else:
+                rows = self._batcher.run(output, inputs)
+            values = np.asarray(rows, np.float32)
+            if not np.isfinite(values).all():
+                raise InvalidInputError("the network's output is not finite", "not_finite")
+            return [Output(*pair) for pair in zip(values, warnings, strict=True)]
+
+
+def _softmax(values: Vector) -> Vector:
+    logits = values.astype(np.float64)
+    weights = np.exp(logits - logits.max())
+    return np.asarray(weights / weights.sum(), np.float32)
 
 
 def pool(output: Vector, pooling: str, normalize: bool) -> Vector:

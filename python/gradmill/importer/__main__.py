@@ -16,7 +16,7 @@ from urllib.parse import quote
 
 from gradmill._backbone import model_file
 from gradmill._errors import InvalidInputError, UnavailableError, blame_input, error_response
-from gradmill._extras import require_extra
+from gradmill._extras import has_extra, require_extra
 
 
 def import_model(source: str, output: Path | None = None, labels: list[str] | None = None) -> Path:
@@ -41,9 +41,13 @@ def import_model(source: str, output: Path | None = None, labels: list[str] | No
 
 
 def _is_outdated(path: Path) -> bool:
-    """Return whether a file was imported before prompts and deep images were supported."""
+    """Return whether a file was imported before prompts, deep images or fine-tuning existed."""
     with path.open("rb") as file:
-        settings = model_file.read_description(file.fileno())["preprocessing"]
+        description = model_file.read_description(file.fileno())
+    is_fine_tunable = description["architecture"] in model_file.FINE_TUNABLE
+    if is_fine_tunable and "weights_sha256" not in description and has_extra("finetune"):
+        return True
+    settings = description["preprocessing"]
     return "prompt" not in settings and "rescale_depth" not in settings
 
 

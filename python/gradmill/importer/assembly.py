@@ -2,7 +2,6 @@
 
 import hashlib
 import io
-import json
 from collections import Counter
 from dataclasses import asdict
 from typing import TYPE_CHECKING
@@ -10,7 +9,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 from PIL import Image
 
-from gradmill._backbone.model_file import MAX_GRAPH_BYTES, Backbone
+from gradmill._backbone.model_file import FINE_TUNABLE, MAX_GRAPH_BYTES, Backbone, network_digest
 from gradmill._backbone.network import Network, pool
 from gradmill._errors import InvalidInputError, blame_input
 from gradmill._extras import require_extra
@@ -36,7 +35,7 @@ def assemble(name: str, labels: list[str] | None) -> tuple[Backbone, list[str]]:
             backbone = _describe(source, configuration, *ready)
             network = Network(backbone)
         else:
-            _check_convertible(source)
+            _check_convertible(source, configuration)
             print(f"converting {source.name} to ONNX")
             from gradmill.importer import conversion
 
@@ -52,6 +51,9 @@ def assemble(name: str, labels: list[str] | None) -> tuple[Backbone, list[str]]:
         if sizes != _output_sizes(network, probes[0]):
             raise source.refusal("the size of its output depends on the input")
         backbone.description.update(sizes)
+        if configuration.is_timm and configuration.architecture in FINE_TUNABLE:
+            backbone.weights = _original_weights(source)
+            backbone.description["weights_sha256"] = hashlib.sha256(backbone.weights).hexdigest()
         return backbone, _class_names(source, labels, sizes["classes"])
 
 
@@ -84,14 +86,25 @@ def _built_files(source: Source, configuration: Configuration) -> tuple[bytes, b
     return dinov2.build(source, *configuration.preprocessing["crop"]), b""
 
 
-def _check_convertible(source: Source) -> None:
+def _original_weights(source: Source) -> bytes:
+    """Return a timm model's safetensors file, or no bytes if workers cannot rebuild its network."""
+    config = source.config("config.json")
+    is_default = config.get("global_pool", "avg") == "avg" and not config.get("model_args")
+    if not is_default or source.chosen_graph or WEIGHTS not in source.files:
+        return b""
+    _check_size(source, WEIGHTS)
+    return source.fetch(WEIGHTS).read_bytes()
+
+
+def _check_convertible(source: Source, configuration: Configuration) -> None:
     if WEIGHTS not in source.files:
         if any(name.endswith(PICKLE_SUFFIXES) for name in source.files):
             raise source.refusal(PICKLE_REFUSAL)
         raise source.refusal("it has neither model.onnx nor model.safetensors")
     if "config.json" not in source.files:
         raise source.refusal("it has no config.json")
-    require_extra("convert", f"{source.name} has no ONNX file, and converting it")
+    extra = "finetune" if configuration.is_timm else "convert"
+    require_extra(extra, f"{source.name} has no ONNX file, and converting it")
     _check_size(source, WEIGHTS)
 
 
@@ -116,15 +129,13 @@ def _describe(
         "normalize": configuration.normalize,
     }
     serialized = model.SerializeToString()
-    parts = serialized, tokenizer, json.dumps(preprocessing, sort_keys=True).encode()
-    digests = b"".join(hashlib.sha256(part).digest() for part in parts)
     description = {
         "input": configuration.input,
         "source": source.name,
         "revision": source.revision,
         "architecture": configuration.architecture,
         "parameters": graph.parameter_count(model),
-        "sha256": hashlib.sha256(digests).hexdigest(),
+        "sha256": network_digest(serialized, tokenizer, preprocessing),
         "preprocessing": preprocessing,
     }
     return Backbone(description, serialized, tokenizer)

@@ -1,9 +1,7 @@
-"""Loads a model with its own library, runs it, and exports it to ONNX. Needs the convert extra."""
+"""Loads a model with its own library, runs it, and exports it to ONNX. Needs PyTorch."""
 
 import io
-import logging
 import tempfile
-import warnings
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -13,6 +11,7 @@ import torch
 from PIL import Image
 
 from gradmill._backbone.network import Vector
+from gradmill._backbone.torch_export import export_graph
 from gradmill.importer.configuration import CONFIG_FILES, TOKENIZER_FILES, Configuration
 from gradmill.importer.source import WEIGHTS, Source
 
@@ -69,22 +68,13 @@ def load(source: Source, configuration: Configuration) -> Original:
 def export(original: Original, configuration: Configuration, example: bytes) -> bytes:
     """Return an ONNX graph for one item. A single text needs neither padding nor a mask."""
     is_text = configuration.input == "text"
-    logging.getLogger("torch.onnx").setLevel(logging.ERROR)
-    with warnings.catch_warnings(action="ignore"):
-        program: Any = torch.onnx.export(
-            original.module,
-            (original.preprocess(example)["x"],),
-            input_names=["input_ids" if is_text else "pixel_values"],
-            output_names=[_output_name(configuration)],
-            dynamic_shapes=({1: torch.export.Dim.DYNAMIC},) if is_text else None,
-            dynamo=True,
-            verbose=False,
-        )
-    model = program.model_proto
-    # The exporter's annotations contain stack traces with the paths of this machine.
-    for part in model.graph, *model.graph.node:
-        part.ClearField("metadata_props")
-    return bytes(model.SerializeToString())
+    return export_graph(
+        original.module,
+        original.preprocess(example)["x"],
+        "input_ids" if is_text else "pixel_values",
+        _output_name(configuration),
+        variable_axis=1 if is_text else None,
+    )
 
 
 def _output_name(configuration: Configuration) -> str:

@@ -4,6 +4,7 @@ import os
 import select
 import signal
 import socket
+import sys
 import threading
 from collections.abc import Callable, Mapping
 from contextlib import suppress
@@ -16,18 +17,46 @@ from gradmill.worker.sandbox import confine
 
 _PROTOCOL_VERSION = 1
 _CHANNEL_DESCRIPTOR = 3
+_TRAINING_MEMORY_BYTES = 16 << 30
+_RUNTIME_PACKAGES = {
+    "pretrained": ("onnxruntime", "pillow", "tokenizers", "numpy"),
+    "finetune": ("torch", "torchvision", "timm", "pillow", "numpy"),
+}
+
+
+def _runtime(extra: str) -> str:
+    return pretrained.runtime_fingerprint(*_RUNTIME_PACKAGES[extra]) if has_extra(extra) else ""
 
 
 def _hello(isolation: list[str]) -> Frame:
-    capable = has_extra("pretrained")
     return Frame(
         {
             "protocol": _PROTOCOL_VERSION,
-            "capabilities": ["pretrained"] if capable else [],
-            "runtime": pretrained.runtime_fingerprint() if capable else "",
+            "capabilities": ["pretrained"] if has_extra("pretrained") else [],
+            "runtime": _runtime("pretrained"),
+            "finetune_runtime": _runtime("finetune"),
             "isolation": isolation,
         }
     )
+
+
+def _general_operations(isolation: list[str]) -> dict[str, Callable[[Frame], Frame]]:
+    model = pretrained.ModelOperations()
+    table = tables.TableOperations()
+    return {
+        "hello": lambda _: _hello(isolation),
+        "load": model.load,
+        "group": model.group,
+        "classify": model.classify,
+        "embed": model.embed,
+        "thumbnail": pretrained.thumbnail,
+        "resize": pretrained.resize,
+        "require": tables.require,
+        "read_arrow": table.read_arrow,
+        "read_workbook": table.read_workbook,
+        "write_parquet": table.write_parquet,
+        "next_chunk": table.next_chunk,
+    }
 
 
 def _respond(operations: Mapping[str, Callable[[Frame], Frame]], request: Frame) -> Frame:
@@ -58,23 +87,14 @@ def main() -> None:
     os.environ.update(OMP_NUM_THREADS="1", OPENBLAS_NUM_THREADS="1", TOKENIZERS_PARALLELISM="false")
     channel = socket.socket(fileno=_CHANNEL_DESCRIPTOR)
     channel.setblocking(True)
-    isolation = confine()
-    threading.Thread(target=_exit_on_hangup, args=(channel,), daemon=True).start()
+    if "--training" in sys.argv:
+        from gradmill.worker.training import TrainingOperations
 
-    model = pretrained.ModelOperations()
-    table = tables.TableOperations()
-    operations: dict[str, Callable[[Frame], Frame]] = {
-        "hello": lambda _: _hello(isolation),
-        "load": model.load,
-        "classify": model.classify,
-        "embed": model.embed,
-        "thumbnail": pretrained.thumbnail,
-        "require": tables.require,
-        "read_arrow": table.read_arrow,
-        "read_workbook": table.read_workbook,
-        "write_parquet": table.write_parquet,
-        "next_chunk": table.next_chunk,
-    }
+        operations = TrainingOperations().by_name()
+        confine(_TRAINING_MEMORY_BYTES)
+    else:
+        operations = _general_operations(confine())
+    threading.Thread(target=_exit_on_hangup, args=(channel,), daemon=True).start()
     with suppress(EOFError, ConnectionError):
         while True:
             send(channel, _respond(operations, receive(channel)))

@@ -1,11 +1,13 @@
 """The operations on pretrained networks, images and text.
 
-An item is the request's payload, or the file behind its descriptor. The libraries are imported on
-first use, so a worker also starts without them.
+An item is the request's payload, or the file behind its descriptor. With ``sizes``, the payload is
+a series of texts of those sizes. The libraries are imported on first use, so a worker also starts
+without them.
 """
 
 import ctypes
 import hashlib
+import io
 import os
 from importlib.metadata import version
 from importlib.util import find_spec
@@ -45,13 +47,18 @@ class ModelOperations:
         description = self._network.description
         return Frame({key: description[key] for key in ("input", "features", "classes")})
 
+    def group(self, request: Frame) -> Frame:
+        """Return a uint32 for each text. Texts with equal numbers can share a request."""
+        return Frame(payload=self._loaded().group(_items_of(request)).tobytes())
+
     def classify(self, request: Frame) -> Frame:
-        """Return the item's class probabilities as float32."""
-        return _frame_of(self._loaded().classify(_item_of(request)))
+        """Return each item's class probabilities as float32."""
+        return _frame_of(self._loaded().classify_batch(_items_of(request)))
 
     def embed(self, request: Frame) -> Frame:
-        """Return the item's features as float32. With ``whole``, an image is not cropped."""
-        return _frame_of(self._loaded().embed(_item_of(request), bool(request.header.get("whole"))))
+        """Return each item's features as float32. With ``whole``, an image is not cropped."""
+        whole = bool(request.header.get("whole"))
+        return _frame_of(self._loaded().embed_batch(_items_of(request), whole))
 
     def _loaded(self) -> "Network":
         if self._network is None:
@@ -70,8 +77,17 @@ def thumbnail(request: Frame) -> Frame:
     return Frame(payload=images.thumbnail(_item_of(request), size))
 
 
-def runtime_fingerprint() -> str:
-    """Describe the libraries and the CPU type, which determine the exact value of a feature."""
+def resize(request: Frame) -> Frame:
+    """Return the item as bytes [``size``, ``size``, 3], for training a network."""
+    from gradmill._backbone.images import ImageTransform
+
+    transform = ImageTransform.for_training(request.header["size"])
+    image, warning = transform.resize_and_crop(_item_of(request))
+    return Frame({"warning": warning}, image.tobytes())
+
+
+def runtime_fingerprint(*packages: str) -> str:
+    """Describe the packages and the CPU type, which determine a result's bits. Imports nothing."""
     traits = set()
     with open("/proc/cpuinfo") as lines:
         for line in lines:
@@ -81,13 +97,21 @@ def runtime_fingerprint() -> str:
             elif key in ("flags", "Features"):
                 traits.update(flag for flag in value.split() if flag.startswith(_VECTOR_EXTENSIONS))
     cpu = hashlib.sha256(" ".join(sorted(traits)).encode()).hexdigest()[:8]
-    names = "onnxruntime", "pillow", "tokenizers", "numpy", *filter(find_spec, HEIF_PLUGINS)
+    names = *packages, *filter(find_spec, HEIF_PLUGINS)
     libraries = (f"{name} {version(name)}" for name in names)
     return f"{', '.join(libraries)}, {os.uname().machine} {cpu}"
 
 
-def _frame_of(output: "Output") -> Frame:
-    return Frame({"warning": output.warning} if output.warning else {}, output.values.tobytes())
+def _frame_of(outputs: list["Output"]) -> Frame:
+    warning = outputs[0].warning  # An item with a warning is alone in its request.
+    payload = b"".join(output.values.tobytes() for output in outputs)
+    return Frame({"warning": warning} if warning else {}, payload)
+
+
+def _items_of(request: Frame) -> list[bytes]:
+    if "sizes" not in request.header:
+        return [_item_of(request)]
+    return list(map(io.BytesIO(request.payload).read, request.header["sizes"]))
 
 
 def _item_of(request: Frame) -> bytes:

@@ -43,13 +43,13 @@ _ALLOWED_CALLS = """
 _libc = ctypes.CDLL(None, use_errno=True)
 
 
-def confine() -> list[str]:
+def confine(memory_bytes: int = _MEMORY_BYTES) -> list[str]:
     """Restrict this process for good, and return the mechanisms that the system supports.
 
     Call it before starting any thread: only later threads inherit the restrictions.
     """
     sys.dont_write_bytecode = True
-    _limit_resources()
+    _limit_resources(memory_bytes)
     _check(_libc.prctl(_PR_SET_NO_NEW_PRIVS, *map(ctypes.c_ulong, (1, 0, 0, 0))))
     applied = ["limits"]
     for name, restrict in ("landlock", _restrict_files), ("seccomp", _restrict_system_calls):
@@ -59,8 +59,8 @@ def confine() -> list[str]:
     return applied
 
 
-def _limit_resources() -> None:
-    for kind, limit in (resource.RLIMIT_DATA, _MEMORY_BYTES), (resource.RLIMIT_CORE, 0):
+def _limit_resources(memory_bytes: int) -> None:
+    for kind, limit in (resource.RLIMIT_DATA, memory_bytes), (resource.RLIMIT_CORE, 0):
         current, _ = resource.getrlimit(kind)
         lowest = limit if current == resource.RLIM_INFINITY else min(limit, current)
         resource.setrlimit(kind, (lowest, lowest))

@@ -136,11 +136,22 @@ def test_pretrained(user, tmp_path, versions):
     assert (pd.read_csv(tmp_path / "teams.csv")["team"] == new_tickets["team"]).mean() > 0.9
 
 
+def test_finetune(user, tmp_path):
+    write_crops(PHOTOS / "flower.jpg", tmp_path / "flowers/dahlia", 12)
+    write_crops(PHOTOS / "china.jpg", tmp_path / "flowers/pagoda", 12)
+
+    user.install("finetune")
+    assert "transformers" not in user.packages()
+    user.run("gradmill", "train", "flowers", "--fine-tune", "--epochs=1", "--image-size=64")
+    assert "dahlia" in user.run("gradmill", "predict", "flowers", PHOTOS / "flower.jpg")
+
+
 def test_convert(user, tmp_path):
     shutil.copy(PHOTOS / "china.jpg", tmp_path / "photo.jpg")
 
     user.install("convert")
-    _, classes = user.run_example("README.md", "resnet-50")
+    user.run("gradmill", "model", "import", "hf:microsoft/resnet-50", "--model", "imagenet")
+    classes = user.run("gradmill", "predict", "imagenet", "photo.jpg", "--top=5")
     assert re.search("palace|monastery|stupa", classes)
     # This extra resolves another version of tokenizers than `pretrained` does.
     _, sentiment = user.run_example("docs/how-to/pretrained.md", "we love you")

@@ -8,7 +8,6 @@
 
 #include "client/api/remote_job.h"
 #include "client/api/session.h"
-#include "client/files/cluster_training.h"
 #include "client/files/download.h"
 #include "client/files/upload.h"
 #include "client/link/cluster_model.h"
@@ -92,8 +91,7 @@ ServedPredictions Client::predict_items(const std::string& reference,
 PredictionResult Client::embed(const std::string& reference,
                                std::span<const InputItem> items) const {
   return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
-    const PredictionPlan plan =
-        engine::embedding_plan(client::resolve_backbone(link, reference, {.stop = stop_}));
+    const PredictionPlan plan = engine::embedding_plan(client::find_served_model(link, reference));
     const Predictions embeddings =
         items.empty()
             ? Predictions()

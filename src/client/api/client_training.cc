@@ -10,6 +10,7 @@
 #include "gradmill/client.h"
 #include "wire/diagnostic_convert.h"
 #include "wire/node_slots.h"
+#include "wire/task_convert.h"
 
 namespace gradmill {
 namespace {
@@ -41,7 +42,9 @@ TrainResult train_through_coordinator(const ClientOptions& cluster,
           parsed.slots = wire::usable_slots(client::find_nodes(link), cluster.nodes);
         }
         return engine::create_training_job(
-            std::move(input), parsed, client::cluster_resolvers(link, {.stop = stop}));
+            std::move(input),
+            parsed,
+            client::cluster_resolvers(link, {.stop = stop}, cluster.nodes));
       });
   const client::RemoteResult remote =
       client::run_remote_job(cluster, stop, job, [&](const wire::JobStatus& status) {
@@ -49,9 +52,16 @@ TrainResult train_through_coordinator(const ClientOptions& cluster,
           options.on_progress(to_train_progress(status));
         }
       });
-  return engine::make_train_result(engine::ApiAccess::make_model(remote.output.bytes, "the model"),
-                                   remote.schema,
-                                   wire::from_wire(remote.status.quality_warning));
+  TrainResult trained =
+      engine::make_train_result(engine::ApiAccess::make_model(remote.output.bytes, "the model"),
+                                remote.schema,
+                                wire::from_wire(remote.status.quality_warning));
+  for (const wire::RoundReport& fit : remote.status.finished) {
+    for (const wire::EpochMetrics& point : fit.tasks.at(0).curve) {
+      engine::add_to_history(wire::epoch_from(point), trained);
+    }
+  }
+  return trained;
 }
 
 }  // namespace

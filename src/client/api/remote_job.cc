@@ -11,6 +11,7 @@
 #include "wire/job_convert.h"
 #include "wire/prediction_convert.h"
 #include "wire/status_convert.h"
+#include "wire/wire_convert.h"
 
 namespace gradmill::client {
 namespace {
@@ -93,6 +94,12 @@ RemoteResult run_remote_job(const ClientOptions& options,
                   "job " + id + " may have been accepted");
       wire::JobStatus status = await_job_end(link, id, on_status);
       check_succeeded(status);
+      if (status.kind == "cnn") {  // Its task report has the learning curve.
+        status = link.call(&Service::followJob, [&](auto& request) {
+          request.job_id = id;
+          request.with_tasks = true;
+        });
+      }
       const BlobRef output = job.specification.network() != nullptr
                                  ? wire::weights_ref(status)
                                  : wire::blob_from(find_job_model(link, id).file, "the model");

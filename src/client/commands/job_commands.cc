@@ -36,6 +36,10 @@ void show_output(Format format,
                  const wire::JobModelResponse& round,
                  const Digest& weights,
                  const Console& console) {
+  if (format == Format::kText && job.is_cnn()) {
+    console.out << "saved the model to " << plain_line(path) << '\n' << std::flush;
+    return;
+  }
   if (format == Format::kText) {
     console.out << (job.is_ensemble() ? "saved the ensemble up to " : "saved the weights of ")
                 << job.step() << ' ' << round.round << " to " << plain_line(path) << '\n'

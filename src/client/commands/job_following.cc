@@ -107,6 +107,10 @@ std::optional<FollowedJob> follow_until_done(CoordinatorClient& link,
     if (until && until(followed.status)) {
       return followed;
     }
+    if (followed.is_cnn() && !std::exchange(with_tasks, true)) {
+      followed.status.revision = 0;  // Poll again at once, for the whole learning curve.
+      continue;
+    }
     auto& update = followed.status.finished;
     const bool all = update.empty();
     std::move(update.begin(), update.end(), std::back_inserter(followed.rounds));
@@ -204,6 +208,9 @@ int show_result(const FollowedJob& job, Format format, const Console& console) {
   }
   if (!job.status.metrics.empty()) {
     console.print_line(metrics_text(job.status.metrics));
+  }
+  if (const std::string scores = fine_tuning_text(job.status.metrics); !scores.empty()) {
+    console.print_line(scores);
   }
   // A job can succeed with a different reason, whose message the user should see too.
   if (job.status.reason != "succeeded") {

@@ -54,8 +54,8 @@ void record_fit(std::vector<wire::FitStatus>& fits,
     fit->fit = number;
   }
   fit->fraction = progress.fraction;
-  if (!progress.curve.empty()) {
-    fit->curve = {wire::to_wire(progress.curve.back())};
+  while (fit->curve.size() < progress.curve.size()) {
+    fit->curve.push_back(wire::to_wire(progress.curve[fit->curve.size()]));
   }
 }
 

@@ -30,14 +30,17 @@
 #include "engine/predict/class_decision.h"
 #include "model/exchange/model_format.h"
 #include "model/scoring.h"
+#include "protocol/items.h"
 #include "wire/diagnostic_convert.h"
 #include "wire/json.h"
 
 namespace gradmill::client {
 namespace {
 
-/// Enough to keep all local workers busy, and few enough for the output to appear steadily.
-constexpr std::size_t kItemsPerChunk = 256;
+/// Returns enough items to keep all local workers busy, and few enough for steady output.
+std::size_t items_per_chunk(InputKind input, int threads) {
+  return input == InputKind::kImage ? 256 : kTextsPerWorker * static_cast<std::size_t>(threads);
+}
 
 InputArguments input_arguments(const PredictRequest& request) {
   return {
@@ -130,7 +133,8 @@ class ModelRunner {
     model_.positive_class = signature().decision.positive_class;
     model_.layout = loaded_->layout();
     model_.backbone = signature().backbone;
-    rows_per_chunk_ = model_.backbone ? kItemsPerChunk : rows_at_once(model_);
+    rows_per_chunk_ = model_.backbone ? items_per_chunk(model_.backbone->input, options_.threads)
+                                      : rows_at_once(model_);
   }
 
   CoordinatorClient& link_;

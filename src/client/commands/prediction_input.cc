@@ -10,6 +10,7 @@
 #include "base/plain_text.h"
 #include "client/link/cluster_model.h"
 #include "client/report/output_file.h"
+#include "engine/read/idx_images.h"
 #include "protocol/model_name.h"
 #include "table/read/read_table.h"
 
@@ -26,7 +27,16 @@ engine::ItemSet read_image_items(const std::vector<std::string>& paths,
     throw invalid_input(
         "the model takes images, not texts or tables; give image files or directories");
   }
-  engine::ItemSet items = engine::list_images(paths, warnings);
+  engine::ItemSet items;
+  for (const std::string& path : paths) {
+    if (engine::is_idx_image_file(path, table::local_files())) {
+      check_not_input_file("--output", output, path);
+      std::ranges::move(engine::read_idx_images(path, table::local_files()),
+                        std::back_inserter(items));
+    } else {
+      std::ranges::move(engine::list_images({path}, warnings), std::back_inserter(items));
+    }
+  }
   std::error_code failure;
   const bool overwrites = std::filesystem::exists(output, failure);
   for (engine::Item& item : items) {

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include "base/error.h"
@@ -48,11 +49,34 @@ struct QueryCommand {
   decltype(&parse_common) parse = parse_common;
 };
 
+constexpr std::array<std::string_view, 7> kJobStateNames = {
+    "pending", "running", "recovering", "paused", "succeeded", "failed", "cancelled"};
+
+void add_job_list_arguments(CommandLine& line) {
+  line.option("--limit", "N", "20", "maximum number of jobs; 0 lists all")
+      .option("--state",
+              "STATE",
+              "",
+              fmt::format("list only the jobs in one state: {}", fmt::join(kJobStateNames, ", ")))
+      .values(kJobStateNames);
+}
+
 Query list_jobs(const Arguments& given) {
   constexpr std::uint64_t kMax = std::numeric_limits<std::int32_t>::max();
   const auto limit = static_cast<std::uint32_t>(given.integer("--limit", 0, kMax));
+  const std::string& state = given.text("--state");
+  require_input(
+      !given.given("--state") || std::ranges::count(kJobStateNames, state) > 0,
+      fmt::format("--state: '{}' is not one of {}", state, fmt::join(kJobStateNames, ", ")));
   return [=](auto& link, auto& console, Format format) {
-    write_jobs(console.out, find_jobs(link, limit), format);
+    std::vector<wire::JobSummary> jobs = find_jobs(link, state.empty() ? limit : 0);
+    if (!state.empty()) {
+      std::erase_if(jobs, [&](const auto& job) { return wire::enum_name(job.state) != state; });
+    }
+    if (limit > 0 && jobs.size() > limit) {
+      jobs.resize(limit);
+    }
+    write_jobs(console.out, jobs, format);
   };
 }
 
@@ -91,8 +115,9 @@ Query show_job(const Arguments& given) {
     write_details(console.out,
                   details,
                   format,
-                  details.status.kind == "search" ? fetch_round_reports(link, details.status)
-                                                  : std::vector<wire::RoundReport>());
+                  details.status.kind == "search" || details.status.kind == "cnn"
+                      ? fetch_round_reports(link, details.status)
+                      : std::vector<wire::RoundReport>());
   };
 }
 
@@ -204,9 +229,7 @@ std::vector<QueryCommand> table() {
       {"job",
        {"list", "ls", "list", "List jobs, newest first", {}},
        "List jobs, newest first.",
-       [](CommandLine& line) {
-         line.option("--limit", "N", "20", "maximum number of jobs; 0 lists all");
-       },
+       add_job_list_arguments,
        list_jobs},
       {"job",
        {"show", "", "show ID", "Show a job's status and settings", {}},

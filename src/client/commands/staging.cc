@@ -12,6 +12,7 @@
 #include "client/request/store_path.h"
 #include "engine/read/item_set.h"
 #include "model/exchange/model_format.h"
+#include "table/read/array_table.h"
 #include "table/read/partitions.h"
 
 namespace gradmill::client {
@@ -42,6 +43,15 @@ std::vector<FileDownload> input_downloads(CoordinatorClient& link,
                                           const FileRef& input,
                                           const std::filesystem::path& local) {
   if (input.version != 0) {
+    if (input.name.find("idx3") != std::string::npos) {  // IDX images have a separate label file.
+      for (const std::string& name : table::label_file_paths(input.name)) {
+        if (const auto newest = list_file_versions(link, name, 1); !newest.empty()) {
+          return {{input, local},
+                  {{name, newest.front().version},
+                   local.parent_path() / std::filesystem::path(name).filename()}};
+        }
+      }
+    }
     return {{input, local}};
   }
   std::vector<FileDownload> files = directory_downloads(link, {.prefix = input.name + '/'}, local);

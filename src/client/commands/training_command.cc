@@ -85,6 +85,9 @@ class TrainCommand {
       options.slots = request_.is_local ? static_cast<std::uint64_t>(threads())
                                         : wire::usable_slots(find_nodes(link_), request_.nodes);
     }
+    if (options.trains_image_network()) {
+      check_network_format(InputKind::kImage);
+    }
     engine::TrainingJob job = engine::create_training_job(
         engine::DataPaths{request_.tables, request_.validation}, options, resolvers());
     return request_.is_local ? train_in_process(std::move(job)) : train_on_cluster(job);
@@ -106,17 +109,29 @@ class TrainCommand {
     }
   }
 
+  /// Checks that --output can hold a model with an image or text network.
+  void check_network_format(InputKind input) const {
+    const exchange::ModelFormat format = exchange::model_format_of(request_.output);
+    if (input == InputKind::kImage) {
+      require_input(format != exchange::ModelFormat::kNpz,
+                    "--output: an image classifier can only be saved as .safetensors or .onnx");
+    } else {
+      require_input(format == exchange::ModelFormat::kSafetensors,
+                    "--output: a model with a text backbone can only be saved as .safetensors");
+    }
+  }
+
   [[nodiscard]] engine::Resolvers resolvers() const {
     const model::ImportOptions importing = {
         .stop = console_.stop,
         .on_message = [this](const std::string& line) { console_.print_line(line); }};
-    engine::Resolvers all =
-        request_.is_local ? engine::Resolvers() : cluster_resolvers(link_, importing);
+    engine::Resolvers all = request_.is_local ? engine::Resolvers()
+                                              : cluster_resolvers(link_, importing, request_.nodes);
     all.backbone = [this, importing, registered = all.backbone](const std::string& name) {
-      require_input(
-          exchange::model_format_of(request_.output) == exchange::ModelFormat::kSafetensors,
-          "--output: a model with a backbone can only be saved as .safetensors");
-      return request_.is_local ? engine::local_backbone(name, importing) : registered(name);
+      engine::Backbone backbone =
+          request_.is_local ? engine::local_backbone(name, importing) : registered(name);
+      check_network_format(backbone.info.input);
+      return backbone;
     };
     all.threads = threads();
     all.check_files = [this](const engine::DataFiles& files) { check_outputs(request_, files); };

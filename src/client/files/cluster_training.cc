@@ -13,7 +13,9 @@
 #include "protocol/model_name.h"
 #include "table/table_codec.h"
 #include "wire/description.h"
+#include "wire/imported_backbone.h"
 #include "wire/job_convert.h"
+#include "wire/node_slots.h"
 #include "wire/prediction_convert.h"
 #include "wire/wire_convert.h"
 
@@ -26,9 +28,11 @@ std::optional<ServedModel> find_registered(CoordinatorClient& link,
   if (!backbone.starts_with("hf:")) {
     return find_served_model(link, backbone);
   }
-  for (const wire::ModelSummary& version : find_models(link, "")) {
+  std::vector<wire::ModelSummary> models = find_models(link, "");
+  wire::prefer_model(models, engine::backbone_model_name(backbone));
+  for (const wire::ModelSummary& version : models) {
     if (engine::matches_hub_source(backbone, version.backbone.source, version.backbone.revision) &&
-        version.job_id.empty()) {
+        wire::is_imported_backbone(version)) {
       return find_served_model(link, version_reference(version.model, version.version));
     }
   }
@@ -89,12 +93,21 @@ SharedBytes find_initial_model(CoordinatorClient& link, const std::string& name)
   return link.get_blob(registered->file).bytes;
 }
 
-}  // namespace
-
+/// Finds `wanted` in the registry, or else imports it like engine::local_backbone() and registers
+/// it.
 ServedModel resolve_backbone(CoordinatorClient& link,
-                             const std::string& backbone,
+                             const std::string& wanted,
                              const model::ImportOptions& options) {
-  if (const auto registered = find_registered(link, backbone)) {
+  const auto is_named = [&](const wire::ModelSummary& summary) {
+    return summary.model == wanted && wire::is_imported_backbone(summary);
+  };
+  if (engine::is_short_name(wanted) && std::ranges::any_of(find_models(link, ""), is_named)) {
+    return find_served_model(link, wanted);
+  }
+  // A short name that remains is a local path.
+  const std::string backbone = engine::local_backbone_source(wanted);
+  if (const auto registered =
+          engine::is_short_name(backbone) ? std::nullopt : find_registered(link, backbone)) {
     return *registered;
   }
   const Blob file = engine::local_backbone(backbone, options).file;
@@ -113,7 +126,11 @@ ServedModel resolve_backbone(CoordinatorClient& link,
   return find_served_model(link, reference);
 }
 
-engine::Resolvers cluster_resolvers(CoordinatorClient& link, const model::ImportOptions& options) {
+}  // namespace
+
+engine::Resolvers cluster_resolvers(CoordinatorClient& link,
+                                    const model::ImportOptions& options,
+                                    const NodeFilter& nodes) {
   engine::Resolvers resolvers;
   resolvers.stored_file = [&link](const FileRef& file) {
     return open_stored_files(link, {{file, ""}}).front();
@@ -126,6 +143,9 @@ engine::Resolvers cluster_resolvers(CoordinatorClient& link, const model::Import
     return engine::registered_backbone(resolve_backbone(link, name, options));
   };
   resolvers.initial_model = std::bind_front(find_initial_model, std::ref(link));
+  resolvers.check_finetune = [&link, nodes] {
+    wire::check_finetune_nodes(find_nodes(link), nodes);
+  };
   return resolvers;
 }
 

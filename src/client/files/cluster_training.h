@@ -6,18 +6,15 @@
 
 #include "client/link/coordinator_client.h"
 #include "engine/pipeline/submission.h"
+#include "protocol/node_filter.h"
 
 namespace gradmill::client {
 
-/// Finds `backbone` in the registry, or else imports it like engine::local_backbone() and registers
-/// it.
-[[nodiscard]] ServedModel resolve_backbone(CoordinatorClient& link,
-                                           const std::string& backbone,
-                                           const model::ImportOptions& options);
-
-/// Looks up stored files and registered models. `link` must outlive the result.
+/// Looks up stored files and registered models, and imports and registers a missing backbone.
+/// `nodes` are those that the job may use. `link` must outlive the result.
 [[nodiscard]] engine::Resolvers cluster_resolvers(CoordinatorClient& link,
-                                                  const model::ImportOptions& options);
+                                                  const model::ImportOptions& options,
+                                                  const NodeFilter& nodes = {});
 
 /// Returns the plan and the schema of a job that was submitted with a SourcePlan, and has reached
 /// the stage "fitting".

@@ -13,8 +13,11 @@
 namespace gradmill::client {
 namespace {
 
-constexpr const char* kEnsembleAdvice =
-    "The networks train in parallel, so more slots help, up to one slot per network.";
+const char* advice_for_fits(std::size_t fits) {
+  return fits == 1
+             ? "A single fit uses one slot, unless it runs with --strategy rounds."
+             : "The networks train in parallel, so more slots help, up to one slot per network.";
+}
 
 void add_fit(NodeProfile& node, const wire::TaskReport& task) {
   ++node.tasks;
@@ -49,7 +52,7 @@ nlohmann::ordered_json ensemble_to_json(const std::string& job,
                                  {"parallelism", total.parallelism},
                                  {"aggregate", profile.aggregate},
                                  {"validate", profile.validate},
-                                 {"advice", kEnsembleAdvice},
+                                 {"advice", advice_for_fits(profile.rounds.size())},
                                  {"nodes", nlohmann::ordered_json::array()},
                                  {"fits", nlohmann::ordered_json::array()}};
   for (const NodeProfile& node : profile.nodes) {
@@ -139,7 +142,7 @@ void write_ensemble_profile(std::ostream& to,
             total.transfer,
             profile.seconds,
             total.parallelism)
-     << kEnsembleAdvice << '\n'
+     << advice_for_fits(profile.rounds.size()) << '\n'
      << std::flush;
 }
 

@@ -15,6 +15,7 @@
 #include "client/report/candidate_table.h"
 #include "client/report/formatting.h"
 #include "client/report/json_output.h"
+#include "client/report/metric_output.h"
 #include "client/report/prediction_report.h"
 #include "client/report/progress.h"
 #include "client/report/table.h"
@@ -95,6 +96,11 @@ Properties properties_of(const JobSpecification& job) {
                      job.training().initial_weights ? job.training().initial_weights->digest.hex()
                                                     : "random (from the seed)"}};
   all.insert(all.begin() + 2, model.properties.begin(), model.properties.end());
+  if (learner->name() == "cnn") {  // Its member is only the last layer.
+    all = {all.front(),
+           {"seed", std::to_string(learner->seed())},
+           {"image shards", std::to_string(job.shards.size())}};
+  }
   if (job.rounds()) {
     all.emplace_back("validate-every", std::to_string(job.rounds()->validate_every));
   }
@@ -154,6 +160,7 @@ Properties properties_of(const wire::JobStatus& job) {
     if (job.__isset.parameters_sha256) {
       add("weights", wire::digest_from(job.parameters_sha256, "the weights").hex());
     }
+    add("fine-tuning", fine_tuning_text(job.metrics));
     add("registered as", job.registered);
     add("warning", wire::from_wire(job.quality_warning).text());
   }
@@ -185,8 +192,11 @@ ordered_json as_json(const JobSpecification& job) {
   };
   const ml::LearnerPtr learner = job.learner();
   const ml::MemberDescription model = learner->member("", 1)->description();
-  ordered_json json = {{"learner", learner->name()}, {"topology", model.topology}};
-  json.update(model.properties);
+  ordered_json json = {{"learner", learner->name()}};
+  if (learner->name() != "cnn") {
+    json["topology"] = model.topology;
+    json.update(model.properties);
+  }
   json["seed"] = learner->seed();
   json["standardized"] = is_standardized(learner->problem());
   if (job.rounds()) {
@@ -241,9 +251,13 @@ void write_jobs(std::ostream& to, const std::vector<wire::JobSummary>& jobs, For
                  {"SUBMITTED"},
                  {"ENDED"},
                  {"TIME", Table::Align::kRight},
+                 {"QUERIES/S", Table::Align::kRight},
+                 {"ROWS/S", Table::Align::kRight},
+                 {"LEFT", Table::Align::kRight},
                  {"REASON"}};
   for (const wire::JobSummary& job : jobs) {
     const bool predicts = job.__isset.prediction;
+    const bool has_rate = job.queries_per_second > 0;  // A long task would look like a stall.
     table.add({job.job_id,
                job.kind,
                wire::enum_name(job.state),
@@ -260,6 +274,9 @@ void write_jobs(std::ostream& to, const std::vector<wire::JobSummary>& jobs, For
                time_or_empty(job.submitted),
                time_or_empty(job.ended),
                time_taken_text(job),
+               has_rate ? fmt::format("{:.1f}", job.queries_per_second) : "",
+               has_rate ? fmt::format("{:.0f}", job.rows_per_second) : "",
+               job.__isset.seconds_left ? time_text(std::max(1.0, job.seconds_left)) : "",
                job.reason});
   }
   table.write(to);
@@ -277,6 +294,7 @@ void write_details(std::ostream& to,
                    const std::vector<wire::RoundReport>& trials) {
   const JobSpecification specification = decode_specification(job.specification);
   const ordered_json candidates = candidates_to_json(specification, trials);
+  const FollowedJob followed = {job.status, trials};
   if (format == Format::kJson) {
     ordered_json json = job_to_json(wire::to_json(job.status));
     if (!specification.prediction()) {
@@ -286,6 +304,9 @@ void write_details(std::ostream& to,
     json["weight"] = job.weight;
     json["node_filter"] = job.nodes;
     json["specification"] = as_json(specification);
+    if (followed.is_cnn()) {
+      json["epochs"] = epochs_to_json(followed);
+    }
     if (!candidates.empty()) {
       json["candidates"] = candidates;
     }
@@ -303,6 +324,11 @@ void write_details(std::ostream& to,
   }
   for (auto& property : properties_of(specification)) {
     all.push_back(std::move(property));
+  }
+  if (followed.is_cnn()) {
+    for (const wire::EpochMetrics& point : single_curve(followed)) {
+      all.emplace_back(fmt::format("epoch {}", point.epoch), epoch_scores_text(point));
+    }
   }
   write_properties(to, all);
   if (!candidates.empty()) {

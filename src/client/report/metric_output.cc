@@ -25,6 +25,24 @@ std::string metrics_text(const Metrics& metrics) {
   return metrics.contains("class_offsets") ? text + ", with tuned class offsets" : text;
 }
 
+std::string fine_tuning_text(const Metrics& metrics) {
+  for (const Metric& metric : kMetrics) {
+    const auto frozen = metrics.find(fmt::format("frozen_{}", metric.name));
+    const auto tuned = metrics.find(fmt::format("fine_tuned_{}", metric.name));
+    if (frozen != metrics.end() && tuned != metrics.end()) {
+      const double gain = metric.cost(frozen->second) - metric.cost(tuned->second);
+      return fmt::format("validation {}: frozen {:.4g}, fine-tuned {:.4g}; kept the {}",
+                         metric.name,
+                         frozen->second,
+                         tuned->second,
+                         gain > 0   ? "fine-tuned model"
+                         : gain < 0 ? "frozen model"
+                                    : "model with the lower log loss");
+    }
+  }
+  return "";
+}
+
 nlohmann::ordered_json metrics_to_json(const Metrics& metrics) {
   auto json = nlohmann::ordered_json::object();
   for (const auto& [name, value] : metrics) {

@@ -15,4 +15,7 @@ namespace gradmill::client {
 /// Converts metrics to a JSON object, grouping the per-class F1 scores under `f1_by_class`.
 [[nodiscard]] nlohmann::ordered_json metrics_to_json(const Metrics& metrics);
 
+/// Compares the scores before and after fine-tuning. Returns "" for other models.
+[[nodiscard]] std::string fine_tuning_text(const Metrics& metrics);
+
 }  // namespace gradmill::client

@@ -89,16 +89,8 @@ Properties backbone_properties(const wire::ModelDetails& model) {
 }
 
 std::string member_group_text(const wire::MemberGroup& group) {
-  // Only a network's topology is a list of numbers, which needs a caption.
-  std::string text =
-      group.learner == "mlp"
-          ? fmt::format(
-                "{} mlp, weight {:.3g}, topology {}", group.count, group.weight, group.topology)
-          : fmt::format("{} model{} ({}), weight {:.3g}",
-                        group.count,
-                        group.count == 1 ? "" : "s",
-                        group.topology,
-                        group.weight);
+  std::string text = fmt::format(
+      "{} x {} ({}), weight {:.3g}", group.count, group.learner, group.topology, group.weight);
   for (const auto& [name, value] : group.properties) {
     text += fmt::format(", {} {}", name, value);
   }
@@ -115,6 +107,9 @@ Properties training_properties(const wire::ModelDetails& model) {
       {"job", model.job_id.empty() ? "imported" : model.job_id},
       {"round", std::to_string(model.round)},
       {"seed", std::to_string(static_cast<std::uint64_t>(model.seed))}};
+  if (const std::string scores = fine_tuning_text(model.metrics); !scores.empty()) {
+    all.emplace(all.begin() + 2, "fine-tuning", scores);
+  }
   if (model.__isset.positive_class) {
     all.emplace_back("positive class", model.positive_class);
   }

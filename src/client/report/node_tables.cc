@@ -31,6 +31,17 @@ std::string task_text(const wire::NodeTask& task) {
              : fmt::format("{} {}", task.kind == "prediction" ? "batch" : "fit", task.shard);
 }
 
+/// Names the main library of each runtime. JSON has the whole fingerprints.
+std::string runtimes_text(const wire::NodeStatus& node) {
+  std::vector<std::string> libraries;
+  for (const std::string& runtime : {node.runtime, node.finetune_runtime}) {
+    if (!runtime.empty()) {
+      libraries.push_back(runtime.substr(0, runtime.find(',')));
+    }
+  }
+  return fmt::to_string(fmt::join(libraries, ", "));
+}
+
 void write_in_json(std::ostream& to, const std::vector<wire::NodeStatus>& nodes) {
   auto list = nlohmann::ordered_json::array();
   for (const wire::NodeStatus& node : nodes) {
@@ -71,7 +82,7 @@ void write_nodes(std::ostream& to, const std::vector<wire::NodeStatus>& nodes, F
                is_alive ? bytes_text(static_cast<std::uint64_t>(node.memory_bytes)) : "",
                is_alive ? bytes_text(static_cast<std::uint64_t>(node.bytes_per_second)) + "/s" : "",
                ago_text(node.__isset.last_contact_seconds_ago, node.last_contact_seconds_ago),
-               node.runtime.substr(0, node.runtime.find(',')),  // JSON has all of it.
+               runtimes_text(node),
                fmt::format("{}", fmt::join(node.models, ",")),
                node.status_message});
   }

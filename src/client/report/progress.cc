@@ -88,22 +88,46 @@ std::string latest_epoch_text(const wire::FitStatus& fit) {
                      last.validation_error);
 }
 
+std::string epoch_scores_text(const wire::EpochMetrics& point) {
+  return fmt::format(
+      "training loss {:.4f}, accuracy {:.4f}; validation loss {:.4f}, accuracy {:.4f}",
+      point.training_loss,
+      1 - point.training_error,
+      point.validation_loss,
+      1 - point.validation_error);
+}
+
 Progress::Progress(std::ostream& to, unsigned columns, TimeSource now)
     : to_(to), columns_(columns), now_(std::move(now)) {}
 
 void Progress::show(const FollowedJob& job) {
   if (job.status.state != wire::JobState::RUNNING || is_preparing(job.status)) {
     started_.reset();  // Estimate the remaining time only from the current run.
-  } else if (!started_) {
+  } else if (!started_ && (!job.is_cnn() || fraction_done(job) > 0)) {  // PyTorch starts slowly.
     started_ = now_();
     next_epoch_line_ = *started_ + kFirstEpochLine;
     fraction_at_start_ = fraction_done(job);
+  }
+  if (job.is_cnn()) {
+    print_epochs(job);
   }
   if (columns_ > 0) {
     draw(job);
     return;
   }
   log_lines(job);
+}
+
+void Progress::print_epochs(const FollowedJob& job) {
+  for (const wire::EpochMetrics& point : single_curve(job)) {
+    if (point.epoch > last_epoch_shown_) {
+      if (std::exchange(drawn_, false)) {
+        to_ << program::RedrawnLine{""};
+      }
+      to_ << fmt::format("epoch {}: {}\n", point.epoch, epoch_scores_text(point)) << std::flush;
+      last_epoch_shown_ = point.epoch;
+    }
+  }
 }
 
 double Progress::seconds_running() const { return started_ ? to_seconds(now_() - *started_) : 0; }
@@ -123,6 +147,9 @@ std::string Progress::new_epochs(const FollowedJob& job) {
     return "";
   }
   next_epoch_line_ = now_() + kEpochLineInterval;
+  if (job.is_cnn()) {
+    return fmt::format("progress {:.0f} %{}\n", 100 * fraction_done(job), time_left_text(job));
+  }
   return fmt::format("progress {:.0f} %{} ({} {}{})\n",
                      100 * fraction_done(job),
                      time_left_text(job),
@@ -136,7 +163,7 @@ std::string Progress::new_rounds(const FollowedJob& job) {
   std::string update;
   for (; rounds_shown_ < job.rounds.size(); ++rounds_shown_) {
     const wire::RoundReport& round = job.rounds[rounds_shown_];
-    if (round.__isset.validation_error) {
+    if (round.__isset.validation_error && !job.is_cnn()) {
       update += fmt::format("{} {}/{}: validation error {} ({:.2f} s)\n",
                             job.step(),
                             round.round,
@@ -185,6 +212,11 @@ void Progress::log_lines(const FollowedJob& job) {
 
 std::string Progress::round_line(const FollowedJob& job) const {
   const wire::JobStatus& status = job.status;
+  if (job.is_cnn()) {
+    const double done = fraction_done(job);
+    return fmt::format(
+        "training {} {:.1f} %{}", bar_of(done), 100 * done, done < 1 ? time_left_text(job) : "");
+  }
   if (const wire::FitStatus* const fit = current_fit(status)) {
     return fmt::format("{} {}/{} {}{}{}",
                        job.step(),

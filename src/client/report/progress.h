@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <iosfwd>
 #include <optional>
 #include <string>
@@ -13,6 +14,9 @@ namespace gradmill::client {
 
 /// Formats a fit's latest metrics as ", epoch 3, loss 0.21, error 0.05", or "" if it has none yet.
 [[nodiscard]] std::string latest_epoch_text(const wire::FitStatus& fit);
+
+/// Formats the loss and accuracy of an image network on its training and validation images.
+[[nodiscard]] std::string epoch_scores_text(const wire::EpochMetrics& point);
 
 /// Displays a job's progress: a progress bar on a terminal, otherwise log lines. Not thread-safe.
 class Progress {
@@ -26,6 +30,8 @@ class Progress {
   void finish();
 
  private:
+  /// Prints a permanent line for each new epoch of an image network.
+  void print_epochs(const FollowedJob& job);
   void log_lines(const FollowedJob& job);
   void draw(const FollowedJob& job);
   /// Returns log lines for the validated rounds that have not been printed yet.
@@ -49,6 +55,7 @@ class Progress {
   TimeSource now_;
   bool drawn_ = false;
   std::size_t rounds_shown_ = 0;
+  std::int32_t last_epoch_shown_ = 0;
   double tenths_shown_ = 0;  // The last logged progress of a prediction job, in tenths.
   std::string last_state_;   // The last logged pending, paused or recovering message.
   std::string last_notice_;

@@ -21,7 +21,8 @@ namespace gradmill::client {
 using nlohmann::ordered_json;
 
 std::string validation_method(const JobSpecification& job) {
-  if (job.ensemble() == nullptr || !job.training().validation.empty()) {
+  if (job.ensemble() == nullptr || !job.training().validation.empty() ||
+      job.learner()->name() == "cnn") {
     return "";
   }
   return job.ensemble()->portfolio.is_temporal ? "out-of-time" : "cross-validated";
@@ -98,9 +99,7 @@ void add_rounds(ordered_json& to, const FollowedJob& job) {
   }
 }
 
-/// Returns the learning curve of an ensemble: for each epoch, the mean over the members that had
-/// not stopped early. Each member is validated on its own held-out fold.
-ordered_json epochs_to_json(const FollowedJob& job) {
+ordered_json mean_curve_to_json(const FollowedJob& job) {
   struct Sums {
     int members = 0;
     double loss = 0;
@@ -163,6 +162,31 @@ void write_text_result(std::ostream& to, const FollowedJob& job) {
 
 }  // namespace
 
+std::span<const wire::EpochMetrics> single_curve(const FollowedJob& job) {
+  if (!job.rounds.empty() && !job.rounds.front().tasks.empty()) {
+    return job.rounds.front().tasks.front().curve;
+  }
+  if (!job.status.fits.empty()) {
+    return job.status.fits.front().curve;
+  }
+  return {};
+}
+
+ordered_json epochs_to_json(const FollowedJob& job) {
+  if (!job.is_cnn()) {
+    return mean_curve_to_json(job);
+  }
+  ordered_json epochs = ordered_json::array();
+  for (const wire::EpochMetrics& point : single_curve(job)) {
+    epochs.push_back({{"epoch", point.epoch},
+                      {"loss", point.training_loss},
+                      {"training_accuracy", 1 - point.training_error},
+                      {"validation_loss", point.validation_loss},
+                      {"accuracy", 1 - point.validation_error}});
+  }
+  return epochs;
+}
+
 void write_result(std::ostream& to, const FollowedJob& job, Format format) {
   if (format == Format::kText) {
     write_text_result(to, job);
@@ -172,7 +196,7 @@ void write_result(std::ostream& to, const FollowedJob& job, Format format) {
   if (!job.status.__isset.prediction) {
     add_rounds(result, job);
   }
-  if (job.reports_epochs) {
+  if (job.reports_epochs || job.is_cnn()) {
     result["epochs"] = epochs_to_json(job);
   }
   if (!job.output.empty()) {

@@ -3,6 +3,7 @@
 
 #include <iosfwd>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -27,9 +28,12 @@ struct FollowedJob {
   std::vector<nlohmann::ordered_json> candidates{};  ///< Hyperparameter search candidates.
   bool reports_epochs = false;  ///< Whether the JSON result includes the learning curve.
 
-  /// A network job is displayed as an ensemble of one fit.
+  /// Returns whether the job trains all weights of one image network.
+  [[nodiscard]] bool is_cnn() const { return status.kind == "cnn"; }
+  /// A job with one network is displayed as an ensemble of one fit.
   [[nodiscard]] bool is_ensemble() const {
-    return status.kind == "ensemble" || status.kind == "search" || status.kind == "network";
+    return status.kind == "ensemble" || status.kind == "search" || status.kind == "network" ||
+           is_cnn();
   }
   /// Returns the noun that progress messages use for a job's unit of work.
   [[nodiscard]] const char* step() const { return is_ensemble() ? "fit" : "round"; }
@@ -49,6 +53,13 @@ struct FollowedJob {
 
 /// Returns a round's validation error as JSON, or JSON null if the round was not validated.
 [[nodiscard]] nlohmann::ordered_json error_to_json(const wire::RoundReport& round);
+
+/// Returns the learning curve so far of a job with one fit. It needs the task reports.
+[[nodiscard]] std::span<const wire::EpochMetrics> single_curve(const FollowedJob& job);
+
+/// Returns the learning curve for a JSON report. An ensemble's values are means over the members
+/// that had not stopped early, each validated on its own held-out fold.
+[[nodiscard]] nlohmann::ordered_json epochs_to_json(const FollowedJob& job);
 
 /// Prints the result of a finished job as text or as a JSON object. Text is printed only on
 /// success: the final validation error (with the best round and any skipped shards), or the summary

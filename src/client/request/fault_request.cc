@@ -94,7 +94,7 @@ CommandLine set_line() {
       .option("--slow", "X", std::nullopt, "slow tasks down by a factor of X; nodes only")
       .option("--crash-after", "N", std::nullopt, "crash when the Nth task from now starts");
   line.epilogue(
-      "Explicit options override the preset. On a node, faults affect task calls but not\n"
+      "Explicit options override the preset. On a node, faults affect task calls, and drops also\n"
       "heartbeats. On the coordinator, they affect client calls, and --crash-after counts those\n"
       "calls. The target must run with --enable-fault-injection. A restart clears its faults.\n");
   return line;

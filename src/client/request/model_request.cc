@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <array>
+#include <filesystem>
 
 #include "base/error.h"
 #include "base/program/arguments.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
+#include "engine/embed/backbone_source.h"
 #include "ml/activation_name.h"
 #include "protocol/model_name.h"
 
@@ -54,29 +56,50 @@ std::optional<Request> parse_export(const Words& words) {
   return request;
 }
 
+/// Returns --model, which defaults to a short name unless that would overwrite another kind of
+/// file.
+std::string read_import_name(const Arguments& arguments, bool is_local) {
+  const std::string source = arguments.text("<file>");
+  if (arguments.given("--model") || !engine::is_short_name(source)) {
+    require(arguments, "--model", "import");
+    return read_model_name(arguments, "--model");
+  }
+  const std::string path = source + ".safetensors";
+  std::error_code ignored;
+  require_input(!is_local || !std::filesystem::exists(path, ignored) ||
+                    engine::is_imported_backbone_file(path),
+                path + " already exists; choose another name with --model");
+  return source;
+}
+
 std::optional<Request> parse_import(const Words& words) {
   ImportModelRequest request;
   CommandLine line(program_name() + " model import",
                    "Import a model file or a pretrained model as a new version.");
   line.positional("<file>",
-                  "hf:OWNER/NAME[@REVISION], a directory, or an .onnx, .safetensors or .npz file")
-      .option("--model", "NAME", std::nullopt, "name to register the model under")
+                  "a short name, hf:OWNER/NAME[@REVISION], a directory, or an .onnx, .safetensors "
+                  "or .npz file")
+      .option("--model",
+              "NAME",
+              std::nullopt,
+              "name to register the model under; optional for a short name")
       .option(
           "--output", "FILE", "", "model file to write (without a coordinator: NAME.safetensors)")
       .option("--labels", "FILE", "", "class names of a pretrained model, one per line")
       .option("--activation", "NAME", std::nullopt, "activation function, if the file has none")
       .values(ml::kActivationNames);
-  line.epilogue("Example:\n  gradmill model import hf:microsoft/resnet-50 --model resnet50\n");
+  line.epilogue(
+      "Examples:\n  gradmill model import resnet50\n"
+      "  gradmill model import hf:albert/albert-base-v2 --model albert\n");
   const auto arguments = parse_local_or_common(line, words, request);
   if (!arguments) {
     return std::nullopt;
   }
-  request.file = arguments->text("<file>");
+  request.file = engine::import_source(arguments->text("<file>"));
   request.labels = arguments->text("--labels");
   request.output = arguments->text("--output");
   if (request.output.empty() || arguments->given("--model")) {
-    require(*arguments, "--model", "import");
-    const std::string name = read_model_name(*arguments, "--model");
+    const std::string name = read_import_name(*arguments, request.is_local);
     if (!request.is_local) {
       request.model = name;
     } else if (request.output.empty()) {

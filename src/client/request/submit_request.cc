@@ -66,7 +66,7 @@ std::optional<Request> parse_predict_file(const Words& words) {
       .option("--batch-size",
               "N",
               std::nullopt,
-              "rows per task (default: up to 4096 table rows, 8 images or 32 texts)")
+              "rows per task (default: up to 4096 table rows, 8 images or 256 texts)")
       .option("--output",
               "FILE",
               "",

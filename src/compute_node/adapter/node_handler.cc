@@ -49,6 +49,7 @@ class NodeHandler final : public wire::NodeServiceIf {
     response.incarnation = hello.incarnation;
     response.name = hello.name;
     response.runtime = hello.runtime;
+    response.finetune_runtime = hello.finetune_runtime;
   }
 
   void heartbeat(wire::HeartbeatResponse& response,

@@ -27,8 +27,8 @@ struct NodeParts {
     std::shared_ptr<const rpc::AllowedNames> coordinators = nullptr,
     bool same_account_only = false);
 
-/// Returns whether injected faults apply to a NodeService method. They apply to tasks and
-/// predictions, but not to handshakes, heartbeats, cancellations or fault control.
+/// Returns whether a NodeService method serves a task or a prediction, and is thus subject to all
+/// injected faults. Heartbeats are only dropped, and the other methods are exempt.
 [[nodiscard]] bool is_task_call(std::string_view method);
 
 }  // namespace gradmill::node

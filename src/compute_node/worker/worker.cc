@@ -53,6 +53,13 @@ TaskResponse failure_response(const TaskId& id, std::string message, bool too_la
           .too_large = too_large};
 }
 
+std::string_view rejection_reason(const TaskResponse& rejection) {
+  if (rejection.state == TaskState::kFailed) {
+    return rejection.message;
+  }
+  return rejection.state == TaskState::kRefused ? "simulated load" : "no slot is available";
+}
+
 void sleep_unless_stopped(Duration duration, const std::stop_token& stop) {
   std::mutex mutex;
   std::unique_lock lock(mutex);
@@ -89,6 +96,7 @@ Worker::Worker(WorkerOptions options, LoadSimulation load)
       caches_{BlobCache(options_.cache),
               LruCache<SampleKey, job::PreparedShard>(options_.sample_cache_bytes),
               ModelCache(options_.model_cache_bytes)},
+      decisions_(options_.log_decision, options_.now),
       meter_(started_at_),
       latest_weights_(kTrackedJobsMax) {
   std::vector<ThreadPlan> plans(
@@ -117,7 +125,8 @@ NodeHello Worker::hello() const {
           .slots = options_.slots,
           .load_probability = load_.probability(),
           .name = options_.name,
-          .runtime = options_.runtime};
+          .runtime = options_.runtime,
+          .finetune_runtime = options_.finetune_runtime};
 }
 
 Heartbeat Worker::heartbeat(const Fence& fence) {
@@ -159,6 +168,8 @@ TaskResponse Worker::run(const Fence& fence, TaskRequest request, Duration wait)
   if (attempt->is_staging()) {
     if (const std::optional<TaskResponse> rejection = reject(attempt->request)) {
       forget(attempt->request.id);
+      lock.unlock();
+      decisions_.record(rejection->task, "refused", rejection_reason(*rejection));
       return *rejection;
     }
     attempt->response.missing = attempt->task->gather();
@@ -392,8 +403,11 @@ TaskResponse Worker::execute(Attempt& attempt, job::TaskRunner& runner) {
   const TimePoint accepted_at = TimePoint::clock::now();
   TimePoint start = accepted_at;
   if (request.load_rule != LoadRule::kNone && load_.delays(request.job_digest, request.id)) {
+    decisions_.record(request.id, "delayed", "simulated load");
     sleep_unless_stopped(options_.load_delay, stop);
     start = TimePoint::clock::now();
+  } else {
+    decisions_.record(request.id, "accepted");
   }
   const auto publish = [&](const ml::FitProgress& progress) {
     const Lock lock(mutex_);

@@ -16,6 +16,7 @@
 
 #include "base/time.h"
 #include "compute_node/worker/cluster_fence.h"
+#include "compute_node/worker/decision_log.h"
 #include "compute_node/worker/load_simulation.h"
 #include "compute_node/worker/staged_task.h"
 #include "compute_node/worker/usage_meter.h"
@@ -32,14 +33,16 @@ struct TaskFaults {
 
 struct WorkerOptions {
   std::string name{};
-  std::string runtime{};    ///< See NodeHello::runtime.
-  std::uint32_t slots = 1;  ///< The number of concurrent attempts.
-  int threads = 1;          ///< Per attempt.
+  std::string runtime{};           ///< See NodeHello::runtime.
+  std::string finetune_runtime{};  ///< See NodeHello::finetune_runtime.
+  std::uint32_t slots = 1;         ///< The number of concurrent attempts.
+  int threads = 1;                 ///< Per attempt.
   std::chrono::milliseconds load_delay{3000};
   CacheOptions cache{};
   std::uint64_t sample_cache_bytes = std::uint64_t{128} << 20U;
   std::uint64_t model_cache_bytes = std::uint64_t{1} << 30U;
   TaskFaults faults{};
+  DecisionLog::Sink log_decision{};
   TimeSource now = TimePoint::clock::now;  ///< For expiry and fencing. Must be thread-safe.
 };
 
@@ -123,6 +126,7 @@ class Worker {
   const std::string incarnation_;
   const TimePoint started_at_;
   NodeCaches caches_;
+  DecisionLog decisions_;
   std::vector<std::thread> threads_;
 
   mutable std::mutex mutex_;  // Guards the members below.

@@ -26,6 +26,7 @@ constexpr std::chrono::milliseconds kNodeChunkDeadline{10'000};
 // After the last chunk, a node verifies the whole blob at no less than this rate.
 constexpr std::uint64_t kVerifiedBytesPerMs = 10'000;
 constexpr std::size_t kNameBytesMax = 128;
+constexpr std::size_t kRuntimeBytesMax = 256;
 static_assert(kCallBytesMax < rpc::kFrameBytesMax, "valid rows must fit into a frame");
 // About the round-trip time of one row to a node on the same machine.
 constexpr std::chrono::microseconds kPredictionSpin{100};
@@ -183,12 +184,12 @@ class ThriftNodeLink final : public NodeLink {
       throw NoNode(other);
     }
     wire::check_version(response.protocol_version, "the node");
-    if (std::max(
-            {response.incarnation.size(), response.kernel_id.size(), response.runtime.size()}) >
-        kNameBytesMax) {
+    if (std::max(response.incarnation.size(), response.kernel_id.size()) > kNameBytesMax ||
+        std::max(response.runtime.size(), response.finetune_runtime.size()) > kRuntimeBytesMax) {
       throw Error(ErrorCode::kUnreachable, "sent an identifier that is too long");
     }
-    if (has_controls(response.incarnation) || has_controls(response.runtime)) {
+    if (has_controls(response.incarnation) || has_controls(response.runtime) ||
+        has_controls(response.finetune_runtime)) {
       throw Error(ErrorCode::kUnreachable, "sent an identifier that contains control characters");
     }
     if (!response.name.empty() && !is_valid_node_name(response.name)) {
@@ -200,7 +201,8 @@ class ThriftNodeLink final : public NodeLink {
               .load_probability =
                   response.load_probability > 0 ? std::min(response.load_probability, 1.0) : 0,
               .name = response.name,
-              .runtime = response.runtime};
+              .runtime = response.runtime,
+              .finetune_runtime = response.finetune_runtime};
   }
 
   void put_if_large(wire::Rows& rows) {

@@ -22,8 +22,8 @@ namespace gradmill::coordinator::web {
                                                  const std::string& source,
                                                  const std::string& name);
 
-/// Returns a model reference for `backbone`, which is a reference or a hub source. A source is
-/// imported unless it is registered already, which blocks until the import has ended.
+/// Returns a model reference for `backbone`, which is a reference, a short name or a hub source. A
+/// source is imported unless it is registered already, which blocks until the import has ended.
 [[nodiscard]] std::string resolve_backbone(Coordinator& coordinator,
                                            Preparations& imports,
                                            const std::string& backbone);

@@ -15,7 +15,8 @@ namespace gradmill::coordinator::web {
 void submit_job(Coordinator& coordinator,
                 const Submission& submission,
                 const JobSpecification& specification,
-                std::span<const Blob> blobs) {
+                std::span<const Blob> blobs,
+                const BlobLoader& deferred_blobs) {
   const BlobPin pin = coordinator.blobs().pin(specification.blobs());
   for (bool has_uploaded = false;;) {
     try {
@@ -28,9 +29,14 @@ void submit_job(Coordinator& coordinator,
         throw Error(ErrorCode::kUnavailable,
                     "the job's data cannot be read back from the store; try again");
       }
-      for (const Blob& input : blobs) {
-        if (std::ranges::find(missing, input.ref.digest) != missing.end()) {
-          coordinator.blobs().put(input);
+      for (const BlobRef& ref : specification.blobs()) {
+        if (std::ranges::find(missing, ref.digest) == missing.end()) {
+          continue;
+        }
+        if (const auto input = std::ranges::find(blobs, ref, &Blob::ref); input != blobs.end()) {
+          coordinator.blobs().put(*input);
+        } else if (deferred_blobs) {
+          coordinator.blobs().put(deferred_blobs(ref));
         }
       }
     } catch (const NotDurableYet&) {

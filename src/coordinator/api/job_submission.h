@@ -52,10 +52,12 @@ template <class Request>
 }
 
 /// Stores the missing blobs and queues a job durably. Throws like Submissions::submit().
+/// `deferred_blobs`, if set, builds the blobs that are not among `blobs`.
 void submit_job(Coordinator& coordinator,
                 const Submission& submission,
                 const JobSpecification& specification,
-                std::span<const Blob> blobs);
+                std::span<const Blob> blobs,
+                const BlobLoader& deferred_blobs = nullptr);
 
 /// Returns the column names of a table.
 [[nodiscard]] std::vector<std::string> names_in(const table::Table& table);

@@ -36,7 +36,7 @@ std::string stored_path(const std::string& name) {
   return name.starts_with(kStoreScheme) ? name : std::string(kStoreScheme) + name;
 }
 
-engine::Resolvers coordinator_resolvers(Call& call) {
+engine::Resolvers coordinator_resolvers(Call& call, const NodeFilter& nodes) {
   Backend& backend = call.backend;
   engine::Resolvers resolvers;
   resolvers.stored_file = [&backend](const FileRef& ref) {
@@ -68,6 +68,9 @@ engine::Resolvers coordinator_resolvers(Call& call) {
     return share_bytes(ExtentReader(std::bind_front(&BlobRepository::get, &blobs))
                            .read(backend.uploads.open(name).extents, UINT64_MAX));
   };
+  resolvers.check_finetune = [&backend, nodes] {
+    wire::check_finetune_nodes(backend.coordinator.membership().nodes(), nodes);
+  };
   resolvers.limits = {backend.uploads.bytes_max(), kEncodedBytesMax};
   return resolvers;
 }
@@ -96,15 +99,16 @@ wire::JobAccepted submit_training(Call& call, const wire::TrainDataRequest& requ
   const engine::DataPaths paths = {
       {stored_path(request.data_id)},
       request.validation_id.empty() ? "" : stored_path(request.validation_id)};
-  const engine::TrainingJob job =
-      engine::create_training_job(paths, options, coordinator_resolvers(call));
+  const engine::TrainingJob job = engine::create_training_job(
+      paths, options, coordinator_resolvers(call, submission.options.nodes));
   submission.options.model = model_name_in(request);
   submission.options.inputs = job.inputs;
   if (options.init_from.starts_with(kStoreScheme)) {
     submission.options.inputs.push_back(call.backend.uploads.open(options.init_from).info.ref());
   }
   submission.options.inputs.resize(std::min(submission.options.inputs.size(), kFilesPerCallMax));
-  submit_job(call.backend.coordinator, submission, job.specification, job.blobs);
+  submit_job(
+      call.backend.coordinator, submission, job.specification, job.blobs, job.deferred_blobs);
   return accepted;
 }
 

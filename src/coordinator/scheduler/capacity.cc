@@ -65,7 +65,7 @@ std::string describe_obstacle(const Run& run, const Member& node) {
     return "has too little memory: " + run.too_small.at(node.id);
   }
   if (run.lacks_runtime(node)) {
-    return describe_missing_runtime(node);
+    return describe_missing_runtime(run, node);
   }
   if (!run.is_eligible(node.id)) {
     return run.job->options.nodes.empty() ? "is assigned to another job" : "is excluded by --node";
@@ -111,7 +111,15 @@ void discount_provisioning_time(ClusterState& state, Duration elapsed) {
   }
 }
 
-std::string describe_missing_runtime(const Node& node) {
+std::string describe_missing_runtime(const Run& run, const Node& node) {
+  if (const std::string* const needed = run.job->definition.specification->finetune_runtime()) {
+    return node.hello.finetune_runtime.empty()
+               ? fmt::format("cannot train image networks (run {} and restart it)",
+                             kInstallFinetune)
+               : fmt::format("has another CPU type or runtime version ({}) than the job ({})",
+                             node.hello.finetune_runtime,
+                             *needed);
+  }
   if (!node.hello.runtime.empty()) {
     return "has another CPU type or runtime version than the job's embeddings";
   }

@@ -18,6 +18,6 @@ void discount_provisioning_time(ClusterState& state, Duration elapsed);
 [[nodiscard]] std::string describe_capacity(const ClusterState& state, const Run& run);
 
 /// Explains a node's lack of a runtime, in a phrase that follows the node's name.
-[[nodiscard]] std::string describe_missing_runtime(const Node& node);
+[[nodiscard]] std::string describe_missing_runtime(const Run& run, const Node& node);
 
 }  // namespace gradmill::coordinator::sched

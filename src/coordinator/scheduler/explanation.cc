@@ -13,6 +13,7 @@
 
 #include "coordinator/scheduler/attempts.h"
 #include "coordinator/scheduler/capacity.h"
+#include "coordinator/scheduler/job_progress.h"
 
 namespace gradmill::coordinator::sched {
 namespace {
@@ -85,7 +86,7 @@ IdleReason why_ineligible(const ClusterState& state, const Run& run, const Membe
     return {"refused", "it has too little memory: " + run.too_small.at(node.id)};
   }
   if (run.lacks_runtime(node)) {
-    return {"filtered", "it " + describe_missing_runtime(node)};
+    return {"filtered", "it " + describe_missing_runtime(run, node)};
   }
   if (!run.job->options.nodes.empty()) {
     return {"filtered",
@@ -212,11 +213,13 @@ NodeExplanation explain_member(const ClusterState& state,
 
 JobActivity describe_activity(const ClusterState& state, const JobEntry& job, TimePoint now) {
   JobActivity activity;
+  activity.fraction = fraction_done(job);
   activity.ahead = state.jobs.ahead_of(job);
   activity.notice = blocking_notice(state, job, now);
   const Run* const run = find_run(state, job);
   if (run != nullptr) {
     activity.progress = run->kind->progress();
+    activity.seconds_left = estimate_seconds_left(*run, now);
     activity.waiting = run->tasks.waiting().size();
     if (activity.notice.empty() && has_mixed_runtimes(state, *run)) {
       activity.notice =

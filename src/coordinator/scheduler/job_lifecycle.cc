@@ -14,6 +14,7 @@
 
 #include "base/number_text.h"
 #include "coordinator/scheduler/attempts.h"
+#include "coordinator/scheduler/job_progress.h"
 #include "job/planted.h"
 
 namespace gradmill::coordinator::sched {
@@ -59,6 +60,7 @@ void start_run(ClusterState& state, JobEntry& job) {
   run.job = &job;
   run.kind = std::move(kind);
   run.attempt_base = job.highest_attempt;
+  run.baseline_fraction = fraction_done(job);
   const JobPriority priority{planted("priority-ignored") ? 0 : job.options.priority.level,
                              planted("weight-ignored") ? 1 : job.options.priority.weight};
   run.share = {job.number, priority, run.kind->share_unit()};

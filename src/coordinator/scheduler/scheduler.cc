@@ -18,6 +18,7 @@
 #include "coordinator/scheduler/capacity.h"
 #include "coordinator/scheduler/explanation.h"
 #include "coordinator/scheduler/job_lifecycle.h"
+#include "coordinator/scheduler/job_progress.h"
 #include "coordinator/scheduler/node_filters.h"
 #include "coordinator/scheduler/outcomes.h"
 #include "coordinator/scheduler/placement.h"
@@ -82,6 +83,7 @@ struct Scheduler::State : sched::ClusterState {
     expire_reservations(*this);
     place_tasks(*this);
     preempt_fits(*this);
+    set_progress_baselines(*this);
     copy_stragglers(*this);
     enforce_capacity_timeout(*this);
   }

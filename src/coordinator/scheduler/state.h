@@ -52,6 +52,9 @@ struct Run {
   SlidingMedian task_times;
   DataLocality locality;
 
+  double baseline_fraction = 0;  ///< The job's progress at `baseline_at`, or else at the start.
+  std::optional<TimePoint> baseline_at;  ///< See set_progress_baselines().
+
   /// The tasks in flight when contact with a node was lost, and whether it had confirmed each.
   std::map<NodeId, std::map<TaskKey, bool>> crash_suspects;
   std::set<TaskKey> diverged;  ///< The tasks whose divergence may still need confirmation.
@@ -59,9 +62,12 @@ struct Run {
   [[nodiscard]] bool is_eligible(NodeId node) const {
     return std::binary_search(eligible.begin(), eligible.end(), node);
   }
-  /// Returns whether the job runs a pretrained network and the node lacks the libraries for that.
+  /// Returns whether the node lacks the libraries or the CPU type that the job needs.
   [[nodiscard]] bool lacks_runtime(const Node& node) const {
     const JobSpecification& plan = *job->definition.specification;
+    if (const std::string* const runtime = plan.finetune_runtime()) {
+      return node.hello.finetune_runtime != *runtime;
+    }
     return plan.runs_backbone() &&
            (plan.source() != nullptr ? node.hello.runtime != plan.source()->runtime
                                      : node.hello.runtime.empty());

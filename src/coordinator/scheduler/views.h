@@ -45,6 +45,8 @@ struct JobActivity {
   std::size_t waiting = 0;                ///< Its tasks without a node.
   std::string notice;                     ///< What blocks the job, if anything.
   std::vector<FitActivity> fits;          ///< Each is listed until a durable report includes it.
+  double fraction = 0;                    ///< The completed part of its work, from 0 to 1.
+  std::optional<double> seconds_left{};   ///< Set once a running job has made progress.
 };
 
 /// What a node does for a job, or why it does nothing. See NodeExplanation in the IDL.

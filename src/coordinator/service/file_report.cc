@@ -79,22 +79,31 @@ wire::FilePage list_files(FileStore& store, const wire::ListFilesRequest& reques
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(1);
   wire::FilePage page;
   std::string cursor = request.cursor;
+  const auto is_at_folder = [&] { return request.folders && cursor.ends_with('/'); };
   bool is_full = false;
   std::vector<FileVersion> batch;
   do {
-    batch = store.list(filter.prefix(), cursor, limit + 1);
+    // UTF-8 never uses the byte 0xff, so it sorts after all names in a folder.
+    batch = store.list(filter.prefix(), is_at_folder() ? cursor + '\xff' : cursor, limit + 1);
     for (const FileVersion& file : batch) {
+      if (is_at_folder() && file.name.starts_with(cursor)) {
+        continue;
+      }
       if (is_full) {
         page.__set_next_cursor(cursor);
         return page;
       }
       cursor = file.name;
       const bool is_match = filter.accepts(file);
-      if (is_match) {
+      const std::size_t slash = file.name.find('/', request.prefix.size());
+      if (is_match && request.folders && slash != std::string::npos) {
+        cursor.resize(slash + 1);
+        page.folders.push_back(cursor);
+      } else if (is_match) {
         page.files.push_back(report_file(file));
       }
-      const bool may_be_slow = !is_match || !request.server.empty();
-      is_full = page.files.size() == limit ||
+      const bool may_be_slow = !is_match || is_at_folder() || !request.server.empty();
+      is_full = page.files.size() + page.folders.size() == limit ||
                 (may_be_slow && std::chrono::steady_clock::now() > deadline);
     }
   } while (batch.size() > limit);

@@ -141,7 +141,17 @@ wire::JobSummary JobService::summary_of(const Job& job) {
     }
   }
   if (!has_ended(job.state)) {
-    summary.message = notice_of(job, scheduler_->activity(job, Clock::now()));
+    const JobActivity activity = scheduler_->activity(job, Clock::now());
+    summary.message = notice_of(job, activity);
+    if (activity.seconds_left) {
+      summary.__set_seconds_left(*activity.seconds_left);
+    }
+  }
+  if (job.state == JobState::kRunning) {
+    const QueryStatistics tasks =
+        job_recorders_.statistics(job.id, Clock::now()).value_or(QueryStatistics{});
+    summary.queries_per_second = tasks.queries_per_second;
+    summary.rows_per_second = tasks.rows_per_second;
   }
   return summary;
 }

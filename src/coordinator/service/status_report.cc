@@ -46,7 +46,7 @@ const char* stage_of(const Job& job) {
   if (job.definition.specification->source() == nullptr) {
     return job.definition.specification->prediction() == nullptr ? "fitting" : "";
   }
-  return summary.items == 0                   ? "reading"
+  return summary.items + summary.rows == 0    ? "reading"
          : summary.items_done < summary.items ? "embedding"
                                               : "encoding";
 }
@@ -145,31 +145,6 @@ wire::RoundReport report_round(const RoundReport& round) {
   return report;
 }
 
-double ensemble_progress(const job::Summary& summary, const std::vector<FitActivity>& fits) {
-  double done = summary.round;
-  for (const FitActivity& fit : fits) {
-    done += fit.progress.fraction;
-  }
-  return done / std::max(summary.rounds, 1U);
-}
-
-/// Returns the completed fraction of a job's work, from 0 to 1.
-double job_progress(const Job& job, const JobActivity& activity) {
-  const job::Summary& summary = job.durable.summary;
-  if (job.state == JobState::kSucceeded) {
-    return 1;  // Also after early stopping.
-  }
-  if (job.definition.specification->ensemble() != nullptr) {
-    return ensemble_progress(summary, activity.fits);
-  }
-  if (job.definition.specification->network() != nullptr && !activity.fits.empty()) {
-    return activity.fits.front().progress.fraction;
-  }
-  return summary.rows > 0
-             ? static_cast<double>(summary.rows_done) / static_cast<double>(summary.rows)
-             : static_cast<double>(summary.round) / std::max(summary.rounds, 1U);
-}
-
 }  // namespace
 
 std::optional<BlobRef> result_weights(const Job& job) {
@@ -201,7 +176,7 @@ wire::JobStatus report_status(const Job& job,
   report.job_digest = wire::to_wire(job.digest);
   report.pending_command = pending_command(job);
   report.ahead = static_cast<std::int32_t>(activity.ahead);
-  report.progress = job_progress(job, activity);
+  report.progress = activity.fraction;
   if (activity.progress) {
     report.round = static_cast<std::int32_t>(activity.progress->round);
     report.shards_done = static_cast<std::int32_t>(activity.progress->tasks_done);

@@ -10,6 +10,7 @@
 #include "coordinator/service/job_intake.h"
 #include "model/evaluation/trained_model.h"
 #include "protocol/model_name.h"
+#include "protocol/node_status.h"
 #include "protocol/not_durable.h"
 #include "protocol/specification_check.h"
 
@@ -43,36 +44,47 @@ void check_nodes_exist(const NodeFilter& filter, const Scheduler& scheduler) {
       return allows_node({name}, node->hello.name, node->address);
     };
     if (name.empty() || std::none_of(members.begin(), members.end(), matches)) {
-      throw Error(ErrorCode::kNotFound,
-                  fmt::format("no node named '{}'; see gradmill node list", name));
+      throw unknown_node_error(name);
     }
   }
 }
 
+/// NodeHello::runtime or NodeHello::finetune_runtime.
+using RuntimeField = std::string NodeHello::*;
+
 /// Counts the live nodes that a job may use, by runtime.
-std::map<std::string, int> count_runtimes(const NodeFilter& filter, const Scheduler& scheduler) {
+std::map<std::string, int> count_runtimes(RuntimeField runtime,
+                                          const NodeFilter& filter,
+                                          const Scheduler& scheduler) {
   std::map<std::string, int> counts;
   for (const Node* const node : scheduler.nodes()) {
     if (node->state == NodeState::kAlive && allows_node(filter, node->hello.name, node->address)) {
-      ++counts[node->hello.runtime];
+      ++counts[node->hello.*runtime];
     }
   }
   return counts;
 }
 
-/// Returns the runtime that most of these nodes have. Throws if none can run pretrained models.
-std::string most_common_runtime(const NodeFilter& filter, const Scheduler& scheduler) {
-  std::map<std::string, int> counts = count_runtimes(filter, scheduler);
+/// Returns the runtime that most of these nodes have. Throws if none has one.
+std::string most_common_runtime(RuntimeField runtime,
+                                const NodeFilter& filter,
+                                const Scheduler& scheduler) {
+  std::map<std::string, int> counts = count_runtimes(runtime, filter, scheduler);
   counts.erase("");
+  const bool trains = runtime == &NodeHello::finetune_runtime;
   const auto may_become_usable = [&](const Node* node) {
     return node->state != NodeState::kLeft &&
-           (!node->last_contact || !node->hello.runtime.empty()) &&
+           (!node->last_contact || !(node->hello.*runtime).empty()) &&
            allows_node(filter, node->hello.name, node->address);
   };
   if (counts.empty() && std::ranges::any_of(scheduler.nodes(), may_become_usable)) {
     // Clients retry this error. After a restart, they can be faster than the first heartbeats.
     throw Error(ErrorCode::kUnavailable,
-                "no node that can run pretrained models is responding; see gradmill node list");
+                fmt::format("no node that can {} is responding; see gradmill node list",
+                            trains ? "train image networks" : "run pretrained models"));
+  }
+  if (counts.empty() && trains) {
+    throw no_finetune_node_error(!filter.empty());
   }
   if (counts.empty()) {
     throw Error(ErrorCode::kFailed,
@@ -83,6 +95,20 @@ std::string most_common_runtime(const NodeFilter& filter, const Scheduler& sched
   }
   return std::ranges::max_element(counts, {}, [](const auto& entry) { return entry.second; })
       ->first;
+}
+
+/// Sets SourcePlan::runtime. Throws if the job needs a runtime that its nodes lack.
+void choose_runtime(JobSpecification& job, const NodeFilter& filter, const Scheduler& scheduler) {
+  auto* const source = std::get_if<SourcePlan>(&job.plan);
+  if (source != nullptr && source->trains_network) {
+    source->runtime = most_common_runtime(&NodeHello::finetune_runtime, filter, scheduler);
+  } else if (source != nullptr && source->backbone) {
+    source->runtime = most_common_runtime(&NodeHello::runtime, filter, scheduler);
+  } else if (job.runs_backbone() &&
+             !count_runtimes(&NodeHello::runtime, filter, scheduler).empty()) {
+    // A prediction job accepts any runtime, and may wait for a first node.
+    most_common_runtime(&NodeHello::runtime, filter, scheduler);
+  }
 }
 
 bool has_options(const Job& job, const SubmitOptions& options) {
@@ -117,14 +143,7 @@ std::vector<Digest> Submissions::submit(const std::string& id,
       return {};
     }
     check_nodes_exist(options.nodes, *scheduler_);
-    if (auto* const source = std::get_if<SourcePlan>(&shared->plan);
-        source != nullptr && source->backbone) {
-      source->runtime = most_common_runtime(options.nodes, *scheduler_);
-    } else if (specification.runs_backbone() &&
-               !count_runtimes(options.nodes, *scheduler_).empty()) {
-      most_common_runtime(options.nodes,
-                          *scheduler_);  // A prediction job may wait for a first node.
-    }
+    choose_runtime(*shared, options.nodes, *scheduler_);
     check_job_limit();
   }
   if (!options.model.empty() && !specification.prediction()) {
@@ -164,7 +183,7 @@ std::vector<Digest> Submissions::submit(const std::string& id,
 
 void Submissions::check_runtime() {
   const std::unique_lock lock = scheduler_.lock();
-  most_common_runtime({}, *scheduler_);
+  most_common_runtime(&NodeHello::runtime, {}, *scheduler_);
 }
 
 bool Submissions::has_taken(const std::string& id, const std::string& call) {

@@ -15,6 +15,7 @@
 #include "engine/plan/training_job.h"
 #include "engine/predict/row_details.h"
 #include "gradmill/gradmill.h"
+#include "ml/ensemble/fit_progress.h"
 #include "model/formats/model_file.h"
 #include "model/model.h"
 
@@ -77,5 +78,8 @@ struct ApiAccess {
 [[nodiscard]] inline table::Cell numeric_cell(double value) {
   return std::isfinite(value) ? table::Cell::of_number(value + 0.0) : table::Cell();
 }
+
+/// Appends an epoch to TrainResult::history, if it belongs to an image network.
+void add_to_history(const ml::EpochMetrics& point, TrainResult& result);
 
 }  // namespace gradmill::engine

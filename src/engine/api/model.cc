@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/processors.h"
 #include "engine/api/api_access.h"
+#include "engine/embed/backbone_source.h"
 #include "engine/evaluate/evaluation.h"
 #include "engine/predict/class_decision.h"
 #include "model/evaluation/difficulty.h"
@@ -161,7 +162,7 @@ Model Model::load(const std::string& path) {
 }
 
 Model Model::import_pretrained(const std::string& source, const std::stop_token& stop) {
-  return load(model::import_pretrained(source, "", {.stop = stop}));
+  return load(model::import_pretrained(engine::import_source(source), "", {.stop = stop}));
 }
 
 void Model::save(const std::string& path) const { exchange::write_model_file(path, impl_->file); }

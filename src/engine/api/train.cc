@@ -70,8 +70,16 @@ TrainResult train_in_process(engine::TrainingInput input,
     schema = inferred;
   };
   ProgressTracker tracker(options);
+  std::vector<ml::EpochMetrics> curve;
+  local.on_commit = [&](const job::Commit& commit) {
+    if (commit.report && !commit.report->tasks.empty()) {
+      curve = commit.report->tasks.front().curve;
+    }
+    if (options.on_progress) {
+      tracker.committed(commit);
+    }
+  };
   if (options.on_progress) {
-    local.on_commit = std::bind_front(&ProgressTracker::committed, &tracker);
     local.on_fit_progress = std::bind_front(&ProgressTracker::fit_advanced, &tracker);
   }
   engine::Resolvers resolvers;
@@ -87,11 +95,23 @@ TrainResult train_in_process(engine::TrainingInput input,
       engine::make_train_result(engine::ApiAccess::make_model(std::move(result.file), "the model"),
                                 std::move(schema),
                                 decode_diagnostic(result.quality_warning));
+  for (const ml::EpochMetrics& point : curve) {
+    engine::add_to_history(point, trained);
+  }
   trained.interrupted = run.stop.stop_requested();
   return trained;
 }
 
 }  // namespace
+
+void engine::add_to_history(const ml::EpochMetrics& point, TrainResult& result) {
+  if (point.training_error && point.validation_loss) {
+    result.history["training_loss"].push_back(point.training_loss);
+    result.history["training_accuracy"].push_back(1 - *point.training_error);
+    result.history["validation_loss"].push_back(*point.validation_loss);
+    result.history["validation_accuracy"].push_back(1 - point.validation_error);
+  }
+}
 
 TrainResult engine::make_train_result(Model trained,
                                       table::Schema schema,

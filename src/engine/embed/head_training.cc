@@ -11,6 +11,7 @@
 #include "base/error.h"
 #include "base/formats/text.h"
 #include "engine/embed/backbone_source.h"
+#include "engine/encode/table_encoding.h"
 #include "engine/options/option_scope.h"
 #include "protocol/row_warnings.h"
 
@@ -142,9 +143,9 @@ void check_image_set(const ImageSet& images, const TrainingOptions& options) {
   }
 }
 
-TrainingJob make_image_training_job(const Manifest& manifest,
-                                    TrainingOptions options,
-                                    ItemEmbeddings embeddings) {
+TablePlan plan_image_table(const Manifest& manifest,
+                           TrainingOptions options,
+                           const ItemEmbeddings& embeddings) {
   const std::size_t split = manifest.training_images;
   FailedItems failed;
   DataSet data;
@@ -156,6 +157,8 @@ TrainingJob make_image_training_job(const Manifest& manifest,
     data.files.validation = {"the validation images"};
     data.validation =
         image_table(manifest.images, embeddings, split, manifest.images.size(), failed);
+    require_input(data.validation->rows() > 0,
+                  "no validation image is readable, " + failed.example);
   }
   const auto embedding_of = [&](const std::string& key) {
     return embedding_at(embeddings, parse_digest(key).value_or(Digest()));
@@ -164,8 +167,9 @@ TrainingJob make_image_training_job(const Manifest& manifest,
   options.columns.task = table::Task::kClassification;
   options.columns.types = {{kHeadImageColumn, table::ColumnType::kImage},
                            {kHeadLabelColumn, table::ColumnType::kCategory}};
-  TrainingJob job = plan_and_encode(
+  TablePlan plan = plan_table(
       std::move(data), std::move(options), {embeddings.backbone, embeddings.width, embedding_of});
+  TrainingJob& job = plan.job;
 
   // The model takes images, so it does not describe the table that stood in for them.
   TableOrigin& origin = job.specification.training().table;
@@ -173,7 +177,6 @@ TrainingJob make_image_training_job(const Manifest& manifest,
   origin.encoder.clear();
   origin.text_columns.clear();
   job.schema.columns.front().most_frequent.clear();
-  describe_embeddings(embeddings, job.schema);
   if (manifest.unlabelled_images > 0) {
     job.schema.warnings.push_back(
         {.code = "missing_labels",
@@ -184,6 +187,15 @@ TrainingJob make_image_training_job(const Manifest& manifest,
   std::ranges::transform(
       manifest.warnings, std::back_inserter(job.schema.warnings), decode_diagnostic);
   warn_of_lost_classes(manifest, embeddings, job.schema);
+  return plan;
+}
+
+TrainingJob make_image_training_job(const Manifest& manifest,
+                                    const TrainingOptions& options,
+                                    const ItemEmbeddings& embeddings) {
+  TrainingJob job = encode_planned_table(plan_image_table(manifest, options, embeddings));
+  finish_job(job, options);
+  describe_embeddings(embeddings, job.schema);
   return job;
 }
 

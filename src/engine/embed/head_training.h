@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "engine/embed/embedding_cache.h"
-#include "engine/plan/training_job.h"
+#include "engine/plan/table_plan.h"
 #include "engine/read/image_set.h"
 #include "engine/read/manifest.h"
 
@@ -26,11 +26,17 @@ struct ItemEmbeddings {
 void check_backbone_input(const BackboneInfo& backbone, InputKind data);
 void check_image_set(const ImageSet& images, const TrainingOptions& options);
 
-/// Plans the job for the images of a manifest, skipping unreadable ones with a warning. The job's
-/// blobs exclude the backbone. Throws like plan_and_encode().
+/// Plans the images of a manifest as the rows of a table, skipping unreadable ones with a warning.
+/// `embeddings` must outlive the result, and needs its values only for encoding. Throws like
+/// plan_and_encode().
+[[nodiscard]] TablePlan plan_image_table(const Manifest& manifest,
+                                         TrainingOptions options,
+                                         const ItemEmbeddings& embeddings);
+
+/// Plans and encodes the images of a manifest. The job's blobs exclude the backbone.
 [[nodiscard]] TrainingJob make_image_training_job(const Manifest& manifest,
-                                                  TrainingOptions options,
-                                                  ItemEmbeddings embeddings);
+                                                  const TrainingOptions& options,
+                                                  const ItemEmbeddings& embeddings);
 
 /// Likewise for a table, with the embeddings of JobPreview::texts and of the empty text, which
 /// stands in for the texts that have failed.

@@ -1,15 +1,36 @@
 #include "engine/encode/stored_shards.h"
 
+#include <fcntl.h>
+
 #include <algorithm>
 #include <cmath>
 #include <cstddef>
 #include <cstring>
 #include <vector>
 
+#include "base/mapped_file.h"
+#include "base/spill_file.h"
 #include "base/spilled_bytes.h"
 #include "model/formats/shard_blob.h"
 
 namespace gradmill::engine {
+namespace {
+
+/// Returns null if the temporary file cannot be written.
+SharedBytes concatenate_on_disk(std::span<const formats::ShardView> parts) {
+  SpillFile file;
+  std::size_t size = 0;
+  bool is_written = true;
+  formats::concatenate_shards(parts, [&](std::string_view bytes) {
+    is_written = is_written && (bytes.empty() || file.append(bytes));
+    size += bytes.size();
+  });
+  return is_written ? map_descriptor(
+                          Descriptor(::fcntl(file.descriptor().get(), F_DUPFD_CLOEXEC, 0)), size)
+                    : nullptr;
+}
+
+}  // namespace
 
 Blob store_shard(const ml::Shard& shard) {
   const SharedBytes bytes = share_or_spill(formats::encode_shard(shard));
@@ -71,6 +92,15 @@ void use_robust_target_scale(ml::Standardization& all, std::span<const Blob> sha
     }
     ++column;
   }
+}
+
+Blob store_joined_shard(std::span<const formats::ShardView> parts) {
+  if (const SharedBytes mapped = concatenate_on_disk(parts)) {
+    return {{sha256(*mapped), mapped->size()}, mapped};
+  }
+  std::string shard;
+  formats::concatenate_shards(parts, [&](std::string_view bytes) { shard += bytes; });
+  return make_blob(std::move(shard));
 }
 
 }  // namespace gradmill::engine

@@ -6,11 +6,15 @@
 #include "base/blob.h"
 #include "ml/shard.h"
 #include "ml/standardization.h"
+#include "model/formats/shard_blob.h"
 
 namespace gradmill::engine {
 
 /// Serialises a shard into a blob that may be on disk; see share_or_spill().
 [[nodiscard]] Blob store_shard(const ml::Shard& shard);
+
+/// Returns the result of formats::concatenate_shards(), on disk if possible.
+[[nodiscard]] Blob store_joined_shard(std::span<const formats::ShardView> parts);
 
 /// Computes the standardization of features and regression targets, decoding one shard at a time.
 [[nodiscard]] ml::Standardization full_standardization(std::span<const Blob> shards);

@@ -49,7 +49,7 @@ class TableEncoding {
     encode_tables();
     fit_plan_to_shards();
     standardize();
-    plan_.create_learners();
+    std::ranges::move(plan_.create_learners(), std::back_inserter(job_.schema.notes));
     add_blobs();
   }
 
@@ -178,7 +178,8 @@ TrainingJob encode_planned_table(TablePlan plan) {
 
 void finish_job(TrainingJob& job, const TrainingOptions& options) {
   constexpr std::size_t kStoredWarningsMax = 32;
-  if (options.uses_default_recipe() || options.values.contains("strategy")) {
+  if (!options.trains_image_network() &&
+      (options.uses_default_recipe() || options.values.contains("strategy"))) {
     job.schema.notes.push_back(recipe_note(job.specification));
   }
   std::vector<std::string>& stored = job.specification.training().table.warnings;

@@ -325,8 +325,8 @@ Promotion compare_versions(const LoadedVersion& newer,
   const std::string& file = options.validation;
   if (lacks_columns(newer) || lacks_columns(older)) {
     throw promotion_refused(newer.name + " cannot be compared with " + older.name +
-                            ": only models trained on tables can be re-evaluated, so both need the "
-                            "same validation data");
+                            ": only models trained on tables can be re-evaluated, so train both "
+                            "with the same validation data");
   }
   const table::Header& candidate = newer.encoder().header();
   const table::Header& incumbent = older.encoder().header();

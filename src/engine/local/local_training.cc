@@ -22,6 +22,12 @@ namespace {
 /// Memory budget for rows cached in kernel layout; training and validation each have their own.
 constexpr std::uint64_t kSampleCacheBytes = std::uint64_t{1} << 30U;
 
+std::int64_t concurrent_tasks_max(const JobSpecification& job) {
+  const bool is_one_fit = job.ensemble() != nullptr && job.ensemble()->portfolio.folds() == 1;
+  const bool has_one_task = job.rounds() != nullptr && job.shards.size() == 1;
+  return is_one_fit || has_one_task ? std::ssize(job.shards) : INT64_MAX;
+}
+
 /// Takes the place of a cluster's store. Thread-safe.
 class LocalBlobs {
  public:
@@ -59,7 +65,9 @@ class LocalTraining {
 
   job::AssembledModel run(JobSpecification specification, table::Schema schema) {
     if (auto* const source = std::get_if<SourcePlan>(&specification.plan)) {
-      if (source->backbone) {
+      if (source->trains_network) {
+        source->runtime = model::finetune_runtime();
+      } else if (source->backbone) {
         source->runtime = model::pretrained_runtime();
         backbone_ = model::load_served_model(load_(*source->backbone).bytes);
       }
@@ -114,10 +122,11 @@ class LocalTraining {
                         make_preparer(options_.embedding_cache, store),
                         job::WeightDigests::kOmitted});
     // Threads are more efficient across tasks than within a task.
-    const bool has_one_task = specification.rounds() != nullptr && specification.shards.size() == 1;
-    const int workers = has_one_task ? 1 : std::max(1, options_.threads);
+    const int threads = std::max(1, options_.threads);
+    const int workers =
+        static_cast<int>(std::min<std::int64_t>(threads, concurrent_tasks_max(specification)));
     for (runners_.clear(); std::ssize(runners_) < workers;) {
-      runners_.emplace_back(has_one_task ? options_.threads : 1);
+      runners_.emplace_back(threads / workers);
     }
     const std::optional<job::Outcome> outcome =
         execute_locally(*kind,
@@ -176,7 +185,8 @@ class LocalTraining {
     resources.model = [this] { return backbone_; };
     const job::TaskControl control = {
         .stop = stop,
-        .on_progress = std::bind_front(&LocalTraining::fit_advanced, this, key.shard)};
+        .on_progress = std::bind_front(&LocalTraining::fit_advanced, this, key.shard),
+        .wants_partial_result = true};
     job::RunResult task =
         runners_[static_cast<std::size_t>(worker)].run(key, input, resources, control);
     // A partly trained member would hurt an ensemble, but is better than no model at all.

@@ -20,6 +20,8 @@ namespace scope {
 inline constexpr OptionScope kTables = {.description = "tables", .is_listed = false};
 inline constexpr OptionScope kFiles = {.description = "tables that are read from files",
                                        .is_listed = false};
+inline constexpr OptionScope kImages = {"images"};
+inline constexpr OptionScope kImageNetworks = {"fine-tuning and CNNs"};
 inline constexpr OptionScope kCluster = {"jobs on a cluster"};
 inline constexpr OptionScope kEnsemble = {"ensembles", "strategy", "ensemble"};
 inline constexpr OptionScope kRounds = {"training in rounds", "strategy", "rounds"};

@@ -11,6 +11,7 @@
 #include "ml/config_names.h"
 #include "ml/hyperparameters.h"
 #include "ml/metrics/metric.h"
+#include "ml/vision/cnn_config.h"
 #include "model/formats/shard_blob.h"
 #include "protocol/job_specification.h"
 
@@ -24,6 +25,7 @@ using Value = const OptionValue&;
 constexpr std::array<std::string_view, 2> kHeaderChoices = {"yes", "no"};
 constexpr std::array<std::string_view, 2> kBadRowChoices = {"error", "skip"};
 constexpr std::array<std::string_view, 1> kClassWeightKeywords = {"balanced"};
+constexpr std::array<std::string_view, 2> kArchitectureChoices = {"auto", "cnn"};
 constexpr auto kMetricChoices = [] {
   std::array<std::string_view, kMetrics.size()> names;
   std::ranges::transform(kMetrics, names.begin(), &Metric::name);
@@ -285,7 +287,8 @@ std::vector<Option> model_rows() {
   return {
       {.name = "backbone",
        .placeholder = "MODEL",
-       .help = "pretrained model that embeds images or text: a name, a path or hf:OWNER/NAME",
+       .help = "pretrained model for images or text, frozen or fine-tuned: a name such as "
+               "resnet18, a path or hf:OWNER/NAME",
        .default_text = "DINOv2-small for images",
        .is_common = true,
        .store = [](Target to, Value value) { to.backbone = value.text(); }},
@@ -333,6 +336,46 @@ std::vector<Option> model_rows() {
        .scopes = {&scope::kTables},
        .excludes = "backbone",
        .store = [](Target to, Value value) { to.init_from = value.text(); }},
+  };
+}
+
+std::vector<Option> image_rows() {
+  return {
+      {.name = "fine_tune",
+       .type = OptionType::kFlag,
+       .help = "train all weights of the backbone: resnet18 (the default), resnet50, mobilenet or "
+               "efficientnet",
+       .scopes = {&scope::kImages},
+       .store = [](Target to, Value value) { to.fine_tune = value.flag(); }},
+      {.name = "architecture",
+       .type = OptionType::kChoice,
+       .choices = kArchitectureChoices,
+       .help = "whether to use the backbone, or to train a small CNN from scratch",
+       .default_text = "auto",
+       .scopes = {&scope::kImages},
+       .store = [](Target to, Value value) { to.is_cnn = value.choice() == 1; }},
+      {.name = "image_size",
+       .type = OptionType::kInteger,
+       .range = integer_range(ml::kImageSizeMin, ml::kImageSizeMax),
+       .help = "width and height to which images are resized",
+       .default_text = "the backbone's; cnn: 32, or that of IDX files",
+       .scopes = {&scope::kImageNetworks},
+       .store = [](Target to, Value value) { to.image_size = value.integer(); }},
+      {.name = "augmentation",
+       .type = OptionType::kChoice,
+       .choices = ml::kAugmentationNames,
+       .help = "random changes of the training images",
+       .default_text = "crop-flip; cnn: none",
+       .scopes = {&scope::kImageNetworks},
+       .store = [](Target to,
+                   Value value) { to.augmentation = ml::kAugmentationNames.at(value.choice()); }},
+      {.name = "shards",
+       .type = OptionType::kInteger,
+       .range = integer_range(2, 64),
+       .help = "parts of the images that train at once; implies the strategy rounds",
+       .default_text = "2 to 8 by the number of images",
+       .scopes = {&scope::kImageNetworks},
+       .store = [](Target to, Value value) { to.shards = value.integer(); }},
   };
 }
 
@@ -451,6 +494,7 @@ std::vector<Option> all_rows() {
   add(kFileOptions, file_format_rows());
   add("Training", recipe_rows());
   add("Model", model_rows());
+  add("Images", image_rows());
   add("Rounds", round_rows());
   add("Optimiser", optimizer_rows());
   // A hyperparameter needs a row above only for its position or for further scopes.

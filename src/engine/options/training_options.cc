@@ -130,6 +130,38 @@ TrainingOptions preset_defaults(const Preset& preset, const TrainingOptions& cho
   return options;
 }
 
+/// Most options describe an MLP or a table, so a convolutional network lists those that it uses.
+void check_image_network_options(const TrainingOptions& chosen) {
+  const std::set<std::string_view> shared = {"backbone",
+                                             "batch_size",
+                                             "class_weight",
+                                             "epochs",
+                                             "label_smoothing",
+                                             "learning_rate",
+                                             "metric",
+                                             "positive_class",
+                                             "preset",
+                                             "seed",
+                                             "strategy",
+                                             "task",
+                                             "weight_decay"};
+  if (chosen.is_cnn && (chosen.fine_tune || !chosen.backbone.empty())) {
+    throw conflicting_options(chosen.fine_tune ? "fine_tune" : "backbone", "architecture", "cnn");
+  }
+  if (chosen.shards > 0 && chosen.strategy == Strategy::kEnsemble) {
+    throw conflicting_options("shards", "strategy", "ensemble");
+  }
+  for (const auto& [name, value] : chosen.values) {
+    const Option& option = *find_option(name);
+    if (!shared.contains(name) && !option.has_scope(scope::kImages) &&
+        !option.has_scope(scope::kImageNetworks)) {
+      throw invalid_input(Diagnostic{.code = "inapplicable_option",
+                                     .option = name,
+                                     .message = "does not apply to fine-tuning and CNNs; omit it"});
+    }
+  }
+}
+
 /// Checks the scopes that do not depend on the data.
 void check_known_scopes(const TrainingOptions& options) {
   const OptionValues& values = options.values;
@@ -179,6 +211,10 @@ void check_complete(const TrainingOptions& options, const Preset& preset) {
 TrainingOptions parse_training_options(const OptionValues& values) {
   // Some values select the defaults, which all values then override.
   const TrainingOptions chosen = with_values({}, values);
+  check_scope(values, scope::kImageNetworks, chosen.trains_image_network());
+  if (chosen.trains_image_network()) {
+    check_image_network_options(chosen);
+  }
   const Preset preset = preset_for(chosen);
   TrainingOptions options = with_values(preset_defaults(preset, chosen), values);
   if (preset.name != "auto") {

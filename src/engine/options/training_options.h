@@ -80,6 +80,13 @@ struct TrainingOptions {
   std::string init_from;       ///< The user's name for the model of a warm start, or empty.
   std::string backbone;        ///< The user's name for the pretrained model; images have a default.
 
+  bool fine_tune = false;
+  bool is_cnn = false;
+  // If these are 0 or empty, the network or the number of images decides.
+  std::uint32_t image_size = 0;
+  std::string augmentation;
+  std::uint32_t shards = 0;
+
   std::uint64_t feature_bytes_max = UINT64_MAX;  ///< Limit on the size of the encoded features.
   std::stop_token stop{};  ///< Makes planning throw Error(kCancelled) between its steps.
   Effort effort = Effort::kAuto;
@@ -113,6 +120,8 @@ struct TrainingOptions {
   bool uses_preset_learning_rate = false;
 
   [[nodiscard]] bool uses_default_recipe() const { return rounds == 0; }
+  /// Returns whether the job trains all weights of a convolutional network.
+  [[nodiscard]] bool trains_image_network() const { return fine_tune || is_cnn; }
 
   /// Returns whether each input file becomes one shard with its row order preserved, as it does for
   /// full-batch gradient descent.

@@ -1,7 +1,5 @@
 #include "engine/partition/stripes.h"
 
-#include <fcntl.h>
-
 #include <algorithm>
 #include <cstring>
 
@@ -9,8 +7,7 @@
 
 #include "base/binary_codec.h"
 #include "base/formats/text.h"
-#include "base/mapped_file.h"
-#include "base/spill_file.h"
+#include "engine/encode/stored_shards.h"
 #include "engine/partition/profile.h"
 #include "model/signature.h"
 #include "table/date_text.h"
@@ -190,20 +187,6 @@ class PartitionEncoder {
   model::Rows rows_;
 };
 
-/// Returns null if the temporary file cannot be written.
-SharedBytes concatenate_on_disk(std::span<const formats::ShardView> parts) {
-  SpillFile file;
-  std::size_t size = 0;
-  bool is_written = true;
-  formats::concatenate_shards(parts, [&](std::string_view bytes) {
-    is_written = is_written && (bytes.empty() || file.append(bytes));
-    size += bytes.size();
-  });
-  return is_written ? map_descriptor(
-                          Descriptor(::fcntl(file.descriptor().get(), F_DUPFD_CLOEXEC, 0)), size)
-                    : nullptr;
-}
-
 }  // namespace
 
 std::string encode_partition(PartitionRows rows, const EncodingRule& rule) {
@@ -263,12 +246,7 @@ Blob join_stripes(std::vector<formats::ShardView> stripes, std::span<const doubl
       }
     }
   }
-  if (const SharedBytes mapped = concatenate_on_disk(slices)) {
-    return {{sha256(*mapped), mapped->size()}, mapped};
-  }
-  std::string shard;
-  formats::concatenate_shards(slices, [&](std::string_view bytes) { shard += bytes; });
-  return make_blob(std::move(shard));
+  return store_joined_shard(slices);
 }
 
 }  // namespace gradmill::engine

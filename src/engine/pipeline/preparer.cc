@@ -7,6 +7,8 @@
 #include "engine/embed/head_training.h"
 #include "engine/partition/partitioned_prediction.h"
 #include "engine/partition/partitioned_training.h"
+#include "engine/vision/cnn_job.h"
+#include "engine/vision/image_decoding.h"
 #include "job/kinds.h"
 #include "ml/parameter_bytes.h"
 #include "model/formats/shard_blob.h"
@@ -73,7 +75,8 @@ std::vector<std::vector<job::PendingItem>> split_into_batches(std::vector<job::P
     for (const FileExtent& extent : item.content) {
       bytes += extent.bytes;
     }
-    if (batches.empty() || batches.back().size() == item_batch_rows(input) ||
+    if (batches.empty() ||
+        batches.back().size() >= item_task_rows(input, batches.back().size(), batch_bytes) ||
         batch_bytes + bytes > kCallBytesMax) {
       batches.emplace_back();
       batch_bytes = 0;
@@ -100,6 +103,13 @@ class DataPreparer final : public job::Preparer {
       }
       const job::StageContext context = {*specification.source(), load, stop};
       const SourceData source(context);
+      if (context.plan.trains_network) {
+        step.commit.summary.rows = source.manifest.images.size();
+        step.counts_rows = true;
+        step.commit = succeed_with(
+            plan_cnn_job(context.plan, source.manifest, source.options, runner), source);
+        return;
+      }
       const auto read_whole = [&] { return plan_and_encode(source.read_tables(), source.options); };
       step.commit = succeed_with(
           plan_and_encode_partitions(source.manifest, source.options, runner, read_whole), source);
@@ -148,7 +158,7 @@ class DataPreparer final : public job::Preparer {
     return succeed_with(
         source.manifest.images.empty()
             ? make_text_training_job(source.read_tables(), source.options, std::move(embeddings))
-            : make_image_training_job(source.manifest, source.options, std::move(embeddings)),
+            : make_image_training_job(source.manifest, source.options, embeddings),
         source);
   }
 
@@ -212,13 +222,16 @@ void check_source(const JobSpecification& specification, const BlobLoader& load)
     return;
   }
   const auto& plan = std::get<SourcePlan>(specification.plan);
-  static_cast<void>(parse_training_options(plan.options));
+  const TrainingOptions options = parse_training_options(plan.options);
+  require_input(plan.trains_network == options.trains_image_network() &&
+                    (!plan.trains_network || plan.backbone.has_value() == options.fine_tune),
+                "the job's options do not match its plan");
   const Manifest manifest = Manifest::decode(*load(plan.manifest).bytes);
   if (manifest.blobs() != specification.shards) {
     throw invalid_input("the job's shards are not the blobs of its manifest");
   }
   if (plan.backbone ? describe_backbone(load(*plan.backbone)) != plan.backbone_info
-                    : !manifest.images.empty()) {
+                    : manifest.images.empty() == plan.trains_network) {
     throw invalid_input("the backbone does not match the job specification");
   }
 }
@@ -235,6 +248,7 @@ job::Definition define_planned_job(JobSpecification specification, const BlobLoa
 void register_data_stages() {
   register_training_stages();
   register_prediction_stages();
+  register_image_stages();
 }
 
 }  // namespace gradmill::engine

@@ -7,7 +7,11 @@
 #include "base/processors.h"
 #include "base/spilled_bytes.h"
 #include "engine/embed/head_training.h"
+#include "engine/options/option_scope.h"
 #include "engine/partition/partitioned_training.h"
+#include "engine/read/idx_images.h"
+#include "engine/vision/cnn_job.h"
+#include "engine/vision/cnn_recipe.h"
 #include "table/read/array_table.h"
 #include "table/read/formats/file_format.h"
 #include "table/read/partitions.h"
@@ -33,12 +37,15 @@ class JobCreator {
     }
     open_if_stored(paths.validation);
     Blob chunk;  // Consecutive small files share a chunk.
-    const BlobFiles stored(stored_, [&](const BlobRef& ref) {
-      if (chunk.ref != ref) {
-        chunk = resolvers_.stored_chunk(ref);
-      }
-      return chunk;
-    });
+    const BlobFiles stored(
+        stored_,
+        [&](const BlobRef& ref) {
+          if (chunk.ref != ref) {
+            chunk = resolvers_.stored_chunk(ref);
+          }
+          return chunk;
+        },
+        resolvers_.limits.table_bytes);
     const auto files_of = [&](const std::string& path) -> const table::FileSystem& {
       return is_stored(path) ? static_cast<const table::FileSystem&>(stored) : table::local_files();
     };
@@ -46,7 +53,14 @@ class JobCreator {
             find_image_set(paths, !options_.columns.label.empty(), files_of)) {
       return (*this)(*std::move(images));
     }
+    // Without these options, an IDX file is a table of pixels.
+    if (options_.trains_image_network() || !options_.backbone.empty()) {
+      if (std::optional<ImageSet> images = find_idx_images(paths, files_of)) {
+        return (*this)(*std::move(images));
+      }
+    }
     manifest_.files = find_data_files(paths, files_of);
+    require_table_options();
     resolvers_.check_files(manifest_.files);
     if (stored_.empty()) {
       return plan_local_files();
@@ -54,17 +68,18 @@ class JobCreator {
     add_files(manifest_.files.training, files_of);
     add_files(manifest_.files.validation, files_of);
     if (!options_.backbone.empty()) {
-      add_backbone(options_.backbone, InputKind::kText);
+      add_backbone(resolvers_.backbone(options_.backbone), InputKind::kText);
     }
     return source_job();
   }
 
   TrainingJob operator()(DataSet data) {
+    require_table_options();
     if (options_.backbone.empty()) {
       data.initial_model = initial_model();
       return plan_and_encode(std::move(data), options_);
     }
-    add_backbone(options_.backbone, InputKind::kText);
+    add_backbone(resolvers_.backbone(options_.backbone), InputKind::kText);
     if (resolvers_.stored_file && !options_.columns.ignored.empty()) {
       erase_ignored_columns(data);
     }
@@ -79,8 +94,13 @@ class JobCreator {
 
   TrainingJob operator()(ImageSet images) {
     check_image_set(images, options_);
-    add_backbone(options_.backbone.empty() ? default_image_backbone() : options_.backbone,
-                 InputKind::kImage);
+    if (options_.trains_image_network()) {
+      add_network(images);
+    } else {
+      add_backbone(resolvers_.backbone(options_.backbone.empty() ? default_image_backbone()
+                                                                 : options_.backbone),
+                   InputKind::kImage);
+    }
     for (ItemSet* const part : {&images.training, &images.validation}) {
       manifest_.unlabelled_images +=
           std::erase_if(*part, [](const Item& image) { return image.label.empty(); });
@@ -118,6 +138,27 @@ class JobCreator {
     for (auto& [name, file] : open_stored_path(path, resolvers_)) {
       versions_[name] = file.version;
       stored_[name] = std::move(file.content);
+    }
+    if (stored_.contains(path) && path.find("idx3") != std::string::npos &&
+        !table::label_file_paths(path).empty()) {
+      open_label_file(path);
+    }
+  }
+
+  /// Pins the newest label file of a stored IDX file, at the path where the readers look for it.
+  void open_label_file(const std::string& path) {
+    for (const std::string& name : table::label_file_paths(versions_.at(path).name)) {
+      try {
+        StoredFile file = resolvers_.stored_file({name, 0});
+        const std::string expected = table::label_file_paths(path).at(0);
+        versions_[expected] = file.version;
+        stored_[expected] = std::move(file.content);
+        return;
+      } catch (const Error& error) {
+        if (error.code() != ErrorCode::kNotFound) {
+          throw;
+        }
+      }
     }
   }
 
@@ -217,8 +258,46 @@ class JobCreator {
     hide_directories(data.files.ignored, none);
   }
 
-  void add_backbone(const std::string& backbone_name, InputKind input) {
-    const Backbone backbone = resolvers_.backbone(backbone_name);
+  void require_table_options() const {
+    check_scope(options_.values, scope::kImages, !options_.trains_image_network());
+  }
+
+  /// Checks what can be checked before the images are read, cheapest first.
+  void add_network(const ImageSet& images) {
+    plan_.trains_network = true;
+    check_class_sizes(images);
+    check_fine_tunable(options_.backbone);
+    resolvers_.check_finetune();
+    if (!options_.fine_tune) {
+      static_cast<void>(cnn_config(options_, nullptr));
+      if (images.image_size > 0) {
+        const std::uint32_t side =
+            std::clamp(images.image_size, ml::kImageSizeMin, ml::kImageSizeMax);
+        plan_.options.try_emplace("image_size", std::to_string(side));
+      }
+    } else {
+      add_backbone(fine_tunable_backbone(), InputKind::kImage);
+    }
+  }
+
+  [[nodiscard]] Backbone fine_tunable_backbone() const {
+    const auto decoded = [this](const Blob& file) {
+      return formats::decode_model(
+          (file.bytes != nullptr ? file : resolvers_.stored_chunk(file.ref)).bytes, "the backbone");
+    };
+    const std::string name = options_.backbone.empty() ? "resnet18" : options_.backbone;
+    Backbone backbone = resolvers_.backbone(name);
+    formats::ModelFile model = decoded(backbone.file);
+    // An import by version 0.2 has no weights, and must not hide the short name.
+    if (is_short_name(name) && model.backbone.value().weights.empty()) {
+      backbone = local_backbone(expand_short_name(name), {.stop = options_.stop});
+      model = decoded(backbone.file);
+    }
+    static_cast<void>(cnn_config(options_, &model));
+    return backbone;
+  }
+
+  void add_backbone(const Backbone& backbone, InputKind input) {
     check_backbone_input(backbone.info, input);
     plan_.backbone = backbone.file.ref;
     plan_.backbone_info = backbone.info;

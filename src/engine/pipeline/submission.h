@@ -10,6 +10,7 @@
 #include "engine/plan/training_job.h"
 #include "engine/read/image_set.h"
 #include "engine/read/manifest.h"
+#include "model/pretrained/runtime.h"
 #include "protocol/file_name.h"
 
 namespace gradmill::engine {
@@ -39,6 +40,9 @@ struct Resolvers {
   std::function<SharedBytes(const std::string&)> initial_model = local_initial_model;
   /// Called with the tables that will be read, so that an interface can reject them early.
   std::function<void(const DataFiles&)> check_files = [](const DataFiles&) {};
+  /// Throws Error(kInvalidInput) with the install command if the job's executor cannot train image
+  /// networks. Called before any import or upload.
+  std::function<void()> check_finetune = model::check_finetune_runtime;
   DataLimits limits{};
   std::uint64_t partition_bytes = default_partition_bytes();
   int threads = 0;  ///< For reading a large local table; 0 uses all processors.

@@ -3,9 +3,10 @@
 #include <algorithm>
 #include <optional>
 
+#include <fmt/core.h>
+
 #include "base/error.h"
 #include "engine/plan/candidates.h"
-#include "engine/plan/metric_choice.h"
 #include "engine/plan/tree_candidates.h"
 #include "ml/hyperparameters.h"
 #include "ml/mlp/mlp_learner.h"
@@ -78,8 +79,7 @@ void check_learners(const DataShape& data, const TrainingOptions& options) {
 
 std::vector<ml::LearnerPtr> choose_learners(const DataShape& data,
                                             const TrainingOptions& options,
-                                            std::span<const ml::TrainingConfig> networks,
-                                            std::uint32_t members) {
+                                            std::span<const ml::TrainingConfig> networks) {
   std::vector<ml::LearnerPtr> learners;
   if (uses_networks(options)) {
     learners = ml::mlp_portfolio(networks).candidates;
@@ -89,15 +89,26 @@ std::vector<ml::LearnerPtr> choose_learners(const DataShape& data,
       learners.push_back(std::make_shared<const ml::TreeLearner>(std::move(config)));
     }
   }
-  // Very large vocabularies can exceed the parameter limit, which drops later candidates.
+  return learners;
+}
+
+Diagnostics limit_parameters(std::vector<ml::LearnerPtr>& candidates, std::uint32_t members) {
+  const std::size_t count = candidates.size();
   std::uint64_t parameters = 0;
-  for (std::size_t n = 0; n < learners.size(); ++n) {
-    parameters += learners[n]->cost(1).parameters * members;
+  for (std::size_t n = 0; n < count; ++n) {
+    parameters += candidates[n]->cost(1).parameters * members;
     if (n > 0 && parameters > ml::kParametersMax) {
-      learners.resize(n);
+      candidates.resize(n);
+      return {
+          {.code = "candidates_skipped",
+           .message = fmt::format(
+               "trying only {} of {} candidates, because a model can have at most {} parameters",
+               n,
+               count,
+               ml::kParametersMax)}};
     }
   }
-  return learners;
+  return {};
 }
 
 Diagnostics learner_notes(const DataShape& data, const TrainingOptions& options) {
@@ -117,20 +128,9 @@ Diagnostics learner_notes(const DataShape& data, const TrainingOptions& options)
 }
 
 void set_standardization(ml::Portfolio& portfolio, const ml::Standardization& moments) {
-  const auto update = [&](ml::Standardization& own, ml::Link link) {
-    if (!has_absolute_loss(link)) {
-      own = moments;
-    }
-  };
   for (ml::LearnerPtr& candidate : portfolio.candidates) {
-    if (const auto* const trees = dynamic_cast<const ml::TreeLearner*>(candidate.get())) {
-      ml::TreeConfig config = trees->config();
-      update(config.problem.standardization, config.output.link);
-      candidate = std::make_shared<const ml::TreeLearner>(std::move(config));
-    } else {
-      ml::TrainingConfig config = dynamic_cast<const ml::MlpLearner&>(*candidate).config();
-      update(config.standardization, config.output.link);
-      candidate = std::make_shared<const ml::MlpLearner>(std::move(config));
+    if (ml::LearnerPtr updated = candidate->with_moments(moments)) {
+      candidate = std::move(updated);
     }
   }
 }

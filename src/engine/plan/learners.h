@@ -13,17 +13,21 @@ namespace gradmill::engine {
 void check_learners(const DataShape& data, const TrainingOptions& options);
 
 /// Returns the candidates of an ensemble. Trees share the problem, folds and link of the first of
-/// its `networks`. A model has up to `members` members of each.
+/// its `networks`.
 [[nodiscard]] std::vector<ml::LearnerPtr> choose_learners(
     const DataShape& data,
     const TrainingOptions& options,
-    std::span<const ml::TrainingConfig> networks,
-    std::uint32_t members);
+    std::span<const ml::TrainingConfig> networks);
+
+/// Drops the last candidates if a model with `members` members of each would exceed the parameter
+/// limit, as it can with very large vocabularies. Returns a note if it drops any.
+[[nodiscard]] Diagnostics limit_parameters(std::vector<ml::LearnerPtr>& candidates,
+                                           std::uint32_t members);
 
 /// Reports what choose_learners() leaves out.
 [[nodiscard]] Diagnostics learner_notes(const DataShape& data, const TrainingOptions& options);
 
-/// Replaces the standardization of candidates that come from choose_learners().
+/// Replaces the standardization of the candidates.
 /// Candidates with an absolute loss keep their robust estimates.
 void set_standardization(ml::Portfolio& portfolio, const ml::Standardization& moments);
 

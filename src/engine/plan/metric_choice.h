@@ -10,11 +10,6 @@
 
 namespace gradmill::engine {
 
-/// Returns whether `link` estimates a median, so that outliers must not affect the targets' scale.
-[[nodiscard]] constexpr bool has_absolute_loss(ml::Link link) {
-  return link == ml::Link::kMedian || link == ml::Link::kLogMedian || link == ml::Link::kRelative;
-}
-
 /// Returns a warning if the `inherited` link of a warm start does not suit the job's metric, or
 /// else an empty message.
 [[nodiscard]] Diagnostic inherited_loss_warning(const DataShape& data,

@@ -436,10 +436,8 @@ class TablePlanner {
   }
 
   void describe() {
-    if (const std::vector<std::string>& files = data_.files.ignored; !files.empty()) {
-      note({.code = "files_ignored",
-            .message = "files ignored because they are not named like the train* files: " +
-                       std::to_string(files.size()) + ", e.g. " + files.front()});
+    if (!data_.files.ignored.empty()) {
+      note(ignored_files_note(data_.files));
     }
     for (Diagnostic& diagnostic : merged_category_notes(signature_.encoder, job_.schema)) {
       note(std::move(diagnostic));
@@ -499,13 +497,14 @@ ml::TrainingConfig& TablePlan::network() {
                                                  : job.specification.rounds()->rule;
 }
 
-void TablePlan::create_learners() {
+Diagnostics TablePlan::create_learners() {
   if (EnsemblePlan* const ensemble = job.specification.ensemble()) {
     const std::uint32_t limit = ensemble->portfolio.members_max;
-    ensemble->portfolio.candidates =
-        choose_learners(shape, options, candidates, limit > 0 ? limit : network().members);
+    ensemble->portfolio.candidates = choose_learners(shape, options, candidates);
     ensemble->portfolio.search = network().search;
+    return limit_parameters(ensemble->portfolio.candidates, limit > 0 ? limit : network().members);
   }
+  return {};
 }
 
 TablePlan plan_table(DataSet data,

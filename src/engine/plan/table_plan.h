@@ -34,8 +34,9 @@ struct TablePlan {
 
   /// Returns the network that is trained in rounds, or the first candidate.
   [[nodiscard]] ml::TrainingConfig& network();
-  /// Sets the learners of the job: those of the networks, and the trees.
-  void create_learners();
+  /// Sets the learners of the job: those of the networks, and the trees. Returns notes on
+  /// omissions.
+  Diagnostics create_learners();
 };
 
 /// The table of which the training data is a sample.

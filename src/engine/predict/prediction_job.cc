@@ -24,7 +24,10 @@ namespace {
 constexpr std::uint64_t kBytesOfJobShard = std::uint64_t{4} << 20U;
 constexpr std::uint32_t kBatchRows = 4096;
 
-std::uint32_t batch_rows_of(std::uint32_t asked, ElementType elements, const ServedModel& model) {
+std::uint32_t batch_rows_of(std::uint32_t asked,
+                            std::uint32_t preferred,
+                            ElementType elements,
+                            const ServedModel& model) {
   const std::uint32_t most = batch_rows_max(elements, model);
   if (asked > most) {
     throw invalid_option(
@@ -34,9 +37,7 @@ std::uint32_t batch_rows_of(std::uint32_t asked, ElementType elements, const Ser
                     model.features,
                     most));
   }
-  return asked > 0
-             ? asked
-             : std::min(model.backbone ? item_batch_rows(model.backbone->input) : kBatchRows, most);
+  return asked > 0 ? asked : std::min(preferred, most);
 }
 
 /// Returns the number of rows per shard, which is a positive multiple of the batch size.
@@ -100,8 +101,8 @@ std::vector<std::uint16_t> job_labels(std::size_t rows,
 }
 
 /// Chooses the batch size if the plan has none, and validates the plan.
-void complete_plan(PredictionPlan& plan, ElementType elements) {
-  plan.batch_rows = batch_rows_of(plan.batch_rows, elements, plan.model);
+void complete_plan(PredictionPlan& plan, ElementType elements, std::uint32_t preferred_rows) {
+  plan.batch_rows = batch_rows_of(plan.batch_rows, preferred_rows, elements, plan.model);
   check_prediction_plan(plan);
 }
 
@@ -118,11 +119,10 @@ std::vector<Blob> feature_shards(const ml::Shard& all, std::uint32_t batch_rows)
   return shards;
 }
 
-std::vector<Blob> text_row_shards(const table::Table& table,
+std::vector<Blob> text_row_shards(const ItemBatch& items,
                                   const model::Signature& signature,
                                   const std::vector<std::uint16_t>& labels,
                                   std::uint32_t batch_rows) {
-  const ItemBatch items = signature.items(table, model::rows_from(0, table.rows()));
   ItemSharder sharder(batch_rows);
   auto label = labels.begin();
   for (const ItemView& item : split_items(items.records)) {
@@ -165,11 +165,14 @@ PredictionJob make_prediction_job(const PredictionInput& input,
     return job_labels(input.rows(), input.incomplete, plan, truth_of, job);
   };
   if (signature.backbone) {
-    complete_plan(plan, ElementType::kItem);
-    job.blobs = text_row_shards(input.table, signature, labels(), plan.batch_rows);
+    const ItemBatch items = signature.items(input.table, model::rows_from(0, input.rows()));
+    complete_plan(plan,
+                  ElementType::kItem,
+                  item_task_rows(signature.backbone->input, items.rows, items.records.size()));
+    job.blobs = text_row_shards(items, signature, labels(), plan.batch_rows);
   } else {
     ml::Shard all = signature.features(input.table, model::rows_from(0, input.rows()));
-    complete_plan(plan, model::raw_rows(all).elements);
+    complete_plan(plan, model::raw_rows(all).elements, kBatchRows);
     all.labels = labels();
     job.blobs = feature_shards(all, plan.batch_rows);
   }
@@ -193,7 +196,12 @@ PredictionJob make_item_job(std::span<const Item> items, PredictionPlan plan) {
   if (items.empty()) {
     throw invalid_input("there are no images or texts to predict");
   }
-  complete_plan(plan, ElementType::kItem);
+  std::uint64_t text_bytes = 0;
+  for (const Item& item : items) {
+    text_bytes += model.backbone->input == InputKind::kText ? item.read().size() : 0;
+  }
+  complete_plan(
+      plan, ElementType::kItem, item_task_rows(model.backbone->input, items.size(), text_bytes));
   PredictionJob job;
   const auto truth_of = [&](const std::string& name) {
     return ground_truth(items, model.labels, name);

@@ -67,6 +67,12 @@ DataFiles find_data_files(const DataPaths& paths, const FileSystemOf& files_of) 
   return files;
 }
 
+Diagnostic ignored_files_note(const DataFiles& files) {
+  return {.code = "files_ignored",
+          .message = "files ignored because they are not named like the train* files: " +
+                     std::to_string(files.ignored.size()) + ", e.g. " + files.ignored.front()};
+}
+
 SharedBytes local_initial_model(const std::string& path) {
   check_not_onnx(path);
   const std::string completed = path + ".safetensors";

@@ -40,6 +40,9 @@ struct DataFiles {
       return table::local_files();
     });
 
+/// Describes the ignored files, of which there must be at least one.
+[[nodiscard]] Diagnostic ignored_files_note(const DataFiles& files);
+
 /// The parsed training table, the optional validation table, and the files that they came from.
 struct DataSet {
   DataFiles files;

@@ -11,7 +11,8 @@ namespace gradmill::engine {
 struct ImageSet {
   ItemSet training{};
   ItemSet validation{};
-  Diagnostics warnings{};  ///< About skipped files.
+  Diagnostics warnings{};        ///< About skipped files.
+  std::uint32_t image_size = 0;  ///< The longer side of IDX images; 0 for image files.
 };
 
 /// Lists the images at `paths`, or returns nullopt if they are tables. A directory holds either

@@ -155,7 +155,7 @@ class EnsembleKind final : public Kind, private FitObserver {
       effects.outcome = training_success("all members trained", summary_);
     } else if (next == first_diverged_) {
       effects.outcome =
-          divergence(fmt::format("the loss of fit {} is no longer finite", next + 1), summary_);
+          divergence(fmt::format("the loss of fit {} has diverged", next + 1), summary_);
     } else if (const auto found =
                    planted("member-joins-out-of-turn") ? finished_.begin() : finished_.find(next);
                found != finished_.end()) {

@@ -35,7 +35,9 @@ Commit initial_commit(const Definition& definition, const BlobLoader& load) {
         return state.to_commit();
       },
       [](const EnsemblePlan& plan) {
-        return Commit{{.kind = plan.portfolio.search > 0 ? "search" : "ensemble",
+        return Commit{{.kind = plan.portfolio.candidates.front()->name() == "cnn" ? "cnn"
+                               : plan.portfolio.search > 0                        ? "search"
+                                                                                  : "ensemble",
                        .rounds = ml::fit_count_max(plan.portfolio)}};
       },
       [](const SourcePlan& /*plan*/) { return Commit{{.kind = "training"}}; },
@@ -58,9 +60,10 @@ std::unique_ptr<Kind> make_kind(const Definition& definition,
                                 state);
       },
       [&](const EnsemblePlan&) { return make_ensemble_kind(definition, state, services.digests); },
-      [&](const SourcePlan& plan) {
-        return plan.backbone ? make_preparation_kind(definition, state, services.preparer)
-                             : make_workflow_kind(definition, state, services.preparer);
+      [&](const SourcePlan&) {
+        return definition.specification->runs_backbone()
+                   ? make_preparation_kind(definition, state, services.preparer)
+                   : make_workflow_kind(definition, state, services.preparer);
       },
       [&](const PredictionPlan& plan) {
         return plan.source ? make_workflow_kind(definition, state, services.preparer)

@@ -18,7 +18,10 @@ namespace {
 constexpr std::uint64_t kWorkOutput = std::uint64_t{1} << 32U;
 
 constexpr std::size_t kOpenBatchesMax = 1024;
-constexpr std::size_t kBatchesPerCacheUpdate = 128;
+
+std::size_t batches_per_cache_update(InputKind input) {
+  return input == InputKind::kImage ? 128 : 16;
+}
 
 using WorkPtr = std::shared_ptr<const EmbeddingWork>;
 
@@ -127,7 +130,7 @@ class PreparationKind final : public ReadingKind {
     }
     if (open_batches_ == 0) {
       count_start(effects, [this](Effects& later) { plan(later); });
-    } else if (uncached_.size() >= kBatchesPerCacheUpdate) {
+    } else if (uncached_.size() >= batches_per_cache_update(plan_->backbone_info.input)) {
       compute(effects,
               [work = work_, batches = std::exchange(uncached_, {})](
                   Preparer& preparer, const StageContext& context) -> Step {

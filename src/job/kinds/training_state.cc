@@ -129,6 +129,9 @@ Outcome training_success(const std::string& message, const Summary& summary) {
 }
 
 Outcome divergence(const std::string& cause, const Summary& summary) {
+  if (summary.kind != "training") {  // Fits standardise their inputs, and keep no initial weights.
+    return {false, "diverged", cause + "; try a smaller learning rate"};
+  }
   const std::uint32_t kept = summary.best_round > 0 ? summary.best_round : summary.round;
   return {false,
           "diverged",

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <stop_token>
 #include <string>
 #include <string_view>
@@ -10,6 +11,9 @@
 #include "ml/training/training_result.h"
 
 namespace gradmill::ml {
+
+struct CnnConfig;
+class NetworkTrainer;
 
 /// Controls a running fit. Nothing here affects the trained weights.
 struct FitControl {
@@ -20,6 +24,12 @@ struct FitControl {
   /// If set, is called on the calling thread after each epoch, and within long epochs after a fixed
   /// amount of work (roughly 0.1 s).
   std::function<void(const FitProgress&)> on_progress{};
+  /// If false, a cancelled fit may omit a result that takes seconds to produce.
+  bool wants_partial_result = false;
+  /// Provides the deep learning library, which only convolutional networks need.
+  std::function<std::unique_ptr<NetworkTrainer>(
+      const CnnConfig&, int threads, const std::stop_token&)>
+      open_trainer{};
 };
 
 struct FitResult {

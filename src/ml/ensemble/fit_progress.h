@@ -1,8 +1,10 @@
 // The progress of a fit: the training of one ensemble member or search trial.
 #pragma once
 
+#include <cmath>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "base/fields.h"
@@ -15,12 +17,25 @@ struct EpochMetrics {
   double training_loss = 0;  ///< The mean per row over the epoch's batches.
   /// The misclassification rate on the held-out fold, or the RMSE in the target's units.
   double validation_error = 0;
+  // Only image networks measure the following values.
+  std::optional<double> validation_loss{};  ///< The mean per held-out row.
+  std::optional<double> training_error{};  ///< The misclassification rate over the epoch's batches.
+
+  /// Checks a point from an untrusted source.
+  [[nodiscard]] bool is_finite() const {
+    return std::isfinite(training_loss) && std::isfinite(validation_error) &&
+           std::isfinite(validation_loss.value_or(0)) && std::isfinite(training_error.value_or(0));
+  }
 
   friend bool operator==(const EpochMetrics&, const EpochMetrics&) = default;
 };
 
 auto as_tuple(MaybeConst<EpochMetrics> auto& point) {
-  return std::tie(point.epoch, point.training_loss, point.validation_error);
+  return std::tie(point.epoch,
+                  point.training_loss,
+                  point.validation_error,
+                  point.validation_loss,
+                  point.training_error);
 }
 
 /// The curve of a fit with more validations than this has every n-th.

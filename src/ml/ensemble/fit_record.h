@@ -6,6 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include "base/fields.h"
+
 namespace gradmill::ml {
 
 class Learner;
@@ -43,6 +45,10 @@ struct HeldOut {
     return weights.empty() ? 1.0 : weights[row];
   }
 };
+
+auto as_tuple(MaybeConst<HeldOut> auto& held_out) {
+  return std::tie(held_out.rows, held_out.truth, held_out.weights, held_out.outputs);
+}
 
 struct FitRecord {
   FitSpec spec{};

@@ -33,6 +33,7 @@ class MlpLearner final : public Learner {
                               std::string_view checkpoint,
                               const FitControl& control) const override;
   [[nodiscard]] std::shared_ptr<const FitInRounds> in_rounds() const override;
+  [[nodiscard]] LearnerPtr with_moments(const Standardization& moments) const override;
   [[nodiscard]] bool accepts(std::string_view parameters) const override;
   [[nodiscard]] MemberPtr member(std::string_view parameters,
                                  double inverse_temperature) const override;

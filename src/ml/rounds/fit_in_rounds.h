@@ -36,7 +36,8 @@ class FitInRounds {
   /// so nodes can cache them. Quick, and does not throw.
   [[nodiscard]] virtual std::vector<Blob> attachments(std::span<const Blob> state,
                                                       std::size_t shard) const = 0;
-  /// Computes a shard's answer, which is unspecified after a stop request.
+  /// Computes a shard's answer, which is unspecified after a stop request. It may then also throw
+  /// Error(kCancelled).
   [[nodiscard]] virtual std::string run(const LearnerData& shard,
                                         std::string_view message,
                                         std::span<const Blob> attachments,

@@ -33,7 +33,7 @@ struct OuterState {
   std::uint32_t kept_epoch = 0;
   std::uint32_t epoch_rounds = 0;  // The rounds that best.epoch_loss sums.
   std::vector<T> velocity{};
-  std::vector<double> curve{};  // [points, the members of EpochMetrics]
+  std::vector<double> curve{};  // [points, the first three members of EpochMetrics]
 
   auto fields() {
     return std::tie(best.epoch_loss,

@@ -201,7 +201,7 @@ class Boosting {
     fields(model_.forest.features, model_.forest.values);
     archive.length(progress_.curve, kCurvePointsMax);
     for (EpochMetrics& point : progress_.curve) {
-      std::apply(fields, as_tuple(point));
+      fields(point.epoch, point.training_loss, point.validation_error);
     }
   }
 

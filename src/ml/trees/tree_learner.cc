@@ -136,6 +136,15 @@ FitResult TreeLearner::fit(const LearnerData& data,
       config_, std::get<SampleRows<float>>(samples.layout), request.spec, checkpoint, control);
 }
 
+LearnerPtr TreeLearner::with_moments(const Standardization& moments) const {
+  if (has_absolute_loss(config_.output.link)) {
+    return nullptr;
+  }
+  TreeConfig config = config_;
+  config.problem.standardization = moments;
+  return std::make_shared<const TreeLearner>(std::move(config));
+}
+
 bool TreeLearner::accepts(std::string_view parameters) const try {
   TreeParameters::decode(parameters).check(problem(), config_.inputs);
   return true;

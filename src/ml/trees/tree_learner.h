@@ -27,6 +27,7 @@ class TreeLearner final : public Learner {
                               const FitRequest& request,
                               std::string_view checkpoint,
                               const FitControl& control) const override;
+  [[nodiscard]] LearnerPtr with_moments(const Standardization& moments) const override;
   [[nodiscard]] bool accepts(std::string_view parameters) const override;
   [[nodiscard]] MemberPtr member(std::string_view parameters,
                                  double inverse_temperature) const override;

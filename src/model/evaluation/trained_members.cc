@@ -25,6 +25,14 @@ TrainedMembers trained_members(const JobSpecification& specification,
   return trained;
 }
 
+std::optional<ml::TrainedBackbone> trained_backbone(const JobSpecification& specification,
+                                                    std::span<const Blob> results) {
+  if (specification.ensemble() == nullptr || results.size() != 1) {
+    return std::nullopt;
+  }
+  return specification.learner()->trained_backbone(fit_records(results).at(0).parameters);
+}
+
 TrainedMembers untrained_members(const JobSpecification& specification) {
   const EnsemblePlan* const plan = specification.ensemble();
   TrainedMembers untrained;

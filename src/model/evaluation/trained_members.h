@@ -23,6 +23,10 @@ struct TrainedMembers {
 [[nodiscard]] TrainedMembers trained_members(const JobSpecification& specification,
                                              std::span<const Blob> results);
 
+/// Returns the network that the job has trained below its members, if any. It views `results`.
+[[nodiscard]] std::optional<ml::TrainedBackbone> trained_backbone(
+    const JobSpecification& specification, std::span<const Blob> results);
+
 /// Returns members without parameters: those of every listed candidate.
 [[nodiscard]] TrainedMembers untrained_members(const JobSpecification& specification);
 

@@ -1,5 +1,6 @@
 #include "model/exchange/onnx_file.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -10,12 +11,12 @@
 #include <nlohmann/json.hpp>
 #include <onnx/onnx_pb.h>
 
-#include "base/check.h"
 #include "base/error.h"
 #include "base/plain_text.h"
 #include "gradmill/options.h"
 #include "ml/mlp/mlp_member.h"
 #include "ml/trees/tree_member.h"
+#include "model/exchange/onnx_backbone.h"
 #include "model/exchange/onnx_encoder.h"
 #include "model/exchange/onnx_graph.h"
 #include "model/exchange/onnx_member.h"
@@ -92,24 +93,78 @@ void add_label(OnnxGraph& graph, const formats::ModelFile& model) {
   graph.output(kLabel, onnx::TensorProto::STRING, std::nullopt);
 }
 
-void add_metadata(onnx::ModelProto& file, const formats::ModelFile& model) {
+void add_metadata(onnx::ModelProto& file, const std::map<std::string, std::string>& metadata) {
   try {
-    static_cast<void>(nlohmann::json(model.metadata).dump());
+    static_cast<void>(nlohmann::json(metadata).dump());
   } catch (const nlohmann::json::exception&) {
     throw invalid_input("the metadata of the model is not UTF-8");
   }
-  for (const auto& [key, value] : model.metadata) {
+  for (const auto& [key, value] : metadata) {
     onnx::StringStringEntryProto& entry = *file.add_metadata_props();
     entry.set_key(key);
     entry.set_value(value);
   }
 }
 
+void import_ml_domain_if_used(onnx::ModelProto& file, const OnnxGraph& graph) {
+  if (graph.uses_ml_domain()) {
+    onnx::OperatorSetIdProto& operators = *file.add_opset_import();
+    operators.set_domain(kMlDomain);
+    operators.set_version(kMlOpset);
+  }
+}
+
+void build_table_model(onnx::ModelProto& file, const formats::ModelFile& model) {
+  file.add_opset_import()->set_version(kOpset);
+  add_metadata(file, model.metadata);
+  OnnxGraph graph(*file.mutable_graph());
+  const std::string features = add_inputs(graph, model);
+  const bool has_classes = ml::has_classes(model.problem.objective);
+  const char* const output = has_classes ? kProbabilities : kRegressionOutput;
+  add_members(graph, model, features, output);
+  graph.output(output, onnx::TensorProto::FLOAT, model.problem.outputs);
+  if (has_classes &&
+      (!model.metadata_value("encoder").empty() || formats::decision_of(model).is_tuned())) {
+    add_label(graph, model);
+  }
+  import_ml_domain_if_used(file, graph);
+}
+
+/// Keeps the network's opset: the operators of a head mean the same in all opsets from 7 on.
+void build_image_classifier(onnx::ModelProto& file, const formats::ModelFile& model) try {
+  load_image_network(file, model);
+  const std::vector<std::string> labels = formats::labels_of(model);
+  std::map<std::string, std::string> metadata = model.metadata;
+  metadata["labels"] = nlohmann::json(labels).dump();
+  metadata["preprocessing"] = image_preprocessing(model);
+  add_metadata(file, metadata);
+
+  OnnxGraph graph(*file.mutable_graph());
+  const std::string values = add_image_network_output(graph, file, model);
+  if (model.members.empty()) {
+    graph.node("Softmax", kProbabilities, {values}, {{"axis", 1}});
+  } else {
+    add_members(graph, model, values, kProbabilities);
+  }
+  graph.output(kProbabilities, onnx::TensorProto::FLOAT, labels.size());
+  add_label(graph, model);
+  import_ml_domain_if_used(file, graph);
+  const auto& batch_size = file.graph().input(0).type().tensor_type().shape().dim(0);
+  for (onnx::ValueInfoProto& output : *file.mutable_graph()->mutable_output()) {
+    *output.mutable_type()->mutable_tensor_type()->mutable_shape()->mutable_dim(0) = batch_size;
+  }
+} catch (const nlohmann::json::exception&) {
+  throw invalid_input("the preprocessing settings of the model's network are malformed");
+}
+
 }  // namespace
 
 void check_onnx_support(const formats::ModelFile& model) {
   if (model.backbone) {
-    throw invalid_input("a model with a pretrained network can be exported only as .safetensors");
+    require_input(model.backbone->info.input == InputKind::kImage,
+                  "a model with a pretrained text network can be exported only as .safetensors");
+    require_input(!formats::labels_of(model).empty(),
+                  "an image network without classes can be exported only as .safetensors");
   }
   if (const std::string text = model.metadata_value("encoder"); !text.empty()) {
     const table::Encoder encoder = table::Encoder::from_text(text);
@@ -133,31 +188,19 @@ void check_onnx_support(const formats::ModelFile& model) {
 
 std::string encode_onnx(const formats::ModelFile& model) {
   check_onnx_support(model);
-  onnx::ModelProto file;
-  file.set_ir_version(kIrVersion);
-  file.add_opset_import()->set_version(kOpset);
+  google::protobuf::Arena arena;
+  onnx::ModelProto& file = *onnx::ModelProto::default_instance().New(&arena);
+  if (model.backbone) {
+    build_image_classifier(file, model);
+  } else {
+    build_table_model(file, model);
+  }
+  file.set_ir_version(std::max(file.ir_version(), kIrVersion));
   file.set_producer_name("gradmill");
   file.set_producer_version(GRADMILL_VERSION);
-  add_metadata(file, model);
-
   file.mutable_graph()->set_name("model");
-  OnnxGraph graph(*file.mutable_graph());
-  const std::string features = add_inputs(graph, model);
-  const bool has_classes = ml::has_classes(model.problem.objective);
-  const char* const output = has_classes ? kProbabilities : kRegressionOutput;
-  add_members(graph, model, features, output);
-  graph.output(output, onnx::TensorProto::FLOAT, model.problem.outputs);
-  if (has_classes &&
-      (!model.metadata_value("encoder").empty() || formats::decision_of(model).is_tuned())) {
-    add_label(graph, model);
-  }
-  if (graph.uses_ml_domain()) {
-    onnx::OperatorSetIdProto& operators = *file.add_opset_import();
-    operators.set_domain(kMlDomain);
-    operators.set_version(kMlOpset);
-  }
   std::string bytes;
-  GRADMILL_CHECK(file.SerializeToString(&bytes));  // Model size limits keep this below 2 GiB.
+  require_input(file.SerializeToString(&bytes), "the model exceeds the ONNX limit of 2 GiB");
   return bytes;
 }
 

@@ -15,6 +15,9 @@
 // - has a mean or bin edge whose magnitude exceeds 2^24, or 1000 standard deviations or bin widths;
 // - has a scale outside [1e-30, 1e30]; or
 // - is unscaled but has an offset.
+//
+// An image classifier extends the graph of its network and keeps that graph's opset. It maps
+// "pixel_values" to "probabilities" and "label", and has the metadata "labels" and "preprocessing".
 #pragma once
 
 #include <string>
@@ -32,8 +35,8 @@ namespace gradmill::exchange {
 /// check_onnx_support() does.
 [[nodiscard]] std::string encode_onnx(const formats::ModelFile& model);
 
-/// Throws Error(kInvalidInput) if the model has free text, a pretrained network, or a member whose
-/// learner has no exporter. Does not read the parameters.
+/// Throws Error(kInvalidInput) if the model has free text, an image network without classes, or a
+/// member whose learner has no exporter. Does not read the parameters.
 void check_onnx_support(const formats::ModelFile& model);
 
 /// Describes one input tensor of an exported graph, with shape [N, columns].

@@ -37,7 +37,7 @@ void describe_head(ModelFile& model) {
 
 std::optional<Backbone> take_backbone(std::vector<ml::Tensor>& tensors) {
   Backbone backbone;
-  for (const std::string key : {kGraphTensor, kTokenizerTensor}) {
+  for (const std::string key : {kGraphTensor, kTokenizerTensor, kBackboneWeightsTensor}) {
     const auto found = std::ranges::find(tensors, key, &ml::Tensor::name);
     if (found == tensors.end()) {
       continue;
@@ -45,10 +45,11 @@ std::optional<Backbone> take_backbone(std::vector<ml::Tensor>& tensors) {
     if (found->type != ml::TensorType::kByte || found->shape.size() != 1 || found->data.empty()) {
       throw invalid_input(key + " is not a U8 vector");
     }
-    backbone.tensors[key] = found->data;
+    (key == kBackboneWeightsTensor ? backbone.weights : backbone.tensors[key]) = found->data;
     tensors.erase(found);
   }
-  return backbone.tensors.empty() ? std::nullopt : std::optional(std::move(backbone));
+  return backbone.tensors.empty() && backbone.weights.empty() ? std::nullopt
+                                                              : std::optional(std::move(backbone));
 }
 
 void describe_backbone(ModelFile& model) try {
@@ -92,6 +93,7 @@ void attach_backbone(ModelFile& head,
     throw invalid_input("the backbone must be a pretrained model with embeddings");
   }
   head.backbone = pretrained.backbone;
+  head.backbone->weights = {};
   head.metadata["backbone"] = pretrained.metadata_value("backbone");
   head.metadata["text_columns"] =
       nlohmann::json(text_columns).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);

@@ -9,6 +9,9 @@
 
 namespace gradmill::formats {
 
+/// The name of the tensor that stores Backbone::weights.
+inline constexpr const char* kBackboneWeightsTensor = "backbone.weights";
+
 /// Moves the backbone's tensors, if there are any, from `tensors` to the result.
 [[nodiscard]] std::optional<Backbone> take_backbone(std::vector<ml::Tensor>& tensors);
 

@@ -27,6 +27,9 @@ struct Backbone {
   std::map<std::string, std::string_view> tensors{};  ///< Its U8 tensors, as views into `file`.
   std::vector<std::string> text_columns{};  ///< The columns that a head embeds, in feature order.
   std::uint32_t classes = 0;                ///< Of the network's own classifier; 0 if it has none.
+  /// The original safetensors file of a network that can be fine-tuned, or else empty. It is a view
+  /// into `file`, and is not among `tensors`, because inference does not need it.
+  std::string_view weights{};
 };
 
 /// The contents of a model file, whichever release wrote it. Copies share the members.
@@ -94,7 +97,7 @@ void store_decision(const ml::Decision& decision, ModelFile& model);
 /// Like the other overload, but a backbone has a copy of `bytes`.
 [[nodiscard]] ModelFile decode_model(std::string_view bytes, const std::string& name);
 
-/// Makes `head` a model on the backbone of `pretrained`, whose own classes and head are dropped.
+/// Makes `head` a model on the backbone of `pretrained`, without its classes, head and `weights`.
 /// `text_columns` is empty for images. Throws Error(kInvalidInput) if the two do not fit together.
 void attach_backbone(ModelFile& head,
                      const ModelFile& pretrained,

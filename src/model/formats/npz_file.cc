@@ -152,7 +152,9 @@ StoredModel read_arrays(const ZipReader& zip, const std::string& name) {
 
 std::string encode_npz(const ModelFile& model) {
   if (model.backbone) {
-    throw invalid_input("a model with a pretrained network can be exported only as .safetensors");
+    throw invalid_input(
+        "a model with a pretrained network can be exported only as .safetensors or, "
+        "if it classifies images, as .onnx");
   }
   std::vector<ZipContent> contents;
   for (const auto& [name, type, shape, data] : stored_tensors(model)) {

@@ -18,6 +18,8 @@
 namespace gradmill::formats {
 namespace {
 
+constexpr std::uint32_t kShardFeaturesMax = 1U << 20U;  // A row can hold the pixels of an image.
+
 static_assert(std::endian::native == std::endian::little, "requires a little-endian host");
 
 constexpr std::uint32_t kVersion = 1;
@@ -119,9 +121,9 @@ Header checked_header(std::string_view bytes) {
   if (header.rows == 0) {
     throw invalid_shard("has no rows");
   }
-  if (header.features == 0 || header.features > ml::kUnitsMax) {
+  if (header.features == 0 || header.features > kShardFeaturesMax) {
     throw invalid_shard("has " + std::to_string(header.features) + " features; 1 to " +
-                        std::to_string(ml::kUnitsMax) + " are allowed");
+                        std::to_string(kShardFeaturesMax) + " are allowed");
   }
   if (header.target_count > ml::kUnitsMax) {
     throw invalid_shard("has " + std::to_string(header.target_count) +
@@ -204,7 +206,7 @@ std::string encode_shard(const ml::Shard& shard) {
   GRADMILL_CHECK(shard.rows >= 1 &&
                  shard.labels.size() == (shard.target_count == 0 ? shard.rows : 0));
   GRADMILL_CHECK(shard.targets.size() == std::size_t{shard.rows} * shard.target_count);
-  GRADMILL_CHECK(shard.features >= 1 && shard.features <= ml::kUnitsMax);
+  GRADMILL_CHECK(shard.features >= 1 && shard.features <= kShardFeaturesMax);
   GRADMILL_CHECK(count == std::size_t{shard.rows} * shard.features);
   GRADMILL_CHECK(shard.classes == classes_of(shard.labels));
   GRADMILL_CHECK(shard.weights.empty() || shard.weights.size() == shard.rows);

@@ -138,6 +138,9 @@ std::vector<ml::Tensor> stored_tensors(const ModelFile& model) {
     for (const auto& [name, bytes] : model.backbone->tensors) {
       all.push_back({name, ml::TensorType::kByte, {bytes.size()}, bytes});
     }
+    if (const std::string_view bytes = model.backbone->weights; !bytes.empty()) {
+      all.push_back({kBackboneWeightsTensor, ml::TensorType::kByte, {bytes.size()}, bytes});
+    }
   }
   return all;
 }

@@ -4,7 +4,9 @@
 #include <cmath>
 #include <cstdlib>
 #include <cstring>
+#include <map>
 #include <mutex>
+#include <utility>
 #include <vector>
 
 #include <fmt/core.h>
@@ -12,12 +14,19 @@
 #include "base/event_log.h"
 #include "base/mapped_file.h"
 #include "base/number.h"
+#include "base/stop.h"
 #include "model/pretrained/runtime.h"
 
 namespace gradmill::model {
 namespace {
 
 constexpr int kWorkerAttempts = 2;
+constexpr std::size_t kBatchedTextBytesMax = 1024;  // Longer texts gain nothing from batching.
+constexpr std::size_t kGroupedTextsMax = 4096;      // Bounds the size and the time of one request.
+
+const char* operation_name(BackboneOutput output) {
+  return output == BackboneOutput::kEmbedding ? "embed" : "classify";
+}
 
 void log_worker_failure(const std::string& message) {
   log_event({.level = LogLevel::kWarning, .event = "worker_failed", .message = message});
@@ -49,10 +58,22 @@ std::unique_ptr<worker::WorkerProcess> start_loaded_worker(const SharedBytes& mo
   }
 }
 
-/// Validates a response and copies its payload to `values`.
-std::optional<RowError> read_output(const worker::Response& response,
-                                    BackboneOutput output,
-                                    std::span<float> values) {
+/// Fills `values` from `bytes`. If a value is impossible, zeroes them all and returns false.
+bool copy_if_valid(const char* bytes, BackboneOutput output, std::span<float> values) {
+  std::memcpy(values.data(), bytes, values.size_bytes());
+  const bool is_valid = std::ranges::all_of(values, [&](float value) {
+    return output == BackboneOutput::kEmbedding ? std::isfinite(value)
+                                                : !std::signbit(value) && value <= 1;
+  });
+  if (!is_valid) {
+    std::ranges::fill(values, 0.0F);
+  }
+  return is_valid;
+}
+
+/// Returns the item's error, if the response has one. Throws WorkerLost unless it otherwise has
+/// `bytes` of output.
+std::optional<RowError> item_error(const worker::Response& response, std::size_t bytes) {
   if (response.text("kind") == "invalid") {
     const std::string reason = response.text("reason");
     return reason == "too_large"     ? RowError::kTooLarge
@@ -60,80 +81,19 @@ std::optional<RowError> read_output(const worker::Response& response,
            : reason == "pixel_range" ? RowError::kPixelRange
                                      : RowError::kUnreadable;
   }
-  if (response.payload.size() != values.size_bytes()) {
+  if (response.payload.size() != bytes) {
     const std::string error = response.text("error");
     throw worker::WorkerLost(
         error.empty() ? "sent an output of the wrong size" : "failed: " + error, false);
   }
-  std::memcpy(values.data(), response.payload.data(), values.size_bytes());
-  const auto is_valid = [&](float value) {
-    return output == BackboneOutput::kEmbedding ? std::isfinite(value)
-                                                : !std::signbit(value) && value <= 1;
-  };
-  if (!std::ranges::all_of(values, is_valid)) {
-    std::ranges::fill(values, 0.0F);
-    return RowError::kOverflow;
-  }
   return std::nullopt;
 }
 
-std::optional<RowWarning> read_warning(const worker::Response& response) {
-  for (const auto& [name, warning] : {std::pair("truncated", RowWarning::kTruncated),
-                                      std::pair("rescaled", RowWarning::kRescaled),
-                                      std::pair("contrast_lost", RowWarning::kContrastLost)}) {
-    if (response.text("warning") == name) {
-      return warning;
-    }
-  }
-  return std::nullopt;
-}
-
-}  // namespace
-
-Duration item_timeout() {
-  constexpr double kSecondsMax = 86'400;
-  const char* const text = ::secure_getenv("GRADMILL_ITEM_TIMEOUT");
-  const double seconds =
-      text == nullptr || *text == '\0' ? 60 : parse_real<double>(text).value_or(0);
-  if (seconds <= 0 || seconds > kSecondsMax) {
-    throw invalid_input("GRADMILL_ITEM_TIMEOUT must be a positive number of seconds, up to 86400");
-  }
-  return std::chrono::duration_cast<Duration>(std::chrono::duration<double>(seconds));
-}
-
-Error missing_runtime(const std::string& cause) {
-  return {
-      ErrorCode::kFailed,
-      fmt::format(
-          "{}; run {}, or set GRADMILL_PYTHON to a Python that has it", cause, kInstallPretrained)};
-}
-
-BackboneRunner::Session::Session(const BackboneRunner& runner,
-                                 ImageFit fit,
-                                 const std::stop_token& stop)
-    : lease_(worker::WorkerPool::shared(), runner.factory_, stop), fit_(fit), stop_(stop) {}
-
-std::optional<RowError> BackboneRunner::Session::run(BackboneOutput output,
-                                                     const ItemView& item,
-                                                     std::span<float> values) {
-  if (item.error) {
-    return item.error;
-  }
-  const worker::Request request = {
-      .header = {{"op", output == BackboneOutput::kEmbedding ? "embed" : "classify"},
-                 {"whole", fit_ == ImageFit::kWhole}},
-      .payload = item.bytes,
-      .timeout = timeout_,
-      .stop = stop_};
+/// Returns the result of `call` for one item. A worker that crashes on it gets a second attempt.
+std::optional<RowError> with_second_attempt(const std::function<std::optional<RowError>()>& call) {
   for (int attempt = 0; attempt < kWorkerAttempts; ++attempt) {
-    if (stop_.stop_requested()) {
-      throw Error(ErrorCode::kCancelled, "the prediction was cancelled");
-    }
-    worker::WorkerProcess& process = lease_.process();
     try {
-      const worker::Response response = process.call(request);
-      warning_ = read_warning(response).value_or(warning_);
-      return read_output(response, output, values);
+      return call();
     } catch (const worker::WorkerLost& lost) {
       log_worker_failure(lost.what());
       if (lost.timed_out()) {
@@ -142,6 +102,165 @@ std::optional<RowError> BackboneRunner::Session::run(BackboneOutput output,
     }
   }
   return RowError::kCrashed;
+}
+
+/// Validates a response and copies its payload to `values`.
+std::optional<RowError> read_output(const worker::Response& response,
+                                    BackboneOutput output,
+                                    std::span<float> values) {
+  if (const std::optional<RowError> error = item_error(response, values.size_bytes())) {
+    return error;
+  }
+  return copy_if_valid(response.payload.data(), output, values)
+             ? std::nullopt
+             : std::optional(RowError::kOverflow);
+}
+
+RowWarning read_warning(const worker::Response& response) {
+  for (const auto& [name, warning] : {std::pair("truncated", RowWarning::kTruncated),
+                                      std::pair("rescaled", RowWarning::kRescaled),
+                                      std::pair("contrast_lost", RowWarning::kContrastLost)}) {
+    if (response.text("warning") == name) {
+      return warning;
+    }
+  }
+  return RowWarning::kNone;
+}
+
+}  // namespace
+
+Duration timeout_from_environment(const std::string& variable, double default_seconds) {
+  constexpr double kSecondsMax = 86'400;
+  const char* const text = ::secure_getenv(variable.c_str());
+  const double seconds =
+      text == nullptr || *text == '\0' ? default_seconds : parse_real<double>(text).value_or(0);
+  if (seconds <= 0 || seconds > kSecondsMax) {
+    throw invalid_input(variable + " must be a positive number of seconds, up to 86400");
+  }
+  return std::chrono::duration_cast<Duration>(std::chrono::duration<double>(seconds));
+}
+
+Duration item_timeout() { return timeout_from_environment("GRADMILL_ITEM_TIMEOUT", 60); }
+
+Error missing_runtime(const std::string& cause) {
+  return {
+      ErrorCode::kFailed,
+      fmt::format(
+          "{}; run {}, or set GRADMILL_PYTHON to a Python that has it", cause, kInstallPretrained)};
+}
+
+ResizedImage resize_image(std::string_view file, std::uint32_t side, const std::stop_token& stop) {
+  static const worker::WorkerFactory factory = [] {
+    return std::make_unique<worker::WorkerProcess>();
+  };
+  throw_if_stopped(stop);
+  worker::WorkerPool::Lease lease(worker::WorkerPool::shared(), factory, stop);
+  worker::Response response;
+  const std::optional<RowError> error = with_second_attempt([&] {
+    response = lease.process().call({.header = {{"op", "resize"}, {"size", side}},
+                                     .payload = file,
+                                     .timeout = item_timeout(),
+                                     .stop = stop});
+    return item_error(response, std::size_t{3} * side * side);
+  });
+  return {error ? "" : std::move(response.payload), error, read_warning(response)};
+}
+
+BackboneRunner::Session::Session(const BackboneRunner& runner,
+                                 ImageFit fit,
+                                 const std::stop_token& stop)
+    : lease_(worker::WorkerPool::shared(), runner.factory_, stop),
+      takes_texts_(runner.backbone_.info.input != InputKind::kImage),
+      fit_(fit),
+      stop_(stop) {}
+
+void BackboneRunner::Session::run(BackboneOutput output, std::span<BackboneItem> items) {
+  std::vector<Group> short_texts(1);
+  for (BackboneItem& entry : items) {
+    if (entry.item.error) {
+      continue;
+    }
+    if (!takes_texts_ || entry.item.bytes.size() > kBatchedTextBytesMax) {
+      entry.item.error = run_alone(output, entry);
+    } else if (short_texts.back().size() < kGroupedTextsMax) {
+      short_texts.back().push_back(&entry);
+    } else {
+      short_texts.push_back({&entry});
+    }
+  }
+  for (const Group& texts : short_texts) {
+    for (const Group& batch : form_batches(texts)) {
+      if (batch.size() == 1 || !run_batch(output, batch)) {
+        for (BackboneItem* const entry : batch) {
+          entry->item.error = run_alone(output, *entry);
+        }
+      }
+    }
+  }
+}
+
+auto BackboneRunner::Session::form_batches(const Group& texts) -> std::vector<Group> {
+  const std::string numbers = texts.size() > 1 ? try_call("group", texts) : "";
+  std::map<std::uint32_t, Group> by_number;
+  for (std::uint32_t n = 0; n < texts.size(); ++n) {
+    std::uint32_t number = n;
+    if (numbers.size() == texts.size() * sizeof number) {
+      std::memcpy(&number, &numbers[n * sizeof number], sizeof number);
+    }
+    by_number[number].push_back(texts[n]);
+  }
+  std::vector<Group> batches;
+  batches.reserve(by_number.size());
+  for (auto& [number, batch] : by_number) {
+    batches.push_back(std::move(batch));
+  }
+  return batches;
+}
+
+bool BackboneRunner::Session::run_batch(BackboneOutput output, const Group& texts) {
+  const std::string rows = try_call(operation_name(output), texts);
+  std::string_view rest = rows;
+  for (const BackboneItem* const entry : texts) {
+    const std::size_t bytes = entry->values.size_bytes();
+    if (rest.size() < bytes || !copy_if_valid(rest.data(), output, entry->values)) {
+      return false;
+    }
+    rest.remove_prefix(bytes);
+  }
+  return rest.empty();
+}
+
+std::string BackboneRunner::Session::try_call(const char* operation, const Group& texts) {
+  nlohmann::json header = {{"op", operation}};
+  std::string payload;
+  for (const BackboneItem* const entry : texts) {
+    header["sizes"].push_back(entry->item.bytes.size());
+    payload += entry->item.bytes;
+  }
+  try {
+    return call(std::move(header), payload).payload;
+  } catch (const worker::WorkerLost& lost) {
+    log_worker_failure(lost.what());
+    return "";
+  }
+}
+
+worker::Response BackboneRunner::Session::call(nlohmann::json header, std::string_view payload) {
+  if (stop_.stop_requested()) {
+    throw Error(ErrorCode::kCancelled, "the prediction was cancelled");
+  }
+  return lease_.process().call(
+      {.header = std::move(header), .payload = payload, .timeout = timeout_, .stop = stop_});
+}
+
+std::optional<RowError> BackboneRunner::Session::run_alone(BackboneOutput output,
+                                                           BackboneItem& entry) {
+  return with_second_attempt([&] {
+    const worker::Response response = call(
+        {{"op", operation_name(output)}, {"whole", fit_ == ImageFit::kWhole}}, entry.item.bytes);
+    entry.warning = read_warning(response);
+    return read_output(response, output, entry.values);
+  });
 }
 
 std::shared_ptr<const BackboneRunner> BackboneRunner::shared(const formats::ModelFile& file) {

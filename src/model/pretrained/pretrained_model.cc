@@ -13,37 +13,34 @@
 namespace gradmill::model {
 namespace {
 
-/// Fills `features` with a table row's encoded features, followed by the embeddings of its texts.
-/// A malformed row fails alone, because a batch may merge the requests of several clients.
-std::optional<RowError> embed_table_row(BackboneRunner::Session& session,
-                                        const Signature& signature,
-                                        const ItemView& row,
-                                        std::span<float> features) {
+/// Copies a table row's encoded features to `features`, and returns the texts whose embeddings
+/// follow them. A malformed row fails alone, because a batch may merge several clients' requests.
+std::vector<BackboneItem> split_table_row(const Signature& signature,
+                                          const ItemView& row,
+                                          std::span<float> features) {
   if (row.error) {
-    return row.error;
+    return {BackboneItem{row, {}}};
   }
+  const BackboneItem unreadable = {{.error = RowError::kUnreadable}, {}};
   std::vector<ItemView> parts;
   try {
     parts = split_items(row.bytes);
   } catch (const Error&) {
-    return RowError::kUnreadable;
+    return {unreadable};
   }
   const std::size_t encoded = signature.encoder.features();
   if (parts.size() != 1 + signature.text_columns.size() ||
       parts[0].bytes.size() != encoded * sizeof(float) ||
       formats::find_non_finite(parts[0].bytes, ml::TensorType::kFloat)) {
-    return RowError::kUnreadable;
+    return {unreadable};
   }
   std::ranges::copy(parts[0].bytes, reinterpret_cast<char*>(features.data()));
   const std::size_t width = signature.backbone->embedding;
+  std::vector<BackboneItem> texts;
   for (std::size_t n = 1; n < parts.size(); ++n) {
-    if (const auto error = session.run(BackboneOutput::kEmbedding,
-                                       parts[n],
-                                       features.subspan(encoded + (n - 1) * width, width))) {
-      return error;
-    }
+    texts.push_back({parts[n], features.subspan(encoded + (n - 1) * width, width)});
   }
-  return std::nullopt;
+  return texts;
 }
 
 /// Appends each row's warning to its values; see PredictionLayout::has_warnings.
@@ -115,8 +112,12 @@ class PretrainedModel final : public TabularModel {
                                                          : BackboneOutput::kProbabilities;
   }
 
+  [[nodiscard]] std::size_t chunk_rows(const Batch& batch) const override {
+    return takes_images() ? chunk_rows_min(batch) : kTextsPerWorker;
+  }
+
   // Fewer items than this take less time than starting another worker.
-  [[nodiscard]] std::size_t chunk_rows(const Batch& /*batch*/) const override {
+  [[nodiscard]] std::size_t chunk_rows_min(const Batch& /*batch*/) const override {
     return takes_images() ? 4 : 16;
   }
 
@@ -131,13 +132,25 @@ class PretrainedModel final : public TabularModel {
     std::vector<float> outputs(items.size() * width_);
     std::vector<std::optional<RowError>> errors(items.size());
     std::vector<RowWarning> warnings(items.size());
-    BackboneRunner::Session session(*runner_, fit_, stop);
-    const TimePoint start = TimePoint::clock::now();
+    std::vector<BackboneItem> parts;
+    std::vector<std::size_t> row_of_part;
     for (std::size_t n = 0; n < items.size(); ++n) {
       const std::span<float> values(&outputs[n * width_], width_);
-      errors[n] = signature_.takes_items() ? session.run(output(), items[n], values)
-                                           : embed_table_row(session, signature_, items[n], values);
-      warnings[n] = session.take_warning();
+      if (signature_.takes_items()) {
+        parts.push_back({items[n], values});
+      } else {
+        std::ranges::copy(split_table_row(signature_, items[n], values), std::back_inserter(parts));
+      }
+      row_of_part.resize(parts.size(), n);
+    }
+    BackboneRunner::Session session(*runner_, fit_, stop);
+    const TimePoint start = TimePoint::clock::now();
+    session.run(output(), parts);
+    for (std::size_t n = 0; n < parts.size(); ++n) {
+      if (const std::size_t row = row_of_part[n]; !errors[row]) {
+        errors[row] = parts[n].item.error;
+        warnings[row] = parts[n].warning == RowWarning::kNone ? warnings[row] : parts[n].warning;
+      }
     }
     Predictions predictions = predictions_from(outputs);
     predictions.values = with_row_warnings(predictions.values, warnings);

@@ -13,19 +13,62 @@
 namespace gradmill::model {
 namespace {
 
-std::string probe_runtime() try {
-  return worker::WorkerProcess()
-      .call({.header = {{"op", "hello"}}, .timeout = kWorkerStartTimeout})
-      .text("runtime");
+struct Runtimes {
+  std::string pretrained;
+  std::string finetune;
+};
+
+Runtimes probe_runtimes() try {
+  const worker::Response hello =
+      worker::WorkerProcess().call({.header = {{"op", "hello"}}, .timeout = kWorkerStartTimeout});
+  return {hello.text("runtime"), hello.text("finetune_runtime")};
 } catch (const Error&) {
-  return "";
+  return {};
+}
+
+const Runtimes& installed_runtimes() {
+  static const Runtimes runtimes = probe_runtimes();
+  return runtimes;
+}
+
+/// Returns the prefixes of the variables for the hub client, caches, proxies, trusted certificates,
+/// the locale and PyTorch.
+std::vector<std::string> importer_variables() {
+  return {"HF_",
+          "HUGGINGFACE_HUB_CACHE=",
+          "HUGGING_FACE_HUB_TOKEN=",
+          "GRADMILL_CACHE=",
+          "XDG_CACHE_HOME=",
+          "TMPDIR=",
+          "HTTP_PROXY=",
+          "HTTPS_PROXY=",
+          "ALL_PROXY=",
+          "NO_PROXY=",
+          "http_proxy=",
+          "https_proxy=",
+          "all_proxy=",
+          "no_proxy=",
+          "SSL_CERT_FILE=",
+          "SSL_CERT_DIR=",
+          "LANG=",
+          "LC_ALL=",
+          "LC_CTYPE=",
+          "USER=",
+          "OMP_NUM_THREADS="};
 }
 
 /// Reads the importer's stdout to its end.
-std::string importer_output(worker::Subprocess& importer, const std::stop_token& stop) {
+std::string importer_output(worker::Subprocess& importer,
+                            TimePoint deadline,
+                            const std::stop_token& stop) {
   std::string output;
   std::array<char, 4096> buffer{};
   while (!stop.stop_requested()) {
+    if (TimePoint::clock::now() >= deadline) {
+      throw Error(ErrorCode::kFailed,
+                  "the import timed out; check the connection to the hub, or set "
+                  "GRADMILL_IMPORT_TIMEOUT to more seconds");
+    }
     if (importer.poll(POLLIN, std::chrono::milliseconds(100))) {
       const ssize_t got = ::read(importer.channel(), buffer.data(), buffer.size());
       if (got <= 0) {
@@ -39,9 +82,15 @@ std::string importer_output(worker::Subprocess& importer, const std::stop_token&
 
 }  // namespace
 
-std::string pretrained_runtime() {
-  static const std::string runtime = probe_runtime();
-  return runtime;
+std::string pretrained_runtime() { return installed_runtimes().pretrained; }
+
+std::string finetune_runtime() { return installed_runtimes().finetune; }
+
+void check_finetune_runtime() {
+  require_input(!finetune_runtime().empty(),
+                "training an image network needs the 'finetune' extra; run " +
+                    std::string(kInstallFinetune) +
+                    ", or set GRADMILL_PYTHON to a Python that has it");
 }
 
 bool is_pretrained_source(const std::string& source) {
@@ -77,16 +126,19 @@ std::string import_pretrained(const std::string& source,
     command.push_back("--output=" + output);
   }
   command.insert(command.end(), {"--", source});
+  const TimePoint deadline =
+      TimePoint::clock::now() + timeout_from_environment("GRADMILL_IMPORT_TIMEOUT", 1800);
   std::optional<worker::Subprocess> importer;
   try {
     importer.emplace(worker::SubprocessOptions{.command = std::move(command),
-                                               .inherits_environment = true,
+                                               .inherited = importer_variables(),
                                                .on_stderr = options.on_message});
   } catch (const Error& error) {
     throw missing_runtime(error.what());
   }
   worker::Response result;
-  result.header = parse_json(importer_output(*importer, options.stop), OnMalformed::kDiscard);
+  result.header =
+      parse_json(importer_output(*importer, deadline, options.stop), OnMalformed::kDiscard);
   const std::string ending = importer->finish();
   result.check();
   if (result.text("path").empty()) {

@@ -13,6 +13,12 @@ namespace gradmill::model {
 /// the libraries are not installed. The first call asks a worker process.
 [[nodiscard]] std::string pretrained_runtime();
 
+/// Like pretrained_runtime(), for the libraries that train image networks: the extra `finetune`.
+[[nodiscard]] std::string finetune_runtime();
+
+/// Throws Error(kInvalidInput) with the install command if finetune_runtime() is empty.
+void check_finetune_runtime();
+
 /// Returns whether `source` is hf:OWNER/NAME, a directory or an .onnx file.
 [[nodiscard]] bool is_pretrained_source(const std::string& source);
 
@@ -26,7 +32,8 @@ struct ImportOptions {
 };
 
 /// Runs the importer and returns the path of the model file: `output` or, if that is empty, a file
-/// in the user's cache. Throws Error with the importer's message or the install command.
+/// in the user's cache. Throws Error with the importer's message or the install command, or after
+/// GRADMILL_IMPORT_TIMEOUT seconds.
 std::string import_pretrained(const std::string& source,
                               const std::string& output,
                               const ImportOptions& options);

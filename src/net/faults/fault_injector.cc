@@ -64,6 +64,20 @@ bool FaultInjector::admit_response() {
   return !dropped;
 }
 
+bool FaultInjector::admit_heartbeat() {
+  const std::lock_guard lock(mutex_);
+  const bool dropped = should_inject(faults_.drop_requests, Stream::kHeartbeat);
+  injected_.drop_requests += dropped ? 1 : 0;
+  return !dropped;
+}
+
+bool FaultInjector::admit_heartbeat_response() {
+  const std::lock_guard lock(mutex_);
+  const bool dropped = should_inject(faults_.drop_replies, Stream::kHeartbeatReply);
+  injected_.drop_replies += dropped ? 1 : 0;
+  return !dropped;
+}
+
 void FaultInjector::begin_task() {
   bool is_time = false;
   {

@@ -40,6 +40,10 @@ class FaultInjector {
   [[nodiscard]] bool admit_call();
   /// Returns false if a response should be dropped.
   [[nodiscard]] bool admit_response();
+  /// Like admit_call() and admit_response(), but without a delay. Heartbeats have their own random
+  /// streams, so their timing does not change which other calls are dropped.
+  [[nodiscard]] bool admit_heartbeat();
+  [[nodiscard]] bool admit_heartbeat_response();
   /// Counts a task, or a call at a coordinator, and crashes when the count reaches `crash_after`.
   void begin_task();
   /// Returns the extra delay for a task that took `compute`.
@@ -51,7 +55,15 @@ class FaultInjector {
   void stop();
 
  private:
-  enum class Stream : std::uint8_t { kRequest, kReply, kResult, kKind, kPosition };
+  enum class Stream : std::uint8_t {
+    kRequest,
+    kReply,
+    kResult,
+    kKind,
+    kPosition,
+    kHeartbeat,
+    kHeartbeatReply
+  };
 
   /// The next number of the stream, in [0, 1).
   [[nodiscard]] double draw(Stream stream);
@@ -67,7 +79,7 @@ class FaultInjector {
   bool stopping_ = false;  // mutex_ guards this and all members below.
   FaultSettings faults_;
   wire::FaultCounts injected_;
-  std::array<std::uint64_t, 5> drawn_{};  // Draws per stream since set().
+  std::array<std::uint64_t, 7> drawn_{};  // Draws per stream since set().
   std::uint64_t begun_ = 0;               // Tasks since set().
 };
 

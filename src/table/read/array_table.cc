@@ -200,7 +200,7 @@ bool is_array_file(std::string_view start) {
   return start.starts_with("\x93NUMPY") || is_npz_file(start) || formats::has_idx_magic(start);
 }
 
-std::optional<std::string> find_label_file(const std::string& path, const FileSystem& file_system) {
+std::vector<std::string> label_file_paths(const std::string& path) {
   std::filesystem::path file = path;
   std::string name = file.extension() == ".gz" ? file.stem() : file.filename();
   const std::string start = to_lower_ascii(name.substr(0, 2));
@@ -209,14 +209,25 @@ std::optional<std::string> find_label_file(const std::string& path, const FileSy
   } else if (start == "x." || start == "x_") {
     name.front() = 'y';
   } else {
-    return std::nullopt;
+    return {};
   }
-  for (const char* const ending : {"", ".gz"}) {
-    if (file_system.is_regular_file(file.replace_filename(name + ending))) {
+  file.replace_filename(name);
+  return {file.string(), file.string() + ".gz"};
+}
+
+std::optional<std::string> find_label_file(const std::string& path, const FileSystem& file_system) {
+  for (const std::string& file : label_file_paths(path)) {
+    if (file_system.is_regular_file(file)) {
       return file;
     }
   }
   return std::nullopt;
+}
+
+Error missing_label_file(const std::string& name) {
+  return invalid_input(name +
+                       ": no label file found; put it in the same directory with a matching name, "
+                       "such as train-labels-idx1-ubyte for train-images-idx3-ubyte");
 }
 
 Table read_array_table(ByteInput& input,
@@ -234,9 +245,7 @@ Table read_array_table(ByteInput& input,
   } else if (is_idx && table.columns.size() == 1) {
     throw invalid_input(input.name() + ": contains only labels; pass the image file instead");
   } else if (is_idx && needs_labels) {
-    throw invalid_input(input.name() +
-                        ": no label file found; put it in the same directory with a matching name, "
-                        "such as train-labels-idx1-ubyte for train-images-idx3-ubyte");
+    throw missing_label_file(input.name());
   }
   return table;
 }

@@ -4,7 +4,9 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "base/error.h"
 #include "table/read/byte_input.h"
 #include "table/read/file_system.h"
 #include "table/table.h"
@@ -19,6 +21,12 @@ namespace gradmill::table {
 /// file may be gzipped. Returns nullopt if it does not exist.
 [[nodiscard]] std::optional<std::string> find_label_file(const std::string& path,
                                                          const FileSystem& file_system);
+
+/// Returns the paths that find_label_file() tries, in order.
+[[nodiscard]] std::vector<std::string> label_file_paths(const std::string& path);
+
+/// Returns the error for an IDX image file without a label file.
+[[nodiscard]] Error missing_label_file(const std::string& name);
 
 /// Reads an array file into a table with numbered columns: features first, then labels. An .npz
 /// archive that contains only vectors yields one named column per vector.

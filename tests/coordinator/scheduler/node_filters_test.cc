@@ -61,6 +61,20 @@ TEST_F(NodeFilters, PretrainedJobsNeedARuntimeAndReportMixedRuntimes) {
   EXPECT_EQ(node(2).tally.tasks, 0U);
 }
 
+TEST_F(NodeFilters, ImageNetworksTrainOnOneRuntime) {
+  start(3);
+  nodes_[1].beat.hello.finetune_runtime = "torch 1";
+  nodes_[2].beat.hello.finetune_runtime = "torch 2";
+  restart(1);
+  restart(2);
+  submit("job", {.tasks = 6, .finetune_runtime = "torch 2"});
+  const std::vector<NodeExplanation> nodes = scheduler_->explain(job("job"), now_);
+  EXPECT_THAT(nodes.at(0).message, testing::HasSubstr(std::string(kInstallFinetune)));
+  EXPECT_THAT(nodes.at(1).message, testing::HasSubstr("(torch 1) than the job (torch 2)"));
+  finish("job");
+  EXPECT_EQ(node(2).tally.tasks, 6U);
+}
+
 TEST_F(NodeFilters, JobsConfinedToOneSlotDoNotStarveEachOther) {
   start(5);
   submit("wide", {.tasks = 1000, .task_time = 500ms});

@@ -59,6 +59,7 @@ class TestKind final : public job::Kind {
     for (std::uint32_t shard = 0; shard < plan_.tasks; ++shard) {
       effects.tasks.push_back({{summary_.round + 1, shard}, {plan_.operation}, plan_.rows});
       effects.tasks.back().input.shard = {sha256(std::to_string(shard)), plan_.shard_bytes};
+      effects.tasks.back().output_bytes_max = plan_.output_bytes_max;
     }
   }
 
@@ -112,6 +113,8 @@ StoredJob SchedulerFixture::define(const std::string& id, const TestJob& job) {
   const auto specification = std::make_shared<JobSpecification>();
   if (job.runs_backbone) {
     specification->plan.emplace<PredictionPlan>().model.backbone.emplace();
+  } else if (!job.finetune_runtime.empty()) {
+    specification->plan.emplace<EnsemblePlan>().runtime = job.finetune_runtime;
   }
   stored.definition.specification = specification;
   stored.options = {.priority = job.priority, .nodes = job.nodes};

@@ -31,6 +31,8 @@ struct TestJob {
   NodeFilter nodes{};
   bool runs_backbone = false;
   std::uint64_t shard_bytes = 0;  ///< Each task of a round has a shard of its own.
+  std::uint64_t output_bytes_max = 0;
+  std::string finetune_runtime{};
 };
 
 inline constexpr std::uint32_t kEndless = 1'000'000;

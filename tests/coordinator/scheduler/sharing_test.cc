@@ -137,6 +137,37 @@ TEST_F(Preemption, AnEqualPriorityWaitsForTheLease) {
   EXPECT_NEAR(to_seconds(finish("other")), 1.11, 0.01);
 }
 
+TestJob fit_with_large_checkpoints() {
+  TestJob fit = long_fits(1);
+  fit.output_bytes_max = 120 << 20;
+  return fit;
+}
+
+TEST_F(Preemption, LargeCheckpointsAreTakenLessOften) {
+  start(1);
+  submit("fit", fit_with_large_checkpoints());
+  run_for(39s);
+  EXPECT_EQ(all<YieldAttempt>().size(), 0U);
+  run_for(2s);
+  EXPECT_EQ(all<YieldAttempt>().size(), 1U);
+}
+
+TEST_F(Preemption, LargeCheckpointsExtendTheLeaseExceptAgainstAHigherPriority) {
+  start(1);
+  submit("fit", fit_with_large_checkpoints());
+  submit("other", {});
+  EXPECT_NEAR(to_seconds(finish("other")), 5.11, 0.01);
+  submit("urgent", {.priority = {.level = 1}});
+  EXPECT_LT(finish("urgent"), 120ms);
+}
+
+TEST_F(Preemption, ALongerLeaseGivesNoLargerShare) {
+  start(1);
+  submit("large", fit_with_large_checkpoints());
+  submit("small", long_fits(1));
+  EXPECT_NEAR(to_seconds(finish("large")), 120, 6);
+}
+
 TEST_F(Preemption, OtherTasksRunToCompletion) {
   start(1);
   submit("shard", {.task_time = 20s});
@@ -196,6 +227,25 @@ TEST_F(Preemption, ARemovedNodeHandsOverItsFit) {
   run_for(20ms);
   EXPECT_TRUE(node(0).attempts.empty());
   EXPECT_LT(finish("fit"), 30s);
+}
+
+using TimeLeft = SchedulerFixture;
+
+TEST_F(TimeLeft, IgnoresTheTimeOfAPause) {
+  const auto left = [&] { return scheduler_->activity(job("job"), now_).seconds_left; };
+  start(1);
+  StoredJob stored = define("job", {.rounds = 100, .task_time = 1s});
+  stored.durable.summary.rounds = 100;
+  perform(scheduler_->submit({"job", stored.definition, {}, {stored.durable.summary}}, now_));
+  EXPECT_FALSE(left());
+  run_for(20100ms);
+  EXPECT_NEAR(left().value_or(0), 80, 1);
+  control("job", JobCommand::kPause);
+  run_for(60s);
+  EXPECT_FALSE(left());
+  control("job", JobCommand::kResume);
+  run_for(20100ms);
+  EXPECT_NEAR(left().value_or(0), 60, 1);
 }
 
 }  // namespace

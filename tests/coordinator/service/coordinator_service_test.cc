@@ -142,6 +142,13 @@ TEST_F(ServiceTest, FailsAJobThatGetsOnlyInvalidResults) {
   EXPECT_NE(status.message.find("node:1"), std::string::npos) << status.message;
 }
 
+TEST_F(ServiceTest, AFailedJobHasTheMessageOfItsTask) {
+  start("round-robin", {{0, Fault::kFailsTasks}});
+  submit("job", specification_);
+  const std::string message = finish("job").message;
+  EXPECT_TRUE(message.ends_with("node:1: the batch does not fit in memory")) << message;
+}
+
 TEST_F(ServiceTest, ServerOptimizerIsIndependentOfFaults) {
   specification_.rounds()->server = {ml::ServerOptimizer::kAdam, 0.1, 0.9};
   specification_.rounds()->rounds = 12;

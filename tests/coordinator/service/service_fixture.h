@@ -34,6 +34,7 @@ enum class Fault {
   kDead,
   kGone,
   kBreaksEveryThirdCall,
+  kFailsTasks,
   kReturnsNonsense,
   kReturnsInfinity,
   kReturnsTooMuch,
@@ -119,6 +120,10 @@ class InProcessLink final : public NodeLink {
     }
     std::string delta(*response.result.output.bytes);
     switch (node_.fault) {
+      case Fault::kFailsTasks:
+        response.state = TaskState::kFailed;
+        response.message = "the batch does not fit in memory";
+        break;
       case Fault::kReturnsNonsense:
         delta.assign(delta.size(), '\xff');
         break;

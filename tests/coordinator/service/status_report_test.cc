@@ -9,6 +9,7 @@
 #include <thrift/protocol/TBinaryProtocol.h>
 #include <thrift/transport/TTransportUtils.h>
 
+#include "coordinator/scheduler/job_progress.h"
 #include "protocol/specification_check.h"
 
 namespace gradmill::coordinator {
@@ -80,11 +81,13 @@ class StatusReport : public testing::Test {
 
   [[nodiscard]] wire::JobStatus status(bool with_curves = false) const {
     wire::ResponseBudget budget;
-    return report_status(job_, activity_, {}, with_curves, budget);
+    JobActivity activity = activity_;
+    activity.fraction = sched::fraction_done(job_);
+    return report_status(job_, activity, {}, with_curves, budget);
   }
 
   std::shared_ptr<JobSpecification> specification_ = std::make_shared<JobSpecification>();
-  Job job_;
+  sched::JobEntry job_;
   JobActivity activity_;
 };
 
@@ -103,6 +106,9 @@ TEST_F(StatusReport, ProgressCountsPredictedRows) {
 TEST_F(StatusReport, IncludesUnfinishedFits) {
   specification_->plan.emplace<EnsemblePlan>();
   activity_.fits = {{{1, 1}, "node:1", {0.5, {{1, 0.9, 0.4}, {2, 0.7, 0.3}}}}, {{1, 2}, "", {1}}};
+  for (const FitActivity& fit : activity_.fits) {
+    job_.fits[fit.key] = fit.progress;
+  }
   const wire::JobStatus brief = status();
   EXPECT_DOUBLE_EQ(brief.progress, 2.5 / 4);
   EXPECT_EQ(brief.fits.at(0).fit, 2);

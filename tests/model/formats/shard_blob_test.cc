@@ -172,8 +172,8 @@ TEST(ShardBlob, ErrorsIdentifyTheInvalidField) {
   EXPECT_EQ(shard_error(with_number(bytes, kVersionAt, 2)),
             "shard blob: has version 2 and 0 regression targets, which is not supported");
   EXPECT_EQ(shard_error(with_number(bytes, kRowsAt, 0)), "shard blob: has no rows");
-  EXPECT_EQ(shard_error(with_number(bytes, kFeaturesAt, 65'537)),
-            "shard blob: has 65537 features; 1 to 65536 are allowed");
+  EXPECT_EQ(shard_error(with_number(bytes, kFeaturesAt, 1'048'577)),
+            "shard blob: has 1048577 features; 1 to 1048576 are allowed");
   EXPECT_EQ(shard_error(with_number(bytes, kClassesAt, 65'537)),
             "shard blob: has 65537 classes; 1 to 65536 are allowed, or 0 for regression");
   EXPECT_EQ(shard_error(with_number(bytes, kClassesAt, 260)),

@@ -94,6 +94,15 @@ TEST(FaultInjector, FractionsZeroAndOneAreExact) {
   EXPECT_EQ(injector.state().injected.corrupt, 200);
 }
 
+TEST(FaultInjector, HeartbeatsDoNotChangeWhichCallsAreDropped) {
+  FaultInjector injector(1, "h:1");
+  injector.set({.drop_requests = 0.5});
+  const std::vector<bool> expected = admitted(injector);
+  injector.set({.drop_requests = 0.5});
+  static_cast<void>(injector.admit_heartbeat());
+  EXPECT_EQ(admitted(injector), expected);
+}
+
 TEST(FaultInjector, SlowsTasksByTheFactor) {
   FaultInjector injector(1, "h:1");
   FaultSettings slow;

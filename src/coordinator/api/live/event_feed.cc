@@ -35,6 +35,15 @@ bool has_changed(const Item& before, const Item& now) {
   return before != now;
 }
 
+/// Ignores the rates and the time left, which change constantly.
+bool has_changed(const wire::JobSummary& before, const wire::JobSummary& now) {
+  wire::JobSummary aged = before;
+  aged.queries_per_second = now.queries_per_second;
+  aged.rows_per_second = now.rows_per_second;
+  aged.seconds_left = now.seconds_left;
+  return aged != now;
+}
+
 /// Ignores ages and resource use, which change constantly.
 bool has_changed(const wire::NodeStatus& before, const wire::NodeStatus& now) {
   const auto stable_fields = [](const wire::NodeStatus& node) {

@@ -1,48 +1,59 @@
-// Joins the output of a prediction job to its input table.
+// Downloads of a job's output.
 #include <filesystem>
 #include <utility>
 
 #include "coordinator/api/routes/routes.h"
+#include "engine/partition/partitioned_prediction.h"
 #include "engine/predict/prediction_input.h"
 #include "engine/predict/prediction_writer.h"
 #include "protocol/model_name.h"
 #include "table/read/read_table.h"
 #include "wire/job_convert.h"
 #include "wire/prediction_convert.h"
+#include "wire/status_convert.h"
+#include "wire/wire_convert.h"
 
 namespace gradmill::coordinator::web {
 namespace {
+
+void check_job_unchanged(const wire::JobStatus& job, bool is_unchanged) {
+  if (!is_unchanged) {
+    throw Error(ErrorCode::kNotFound, "job '" + job.job_id + "' or its table has been replaced");
+  }
+}
+
+void write_all_predictions(Coordinator& coordinator,
+                           const wire::JobStatus& job,
+                           const PredictionLayout& layout,
+                           engine::PredictionWriter& writer) {
+  constexpr std::uint32_t kRowsAtOnce = 16'384;
+  while (std::cmp_less(writer.rows(), job.prediction.rows)) {
+    const JobPredictions part =
+        coordinator.jobs().predictions(job.job_id, writer.rows(), kRowsAtOnce, {});
+    check_job_unchanged(job, part.submitted_ms == job.submitted && part.rows > 0);
+    writer.write(part.predictions.view(layout), part.names);
+  }
+  writer.finish();
+}
 
 /// Writes the table to the blob cache, so that a slow download of a large table holds no memory.
 SharedBytes predicted_table(const Call& call,
                             const wire::JobStatus& job,
                             const TableModel& model,
                             const FileManifest& file) {
-  constexpr std::uint32_t kRowsAtOnce = 16'384;
   Coordinator& coordinator = call.backend.coordinator;
   Uploads& uploads = call.backend.uploads;
   const Uploads::Reservation reservation(uploads, call.caller(), uploads.bytes_to_reserve(file));
   table::RawRows input;
   const table::ReadOptions options = engine::input_read_options(*model.signature);
   const std::size_t rows = table::read_untrusted_table(uploads.stream(file), options, input).rows();
-  const auto check_unchanged = [&](bool is_unchanged) {
-    if (!is_unchanged) {
-      throw Error(ErrorCode::kNotFound, "job '" + job.job_id + "' or its table has been replaced");
-    }
-  };
-  check_unchanged(std::cmp_equal(rows, job.prediction.rows));
+  check_job_unchanged(job, std::cmp_equal(rows, job.prediction.rows));
   BlobBuffer csv =
       coordinator.blobs().cache().allocate(input.text.size() + rows * model.csv_row_bytes);
   engine::PredictionWriter writer(model.outputs,
                                   {.format = engine::OutputFormat::kAppendedCsv, .input = &input},
                                   [&](std::string_view bytes) { csv.append(bytes); });
-  while (writer.rows() < rows) {
-    const JobPredictions part =
-        coordinator.jobs().predictions(job.job_id, writer.rows(), kRowsAtOnce, {});
-    check_unchanged(part.submitted_ms == job.submitted && part.rows > 0);
-    writer.write(part.predictions.view(model.served->layout));
-  }
-  writer.finish();
+  write_all_predictions(coordinator, job, model.served->layout, writer);
   return coordinator.blobs().cache().hold(csv.finish());
 }
 
@@ -72,6 +83,82 @@ http::Response download_job_table(Call& call, const wire::GetJobRequest& request
           .source = stream_of(predicted_table(call, job.status, *model, file))};
 }
 
+/// Returns the column names of a model's training table, or generic names if it was deleted.
+table::Header training_header(const Call& call, const ServedModel& served) {
+  try {
+    if (served.has_encoder) {
+      return call.backend.predictor.signature(served)->encoder.header();
+    }
+  } catch (const Error& error) {
+    if (error.code() != ErrorCode::kNotFound) {
+      throw;
+    }
+  }
+  return model::Signature::plain(served).encoder.header();
+}
+
+/// Like predicted_table(), for the CSV of `gradmill job output`.
+SharedBytes predictions_csv(const Call& call, const wire::GetJobResponse& job) {
+  Coordinator& coordinator = call.backend.coordinator;
+  const PredictionPlan plan = wire::prediction_plan_of(job);
+  const auto rows = static_cast<std::uint64_t>(job.status.prediction.rows);
+  const TableModel model = describe_outputs(std::make_shared<ServedModel>(plan.model),
+                                            training_header(call, plan.model));
+  engine::OutputOptions options = {.format = engine::OutputFormat::kCsv,
+                                   .has_names = engine::takes_items(plan.model)};
+  // Without names, the writer holds all predictions until it finishes.
+  call.exchange.reserve_memory(options.has_names ? kCallBytesMax
+                                                 : rows * plan.model.layout.value_bytes());
+  if (plan.row_details) {
+    options.details = {coordinator.blobs().get(*plan.row_details).bytes, rows};
+  }
+  constexpr std::size_t kProbabilityBytes = 16;
+  BlobBuffer csv = coordinator.blobs().cache().allocate(
+      rows * (model.csv_row_bytes + options.listed_classes(plan.model.layout) * kProbabilityBytes));
+  engine::PredictionWriter writer(
+      model.outputs, std::move(options), [&](std::string_view bytes) { csv.append(bytes); });
+  write_all_predictions(coordinator, job.status, plan.model.layout, writer);
+  return coordinator.blobs().cache().hold(csv.finish());
+}
+
+SharedBytes joined_chunks(BlobRepository& blobs, std::span<const BlobRef> chunks) {
+  std::uint64_t bytes = 0;
+  for (const BlobRef& chunk : chunks) {
+    bytes += chunk.bytes;
+  }
+  BlobBuffer file = blobs.cache().allocate(bytes);
+  for (const BlobRef& chunk : chunks) {
+    file.append(*blobs.get(chunk).bytes);
+  }
+  return blobs.cache().hold(file.finish());
+}
+
+http::Response download_job_output(Call& call, const wire::GetJobRequest& request) {
+  Coordinator& coordinator = call.backend.coordinator;
+  const std::string& id = request.job_id;
+  const wire::GetJobResponse job = coordinator.jobs().details(id);
+  const auto attach = [&](const char* suffix, const SharedBytes& bytes) {
+    return http::Response{
+        .type = kBytes, .headers = {attachment_header(id + suffix)}, .source = stream_of(bytes)};
+  };
+  require_input(has_ended(job.status.state), "job '" + id + "' has not ended yet");
+  require_input(job.status.kind != "network",
+                "job '" + id + "' returns its result to the program that submitted it");
+  if (!job.status.__isset.prediction) {
+    const BlobRef file = wire::blob_from(coordinator.results().model(id).file, "the model");
+    return attach(".safetensors", coordinator.results().get_blob(file).bytes);
+  }
+  require_input(job.status.state == wire::JobState::SUCCEEDED,
+                "job '" + id + "' did not predict all rows; request its /predictions instead");
+  if (!job.__isset.output) {
+    return attach(".csv", predictions_csv(call, job));
+  }
+  const auto file = engine::PredictionFile::decode(
+      *coordinator.blobs().get(wire::blob_from(job.output, "the job's output")).bytes);
+  return attach(file.is_parquet ? ".parquet" : ".csv",
+                joined_chunks(coordinator.blobs(), file.chunks));
+}
+
 }  // namespace
 
 Routes job_table_routes() {
@@ -81,6 +168,11 @@ Routes job_table_routes() {
             "Download a prediction job's input table with the predictions appended.",
             download_job_table)
           .returning({kCsv}),
+      route("GET /api/v1/jobs/{job_id}/output",
+            "jobTable.output",
+            "Download a job's model file or its predictions.",
+            download_job_output)
+          .returning({kBytes}),
   };
 }
 

@@ -74,7 +74,7 @@ http::Response model_file(Call& call, const wire::ModelFileRequest& request) {
   const std::string name =
       version->model + '-' + std::to_string(version->version) + '.' + wire::enum_name(format);
   http::Response response = {.type = kBytes, .headers = {attachment_header(name)}};
-  if (!version->backbone) {  // A backbone stays mapped, and cannot be converted.
+  if (!version->backbone || format == Format::ONNX) {  // Otherwise, a backbone stays mapped.
     call.exchange.reserve_memory(4 * version->file.bytes);
   }
   const SharedBytes file = call.backend.coordinator.results().get_blob(version->file).bytes;

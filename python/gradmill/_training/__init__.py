@@ -1,0 +1,1 @@
+"""Trains convolutional networks with PyTorch, for src/ml/vision. Needs the finetune extra."""

@@ -1,0 +1,198 @@
+"""Fine-tuning and the small CNN, with real backbones and Fashion-MNIST.
+
+Only the workers that train have PyTorch. This interpreter lacks it, and serves the results.
+"""
+
+import gzip
+import json
+import os
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+import numpy as np
+import onnxruntime
+import pytest
+from harness import Deployment
+from PIL import Image
+from servers import wait_until
+
+from gradmill import Client, ImageClassifier
+
+pytestmark = pytest.mark.timeout(900)
+
+ROOT = Path(__file__).resolve().parents[3]
+TORCH_PYTHON = Path(os.environ.get("GRADMILL_PEERS", ROOT / "build/peers"), "bin/python")
+FASHION = Path("/usr/share/datasets/fashion-mnist")
+FINE_TUNE = "--fine-tune", "--image-size", 32
+RESNET = "--backbone", "resnet18", *FINE_TUNE, "--epochs", 4
+
+
+def read_idx(name, offset):
+    path = FASHION / f"t10k-{name}-ubyte.gz"
+    return np.frombuffer(gzip.decompress(path.read_bytes()), np.uint8, offset=offset)
+
+
+IMAGES, LABELS = read_idx("images-idx3", 16).reshape(-1, 28, 28), read_idx("labels-idx1", 8)
+
+
+def write_images(directory, rows):
+    for n in rows:
+        (directory / f"class {LABELS[n]}").mkdir(parents=True, exist_ok=True)
+        Image.fromarray(IMAGES[n]).save(directory / f"class {LABELS[n]}/{n}.png")
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    """Two nodes with PyTorch, and a coordinator without it."""
+    cache = os.environ.get("GRADMILL_CACHE", str(ROOT / "build/finetune"))
+    variables = {"GRADMILL_CACHE": cache, "GRADMILL_PYTHON": sys.executable}
+    with Deployment(environment=variables) as place, pytest.MonkeyPatch.context() as patch:
+        place.add_coordinator()
+        patch.setenv("GRADMILL_PYTHON", str(TORCH_PYTHON))
+        place.environment["GRADMILL_PYTHON"] = str(TORCH_PYTHON)
+        for threads in 1, 2:
+            place.add_node(task_delay=None, slots=1, options=["--threads", threads])
+        place.wait_for_nodes()
+        write_images(place.directory / "images/train", range(600))
+        write_images(place.directory / "images/validation", range(600, 800))
+        write_images(place.directory / "few", range(80))
+        yield place
+
+
+def served_accuracy(cluster, model):
+    arguments = "predict", model, "images/validation", "--labelled", "--format", "json"
+    done = cluster.run("gradmill", *arguments, GRADMILL_PYTHON=sys.executable)
+    assert done.returncode == 0, done.stderr
+    return json.loads(done.stdout)["metrics"]["accuracy"]
+
+
+def submit(cluster, job, *arguments):
+    cluster.client("job", "submit", "train", "--id", job, "--no-wait", "--data", *arguments)
+
+
+def running_fit(cluster, job, fraction):
+    def find():
+        time.sleep(0.2)
+        fits = cluster.client("job", "show", job).get("fits", [])
+        return next((fit for fit in fits if fit["fraction"] > fraction), None)
+
+    return wait_until(find, f"{fraction} of the fit", seconds=200)
+
+
+def test_a_step_matches_plain_pytorch():
+    subprocess.run([TORCH_PYTHON, Path(__file__).with_name("reference_step.py")], check=True)
+
+
+@pytest.fixture(scope="module")
+def tuned(cluster):
+    """The report of fine-tuning without a cluster, on all cores."""
+    return cluster.client("train", "images", *RESNET, "--output", "tuned.safetensors", at="")
+
+
+def test_a_fit_survives_preemption_and_a_lost_node(cluster, tuned):
+    submit(cluster, "moved", "images", *RESNET)
+    address = running_fit(cluster, "moved", 0.3)["node"]
+    urgent = "--data", "data", "--preset", "fast", "--priority", 5, "--node", address
+    cluster.client("job", "submit", "train", *urgent)
+    address = running_fit(cluster, "moved", 0.45)["node"]
+    (node,) = (node for node in cluster.nodes if node.address == address)
+    node.kill()
+
+    def has_ended():
+        job = cluster.client("job", "show", "moved")
+        assert not any(0 < fit["fraction"] < 0.3 for fit in job.get("fits", [])), "it started over"
+        time.sleep(0.5)
+        return job["state"] != "running"
+
+    wait_until(has_ended, "the job", seconds=600)
+    node.start()
+    cluster.wait_for_nodes()
+    moved = cluster.client("job", "follow", "moved")
+    assert moved["parameters_sha256"] == tuned["parameters_sha256"]
+    assert moved["epochs"] == tuned["epochs"]
+
+
+def test_rounds_use_all_nodes_and_survive_a_restart(cluster):
+    (cluster.directory / "idx").mkdir()
+    for name, array in ("images-idx3", IMAGES[:600]), ("labels-idx1", LABELS[:600]):
+        header = np.array([0x800 + array.ndim, *array.shape], ">u4").tobytes()
+        (cluster.directory / f"idx/train-{name}-ubyte").write_bytes(header + array.tobytes())
+    recipe = "idx", "--architecture", "cnn", "--epochs", 12, "--strategy", "rounds"
+    alone = cluster.client("train", *recipe, "--node", cluster.nodes[0].address)
+    assert alone["metrics"]["accuracy"] > 0.65
+    assert sum(node["tasks"] > 0 for node in alone["nodes"]) == 1
+
+    submit(cluster, "shared", *recipe)
+    running_fit(cluster, "shared", 0.2)
+    cluster.coordinators[0].kill()
+    cluster.coordinators[0].start()
+    shared = cluster.client("job", "follow", "shared")
+    assert shared["parameters_sha256"] == alone["parameters_sha256"]
+    assert sum(node["tasks"] > 0 for node in shared["nodes"]) == 2
+
+
+def test_fine_tuning_beats_its_frozen_head_and_exports(cluster, tuned):
+    metrics = tuned["metrics"]
+    assert {"loss", "accuracy", "training_accuracy", "validation_loss"} <= set(tuned["epochs"][3])
+    assert metrics["accuracy"] == pytest.approx(max(e["accuracy"] for e in tuned["epochs"]))
+    assert metrics["error"] == metrics["fine_tuned_error"] < metrics["frozen_error"] < 0.5
+    assert tuned["epochs"][0]["training_accuracy"] > 0.5  # The head survives the first steps.
+    assert served_accuracy(cluster, "tuned.safetensors") == metrics["accuracy"]
+
+    cluster.client("model", "export", "tuned.safetensors", "--output", "tuned.onnx", at="")
+    session = onnxruntime.InferenceSession(cluster.directory / "tuned.onnx")
+    steps = json.loads(session.get_modelmeta().custom_metadata_map["preprocessing"])
+    hits = []
+    for n in range(600, 800):
+        image = Image.fromarray(IMAGES[n]).convert("RGB").resize(steps["resize"])
+        pixels = (np.asarray(image) * steps["scale"] - steps["mean"]) / steps["deviation"]
+        batch = pixels.transpose(2, 0, 1)[None].astype(np.float32)
+        hits.append(session.run(None, {"pixel_values": batch})[1][0] == f"class {LABELS[n]}")
+    assert np.mean(hits) == pytest.approx(metrics["accuracy"])
+
+
+@pytest.mark.parametrize("backbone", ["resnet50", "mobilenet", "efficientnet"])
+def test_each_backbone_keeps_the_better_model(cluster, backbone):
+    recipe = "--backbone", backbone, *FINE_TUNE, "--epochs", 1, "--strategy", "rounds"
+    files = "--validation", "images/validation", "--output", f"own-{backbone}.safetensors"
+    metrics = cluster.client("train", "few", *recipe, *files)["metrics"]
+    assert metrics["error"] == min(metrics["frozen_error"], metrics["fine_tuned_error"]) < 0.75
+    assert served_accuracy(cluster, files[-1]) == pytest.approx(metrics["accuracy"], abs=0.011)
+
+
+def test_a_frozen_model_that_is_kept_becomes_the_champion(cluster):
+    recipe = *FINE_TUNE, "--epochs", 1, "--lr", 0.1, "--model", "kept"
+    metrics = cluster.client("train", "few", *recipe)["metrics"]
+    assert metrics["error"] == metrics["frozen_error"] < metrics["fine_tuned_error"]
+    assert "backbone is unchanged" in str(cluster.client("model", "show", "kept@champion"))
+
+
+def test_the_estimator_takes_arrays(cluster):
+    client = Client(cluster.addresses)
+    model = ImageClassifier(fine_tune=True, image_size=32, epochs=1, cluster=client)
+    assert model.fit(IMAGES[:200], LABELS[:200]).score(IMAGES[600:800], LABELS[600:800]) > 0.5
+    assert len(model.history_) > 0
+
+
+@pytest.mark.parametrize(
+    ("arguments", "code", "message"),
+    [
+        (["--architecture", "cnn", "--lr", 1000], 1, "smaller learning rate"),
+        (["--fine-tune", "--batch-size", 5000], 2, "exceed the memory for a batch"),
+    ],
+)
+def test_bad_settings(cluster, arguments, code, message):
+    done = cluster.run("gradmill", "train", "few", *arguments, "--coordinator", cluster.addresses)
+    assert (done.returncode, message in done.stderr) == (code, True), done.stderr
+
+
+def test_a_worker_without_enough_memory(cluster):
+    limited = cluster.directory / "limited-python"
+    limited.write_text(f'#!/bin/sh\nulimit -d 1500000\nexec {TORCH_PYTHON} "$@"\n')
+    limited.chmod(0o755)
+    arguments = "train", "few", "--architecture", "cnn", "--image-size", 512
+    done = cluster.run("gradmill", *arguments, GRADMILL_PYTHON=str(limited))
+    assert done.returncode == 1
+    assert "memory" in done.stderr and "smaller image size" in done.stderr, done.stderr

@@ -1,0 +1,207 @@
+// The logic around the deep learning library. The suite `finetune` tests it with PyTorch.
+#include <cmath>
+
+#include <gtest/gtest.h>
+#include <nlohmann/json.hpp>
+
+#include "base/binary_codec.h"
+#include "ml/parameter_bytes.h"
+#include "ml/rounds/fit_in_rounds.h"
+#include "ml/vision/cnn_learner.h"
+#include "ml/vision/epoch_history.h"
+#include "ml/vision/image_shard.h"
+
+namespace gradmill::ml {
+namespace {
+
+constexpr std::uint32_t kCnnSide = 32;
+constexpr std::size_t kCnnFeatures = 128;
+
+/// Logistic regression on the first pixel, by SGD with momentum. Its second value stands for a
+/// batch-normalisation statistic: the second pixel of the latest batch.
+class OnePixelTrainer final : public NetworkTrainer {
+ public:
+  void load_weights(std::string_view file) override {
+    values_ = file.empty() ? std::vector<float>(2) : parameters_from<float>(file.substr(8));
+    velocity_ = 0;
+  }
+  void load_optimizer_state(std::string_view file) override {
+    velocity_ = decode_binary<double>(file);
+  }
+  std::string weights() override { return std::string(8, '\0') + backbone(); }
+  std::string optimizer_state() override { return encode_binary(velocity_); }
+  std::string features(const Examples& images) override {
+    return bytes_from<float>(std::vector<float>(images.labels.size() * kCnnFeatures));
+  }
+  std::string logits(const Examples& images) override {
+    std::vector<float> all;
+    for (std::size_t n = 0; n < images.labels.size(); ++n) {
+      all.insert(all.end(), {0, values_[0] * input(images, n)});
+    }
+    return bytes_from<float>(all);
+  }
+  void adapt_statistics(const Examples& /*images*/) override {}
+  void fit_head(const Examples& rows) override {
+    values_[0] = static_cast<float>(rows.labels.size()) / 1024;
+  }
+  TrainingTotals step(const Examples& images, double rate, std::uint32_t /*seed*/) override {
+    TrainingTotals totals;
+    velocity_ *= 0.5;
+    for (std::size_t n = 0; n < images.labels.size(); ++n) {
+      const double signed_input = (images.labels[n] == 1 ? 1.0 : -1.0) * input(images, n);
+      const double odds = std::exp(-values_[0] * signed_input);
+      velocity_ += signed_input * odds / (1 + odds);
+      totals.add({std::log1p(odds), odds > 1 ? 1.0 : 0.0, 1});
+    }
+    values_ = {static_cast<float>(values_[0] + rate * velocity_),
+               static_cast<float>(images.values[1])};
+    return totals;
+  }
+  std::string head() override {
+    return bytes_from<float>(std::vector<float>(2 * kCnnFeatures + 2));
+  }
+  std::string backbone() override { return bytes_from<float>(values_); }
+
+ private:
+  static float input(const Examples& images, std::size_t row) {
+    return static_cast<float>(images.values[row * image_bytes(kCnnSide)] - 50) / 50;
+  }
+
+  std::vector<float> values_;
+  double velocity_ = 0;
+};
+
+class Cnn : public testing::Test {
+ protected:
+  /// Returns 80 training images and 20 held-out ones, of which the bright ones have class 1.
+  static Shard images(std::uint8_t statistic = 0, bool misleads = false) {
+    Shard shard = {.rows = 100, .features = image_bytes(kCnnSide), .classes = 2, .values = {}};
+    std::vector<std::uint8_t> pixels(std::size_t{shard.rows} * shard.features, statistic);
+    for (std::size_t row = 0; row < shard.rows; ++row) {
+      pixels[row * shard.features] = static_cast<std::uint8_t>(row);
+      shard.blocks.push_back(row % 5 == 1 ? 0 : 1);
+      shard.labels.push_back((row > 50) != (misleads && shard.blocks.back() == 1) ? 1 : 0);
+    }
+    shard.values = pixels;
+    return shard;
+  }
+
+  [[nodiscard]] FitResult fit(const Shard& shard, std::string_view checkpoint = "") const {
+    const LearnerPtr learner = make_cnn_learner(config);
+    return learner->fit(learner->prepare(shard), {}, checkpoint, control);
+  }
+
+  [[nodiscard]] FitResult fit_in_rounds(const std::vector<Shard>& shards) const {
+    const LearnerPtr learner = make_cnn_learner(config);
+    const auto rounds = learner->in_rounds();
+    RoundState state = rounds->start({}, std::vector<std::uint64_t>(shards.size(), 100));
+    while (!state.result) {
+      std::vector<std::string> answers(shards.size());
+      for (std::size_t n = 0; n < shards.size(); ++n) {
+        answers[n] = rounds->run(learner->prepare(shards[n]),
+                                 *state.blobs.front().bytes,
+                                 rounds->attachments(state.blobs, n),
+                                 control);
+      }
+      state =
+          rounds->merge(state.blobs, std::vector<std::string_view>(answers.begin(), answers.end()));
+    }
+    return {"", *state.result, state.progress};
+  }
+
+  [[nodiscard]] TrainedBackbone backbone(const FitResult& result) const {
+    const LearnerPtr learner = make_cnn_learner(config);
+    EXPECT_EQ(fit_record_defect(result.training.delta, *learner, {}), "");
+    return learner->trained_backbone(decode_fit_records(result.training.delta).at(0).parameters)
+        .value();
+  }
+
+  CnnConfig config = {.source = "test", .epochs = 3, .batch_size = 8, .learning_rate = 0.1};
+  FitControl control = {
+      .open_trainer = [](const auto&...) { return std::make_unique<OnePixelTrainer>(); }};
+};
+
+TEST_F(Cnn, YieldingAfterEveryStepChangesNothing) {
+  const FitResult whole = fit(images());
+  std::stop_source yield;
+  yield.request_stop();
+  control.yield = yield.get_token();
+  FitResult resumed = fit(images());
+  int yields = 0;
+  for (; !resumed.checkpoint.empty(); ++yields) {
+    resumed = fit(images(), resumed.checkpoint);
+  }
+  EXPECT_GT(yields, 30);
+  EXPECT_EQ(resumed.training.delta, whole.training.delta);
+  EXPECT_EQ(resumed.progress.curve, whole.progress.curve);
+  EXPECT_EQ(whole.training.epochs, 3U);
+  EXPECT_FALSE(backbone(whole).is_frozen);
+}
+
+TEST_F(Cnn, KeepsTheFrozenModelIfItIsBetter) {
+  const Shard shard = images(0, true);
+  for (const auto& [result, probed] :
+       {std::pair(fit(shard), 80.0F), std::pair(fit_in_rounds({shard, shard}), 160.0F)}) {
+    const TrainedBackbone kept = backbone(result);
+    EXPECT_TRUE(kept.is_frozen);
+    EXPECT_EQ(kept.scores,
+              (std::map<std::string, double>{{"frozen_error", 0}, {"fine_tuned_error", 1}}));
+    EXPECT_EQ(parameters_from<float>(kept.file).at(0), probed / 1024);
+    EXPECT_EQ(result.progress.curve.size(), 3U);
+  }
+}
+
+TEST_F(Cnn, RoundsAverageTheStatisticsAndValidateOnAllShards) {
+  config.source = "";
+  const FitResult result = fit_in_rounds({images(10), images(30)});
+  EXPECT_EQ(parameters_from<float>(backbone(result).file).at(1), 20);
+  EXPECT_TRUE(backbone(result).scores.empty());
+  EXPECT_EQ(decode_fit_records(result.training.delta).at(0).held_out.rows.size(), 40U);
+  EXPECT_EQ(result.progress.curve.back().validation_error, 0);
+}
+
+TEST_F(Cnn, ReportsDivergence) {
+  config.learning_rate = 1e30;
+  Shard shard = images();
+  shard.labels[0] = 1;
+  EXPECT_TRUE(fit(shard).training.diverged);
+  EXPECT_TRUE(fit_in_rounds({shard, shard}).training.diverged);
+}
+
+TEST_F(Cnn, AnExplodingButFiniteLossIsDivergence) {
+  const HeldOut held_out = {{0}, {1}, {1}, {0, 1}};
+  EXPECT_EQ(EpochHistory().add(config, 1, {.loss = 30, .images = 10}, held_out),
+            EpochVerdict::kBest);
+  EXPECT_EQ(EpochHistory().add(config, 1, {.loss = 1e6, .images = 10}, held_out),
+            EpochVerdict::kDiverged);
+}
+
+TEST_F(Cnn, ACancelledFitCanReturnItsBestEpoch) {
+  std::stop_source stop;
+  control.stop = stop.get_token();
+  control.wants_partial_result = true;
+  control.on_progress = [&](const FitProgress& progress) {
+    if (progress.fraction > 0.5) {
+      stop.request_stop();
+    }
+  };
+  const FitResult result = fit(images());
+  EXPECT_TRUE(result.training.cancelled);
+  EXPECT_EQ(result.training.epochs, 1U);
+  EXPECT_FALSE(backbone(result).is_frozen);
+}
+
+TEST_F(Cnn, SettingsNameOnlyListedArchitectures) {
+  nlohmann::json settings = make_cnn_learner(config)->settings();
+  EXPECT_EQ(cnn_learner_from_settings(settings)->settings(), settings);
+  settings["architecture"] = "hf-hub:timm/resnet18";
+  EXPECT_THROW(static_cast<void>(cnn_learner_from_settings(settings)), Error);
+}
+
+TEST_F(Cnn, NoBatchHasOneImage) {
+  EXPECT_EQ(steps_per_epoch(3, 2), 1U);
+  EXPECT_EQ(steps_per_epoch(33, 32), 2U);
+}
+
+}  // namespace
+}  // namespace gradmill::ml
