@@ -4,7 +4,7 @@ import { settingsOf, type TrainingPlan } from "./api/specification";
 import type { Point } from "./parts/chart";
 
 type Job = Api["JobStatus"];
-export type Curve = Api["EpochMetrics"][];
+export type Curve = Pick<Api["EpochMetrics"], "epoch" | Measure>[];
 export type Measure = "training_loss" | "validation_error";
 
 const mean = (values: number[]) => values.reduce((sum, value) => sum + value, 0) / values.length;

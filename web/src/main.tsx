@@ -31,7 +31,7 @@ function Page({ part, ids }: { part: string; ids: string[] }) {
   if (ids.length > 1 && (part === "jobs" || part === "models")) return <ComparePage part={part} ids={ids} />;
   if (part === "jobs") return id ? <JobPage id={id} /> : <JobsPage />;
   if (part === "models") return id ? <ModelPage id={id} /> : <ModelsPage />;
-  if (part === "files") return id ? <FilePage name={id} /> : <FilesPage />;
+  if (part === "files") return id && !id.endsWith("/") ? <FilePage name={id} /> : <FilesPage folder={id ?? ""} />;
   if (part === "nodes") return <NodesPage />;
   if (part === "users") return <UsersPage />;
   if (id?.endsWith("/")) return <TrainImagesPage id={id} />;

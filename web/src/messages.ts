@@ -11,6 +11,7 @@ const CAPTIONS: Record<string, string> = {
   group: "Group column",
   time: "Time column",
   budget: "Time budget",
+  fine_tune: "Fine-tune",
   hidden: "Hidden layers",
 };
 /** The options that no form has a field for. */

@@ -26,9 +26,12 @@ const NAMES: Record<string, string> = {
   r2: "R²",
 };
 
+/** Fine-tuning reports its selection metric M as frozen_M and fine_tuned_M. */
+export const baseMetric = (metric: string) => metric.replace(/^(frozen|fine_tuned)_/, "");
+
 export const metricName = (metric: string) => NAMES[metric] ?? words(metric);
-export const isPercentage = (metric: string) => /accuracy$|^(error|mape)$/.test(metric);
-export const higherIsBetter = (metric: string) => !/loss$|^(error|rmse|mae|rmsle|mape)$/.test(metric);
+export const isPercentage = (metric: string) => /accuracy$|^(error|mape)$/.test(baseMetric(metric));
+export const higherIsBetter = (metric: string) => !/loss$|^(error|rmse|mae|rmsle|mape)$/.test(baseMetric(metric));
 export const metricValue = (metric: string, value?: number) => (isPercentage(metric) ? percent(value) : number(value));
 
 /** Formats the selection metric of a job or model summary. The map has at most one entry. */

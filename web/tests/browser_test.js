@@ -195,10 +195,11 @@ describe("the web UI", () => {
     await page.getByLabel("Directory").fill("data/");
     await upload("Upload a file", STORED.split("/")[1], homes());
     await see(`Stored ${STORED} as version 1.`);
-    await see("2 files");
+    await row("data/").waitFor();
     await inspect("files");
 
-    await follow(STORED, card("Stored files"));
+    await follow("data/");
+    await follow(STORED.split("/")[1], card("Stored files"));
     const binary = randomBytes(5 << 20); // More than one chunk.
     await page.route(
       "**/api/v1/files/*",
@@ -245,9 +246,13 @@ describe("the web UI", () => {
     for (let n = 10; n < 35; ++n) writeFileSync(`${cluster.directory}/logs/${n}.txt`, "ok");
     cluster.client("file", "put", "--recursive", "logs", "logs");
     await follow("Files");
+    await follow("logs/");
     await see("20 files on this page");
     await press("Next");
-    await see("6 files on this page, 12 B");
+    await see("5 files on this page, 10 B");
+    await inspect("folder");
+    await follow("All files");
+    await row("logs/").waitFor();
     await filter("Name or pattern", "logs/1?.txt");
     await see("10 files, 20 B");
     await filter("Name or pattern", "33");
@@ -318,6 +323,7 @@ describe("the web UI", () => {
     cluster.submitEndless("rival");
     await see(/\d.* left/);
     await see("rival", card("Running jobs"));
+    await page.getByRole("img", { name: /^tasks.s by time.* [3-9] points of rival/ }).waitFor();
     await inspect("jobs");
     const other = await open("#/jobs/rival");
     for (const [button, state] of [

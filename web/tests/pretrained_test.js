@@ -1,11 +1,13 @@
 // Tests the web UI's image and text workflows with tiny networks. The tests must run in order.
 import assert from "node:assert/strict";
 import { execFileSync, execSync } from "node:child_process";
-import { cpSync, writeFileSync } from "node:fs";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { after, afterEach, before, describe, it } from "node:test";
 import {
   card,
   cluster,
+  download,
+  expand,
   follow,
   inspect,
   page,
@@ -129,6 +131,84 @@ describe("images and texts in the web UI", () => {
     const options = { cwd: cluster.directory, encoding: "utf8", stdio: "pipe" };
     assert.match(execSync(curl, options), /"label": "blue"/);
     assert.match(execSync("python3", { ...options, input }), /'label': 'blue'/);
+  });
+
+  it("predicts an uploaded folder and downloads the same output as the CLI", async () => {
+    await page.getByLabel("Predict a folder").setInputFiles(local("images"));
+    const csv = String(await download(() => follow("Download predictions")));
+    assert.equal(csv.match(/^to-predict\/images\/(\w+)\/\d.png,\1,/gm).length, 30);
+    cluster.client("job", "output", page.url().split("/").at(-1), "--output", "output.csv");
+    assert.equal(csv, readFileSync(local("output.csv"), "utf8"));
+
+    const { job_id } = await cluster.call("models/colours");
+    await follow("Jobs");
+    await follow(job_id);
+    cluster.client("job", "output", job_id, "--output", "output.safetensors");
+    assert.ok((await download(() => follow("Download model"))).equals(readFileSync(local("output.safetensors"))));
+  });
+
+  it("adds images to a set, but not twice", async () => {
+    await follow("Edit and retrain");
+    await page.getByLabel("Add images").setInputFiles(local("photo.jpg"));
+    await see("First enter a class");
+    await page.getByLabel("Class", { exact: true }).fill("blue");
+    await page.getByLabel("Add images").setInputFiles([local("photo.jpg"), local("images/blue/4.png")]);
+    await see("Images added: 1. Already in the set, by name and size: 1.");
+    await row("blue 9 2").waitFor();
+    cpSync(local("images/green"), local("more/lime"), { recursive: true });
+    await page.getByLabel("Add a folder").setInputFiles(local("more"));
+    await row("lime 8 2").waitFor();
+    await page.getByLabel("Add a folder").setInputFiles(local("more/lime"));
+    await see("Images added: 0. Already in the set, by name and size: 10.");
+  });
+
+  it("submits the architecture, fine-tuning, hyperparameters and node", async () => {
+    const submit = async () =>
+      (await Promise.all([page.waitForResponse("**/api/v1/jobs"), press("Train")]))[0].request().postDataJSON();
+    assert.ok(await page.getByLabel("Fine-tune").isDisabled());
+    await page.getByLabel("Architecture").selectOption("ResNet-18");
+    await page.getByLabel("Fine-tune").check();
+    await page.getByLabel("Epochs").fill("3");
+    await page.getByLabel("Batch size").fill("8");
+    await page.getByLabel("Learning rate").fill("0.001");
+    await page.getByLabel("Node").selectOption(cluster.nodes[1].address);
+    await expand("More options");
+    await expand("Advanced options");
+    await page.getByLabel("Image size").waitFor();
+    assert.equal(await page.getByLabel("Hidden layers").count(), 0);
+    await inspect("fine-tune");
+    const common = {
+      model: "colours",
+      data_id: "store:images/colours/train/",
+      validation_id: "store:images/colours/validation/",
+      epochs: "3",
+      batch_size: "8",
+      learning_rate: "0.001",
+      nodes: [cluster.nodes[1].address],
+    };
+    assert.deepEqual(await submit(), { ...common, backbone: "resnet18", fine_tune: true });
+    await page.getByLabel("Architecture").selectOption("Small CNN, from scratch");
+    assert.deepEqual(await submit(), { ...common, architecture: "cnn" });
+    await see("--extras finetune", page.getByRole("alert"));
+  });
+
+  it("shows the curves and both scores of a fine-tuning job", async () => {
+    // This suite has no PyTorch, so it edits the responses about an ordinary job.
+    const patch = (pattern, fields) =>
+      page.route(pattern, async (route) => {
+        const json = await (await route.fetch()).json();
+        await route.fulfill({ json: { ...json, ...fields } });
+      });
+    const { job_id, metrics } = await cluster.call("models/colours");
+    const curve = [{ epoch: 1, training_loss: 0.7, training_error: 0.3, validation_loss: 0.6, validation_error: 0.2 }];
+    await patch(new RegExp(`jobs/${job_id}\\?`), { kind: "cnn", finished: [], fits: [{ fit: 1, curve }] });
+    await patch("**/models/colours%401", { metrics: { ...metrics, frozen_error: 0.1, fine_tuned_error: 0.2 } });
+    await follow("Jobs");
+    await follow(job_id);
+    await see("10.0% with the frozen backbone and 20.0% after fine-tuning. The frozen model was kept.");
+    for (const name of [/^loss.*training, latest 0.7;.*latest 0.6/, /^accuracy.*training, latest 70.0%;.*latest 80.0%/])
+      await page.getByRole("img", { name }).waitFor();
+    await page.unrouteAll({ behavior: "wait" });
   });
 
   it("pages through the thumbnails of a job", async () => {

@@ -18,17 +18,21 @@ export async function listFiles(query: {
   prefix?: string;
   glob?: string;
   server?: string;
+  folders?: boolean;
   cursor: string;
   limit: number;
 }) {
   const files: Api["FileInfo"][] = [];
+  const folders: string[] = [];
+  const missing = () => query.limit - files.length - folders.length;
   let cursor: string | null = query.cursor;
-  while (cursor !== null && files.length < query.limit) {
+  while (cursor !== null && missing() > 0) {
     const page: Api["FilePage"] = await unwrap(
-      api.GET("/api/v1/files", { params: { query: { ...query, cursor, limit: query.limit - files.length } } }),
+      api.GET("/api/v1/files", { params: { query: { ...query, cursor, limit: missing() } } }),
     );
     files.push(...page.files);
+    folders.push(...page.folders);
     cursor = page.next_cursor;
   }
-  return { files, next_cursor: cursor };
+  return { files, folders, next_cursor: cursor };
 }

@@ -1,4 +1,5 @@
 // Stores folders of images as images/NAME/train/CLASS/FILE and images/NAME/validation/CLASS/FILE.
+import { baseName } from "../text";
 import { listFiles, putFile } from "./files";
 import { loadStored, saveStored } from "./storage";
 
@@ -7,6 +8,8 @@ export interface ChosenFile {
   path: string[];
   file: File;
 }
+
+type OnProgress = (share: number) => void;
 
 const TRAINING = /^train(ing)?$/i;
 const VALIDATION = /^(val|valid|validation|test)$/i;
@@ -55,11 +58,10 @@ export async function filesBelow(entries: FileSystemEntry[]): Promise<ChosenFile
   return (await Promise.all(entries.map(visit))).flat();
 }
 
-/** Returns the set's name and each image's path in the set. Throws unless there are two classes. */
-function arrange(chosen: ChosenFile[]) {
-  const found = chosen.sort((a, b) => (a.path.join("/") < b.path.join("/") ? -1 : 1));
-  const roots = new Set(found.map(({ path }) => path[0]));
-  const images = found.map(({ path, file }) => ({ path: roots.size === 1 ? path.slice(1) : path, file }));
+const withoutRoot = (files: ChosenFile[]) => files.map(({ path, file }) => ({ path: path.slice(1), file }));
+
+/** Maps paths that start with a class or a split to paths in a set. Without a given split, holds out some images. */
+function arrange(images: ChosenFile[], holdsOut = true) {
   const below = (folder: RegExp) =>
     images
       .filter(({ path }) => path.length > 2 && folder.test(path[0]))
@@ -73,28 +75,30 @@ function arrange(chosen: ChosenFile[]) {
   for (const { path, file } of training) {
     const count = (counts.get(path[0]) ?? 0) + 1;
     counts.set(path[0], count);
-    const isHeldOut = !validation.length && count % HOLD_OUT_EVERY === 0;
+    const isHeldOut = holdsOut && !validation.length && count % HOLD_OUT_EVERY === 0;
     files.push({ path: [isHeldOut ? "validation" : "train", ...path], file });
   }
-  if (counts.size < 2) throw new Error("training requires at least two folders of images, one per class");
-  return { name: roots.size === 1 ? found[0].path[0] : "photos", files };
+  return { files, classes: counts.size };
 }
 
-/** Uploads the images and returns the prefix of their set. */
-export async function uploadImageSet(chosen: ChosenFile[], onProgress: (share: number) => void) {
+/** Sorts the files by path, and separates the images from the others. */
+async function findImages(chosen: ChosenFile[]) {
   const images: ChosenFile[] = [];
   const skipped: ChosenFile[] = [];
-  for (const entry of chosen.filter(({ path }) => !isHidden(path.join("/"))))
+  const visible = chosen.filter(({ path }) => !isHidden(path.join("/")));
+  for (const entry of visible.sort((a, b) => (a.path.join("/") < b.path.join("/") ? -1 : 1)))
     ((await isImage(entry.file)) ? images : skipped).push(entry);
-  const { name, files } = arrange(images);
-  // Merging with an earlier upload could put an image into both the training and validation sets.
-  let prefix = `images/${name}/`;
-  for (let n = 2; (await listFiles({ prefix, cursor: "", limit: 1 })).files.length; ++n)
-    prefix = `images/${name}-${n}/`;
-  saveStored(
-    `skipped ${prefix}`,
-    skipped.length ? { count: skipped.length, example: skipped[0].path.join("/") } : null,
-  );
+  return { images, skipped };
+}
+
+/** Returns NAME/, or NAME-2/ and so on if that folder exists. */
+async function unusedFolder(name: string) {
+  let prefix = `${name}/`;
+  for (let n = 2; (await listFiles({ prefix, cursor: "", limit: 1 })).files.length; ++n) prefix = `${name}-${n}/`;
+  return prefix;
+}
+
+async function putFiles(prefix: string, files: ChosenFile[], onProgress: OnProgress) {
   const queue = [...files];
   const send = async () => {
     for (let next; (next = queue.pop());) {
@@ -103,19 +107,81 @@ export async function uploadImageSet(chosen: ChosenFile[], onProgress: (share: n
     }
   };
   await Promise.all(Array.from({ length: PARALLEL_UPLOADS }, send)).finally(() => (queue.length = 0));
+}
+
+/** Uploads the images and returns the prefix of their set. Throws unless there are two classes. */
+export async function uploadImageSet(chosen: ChosenFile[], onProgress: OnProgress) {
+  const { images, skipped } = await findImages(chosen);
+  const hasRoot = new Set(images.map(({ path }) => path[0])).size === 1;
+  const { files, classes } = arrange(hasRoot ? withoutRoot(images) : images);
+  if (classes < 2) throw new Error("training requires at least two folders of images, one per class");
+  // Merging with an earlier upload could put an image into both the training and validation sets.
+  const prefix = await unusedFolder(`images/${hasRoot ? images[0].path[0] : "photos"}`);
+  saveStored(
+    `skipped ${prefix}`,
+    skipped.length ? { count: skipped.length, example: skipped[0].path.join("/") } : null,
+  );
+  await putFiles(prefix, files, onProgress);
   return prefix;
 }
 
-/** Counts the stored images in each class folder below `prefix`. The job checks their content. */
-export async function countClasses(prefix: string) {
-  const counts = new Map<string, number>();
+/** Lists the stored images in the class folders below `prefix`. The job checks their content. */
+async function storedImages(prefix: string) {
+  const images: { label: string; name: string; bytes: number }[] = [];
   for (let cursor: string | null = ""; cursor !== null;) {
     const page = await listFiles({ prefix, cursor, limit: 1000 });
-    for (const { name } of page.files) {
+    for (const { name, bytes } of page.files) {
       const [label, ...rest] = name.slice(prefix.length).split("/");
-      if (rest.length && !isHidden(name) && !isAnnotation(name)) counts.set(label, (counts.get(label) ?? 0) + 1);
+      if (rest.length && !isHidden(name) && !isAnnotation(name)) images.push({ label, name, bytes });
     }
     cursor = page.next_cursor;
   }
+  return images;
+}
+
+/** Counts the stored images in each class folder below `prefix`. */
+export async function countClasses(prefix: string) {
+  const counts = new Map<string, number>();
+  for (const { label } of await storedImages(prefix)) counts.set(label, (counts.get(label) ?? 0) + 1);
   return counts;
+}
+
+/**
+ * Adds a class folder, or a folder of them, to the set at `prefix`. An image with the class, name and size of a stored
+ * image is a duplicate. It is left out, because it could end up in both the training and validation sets.
+ */
+export async function extendImageSet(prefix: string, chosen: ChosenFile[], onProgress: OnProgress) {
+  const { images, skipped } = await findImages(chosen);
+  const [training, validation] = await Promise.all([
+    storedImages(`${prefix}train/`),
+    storedImages(`${prefix}validation/`),
+  ]);
+  const known = new Set(
+    [...training, ...validation].map(({ label, name, bytes }) => `${label}/${baseName(name)}/${bytes}`),
+  );
+  const labels = new Set(training.map(({ label }) => label));
+  const isOneClass =
+    images.some(({ path }) => path.length === 2 || labels.has(path[0])) &&
+    !images.some(({ path }) => path.length > 2 && labels.has(path[1]));
+  const { files } = arrange(isOneClass ? images : withoutRoot(images), validation.length > 0);
+  // A new subfolder keeps an image from replacing another one of the same name.
+  const batch = `added-${Date.now()}`;
+  const added = files
+    .filter(({ path: [, label], file }) => !known.has(`${label}/${file.name}/${file.size}`))
+    .map(({ path: [split, label, ...rest], file }) => ({ path: [split, label, batch, ...rest], file }));
+  await putFiles(prefix, added, onProgress);
+  return {
+    added: added.length,
+    duplicates: files.length - added.length,
+    skipped: skipped.length + images.length - files.length,
+  };
+}
+
+/** Stores the images of one folder for a prediction job. Returns their prefix and the files that are not images. */
+export async function uploadImagesToPredict(chosen: ChosenFile[], onProgress: OnProgress) {
+  const { images, skipped } = await findImages(chosen);
+  if (!images.length) throw new Error("the folder has no images");
+  const prefix = await unusedFolder(`to-predict/${images[0].path[0]}`);
+  await putFiles(prefix, withoutRoot(images), onProgress);
+  return { prefix, skipped };
 }

@@ -25,7 +25,12 @@ export interface TrainingPlan {
 interface Specification {
   rounds?: TrainingPlan;
   ensemble?: TrainingPlan;
-  prediction?: { backbone: { input: "image" | "text" | "text_table" } | null; labels: string[]; labelled: boolean };
+  prediction?: {
+    backbone: { input: "image" | "text" | "text_table" } | null;
+    labels: string[];
+    labelled: boolean;
+    source: unknown;
+  };
 }
 
 /** A job has no `training` plan before its stage is "fitting", although its digest stays the same. Throws Problem. */

@@ -1,8 +1,10 @@
 // The file list page and the file details page. Viewers can only list files and versions.
+import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { api, unwrap, type Api } from "../api/client";
 import { downloadUrl, listFiles, storeReference } from "../api/files";
 import { useAction, useMayOperate, usePages, useQuery } from "../api/hooks";
+import { isImageName } from "../api/image_sets";
 import { Card, ErrorMessage, Form, KeyValues, Pager, Table, Title, Warning } from "../parts/basics";
 import { FileUpload } from "../parts/file_upload";
 import { baseName, bytes, date, link } from "../text";
@@ -20,30 +22,45 @@ const actionsOf = (file: FileInfo) => (
     <a download={baseName(file.name)} href={downloadUrl(file)}>
       Download
     </a>
-    {" · "}
-    <a href={link("train", storeReference(file))}>Train</a>
+    {!isImageName(file.name) && (
+      <>
+        {" · "}
+        <a href={link("train", storeReference(file))}>Train</a>
+      </>
+    )}
   </>
 );
 
 /** Text without wildcards matches any part of a name. */
 const globOf = (text: string) => (!text || /[*?[]/.test(text) ? text : `*${text}*`);
 
-function FileList({ filter }: { filter: Filter }) {
-  const pages = usePages((query) => listFiles({ ...filter, ...query }));
+/** A folder's name or a file. */
+type Entry = string | FileInfo;
+const entryName = (entry: Entry) => (typeof entry === "string" ? entry : entry.name);
+const fileCell = (cell: (file: FileInfo) => ComponentChildren) => (entry: Entry) =>
+  typeof entry === "string" ? "–" : cell(entry);
+
+/** Lists the entries of `folder` or, with a filter, the matching files at any depth. */
+function FileList({ folder, filter }: { folder: string; filter: Filter }) {
+  const isFiltered = !!(filter.glob || filter.server);
+  const pages = usePages((query) => listFiles({ prefix: folder, folders: !isFiltered, ...filter, ...query }));
   const files = pages.data?.files;
   return (
     <>
       <ErrorMessage error={pages.error} />
-      <Table<FileInfo>
+      <Table<Entry>
         name="Files"
-        rows={files}
-        id={(file) => file.name}
-        empty={filter.glob || filter.server ? "No files match the filter." : "No files yet."}
+        rows={pages.data && [...pages.data.folders, ...pages.data.files]}
+        id={entryName}
+        empty={isFiltered ? "No files match the filter." : "No files yet."}
         columns={{
-          File: (file) => <a href={link("files", file.name)}>{file.name}</a>,
-          "#Version": (file) => file.version,
-          ...COLUMNS,
-          "#Actions": useMayOperate() && actionsOf,
+          Name: (entry) => (
+            <a href={link("files", entryName(entry))}>{entryName(entry).slice(isFiltered ? 0 : folder.length)}</a>
+          ),
+          "#Version": fileCell((file) => file.version),
+          "#Size": fileCell(COLUMNS["#Size"]),
+          Uploaded: fileCell(COLUMNS.Uploaded),
+          "#Actions": useMayOperate() && fileCell(actionsOf),
         }}
       />
       {!!files?.length && (
@@ -58,8 +75,8 @@ function FileList({ filter }: { filter: Filter }) {
   );
 }
 
-function Upload() {
-  const [directory, setDirectory] = useState("");
+function Upload({ folder }: { folder: string }) {
+  const [directory, setDirectory] = useState(folder);
   const nameOf = (file: File) => [...directory.trim().split("/").filter(Boolean), file.name].join("/");
   return (
     <Card title="Upload" hint="Uploading to an existing name adds a version and keeps the earlier versions.">
@@ -74,13 +91,32 @@ function Upload() {
   );
 }
 
-export function FilesPage() {
+/** Links to the folders that contain `name`. */
+function Breadcrumbs({ name }: { name: string }) {
+  const parts = name.split("/").slice(0, -1);
+  if (parts.length === 0) return null;
+  return (
+    <p role="navigation" aria-label="Folders">
+      <a href={link("files")}>All files</a>
+      {parts.map((part, n) => (
+        <>
+          {" / "}
+          <a href={link("files", `${parts.slice(0, n + 1).join("/")}/`)}>{part}</a>
+        </>
+      ))}
+    </p>
+  );
+}
+
+/** `folder` is empty or ends with a slash. */
+export function FilesPage({ folder }: { folder: string }) {
   const mayOperate = useMayOperate();
   const [filter, setFilter] = useState<Filter>({});
   return (
     <>
       <Title text="Files" />
-      {mayOperate && <Upload />}
+      <Breadcrumbs name={folder} />
+      {mayOperate && <Upload folder={folder} />}
       <Card title="Stored files">
         <Form onSubmit={({ pattern, server }) => setFilter({ glob: globOf(pattern), server })}>
           <label>
@@ -96,7 +132,7 @@ export function FilesPage() {
           <button>Filter</button>
         </Form>
         {/* The key makes a new filter start at the first page. */}
-        <FileList key={JSON.stringify(filter)} filter={filter} />
+        <FileList key={JSON.stringify(filter)} folder={folder} filter={filter} />
       </Card>
     </>
   );
@@ -165,6 +201,7 @@ export function FilePage({ name }: { name: string }) {
           </>
         )}
       </Title>
+      <Breadcrumbs name={name} />
       <ErrorMessage error={action.error} />
       <Card title="Versions" hint="Commands and API requests accept a reference in place of a local file.">
         <Table<FileInfo>

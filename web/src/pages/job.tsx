@@ -22,6 +22,8 @@ type Props = { job: Job };
 
 const slowRefetch = (job: Job) => ({ topic: "jobs", key: job.job_id, pause: 1000 }) as const;
 
+const jobUrl = (job: Job, part: string) => `/api/v1/jobs/${encodeURIComponent(job.job_id)}/${part}`;
+
 function Controls({ job }: Props) {
   const { act, error } = useAction();
   const command = (verb: "pause" | "resume" | "cancel") =>
@@ -31,9 +33,15 @@ function Controls({ job }: Props) {
       unwrap(api.DELETE("/api/v1/jobs/{job_id}", jobParams(job.job_id))).then(() => (location.hash = link("jobs"))),
     );
   const isPaused = job.state === "paused";
+  const hasModel = job.ended && job.kind !== "network" && job.finished.some((round) => round.validation_error != null);
   const table = loadStored<string>(`table of ${job.job_id}`);
   return (
     <>
+      {hasModel && (
+        <a class="button" download href={jobUrl(job, "output")}>
+          {job.state === "succeeded" ? "Download model" : "Download partial model"}
+        </a>
+      )}
       {job.ended && table && (
         <a class="button" href={link("train", table)}>
           Edit and retrain
@@ -187,10 +195,7 @@ function Output({ job }: Props) {
   // Only operators may see a job's input data.
   const mayOperate = useMayOperate();
   const hasTable =
-    mayOperate &&
-    job.state === "succeeded" &&
-    details?.stored_files === 1 &&
-    (plan?.backbone?.input ?? "text_table") === "text_table";
+    !plan?.source && details?.stored_files === 1 && (plan?.backbone?.input ?? "text_table") === "text_table";
   const showsItems = mayOperate && !!plan?.backbone && plan.backbone.input !== "text_table" && plan.labels.length > 0;
   return (
     <Card title="Output">
@@ -205,12 +210,12 @@ function Output({ job }: Props) {
           ...(accuracy != null && { Accuracy: percent(accuracy) }),
         }}
       />
-      {hasTable && (
+      {mayOperate && plan && job.state === "succeeded" && (
         <div class="row">
-          <a class="button main" download href={`/api/v1/jobs/${encodeURIComponent(job.job_id)}/table`}>
+          <a class="button main" download href={jobUrl(job, hasTable ? "table" : "output")}>
             Download predictions
           </a>
-          <span class="hint">A CSV copy of the input with a prediction added to each row.</span>
+          {hasTable && <span class="hint">A CSV copy of the input with a prediction added to each row.</span>}
         </div>
       )}
       {showsItems && plan.labelled && (

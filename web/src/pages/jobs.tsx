@@ -1,33 +1,30 @@
 // The job list page.
+import { useMemo } from "preact/hooks";
 import { api, unwrap, jobParams, type Api } from "../api/client";
 import { useQuery, useWholeList } from "../api/hooks";
-import { Bars, Card, Table, Title, ErrorMessage } from "../parts/basics";
+import { Card, Table, Title, ErrorMessage } from "../parts/basics";
 import { Progress, rateText, timeText } from "../parts/progress";
+import { RateChart } from "../parts/rate_chart";
 import { RunList, type RunSummary } from "../parts/run_list";
 import { duration, link, number } from "../text";
 
 function RunningJobs({ jobs }: { jobs: string[] }) {
-  const { data = [] } = useQuery(
+  const { data } = useQuery(
     () => Promise.all(jobs.map((job) => unwrap(api.GET("/api/v1/jobs/{job_id}/statistics", jobParams(job))))),
     jobs,
     { always: true, pause: 2000 },
   );
-  const all = data.flatMap(({ job_id, tasks }) => (tasks ? [{ job_id, ...tasks }] : []));
-  const most = Math.max(1e-9, ...all.map((job) => job.queries_per_second));
+  const all = (data ?? []).flatMap(({ job_id, tasks }) => (tasks ? [{ job_id, ...tasks }] : []));
+  const rates = useMemo(() => Object.fromEntries(all.map((job) => [job.job_id, job.queries_per_second])), [data]);
   return (
     <Card title="Running jobs" hint="Throughput over the last ten seconds, and task latency.">
-      <Bars
-        rows={all.map((job) => ({
-          name: job.job_id,
-          share: job.queries_per_second / most,
-          text: `${number(job.queries_per_second, 3)} tasks/s`,
-        }))}
-      />
+      <RateChart unit="tasks/s" rates={rates} />
       <Table
         name="Throughput"
         rows={all}
         columns={{
           Job: (job) => job.job_id,
+          "#Tasks/s": (job) => number(job.queries_per_second, 3),
           "#Rows/s": (job) => number(job.rows_per_second, 3),
           "#Median": (job) => duration(job.total_seconds.p50),
           "#p95": (job) => duration(job.total_seconds.p95),

@@ -1,5 +1,5 @@
 // The model list page and the model details page.
-import { useContext, useState } from "preact/hooks";
+import { useContext, useMemo, useState } from "preact/hooks";
 import { api, unwrap, modelParams, type Api } from "../api/client";
 import { Session, useAction, useQuery, useMayOperate, useWholeList } from "../api/hooks";
 import { Card, Code, KeyValues, Collapsible, Pager, Table, Title, ErrorMessage, useSlice } from "../parts/basics";
@@ -8,6 +8,7 @@ import { MisclassifiedImages } from "../parts/job_items";
 import { ImportModel } from "../parts/pretrained";
 import { Percentiles } from "../parts/progress";
 import { Quality } from "../parts/quality";
+import { RateChart } from "../parts/rate_chart";
 import { RunList, type RunSummary } from "../parts/run_list";
 import { TryIt, useColumns } from "../parts/try_it";
 import { bytes, date, link, words } from "../text";
@@ -125,8 +126,9 @@ function Usage({ version }: { version: string }) {
   );
   const body = JSON.stringify({ model: version, rows: [row] });
   const hasText = data?.columns.some(({ type }) => type === "text");
-  const formats = ["safetensors", ...(data?.backbone ? [] : hasText ? ["npz"] : ["onnx", "npz"])];
   const takesImage = data?.backbone?.input === "image";
+  const hasOnnx = data?.backbone ? takesImage && data.labels.length > 0 : !hasText;
+  const formats = ["safetensors", ...(hasOnnx ? ["onnx"] : []), ...(data?.backbone ? [] : ["npz"])];
   const url = `${location.origin}/api/v1/predictions${takesImage ? `?model=${encodeURIComponent(version)}` : ""}`;
   const curlBody = takesImage
     ? "-H 'Content-Type: image/jpeg' --data-binary @photo.jpg"
@@ -219,7 +221,13 @@ function Requests({ reference }: { reference: string }) {
     [reference],
     { always: true, pause: 2000 },
   );
-  return data ? <Percentiles of={data.requests} what="Requests" /> : null;
+  const rates = useMemo(() => ({ [reference]: data?.requests.queries_per_second ?? 0 }), [data]);
+  return data ? (
+    <>
+      <Percentiles of={data.requests} what="Requests" />
+      <RateChart unit="requests/s" rates={rates} />
+    </>
+  ) : null;
 }
 
 /** `id` is NAME or NAME@VERSION. */

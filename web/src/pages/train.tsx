@@ -8,7 +8,7 @@ import { messageText } from "../messages";
 import { Bars, Card, Collapsible, Pager, Select, Table, Title, ErrorMessage, useSlice, Warning } from "../parts/basics";
 import { BackboneSelect, PreparationProgress, TEXT_BACKBONE } from "../parts/pretrained";
 import { Preview } from "../parts/preview";
-import { FileFormatOptions, TrainingOptions } from "../parts/training_options";
+import { FileFormatOptions, NodeSelect, TrainingOptions } from "../parts/training_options";
 import { baseName, link, number } from "../text";
 
 /** The options that affect how the table is read and described. */
@@ -356,6 +356,7 @@ export function TrainPage({ id }: { id: string }) {
               onInput={(event) => setOptions({ ...options, model: event.currentTarget.value })}
             />
           </label>
+          <NodeSelect values={options} onChange={setOptions} />
         </TrainingOptions>
       </Card>
       <Preview of={data} />

@@ -1,36 +1,103 @@
-// The second step of training on images: review the classes, choose a backbone and start.
+// The second step of training on images: review the classes, choose an architecture and start.
+import { useState } from "preact/hooks";
 import { api, unwrap, type Training } from "../api/client";
 import { useAction, useQuery } from "../api/hooks";
-import { countClasses, skippedFiles } from "../api/image_sets";
+import { countClasses, extendImageSet, skippedFiles, type ChosenFile } from "../api/image_sets";
 import { usePreparation } from "../api/preparations";
 import { saveStored, useStoredState } from "../api/storage";
-import { Card, ErrorMessage, Form, Pager, Table, Title, useSlice } from "../parts/basics";
+import { optionCaption } from "../messages";
+import { Card, ErrorMessage, FilesButton, Form, Pager, Table, Title, useSlice } from "../parts/basics";
 import { BackboneSelect, IMAGE_BACKBONE, PreparationProgress } from "../parts/pretrained";
-import { TrainingOptions } from "../parts/training_options";
+import { NodeSelect, TrainingOptions } from "../parts/training_options";
 import { baseName, link, number } from "../text";
+
+/** This choice is not a valid model name, so it cannot be mistaken for a backbone. */
+const SMALL_CNN = "@cnn";
+const ARCHITECTURES: [string, string][] = [
+  ["", "DINOv2-small (default)"],
+  ["resnet18", "ResNet-18"],
+  ["resnet50", "ResNet-50"],
+  ["mobilenet", "MobileNetV2"],
+  ["efficientnet", "EfficientNet-B0"],
+  ["inception", "Inception v3"],
+  [SMALL_CNN, "Small CNN, from scratch"],
+];
+const NOT_TUNABLE = ["", "inception", SMALL_CNN];
+const MAIN_OPTIONS = ["epochs", "batch_size", "learning_rate"] as const;
+
+function AddImages({ prefix, labels, onChange }: { prefix: string; labels: string[]; onChange: () => void }) {
+  const { act, busy, error } = useAction();
+  const [label, setLabel] = useState("");
+  const [share, setShare] = useState(0);
+  const [result, setResult] = useState<Awaited<ReturnType<typeof extendImageSet>>>();
+  const add = async (files: ChosenFile[]) => {
+    setShare(0);
+    setResult(undefined);
+    setResult(await extendImageSet(prefix, files, setShare).finally(onChange));
+  };
+  const addToClass = async (files: ChosenFile[]) => {
+    if (!/^[^./][^/]*$/.test(label.trim())) throw new Error("first enter a class, without a slash or a leading dot");
+    await add(files.map(({ file }) => ({ path: [label.trim(), file.name], file })));
+  };
+  return (
+    <Card title="More images" hint="Add images to an existing or a new class. Folders are named after their classes.">
+      <div class="row fields">
+        <label>
+          Class
+          <input list="classes" value={label} onInput={(event) => setLabel(event.currentTarget.value)} />
+        </label>
+        <datalist id="classes">
+          {labels.map((name) => (
+            <option value={name} />
+          ))}
+        </datalist>
+        {busy ? (
+          <progress aria-label="Upload" value={share} />
+        ) : (
+          <>
+            <FilesButton text="Add images" onFiles={(files) => act(() => addToClass(files))} />
+            <FilesButton folder text="Add a folder" onFiles={(files) => act(() => add(files))} />
+          </>
+        )}
+      </div>
+      {result && (
+        <p role="status">
+          Images added: {number(result.added)}.
+          {result.duplicates > 0 && ` Already in the set, by name and size: ${number(result.duplicates)}.`}
+          {result.skipped > 0 && ` Not images, or not in a class folder: ${number(result.skipped)}.`}
+        </p>
+      )}
+      <ErrorMessage error={error} />
+    </Card>
+  );
+}
 
 /** `id` is store:PREFIX/, with the folders train and, optionally, validation. */
 export function TrainImagesPage({ id }: { id: string }) {
   const prefix = id.replace(/^store:/, "");
   const name = baseName(prefix.slice(0, -1));
+  const [revision, setRevision] = useState(0);
   const { data, error } = useQuery(
     () => Promise.all([countClasses(`${prefix}train/`), countClasses(`${prefix}validation/`)]),
-    [],
+    [revision],
   );
   const [training, validation] = data ?? [];
   const classes = useSlice([...(training?.keys() ?? [])], 20);
   const [backbone, setBackbone] = useStoredState(`backbone ${id}`, "");
   const [options, setOptions] = useStoredState<Training>(`training options ${id}`, {});
+  const [wantsFineTuning, setFineTuning] = useStoredState(`fine-tuning ${id}`, false);
+  const isTunable = !NOT_TUNABLE.includes(backbone);
+  const fineTunes = isTunable && wantsFineTuning;
   const skipped = skippedFiles(prefix);
   const action = useAction();
   const preparation = usePreparation();
   const train = async (model: string) => {
     const imported = await preparation.ensureBackbone(backbone || IMAGE_BACKBONE);
     if (!imported) return;
-    const body = {
+    const body: Training & { data_id: string } = {
       ...options,
       model,
-      backbone: imported,
+      ...(backbone === SMALL_CNN ? { architecture: "cnn" } : { backbone: imported, fine_tune: fineTunes || undefined }),
       data_id: `${id}train/`,
       validation_id: validation?.size ? `${id}validation/` : "",
     };
@@ -47,18 +114,43 @@ export function TrainImagesPage({ id }: { id: string }) {
         title="Image classifier"
         hint={
           <>
-            A pretrained backbone extracts features, and a small network learns your classes from them. Import other
-            backbones under <a href={link("models")}>Models</a>.
+            A pretrained backbone extracts features, and a small network learns your classes from them. Fine-tuning also
+            trains a ResNet, MobileNet or EfficientNet backbone, which takes longer. Backbones are downloaded on first
+            use. Import other backbones under <a href={link("models")}>Models</a>.
           </>
         }
       >
         <Form onSubmit={({ model }) => action.act(() => train(model))}>
-          <BackboneSelect
-            input="image"
-            standard={[["", "DINOv2-small (default)"]]}
-            value={backbone}
-            onChange={setBackbone}
-          />
+          <div class="row fields whole">
+            <BackboneSelect
+              name="Architecture"
+              input="image"
+              standard={ARCHITECTURES}
+              value={backbone}
+              onChange={setBackbone}
+            />
+            <label class="tick">
+              <input
+                type="checkbox"
+                disabled={!isTunable}
+                checked={fineTunes}
+                onChange={() => setFineTuning(!fineTunes)}
+              />
+              Fine-tune
+            </label>
+            {MAIN_OPTIONS.map((option) => (
+              <label>
+                {optionCaption(option)}
+                <input
+                  size={8}
+                  placeholder="auto"
+                  value={options[option] ?? ""}
+                  onInput={(event) => setOptions({ ...options, [option]: event.currentTarget.value || undefined })}
+                />
+              </label>
+            ))}
+            <NodeSelect values={options} onChange={setOptions} />
+          </div>
           <label>
             Model name
             <input name="model" required defaultValue={name.match(/[\p{L}\p{M}\p{N}]+/gu)?.join("-")} />
@@ -67,11 +159,24 @@ export function TrainImagesPage({ id }: { id: string }) {
             {action.busy ? "Preparing…" : "Train"}
           </button>
         </Form>
-        <TrainingOptions values={options} outside={["tables", "regression"]} onChange={setOptions} />
+        <TrainingOptions
+          trainsNetwork={fineTunes || backbone === SMALL_CNN}
+          without={[...MAIN_OPTIONS, "nodes"]}
+          values={options}
+          outside={["tables", "regression"]}
+          onChange={setOptions}
+        />
         <PreparationProgress of={preparation.running} />
         <ErrorMessage error={error ?? action.error} />
       </Card>
-      <Card title="Classes" hint={`The images are stored below ${prefix}`}>
+      <Card
+        title="Classes"
+        hint={
+          <>
+            The images are stored below <a href={link("files", prefix)}>{prefix}</a>
+          </>
+        }
+      >
         {skipped && (
           <p>
             Files not uploaded because they are not images: {number(skipped.count)}, e.g. {skipped.example}
@@ -88,6 +193,7 @@ export function TrainImagesPage({ id }: { id: string }) {
         />
         <Pager {...classes} />
       </Card>
+      <AddImages prefix={prefix} labels={[...(training?.keys() ?? [])]} onChange={() => setRevision(revision + 1)} />
     </>
   );
 }

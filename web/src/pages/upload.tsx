@@ -4,7 +4,7 @@ import { api, sendFile, unwrap, type Api } from "../api/client";
 import { listFiles, storeReference } from "../api/files";
 import { useAction, usePages } from "../api/hooks";
 import { filesBelow, imageSetOf, isImageName, uploadImageSet, type ChosenFile } from "../api/image_sets";
-import { Card, FileButton, Pager, Table, Title, ErrorMessage } from "../parts/basics";
+import { Card, FileButton, FilesButton, Pager, Table, Title, ErrorMessage } from "../parts/basics";
 import { bytes, date, link } from "../text";
 
 type Source = Api["FileInfo"] & { isImageSet?: boolean };
@@ -24,25 +24,6 @@ async function listSources({ cursor, limit }: { cursor: string; limit: number })
     next = page.next_cursor;
   }
   return { files: [...sources.values()], next_cursor: next };
-}
-
-function FolderButton({ onFiles }: { onFiles: (files: ChosenFile[]) => void }) {
-  return (
-    <label class="button">
-      Choose a folder of images
-      <input
-        type="file"
-        class="unseen"
-        {...{ webkitdirectory: true }}
-        onChange={({ currentTarget }) => {
-          onFiles(
-            Array.from(currentTarget.files ?? [], (file) => ({ path: file.webkitRelativePath.split("/"), file })),
-          );
-          currentTarget.value = "";
-        }}
-      />
-    </label>
-  );
 }
 
 function StoredFiles() {
@@ -126,7 +107,7 @@ export function UploadPage() {
         ) : (
           <div class="row">
             <FileButton main text="Choose a file" onFile={upload} />
-            <FolderButton onFiles={uploadImages} />
+            <FilesButton folder text="Choose a folder of images" onFiles={uploadImages} />
             <button onClick={openSample}>Use a sample data set</button>
           </div>
         )}

@@ -1,8 +1,8 @@
 // Basic components shared by all pages.
 import type { ComponentChildren as Children } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
+import type { ChosenFile } from "../api/image_sets";
 import { messageText, type Diagnostic } from "../messages";
-import {} from "../text";
 
 /** The page heading. It takes focus so that keyboard and screen reader navigation starts there. */
 export function Title({ text, children }: { text: string; children?: Children }) {
@@ -191,6 +191,26 @@ export function FileButton({ text, main, onFile }: { text: string; main?: boolea
         class="unseen"
         onChange={({ currentTarget }) => {
           if (currentTarget.files?.[0]) onFile(currentTarget.files[0]);
+          currentTarget.value = "";
+        }}
+      />
+    </label>
+  );
+}
+
+/** Lets the user choose several files or, with `folder`, all files below a folder. */
+export function FilesButton(props: { text: string; folder?: boolean; onFiles: (files: ChosenFile[]) => void }) {
+  const chosen = (file: File) => ({ path: (file.webkitRelativePath || file.name).split("/"), file });
+  return (
+    <label class="button">
+      {props.text}
+      <input
+        type="file"
+        class="unseen"
+        multiple
+        {...{ webkitdirectory: props.folder }}
+        onChange={({ currentTarget }) => {
+          props.onFiles(Array.from(currentTarget.files ?? [], chosen));
           currentTarget.value = "";
         }}
       />

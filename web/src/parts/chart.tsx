@@ -2,9 +2,10 @@
 import { useEffect, useRef } from "preact/hooks";
 import uPlot from "uplot";
 import "uplot/dist/uPlot.min.css";
-import { number } from "../text";
+import { number, timeOfDay } from "../text";
 
 const colour = (name: string) => () => getComputedStyle(document.documentElement).getPropertyValue(name);
+const clockTime = (seconds: number) => timeOfDay(new Date(1000 * seconds).toISOString());
 const WHOLE_STEPS = [1, 10, 100, 1e3, 1e4, 1e5].flatMap((power) => [power, 2 * power, 5 * power]);
 const PALETTE = ["--accent", "--orange", "--busy", "--purple", "--ink"];
 /** The number of series that can be told apart: each colour is used solid, then dashed. */
@@ -19,8 +20,8 @@ export interface Series {
 }
 
 interface Props {
-  /** "steps" draws lines over epochs or rounds, and "unit" draws lines with both axes from 0 to 1. */
-  kind: "steps" | "unit" | "scatter";
+  /** "steps" draws lines over epochs or rounds, "time" over Unix seconds, and "unit" with both axes from 0 to 1. */
+  kind: "steps" | "time" | "unit" | "scatter";
   x: string;
   y: string;
   series: Series[];
@@ -33,6 +34,10 @@ interface Props {
 
 const SCALES: Record<Props["kind"], uPlot.Scales> = {
   steps: { x: { time: false, range: (_, __, last) => [0.5, Math.max(last, 2) + 0.5] } },
+  time: {
+    x: { range: (_, first, last) => [first, Math.max(last, first + 30)] },
+    y: { range: (_, __, most) => [0, 1.1 * most || 1] },
+  },
   unit: { x: { time: false, range: [-0.02, 1.02] }, y: { range: [-0.02, 1.02] } },
   scatter: { x: { time: false } },
 };
@@ -76,11 +81,21 @@ function optionsOf(props: Props): Omit<uPlot.Options, "width" | "height"> {
     legend: { markers: { dash: (chart, n) => (chart.series[n].dash ? "dashed" : "solid") } },
     hooks: { drawAxes: [(chart) => drawReference(chart, reference)] },
     axes: [
-      { ...axis, label: x, size: 24, space: 50, ...(kind === "steps" && { incrs: WHOLE_STEPS }) },
+      {
+        ...axis,
+        label: x,
+        size: 24,
+        space: 50,
+        ...(kind === "steps" && { incrs: WHOLE_STEPS }),
+        ...(kind === "time" && { space: 100, values: (_: uPlot, all: number[]) => all.map(clockTime) }),
+      },
       { ...axis, label: y, size: kind === "unit" ? 34 : 60, values: (_, all) => all.map((value) => format(value)) },
     ],
     series: [
-      { label: " ", value: (_, value) => (value == null ? "" : `at ${number(value)}`) },
+      {
+        label: " ",
+        value: (_, value) => (value == null ? "" : `at ${kind === "time" ? clockTime(value) : number(value)}`),
+      },
       ...background.map(() => ({ class: "background", stroke: colour("--edge"), alpha: 0.4, points: { show: false } })),
       ...series.map(line),
     ],

@@ -1,35 +1,51 @@
-// Predicts every row of a file.
+// Predicts every row of a file, or every image of a folder.
 import { useState } from "preact/hooks";
 import { api, sendFile, unwrap, type Api } from "../api/client";
 import { putFile, storeReference } from "../api/files";
 import { useAction, useMayOperate } from "../api/hooks";
+import { uploadImagesToPredict, type ChosenFile } from "../api/image_sets";
 import { saveStored } from "../api/storage";
 import { link, number } from "../text";
-import { ErrorMessage, FileButton, Warning } from "./basics";
+import { ErrorMessage, FileButton, FilesButton, Warning } from "./basics";
 
 type Props = { version: string };
 
-function AsJob({ version }: Props) {
+/** Uploads a table or, with `images`, a folder, and opens the job that predicts it. */
+export function PredictAsJob({ version, images }: Props & { images?: boolean }) {
   const { act, busy, error } = useAction();
   const [share, setShare] = useState(0);
-  const submit = async (file: File) => {
+  const submit = async (data_id: string, warnings: string[] = []) => {
+    const job = await unwrap(api.POST("/api/v1/jobs:predict", { body: { model: version, data_id } }));
+    saveStored(`warnings of ${job.job_id}`, [...warnings, ...job.warnings, ...job.notes]);
+    location.hash = link("jobs", job.job_id);
+  };
+  const submitFile = async (file: File) => {
     setShare(0);
     // The directory keeps the file from becoming a new version of a training table.
-    const data_id = storeReference(await putFile(`to-predict/${file.name}`, file, setShare));
-    const job = await unwrap(api.POST("/api/v1/jobs:predict", { body: { model: version, data_id } }));
-    saveStored(`warnings of ${job.job_id}`, [...job.warnings, ...job.notes]);
-    location.hash = link("jobs", job.job_id);
+    await submit(storeReference(await putFile(`to-predict/${file.name}`, file, setShare)));
+  };
+  const submitFolder = async (files: ChosenFile[]) => {
+    setShare(0);
+    const { prefix, skipped } = await uploadImagesToPredict(files, setShare);
+    const warning = `files not uploaded because they are not images: ${skipped.length}, e.g. ${skipped[0]?.file.name}`;
+    await submit(`store:${prefix}`, skipped.length ? [warning] : []);
   };
   return (
     <>
       <div class="row">
         {busy ? (
           <progress aria-label="Upload" value={share} />
+        ) : images ? (
+          <FilesButton folder text="Predict a folder…" onFiles={(files) => act(() => submitFolder(files))} />
         ) : (
-          <FileButton text="Predict a whole file…" onFile={(file) => act(() => submit(file))} />
+          <FileButton text="Predict a whole file…" onFile={(file) => act(() => submitFile(file))} />
         )}
         <span class="hint">
-          {!busy ? "Stores the file and starts a prediction job." : share < 1 ? "Uploading…" : "Starting the job…"}
+          {!busy
+            ? `Stores the ${images ? "images" : "file"} and starts a prediction job.`
+            : share < 1
+              ? "Uploading…"
+              : "Starting the job…"}
         </span>
       </div>
       <ErrorMessage error={error} />
@@ -82,4 +98,4 @@ function AsRequest({ version }: Props) {
 }
 
 /** Viewers may neither store files nor start jobs, so their file is sent as a prediction request. */
-export const PredictFile = (props: Props) => (useMayOperate() ? <AsJob {...props} /> : <AsRequest {...props} />);
+export const PredictFile = (props: Props) => (useMayOperate() ? <PredictAsJob {...props} /> : <AsRequest {...props} />);

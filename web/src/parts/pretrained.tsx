@@ -52,6 +52,7 @@ export function ImportModel() {
 
 /** Offers the `standard` choices, followed by the imported models that can embed `input`. */
 export function BackboneSelect(props: {
+  name?: string;
   input: "image" | "text";
   standard: [string, string][];
   value: string;
@@ -62,10 +63,11 @@ export function BackboneSelect(props: {
   });
   const imported = (data?.models ?? [])
     .filter(({ backbone, job_id }) => backbone?.input === props.input && backbone.embedding > 0 && !job_id)
-    .map(({ model }) => model);
+    .map(({ model }) => model)
+    .filter((model) => !props.standard.some(([value]) => value === model));
   return (
     <Select
-      name={`Backbone for ${props.input}s`}
+      name={props.name ?? `Backbone for ${props.input}s`}
       value={props.value}
       options={[...props.standard, ...imported]}
       onChange={props.onChange}

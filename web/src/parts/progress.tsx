@@ -1,6 +1,6 @@
 // Job progress, throughput and latency.
 import type { Api } from "../api/client";
-import { duration, number } from "../text";
+import { duration, number, percent } from "../text";
 import { KeyValues, Table } from "./basics";
 
 type Job = Pick<
@@ -14,7 +14,7 @@ const isEmbedding = (job: Job) => job.stage === "embedding";
 export const stepOf = (job: Job) =>
   isEmbedding(job)
     ? "embedding"
-    : ({ prediction: "row", ensemble: "fit", search: "fit", network: "fit" }[job.kind] ?? "round");
+    : ({ prediction: "row", ensemble: "fit", search: "fit", cnn: "fit", network: "fit" }[job.kind] ?? "round");
 const countsOf = (job: Job) =>
   job.prediction
     ? [job.prediction.rows_done, job.prediction.rows]
@@ -44,7 +44,7 @@ function rateOf(job: Job): number | undefined {
 
 export function rateText(job: Job) {
   const rate = rateOf(job);
-  return rate ? `${number(rate, 2)} ${stepOf(job)}s/s` : "–";
+  return rate && job.kind !== "cnn" ? `${number(rate, 2)} ${stepOf(job)}s/s` : "–";
 }
 
 export function timeText(job: Job) {
@@ -69,7 +69,9 @@ export function Progress({ job }: { job: Job }) {
   return (
     <span class="progress">
       <progress aria-label="Progress" value={workDone(job)} max={all} />
-      {number(done)} of {number(all)} {stepOf(job)}s
+      {job.kind === "cnn" && job.progress != null
+        ? percent(job.progress)
+        : `${number(done)} of ${number(all)} ${stepOf(job)}${all === 1 ? "" : "s"}`}
     </span>
   );
 }

@@ -1,7 +1,7 @@
 // Model evaluation: metrics, confusion matrix and residuals.
 import { api, unwrap, jobParams, type Api } from "../api/client";
 import { useQuery, useMayOperate } from "../api/hooks";
-import { metricName, metricValue } from "../metrics";
+import { baseMetric, higherIsBetter, metricName, metricValue } from "../metrics";
 import { number, percent } from "../text";
 import { Card, KeyValues, Table, Warning } from "./basics";
 import { Chart } from "./chart";
@@ -101,6 +101,22 @@ function Baseline({ model: { labels, confusion } }: Props) {
   );
 }
 
+/** Compares the scores before and after fine-tuning, if the model has them. */
+function FineTuning({ model: { metrics } }: Props) {
+  const key = Object.keys(metrics).find((name) => name.startsWith("frozen_"));
+  if (!key) return null;
+  const metric = baseMetric(key);
+  const [frozen, tuned] = [metrics[key], metrics[`fine_tuned_${metric}`]];
+  const gain = higherIsBetter(metric) ? tuned - frozen : frozen - tuned;
+  const kept = gain > 0 ? "fine-tuned model" : gain < 0 ? "frozen model" : "model with the lower log loss";
+  return (
+    <p>
+      The {metricName(metric)} is <b>{metricValue(metric, frozen)}</b> with the frozen backbone and{" "}
+      <b>{metricValue(metric, tuned)}</b> after fine-tuning. The {kept} was kept.
+    </p>
+  );
+}
+
 /** Describes a model's `split`, which is "group NAME", "time NAME" or empty. */
 const splitText = (split: string) =>
   `Estimated on ${split.replace(/^group/, "held-out values of").replace(/^time/, "the latest rows by") || "held-out rows"}.`;
@@ -147,6 +163,7 @@ export function Quality({ model }: Props) {
           <p class="verdict">
             Accuracy: <b>{percent(accuracy)}</b>
           </p>
+          <FineTuning model={model} />
           {!isWeighted && !!model.confusion?.counts.length && model.labels.length > 0 && <Baseline model={model} />}
           <KeyValues
             of={{

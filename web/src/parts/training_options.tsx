@@ -1,7 +1,7 @@
 // The form for the training options. Its fields come from the coordinator's OpenAPI document.
 import type { ComponentChildren } from "preact";
-import type { Training } from "../api/client";
-import { useQuery } from "../api/hooks";
+import { api, unwrap, type Training } from "../api/client";
+import { useQuery, useWholeList } from "../api/hooks";
 import { optionCaption } from "../messages";
 import { CLASSIFICATION_METRICS, metricName, REGRESSION_METRICS } from "../metrics";
 import { Collapsible, ErrorMessage, Select } from "./basics";
@@ -22,10 +22,24 @@ interface FormProps {
   values: Training;
   /** The scopes that the job is known not to be in, such as "regression". */
   outside?: string[];
+  /** Whether the job trains a whole image network, to which few options apply. */
+  trainsNetwork?: boolean;
   onChange: (values: Training) => void;
 }
 
 const FILE_FORMAT = "File format";
+const IMAGE_NETWORKS = "fine-tuning and CNNs";
+/** The other options of that scope; see check_image_network_options() in src/engine/options. */
+const SHARED_OPTIONS = [
+  "class_weight",
+  "label_smoothing",
+  "metric",
+  "positive_class",
+  "preset",
+  "seed",
+  "strategy",
+  "weight_decay",
+];
 
 async function fetchOptions(): Promise<Option[]> {
   const { paths } = await (await fetch("/openapi.json")).json();
@@ -33,11 +47,15 @@ async function fetchOptions(): Promise<Option[]> {
   return Object.keys(properties).map((name) => ({ ...properties[name], name }));
 }
 
-function Field({ option, values, outside = [], onChange }: FormProps & { option: Option }) {
+function Field({ option, values, outside = [], trainsNetwork, onChange }: FormProps & { option: Option }) {
   const { name, type } = option;
   const value = String(values[name] ?? "");
+  const isForNetworks = option["x-scopes"].includes(IMAGE_NETWORKS);
+  const applies = trainsNetwork
+    ? isForNetworks || SHARED_OPTIONS.includes(name)
+    : !isForNetworks && !option["x-scopes"].some((scope) => outside.includes(scope));
   // An option that is set stays visible, so that the user can clear it.
-  if (!value && option["x-scopes"].some((scope) => outside.includes(scope))) return null;
+  if (!value && !applies) return null;
   // Every field accepts text, but only a number can be a duration without a unit.
   const set = (text: string) => {
     const isSeconds = Array.isArray(type) && type.includes("number") && Number(text) > 0;
@@ -98,13 +116,40 @@ export const FileFormatOptions = (form: FormProps) => (
   </Collapsible>
 );
 
+/** Restricts the job to one node. */
+export function NodeSelect({ values, onChange }: FormProps) {
+  const { data = [] } = useWholeList(
+    (query) => unwrap(api.GET("/api/v1/nodes", { params: { query } })),
+    (page) => page.nodes,
+    { topic: "nodes" },
+  );
+  const chosen = values.nodes?.[0] ?? "";
+  const options = data.map(({ node, name }): [string, string] => [node, name ? `${name} (${node})` : node]);
+  // A remembered node may have left the cluster.
+  if (chosen && !data.some(({ node }) => node === chosen)) options.push([chosen, `${chosen} (unavailable)`]);
+  return (
+    <Select
+      name="Node"
+      value={chosen}
+      options={[["", "any"], ...options]}
+      onChange={(node) => onChange({ ...values, nodes: node ? [node] : undefined })}
+    />
+  );
+}
+
 /** Shows `children` and all options, except those for which the pages have their own controls. */
-export function TrainingOptions({ children, ...form }: FormProps & { children?: ComponentChildren }) {
+export function TrainingOptions({
+  children,
+  without = [],
+  ...form
+}: FormProps & { children?: ComponentChildren; without?: readonly string[] }) {
   const isListed = (option: Option) =>
     ![undefined, FILE_FORMAT].includes(option["x-group"]) &&
-    !["label", "task", "ignore", "as", "group", "time", "backbone"].includes(option.name);
+    !["label", "task", "ignore", "as", "group", "time", "backbone", "architecture", "fine_tune", ...without].includes(
+      option.name,
+    );
   // Options are remembered per table, so the closed section must reveal that some are set.
-  const count = Object.values(form.values).filter(Boolean).length;
+  const count = Object.entries(form.values).filter(([name, value]) => value && !without.includes(name)).length;
   return (
     <Collapsible plain title={`More options${count > 0 ? ` (${count} set)` : ""}`}>
       <Fields {...form} select={(option) => isListed(option) && option["x-common"]}>

@@ -4,7 +4,7 @@ import { api, unwrap, modelParams, sendFile, type Api } from "../api/client";
 import { useAction, useMayOperate, useQuery } from "../api/hooks";
 import { number, percent } from "../text";
 import { Bars, Card, FileButton, Pager, Select, ErrorMessage, useSlice, Warning } from "./basics";
-import { PredictFile } from "./predict_file";
+import { PredictAsJob, PredictFile } from "./predict_file";
 
 type Props = { model: Api["ModelColumns"] };
 
@@ -150,6 +150,7 @@ export function TryIt({ version }: { version: string }) {
     return (
       <Card title="Try it">
         <ImageField key={data.version} model={data} />
+        {mayReadData && <PredictAsJob images version={version} />}
       </Card>
     );
   return (
