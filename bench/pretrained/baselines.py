@@ -1,4 +1,4 @@
-"""Other ways to classify images with ResNet-50: ONNX Runtime, transformers and Ray Data."""
+"""Other ways to run models: ONNX Runtime, transformers, sentence-transformers and Ray Data."""
 
 import logging
 import multiprocessing
@@ -53,8 +53,27 @@ class Pipeline:
         return self.pipeline(batch["item"], top_k=1)
 
 
+class SentenceEncoder:
+    """sentence-transformers on one thread, with its default settings."""
+
+    def __init__(self, name):
+        import torch
+        from sentence_transformers import SentenceTransformer
+
+        torch.set_num_threads(1)
+        self.model = SentenceTransformer(name, device="cpu")
+
+    def __call__(self, batch):
+        return self.model.encode(batch["item"])
+
+
 def loop_seconds(classifier_type, model, paths):
-    """Split `paths` between one process per core. Loading and warming up are not timed."""
+    """Return the wall time of `loop_times`."""
+    return loop_times(classifier_type, model, paths)[0]
+
+
+def loop_times(classifier_type, model, paths):
+    """Split `paths` between one process per core. Return wall and CPU time after warming up."""
     context = multiprocessing.get_context("spawn")
     with context.Manager() as manager, ProcessPoolExecutor(CORES, context) as pool:
         start = manager.Barrier(CORES, timeout=600)
@@ -62,16 +81,17 @@ def loop_seconds(classifier_type, model, paths):
             pool.submit(_time_share, classifier_type, model, paths[core::CORES], start)
             for core in range(CORES)
         ]
-        return max(share.result() for share in shares)
+        wall, cpu = zip(*(share.result() for share in shares), strict=True)
+        return max(wall), sum(cpu)
 
 
 def _time_share(classifier_type, model, paths, start):
     classify = classifier_type(model)
     classify({"item": paths[:2]})
     start.wait()
-    begin = time.monotonic()
+    wall, cpu = time.monotonic(), time.process_time()
     classify({"item": paths})
-    return time.monotonic() - begin
+    return time.monotonic() - wall, time.process_time() - cpu
 
 
 def ray_seconds(model, paths):

@@ -20,11 +20,13 @@ from pathlib import Path
 import numpy as np
 import pandas as pd
 from harness import BIN, Deployment
+from huggingface_hub import snapshot_download
 from servers import exit_on_signals, wait_until
 
 from bench.common.measurement import report, scaled, status, timed
 from bench.pretrained import baselines
 from bench.pretrained.baselines import BATCH_SIZE, CORES
+from bench.pretrained.finetuning import cnn, finetuning
 
 MODELS = {
     "resnet50": "microsoft/resnet-50",
@@ -254,13 +256,60 @@ def banking77(options):
     measure_head(options, "banking77", "minilm")
 
 
+def clocks():
+    """Return the wall time, and the CPU time of the child processes that have ended."""
+    times = os.times()
+    return np.array([times.elapsed, times.children_user + times.children_system])
+
+
+def embed_locally(programs, texts, environment=None):
+    """Return the embeddings, and the wall and CPU time of the whole command."""
+    model = "embedder.safetensors"
+    with Deployment(programs.resolve(), environment) as place:
+        # Each version imports the model itself, because the file format changes.
+        place.environment["GRADMILL_CACHE"] = str(place.directory / "cache")
+        place.client("model", "import", f"hf:{MODELS['minilm']}", "--output", model)
+        texts.to_csv(place.directory / "texts.csv", index=False)
+        start = clocks()
+        place.client("embed", model, "texts.csv", "--output", "texts.npy")
+        seconds = clocks() - start
+        return np.load(place.directory / "texts.npy"), seconds
+
+
+def text(options):
+    """Embedding banking77 with MiniLM; the times include starting and loading, unless noted"""
+    texts = pd.read_csv(options.data / "banking77/train.csv.gz").text
+    texts = texts[: scaled(options, len(texts))]
+    embeddings, ours = embed_locally(options.bin, texts)
+    report(f"{len(texts)} texts", len(texts) / ours[0], "/s")
+    report("  per CPU second", len(texts) / ours[1], "/s")
+
+    def compare(name, theirs):
+        report(name, len(texts) / theirs[0], "/s")
+        report("  ratio", theirs[0] / ours[0])
+        report("  ratio by CPU time", theirs[1] / ours[1])
+
+    if options.baseline:
+        workers = {"PYTHONPATH": str(options.baseline.resolve() / "python")}
+        expected, theirs = embed_locally(options.baseline / "build/release/bin", texts, workers)
+        compare("baseline", theirs)
+        report("  embeddings that differ", (embeddings != expected).any(axis=1).sum())
+    name = "sentence-transformers/all-MiniLM-L6-v2"
+    directory = snapshot_download(name, allow_patterns=["*.json", "model.safetensors"])
+    start = clocks()
+    warm = baselines.loop_times(baselines.SentenceEncoder, directory, texts.tolist())
+    compare("sentence-transformers", clocks() - start)
+    compare("sentence-transformers, already loaded", warm)
+
+
 def main():
-    functions = reference, throughput, rates, memory, flowers, groceries, banking77
-    parts = {part.__name__: part for part in functions}
+    functions = reference, throughput, rates, memory, flowers, groceries, banking77, text
+    parts = {part.__name__: part for part in (*functions, finetuning, cnn)}
     parser = argparse.ArgumentParser(prog="scripts/bench --pretrained", description=__doc__)
     add = parser.add_argument
     add("data", type=lambda path: Path(path).resolve(), metavar="DIR", help="the data sets")
     add("--bin", type=Path, default=BIN, metavar="DIR", help="programs to measure")
+    add("--baseline", type=Path, metavar="DIR", help="a built checkout to compare with, for text")
     add("--scale", type=float, default=1, metavar="X", help="factor for the workloads (default: 1)")
     add("--only", nargs="+", choices=parts, metavar="PART", help=", ".join(parts))
     options = parser.parse_args()
