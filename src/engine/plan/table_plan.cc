@@ -2,11 +2,9 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cmath>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <set>
 #include <span>
 #include <string>
 #include <utility>
@@ -19,7 +17,6 @@
 #include "engine/plan/budget.h"
 #include "engine/plan/folds.h"
 #include "engine/plan/head_recipe.h"
-#include "engine/plan/held_out_folds.h"
 #include "engine/plan/learners.h"
 #include "engine/plan/metric_choice.h"
 #include "engine/plan/outliers.h"
@@ -28,12 +25,10 @@
 #include "engine/plan/row_split.h"
 #include "engine/plan/sample_weights.h"
 #include "engine/plan/split_warnings.h"
-#include "engine/plan/training_labels.h"
-#include "engine/plan/validation_set.h"
+#include "engine/plan/table_columns.h"
+#include "engine/plan/table_shards.h"
 #include "engine/plan/warm_start.h"
 #include "ml/ensemble/portfolio.h"
-#include "ml/metrics/metric.h"
-#include "table/profile/row_order.h"
 
 namespace gradmill::engine {
 namespace {
@@ -58,33 +53,24 @@ void check_network_size(const ml::TrainingConfig& rule) {
   }
 }
 
-/// Returns whether the options were chosen for a task, which the features must then not overrule.
-bool depends_on_task(const TrainingOptions& options) {
-  const bool has_class_metric = std::ranges::any_of(kMetrics, [&](const Metric& metric) {
-    return metric.name == options.metric && ml::has_classes(metric.objective);
-  });
-  return has_class_metric || !options.positive_class.empty() || options.classes ||
-         !options.class_weights.empty() || options.given.contains("label-smoothing") ||
-         options.shards_by_file();
-}
-
-table::ColumnType type_in_model(const table::EncodedColumn& column) {
-  if (const auto* const number = std::get_if<table::NumericInput>(&column.input)) {
-    return number->date_format.empty() ? table::ColumnType::kNumber : table::ColumnType::kDate;
-  }
-  return std::holds_alternative<table::NgramInput>(column.input) ? table::ColumnType::kText
-                                                                 : table::ColumnType::kCategory;
-}
-
-/// Holds the intermediate state of plan_table().
+/// Fits the encoder and chooses the recipe, which depend on each other through the held-out rows.
 class TablePlanner {
  public:
   TablePlanner(TablePlan& result, const Population* population)
       : result_(result), population_(population) {}
 
   void run() {
-    plan_job();
-    describe();
+    plan_columns(result_, population_);
+    choose_plan();
+    signature_.check_encoded_size(
+        data_.training.rows() + (data_.validation ? data_.validation->rows() : 0),
+        options_.feature_bytes_max);
+    compute_sample_weights();
+    plan_shards(result_, shard_count_, population_ != nullptr);
+    add_plan_notes(result_);
+    TableOrigin& origin = plan().table;
+    origin.suspects_leak = job_.schema.suspects_leak;
+    origin.split = data_.validation ? "" : split_name(job_.schema);
   }
 
  private:
@@ -97,139 +83,9 @@ class TablePlanner {
   [[nodiscard]] bool has_classes() const {
     return job_.schema.task == table::Task::kClassification;
   }
-  [[nodiscard]] bool is_head() const { return result_.embeddings.width > 0; }
-  [[nodiscard]] std::size_t feature_count() const {
-    return signature_.encoder.features() +
-           signature_.text_columns.size() * result_.embeddings.width;
-  }
-  void note(Diagnostic diagnostic) { job_.schema.notes.push_back(std::move(diagnostic)); }
-  void warn(Diagnostic diagnostic) {
-    if (!diagnostic.message.empty()) {
-      job_.schema.warnings.push_back(std::move(diagnostic));
-    }
-  }
-
-  /// Returns the model of `init_from`, whether or not its weights are used.
-  [[nodiscard]] const std::optional<WarmStart>& predecessor() const {
-    return warm_start_ ? warm_start_ : replaced_;
-  }
-
-  void read_initial_model() {
-    WarmStart initial(data_.initial_model, options_);
-    if (!initial.has_networks()) {
-      replaced_.emplace(std::move(initial));
-      options_.init_from.clear();
-      return;
-    }
-    signature_ = warm_start_.emplace(std::move(initial)).signature();
-    data_.training.format.date_format = options_.columns.date_format;
-    for (const Diagnostic& warning :
-         signature_.prepare_table(data_.training, data_.files.training.front())) {
-      data_.training.notes.push_back(warning);
-    }
-  }
-
-  void plan_job() {
-    if (data_.has_appended_weights) {
-      options_.columns.weight = data_.training.columns.back().name;
-    }
-    if (!options_.init_from.empty()) {
-      read_initial_model();
-    }
-    analyze_table();
-    if (const auto& earlier = predecessor()) {
-      earlier->exclude_new_columns(job_.schema);
-    }
-    choose_embedded_columns();
-    choose_labels();
-    choose_plan();
-    signature_.check_encoded_size(
-        data_.training.rows() + (data_.validation ? data_.validation->rows() : 0),
-        options_.feature_bytes_max);
-    compute_sample_weights();
-    choose_shards();
-    choose_validation_shards();
-  }
-
-  void analyze_table() {
-    const std::vector<table::Column>& columns = data_.training.columns;
-    table::SchemaOptions options = options_.columns;
-    options.keeps_numeric_columns = !options_.uses_default_recipe();
-    options.has_backbone = is_head();
-    options.tests_label_order = !depends_on_task(options_);
-    if (warm_start_) {
-      options.date_format.clear();  // The model has read the dates.
-    }
-    if (const auto& earlier = predecessor()) {
-      for (const table::EncodedColumn& column : earlier->signature().encoder.columns()) {
-        options.types.try_emplace(column.name, type_in_model(column));
-      }
-    }
-    options.uses_text =
-        warm_start_ ? signature_.encoder.is_compact() : options_.uses_default_recipe();
-    for (std::size_t left = std::min<std::size_t>(options_.target_count, columns.size()); left > 0;
-         --left) {
-      options.label += join_list({columns[columns.size() - left].name}) + (left > 1 ? "," : "");
-    }
-    job_.schema = population_ != nullptr ? population_->infer_schema(data_.training, options)
-                                         : table::infer_schema(data_.training, options);
-    table::normalize_dates(data_.training, job_.schema);
-    rows_ = table::canonical_row_order(data_.training, job_.schema);
-    std::vector<std::string> targets;
-    for (const std::size_t target : job_.schema.targets) {
-      targets.push_back(columns[target].name);
-    }
-    if (warm_start_ && targets != signature_.encoder.header().targets) {
-      throw invalid_option("init_from",
-                           options_.init_from + " predicts column " +
-                               formats::in_quotes(signature_.encoder.header().targets.front()) +
-                               ", but the job has different targets");
-    }
-    check_classes(job_.schema, rows_.size(), options_);
-    const std::size_t fewest = options_.uses_default_recipe() || !data_.validation ? 4 : 1;
-    if (rows_.size() < fewest) {
-      throw invalid_input("too few labelled rows: " + std::to_string(rows_.size()) + "; at least " +
-                          std::to_string(fewest) + " are needed for training and validation");
-    }
-    if (!data_.validation) {
-      for (Diagnostic& diagnostic : split_suggestions(data_.training, job_.schema)) {
-        warn(std::move(diagnostic));
-      }
-    }
-  }
-
-  void choose_embedded_columns() {
-    for (std::size_t n = 0; n < job_.schema.columns.size(); ++n) {
-      if (job_.schema.is_input(n) && !job_.schema.is_feature(n)) {
-        signature_.text_columns.push_back(job_.schema.columns[n].name);
-      }
-    }
-    if (is_head() && signature_.text_columns.empty()) {
-      throw invalid_input(Diagnostic{.code = "no_text_column",
-                                     .message = "the table has no text column for the backbone",
-                                     .remedy = {"as", "COLUMN=text", "mark one with {}"}});
-    }
-  }
-
-  void choose_labels() {
-    const std::size_t inherited = signature_.labels.size();
-    signature_.labels = class_labels(job_.schema, options_, signature_);
-    if (const auto& earlier = predecessor();
-        earlier && options_.positive_class.empty() && signature_.labels.size() == 2 &&
-        std::ranges::count(signature_.labels, earlier->positive_class()) > 0) {
-      options_.positive_class = earlier->positive_class();
-    }
-    if (warm_start_ && signature_.labels.size() > inherited) {
-      note({.code = "classes_added",
-            .message = fmt::format("new classes added to those of {}: {}, e.g. {}",
-                                   options_.init_from,
-                                   signature_.labels.size() - inherited,
-                                   formats::in_quotes(signature_.labels.back()))});
-    }
-  }
 
   void fit_encoder() {
-    table::EncoderOptions how = encoder_options(job_.schema, options_, is_head());
+    table::EncoderOptions how = encoder_options(job_.schema, options_, result_.is_head());
     if (population_ != nullptr) {
       how.frequencies = population_->frequencies;
     }
@@ -251,7 +107,7 @@ class TablePlanner {
     DataShape& shape = result_.shape;
     shape = {
         .rows = row_count(),
-        .features = static_cast<std::uint32_t>(feature_count()),
+        .features = static_cast<std::uint32_t>(result_.feature_count()),
         .outputs = static_cast<std::uint32_t>(has_classes() ? signature_.labels.size()
                                                             : job_.schema.targets.size()),
         .objective = has_classes() ? ml::Objective::kCrossEntropy : ml::Objective::kSquaredError};
@@ -264,7 +120,8 @@ class TablePlanner {
     if (options_.uses_default_recipe() && held_out_.empty()) {
       shape.folds_max = fold_count(data_.training, job_.schema, rows_, folds_max_);
     }
-    Recipe recipe = plan_for(shape, is_head() ? with_head_recipe(shape, options_) : options_);
+    Recipe recipe =
+        plan_for(shape, result_.is_head() ? with_head_recipe(shape, options_) : options_);
     job_.specification = std::move(recipe.specification);
     result_.candidates = std::move(recipe.networks);
     shard_count_ = recipe.shards;
@@ -297,19 +154,19 @@ class TablePlanner {
                                                  {options_.slots, shard_count_})
                       : 0;
     if (candidates == 0) {
-      note({.code = "budget",
-            .message = "the budget leaves no time for a search",
-            .remedy = {.option = "budget", .advice = "omit {} to reproduce this run"}});
+      result_.note({.code = "budget",
+                    .message = "the budget leaves no time for a search",
+                    .remedy = {.option = "budget", .advice = "omit {} to reproduce this run"}});
       return;
     }
     network().search = candidates;
-    note({.code = "budget",
-          .message = "the budget allows " + std::to_string(candidates) + " candidates",
-          .remedy = {"search",
-                     std::to_string(candidates),
-                     options_.values.contains("preset")
-                         ? "use {} to reproduce this run"
-                         : "use {} and the preset auto to reproduce this run"}});
+    result_.note({.code = "budget",
+                  .message = "the budget allows " + std::to_string(candidates) + " candidates",
+                  .remedy = {"search",
+                             std::to_string(candidates),
+                             options_.values.contains("preset")
+                                 ? "use {} to reproduce this run"
+                                 : "use {} and the preset auto to reproduce this run"}});
   }
 
   /// Decides how the split treats repeated rows. An ensemble must have been planned already.
@@ -322,11 +179,13 @@ class TablePlanner {
     if (repeats_ == RepeatedRows::kShareFold && data_.validation && !job_.schema.weight) {
       repeats_ = RepeatedRows::kIndependent;  // The folds estimate nothing that is reported.
     } else if (repeats_ == RepeatedRows::kShareFold && !job_.schema.time) {
-      note({.code = "repeated_rows", .message = "rows with identical features stay in one fold"});
+      result_.note(
+          {.code = "repeated_rows", .message = "rows with identical features stay in one fold"});
     } else if (repeats_ == RepeatedRows::kSpanFolds) {
-      note({.code = "repeated_rows",
-            .message = "the weights are treated as counts of observations; every fold has an equal "
-                       "part of each row"});
+      result_.note(
+          {.code = "repeated_rows",
+           .message = "the weights are treated as counts of observations; every fold has an equal "
+                      "part of each row"});
       constexpr std::size_t kHoldOutCopies = 5;
       rows_ =
           repeat_rows(rows_, is_ensemble() ? std::size_t{2} * network().members : kHoldOutCopies);
@@ -361,7 +220,7 @@ class TablePlanner {
     if (signature_.labels != formats::numbered_labels(network().topology.outputs())) {
       plan().table.labels = signature_.labels;
     }
-    if (is_head()) {
+    if (result_.is_head()) {
       plan().table.backbone = result_.embeddings.backbone;
       plan().table.text_columns = signature_.text_columns;
     }
@@ -372,105 +231,11 @@ class TablePlanner {
     if (job_.schema.weight) {
       plan().has_sample_weights = true;
       plan().class_weights = result_.weights.of_class;
-      warn(
+      result_.warn(
           {.code = "dominant_weight",
            .column = data_.training.columns[*job_.schema.weight].name,
            .message = dominant_weight_warning(data_.training.columns[*job_.schema.weight], rows_)});
     }
-  }
-
-  void choose_ensemble_shards() {
-    const std::uint32_t folds = network().members;
-    std::vector<std::uint8_t> blocks =
-        assign_blocks(data_.training, job_.schema, rows_, folds, repeats_);
-    if (shard_count_ > 1 || job_.specification.ensemble()->portfolio.members_max > 0) {
-      for (std::size_t n = blocks.size(); n < rows_.size(); ++n) {
-        blocks.push_back(static_cast<std::uint8_t>(n % (std::size_t{2} * folds)));
-      }
-    }
-    if (population_ == nullptr) {  // The rows of partitions get other blocks.
-      const std::vector<std::uint8_t> numbers = choose_held_out_folds(result_, blocks);
-      for (std::uint8_t& block : blocks) {
-        block = renumber_fold(block, numbers);
-      }
-    }
-    if (shard_count_ == 1) {
-      result_.shards = {rows_};
-      result_.blocks.push_back(std::move(blocks));
-      return;
-    }
-    result_.shards = assign_shards(data_.training, job_.schema, rows_, shard_count_, repeats_);
-    for (model::Rows& shard : result_.shards) {
-      std::vector<std::uint8_t>& of_shard = result_.blocks.emplace_back();
-      for (std::uint32_t& position : shard) {
-        of_shard.push_back(blocks[position]);
-        position = rows_[position];
-      }
-    }
-  }
-
-  void choose_shards() {
-    if (options_.shards_by_file()) {
-      result_.shards = split_by_file(rows_, data_.training);
-      warn({.code = "skewed_shards",
-            .message = class_skew_warning(data_, signature_, result_.shards),
-            .remedy = {.option = "optimizer", .advice = "or use another {}"}});
-      std::erase(result_.shards, model::Rows());
-    } else if (is_ensemble()) {
-      choose_ensemble_shards();
-    } else {
-      result_.shards = split_round_robin(rows_, shard_count(row_count(), feature_count()));
-    }
-  }
-
-  void choose_validation_shards() {
-    auto [rows, weights] = select_validation_rows(
-        data_, signature_, rows_, held_out_, job_, repeats_ == RepeatedRows::kIndependent);
-    result_.validation_weights = std::move(weights);
-    const table::Table& table = data_.validation ? *data_.validation : data_.training;
-    result_.validation_shards =
-        options_.shards_by_file()
-            ? split_by_file(rows, table)
-            : split_round_robin(rows, shard_count(rows.size(), feature_count()));
-    std::erase(result_.validation_shards, model::Rows());
-  }
-
-  void describe() {
-    if (!data_.files.ignored.empty()) {
-      note(ignored_files_note(data_.files));
-    }
-    for (Diagnostic& diagnostic : merged_category_notes(signature_.encoder, job_.schema)) {
-      note(std::move(diagnostic));
-    }
-    std::ranges::move(learner_notes(result_.shape, options_),
-                      std::back_inserter(job_.schema.notes));
-    if (const auto& earlier = predecessor()) {
-      warn(earlier->dropped_members_warning());
-    }
-    if (warm_start_) {
-      warn(inherited_loss_warning(result_.shape, options_, network().output.link));
-    }
-    if (!held_out_.empty() && job_.schema.time) {
-      warn({.code = "latest_rows_held_out",
-            .column = job_.schema.columns[*job_.schema.time].name,
-            .message = fmt::format("training in rounds only validates on the latest {} rows, so "
-                                   "the model misses any recent change",
-                                   held_out_.size()),
-            .remedy = {"strategy", "ensemble", "use {} to train on them too"}});
-    } else if (!held_out_.empty() && repeats_ != RepeatedRows::kSpanFolds) {
-      note({.code = "rows_held_out",
-            .message = std::to_string(held_out_.size()) + " rows are held out for validation",
-            .remedy = {.option = "validation", .advice = "use {} to supply your own"}});
-    }
-    if (warm_start_ && !data_.validation) {
-      warn({.code = "optimistic_validation",
-            .message = "if " + options_.init_from +
-                       " was trained on these rows, the validation error is optimistic",
-            .remedy = {.option = "validation", .advice = "use {} to supply unseen rows"}});
-    }
-    TableOrigin& origin = plan().table;
-    origin.suspects_leak = job_.schema.suspects_leak;
-    origin.split = data_.validation ? "" : split_name(job_.schema);
   }
 
   std::chrono::steady_clock::time_point started_ = std::chrono::steady_clock::now();
@@ -481,16 +246,27 @@ class TablePlanner {
   TrainingJob& job_ = result_.job;
   model::Signature& signature_ = result_.signature;
   std::optional<WarmStart>& warm_start_ = result_.warm_start;
-  std::optional<WarmStart> replaced_;  // An initial model without networks.
   model::Rows& rows_ = result_.rows;
   RepeatedRows& repeats_ = result_.repeats;
-  model::Rows held_out_;         // Rows of the training table reserved for validation.
+  model::Rows& held_out_ = result_.held_out;
   std::size_t shard_count_ = 1;  // Of an ensemble.
   TargetProfile targets_;
   std::uint32_t folds_max_ = ml::kMembersMax;
 };
 
 }  // namespace
+
+std::size_t TablePlan::feature_count() const {
+  return signature.encoder.features() + signature.text_columns.size() * embeddings.width;
+}
+
+void TablePlan::note(Diagnostic diagnostic) { job.schema.notes.push_back(std::move(diagnostic)); }
+
+void TablePlan::warn(Diagnostic diagnostic) {
+  if (!diagnostic.message.empty()) {
+    job.schema.warnings.push_back(std::move(diagnostic));
+  }
+}
 
 ml::TrainingConfig& TablePlan::network() {
   return job.specification.ensemble() != nullptr ? candidates.front()

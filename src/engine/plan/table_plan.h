@@ -21,9 +21,11 @@ struct TablePlan {
   TrainingJob job{};  ///< Without shards, standardization and learners.
   model::Signature signature{};
   std::optional<WarmStart> warm_start{};
+  std::optional<WarmStart> replaced{};           ///< An initial model without networks.
   std::vector<ml::TrainingConfig> candidates{};  ///< The networks of an ensemble.
   DataShape shape{};
-  model::Rows rows{};  ///< The training rows.
+  model::Rows rows{};      ///< The training rows.
+  model::Rows held_out{};  ///< Rows of the training table that are reserved for validation.
   RepeatedRows repeats = RepeatedRows::kIndependent;
   std::vector<std::vector<std::uint8_t>> blocks{};  ///< Of an ensemble's shards; see ml::Shard.
   std::vector<model::Rows> shards{};                ///< A division of `rows`.
@@ -32,6 +34,18 @@ struct TablePlan {
   std::vector<model::Rows> validation_shards{};
   std::vector<double> validation_weights{};
 
+  /// Returns whether the job trains a head on the embeddings of a backbone.
+  [[nodiscard]] bool is_head() const { return embeddings.width > 0; }
+  /// Returns the number of encoded and embedded features.
+  [[nodiscard]] std::size_t feature_count() const;
+  /// Returns the model of `init_from`, whether or not its weights are used.
+  [[nodiscard]] const std::optional<WarmStart>& predecessor() const {
+    return warm_start ? warm_start : replaced;
+  }
+  /// Adds a note for the user.
+  void note(Diagnostic diagnostic);
+  /// Adds a warning for the user, unless its message is empty.
+  void warn(Diagnostic diagnostic);
   /// Returns the network that is trained in rounds, or the first candidate.
   [[nodiscard]] ml::TrainingConfig& network();
   /// Sets the learners of the job: those of the networks, and the trees. Returns notes on
