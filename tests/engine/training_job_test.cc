@@ -269,6 +269,14 @@ TEST(TrainingJob, ExcludesAnOverflowingTargetUnlessValidationSkipsIt) {
 
 TEST(TrainingJob, IsNamedAfterItsFileUnlessReadFromAStream) {
   EXPECT_EQ(default_model_name("/dev/shm/fruit.csv.gz"), "fruit");
+  for (const char* const path :
+       {"store:fruit/train/", "store:a/fruit/train", "store:fruit.csv@2"}) {
+    EXPECT_EQ(default_model_name(path), "fruit") << path;
+  }
+  EXPECT_EQ(default_model_name("store:train/"), "train");
+  EXPECT_EQ(default_model_name("store:fruit.v2/"), "fruit.v2");
+  EXPECT_EQ(default_model_name("fruit/train.csv"), "train");
+  EXPECT_EQ(default_model_name("-a@b.csv"), "a_b");
   for (const char* const stream : {"-", "/dev/stdin", "/dev/fd/63"}) {
     EXPECT_EQ(default_model_name(stream), "model");
   }

@@ -55,11 +55,8 @@ void check_outputs(const TrainRequest& request, const engine::DataFiles& data) {
 
 /// Returns the name under which to register the model: --model, or else the name of the table.
 std::string model_of(const TrainRequest& request) {
-  const std::string& table = request.tables.front();
   std::string name =
-      request.model.empty()
-          ? engine::default_model_name(is_store_path(table) ? parse_store_path(table).name : table)
-          : request.model;
+      request.model.empty() ? engine::default_model_name(request.tables.front()) : request.model;
   try {
     check_model_name(name);
   } catch (const Error&) {

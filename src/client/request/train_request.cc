@@ -44,7 +44,7 @@ std::optional<Request> parse_train(const std::vector<std::string>& words) {
       "Examples:\n"
       "  gradmill train houses.csv --target price\n"
       "  gradmill train houses.csv --target price --epochs 50 --learning-rate 0.003\n"
-      "  gradmill train flowers/train --model flowers\n"
+      "  gradmill train flowers/train\n"
       "  gradmill train tickets.csv --label team --backbone hf:Xenova/all-MiniLM-L6-v2\n"
       "  gradmill train data/letters --preset accurate --coordinator 127.0.0.1:9000\n");
   std::vector<std::string> rest = words;
@@ -75,9 +75,8 @@ std::optional<Request> parse_train(const std::vector<std::string>& words) {
   request.output_is_default = request.output.empty();
   if (request.output_is_default) {
     const std::string& table = request.tables.front();
-    const std::string name = is_store_path(table) ? parse_store_path(table).name : table;
-    request.output =
-        (request.model.empty() ? engine::default_model_name(name) : request.model) + ".safetensors";
+    request.output = (request.model.empty() ? engine::default_model_name(table) : request.model) +
+                     ".safetensors";
   }
   request.threads = program::read_threads_option(*arguments).value_or(0);
   return request;

@@ -1,12 +1,9 @@
 #include "coordinator/api/training.h"
 
-#include <filesystem>
-
 #include "coordinator/api/backbones.h"
 #include "coordinator/api/job_submission.h"
 #include "engine/pipeline/submission.h"
 #include "protocol/model_name.h"
-#include "table/read/formats/file_format.h"
 #include "table/table_codec.h"
 #include "wire/job_convert.h"
 #include "wire/node_slots.h"
@@ -14,22 +11,6 @@
 
 namespace gradmill::coordinator::web {
 namespace {
-
-/// Returns the name under which to register the model, by default that of its file or folder.
-std::string model_name_in(const wire::TrainDataRequest& request) {
-  std::string name = request.model;
-  if (name.empty()) {
-    const std::string& data = request.data_id;
-    const std::filesystem::path path =
-        parse_file_ref(data.substr(0, data.find_last_not_of('/') + 1)).name;
-    name = std::filesystem::path(table::uncompressed_name(path)).stem();
-    std::replace(name.begin(), name.end(), '@', '_');
-    name.erase(0, name.find_first_not_of("-."));
-    name = name.empty() ? "model" : name;
-  }
-  check_model_name(name);
-  return name;
-}
 
 /// The scheme keeps a caller's name from being taken as a path on this machine.
 std::string stored_path(const std::string& name) {
@@ -101,7 +82,9 @@ wire::JobAccepted submit_training(Call& call, const wire::TrainDataRequest& requ
       request.validation_id.empty() ? "" : stored_path(request.validation_id)};
   const engine::TrainingJob job = engine::create_training_job(
       paths, options, coordinator_resolvers(call, submission.options.nodes));
-  submission.options.model = model_name_in(request);
+  submission.options.model =
+      request.model.empty() ? engine::default_model_name(paths.training.front()) : request.model;
+  check_model_name(submission.options.model);
   submission.options.inputs = job.inputs;
   if (options.init_from.starts_with(kStoreScheme)) {
     submission.options.inputs.push_back(call.backend.uploads.open(options.init_from).info.ref());

@@ -11,6 +11,7 @@
 #include "model/exchange/model_format.h"
 #include "model/formats/npz_file.h"
 #include "model/signature.h"
+#include "protocol/file_name.h"
 #include "table/read/formats/file_format.h"
 #include "table/read/read_table.h"
 
@@ -124,11 +125,25 @@ std::string default_model_name(const std::string& path) {
   if (path == "-" || path == "/dev/stdin" || path.starts_with("/dev/fd/")) {
     return "model";
   }
-  std::error_code failure;
-  if (std::filesystem::is_directory(path, failure)) {
-    return std::filesystem::canonical(path, failure).filename();
+  std::filesystem::path data = path;
+  bool is_directory = false;
+  if (std::error_code failure; path.starts_with(kStoreScheme)) {
+    data = parse_file_ref(path.substr(0, path.find_last_not_of('/') + 1)).name;
+    is_directory = path.ends_with('/') || !data.has_extension();
+  } else if (std::filesystem::is_directory(path, failure)) {
+    data = std::filesystem::canonical(path, failure);
+    is_directory = true;
   }
-  return std::filesystem::path(table::uncompressed_name(path)).stem();
+  if (!is_directory) {
+    data = std::filesystem::path(table::uncompressed_name(data)).stem();
+  } else if ((data.filename() == "train" || data.filename() == "training") &&
+             data.parent_path().has_filename()) {
+    data = data.parent_path();
+  }
+  std::string name = data.filename();
+  std::replace(name.begin(), name.end(), '@', '_');
+  name.erase(0, name.find_first_not_of("-."));
+  return name.empty() ? "model" : name;
 }
 
 }  // namespace gradmill::engine

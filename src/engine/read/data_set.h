@@ -69,8 +69,9 @@ struct DataSet {
 /// Parses the data files. Throws Error(kInvalidInput), naming the file, if one cannot be parsed.
 [[nodiscard]] DataSet read_data_set(DataFiles files, const table::ReadOptions& options = {});
 
-/// Derives a model name from a data path by dropping its directory and extensions. Returns "model"
-/// for standard input and other file descriptors.
+/// Derives a model name from a local or `store:` path by dropping its directory and a file's
+/// extensions. A directory called train or training is named after its parent. Returns "model" for
+/// standard input and other file descriptors.
 [[nodiscard]] std::string default_model_name(const std::string& path);
 
 }  // namespace gradmill::engine
