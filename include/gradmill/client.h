@@ -18,9 +18,13 @@ namespace gradmill {
 /// Returns the HOST:PORT addresses that `gradmill login` remembered; empty if there is no login.
 [[nodiscard]] std::vector<std::string> login_coordinators();
 
+/// Returns the HOST:PORT of this account's oldest running `gradmill up`; empty if there is none.
+[[nodiscard]] std::string own_coordinator();
+
 /// How to reach a cluster, and how to schedule the work that is sent to it.
 struct ClientOptions {
-  /// HOST:PORT of the coordinator and of any standbys. If empty, login_coordinators() is used.
+  /// HOST:PORT of the coordinator and of any standbys. If empty, login_coordinators() is used,
+  /// or else own_coordinator() with `own_cluster_only`.
   std::vector<std::string> coordinators{};
   /// Paths of PEM files: the client's certificate, its key and the CA. TLS needs all three.
   /// If they are empty and you are logged in to this cluster, the login's certificate is used.
@@ -32,6 +36,9 @@ struct ClientOptions {
       60'000};                       ///< The longest outage that a call survives.
   std::int32_t priority = 0;         ///< From -100 to 100; higher is scheduled first.
   std::vector<std::string> nodes{};  ///< The names or addresses of the nodes to use; empty for all.
+  /// Without TLS, treats every server but this account's running `gradmill up` as unreachable, so
+  /// that a process that later takes its port receives no data.
+  bool own_cluster_only = false;
 };
 
 /// The predictions of a registered model.

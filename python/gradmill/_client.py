@@ -47,7 +47,7 @@ class Client(BaseClient):
     address : str
         The coordinator's "HOST:PORT", followed by those of any standbys, separated by commas.
         The default is the environment variable GRADMILL_COORDINATOR, or else the cluster that
-        `gradmill login` remembered.
+        `gradmill login` remembered, or else your running `gradmill up`.
     tls_cert : str or path-like
         The client's certificate, which enables TLS. The default is GRADMILL_TLS_CERT, or else the
         certificate from `gradmill login` if that login is for `address`.

@@ -11,8 +11,14 @@ Progress = Callable[[float], None] | None
 StrPath = str | os.PathLike[str]
 
 
+class _OwnAddress(str):
+    """The address of a discovered `gradmill up`, which is valid only while that command runs."""
+
+
 def _default_address() -> str:
-    return os.getenv("GRADMILL_COORDINATOR", ",".join(_core.login_coordinators()))
+    if (address := os.getenv("GRADMILL_COORDINATOR")) is not None:
+        return address
+    return ",".join(_core.login_coordinators()) or _OwnAddress(_core.own_coordinator())
 
 
 @dataclass(frozen=True)
@@ -33,13 +39,14 @@ class BaseClient:
         if not isinstance(self.address, str) or not self.address:
             raise ValueError(
                 f"the cluster's address must be 'HOST:PORT', not {self.address!r}; "
-                "specify it, or run gradmill login"
+                "specify it, or run gradmill up or gradmill login"
             )
         self._handle()  # Validates the options.
 
     def _handle(self) -> _core.Client:
         options = _core.ClientOptions()
         options.coordinators = _as_list(self.address)
+        options.own_cluster_only = isinstance(self.address, _OwnAddress)
         options.tls_cert = os.fspath(self.tls_cert)
         options.tls_key = os.fspath(self.tls_key)
         options.tls_ca = os.fspath(self.tls_ca)

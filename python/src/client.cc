@@ -71,10 +71,12 @@ nb::bytes fit_network_remotely(const Client& client,
 
 void bind_client(nb::module_& module) {
   module.def("login_coordinators", login_coordinators);
+  module.def("own_coordinator", own_coordinator);
 
   nb::class_<ClientOptions>(module, "ClientOptions")
       .def(nb::init<>())
       .def_rw("coordinators", &ClientOptions::coordinators)
+      .def_rw("own_cluster_only", &ClientOptions::own_cluster_only)
       .def_rw("tls_cert", &ClientOptions::tls_cert)
       .def_rw("tls_key", &ClientOptions::tls_key)
       .def_rw("tls_ca", &ClientOptions::tls_ca)

@@ -14,7 +14,8 @@ gradmill_sources(gradmill_client_support
   SOURCES adapter/thrift_channel.cc api/client.cc api/client_training.cc api/remote_job.cc api/session.cc
           files/catalog.cc files/chunk_plan.cc files/cluster_training.cc files/download.cc files/local_file.cc
           files/model_download.cc files/upload.cc link/cluster_model.cc link/coordinator_client.cc link/failover_channel.cc link/lookups.cc
-          link/promotion.cc link/retry_timer.cc login/login.cc report/attribution_tables.cc report/candidate_table.cc
+          link/promotion.cc link/retry_timer.cc login/login.cc login/own_cluster.cc
+          report/attribution_tables.cc report/candidate_table.cc
           report/ensemble_profile.cc report/explanation_table.cc report/fault_table.cc report/file_tables.cc
           report/formatting.cc report/job_tables.cc report/json_output.cc report/output_file.cc
           report/metric_output.cc report/model_output.cc report/model_tables.cc report/node_tables.cc

@@ -23,12 +23,10 @@
 #include "base/program/exit_code.h"
 #include "base/program/plain_output.h"
 #include "base/program/process.h"
-#include "base/program/tls_options.h"
 #include "client/adapter/thrift_channel.h"
 #include "client/commands/commands.h"
 #include "client/commands/completion.h"
 #include "client/link/retry_timer.h"
-#include "client/login/login.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
 #include "client/request/request.h"
@@ -53,6 +51,13 @@ void print_notice(const std::string& line) {
   std::cerr << program_name() << ": " << line << '\n' << std::flush;
 }
 
+std::unique_ptr<CallChannel> channel_for(const CommonRequest& request) {
+  return make_cluster_channel(request.coordinators,
+                              request.tls,
+                              request.tls_coordinators,
+                              request.choice == ClusterChoice::kUp);
+}
+
 /// Prints shell completions. The user is waiting at the prompt, so the coordinator gets only a
 /// short timeout and connection errors are ignored.
 int complete(const program::Completion& request) {
@@ -63,10 +68,10 @@ int complete(const program::Completion& request) {
   }
   program::exit_after(kLongest, program::kSucceeded);
   try {
-    const std::unique_ptr<CallChannel> channel =
-        make_cluster_channel(read_coordinators(request.arguments),
-                             program::read_tls_options(request.arguments),
-                             request.arguments.names(kCoordinatorsOption));
+    CommonRequest common;
+    require_cluster(request.arguments, common);
+    read_common_options(request.arguments, common);
+    const std::unique_ptr<CallChannel> channel = channel_for(common);
     const std::unique_ptr<RetryTimer> timer = make_retry_timer();
     CoordinatorClient link(*channel, *timer, {std::chrono::milliseconds(0), [](const auto&) {}});
     std::cout << program::candidates(request, fetch_completions(request, link)) << std::flush;
@@ -79,9 +84,7 @@ int complete(const program::Completion& request) {
 int run_request(const Request& request) {
   const CommonRequest& common =
       std::visit([](const CommonRequest& base) -> const CommonRequest& { return base; }, request);
-  const auto open_channel = [&common] {
-    return make_cluster_channel(common.coordinators, common.tls, common.tls_coordinators);
-  };
+  const auto open_channel = [&common] { return channel_for(common); };
   const std::unique_ptr<CallChannel> channel = open_channel();
   const std::unique_ptr<RetryTimer> timer = make_retry_timer();
   CoordinatorClient link(*channel,
@@ -109,10 +112,11 @@ int run_request(const Request& request) {
       return program::kDetached;
     }
     if (error.code() == ErrorCode::kUnreachable && !channel->reached() &&
-        is_logged_in_to(common.coordinators)) {
+        common.choice == ClusterChoice::kLogin) {
       throw Error(
           error.code(),
-          std::string(error.what()) + "; to work without this cluster, run: gradmill logout");
+          std::string(error.what()) +
+              "; to train or predict without this cluster, add --local or run: gradmill logout");
     }
     throw;
   }

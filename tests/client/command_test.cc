@@ -113,7 +113,8 @@ TEST(Command, ErrorsNameTheInvalidArgument) {
       {{"models"}, "unknown command 'models'; did you mean 'model'?"},
       {{"jobs", "show", "j"}, "unknown command 'jobs'; did you mean 'job'?"},
       {{"job", "list"},
-       "--coordinator HOST:PORT is required (or set GRADMILL_COORDINATOR, or run gradmill login)"},
+       "no cluster found; start one with gradmill up, run gradmill login, or set --coordinator "
+       "HOST:PORT or GRADMILL_COORDINATOR"},
       {{"job", "list", "--coordinator", "host"}, "--coordinator: 'host' is not HOST:PORT"},
       {at({"job", "list", "--limit", "-1"}), "--limit: '-1' is not an integer"},
       {at({"job", "list", "j"}), "unexpected argument 'j'; see gradmill job list --help"},

@@ -60,6 +60,7 @@ class Case(unittest.TestCase):
 
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="gradmill-web-")))
+        self.enterContext(unittest.mock.patch.dict(os.environ, XDG_CONFIG_HOME=str(self.folder / "config")))
         self.address, self.port = ":0", 0
         self.headers = {}  # of all requests
         self.tls = None
@@ -126,7 +127,6 @@ class Case(unittest.TestCase):
 
     def start_with_auto_tls(self, *options):
         """Starts a coordinator with its own CA, and makes the client and HTTP requests those of an admin."""
-        self.enterContext(unittest.mock.patch.dict(os.environ, XDG_CONFIG_HOME=str(self.folder / "config")))
         self.start("--auto-tls", "--admin-token-file", "admin-token", *options, nodes=0)
         self.tls = ssl._create_unverified_context()
         self.ca = self.ok("GET /ca.crt").decode()

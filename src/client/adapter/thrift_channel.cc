@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "client/link/failover_channel.h"
 #include "client/login/login.h"
+#include "client/login/own_cluster.h"
 #include "net/rpc/closed_by_server.h"
 #include "net/rpc/connection.h"
 #include "net/rpc/tls.h"
@@ -18,10 +19,19 @@ namespace {
 
 constexpr std::chrono::milliseconds kConnectTimeout{3000};
 
+bool is_own_plaintext_cluster(const Address& address) {
+  const std::optional<OwnCluster> own = find_own_cluster(address.text());
+  return own && !own->uses_tls;
+}
+
 class ThriftChannel final : public CallChannel {
  public:
-  ThriftChannel(const Address& address, const rpc::ClientTls& tls, bool uses_login)
+  ThriftChannel(const Address& address,
+                const rpc::ClientTls& tls,
+                bool uses_login = false,
+                bool own_cluster_only = false)
       : uses_login_(uses_login),
+        checks_owner_(own_cluster_only && tls.context == nullptr),
         connection_(address,
                     rpc::ConnectionOptions{.connect_timeout = kConnectTimeout, .tls = tls},
                     [this](wire::CoordinatorServiceClient& client) { handshake(client); }) {}
@@ -50,6 +60,11 @@ class ThriftChannel final : public CallChannel {
   void handshake(wire::CoordinatorServiceClient& client) {
     wire::HelloResponse response;
     wire::untranslate("", [&] { client.hello(response, wire::hello_request(wire::Role::CLIENT)); });
+    if (checks_owner_ &&
+        !(connection_.is_same_account() && is_own_plaintext_cluster(connection_.address()))) {
+      throw Error(ErrorCode::kUnreachable,
+                  connection_.address().text() + " no longer belongs to your gradmill up");
+    }
     const std::string other = wire::other_kind(response, wire::Role::COORDINATOR);
     if (!other.empty()) {
       throw Error(ErrorCode::kUnreachable, connection_.address().text() + " " + other);
@@ -62,6 +77,7 @@ class ThriftChannel final : public CallChannel {
   }
 
   const bool uses_login_;
+  const bool checks_owner_;
   bool reached_ = false;
   rpc::Connection<wire::CoordinatorServiceClient> connection_;
 };
@@ -82,16 +98,23 @@ rpc::ClientTls load_client_tls(const std::optional<TlsFiles>& tls,
 std::unique_ptr<CallChannel> make_thrift_channel(const Address& address,
                                                  const std::optional<TlsFiles>& tls,
                                                  const std::vector<std::string>& names) {
-  return std::make_unique<ThriftChannel>(address, load_client_tls(tls, names), false);
+  return std::make_unique<ThriftChannel>(address, load_client_tls(tls, names));
 }
 
 std::unique_ptr<CallChannel> make_cluster_channel(const std::vector<Address>& coordinators,
                                                   const std::optional<TlsFiles>& tls,
-                                                  const std::vector<std::string>& names) {
-  const std::optional<TlsFiles> login = tls ? std::nullopt : login_tls(coordinators);
+                                                  const std::vector<std::string>& names,
+                                                  bool own_cluster_only) {
+  // The login may be for an earlier cluster at the same address.
+  const bool is_plaintext =
+      coordinators.size() == 1 && is_own_plaintext_cluster(coordinators.front());
+  const std::optional<TlsFiles> login =
+      tls || is_plaintext ? std::nullopt : login_tls(coordinators);
   return make_failover_channel(coordinators, [=](const Address& address) {
-    return std::make_unique<ThriftChannel>(
-        address, load_client_tls(login ? login : tls, names), login.has_value());
+    return std::make_unique<ThriftChannel>(address,
+                                           load_client_tls(login ? login : tls, names),
+                                           login.has_value(),
+                                           own_cluster_only || is_plaintext);
   });
 }
 

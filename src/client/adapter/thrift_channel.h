@@ -23,9 +23,13 @@ namespace gradmill::client {
 
 /// Creates a channel to the leader among `coordinators`. Without `tls`, it uses and renews the
 /// certificate from `gradmill login` if that login is for this cluster; see login_tls().
+///
+/// With `own_cluster_only`, each connection without TLS fails with Error(kUnreachable) unless it
+/// reaches a running `gradmill up` of this account. Another server receives only the handshake.
 [[nodiscard]] std::unique_ptr<CallChannel> make_cluster_channel(
     const std::vector<Address>& coordinators,
     const std::optional<TlsFiles>& tls,
-    const std::vector<std::string>& names);
+    const std::vector<std::string>& names,
+    bool own_cluster_only);
 
 }  // namespace gradmill::client

@@ -14,6 +14,7 @@
 #include "client/link/lookups.h"
 #include "client/link/promotion.h"
 #include "client/login/login.h"
+#include "client/login/own_cluster.h"
 #include "engine/api/api_access.h"
 #include "engine/predict/prediction_job.h"
 #include "protocol/model_name.h"
@@ -42,16 +43,25 @@ std::string json_text_of(const std::vector<Struct>& values) {
 
 std::vector<std::string> login_coordinators() {
   std::vector<std::string> addresses;
-  std::istringstream list(client::login_address());
+  std::istringstream list(client::chosen_login_address());
   for (std::string address; std::getline(list, address, ',');) {
     addresses.push_back(address);
   }
   return addresses;
 }
 
+std::string own_coordinator() {
+  return client::find_own_cluster().value_or(client::OwnCluster()).address;
+}
+
 Client::Client(ClientOptions options) : options_(std::move(options)) {
   if (options_.coordinators.empty()) {
     options_.coordinators = login_coordinators();
+  }
+  if (const std::string own = options_.coordinators.empty() ? own_coordinator() : "";
+      !own.empty()) {
+    options_.coordinators = {own};
+    options_.own_cluster_only = true;
   }
   client::check_client_options(options_);
 }

@@ -28,7 +28,8 @@ std::unique_ptr<CallChannel> open_session_channel(const ClientOptions& options) 
   if (!options.tls_cert.empty()) {
     tls = TlsFiles{options.tls_cert, options.tls_key, options.tls_ca};
   }
-  return make_cluster_channel(coordinator_addresses(options), tls, options.tls_coordinators);
+  return make_cluster_channel(
+      coordinator_addresses(options), tls, options.tls_coordinators, options.own_cluster_only);
 }
 
 Error unreachable_cluster(const std::string& cause) {
@@ -41,7 +42,8 @@ Error unreachable_cluster(const std::string& cause) {
 void check_client_options(const ClientOptions& options) {
   if (coordinator_addresses(options).empty()) {
     throw invalid_input(
-        "the HOST:PORT of a coordinator is required; specify it, or run gradmill login");
+        "the HOST:PORT of a coordinator is required; specify it, or run gradmill up or gradmill "
+        "login");
   }
   if (options.tls_cert.empty() != options.tls_key.empty() ||
       options.tls_cert.empty() != options.tls_ca.empty()) {

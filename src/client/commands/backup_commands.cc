@@ -3,6 +3,7 @@
 #include "base/error.h"
 #include "base/program/child_process.h"
 #include "base/program/store_options.h"
+#include "client/login/own_cluster.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
 #include "client/request/store_path.h"
@@ -25,8 +26,11 @@ std::optional<Request> parse_store_command(const std::string& command,
   if (is_store_path(arguments->text("<file>"))) {
     throw invalid_input(command + " does not accept store:NAME; name a local file");
   }
+  const bool names_store = arguments->given("--state-dir") || arguments->given("--database");
+  const std::optional<OwnCluster> own =
+      request.choice == ClusterChoice::kUp && !names_store ? find_own_cluster() : std::nullopt;
   // The default directory may belong to a different cluster than the named coordinator.
-  if (!request.is_local && !arguments->given("--state-dir") && !arguments->given("--database")) {
+  if (!request.is_local && !names_store && !own) {
     throw invalid_input(command +
                         " accesses the store directly, not through a login, --coordinator or "
                         "GRADMILL_COORDINATOR; specify the coordinator's --state-dir (by default "
@@ -38,6 +42,9 @@ std::optional<Request> parse_store_command(const std::string& command,
     if (arguments->given(option)) {
       delegated.push_back(option + ("=" + arguments->text(option)));
     }
+  }
+  if (own && !own->state_directory.empty()) {
+    delegated.push_back("--state-dir=" + own->state_directory);
   }
   if (request.format == Format::kJson) {
     delegated.emplace_back("--json");

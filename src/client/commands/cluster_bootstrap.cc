@@ -8,6 +8,7 @@
 #include "client/adapter/thrift_channel.h"
 #include "client/link/coordinator_client.h"
 #include "client/login/login.h"
+#include "client/login/own_cluster.h"
 #include "net/pki/certificates.h"
 #include "net/pki/enrollment.h"
 #include "net/pki/saved_credentials.h"
@@ -59,11 +60,13 @@ ClusterAccess ClusterBootstrap::create_access(const Address& local,
                                           pki::parse_join_token(line.substr(0, line.find('\n'))),
                                           pki::Purpose::kClient,
                                           login_description());
+  const bool is_in_use = !chosen_login_address().empty() ||
+                         (!login_address().empty() && find_own_cluster(login_address()));
   // The CA identifies this cluster even if --host or --port has changed since the last start.
-  const bool logs_in = login_address().empty() || is_logged_in_to({advertised}) ||
-                       login_ca() == admin.credentials.ca;
+  const bool logs_in =
+      !is_in_use || is_logged_in_to({advertised}) || login_ca() == admin.credentials.ca;
   if (logs_in) {
-    save_login(advertised.text(), admin.credentials);
+    save_login(advertised.text(), admin.credentials, SavedBy::kUp);
   }
   pki::save_credentials(directory_, {admin.credentials, ""});
   const std::unique_ptr<CallChannel> channel =

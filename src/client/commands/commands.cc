@@ -157,7 +157,8 @@ std::string command_overview() {
                      format_command_list("", top_level_commands().first(kMainCommandCount)) +
                      kExamplesHelp + "\nOther commands:\n" +
                      format_command_list("", top_level_commands().subspan(kMainCommandCount)) +
-                     "\nCluster commands (log in, or set --coordinator or GRADMILL_COORDINATOR):\n";
+                     "\nCluster commands (run gradmill up, log in, or set --coordinator or "
+                     "GRADMILL_COORDINATOR):\n";
   for (const CommandGroup& group : command_groups()) {
     text += format_command_list(std::string(group.name), group.commands) + '\n';
   }

@@ -93,7 +93,7 @@ void log_in_with_token(const program::Arguments& given, const Console& console, 
   }
   const pki::Enrolled enrolled = enroll_at_any(coordinators, pki::parse_join_token(token));
   const std::string address = program::address_list(coordinators);
-  save_login(address, enrolled.credentials);
+  save_login(address, enrolled.credentials, SavedBy::kLogin);
   if (format == Format::kJson) {
     write_json(console.out,
                {{"coordinator", address}, {"name", enrolled.name}, {"role", enrolled.role}});

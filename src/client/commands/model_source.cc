@@ -50,7 +50,7 @@ std::string local_model_file(const std::string& name) {
   }
   throw Error(ErrorCode::kNotFound,
               "there is no model file " + quoted_name(name) +
-                  "; a registered model needs --coordinator HOST:PORT (or GRADMILL_COORDINATOR)");
+                  "; a registered model needs gradmill up, a login or --coordinator HOST:PORT");
 }
 
 std::optional<std::string> resolve_model_file(CoordinatorClient& link, const std::string& name) {

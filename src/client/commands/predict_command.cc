@@ -26,6 +26,7 @@
 #include "client/report/json_output.h"
 #include "client/report/metric_output.h"
 #include "client/report/output_file.h"
+#include "client/request/common_options.h"
 #include "engine/evaluate/evaluation.h"
 #include "engine/predict/class_decision.h"
 #include "model/exchange/model_format.h"
@@ -86,6 +87,9 @@ class ModelRunner {
     }
   }
 
+  [[nodiscard]] bool uses_nodes() const {
+    return dynamic_cast<const ClusterModel*>(loaded_.get()) != nullptr;
+  }
   [[nodiscard]] const ServedModel& model() const { return model_; }
   [[nodiscard]] const model::Signature& signature() const { return loaded_->signature(); }
   [[nodiscard]] std::size_t rows_per_chunk() const { return rows_per_chunk_; }
@@ -294,7 +298,16 @@ int predict_input(const PredictRequest& request,
 int run(const PredictRequest& request, CoordinatorClient& link, const Console& console) {
   check_prediction_output(request.output);
   ModelRunner runner(request, link, console);
-  return predict_input(request, runner, link, console);
+  const int code = predict_input(request, runner, link, console);
+  // What a name means depends on whether a cluster was found.
+  const bool is_path = runner.model().version == 0 && runner.model().model == request.model;
+  if (code == program::kSucceeded && request.choice != ClusterChoice::kExplicit && !is_path) {
+    console.print_line("predicted by ",
+                       reference_of(runner.model()),
+                       ' ',
+                       runner.uses_nodes() ? place_of_work(request) : "on this machine");
+  }
+  return code;
 }
 
 int run(const EmbedRequest& request, CoordinatorClient& link, const Console& console) {

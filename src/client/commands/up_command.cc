@@ -8,7 +8,6 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
-#include "base/environment.h"
 #include "base/error.h"
 #include "base/processors.h"
 #include "base/program/arguments.h"
@@ -16,6 +15,7 @@
 #include "base/program/thread_options.h"
 #include "client/commands/cluster_bootstrap.h"
 #include "client/commands/log_pipe.h"
+#include "client/login/own_cluster.h"
 #include "client/report/json_output.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
@@ -64,7 +64,7 @@ std::vector<std::string> coordinator_arguments(const UpRequest& request,
     words.push_back("--http=" + http_port);
   }
   if (!request.state_directory.empty()) {
-    words.insert(words.end(), {"--state-dir", std::filesystem::absolute(request.state_directory)});
+    words.insert(words.end(), {"--state-dir", request.state_directory});
   }
   return words;
 }
@@ -107,10 +107,13 @@ void print_local_access(const Console& console,
   } else {
     console.out << page << '\n' << std::flush;
   }
-  console.notify(
-      "open this URL in a browser; press Ctrl-C to stop; in other terminals, set "
-      "GRADMILL_COORDINATOR=",
-      coordinator);
+  console.notify("open this URL in a browser; press Ctrl-C to stop");
+  console.notify(default_coordinator() == coordinator
+                     ? "your commands now use this cluster, as with "
+                     : "this cluster is not your default; to use it, set ",
+                 kCoordinatorVariable,
+                 '=',
+                 coordinator);
 }
 
 void print_secure_access(const Console& console,
@@ -138,17 +141,19 @@ void print_secure_access(const Console& console,
                 << std::flush;
   }
   console.notify("the tokens are valid for 24 hours; ",
-                 access.is_logged_in ? "this account is now logged in"
+                 access.is_logged_in ? "this account is logged in while the cluster runs"
                                      : "this account stays logged in to another cluster",
                  "; press Ctrl-C to stop");
 }
 
-/// Finishes the start-up once the coordinator is listening, and returns the local nodes.
+/// Finishes the start-up once the coordinator is listening, sets `record`, and returns the local
+/// nodes.
 std::list<program::ChildProcess> finish_cluster_start(
     const UpRequest& request,
     const std::optional<ClusterBootstrap>& bootstrap,
     const std::string& listening,
     std::string page,
+    std::optional<OwnClusterRecord>& record,
     const Console& console) {
   std::list<program::ChildProcess> nodes;
   if (bootstrap) {
@@ -159,9 +164,11 @@ std::list<program::ChildProcess> finish_cluster_start(
     const ClusterAccess access = bootstrap->create_access(local, advertised);
     nodes = start_nodes(request.nodes, local.text(), access.node_token);
     page = "https://" + host_in_url(request.host) + page.substr(page.rfind(':'));
+    record.emplace(OwnCluster{advertised.text(), true, request.state_directory});
     print_secure_access(console, request.format, page, advertised.text(), access);
   } else {
     nodes = start_nodes(request.nodes, listening, "");
+    record.emplace(OwnCluster{listening, false, request.state_directory});
     print_local_access(console, request.format, page, listening);
   }
   if (request.opens_browser) {
@@ -192,19 +199,22 @@ std::optional<Request> parse_up(const std::vector<std::string>& words) {
               "",
               "directory for data, jobs and models (default: ~/.local/state/gradmill)")
       .flag("--no-open", "do not open the web UI in a browser");
-  UpRequest request;
-  const std::optional<program::Arguments> given = parse_local_or_common(line, words, request);
+  add_coordinator_option(line);
+  add_common_options(line);
+  const std::optional<program::Arguments> given = line.parse(words);
   if (!given) {
     return std::nullopt;
   }
+  UpRequest request;
+  read_cluster(*given, request);
+  read_common_options(*given, request);
   const auto port = [&](const char* name) {
     return given->given(name)
                ? std::optional(static_cast<std::uint16_t>(given->integer(name, 0, 65'535)))
                : std::nullopt;
   };
-  // The login names a cluster to use, which is unrelated to the cluster to start.
-  const bool names_coordinator = given->given("--coordinator") ||
-                                 !environment_variable(kCoordinatorVariable).value_or("").empty();
+  // A login or another `up` names a cluster to use, which is unrelated to the cluster to start.
+  const bool names_coordinator = request.choice == ClusterChoice::kExplicit && !request.is_local;
   const std::vector<Address> named = std::exchange(request.coordinators, {});
   request.host = given->given("--host") ? given->host("--host") : "";
   if (request.host == "0.0.0.0" || request.host == "::") {
@@ -222,7 +232,9 @@ std::optional<Request> parse_up(const std::vector<std::string>& words) {
     request.port = 9000;  // Other machines remember the port, so a free port is no substitute.
   }
   request.nodes = given->given("--nodes") ? static_cast<int>(given->integer("--nodes", 1, 64)) : 0;
-  request.state_directory = given->text("--state-dir");
+  if (given->given("--state-dir")) {
+    request.state_directory = std::filesystem::absolute(given->text("--state-dir"));
+  }
   request.opens_browser = !given->flag("--no-open");
   return request;
 }
@@ -238,6 +250,7 @@ int run(const UpRequest& request, CoordinatorClient& /*link*/, const Console& co
   std::list<program::ChildProcess> nodes;
   {
     const std::stop_callback on_stop(console.stop, [&] { coordinator.terminate(); });
+    std::optional<OwnClusterRecord> record;
     std::string web_ui_url;
     while (const std::optional<std::string> line = log.next_line()) {
       if (bootstrap && line->starts_with("coordinator: the web UI rejects all requests")) {
@@ -248,7 +261,7 @@ int run(const UpRequest& request, CoordinatorClient& /*link*/, const Console& co
       if (line->starts_with("coordinator: web UI at ")) {
         web_ui_url = last_word;
       } else if (line->starts_with("coordinator: listening on ")) {
-        nodes = finish_cluster_start(request, bootstrap, last_word, web_ui_url, console);
+        nodes = finish_cluster_start(request, bootstrap, last_word, web_ui_url, record, console);
         bootstrap.reset();  // Deletes the admin token.
       }
     }

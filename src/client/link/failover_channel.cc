@@ -80,8 +80,8 @@ class FailoverChannel final : public CallChannel {
   void call_leader(std::chrono::milliseconds deadline, const Call& call) {
     if (peers_.empty()) {
       throw invalid_input(
-          "--coordinator HOST:PORT is required (or set GRADMILL_COORDINATOR, or run gradmill "
-          "login)");
+          "no cluster found; start one with gradmill up, run gradmill login, or set --coordinator "
+          "HOST:PORT or GRADMILL_COORDINATOR");
     }
     last_called_ = peers_.front().address;
     try {

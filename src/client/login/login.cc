@@ -1,7 +1,9 @@
 #include "client/login/login.h"
 
 #include <algorithm>
+#include <filesystem>
 
+#include "base/durable_file.h"
 #include "base/environment.h"
 #include "base/error.h"
 #include "base/utc_time.h"
@@ -22,6 +24,13 @@ std::string login_directory() {
   return *home + "/gradmill/login";
 }
 
+std::string saved_by_up_marker() { return login_directory() + "/saved-by-up"; }
+
+void remove_saved_by_up_marker() {
+  std::error_code ignored;
+  std::filesystem::remove(saved_by_up_marker(), ignored);
+}
+
 std::optional<pki::SavedCredentials> load_login() {
   return config_home() ? pki::load_credentials(login_directory()) : std::nullopt;
 }
@@ -31,6 +40,12 @@ std::optional<pki::SavedCredentials> load_login() {
 std::string login_address() {
   const auto login = load_login();
   return login ? login->origin : "";
+}
+
+std::string chosen_login_address() {
+  std::error_code ignored;
+  return config_home() && !std::filesystem::exists(saved_by_up_marker(), ignored) ? login_address()
+                                                                                  : "";
 }
 
 bool is_logged_in_to(const std::vector<Address>& coordinators) {
@@ -71,10 +86,18 @@ std::string login_description() {
   return user.empty() ? machine_name() : user + '@' + machine_name();
 }
 
-void save_login(const std::string& address, const TlsCredentials& credentials) {
+void save_login(const std::string& address, const TlsCredentials& credentials, SavedBy command) {
   pki::save_credentials(login_directory(), {credentials, address});
+  if (command == SavedBy::kUp) {
+    write_file_durably(saved_by_up_marker(), {});
+  } else {
+    remove_saved_by_up_marker();
+  }
 }
 
-bool remove_login() { return pki::remove_credentials(login_directory()); }
+bool remove_login() {
+  remove_saved_by_up_marker();
+  return pki::remove_credentials(login_directory());
+}
 
 }  // namespace gradmill::client

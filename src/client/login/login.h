@@ -15,6 +15,10 @@ namespace gradmill::client {
 /// Returns the comma-separated coordinators of the login, or "" if there is no login.
 [[nodiscard]] std::string login_address();
 
+/// Like login_address(), but ignores a login that `gradmill up --host` saved. Such a login provides
+/// credentials, but selects no cluster, so that commands run locally once that cluster has stopped.
+[[nodiscard]] std::string chosen_login_address();
+
 /// Returns whether the login is for one of `coordinators`.
 [[nodiscard]] bool is_logged_in_to(const std::vector<Address>& coordinators);
 
@@ -32,8 +36,11 @@ void renew_login_if_due(const Address& coordinator);
 /// Returns USER@HOST, which identifies a login to the cluster's admins.
 [[nodiscard]] std::string login_description();
 
+/// The command that saves a login.
+enum class SavedBy { kLogin, kUp };
+
 /// Replaces the login. `address` is a comma-separated list of HOST:PORT.
-void save_login(const std::string& address, const TlsCredentials& credentials);
+void save_login(const std::string& address, const TlsCredentials& credentials, SavedBy command);
 
 /// Deletes the login and returns whether there was one.
 [[nodiscard]] bool remove_login();

@@ -14,10 +14,11 @@ namespace gradmill::client {
 namespace {
 
 // Options without a value. Every other option consumes the next word unless it contains '='.
-constexpr std::array<std::string_view, 15> kFlags = {"--help",
+constexpr std::array<std::string_view, 16> kFlags = {"--help",
                                                      "--version",
                                                      "--no-wait",
                                                      "--no-open",
+                                                     "--local",
                                                      "--insecure",
                                                      "--help-all",
                                                      "--dry-run",

@@ -9,6 +9,7 @@
 #include "base/program/tls_options.h"
 #include "base/random_id.h"
 #include "client/login/login.h"
+#include "client/login/own_cluster.h"
 #include "protocol/model_name.h"
 
 namespace gradmill::client {
@@ -19,13 +20,40 @@ constexpr std::array<std::string_view, 2> kFormats = {"text", "json"};
 /// Returns the value of an environment variable, or "" if it is unset.
 std::string environment(const char* name) { return environment_variable(name).value_or(""); }
 
+std::vector<Address> read_coordinators(const program::Arguments& arguments) {
+  try {
+    return arguments.addresses("--coordinator");
+  } catch (const Error&) {
+    if (arguments.given("--coordinator")) {
+      throw;
+    }
+    const std::string& value = arguments.text("--coordinator");
+    throw invalid_input(
+        std::string(kCoordinatorVariable) + ": " + program::in_quotes(value) + " is not " +
+        (value.find(',') == std::string::npos ? "HOST:PORT"
+                                              : "a list of distinct HOST:PORT addresses"));
+  }
+}
+
 }  // namespace
+
+std::string default_coordinator() {
+  if (const std::optional<std::string> variable = environment_variable(kCoordinatorVariable)) {
+    return *variable;
+  }
+  const std::string login = chosen_login_address();
+  return login.empty() ? find_own_cluster().value_or(OwnCluster()).address : login;
+}
 
 void add_coordinator_option(program::CommandLine& line) {
   line.option("--coordinator",
               "HOST:PORT",
-              environment_variable(kCoordinatorVariable).value_or(login_address()),
+              default_coordinator(),
               "coordinator address, or a comma-separated list (environment: GRADMILL_COORDINATOR)");
+}
+
+void add_local_option(program::CommandLine& line) {
+  line.flag("--local", "use no cluster, despite a login, gradmill up or GRADMILL_COORDINATOR");
 }
 
 void add_format_option(program::CommandLine& line) {
@@ -50,26 +78,43 @@ void add_common_options(program::CommandLine& line) {
 }
 
 bool is_local(const program::Arguments& arguments) {
-  return !arguments.given("--coordinator") && arguments.text("--coordinator").empty();
+  return !arguments.given("--coordinator") &&
+         (arguments.flag("--local") || !arguments.has("--coordinator"));
 }
 
-std::vector<Address> read_coordinators(const program::Arguments& arguments) {
-  if (is_local(arguments)) {
-    throw invalid_input(
-        "--coordinator HOST:PORT is required (or set GRADMILL_COORDINATOR, or run gradmill login)");
+void read_cluster(const program::Arguments& arguments, CommonRequest& request) {
+  if (arguments.flag("--local") && arguments.given("--coordinator")) {
+    throw_conflict("--local", "--coordinator");
   }
-  try {
-    return arguments.addresses("--coordinator");
-  } catch (const Error&) {
-    if (arguments.given("--coordinator")) {
-      throw;
-    }
-    const std::string& value = arguments.text("--coordinator");
-    throw invalid_input(
-        std::string(kCoordinatorVariable) + ": " + program::in_quotes(value) + " is not " +
-        (value.find(',') == std::string::npos ? "HOST:PORT"
-                                              : "a list of distinct HOST:PORT addresses"));
+  request.is_local = is_local(arguments);
+  request.coordinators = request.is_local ? std::vector<Address>() : read_coordinators(arguments);
+  if (arguments.flag("--local") || arguments.given("--coordinator") ||
+      environment_variable(kCoordinatorVariable)) {
+    request.choice = ClusterChoice::kExplicit;
+  } else if (request.is_local) {
+    request.choice = ClusterChoice::kNone;
+  } else {
+    request.choice = arguments.text("--coordinator") == chosen_login_address()
+                         ? ClusterChoice::kLogin
+                         : ClusterChoice::kUp;
   }
+}
+
+void require_cluster(const program::Arguments& arguments, CommonRequest& request) {
+  read_cluster(arguments, request);
+  require_input(!request.is_local,
+                "no cluster found; start one with gradmill up, run gradmill login, or set "
+                "--coordinator HOST:PORT or GRADMILL_COORDINATOR");
+}
+
+std::string place_of_work(const CommonRequest& request) {
+  if (request.is_local) {
+    return "on this machine";
+  }
+  return "on the cluster at " + program::address_list(request.coordinators) +
+         (request.choice == ClusterChoice::kUp      ? " (gradmill up)"
+          : request.choice == ClusterChoice::kLogin ? " (your login)"
+                                                    : "");
 }
 
 void read_common_options(const program::Arguments& arguments, CommonRequest& request) {
@@ -82,13 +127,12 @@ void read_common_options(const program::Arguments& arguments, CommonRequest& req
 std::optional<program::Arguments> parse_local_or_common(program::CommandLine& line,
                                                         const std::vector<std::string>& words,
                                                         CommonRequest& request) {
+  add_local_option(line);
   add_coordinator_option(line);
   add_common_options(line);
   std::optional<program::Arguments> arguments = line.parse(words);
   if (arguments) {
-    request.is_local = is_local(*arguments);
-    request.coordinators =
-        request.is_local ? std::vector<Address>() : read_coordinators(*arguments);
+    read_cluster(*arguments, request);
     read_common_options(*arguments, request);
   }
   return arguments;
@@ -97,9 +141,12 @@ std::optional<program::Arguments> parse_local_or_common(program::CommandLine& li
 std::optional<program::Arguments> parse_common(program::CommandLine& line,
                                                const std::vector<std::string>& words,
                                                CommonRequest& request) {
-  std::optional<program::Arguments> arguments = parse_local_or_common(line, words, request);
+  add_coordinator_option(line);
+  add_common_options(line);
+  std::optional<program::Arguments> arguments = line.parse(words);
   if (arguments) {
-    request.coordinators = read_coordinators(*arguments);
+    read_common_options(*arguments, request);
+    require_cluster(*arguments, request);
   }
   return arguments;
 }

@@ -20,16 +20,25 @@ inline constexpr const char* kModelOrFileHelp =
 
 inline constexpr const char* kCoordinatorVariable = "GRADMILL_COORDINATOR";
 
-/// Adds --coordinator, which defaults to GRADMILL_COORDINATOR or, if that is unset, to the login.
+/// Returns the default of --coordinator: GRADMILL_COORDINATOR if it is set, or else the login, or
+/// else this account's running `gradmill up`. An empty result selects local work.
+[[nodiscard]] std::string default_coordinator();
+/// Adds --coordinator, which defaults to default_coordinator().
 void add_coordinator_option(program::CommandLine& line);
+/// Adds --local, which overrides default_coordinator().
+void add_local_option(program::CommandLine& line);
 /// Adds the --format option, which selects text or JSON output.
 void add_format_option(program::CommandLine& line);
 [[nodiscard]] Format read_format(const program::Arguments& arguments);
 /// Adds --format, --reconnect-timeout and the TLS options.
 void add_common_options(program::CommandLine& line);
 
-/// Returns the addresses from --coordinator or its default. Throws if there are none.
-[[nodiscard]] std::vector<Address> read_coordinators(const program::Arguments& arguments);
+/// Stores in `request` where the command runs: `coordinators`, `is_local` and `choice`.
+void read_cluster(const program::Arguments& arguments, CommonRequest& request);
+/// Like read_cluster(), but throws if there is no cluster.
+void require_cluster(const program::Arguments& arguments, CommonRequest& request);
+/// Returns "on this machine", or a phrase such as "on the cluster at HOST:PORT (gradmill up)".
+[[nodiscard]] std::string place_of_work(const CommonRequest& request);
 /// Stores the values of --format, --reconnect-timeout and the TLS options in `request`.
 void read_common_options(const program::Arguments& arguments, CommonRequest& request);
 
@@ -40,11 +49,11 @@ void read_common_options(const program::Arguments& arguments, CommonRequest& req
                                                              const std::vector<std::string>& words,
                                                              CommonRequest& request);
 
-/// Returns true if --coordinator is absent and has no default.
+/// Returns true with --local, or if --coordinator is absent and has no default.
 [[nodiscard]] bool is_local(const program::Arguments& arguments);
 
 /// Parses a command that can run locally or on a cluster, and stores the connection and output
-/// options in `request`. Sets `request.is_local` if no coordinator is configured.
+/// options in `request`. Sets `request.is_local` with --local, or if there is no cluster.
 [[nodiscard]] std::optional<program::Arguments> parse_local_or_common(
     program::CommandLine& line, const std::vector<std::string>& words, CommonRequest& request);
 

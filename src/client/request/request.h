@@ -31,12 +31,21 @@ struct Console;
 
 enum class Format { kText, kJson };
 
+/// What has decided where a command runs.
+enum class ClusterChoice {
+  kExplicit,  ///< The command line or GRADMILL_COORDINATOR.
+  kLogin,     ///< `gradmill login`.
+  kUp,        ///< A running `gradmill up`.
+  kNone,      ///< No cluster was found.
+};
+
 /// The connection and output options shared by all commands.
 struct CommonRequest {
   std::vector<Address> coordinators;          ///< The leader and any standbys, in any order.
   bool is_local = false;                      ///< True if the command runs without a coordinator.
   std::optional<TlsFiles> tls;                ///< The TLS credentials; unset disables TLS.
   std::vector<std::string> tls_coordinators;  ///< Certificate names accepted as coordinators.
+  ClusterChoice choice = ClusterChoice::kExplicit;
   Format format = Format::kText;
   /// How long to retry after losing an established connection to the coordinator; 0 disables
   /// retries.

@@ -49,7 +49,7 @@ std::optional<Request> parse_train_job(const Words& words) {
     throw invalid_input("--data is required; see " + program_name() + " job submit train --help");
   }
   TrainRequest request = read_training_options(*arguments);
-  request.coordinators = read_coordinators(*arguments);
+  require_cluster(*arguments, request);
   request.tables = {arguments->text("--data")};
   request.wait = !arguments->flag("--no-wait");
   check_waiting(*arguments, std::array{"--output", "--timing"});

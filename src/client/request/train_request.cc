@@ -19,6 +19,7 @@ std::optional<Request> parse_train(const std::vector<std::string>& words) {
       program_name() + " train",
       "Train a model on a table or on folders of images, locally or on a cluster.");
   line.positional("<file>", kTablesHelp);
+  add_local_option(line);
   add_coordinator_option(line);
   add_training_options(line);
   line.alias("--weight", "--sample-weight")
@@ -54,8 +55,9 @@ std::optional<Request> parse_train(const std::vector<std::string>& words) {
     return std::nullopt;
   }
   TrainRequest request = read_training_options(*arguments);
-  request.is_local = is_local(*arguments);
-  request.coordinators = request.is_local ? std::vector<Address>() : read_coordinators(*arguments);
+  read_cluster(*arguments, request);
+  // Starting a cluster must not turn a valid local command into an error.
+  request.is_local |= request.choice == ClusterChoice::kUp && arguments->given("--threads");
   for (const char* const option :
        {"--timing", "--quorum", "--id", "--priority", "--share", "--node"}) {
     if (request.is_local && arguments->given(option)) {
@@ -63,8 +65,8 @@ std::optional<Request> parse_train(const std::vector<std::string>& words) {
     }
   }
   if (!request.is_local && arguments->given("--threads")) {
-    throw invalid_option(
-        "threads", "applies only to local training; each node of a cluster has its own setting");
+    throw invalid_option("threads",
+                         "applies only to local training; add --local, or set it on each node");
   }
   if (request.is_local && is_store_path(request.output)) {
     throw invalid_input("--output " + request.output + " requires --coordinator");

@@ -75,6 +75,10 @@ class ClientChannel {
 
   [[nodiscard]] const Address& address() const noexcept { return address_; }
   [[nodiscard]] bool is_open() const noexcept { return socket_ != nullptr; }
+  /// See Connection::is_same_account().
+  [[nodiscard]] bool is_same_account() const {
+    return is_open() && socket_->peer_uid() == ::geteuid();
+  }
   /// Returns the counts of bytes sent and received, accumulated across reconnections. Thread-safe.
   [[nodiscard]] const Traffic& traffic() const noexcept { return *traffic_; }
 

@@ -74,6 +74,9 @@ class Connection {
   [[nodiscard]] const Address& address() const noexcept { return channel_.address(); }
   /// Returns whether the socket is open locally. The server may already have closed its end.
   [[nodiscard]] bool is_open() const noexcept { return channel_.is_open(); }
+  /// Returns whether the server runs on this machine as this user. The kernel knows that only once
+  /// the server has accepted the connection, so call it after a response.
+  [[nodiscard]] bool is_same_account() const { return channel_.is_same_account(); }
   /// Returns the bytes sent and received, accumulated across reconnections. Thread-safe.
   [[nodiscard]] const Traffic& traffic() const noexcept { return channel_.traffic(); }
 
