@@ -290,5 +290,6 @@ def test_the_short_help_has_at_most_25_options(interfaces):
         return set(re.findall(r"--([\w-]+)", interfaces.text(f"train {flag}").stdout))
 
     assert len(listed("--help")) <= 25
+    assert "fine-tune" in listed("--help")
     assert listed("--help-all") >= {name.replace("_", "-") for name in interfaces.table}
     assert "weight" not in listed("--help-all")

@@ -174,7 +174,7 @@ describe("images and texts in the web UI", () => {
     await page.getByLabel("Node").selectOption(cluster.nodes[1].address);
     await expand("More options");
     await expand("Advanced options");
-    await page.getByLabel("Image size").waitFor();
+    for (const label of ["Image size", "Weight decay"]) await page.getByLabel(label).waitFor();
     assert.equal(await page.getByLabel("Hidden layers").count(), 0);
     await inspect("fine-tune");
     const common = {

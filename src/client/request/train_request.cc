@@ -46,6 +46,7 @@ std::optional<Request> parse_train(const std::vector<std::string>& words) {
       "  gradmill train houses.csv --target price\n"
       "  gradmill train houses.csv --target price --epochs 50 --learning-rate 0.003\n"
       "  gradmill train flowers/train\n"
+      "  gradmill train flowers/train --backbone resnet18 --fine-tune\n"
       "  gradmill train tickets.csv --label team --backbone hf:Xenova/all-MiniLM-L6-v2\n"
       "  gradmill train data/letters --preset accurate --coordinator 127.0.0.1:9000\n");
   std::vector<std::string> rest = words;

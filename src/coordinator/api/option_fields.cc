@@ -143,6 +143,7 @@ void expand_option_schemas(const wire::StructDescription& request, ordered_json&
       // The web UI builds its form from these extensions.
       schema["x-group"] = option.group;
       schema["x-common"] = option.is_common;
+      schema["x-cnn"] = option.is_for_cnns;
       schema["x-scopes"] = ordered_json::array();
       for (const engine::OptionScope* const scope : option.scopes) {
         schema["x-scopes"].push_back(scope->description);

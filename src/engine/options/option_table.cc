@@ -148,6 +148,7 @@ std::vector<Option> column_rows() {
        .help = "learning task",
        .default_text = "inferred",
        .is_common = true,
+       .is_for_cnns = true,
        .store = [](Target to, Value value) { to.columns.task = value.choice<table::Task>(); }},
       {.name = "group",
        .placeholder = "COLUMN",
@@ -165,7 +166,6 @@ std::vector<Option> column_rows() {
       {.name = "sample_weight",
        .placeholder = "COLUMN",
        .help = "column that holds the weight of each row",
-       .is_common = true,
        .scopes = {&scope::kTables, &scope::kMiniBatch},
        .store = [](Target to, Value value) { to.columns.weight = value.text(); }},
   };
@@ -229,6 +229,7 @@ std::vector<Option> recipe_rows() {
        .help = "trade-off between time and accuracy",
        .default_text = "auto",
        .is_common = true,
+       .is_for_cnns = true,
        .store = [](Target to, Value value) { to.effort = value.choice<Effort>(); }},
       {.name = "strategy",
        .type = OptionType::kChoice,
@@ -236,6 +237,7 @@ std::vector<Option> recipe_rows() {
        .help = "how the work is divided",
        .default_text = "auto",
        .is_common = true,
+       .is_for_cnns = true,
        .store = [](Target to, Value value) { to.strategy = value.choice<Strategy>(); }},
       {.name = "learners",
        .type = OptionType::kTextList,
@@ -247,11 +249,13 @@ std::vector<Option> recipe_rows() {
        .choices = kMetricChoices,
        .help = "metric to optimise (default: log_loss or rmse)",
        .is_common = true,
+       .is_for_cnns = true,
        .store = [](Target to, Value value) { to.metric = kMetricChoices.at(value.choice()); }},
       {.name = "positive_class",
        .placeholder = "LABEL",
        .help = "the class that f1, average_precision and thresholds refer to (default: the rarer "
                "of two)",
+       .is_for_cnns = true,
        .scopes = {&scope::kSingleLabel, &scope::kClassification},
        .store = [](Target to, Value value) { to.positive_class = value.text(); }},
       {.name = "class_weight",
@@ -259,6 +263,7 @@ std::vector<Option> recipe_rows() {
        .choices = kClassWeightKeywords,
        .help = "class weights: 'balanced', or e.g. yes=5,no=1",
        .is_common = true,
+       .is_for_cnns = true,
        .scopes = {&scope::kSingleLabel, &scope::kClassification, &scope::kMiniBatch},
        .store = store_class_weights},
       {.name = "budget",
@@ -271,14 +276,15 @@ std::vector<Option> recipe_rows() {
        .store = [](Target to, Value value) { to.budget = value.duration(); }},
       hyperparameter_row("search", {.scopes = {&scope::kEnsemble}}),
       hyperparameter_row("members", {.scopes = {&scope::kEnsemble}}),
-      hyperparameter_row("epochs", {.is_common = true}),
-      hyperparameter_row("eta", {.is_common = true, .aliases = {"lr"}}),
-      hyperparameter_row("batch-size", {.is_common = true}),
+      hyperparameter_row("epochs", {.is_common = true, .is_for_cnns = true}),
+      hyperparameter_row("eta", {.is_common = true, .is_for_cnns = true, .aliases = {"lr"}}),
+      hyperparameter_row("batch-size", {.is_common = true, .is_for_cnns = true}),
       {.name = "seed",
        .type = OptionType::kInteger,
        .range = integer_range(0, UINT32_MAX),
        .help = "random seed for weight initialisation and shuffling",
        .default_text = "1",
+       .is_for_cnns = true,
        .store = [](Target to, Value value) { to.rule.seed = value.integer(); }},
   };
 }
@@ -291,6 +297,7 @@ std::vector<Option> model_rows() {
                "resnet18, a path or hf:OWNER/NAME",
        .default_text = "DINOv2-small for images",
        .is_common = true,
+       .is_for_cnns = true,
        .store = [](Target to, Value value) { to.backbone = value.text(); }},
       {.name = "hidden",
        .type = OptionType::kIntegerList,
@@ -345,6 +352,8 @@ std::vector<Option> image_rows() {
        .type = OptionType::kFlag,
        .help = "train all weights of the backbone: resnet18 (the default), resnet50, mobilenet or "
                "efficientnet",
+       .is_common = true,
+       .is_for_cnns = true,
        .scopes = {&scope::kImages},
        .store = [](Target to, Value value) { to.fine_tune = value.flag(); }},
       {.name = "architecture",
@@ -352,6 +361,7 @@ std::vector<Option> image_rows() {
        .choices = kArchitectureChoices,
        .help = "whether to use the backbone, or to train a small CNN from scratch",
        .default_text = "auto",
+       .is_for_cnns = true,
        .scopes = {&scope::kImages},
        .store = [](Target to, Value value) { to.is_cnn = value.choice() == 1; }},
       {.name = "image_size",
@@ -359,6 +369,7 @@ std::vector<Option> image_rows() {
        .range = integer_range(ml::kImageSizeMin, ml::kImageSizeMax),
        .help = "width and height to which images are resized",
        .default_text = "the backbone's; cnn: 32, or that of IDX files",
+       .is_for_cnns = true,
        .scopes = {&scope::kImageNetworks},
        .store = [](Target to, Value value) { to.image_size = value.integer(); }},
       {.name = "augmentation",
@@ -366,6 +377,7 @@ std::vector<Option> image_rows() {
        .choices = ml::kAugmentationNames,
        .help = "random changes of the training images",
        .default_text = "crop-flip; cnn: none",
+       .is_for_cnns = true,
        .scopes = {&scope::kImageNetworks},
        .store = [](Target to,
                    Value value) { to.augmentation = ml::kAugmentationNames.at(value.choice()); }},
@@ -374,6 +386,7 @@ std::vector<Option> image_rows() {
        .range = integer_range(2, 64),
        .help = "parts of the images that train at once; implies the strategy rounds",
        .default_text = "2 to 8 by the number of images",
+       .is_for_cnns = true,
        .scopes = {&scope::kImageNetworks},
        .store = [](Target to, Value value) { to.shards = value.integer(); }},
   };
@@ -465,7 +478,8 @@ std::vector<Option> optimizer_rows() {
        .default_text = "automatic; manual: constant",
        .scopes = {&scope::kMiniBatch},
        .store = [](Target to, Value value) { to.rule.schedule = value.choice<ml::Schedule>(); }},
-      hyperparameter_row("weight-decay"),
+      hyperparameter_row("weight-decay", {.is_for_cnns = true}),
+      hyperparameter_row("label-smoothing", {.is_for_cnns = true}),
       hyperparameter_row("dropout"),
       hyperparameter_row("dropout-fade", {.scopes = {&scope::kDropout}}),
       hyperparameter_row("smooth-start", {.scopes = {&scope::kEnsemble, &scope::kNewWeights}}),
@@ -497,7 +511,7 @@ std::vector<Option> all_rows() {
   add("Images", image_rows());
   add("Rounds", round_rows());
   add("Optimiser", optimizer_rows());
-  // A hyperparameter needs a row above only for its position or for further scopes.
+  // A hyperparameter needs a row above only for its position or for further properties.
   for (const ml::Hyperparameter& parameter : ml::hyperparameters()) {
     if (std::ranges::count(all, ml::api_name(parameter.name), &Option::name) == 0) {
       add("Optimiser", {hyperparameter_row(parameter.name)});

@@ -32,6 +32,7 @@ struct Option {
   std::string help{};
   std::string default_text{};  ///< For readers, since most defaults depend on the data.
   bool is_common = false;      ///< Whether the short help and the first web form show the option.
+  bool is_for_cnns = false;    ///< Whether fine-tuning and the small CNN accept the option.
   std::vector<const OptionScope*> scopes{};  ///< A job must be in all of them.
   std::string_view excludes{};               ///< An option that must not be given with this option.
   std::string_view needs{};                  ///< An option that must be given with this option.

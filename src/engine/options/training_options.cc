@@ -130,21 +130,7 @@ TrainingOptions preset_defaults(const Preset& preset, const TrainingOptions& cho
   return options;
 }
 
-/// Most options describe an MLP or a table, so a convolutional network lists those that it uses.
 void check_image_network_options(const TrainingOptions& chosen) {
-  const std::set<std::string_view> shared = {"backbone",
-                                             "batch_size",
-                                             "class_weight",
-                                             "epochs",
-                                             "label_smoothing",
-                                             "learning_rate",
-                                             "metric",
-                                             "positive_class",
-                                             "preset",
-                                             "seed",
-                                             "strategy",
-                                             "task",
-                                             "weight_decay"};
   if (chosen.is_cnn && (chosen.fine_tune || !chosen.backbone.empty())) {
     throw conflicting_options(chosen.fine_tune ? "fine_tune" : "backbone", "architecture", "cnn");
   }
@@ -152,9 +138,7 @@ void check_image_network_options(const TrainingOptions& chosen) {
     throw conflicting_options("shards", "strategy", "ensemble");
   }
   for (const auto& [name, value] : chosen.values) {
-    const Option& option = *find_option(name);
-    if (!shared.contains(name) && !option.has_scope(scope::kImages) &&
-        !option.has_scope(scope::kImageNetworks)) {
+    if (!find_option(name)->is_for_cnns) {
       throw invalid_input(Diagnostic{.code = "inapplicable_option",
                                      .option = name,
                                      .message = "does not apply to fine-tuning and CNNs; omit it"});

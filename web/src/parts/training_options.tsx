@@ -15,6 +15,7 @@ interface Option {
   examples?: string[];
   "x-group"?: string;
   "x-common": boolean;
+  "x-cnn": boolean;
   "x-scopes": string[];
 }
 
@@ -29,17 +30,6 @@ interface FormProps {
 
 const FILE_FORMAT = "File format";
 const IMAGE_NETWORKS = "fine-tuning and CNNs";
-/** The other options of that scope; see check_image_network_options() in src/engine/options. */
-const SHARED_OPTIONS = [
-  "class_weight",
-  "label_smoothing",
-  "metric",
-  "positive_class",
-  "preset",
-  "seed",
-  "strategy",
-  "weight_decay",
-];
 
 async function fetchOptions(): Promise<Option[]> {
   const { paths } = await (await fetch("/openapi.json")).json();
@@ -50,10 +40,9 @@ async function fetchOptions(): Promise<Option[]> {
 function Field({ option, values, outside = [], trainsNetwork, onChange }: FormProps & { option: Option }) {
   const { name, type } = option;
   const value = String(values[name] ?? "");
-  const isForNetworks = option["x-scopes"].includes(IMAGE_NETWORKS);
   const applies = trainsNetwork
-    ? isForNetworks || SHARED_OPTIONS.includes(name)
-    : !isForNetworks && !option["x-scopes"].some((scope) => outside.includes(scope));
+    ? option["x-cnn"]
+    : !option["x-scopes"].some((scope) => scope === IMAGE_NETWORKS || outside.includes(scope));
   // An option that is set stays visible, so that the user can clear it.
   if (!value && !applies) return null;
   // Every field accepts text, but only a number can be a duration without a unit.
