@@ -1,7 +1,7 @@
 #include <gmock/gmock.h>
 
 #include "base/error.h"
-#include "engine/embed/backbone_source.h"
+#include "protocol/backbone_name.h"
 
 namespace gradmill::engine {
 namespace {

@@ -22,21 +22,10 @@
 namespace gradmill::client {
 namespace {
 
-/// Looks up a model reference, or the imported version of an hf: source.
+/// Looks up a model reference.
 std::optional<ServedModel> find_registered(CoordinatorClient& link,
-                                           const std::string& backbone) try {
-  if (!backbone.starts_with("hf:")) {
-    return find_served_model(link, backbone);
-  }
-  std::vector<wire::ModelSummary> models = find_models(link, "");
-  wire::prefer_model(models, engine::backbone_model_name(backbone));
-  for (const wire::ModelSummary& version : models) {
-    if (engine::matches_hub_source(backbone, version.backbone.source, version.backbone.revision) &&
-        wire::is_imported_backbone(version)) {
-      return find_served_model(link, version_reference(version.model, version.version));
-    }
-  }
-  return std::nullopt;
+                                           const std::string& reference) try {
+  return find_served_model(link, reference);
 } catch (const Error& error) {
   if (error.code() != ErrorCode::kNotFound && error.code() != ErrorCode::kInvalidInput) {
     throw;
@@ -98,20 +87,17 @@ SharedBytes find_initial_model(CoordinatorClient& link, const std::string& name)
 ServedModel resolve_backbone(CoordinatorClient& link,
                              const std::string& wanted,
                              const model::ImportOptions& options) {
-  const auto is_named = [&](const wire::ModelSummary& summary) {
-    return summary.model == wanted && wire::is_imported_backbone(summary);
-  };
-  if (engine::is_short_name(wanted) && std::ranges::any_of(find_models(link, ""), is_named)) {
-    return find_served_model(link, wanted);
-  }
-  // A short name that remains is a local path.
   const std::string backbone = engine::local_backbone_source(wanted);
-  if (const auto registered =
-          engine::is_short_name(backbone) ? std::nullopt : find_registered(link, backbone)) {
+  if (is_hub_source(expand_short_name(wanted))) {
+    if (const auto found = wire::find_imported_backbone(find_models(link, ""), wanted, backbone)) {
+      return find_served_model(link, *found);
+    }
+  } else if (const auto registered = find_registered(link, wanted)) {
     return *registered;
   }
   const Blob file = engine::local_backbone(backbone, options).file;
-  const std::string name = engine::backbone_model_name(backbone);
+  const std::string name = is_hub_source(backbone) ? backbone_model_name(backbone)
+                                                   : engine::default_model_name(backbone);
   if (const auto registered = find_version_with_file(link, name, file.ref)) {
     return *registered;
   }

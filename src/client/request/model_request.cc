@@ -60,7 +60,7 @@ std::optional<Request> parse_export(const Words& words) {
 /// file.
 std::string read_import_name(const Arguments& arguments, bool is_local) {
   const std::string source = arguments.text("<file>");
-  if (arguments.given("--model") || !engine::is_short_name(source)) {
+  if (arguments.given("--model") || !is_short_name(source)) {
     require(arguments, "--model", "import");
     return read_model_name(arguments, "--model");
   }

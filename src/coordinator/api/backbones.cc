@@ -32,25 +32,16 @@ wire::Preparation start_hub_import(Coordinator& coordinator,
 std::string resolve_backbone(Coordinator& coordinator,
                              Preparations& imports,
                              const std::string& backbone) {
-  const std::string source = engine::expand_short_name(backbone);
+  const std::string source = expand_short_name(backbone);
   if (!is_hub_source(source)) {
     return backbone;
   }
-  std::vector<wire::ModelSummary> imported = coordinator.models().champions();
-  std::erase_if(imported, std::not_fn(wire::is_imported_backbone));
-  wire::prefer_model(imported, engine::backbone_model_name(source));
-  auto found = std::ranges::find(imported, backbone, &wire::ModelSummary::model);
-  if (found == imported.end()) {
-    found = std::ranges::find_if(imported, [&](const wire::ModelSummary& summary) {
-      return engine::matches_hub_source(source, summary.backbone.source, summary.backbone.revision);
-    });
-  }
-  if (found != imported.end()) {
-    return version_reference(found->model, static_cast<std::uint32_t>(found->version));
+  if (const auto found =
+          wire::find_imported_backbone(coordinator.models().champions(), backbone, source)) {
+    return *found;
   }
   const wire::Preparation status = imports.wait(
-      start_hub_import(coordinator, imports, source, engine::backbone_model_name(source))
-          .preparation_id);
+      start_hub_import(coordinator, imports, source, backbone_model_name(source)).preparation_id);
   require_input(status.state == wire::PreparationState::SUCCEEDED, status.message);
   return status.model;
 }

@@ -1,4 +1,5 @@
-// Imports backbones on behalf of HTTP clients.
+// Imports backbones on behalf of HTTP clients. They may import only from the hub, because other
+// sources are paths on the coordinator's machine.
 #pragma once
 
 #include <string>
@@ -8,12 +9,6 @@
 #include "engine/embed/backbone_source.h"
 
 namespace gradmill::coordinator::web {
-
-/// Returns whether `source` names a repository on the hub. HTTP clients may import nothing else,
-/// because other sources are paths on the coordinator's machine.
-[[nodiscard]] inline bool is_hub_source(const std::string& source) {
-  return source.starts_with("hf:");
-}
 
 /// Starts importing a hub source as a version of the model `name`. Throws like
 /// Preparations::start().

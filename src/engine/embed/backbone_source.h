@@ -6,34 +6,17 @@
 #include "base/blob.h"
 #include "model/pretrained/runtime.h"
 #include "protocol/backbone_info.h"
+#include "protocol/backbone_name.h"
 #include "protocol/prediction.h"
 
 namespace gradmill::engine {
 
-/// Returns the hf: source that a short name such as resnet18 stands for, or else `name` itself.
-[[nodiscard]] std::string expand_short_name(const std::string& name);
-/// Returns whether `name` is a short name.
-[[nodiscard]] bool is_short_name(const std::string& name);
 /// Like expand_short_name(), but a model directory of that name takes precedence.
 [[nodiscard]] std::string import_source(const std::string& name);
 /// Like import_source(), but an imported backbone in NAME.safetensors or NAME takes precedence too.
 [[nodiscard]] std::string local_backbone_source(const std::string& name);
 /// Returns whether `path` is a model file with embeddings and without a trained head.
 [[nodiscard]] bool is_imported_backbone_file(const std::string& path);
-
-/// Throws Error(kInvalidInput) if the name alone shows that a backbone cannot be fine-tuned.
-void check_fine_tunable(const std::string& backbone_name);
-
-/// Returns the source of the frozen backbone that is used for images by default.
-[[nodiscard]] std::string default_image_backbone();
-/// Returns the model name under which a source such as hf:OWNER/NAME is registered by default.
-[[nodiscard]] std::string backbone_model_name(const std::string& source);
-
-/// Returns whether a backbone that was imported from `source` at `commit` satisfies `wanted`, which
-/// is hf:OWNER/NAME[@REVISION]. Only the hub can resolve a branch or a tag, so these never match.
-[[nodiscard]] bool matches_hub_source(const std::string& wanted,
-                                      const std::string& source,
-                                      const std::string& commit);
 
 struct Backbone {
   Blob file;  ///< It has no bytes if it is in the store of a cluster.

@@ -7,14 +7,13 @@ namespace gradmill::coordinator::web {
 namespace {
 
 wire::Preparation start_import(Call& call, const wire::ImportPretrainedRequest& request) {
-  const std::string source = engine::expand_short_name(request.source);
+  const std::string source = expand_short_name(request.source);
   if (!is_hub_source(source)) {
     throw invalid_input(
         "'source' must be a short name such as resnet18, or hf:OWNER/NAME; import local files with "
         "gradmill model import");
   }
-  const std::string name =
-      request.model.empty() ? engine::backbone_model_name(source) : request.model;
+  const std::string name = request.model.empty() ? backbone_model_name(source) : request.model;
   check_model_name(name);
   call.subject = name + ' ' + source;
   return start_hub_import(call.backend.coordinator, call.backend.preparations, source, name);
