@@ -178,8 +178,9 @@ struct PredictDataRequest {
 
 /** Imports a pretrained model from the Hugging Face hub. */
 struct ImportPretrainedRequest {
-  1: string source,  // The repository, as hf:OWNER/NAME.
-  2: string model  // The name to register. Defaults to the repository's name.
+  1: string source,  // The repository, as hf:OWNER/NAME or a short name.
+  2: string model,  // The name to register. Defaults to the repository's name.
+  3: bool if_missing  // If training would find a registered backbone, return it and start nothing.
 }
 
 /** Confirms that a job was submitted and stored durably. */
@@ -193,7 +194,7 @@ enum PreparationState { UNKNOWN = 0, RUNNING = 1, SUCCEEDED = 2, FAILED = 3 }
 
 /** A long-running import. It is lost when the coordinator restarts. */
 struct Preparation {
-  1: string preparation_id,
+  1: string preparation_id,  // Empty if there was nothing to import.
   2: PreparationState state,
   3: string message,  // The current step, or the reason for the failure.
   6: string model  // After the import, the new version as NAME@VERSION.
@@ -201,7 +202,9 @@ struct Preparation {
 
 /** Whether the cluster has the software to train on images. */
 struct ImageTrainingCheck {
-  1: string error_message  // What is missing, and how to install it; empty if nothing is.
+  1: string error_message,  // What is missing, and how to install it; empty if nothing is.
+  2: string finetune_message,  // Likewise for fine-tuning and the small CNN.
+  3: string import_message  // Likewise for importing timm models, such as resnet18.
 }
 
 struct PreparationRequest {

@@ -98,7 +98,10 @@ class Pretrained(Case):
         self.assertIn("scripts/install", failed["message"])
         self.client("node", "join", capable.address)
         eventually(lambda: self.ask("GET /v2/models/image/ready").status == 200)
-        self.assertEqual(self.ok("GET preparations:check")["error_message"], "")
+        check = self.ok("GET preparations:check")
+        self.assertEqual(check["error_message"], "")
+        self.assertRegex(check["finetune_message"], "no node.*--extras finetune")
+        self.assertRegex(check["import_message"], "the coordinator.*--extras finetune")
         self.assertEqual(labels(self.ok("POST predictions?model=image", self.images[0], PNG)), ["red"])
 
         self.ok("PUT files/p%2Fa.png", self.images[0])
@@ -151,6 +154,10 @@ class Pretrained(Case):
         self.ok("GET models/resnet18.a1_in1k")
         imported = self.prepared(self.ok("POST preparations:import", {"source": "resnet18"}))
         self.assertEqual(imported["model"], "resnet18.a1_in1k@1")
+
+        self.ok("POST models?model=mobilenet", self.ok("GET models/resnet18.a1_in1k/file"), {"Content-Type": "application/octet-stream"})
+        found = self.ok("POST preparations:import", {"source": "mobilenet", "if_missing": True})
+        self.assertEqual((found["state"], found["model"]), ("succeeded", "mobilenet@1"))
 
     def test_training_and_jobs_on_texts(self):
         self.start()

@@ -104,9 +104,15 @@ describe("images and texts in the web UI", () => {
     cpSync(local("images/blue/4.png"), local("colours/red/4.png")); // The fifth image is held out.
     cpSync(local("bad/corrupt.jpg"), local("colours/red/corrupt.jpg"));
     await follow("Train");
-    await dropFolders(local("colours/red"));
-    await see("at least two folders");
     await dropFolders(local("colours"));
+    await see(/Fine-tuning.*scripts\/install --extras finetune/, page.getByRole("alert"));
+    assert.deepEqual((await cluster.call("files")).files, []);
+    await inspect("missing-finetune");
+    await press("Upload anyway");
+    await follow("Choose other data");
+    await dropFolders(local("colours/red")); // The page asks only once.
+    await see("at least two folders");
+    await follow("images/colours/");
     await row("green 8 2").waitFor();
     await inspect("train-images");
     await press("Train");
@@ -168,6 +174,7 @@ describe("images and texts in the web UI", () => {
     assert.ok(await page.getByLabel("Fine-tune").isDisabled());
     await page.getByLabel("Architecture").selectOption("ResNet-18");
     await page.getByLabel("Fine-tune").check();
+    await see("--extras finetune", page.getByRole("alert"));
     await page.getByLabel("Epochs").fill("3");
     await page.getByLabel("Batch size").fill("8");
     await page.getByLabel("Learning rate").fill("0.001");
@@ -244,7 +251,17 @@ describe("images and texts in the web UI", () => {
     await follow("Choose other data");
     await follow("images/train/");
     await row("green 8 2").waitFor();
-    await follow("Choose other data");
+  });
+
+  it("shows the progress of the first import of a short name", async () => {
+    cpSync(local("image.safetensors"), local("cache/models/timm%2Fresnet18.a1_in1k.safetensors"));
+    const progress = page.getByRole("progressbar", { name: "Preparation" }).waitFor();
+    await page.route("**/api/v1/preparations/*", (route) => progress.then(() => route.continue()), { times: 1 });
+    await page.getByLabel("Architecture").selectOption("ResNet-18");
+    await press("Train");
+    await progress;
+    await see("Accuracy:");
+    await follow("Train");
   });
 
   it("trains on a table of texts and lists the texts of a job", async () => {

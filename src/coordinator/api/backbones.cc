@@ -11,6 +11,7 @@
 #include "model/pretrained/runtime.h"
 #include "protocol/model_name.h"
 #include "wire/imported_backbone.h"
+#include "wire/node_slots.h"
 
 namespace gradmill::coordinator::web {
 
@@ -46,19 +47,38 @@ std::string resolve_backbone(Coordinator& coordinator,
   return status.model;
 }
 
-void check_image_training(Coordinator& coordinator) {
-  const auto is_image_backbone = [](const wire::ModelSummary& summary) {
-    return summary.backbone.input == wire::InputKind::IMAGE && summary.backbone.embedding > 0 &&
-           summary.job_id.empty();
+wire::ImageTrainingCheck check_image_training(Coordinator& coordinator) {
+  const auto failure_of = [](const auto& check) -> std::string {
+    try {
+      check();
+      return "";
+    } catch (const Error& error) {
+      return error.what();
+    }
   };
+  const auto lacks = [](std::string_view extra, std::string_view command) {
+    return fmt::format(
+        "the coordinator lacks the {}; run {}, and restart the coordinator and its nodes from that "
+        "environment",
+        extra,
+        command);
+  };
+  const auto is_image_backbone = [](const wire::ModelSummary& summary) {
+    return summary.backbone.input == wire::InputKind::IMAGE && wire::is_imported_backbone(summary);
+  };
+  wire::ImageTrainingCheck result;
   if (model::pretrained_runtime().empty() &&
       std::ranges::none_of(coordinator.models().champions(), is_image_backbone)) {
-    throw Error(ErrorCode::kFailed,
-                fmt::format("the coordinator lacks the 'pretrained' extra; run {}, and restart the "
-                            "coordinator and its nodes from that environment",
-                            kInstallPretrained));
+    result.error_message = lacks("'pretrained' extra", kInstallPretrained);
+  } else {
+    result.error_message = failure_of([&] { coordinator.submissions().check_runtime(); });
   }
-  coordinator.submissions().check_runtime();
+  result.finetune_message =
+      failure_of([&] { wire::check_finetune_nodes(coordinator.membership().nodes(), {}); });
+  if (model::finetune_runtime().empty()) {
+    result.import_message = lacks("'finetune' extra", kInstallFinetune);
+  }
+  return result;
 }
 
 }  // namespace gradmill::coordinator::web

@@ -23,8 +23,7 @@ namespace gradmill::coordinator::web {
                                            Preparations& imports,
                                            const std::string& backbone);
 
-/// Throws Error, with the install command, if no live node runs pretrained models, or if no image
-/// backbone is registered and the coordinator cannot import one.
-void check_image_training(Coordinator& coordinator);
+/// Reports which extras the coordinator and its nodes lack, with the install commands.
+[[nodiscard]] wire::ImageTrainingCheck check_image_training(Coordinator& coordinator);
 
 }  // namespace gradmill::coordinator::web

@@ -4,6 +4,9 @@ import { api, Problem, unwrap, type Api } from "./client";
 
 type Preparation = Api["Preparation"];
 
+/** Asks which extras the cluster lacks for training on images. */
+export const checkExtras = () => unwrap(api.GET("/api/v1/preparations:check"));
+
 /**
  * `follow` polls a preparation and updates `running`. It throws Problem on failure, and returns
  * undefined if the user has left the page; the preparation then continues on the coordinator.
@@ -26,12 +29,10 @@ export function usePreparation() {
     if (status.state === "failed") throw new Problem(400, status.message);
     return isMounted.current ? status : undefined;
   };
-  /** Returns the name under which a job finds a backbone. A missing hub model is imported first. */
-  const ensureBackbone = async (source: string) => {
-    if (!source.startsWith("hf:")) return source;
-    const { models } = await unwrap(api.GET("/api/v1/models", { params: { query: { limit: 1000 } } }));
-    if (models.some(({ backbone, job_id }) => backbone?.source === source && !job_id)) return source;
-    return (await follow(await unwrap(api.POST("/api/v1/preparations:import", { body: { source } }))))?.model;
-  };
+  /** Imports a short name or a hub source unless it is registered. Returns false if the user has left the page. */
+  const ensureBackbone = async (source: string) =>
+    Boolean(
+      await follow(await unwrap(api.POST("/api/v1/preparations:import", { body: { source, if_missing: true } }))),
+    );
   return { running, follow, ensureBackbone };
 }

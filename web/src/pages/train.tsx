@@ -278,9 +278,8 @@ export function TrainPage({ id }: { id: string }) {
       data_id: id,
       ...overrides,
     };
-    const imported = await preparation.ensureBackbone(textBackbone);
-    if (imported === undefined) return;
-    await unwrap(api.POST("/api/v1/jobs", { body: { ...training, backbone: imported || undefined } }));
+    if (textBackbone === TEXT_BACKBONE && !(await preparation.ensureBackbone(textBackbone))) return;
+    await unwrap(api.POST("/api/v1/jobs", { body: { ...training, backbone: textBackbone || undefined } }));
     saveStored(`table of ${job_id}`, id);
     location.hash = link("jobs", job_id);
   };

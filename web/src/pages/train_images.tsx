@@ -1,9 +1,9 @@
 // The second step of training on images: review the classes, choose an architecture and start.
 import { useState } from "preact/hooks";
-import { api, unwrap, type Training } from "../api/client";
+import { api, unwrap, type Api, type Training } from "../api/client";
 import { useAction, useQuery } from "../api/hooks";
 import { countClasses, extendImageSet, skippedFiles, type ChosenFile } from "../api/image_sets";
-import { usePreparation } from "../api/preparations";
+import { checkExtras, usePreparation } from "../api/preparations";
 import { saveStored, useStoredState } from "../api/storage";
 import { optionCaption } from "../messages";
 import { Card, ErrorMessage, FilesButton, Form, Pager, Table, Title, useSlice } from "../parts/basics";
@@ -24,6 +24,12 @@ const ARCHITECTURES: [string, string][] = [
 ];
 const NOT_TUNABLE = ["", "inception", SMALL_CNN];
 const MAIN_OPTIONS = ["epochs", "batch_size", "learning_rate"] as const;
+
+/** Returns the error that a job would get for a missing extra, if any. */
+function missingExtra(check: Api["ImageTrainingCheck"] | undefined, trainsNetwork: boolean) {
+  const message = trainsNetwork ? check?.finetune_message : check?.error_message;
+  return message ? new Error(message) : undefined;
+}
 
 function AddImages({ prefix, labels, onChange }: { prefix: string; labels: string[]; onChange: () => void }) {
   const { act, busy, error } = useAction();
@@ -91,13 +97,18 @@ export function TrainImagesPage({ id }: { id: string }) {
   const skipped = skippedFiles(prefix);
   const action = useAction();
   const preparation = usePreparation();
+  const trainsNetwork = fineTunes || backbone === SMALL_CNN;
+  const extras = useQuery(checkExtras, [trainsNetwork]);
   const train = async (model: string) => {
-    const imported = await preparation.ensureBackbone(backbone || IMAGE_BACKBONE);
-    if (!imported) return;
+    const source = backbone || IMAGE_BACKBONE;
+    const isOnHub = backbone !== SMALL_CNN && ARCHITECTURES.some(([value]) => value === backbone);
+    // A download would only delay the refusal of a job that lacks an extra.
+    const mayRun = !missingExtra(await checkExtras(), trainsNetwork);
+    if (isOnHub && mayRun && !(await preparation.ensureBackbone(source))) return;
     const body: Training & { data_id: string } = {
       ...options,
       model,
-      ...(backbone === SMALL_CNN ? { architecture: "cnn" } : { backbone: imported, fine_tune: fineTunes || undefined }),
+      ...(backbone === SMALL_CNN ? { architecture: "cnn" } : { backbone: source, fine_tune: fineTunes || undefined }),
       data_id: `${id}train/`,
       validation_id: validation?.size ? `${id}validation/` : "",
     };
@@ -160,14 +171,14 @@ export function TrainImagesPage({ id }: { id: string }) {
           </button>
         </Form>
         <TrainingOptions
-          trainsNetwork={fineTunes || backbone === SMALL_CNN}
+          trainsNetwork={trainsNetwork}
           without={[...MAIN_OPTIONS, "nodes"]}
           values={options}
           outside={["tables", "regression"]}
           onChange={setOptions}
         />
         <PreparationProgress of={preparation.running} />
-        <ErrorMessage error={error ?? action.error} />
+        <ErrorMessage error={error ?? action.error ?? missingExtra(extras.data, trainsNetwork)} />
       </Card>
       <Card
         title="Classes"

@@ -4,10 +4,14 @@ import { api, sendFile, unwrap, type Api } from "../api/client";
 import { listFiles, storeReference } from "../api/files";
 import { useAction, usePages } from "../api/hooks";
 import { filesBelow, imageSetOf, isImageName, uploadImageSet, type ChosenFile } from "../api/image_sets";
-import { Card, FileButton, FilesButton, Pager, Table, Title, ErrorMessage } from "../parts/basics";
+import { checkExtras } from "../api/preparations";
+import { loadStored, saveStored } from "../api/storage";
+import { Card, FileButton, FilesButton, Pager, Table, Title, ErrorMessage, Warning } from "../parts/basics";
 import { bytes, date, link } from "../text";
 
 type Source = Api["FileInfo"] & { isImageSet?: boolean };
+
+const ACCEPTED_LIMITS = "accepted limits of image training";
 
 /** Lists the files that are not images, and one entry per set of images. */
 async function listSources({ cursor, limit }: { cursor: string; limit: number }) {
@@ -61,6 +65,8 @@ export function UploadPage() {
   const { act, busy, error } = useAction();
   const [share, setShare] = useState(0);
   const [isOver, setOver] = useState(false);
+  // Images wait here until the user accepts what the cluster cannot do with them.
+  const [held, setHeld] = useState<{ files: ChosenFile[]; limits: string[] }>();
   const upload = (file: File) =>
     act(async () => {
       const stored = await sendFile<Api["DataFile"]>(`/api/v1/data?name=${encodeURIComponent(file.name)}`, file, {
@@ -72,11 +78,22 @@ export function UploadPage() {
     act(async () => {
       location.hash = link("train", (await unwrap(api.POST("/api/v1/data:sample"))).data_id);
     });
-  const uploadImages = (files: ChosenFile[] | Promise<ChosenFile[]>) =>
+  const uploadImages = (
+    files: ChosenFile[] | Promise<ChosenFile[]>,
+    accepted = loadStored<string[]>(ACCEPTED_LIMITS) ?? [],
+  ) =>
     act(async () => {
       setShare(0);
-      const { error_message } = await unwrap(api.GET("/api/v1/preparations:check"));
+      setHeld(undefined);
+      const { error_message, finetune_message, import_message } = await checkExtras();
       if (error_message) throw new Error(`no images were uploaded, because ${error_message}`);
+      const limits = [
+        finetune_message && `Fine-tuning and the small CNN are unavailable, because ${finetune_message}.`,
+        import_message &&
+          `ResNet, MobileNet, EfficientNet and Inception cannot be imported, because ${import_message}.`,
+      ].filter(Boolean);
+      if (limits.some((limit) => !accepted.includes(limit))) return setHeld({ files: await files, limits });
+      saveStored(ACCEPTED_LIMITS, limits);
       location.hash = link("train", `store:${await uploadImageSet(await files, setShare)}`);
     });
   const accept = ({ items, files }: DataTransfer) => {
@@ -120,6 +137,21 @@ export function UploadPage() {
         </p>
       </div>
       <ErrorMessage error={error} />
+      {held && (
+        <Card
+          title="No images were uploaded yet"
+          hint="Training on a frozen backbone, which is the default, works without this extra."
+        >
+          <div role="alert">
+            {held.limits.map((limit) => (
+              <Warning text={limit} />
+            ))}
+          </div>
+          <button class="main" onClick={() => uploadImages(held.files, held.limits)}>
+            Upload anyway
+          </button>
+        </Card>
+      )}
       <StoredFiles />
     </>
   );

@@ -2,6 +2,7 @@
 #include "coordinator/api/backbones.h"
 #include "coordinator/api/routes/routes.h"
 #include "protocol/model_name.h"
+#include "wire/imported_backbone.h"
 
 namespace gradmill::coordinator::web {
 namespace {
@@ -16,20 +17,19 @@ wire::Preparation start_import(Call& call, const wire::ImportPretrainedRequest& 
   const std::string name = request.model.empty() ? backbone_model_name(source) : request.model;
   check_model_name(name);
   call.subject = name + ' ' + source;
+  if (const auto found = wire::find_imported_backbone(
+          call.backend.coordinator.models().champions(), request.source, source);
+      found && request.if_missing) {
+    wire::Preparation done;
+    done.state = wire::PreparationState::SUCCEEDED;
+    done.model = *found;
+    return done;
+  }
   return start_hub_import(call.backend.coordinator, call.backend.preparations, source, name);
 }
 
 wire::ImageTrainingCheck check_images(Call& call, const wire::Nothing& /*request*/) {
-  wire::ImageTrainingCheck check;
-  try {
-    check_image_training(call.backend.coordinator);
-  } catch (const Error& error) {
-    if (error.code() != ErrorCode::kFailed && error.code() != ErrorCode::kUnavailable) {
-      throw;
-    }
-    check.error_message = error.what();
-  }
-  return check;
+  return check_image_training(call.backend.coordinator);
 }
 
 wire::Preparation get_preparation(Call& call, const wire::PreparationRequest& request) {
