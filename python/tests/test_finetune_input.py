@@ -1,5 +1,7 @@
 """The errors of fine-tuning that need no PyTorch. The suite finetune covers the rest."""
 
+import shutil
+
 import pytest
 from harness import Deployment
 from PIL import Image
@@ -15,6 +17,7 @@ from PIL import Image
         ("pairs --fine-tune --hidden 8", "does not apply to fine-tuning"),
         ("pairs --image-size 64", "applies only to fine-tuning and CNNs"),
         ("singles --fine-tune", "the class 'blue' has only one"),
+        ("pairs --fine-tune --validation extra", "the class 'green' has only validation images"),
         ("data --fine-tune", "applies only to images"),
     ],
 )
@@ -25,5 +28,7 @@ def test_bad_input_is_refused_at_once(arguments, message):
                 folder = place.directory / name / colour
                 folder.mkdir(parents=True, exist_ok=True)
                 Image.new("RGB", (side, side), colour).save(folder / f"{side}.png")
+        shutil.copytree(place.directory / "singles", place.directory / "extra")
+        (place.directory / "extra/red").rename(place.directory / "extra/green")
         done = place.run("gradmill", "train", *arguments.split())
     assert (done.returncode, message in done.stderr) == (2, True), done.stderr

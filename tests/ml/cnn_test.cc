@@ -21,6 +21,8 @@ constexpr std::size_t kCnnFeatures = 128;
 /// batch-normalisation statistic: the second pixel of the latest batch.
 class OnePixelTrainer final : public NetworkTrainer {
  public:
+  explicit OnePixelTrainer(std::size_t classes) : classes_(classes) {}
+
   void load_weights(std::string_view file) override {
     values_ = file.empty() ? std::vector<float>(2) : parameters_from<float>(file.substr(8));
     velocity_ = 0;
@@ -34,9 +36,9 @@ class OnePixelTrainer final : public NetworkTrainer {
     return bytes_from<float>(std::vector<float>(images.labels.size() * kCnnFeatures));
   }
   std::string logits(const Examples& images) override {
-    std::vector<float> all;
+    std::vector<float> all(images.labels.size() * classes_);
     for (std::size_t n = 0; n < images.labels.size(); ++n) {
-      all.insert(all.end(), {0, values_[0] * input(images, n)});
+      all[n * classes_ + 1] = values_[0] * input(images, n);
     }
     return bytes_from<float>(all);
   }
@@ -58,7 +60,7 @@ class OnePixelTrainer final : public NetworkTrainer {
     return totals;
   }
   std::string head() override {
-    return bytes_from<float>(std::vector<float>(2 * kCnnFeatures + 2));
+    return bytes_from<float>(std::vector<float>(classes_ * (kCnnFeatures + 1)));
   }
   std::string backbone() override { return bytes_from<float>(values_); }
 
@@ -67,6 +69,7 @@ class OnePixelTrainer final : public NetworkTrainer {
     return static_cast<float>(images.values[row * image_bytes(kCnnSide)] - 50) / 50;
   }
 
+  std::size_t classes_;
   std::vector<float> values_;
   double velocity_ = 0;
 };
@@ -117,8 +120,9 @@ class Cnn : public testing::Test {
   }
 
   CnnConfig config = {.source = "test", .epochs = 3, .batch_size = 8, .learning_rate = 0.1};
-  FitControl control = {
-      .open_trainer = [](const auto&...) { return std::make_unique<OnePixelTrainer>(); }};
+  FitControl control = {.open_trainer = [this](const auto&...) {
+    return std::make_unique<OnePixelTrainer>(config.classes);
+  }};
 };
 
 TEST_F(Cnn, YieldingAfterEveryStepChangesNothing) {
@@ -158,6 +162,25 @@ TEST_F(Cnn, RoundsAverageTheStatisticsAndValidateOnAllShards) {
   EXPECT_TRUE(backbone(result).scores.empty());
   EXPECT_EQ(decode_fit_records(result.training.delta).at(0).held_out.rows.size(), 40U);
   EXPECT_EQ(result.progress.curve.back().validation_error, 0);
+}
+
+TEST_F(Cnn, ManyClassesAreScoredOnASampleOfTheHeldOutImages) {
+  config.source = "";
+  config.epochs = 1;
+  config.classes = kImageClassesMax;
+  Shard shard = images();
+  shard.rows = 4500;  // The further images are held out.
+  std::get<std::vector<std::uint8_t>>(shard.values)
+      .resize(std::size_t{shard.rows} * shard.features);
+  shard.blocks.resize(shard.rows);
+  shard.labels.resize(shard.rows);
+  for (const FitResult& result : {fit(shard), fit_in_rounds({shard, shard})}) {
+    EXPECT_EQ(fit_record_defect(result.training.delta, *make_cnn_learner(config), {}), "");
+    const std::vector<std::uint32_t> rows =
+        decode_fit_records(result.training.delta).at(0).held_out.rows;
+    ASSERT_EQ(rows.size(), scored_images_max(config.classes));
+    EXPECT_GT(rows.back(), shard.rows - 10);  // A prefix would miss the last classes.
+  }
 }
 
 TEST_F(Cnn, ReportsDivergence) {

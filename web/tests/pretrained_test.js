@@ -168,6 +168,19 @@ describe("images and texts in the web UI", () => {
     await see("Images added: 0. Already in the set, by name and size: 10.");
   });
 
+  it("takes the class from the right level of a nested folder", async () => {
+    for (const [folder, below, expected] of [
+      ["lime", "june", "lime 9 2"], // A class with a subfolder.
+      ["holiday", "lime/july", "lime 10 2"], // A folder of classes.
+      ["blue", "lime", "lime 11 2"], // The same, but named like a class.
+    ]) {
+      cpSync(local("images/green/0.png"), local(`nested/${folder}/${below}/${folder}.png`));
+      await page.getByLabel("Add a folder").setInputFiles(local(`nested/${folder}`));
+      await row(expected).waitFor();
+    }
+    assert.equal(await card("Classes").locator("tbody tr").count(), 4);
+  });
+
   it("submits the architecture, fine-tuning, hyperparameters and node", async () => {
     const submit = async () =>
       (await Promise.all([page.waitForResponse("**/api/v1/jobs"), press("Train")]))[0].request().postDataJSON();

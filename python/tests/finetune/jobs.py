@@ -19,6 +19,7 @@ from PIL import Image
 from servers import wait_until
 
 from gradmill import Client, ImageClassifier
+from gradmill._backbone import model_file
 
 pytestmark = pytest.mark.timeout(900)
 
@@ -167,6 +168,29 @@ def test_a_frozen_model_that_is_kept_becomes_the_champion(cluster):
     metrics = cluster.client("train", "few", *recipe)["metrics"]
     assert metrics["error"] == metrics["frozen_error"] < metrics["fine_tuned_error"]
     assert "backbone is unchanged" in str(cluster.client("model", "show", "kept@champion"))
+
+
+def test_an_import_without_weights_does_not_hide_a_short_name(cluster):
+    """Version 0.2 imported only the graph."""
+    cluster.client("model", "import", "resnet18", "--model", "old", at="")
+    with (cluster.directory / "old.safetensors").open("rb") as file:
+        backbone = model_file.read(file.fileno())  # This skips the weights.
+    del backbone.description["weights_sha256"]
+    with (cluster.directory / "old.safetensors").open("wb") as file:
+        model_file.write(file, backbone, [str(n) for n in range(1000)])
+    recipe = "train", "few", *FINE_TUNE, "--epochs", 1, "--backbone"
+    assert "without the weights" in cluster.run("gradmill", *recipe, "old").stderr
+    cluster.client("model", "import", "old.safetensors", "--model", "resnet18")
+    assert "fine_tuned_error" in cluster.client(*recipe, "resnet18")["metrics"]
+
+
+def test_a_validation_class_whose_training_images_are_unreadable(cluster):
+    write_images(cluster.directory / "broken", range(80))
+    for path in (cluster.directory / "broken/class 0").iterdir():
+        path.write_bytes(path.read_bytes()[:60])
+    recipe = "broken", "--validation", "images/validation", "--architecture", "cnn"
+    done = cluster.run("gradmill", "train", *recipe)
+    assert (done.returncode, "without readable training" in done.stderr) == (2, True), done.stderr
 
 
 def test_the_estimator_takes_arrays(cluster):
