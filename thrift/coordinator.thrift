@@ -847,7 +847,7 @@ struct FaultReport {
  */
 struct SetFaultsRequest {
   1: FaultScope scope,
-  2: string host,                  // Used only with the NODE scope.
+  2: string host,                  // Only for the NODE scope. Over HTTP, a node's name if `port` is 0.
   3: i32 port,                     // Used only with the NODE scope.
   4: common.FaultSettings faults,  // The coordinator does not support `corrupt` or `slow`.
   5: common.CallId call_id         // Idempotency key, remembered until the coordinator exits.

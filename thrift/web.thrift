@@ -392,7 +392,7 @@ struct ModelFileRequest {
 }
 
 struct NodeRequest {
-  1: string node,    // The node's address, as host:port.
+  1: string node,    // The node's name or host:port.
   2: string call_id  // Optional idempotency key. Requests with the same key are applied once.
 }
 
@@ -401,7 +401,7 @@ struct PolicyChoice {
 }
 
 struct FaultPresetRequest {
-  1: string node,   // The node's host:port; empty selects all nodes.
+  1: string node,   // The node's name or host:port; empty selects all nodes.
   2: string preset  // The drop rate of requests and responses: none, low (3%), mid (30%) or high
                     // (90%).
 }

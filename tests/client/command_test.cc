@@ -56,8 +56,8 @@ TEST(Command, ParsesJobSubcommands) {
 }
 
 TEST(Command, ParsesNodeSubcommands) {
-  EXPECT_EQ(read<JoinNodeRequest>(at({"node", "join", "h:1"})).node, (Address{"h", 1}));
-  EXPECT_EQ(read<LeaveNodeRequest>(at({"node", "leave", "h:1"})).node, (Address{"h", 1}));
+  EXPECT_EQ(read<JoinNodeRequest>(at({"node", "join", "h:1"})).node, "h:1");
+  EXPECT_EQ(read<LeaveNodeRequest>(at({"node", "leave", "h:1"})).node, "h:1");
 }
 
 TEST(Command, GcOptionsReplaceTheWholeRetentionPolicy) {
@@ -143,9 +143,9 @@ TEST(Command, ErrorsNameTheInvalidArgument) {
        "--keep-for: '2e7min' is too long; the maximum is 16666666min"},
       {at({"gc", "now"}), "unexpected argument 'now'"},
       {at({"node", "join"}), "<node> is required; see gradmill node join --help"},
-      {at({"node", "join", "h"}), "<node>: 'h' is not HOST:PORT"},
-      {at({"node", "leave", "h:0"}), "<node>: 'h:0' is not HOST:PORT"},
-      {at({"node", "stats", "h"}), "<node>: 'h' is not HOST:PORT"},
+      {at({"node", "join", "h:0"}), "<node>: 'h:0' is not a name or HOST:PORT"},
+      {at({"node", "leave", "h:0"}), "<node>: 'h:0' is not a name or HOST:PORT"},
+      {at({"node", "stats", "h:0"}), "<node>: 'h:0' is not a name or HOST:PORT"},
   };
   for (const auto& [words, message] : wrong) {
     EXPECT_EQ(parse_error(words).rfind(message, 0), 0U)

@@ -93,7 +93,7 @@ TEST(FaultRequest, ErrorsNameTheInvalidArgument) {
     EXPECT_EQ(parse_error(fault_args(words)), message);
   }
   const std::vector<std::pair<Words, std::string>> named = {
-      {{"set", "nobody", "mid"}, "<node>: 'nobody' is not HOST:PORT, all or coordinator"},
+      {{"set", "h:0", "mid"}, "<node>: 'h:0' is not a name or HOST:PORT"},
       {{"set", "all", "worst"}, "<preset>: 'worst'"},
       {{"set", "all", "--preset", "worst"}, "--preset: 'worst'"},
       {{"set", "all", "--drop-requests", "1.1"}, "--drop-requests: '1.1'"},

@@ -183,7 +183,7 @@ TEST_F(NodeCommandsTest, ShowsStatsForAllNodesOrOneNode) {
 TEST_F(NodeCommandsTest, JoinShowsTheNode) {
   link_.node_responses = {lost()};
   JoinNodeRequest request;
-  request.node = {"h", 1};
+  request.node = "h:1";
   EXPECT_EQ(run(request), 0);
   EXPECT_EQ(link_.calls, std::vector<std::string>{"add h:1"});
   EXPECT_NE(out_.str().find("h:1   -     failed"), std::string::npos) << out_.str();
@@ -199,7 +199,7 @@ TEST_F(NodeCommandsTest, LeaveWaitsUntilTheNodeHasNoTasks) {
   idle.running = 0;
   link_.node_responses = {busy, busy, idle};
   LeaveNodeRequest request;
-  request.node = {"10.0.0.1", 9001};
+  request.node = "10.0.0.1:9001";
   request.format = Format::kJson;
   EXPECT_EQ(run(request), 0);
   EXPECT_EQ(link_.calls, std::vector<std::string>(3, "remove 10.0.0.1:9001 1000"));
@@ -212,6 +212,7 @@ TEST_F(NodeCommandsTest, InterruptDetachesFromDrainingNode) {
   link_.node_responses = {healthy()};
   interrupted_ = true;
   LeaveNodeRequest request;
+  request.node = "10.0.0.1:9001";
   EXPECT_EQ(run(request), 130);
   EXPECT_EQ(out_.str(), "");
 }

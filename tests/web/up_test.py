@@ -38,6 +38,19 @@ class Up(Case):
             stop(up)
             eventually(lambda: all(map(is_closed, servers)))
 
+    def test_node_names_work_wherever_addresses_do(self):
+        self.start(nodes=0)
+        address = self.launch([BIN / "compute_node", "0", "0", "--name", "ada", "--enable-fault-injection"]).address
+        self.client("node", "join", address)
+        eventually(lambda: self.client("node", "list")[0]["name"] == "ada")
+        for command in ("node stats {}", "fault set {} --delay-ms 1", "fault clear {}", "node leave {}", "node join {}"):
+            self.assertIn(address, str(self.client(*command.format("ada").split())))
+            self.assertIn("no node eve", self.client(*command.format("eve").split(), code=2 if "join" in command else 6))
+        for line, body in (("PUT faults", {"scope": "node", "host": "ada"}), ("POST faults:preset", {"node": "ada", "preset": "none"}),
+                           ("DELETE nodes/ada", None), ("POST nodes", {"node": "ada"})):
+            self.assertIn(address, str(self.ok(line, body)))
+        self.assertEqual(self.ask("DELETE nodes/eve").status, 404)
+
     def test_remembers_the_job_retention_setting(self):
         self.start("--keep-jobs", "300")
         self.train()

@@ -55,17 +55,12 @@ Values aliases(const program::Completion& completion, CoordinatorClient& link) {
 }
 
 Values nodes(const program::Completion& /*asked*/, CoordinatorClient& link) {
-  Values addresses;
-  for (const wire::NodeStatus& node : find_nodes(link)) {
-    addresses.push_back(node.node);
-  }
-  return addresses;
-}
-
-Values node_names(const program::Completion& /*completion*/, CoordinatorClient& link) {
   Values names;
   for (const wire::NodeStatus& node : find_nodes(link)) {
-    names.push_back(node.name.empty() ? node.node : node.name);
+    if (!node.name.empty()) {
+      names.push_back(node.name);
+    }
+    names.push_back(node.node);
   }
   return names;
 }
@@ -109,7 +104,7 @@ constexpr std::array<std::pair<std::string_view, Source>, 10> kSources = {{
     {"<name>", stored_files},
     {"<glob>", stored_files},
     {"<node>", nodes},
-    {"--node", node_names},
+    {"--node", nodes},
     {"<user>", users},
 }};
 

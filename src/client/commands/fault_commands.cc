@@ -5,17 +5,22 @@
 
 #include "base/error.h"
 #include "base/program/exit_code.h"
+#include "client/link/lookups.h"
 #include "client/report/fault_table.h"
 #include "wire/fault_convert.h"
 
 namespace gradmill::client {
 namespace {
 
-int set(const FaultTarget& target,
+template <class FaultRequest>
+int set(const FaultRequest& request,
         const FaultSettings& faults,
-        Format format,
         CoordinatorClient& link,
         const Console& console) {
+  FaultTarget target = request.target;
+  if (!request.node_name.empty()) {
+    target.node = find_node_address(link, request.node_name);
+  }
   const std::vector<wire::FaultReport> reports =
       link.call(&Service::setFaults,
                 [&](auto& rpc_request) { rpc_request = wire::to_wire(target, faults); })
@@ -24,7 +29,7 @@ int set(const FaultTarget& target,
     return report.reason != wire::FaultProblem::NONE;
   });
   if (failed == reports.end()) {
-    write_faults(console.out, reports, format);
+    write_faults(console.out, reports, request.format);
     return program::kSucceeded;
   }
   const ErrorCode code = failed->reason == wire::FaultProblem::NOT_ENABLED
@@ -33,18 +38,18 @@ int set(const FaultTarget& target,
   if (reports.size() == 1) {
     throw Error(code, failed->problem);
   }
-  write_faults(console.out, reports, format);
+  write_faults(console.out, reports, request.format);
   return program::exit_code_of(code);
 }
 
 }  // namespace
 
 int run(const SetFaultsRequest& request, CoordinatorClient& link, const Console& console) {
-  return set(request.target, request.faults, request.format, link, console);
+  return set(request, request.faults, link, console);
 }
 
 int run(const ClearFaultsRequest& request, CoordinatorClient& link, const Console& console) {
-  return set(request.target, {}, request.format, link, console);
+  return set(request, {}, link, console);
 }
 
 }  // namespace gradmill::client

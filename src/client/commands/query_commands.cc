@@ -170,12 +170,13 @@ Query list_nodes(const Arguments& given) {
 }
 
 Query show_node_statistics(const Arguments& given) {
-  const std::string address = given.given(kNode) ? given.address(kNode).text() : "";
+  const std::string wanted = given.given(kNode) ? read_node(given) : "";
   return [=](auto& link, auto& console, Format format) {
     const std::vector<wire::NodeStatus> nodes = find_nodes(link);
-    if (address.empty()) {
+    if (wanted.empty()) {
       return write_stats(console.out, nodes, format);
     }
+    const std::string address = find_node_address(link, wanted).text();
     const auto node = std::find_if(nodes.begin(), nodes.end(), [&](const wire::NodeStatus& status) {
       return status.node == address;
     });
@@ -267,10 +268,10 @@ std::vector<QueryCommand> table() {
        },
        list_nodes},
       {"node",
-       {"stats", "", "stats [HOST:PORT]", "Show task and traffic counters", {}},
+       {"stats", "", "stats [NAME|HOST:PORT]", "Show task and traffic counters", {}},
        "Show each node's task and traffic counters since the coordinator started.",
        [](CommandLine& line) {
-         line.optional_positional(kNode, "HOST:PORT of a node (default: all nodes)");
+         line.optional_positional(kNode, "name or HOST:PORT of a node (default: all nodes)");
        },
        show_node_statistics},
       {"fault",

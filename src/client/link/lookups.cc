@@ -2,7 +2,9 @@
 
 #include <utility>
 
+#include "protocol/node_filter.h"
 #include "wire/job_convert.h"
+#include "wire/node_address.h"
 #include "wire/prediction_convert.h"
 #include "wire/wire_convert.h"
 
@@ -65,6 +67,13 @@ std::vector<wire::NodeStatus> find_nodes(CoordinatorClient& link) {
           [](const auto& node) { return node.node; },
           [](const auto&) {})
       .nodes;
+}
+
+Address find_node_address(CoordinatorClient& link, const std::string& node, ErrorCode if_unknown) {
+  return wire::node_address(
+      is_valid_node_name(node) ? find_nodes(link) : std::vector<wire::NodeStatus>(),
+      node,
+      if_unknown);
 }
 
 }  // namespace gradmill::client

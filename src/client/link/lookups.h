@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "base/address.h"
 #include "client/link/coordinator_client.h"
 #include "protocol/prediction.h"
 
@@ -29,5 +30,9 @@ void acknowledge_result(CoordinatorClient& link, const BlobRef& result);
 [[nodiscard]] ServedModel find_served_model(CoordinatorClient& link, const std::string& reference);
 /// Fetches the status of all compute nodes, in the order in which they joined.
 [[nodiscard]] std::vector<wire::NodeStatus> find_nodes(CoordinatorClient& link);
+/// Resolves a node's name or HOST:PORT, and throws, as wire::node_address() does.
+[[nodiscard]] Address find_node_address(CoordinatorClient& link,
+                                        const std::string& node,
+                                        ErrorCode if_unknown = ErrorCode::kNotFound);
 
 }  // namespace gradmill::client

@@ -165,6 +165,11 @@ const std::string& read_model_reference(const program::Arguments& arguments) {
   return arguments.text(kModel);
 }
 
+std::string read_node(const program::Arguments& arguments) {
+  const std::string& node = arguments.text(kNode);
+  return is_valid_node_name(node) ? node : arguments.address(kNode, "a name or HOST:PORT").text();
+}
+
 void add_node_option(program::CommandLine& line) {
   line.option("--node",
               "LIST",

@@ -64,6 +64,9 @@ void add_version_argument(program::CommandLine& line);
 /// Returns the <model> argument after checking that it is a well-formed model reference.
 [[nodiscard]] const std::string& read_model_reference(const program::Arguments& arguments);
 
+/// Returns the <node> argument after checking that it is a well-formed name or HOST:PORT.
+[[nodiscard]] std::string read_node(const program::Arguments& arguments);
+
 /// Adds --node, which restricts a job or a prediction to some of the cluster's nodes.
 void add_node_option(program::CommandLine& line);
 /// Returns the entries of --node, or an empty filter if the option is absent.

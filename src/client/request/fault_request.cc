@@ -18,19 +18,23 @@ using Words = std::vector<std::string>;
 
 constexpr const char* kPreset = "<preset>";
 
-// The values that <node> accepts besides an address.
+// The values that <node> accepts besides a node.
 constexpr std::array<std::string_view, 2> kOtherTargets = {"all", "coordinator"};
 
-/// Parses <node>, which is HOST:PORT, "all" or "coordinator".
-FaultTarget target_of(const Arguments& arguments) {
-  const std::string& text = arguments.text(kNode);
-  if (text == "all") {
-    return {FaultScope::kAllNodes};
+/// Parses <node>, which is "all", "coordinator", a name or HOST:PORT.
+template <class FaultRequest>
+void read_fault_target(const Arguments& arguments, FaultRequest& request) {
+  const std::string node = read_node(arguments);
+  if (node == "all") {
+    request.target = {FaultScope::kAllNodes};
+  } else if (node == "coordinator") {
+    request.target = {FaultScope::kCoordinator};
+  } else if (is_valid_node_name(node)) {
+    request.target = {FaultScope::kNode};
+    request.node_name = node;
+  } else {
+    request.target = {FaultScope::kNode, arguments.address(kNode)};
   }
-  if (text == "coordinator") {
-    return {FaultScope::kCoordinator};
-  }
-  return {FaultScope::kNode, arguments.address(kNode, "HOST:PORT, all or coordinator")};
 }
 
 /// Returns the faults selected by <preset> or --preset, or no faults if neither is given.
@@ -78,7 +82,7 @@ void check_target(const Arguments& arguments, const FaultTarget& target) {
 CommandLine set_line() {
   CommandLine line(program_name() + " fault set",
                    "Inject faults into a node or the coordinator, replacing earlier settings.");
-  line.positional(kNode, "HOST:PORT of a node, 'all' for all nodes, or 'coordinator'")
+  line.positional(kNode, "name or HOST:PORT of a node, 'all' for all nodes, or 'coordinator'")
       .values(kOtherTargets)
       .optional_positional(kPreset, "same as --preset")
       .values(kFaultPresets)
@@ -107,7 +111,7 @@ std::optional<Request> parse_fault_set(const Words& words) {
   if (!arguments) {
     return std::nullopt;
   }
-  request.target = target_of(*arguments);
+  read_fault_target(*arguments, request);
   request.faults = faults_of(*arguments);
   check_target(*arguments, request.target);
   if (request.faults == FaultSettings()) {
@@ -120,14 +124,15 @@ std::optional<Request> parse_fault_set(const Words& words) {
 std::optional<Request> parse_clear(const Words& words) {
   ClearFaultsRequest request;
   CommandLine line(program_name() + " fault clear", "Stop injecting faults.");
-  line.optional_positional(kNode, "HOST:PORT of a node, or 'coordinator' (default: all nodes)")
+  line.optional_positional(kNode,
+                           "name or HOST:PORT of a node, or 'coordinator' (default: all nodes)")
       .values(kOtherTargets);
   const auto arguments = parse_common(line, words, request);
   if (!arguments) {
     return std::nullopt;
   }
   if (arguments->given(kNode)) {
-    request.target = target_of(*arguments);
+    read_fault_target(*arguments, request);
   }
   return request;
 }

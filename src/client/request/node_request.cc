@@ -5,7 +5,6 @@
 #include "base/program/arguments.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
-#include "protocol/node_filter.h"
 
 namespace gradmill::client {
 namespace {
@@ -16,12 +15,12 @@ using Words = std::vector<std::string>;
 std::optional<Request> parse_join(const Words& words) {
   JoinNodeRequest request;
   CommandLine line(program_name() + " node join", "Add a running compute node to the cluster.");
-  line.positional(kNode, "HOST:PORT of the node");
+  line.positional(kNode, "HOST:PORT of the node, or the name of a node that has left");
   const auto arguments = parse_common(line, words, request);
   if (!arguments) {
     return std::nullopt;
   }
-  request.node = arguments->address(kNode);
+  request.node = read_node(*arguments);
   return request;
 }
 
@@ -34,11 +33,7 @@ std::optional<Request> parse_leave(const Words& words) {
   if (!arguments) {
     return std::nullopt;
   }
-  if (is_valid_node_name(arguments->text(kNode))) {
-    request.name = arguments->text(kNode);
-  } else {
-    request.node = arguments->address(kNode);
-  }
+  request.node = read_node(*arguments);
   return request;
 }
 

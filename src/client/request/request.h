@@ -192,21 +192,22 @@ struct DeleteModelRequest : CommonRequest {
 };
 
 struct JoinNodeRequest : CommonRequest {
-  Address node;
+  std::string node;  ///< A name or HOST:PORT.
 };
 
 struct LeaveNodeRequest : CommonRequest {
-  Address node;
-  std::string name;  ///< If not empty, selects the node instead of `node`.
+  std::string node;  ///< A name or HOST:PORT.
 };
 
 struct SetFaultsRequest : CommonRequest {
   FaultTarget target;
+  std::string node_name;  ///< If not empty, selects the node instead of `target.node`.
   FaultSettings faults;
 };
 
 struct ClearFaultsRequest : CommonRequest {
   FaultTarget target;
+  std::string node_name;  ///< If not empty, selects the node instead of `target.node`.
 };
 
 /// The arguments of `gradmill predict`. The input is a single row, a list of files, or stdin.

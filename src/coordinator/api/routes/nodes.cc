@@ -1,15 +1,13 @@
-#include "base/plain_text.h"
 #include "coordinator/api/routes/routes.h"
+#include "wire/node_address.h"
 
 namespace gradmill::coordinator::web {
 namespace {
 
-Address address_in(const std::string& node) {
-  const std::optional<Address> address = parse_address(node);
-  if (!address) {
-    throw invalid_input(quoted_value(node, 100) + " is not HOST:PORT");
-  }
-  return wire::address_from(address->host, address->port);
+Address address_in(Call& call,
+                   const std::string& node,
+                   ErrorCode if_unknown = ErrorCode::kNotFound) {
+  return wire::node_address(call.backend.coordinator.membership().nodes(), node, if_unknown);
 }
 
 wire::NodePage list_nodes(Call& call, const wire::PageRequest& request) {
@@ -19,12 +17,12 @@ wire::NodePage list_nodes(Call& call, const wire::PageRequest& request) {
 }
 
 wire::NodeStatus add_node(Call& call, const wire::NodeRequest& request) {
-  return call.backend.coordinator.membership().add_node(address_in(request.node),
-                                                        wire::call_from(request.call_id));
+  return call.backend.coordinator.membership().add_node(
+      address_in(call, request.node, ErrorCode::kInvalidInput), wire::call_from(request.call_id));
 }
 
 wire::NodeStatus remove_node(Call& call, const wire::NodeRequest& request) {
-  const Address address = address_in(request.node);
+  const Address address = address_in(call, request.node);
   wire::RemoveNodeRequest removal;
   removal.host = address.host;
   removal.port = address.port;
@@ -38,11 +36,21 @@ wire::CoordinatorStatus set_policy(Call& call, const wire::PolicyChoice& request
   return call.backend.coordinator.status();
 }
 
+wire::SetFaultsResponse set_fault_settings(Call& call, const wire::SetFaultsRequest& request) {
+  wire::SetFaultsRequest resolved = request;
+  if (request.scope == wire::FaultScope::NODE && request.port == 0) {
+    const Address address = address_in(call, request.host);
+    resolved.host = address.host;
+    resolved.port = address.port;
+  }
+  return call.invoke(&Service::setFaults, resolved);
+}
+
 wire::SetFaultsResponse set_fault_preset(Call& call, const wire::FaultPresetRequest& request) {
   wire::SetFaultsResponse response;
   response.reports = call.backend.faults.set(
       request.node.empty() ? FaultTarget()
-                           : FaultTarget{FaultScope::kNode, address_in(request.node)},
+                           : FaultTarget{FaultScope::kNode, address_in(call, request.node)},
       request.preset == "none" ? FaultSettings() : fault_preset(request.preset));
   return response;
 }
@@ -73,11 +81,13 @@ Routes node_routes() {
             "listFaults",
             "List fault injection settings and counts.",
             &Service::listFaults),
-      route("PUT /api/v1/faults", "setFaults", "Configure fault injection.", &Service::setFaults),
+      route("PUT /api/v1/faults", "setFaults", "Configure fault injection.", set_fault_settings)
+          .failing(404),
       route("POST /api/v1/faults:preset",
             "setFaults.preset",
             "Make nodes drop RPCs at a preset rate, or clear their faults.",
-            set_fault_preset),
+            set_fault_preset)
+          .failing(404),
   };
 }
 
