@@ -82,7 +82,7 @@ struct DataRequest {
 enum LearningTask { UNKNOWN = 0, CLASSIFICATION = 1, REGRESSION = 2 }
 
 struct DescribeDataRequest {
-  1: string data_id,
+  1: string data_id,              // A table, or store:PREFIX/ with a folder of images per class.
   2: map<string, string> options  // The column and file format options; see TrainDataRequest.
 }
 
@@ -116,8 +116,9 @@ struct TableSchema {
 }
 
 struct DataDescription {
-  1: DataFile file,
-  2: list<string> names,           // Names of all columns.
+  1: DataFile file,                // Of a folder, only `data_id` and `name`.
+  6: string model,                 // The default name of a model that is trained on this data.
+  2: list<string> names,           // Names of all columns of a table.
   3: optional TableSchema schema,  // Null if the table cannot be trained on with these options.
   4: optional common.Diagnostic error,  // Why `schema` is null.
   5: list<list<string>> preview    // The first 10 rows as parsed, in the order of `names`. Missing
@@ -133,7 +134,7 @@ struct TrainDataRequest {
   3: map<string, string> options,  // In JSON, each training option is a field of its own.
   4: string validation_id,  // Other stored data to use as the validation set.
   5: string model,          // The name under which to register the model. Defaults to the name of
-                            // the table.
+                            // the table or folder; flowers/train/ gives flowers.
   11: i32 priority,         // From -100 to 100. Jobs with a higher priority are scheduled first.
   12: i32 weight = 1,       // Fair-share weight, from 1 to 1000. Slot time is divided in proportion
                             // to it.

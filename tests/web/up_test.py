@@ -51,6 +51,19 @@ class Up(Case):
             self.assertIn(address, str(self.ok(line, body)))
         self.assertEqual(self.ask("DELETE nodes/eve").status, 404)
 
+    def test_interfaces_describe_and_name_image_folders_alike(self):
+        self.start(nodes=0)
+        for name in ("train/rose/1", "train/rose/2", "train/tulip/1", "val/rose/3", "val/daisy/1"):
+            path = self.folder / f"flowers/{name}.png"
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_text(name)
+        self.client("file", "put", "--recursive", "flowers", "flowers")
+        for schema in (self.client("describe", "flowers"), self.client("describe", "store:flowers"),
+                       self.ok("POST data/store:flowers%2F:describe", {})["schema"]):
+            self.assertEqual(schema["classes"], [{"value": "rose", "rows": 2}, {"value": "tulip", "rows": 1}])
+            self.assertEqual([warning["code"] for warning in schema["warnings"]], ["rare_classes", "unknown_classes"])
+        self.assertEqual(self.ok("POST data/store:flowers%2Ftrain%2F:describe", {})["model"], "flowers")
+
     def test_remembers_the_job_retention_setting(self):
         self.start("--keep-jobs", "300")
         self.train()

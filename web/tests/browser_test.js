@@ -275,7 +275,7 @@ describe("the web UI", () => {
     await expand("More options");
     await page.getByLabel("Preset").selectOption("fast");
     await press("Train");
-    await follow("visits-sent@1");
+    await follow("visits@1");
     await see("visits-sent, version 1");
     await see("held-out values of patient", card("Evaluation"));
     await see("'billed'", card("Evaluation"));

@@ -2,6 +2,7 @@
 
 #include "base/program/exit_code.h"
 #include "client/report/schema_table.h"
+#include "engine/pipeline/submission.h"
 #include "engine/plan/folds.h"
 #include "engine/read/data_set.h"
 #include "table/read/read_table.h"
@@ -9,6 +10,12 @@
 namespace gradmill::client {
 
 int run(const DescribeRequest& request, CoordinatorClient& /*link*/, const Console& console) {
+  if (std::optional<table::Schema> images =
+          engine::describe_image_folders({request.tables}, request)) {
+    label_paths(*images, console);
+    write_schema(console.out, *images, request.format);
+    return program::kSucceeded;
+  }
   table::Table table =
       table::read_table(engine::find_data_files({request.tables}).training, request.reading);
   table::SchemaOptions options = request.columns;

@@ -7,8 +7,8 @@
 
 namespace gradmill::client {
 
-/// Reads a table and prints its inferred schema and data warnings, without contacting a
-/// coordinator. Returns the exit code; throws Error if the table cannot be read.
+/// Reads a table or image set and prints its inferred schema and data warnings, without contacting
+/// a coordinator. Returns the exit code; throws Error if the table cannot be read.
 [[nodiscard]] int run(const DescribeRequest& request,
                       CoordinatorClient& link,
                       const Console& console);

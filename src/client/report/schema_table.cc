@@ -70,13 +70,19 @@ void write_diagnostics(std::ostream& to, const table::Schema& schema) {
   to << std::flush;
 }
 
-}  // namespace
-
-void write_schema(std::ostream& to, const table::Schema& schema, Format format) {
-  if (format == Format::kJson) {
-    write_json(to, schema_to_json(schema));
-    return;
+void write_image_classes(std::ostream& to, const table::Schema& schema) {
+  write_properties(to,
+                   {{"images", std::to_string(schema.rows)},
+                    {"classes", std::to_string(schema.classes.size())}});
+  to << '\n';
+  Table classes = {{"CLASS"}, {"IMAGES", Table::Align::kRight}};
+  for (const table::ValueFrequency& entry : schema.classes) {
+    classes.add({entry.value, std::to_string(entry.rows)});
   }
+  classes.write(to);
+}
+
+void write_column_summaries(std::ostream& to, const table::Schema& schema) {
   write_properties(to, {{"rows", std::to_string(schema.rows)}, {"label", label_text(schema)}});
   to << '\n';
   Table columns = {{"COLUMN"},
@@ -95,6 +101,17 @@ void write_schema(std::ostream& to, const table::Schema& schema, Format format) 
                                         : column.minimum + " .. " + column.maximum});
   }
   columns.write(to);
+}
+
+}  // namespace
+
+void write_schema(std::ostream& to, const table::Schema& schema, Format format) {
+  if (format == Format::kJson) {
+    write_json(to, schema_to_json(schema));
+    return;
+  }
+  const bool has_images = schema.columns.front().type == table::ColumnType::kImage;
+  has_images ? write_image_classes(to, schema) : write_column_summaries(to, schema);
   to << (schema.notes.empty() && schema.warnings.empty() ? "" : "\n");
   write_diagnostics(to, schema);
 }

@@ -9,8 +9,9 @@
 namespace gradmill::client {
 
 std::optional<Request> parse_describe(const std::vector<std::string>& words) {
-  program::CommandLine line(program_name() + " describe",
-                            "Summarise the columns of a table and report likely data problems.");
+  program::CommandLine line(
+      program_name() + " describe",
+      "Summarise a table or folders of images, and report likely data problems.");
   line.positional("<file>", kTablesHelp);
   for (const engine::Option& option : engine::option_table()) {
     if (option.group == engine::kColumnOptions || option.group == engine::kFileOptions) {
@@ -29,9 +30,8 @@ std::optional<Request> parse_describe(const std::vector<std::string>& words) {
   }
 
   request.tables.insert(request.tables.begin(), arguments->text("<file>"));
-  const engine::TrainingOptions options = engine::parse_training_options(given_options(*arguments));
-  request.reading = options.reading;
-  request.columns = options.columns;
+  static_cast<engine::TrainingOptions&>(request) =
+      engine::parse_training_options(given_options(*arguments));
   return request;
 }
 

@@ -246,11 +246,9 @@ struct ExplainRequest : CommonRequest {
   std::optional<int> threads;
 };
 
-/// The arguments of `gradmill describe`, which summarises a table locally.
-struct DescribeRequest : CommonRequest {
+/// The arguments of `gradmill describe`, which summarises a table or image folders locally.
+struct DescribeRequest : CommonRequest, engine::TrainingOptions {
   std::vector<std::string> tables;  ///< One or more files or directories; "-" is stdin.
-  table::SchemaOptions columns;
-  table::ReadOptions reading;
 };
 
 /// The arguments of `gradmill up`, which runs a coordinator and compute nodes on this machine.

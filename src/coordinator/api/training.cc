@@ -95,6 +95,22 @@ wire::JobAccepted submit_training(Call& call, const wire::TrainDataRequest& requ
   return accepted;
 }
 
+wire::DataDescription describe_stored_images(Call& call, const wire::DescribeDataRequest& request) {
+  const std::string path = stored_path(request.data_id);
+  const std::optional<table::Schema> schema = engine::describe_image_folders(
+      {{path}}, engine::parse_training_options(request.options), coordinator_resolvers(call, {}));
+  if (!schema) {
+    throw invalid_input(quoted_name(path) +
+                        " has no folders of images; to describe a table, name its file");
+  }
+  wire::DataDescription description;
+  description.file.data_id = path;
+  description.file.name = path.substr(kStoreScheme.size());
+  description.model = engine::default_model_name(path);
+  description.__set_schema(wire::to_wire(*schema));
+  return description;
+}
+
 wire::JobAccepted await_plan(Call& call, wire::JobAccepted accepted) {
   constexpr std::chrono::seconds kWaitMax{30};
   const TimePoint deadline = TimePoint::clock::now() + kWaitMax;

@@ -14,6 +14,11 @@ namespace gradmill::coordinator::web {
 /// Throws the job's error if it has failed instead.
 [[nodiscard]] wire::JobAccepted await_plan(Call& call, wire::JobAccepted accepted);
 
+/// Describes the class folders below store:PREFIX/. Throws Error(kNotFound) if it has no files, and
+/// Error(kInvalidInput) if they are not an image set.
+[[nodiscard]] wire::DataDescription describe_stored_images(
+    Call& call, const wire::DescribeDataRequest& request);
+
 /// Describes the data that a job has read. Throws Error(kNotFound) if the job has not been planned
 /// yet, or if its client has read the data.
 [[nodiscard]] wire::TableSchema job_schema(Call& call, const wire::GetJobRequest& request);

@@ -31,24 +31,19 @@ class JobCreator {
     manifest_.partition_bytes = resolvers.partition_bytes;
   }
 
-  TrainingJob operator()(DataPaths paths) {
-    for (std::string& path : paths.training) {
-      open_if_stored(path);
+  std::optional<table::Schema> describe(DataPaths paths) {
+    const FileSystemOf files_of = open_paths(paths);
+    const std::optional<ImageSet> images =
+        find_image_set(paths, !options_.columns.label.empty(), files_of);
+    if (!images) {
+      return std::nullopt;
     }
-    open_if_stored(paths.validation);
-    Blob chunk;  // Consecutive small files share a chunk.
-    const BlobFiles stored(
-        stored_,
-        [&](const BlobRef& ref) {
-          if (chunk.ref != ref) {
-            chunk = resolvers_.stored_chunk(ref);
-          }
-          return chunk;
-        },
-        resolvers_.limits.table_bytes);
-    const auto files_of = [&](const std::string& path) -> const table::FileSystem& {
-      return is_stored(path) ? static_cast<const table::FileSystem&>(stored) : table::local_files();
-    };
+    check_image_set(*images, options_);
+    return describe_images(*images);
+  }
+
+  TrainingJob operator()(DataPaths paths) {
+    const FileSystemOf files_of = open_paths(paths);
     if (std::optional<ImageSet> images =
             find_image_set(paths, !options_.columns.label.empty(), files_of)) {
       return (*this)(*std::move(images));
@@ -128,6 +123,25 @@ class JobCreator {
  private:
   [[nodiscard]] bool is_stored(const std::string& path) const {
     return resolvers_.stored_file && path.starts_with(kStoreScheme);
+  }
+
+  /// Calls open_if_stored() for each path. This object must outlive the result.
+  FileSystemOf open_paths(DataPaths& paths) {
+    for (std::string& path : paths.training) {
+      open_if_stored(path);
+    }
+    open_if_stored(paths.validation);
+    const auto load = [this](const BlobRef& ref) {
+      if (last_chunk_.ref != ref) {
+        last_chunk_ = resolvers_.stored_chunk(ref);
+      }
+      return last_chunk_;
+    };
+    const auto stored = std::make_shared<BlobFiles>(stored_, load, resolvers_.limits.table_bytes);
+    return [this, stored](const std::string& path) -> const table::FileSystem& {
+      return is_stored(path) ? static_cast<const table::FileSystem&>(*stored)
+                             : table::local_files();
+    };
   }
 
   /// Pins the versions of the files at a stored path, and makes the path canonical.
@@ -319,6 +333,7 @@ class JobCreator {
   const Resolvers& resolvers_;
   FileContents stored_;                      // All stored files at the input's paths.
   std::map<std::string, FileRef> versions_;  // Of these files.
+  Blob last_chunk_;                          // Consecutive small files share a chunk.
   SharedBytes initial_model_;
   SourcePlan plan_ = {.options = options_.values};
   Manifest manifest_;
@@ -331,6 +346,12 @@ TrainingJob create_training_job(TrainingInput input,
                                 const TrainingOptions& options,
                                 const Resolvers& resolvers) {
   return std::visit(JobCreator(options, resolvers), std::move(input));
+}
+
+std::optional<table::Schema> describe_image_folders(DataPaths paths,
+                                                    const TrainingOptions& options,
+                                                    const Resolvers& resolvers) {
+  return JobCreator(options, resolvers).describe(std::move(paths));
 }
 
 std::map<std::string, StoredFile> open_stored_path(std::string& path, const Resolvers& resolvers) {

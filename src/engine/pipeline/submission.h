@@ -58,6 +58,12 @@ struct Resolvers {
                                               const TrainingOptions& options,
                                               const Resolvers& resolvers = {});
 
+/// Describes the image folders at local or stored `paths` as training would find them, or returns
+/// nullopt if they are tables. Throws like create_training_job().
+[[nodiscard]] std::optional<table::Schema> describe_image_folders(DataPaths paths,
+                                                                  const TrainingOptions& options,
+                                                                  const Resolvers& resolvers = {});
+
 /// Returns the files at a `store:` path by their paths, and makes `path` canonical. Throws
 /// Error(kNotFound) if there are none.
 [[nodiscard]] std::map<std::string, StoredFile> open_stored_path(std::string& path,

@@ -2,7 +2,10 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <map>
 #include <set>
+
+#include <fmt/core.h>
 
 #include "base/error.h"
 
@@ -33,7 +36,68 @@ ImageSet images_of_directory(const std::filesystem::path& directory,
   return images;
 }
 
+/// Returns the warnings about an image set with these numbers of training images by class.
+Diagnostics image_set_warnings(const ImageSet& images,
+                               const std::map<std::string, std::uint64_t>& counts) {
+  Diagnostics warnings = images.warnings;
+  const auto warn =
+      [&](const char* code, const char* problem, const ItemSet& part, const auto& has_problem) {
+        if (const auto first = std::find_if(part.begin(), part.end(), has_problem);
+            first != part.end()) {
+          warnings.push_back({.code = code,
+                              .message = fmt::format("{}: {}, e.g. {}",
+                                                     problem,
+                                                     std::count_if(first, part.end(), has_problem),
+                                                     first->name)});
+        }
+      };
+  const auto class_size = [&](const Item& image) {
+    return counts.contains(image.label) ? counts.at(image.label) : 0;
+  };
+  warn("missing_labels", "images without a class folder", images.training, [](const Item& image) {
+    return image.label.empty();
+  });
+  warn("rare_classes", "classes with only one image", images.training, [&](const Item& image) {
+    return class_size(image) == 1;
+  });
+  warn("unknown_classes",
+       "validation images outside the training classes",
+       images.validation,
+       [&](const Item& image) { return class_size(image) == 0; });
+  return warnings;
+}
+
 }  // namespace
+
+table::Schema describe_images(const ImageSet& images) {
+  std::map<std::string, std::uint64_t> counts;
+  for (const Item& image : images.training) {
+    ++counts[image.label];
+  }
+  counts.erase("");
+  table::Schema schema;
+  for (const auto& [label, count] : counts) {
+    schema.classes.push_back({label, count});
+    schema.rows += count;
+  }
+  const auto add_column = [&](const char* name, table::ColumnType type, std::uint64_t values) {
+    table::ColumnSummary& column = schema.columns.emplace_back();
+    column.name = name;
+    column.type = type;
+    column.values = values;
+    column.is_used = true;
+  };
+  add_column("image", table::ColumnType::kImage, schema.rows);
+  add_column("label", table::ColumnType::kCategory, counts.size());
+  schema.targets = {1};
+  if (!images.validation.empty()) {
+    schema.notes.push_back(
+        {.code = "validation_images",
+         .message = fmt::format("further images for validation: {}", images.validation.size())});
+  }
+  schema.warnings = image_set_warnings(images, counts);
+  return schema;
+}
 
 std::size_t class_count(const ItemSet& images) {
   std::set<std::string> classes;

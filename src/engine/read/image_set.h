@@ -5,6 +5,7 @@
 
 #include "engine/read/data_set.h"
 #include "engine/read/item_set.h"
+#include "table/profile/schema.h"
 
 namespace gradmill::engine {
 
@@ -22,6 +23,10 @@ struct ImageSet {
 [[nodiscard]] std::optional<ImageSet> find_image_set(const DataPaths& paths,
                                                      bool has_label_column,
                                                      const FileSystemOf& files_of);
+
+/// Counts the training images of each class and reports likely problems, without decoding any. The
+/// schema has an image column and a label column.
+[[nodiscard]] table::Schema describe_images(const ImageSet& images);
 
 /// Returns the number of distinct labels, without the empty label.
 [[nodiscard]] std::size_t class_count(const ItemSet& images);

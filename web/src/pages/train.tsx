@@ -9,7 +9,7 @@ import { Bars, Card, Collapsible, Pager, Select, Table, Title, ErrorMessage, use
 import { BackboneSelect, PreparationProgress, TEXT_BACKBONE } from "../parts/pretrained";
 import { Preview } from "../parts/preview";
 import { FileFormatOptions, NodeSelect, TrainingOptions } from "../parts/training_options";
-import { baseName, link, number } from "../text";
+import { link, number } from "../text";
 
 /** The options that affect how the table is read and described. */
 type ColumnOptions = Training;
@@ -208,18 +208,6 @@ function Validation({
   );
 }
 
-/** Builds the default model name. It includes the label so that all versions predict the same column. */
-const modelName = (file: string, label: string) =>
-  [file.replace(/(\.\w+)?(\.gz|\.zip)?$/, ""), label]
-    .map(
-      (part) =>
-        part
-          .slice(0, 30)
-          .match(/[\p{L}\p{M}\p{N}]+/gu)
-          ?.join("_") ?? "model",
-    )
-    .join("-");
-
 /** `id` is a stored file, as store:NAME@VERSION. */
 export function TrainPage({ id }: { id: string }) {
   const [overrides, setOverrides] = useStoredState<ColumnOptions>(`columns ${id}`, {});
@@ -251,9 +239,8 @@ export function TrainPage({ id }: { id: string }) {
       </>
     );
 
-  const { file, names, error: diagnostic } = data;
+  const { file, model, names, error: diagnostic } = data;
   const { schema } = lastGood.current;
-  const model = modelName(baseName(file.name), schema?.labels.join() ?? "");
   const hasClasses = schema?.task === "classification";
   const features =
     schema?.columns.filter(({ name }) => !schema.labels.includes(name) && !overrides.ignore?.includes(name)) ?? [];
@@ -350,7 +337,7 @@ export function TrainPage({ id }: { id: string }) {
           <label>
             Model name
             <input
-              placeholder="table-column"
+              placeholder={model}
               value={options.model}
               onInput={(event) => setOptions({ ...options, model: event.currentTarget.value })}
             />

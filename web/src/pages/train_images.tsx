@@ -87,6 +87,10 @@ export function TrainImagesPage({ id }: { id: string }) {
     () => Promise.all([countClasses(`${prefix}train/`), countClasses(`${prefix}validation/`)]),
     [revision],
   );
+  const { data: description } = useQuery(
+    () => unwrap(api.POST("/api/v1/data/{data_id}:describe", { params: { path: { data_id: id } }, body: {} })),
+    [revision],
+  );
   const [training, validation] = data ?? [];
   const classes = useSlice([...(training?.keys() ?? [])], 20);
   const [backbone, setBackbone] = useStoredState(`backbone ${id}`, "");
@@ -164,7 +168,7 @@ export function TrainImagesPage({ id }: { id: string }) {
           </div>
           <label>
             Model name
-            <input name="model" required defaultValue={name.match(/[\p{L}\p{M}\p{N}]+/gu)?.join("-")} />
+            <input name="model" placeholder={description?.model} />
           </label>
           <button class="main" disabled={!data || action.busy}>
             {action.busy ? "Preparing…" : "Train"}
@@ -193,6 +197,9 @@ export function TrainImagesPage({ id }: { id: string }) {
             Files not uploaded because they are not images: {number(skipped.count)}, e.g. {skipped.example}
           </p>
         )}
+        {description?.schema?.warnings.map(({ message }) => (
+          <p class="warning">{message}</p>
+        ))}
         <Table
           name="Images per class"
           rows={classes.some}

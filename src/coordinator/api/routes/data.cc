@@ -87,6 +87,9 @@ std::vector<std::vector<std::string>> preview_of(const table::Table& table) {
 }
 
 wire::DataDescription describe_data(Call& call, const wire::DescribeDataRequest& request) {
+  if (request.data_id.ends_with('/')) {
+    return describe_stored_images(call, request);
+  }
   const engine::TrainingOptions options = engine::parse_training_options(request.options);
   const FileManifest file = call.backend.uploads.open(request.data_id);
   const Uploads::Reservation reservation(
@@ -94,6 +97,7 @@ wire::DataDescription describe_data(Call& call, const wire::DescribeDataRequest&
   wire::DataDescription description;
   description.file = report_table(report_file(file.info));
   table::Table table = call.backend.uploads.read(file, options.reading);
+  description.model = engine::default_model_name(description.file.data_id);
   description.names = names_in(table);
   description.preview = preview_of(table);
   try {
@@ -218,7 +222,7 @@ Routes data_routes() {
             list_data),
       route("POST /api/v1/data/{data_id}:describe",
             "describeData",
-            "Preview a table, infer its schema and report likely problems.",
+            "Infer the schema of a table or of image folders, and report likely problems.",
             describe_data)
           .reading(),
       route("DELETE /api/v1/data/{data_id}",
