@@ -75,7 +75,8 @@ class AutoEstimator(BaseEstimator, ABC):
         Parameters
         ----------
         X : array-like or table of shape (n_samples, n_features)
-            A NumPy array, a pandas or Polars frame, or any table with `__arrow_c_stream__`.
+            A NumPy array, a pandas or Polars frame, a list of dicts, or any table with
+            `__arrow_c_stream__`.
             It may contain numbers, strings, dates and missing values.
             It may also be a list of texts.
         y : array-like of shape (n_samples,) or (n_samples, n_targets)

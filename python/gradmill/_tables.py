@@ -1,9 +1,9 @@
-"""Reads NumPy arrays, pandas frames and Arrow streams, without importing pandas or pyarrow."""
+"""Reads arrays, records, pandas frames and Arrow streams, without importing pandas or pyarrow."""
 
 from __future__ import annotations
 
 import sys
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -40,6 +40,8 @@ class Table:
             table = _read_pandas(X)  # Its Arrow stream needs pyarrow, and includes the index.
         elif hasattr(X, "__arrow_c_stream__") and len(getattr(X, "shape", ())) != 1:
             table = _read_arrow(X)
+        elif isinstance(X, Sequence) and len(X) > 0 and isinstance(X[0], Mapping):
+            table = _read_records(X)
         else:
             matrix = check_array(X, dtype=None, ensure_all_finite=False, input_name="X")
             table = Table(matrix.shape, matrix.T)
@@ -69,6 +71,26 @@ class Table:
                         raise
                     add_column(data, name, np.full(self.shape[0], np.nan))
         return data
+
+
+def _read_records(records: Sequence[Any]) -> Table:
+    """Read a dict per row. As in `pandas.DataFrame`, an absent key is a missing value."""
+    if not all(isinstance(record, Mapping) for record in records):
+        raise TypeError("X mixes records with other rows; pass one dict per row")
+    names = list(dict.fromkeys(name for record in records for name in record))
+    if not all(isinstance(name, str) for name in names):
+        raise TypeError("the keys of records are column names, and must be strings")
+    columns = (_record_column([record.get(name) for record in records]) for name in names)
+    return Table((len(records), len(names)), columns, names)
+
+
+def _record_column(values: list[Any]) -> Column:
+    kinds = set(map(type, values)) - {type(None)}
+    if all(kind in (int, float) or issubclass(kind, np.floating) for kind in kinds):
+        numbers = np.array(values, dtype=np.float64)
+        if not _may_be_rounded(numbers):
+            return numbers
+    return values
 
 
 def _read_pandas(frame: Any) -> Table:

@@ -178,3 +178,15 @@ def test_numeric_categories_and_durations(convert, labels):
 def test_unusable_table(table, error, message):
     with pytest.raises(error, match=message):
         AutoClassifier().fit(table, [0, 1])
+
+
+def test_records_are_read_like_their_frame(frame):
+    y = np.arange(ROWS) % 2
+    records = frame.to_dict("records")
+    expected = AutoClassifier(random_state=0, **SMALL).fit(frame, y).predict_proba(frame)
+    model = AutoClassifier(random_state=0, **SMALL).fit(records, y)
+    assert list(model.feature_names_in_) == list(frame.columns)
+    sparse = [{k: v for k, v in reversed(row.items()) if not pd.isna(v)} for row in records]
+    assert_array_equal(model.predict_proba(sparse), expected)
+    with pytest.raises(TypeError, match="one dict per row"):
+        model.predict([records[0], [1, 2]])
