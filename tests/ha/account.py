@@ -48,6 +48,13 @@ class Account(Deployment):
         server.address = server.join[1]
         return server
 
+    def up_without_tls(self, state="state", port=0):
+        """Starts a cluster for this machine only."""
+        server = self.start("up", "--port", port, "--http", 0, "--nodes", 1, "--no-open", "--state-dir", self.directory / state,
+                            until="GRADMILL_COORDINATOR=")
+        server.address = re.search(r"listening on (\S+)", server.log())[1]
+        return server
+
     def loopback_options(self):
         """Returns the options with which `join` listens on a free loopback port."""
         return ["--host", "127.0.0.1", "--port", self.reserve_port()]

@@ -32,6 +32,7 @@ class Login(unittest.TestCase):
         self.user.gradmill("token", "create", code=5)
         self.user.gradmill(*training(1), code=5)
         self.user.gradmill(*training(1), GRADMILL_COORDINATOR="")
+        self.user.gradmill("--local", *training(1))
         self.user.gradmill("job", "list", "--coordinator", self.user.add_coordinator().address)  # Without TLS.
 
         self.assertIn(login["name"], self.owner.gradmill("token", "list"))
@@ -105,4 +106,5 @@ class Login(unittest.TestCase):
     def test_up_keeps_a_login_to_another_cluster(self):
         self.user.gradmill(*self.up.login)
         self.user.up()
+        self.assertIn("not your default", self.user.up_without_tls().log())
         self.assertIn(self.up.address, self.user.gradmill("token", "create"))

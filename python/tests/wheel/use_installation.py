@@ -36,6 +36,7 @@ assert gradmill.MLPClassifier(max_iter=1000, random_state=0).fit(X, y).score(X, 
 local = gradmill.AutoClassifier(preset="fast", random_state=0).fit(X, y)
 local.save("iris.onnx")
 
+os.environ["XDG_CONFIG_HOME"] = os.path.abspath("config")  # Hides the cluster from other tests.
 up = "gradmill up --port 0 --http 0 --nodes 1 --no-open --state-dir state --format json"
 cluster = subprocess.Popen(up.split(), stdout=subprocess.PIPE, text=True)
 text = ""
