@@ -61,7 +61,7 @@ class Up(Case):
         for schema in (self.client("describe", "flowers"), self.client("describe", "store:flowers"),
                        self.ok("POST data/store:flowers%2F:describe", {})["schema"]):
             self.assertEqual(schema["classes"], [{"value": "rose", "rows": 2}, {"value": "tulip", "rows": 1}])
-            self.assertEqual([warning["code"] for warning in schema["warnings"]], ["rare_classes", "unknown_classes"])
+            self.assertEqual([warning["code"] for warning in schema["warnings"]], ["rare_classes", "unknown_labels"])
         self.assertEqual(self.ok("POST data/store:flowers%2Ftrain%2F:describe", {})["model"], "flowers")
 
     def test_remembers_the_job_retention_setting(self):

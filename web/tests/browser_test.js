@@ -23,7 +23,7 @@ import {
   upload,
 } from "./browser.js";
 
-const MODEL = "homes-sold_in_a_month";
+const MODEL = "homes";
 const STORED = "data/Köln #1 + 100%.csv"; // Needs escaping in URLs.
 
 /** Generates a CSV file as a European spreadsheet exports it: BOM, semicolons and decimal commas. */
@@ -163,6 +163,7 @@ describe("the web UI", () => {
     await find("[aria-label='actual minus predicted by predicted: 600 points of residuals']");
     await see(/price: \d+/);
     await inspect("regression");
+    cluster.client("model", "delete", `${MODEL}@3`); // It is also named after the table.
   });
 
   it("promotes, rolls back, downloads, and shows working code examples", async () => {
@@ -276,7 +277,7 @@ describe("the web UI", () => {
     await page.getByLabel("Preset").selectOption("fast");
     await press("Train");
     await follow("visits@1");
-    await see("visits-sent, version 1");
+    await see("visits, version 1");
     await see("held-out values of patient", card("Evaluation"));
     await see("'billed'", card("Evaluation"));
     await card("Try it").getByLabel("note").fill("the pain was severe");

@@ -19,7 +19,7 @@ import {
   upload,
 } from "./browser.js";
 
-const MODEL = "penguins-species";
+const MODEL = "penguins";
 const chart = (name) => page.getByRole("img", { name }).waitFor();
 const listed = () => page.locator(".run a").allTextContents();
 const cells = (name) => row(name).getByRole("cell").allTextContents();

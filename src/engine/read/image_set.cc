@@ -60,7 +60,7 @@ Diagnostics image_set_warnings(const ImageSet& images,
   warn("rare_classes", "classes with only one image", images.training, [&](const Item& image) {
     return class_size(image) == 1;
   });
-  warn("unknown_classes",
+  warn("unknown_labels",
        "validation images outside the training classes",
        images.validation,
        [&](const Item& image) { return class_size(image) == 0; });

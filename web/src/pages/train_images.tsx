@@ -6,7 +6,7 @@ import { countClasses, extendImageSet, skippedFiles, type ChosenFile } from "../
 import { checkExtras, usePreparation } from "../api/preparations";
 import { saveStored, useStoredState } from "../api/storage";
 import { optionCaption } from "../messages";
-import { Card, ErrorMessage, FilesButton, Form, Pager, Table, Title, useSlice } from "../parts/basics";
+import { Card, ErrorMessage, FilesButton, Form, Pager, Table, Title, useSlice, Warning } from "../parts/basics";
 import { BackboneSelect, IMAGE_BACKBONE, PreparationProgress } from "../parts/pretrained";
 import { NodeSelect, TrainingOptions } from "../parts/training_options";
 import { baseName, link, number } from "../text";
@@ -197,8 +197,8 @@ export function TrainImagesPage({ id }: { id: string }) {
             Files not uploaded because they are not images: {number(skipped.count)}, e.g. {skipped.example}
           </p>
         )}
-        {description?.schema?.warnings.map(({ message }) => (
-          <p class="warning">{message}</p>
+        {description?.schema?.warnings.map((text) => (
+          <Warning text={text} />
         ))}
         <Table
           name="Images per class"
