@@ -40,13 +40,8 @@ std::optional<Diagnostic> unseen_values_warning(const auto& column,
   };
   const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_new);
   const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_new));
-  // Unseen categories are expected in a column that had many or rare categories in training.
-  const std::size_t tenths =
-      categorical != nullptr &&
-              (categorical->has_others || categorical->values.size() > table::kOneHotCategoriesMax)
-          ? 8
-          : 1;
-  if (count == 0 || 10 * count < tenths * column.cells.size()) {
+  if (count == 0 || static_cast<double>(count) / static_cast<double>(column.cells.size()) <
+                        tolerated_unseen_share(known)) {
     return std::nullopt;
   }
   return Diagnostic{
@@ -256,6 +251,14 @@ std::optional<Diagnostic> most_specific_warning(const auto& column,
 }
 
 }  // namespace
+
+double tolerated_unseen_share(const table::EncodedColumn& known) {
+  const auto* const category = std::get_if<table::CategoricalInput>(&known.input);
+  const bool is_open =
+      category != nullptr &&
+      (category->has_others || category->values.size() > table::kOneHotCategoriesMax);
+  return is_open ? 0.8 : 0.1;
+}
 
 std::set<double> numeric_labels(const std::vector<std::string>& labels) {
   std::set<double> numbers;

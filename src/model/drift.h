@@ -12,6 +12,10 @@ namespace gradmill::model {
 /// The most warnings about one table or request.
 inline constexpr std::size_t kDriftWarningsMax = 5;
 
+/// Returns the share of unseen values from which a column deserves a warning. It is high if the
+/// column had many or rare categories in training.
+[[nodiscard]] double tolerated_unseen_share(const table::EncodedColumn& known);
+
 /// Returns the values of the labels that parse as numbers.
 [[nodiscard]] std::set<double> numeric_labels(const std::vector<std::string>& labels);
 

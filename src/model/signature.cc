@@ -209,12 +209,14 @@ Signature Signature::of(const formats::ModelFile& model, const std::string& name
   signature.labels = formats::labels_of(model);
   signature.decision = formats::decision_of(model);
   const std::size_t targets = std::max(1U, model.problem.target_count());
+  const std::string profile = model.metadata_value("training_profile");
   std::size_t embedded = 0;
   if (model.backbone) {
     signature.backbone = model.backbone->info;
     signature.text_columns = model.backbone->text_columns;
     if (signature.text_columns.empty()) {
       signature.encoder = table::Encoder::plain(1, targets);
+      signature.training = TrainingProfile::from_text(profile, signature);
       return signature;
     }
     embedded = signature.text_columns.size() * signature.backbone->embedding;
@@ -226,6 +228,7 @@ Signature Signature::of(const formats::ModelFile& model, const std::string& name
       signature.encoder.header().targets.size() != targets) {
     throw invalid_input("its encoder does not match its tensor shapes");
   }
+  signature.training = TrainingProfile::from_text(profile, signature);
   return signature;
 } catch (const Error& error) {
   throw formats::not_a_model(name, error.what());

@@ -11,6 +11,7 @@
 #include "base/diagnostic.h"
 #include "ml/shard.h"
 #include "model/formats/model_file.h"
+#include "model/monitoring/training_profile.h"
 #include "protocol/items.h"
 #include "protocol/prediction.h"
 #include "table/encode/encoder.h"
@@ -32,7 +33,8 @@ struct Signature {
   std::optional<BackboneInfo> backbone{};  ///< Set if the model has a pretrained network.
   /// The columns that the backbone embeds. They are not among the encoder's feature columns.
   std::vector<std::string> text_columns{};
-  ml::Decision decision{};  ///< plain() knows only its positive class.
+  ml::Decision decision{};     ///< plain() knows only its positive class.
+  TrainingProfile training{};  ///< For input monitoring. Empty for plain().
 
   /// Returns whether an input is one image or one text, rather than a table row.
   [[nodiscard]] bool takes_items() const {

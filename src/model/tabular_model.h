@@ -11,7 +11,8 @@ namespace gradmill::model {
 /// maps encoded features or items to predictions.
 class TabularModel : public Model {
  public:
-  [[nodiscard]] Predictions predict(const Batch& batch, const PredictOptions& options) const final;
+  [[nodiscard]] Predictions predict(const Batch& batch,
+                                    const PredictOptions& options) const override;
 
  private:
   /// Returns the maximum number of rows of `batch` per call of predict_features(), at least 1.

@@ -45,6 +45,7 @@ struct TableOrigin {
   /// From table::encode_schema(), if the job has read the table itself.
   std::optional<BlobRef> schema{};
   bool whole_images = false;  ///< Whether images were embedded with ImageFit::kWhole.
+  std::string profile{};      ///< From model::TrainingProfile::text(), or empty.
 };
 
 /// A training job that has yet to read its data. It continues with a RoundsPlan or an EnsemblePlan.

@@ -123,6 +123,7 @@ void check_table(const TrainingPlan& plan, const ml::Problem& problem) {
   require_input(std::all_of(texts.begin(), texts.end(), is_utf8), "column names must be UTF-8");
   require_input(std::ranges::all_of(plan.table.warnings, is_utf8) && is_utf8(plan.table.split),
                 "warnings and split must be UTF-8");
+  require_input(is_utf8(plan.table.profile), "the training profile must be UTF-8");
   require_input(plan.table.encoder.size() <= kEncoderBytesMax,
                 "too many columns to store in a model; exclude some");
 }

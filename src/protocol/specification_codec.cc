@@ -37,6 +37,7 @@ void visit_training_fields(auto& plan, const auto& field) {
   field("suspects_leak", plan.table.suspects_leak);
   field("split", plan.table.split);
   field("schema", plan.table.schema);
+  field("profile", plan.table.profile);
 }
 
 void visit_fields(MaybeConst<RoundsPlan> auto& plan, const auto& field) {

@@ -120,6 +120,21 @@ TEST_F(Partitions, HaveTheCellsOfTheWholeFile) {
   }
 }
 
+TEST_F(Partitions, GiveTheTrainingSharesOfTheWholeTable) {
+  const TrainingJob job = create({csv("x,y", [](int n) {
+    const std::string x = n % 500 == 7 ? "" : std::to_string(n == 4321 ? 9.5 : std::sin(n));
+    return x + (n == 99 ? ",c" : n % 3 == 0 ? ",a" : ",b");
+  })});
+  ASSERT_NE(message(job.schema.notes, "partitioned"), "");
+  const TableOrigin& origin = job.specification.training().table;
+  const auto profile = model::TrainingProfile::from_text(
+      origin.profile, {table::Encoder::from_text(origin.encoder), origin.labels});
+  EXPECT_EQ(profile.counts.rows, 6000U);
+  EXPECT_EQ(profile.counts.columns.at(0)[InputCounts::kMissing], 12U);
+  EXPECT_EQ(profile.columns.at(0).maximum, 9.5);
+  EXPECT_THAT(profile.classes, testing::ElementsAre(1999, 4000, 1));
+}
+
 TEST_F(Partitions, GiveOneModelForAnyThreadsAndChunks) {
   const std::string text = text_of(tree_rows(2000));
   const TrainingJob local = create({text});

@@ -1,6 +1,7 @@
 #include "engine/partition/sample_plan.h"
 
 #include <algorithm>
+#include <numeric>
 
 #include <fmt/core.h>
 
@@ -9,6 +10,8 @@
 #include "engine/plan/outliers.h"
 #include "engine/plan/plan_notes.h"
 #include "engine/plan/split_warnings.h"
+#include "model/label_index.h"
+#include "model/monitoring/input_counts.h"
 #include "protocol/specification_codec.h"
 
 namespace gradmill::engine {
@@ -160,6 +163,57 @@ void restate_schema(TablePlan& plan, const TableProfile& training, const TablePr
                               schema.rows)});
 }
 
+/// Returns the rows of each class in the whole table. A sample overstates rare classes.
+std::vector<std::uint64_t> whole_class_counts(const TablePlan& plan, TableProfile& training) {
+  const model::Signature& signature = plan.signature;
+  const std::uint64_t labelled = training.totals().labelled;
+  std::vector<std::uint64_t> classes(signature.labels.size());
+  if (!classes.empty()) {
+    const model::LabelIndex index(signature.labels, signature.encoder.header());
+    for (const auto& [label, rows] : training.frequencies(plan.job.schema.targets.front())) {
+      if (const auto found = index.find(label)) {
+        classes[*found] += rows;
+      }
+    }
+  }
+  if (std::reduce(classes.begin(), classes.end()) != labelled) {  // They were not all counted.
+    classes = signature.training.classes;
+    for (std::uint64_t& rows : classes) {
+      rows = rows * labelled / signature.training.counts.rows;
+    }
+  }
+  return classes;
+}
+
+/// Extrapolates the sample's training profile, and corrects it with the exact totals.
+model::TrainingProfile whole_training_profile(const TablePlan& plan, TableProfile& training) {
+  const TableTotals& totals = training.totals();
+  const table::Encoder& encoder = plan.signature.encoder;
+  model::TrainingProfile profile = plan.signature.training;
+  profile.classes = whole_class_counts(plan, training);
+  model::rescale_counts(profile.counts, totals.labelled);
+  if (totals.labelled != totals.rows || !plan.job.schema.total.is_missing()) {
+    return profile;  // The totals include rows that training skips.
+  }
+  for (std::size_t k = 0; k < profile.columns.size(); ++k) {
+    const table::EncodedColumn& known = encoder.columns()[k];
+    const auto found = totals.columns.find(known.name);
+    if (found == totals.columns.end() || encoder.header().units.contains(known.name)) {
+      continue;  // The totals count quantities as strings.
+    }
+    const ColumnTotals& cells = found->second;
+    std::uint64_t& missing = profile.counts.columns[k][InputCounts::kMissing];
+    if (model::ColumnProfile& usual = profile.columns[k]; usual.has_range()) {
+      usual.minimum = std::min(usual.minimum, cells.minimum);
+      usual.maximum = std::max(usual.maximum, cells.maximum);
+      missing = totals.rows - cells.numbers;
+    } else if (!std::holds_alternative<table::NumericInput>(known.input)) {
+      missing = cells.missing;
+    }
+  }
+  return profile;
+}
+
 }  // namespace
 
 std::optional<SamplePlan> plan_from_samples(TableProfile& training,
@@ -186,6 +240,7 @@ std::optional<SamplePlan> plan_from_samples(TableProfile& training,
   plan.signature.check_encoded_size(rows, options.feature_bytes_max);
   SamplePlan result = {{}, {}, training_rule(plan, training.origins()), validation_rule(plan)};
   restate_schema(plan, training, validation);
+  plan.job.specification.training().table.profile = whole_training_profile(plan, training).text();
   // A specification needs shards to be valid, and a few rows will do.
   plan.shards = {{plan.rows.front(), plan.rows.back()}};
   plan.blocks.clear();

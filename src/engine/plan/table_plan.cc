@@ -61,6 +61,7 @@ class TablePlanner {
 
   void run() {
     plan_columns(result_, population_);
+    const model::Rows labelled = encoder_sample(rows_);  // Before any are held out or repeated.
     choose_plan();
     signature_.check_encoded_size(
         data_.training.rows() + (data_.validation ? data_.validation->rows() : 0),
@@ -71,6 +72,10 @@ class TablePlanner {
     TableOrigin& origin = plan().table;
     origin.suspects_leak = job_.schema.suspects_leak;
     origin.split = data_.validation ? "" : split_name(job_.schema);
+    const std::string time = job_.schema.time ? job_.schema.columns[*job_.schema.time].name : "";
+    signature_.training =
+        model::TrainingProfile::fitted(signature_, data_.training, labelled, time);
+    origin.profile = signature_.training.text();
   }
 
  private:

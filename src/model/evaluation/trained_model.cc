@@ -191,6 +191,9 @@ std::map<std::string, std::string> job_metadata(const JobSpecification& specific
   if (!plan.table.encoder.empty()) {
     metadata["encoder"] = plan.table.encoder;
   }
+  if (!plan.table.profile.empty()) {
+    metadata["training_profile"] = plan.table.profile;
+  }
   if (ml::has_classes(specification.objective())) {
     metadata["labels"] = nlohmann::json(labels_of(specification)).dump();
   }

@@ -1,0 +1,116 @@
+#include "model/monitoring/input_counts.h"
+
+#include <algorithm>
+#include <map>
+
+#include "base/overload.h"
+
+namespace gradmill::model {
+namespace {
+
+InputCounts count_records(const Signature& signature, const RecordRows& batch) {
+  const std::vector<table::EncodedColumn>& known = signature.encoder.columns();
+  const std::vector<ColumnProfile>& usual = signature.training.columns;
+  InputCounts counts = {0, std::vector<InputCounts::Column>(usual.size())};
+  for (std::size_t row = 0; row < batch.rows; ++row) {
+    if (std::ranges::binary_search(batch.incomplete, row)) {
+      continue;
+    }
+    ++counts.rows;
+    for (std::size_t k = 0; k < usual.size(); ++k) {
+      const table::Cell cell = batch.cells->cells[row * known.size() + k];
+      count_value(cell, batch.cells->texts, known[k], usual[k], counts.columns[k]);
+    }
+  }
+  return counts;
+}
+
+InputCounts count_table_rows(const Signature& signature, const TableRows& batch) {
+  const std::vector<table::EncodedColumn>& known = signature.encoder.columns();
+  const std::vector<ColumnProfile>& usual = signature.training.columns;
+  const auto columns = monitored_columns(signature.encoder, *batch.table);
+  if (columns.size() != usual.size()) {
+    return {};
+  }
+  Rows rows(batch.rows.begin(), batch.rows.end());
+  std::erase_if(rows, [&](auto row) { return std::ranges::binary_search(batch.incomplete, row); });
+  InputCounts counts = {rows.size(), std::vector<InputCounts::Column>(usual.size())};
+  for (std::size_t k = 0; k < usual.size(); ++k) {
+    for (const std::uint32_t row : rows) {
+      count_value(columns[k]->cells[row], columns[k]->texts, known[k], usual[k], counts.columns[k]);
+    }
+  }
+  return counts;
+}
+
+}  // namespace
+
+void count_value(table::Cell cell,
+                 const table::TextPool& texts,
+                 const table::EncodedColumn& known,
+                 const ColumnProfile& usual,
+                 InputCounts::Column& counts,
+                 std::uint64_t times) {
+  const auto count = [&](InputCounts::Kind kind, bool applies) {
+    counts[kind] += times * static_cast<std::uint64_t>(applies);
+  };
+  const auto* const number = std::get_if<table::NumericInput>(&known.input);
+  if (number != nullptr && cell.is_number()) {
+    const double x = cell.number();
+    count(InputCounts::kBelow, x < usual.minimum);
+    count(InputCounts::kAbove, x > usual.maximum);
+    count(InputCounts::kNonZero, x != 0);
+    count(InputCounts::kSmall, std::abs(x) < usual.small && x != 0);
+    count(InputCounts::kLarge, std::abs(x) > usual.large);
+  } else if (cell.is_missing()) {
+    count(InputCounts::kMissing, true);
+  } else if (number != nullptr) {
+    count(InputCounts::kMissing, number->treats_as_missing(texts.prefix(cell.text())));
+  } else if (const auto* const category = std::get_if<table::CategoricalInput>(&known.input)) {
+    count(InputCounts::kUnknown, !category->find(texts.format_cell(cell)));
+  }
+}
+
+InputCounts count_inputs(const Signature& signature, const Batch& batch) {
+  return std::visit(
+      Overload{[](const RawRows& /*rows*/) { return InputCounts(); },
+               [&](const TableRows& rows) { return count_table_rows(signature, rows); },
+               [&](const RecordRows& rows) { return count_records(signature, rows); }},
+      batch);
+}
+
+std::vector<const table::Column*> monitored_columns(const table::Encoder& encoder,
+                                                    const table::Table& table) {
+  std::map<std::string_view, const table::Column*> by_name;
+  for (const table::Column& column : table.columns) {
+    by_name.emplace(column.name, &column);
+  }
+  std::vector<const table::Column*> columns(std::min(encoder.columns().size(), kMonitoredMax));
+  for (std::size_t k = 0; k < columns.size(); ++k) {
+    columns[k] = by_name[encoder.columns()[k].name];
+    if (columns[k] == nullptr) {
+      return {};
+    }
+  }
+  return columns;
+}
+
+void add_counts(InputCounts& total, const InputCounts& part) {
+  total.rows += part.rows;
+  total.columns.resize(std::max(total.columns.size(), part.columns.size()));
+  for (std::size_t k = 0; k < part.columns.size(); ++k) {
+    std::ranges::transform(
+        total.columns[k], part.columns[k], total.columns[k].begin(), std::plus());
+  }
+}
+
+void rescale_counts(InputCounts& counts, std::uint64_t rows) {
+  for (InputCounts::Column& column : counts.columns) {
+    for (std::uint64_t& count : column) {
+      count = count * rows / counts.rows;
+    }
+  }
+  counts.rows = rows;
+}
+
+}  // namespace gradmill::model
