@@ -573,12 +573,42 @@ struct ModelStatisticsRequest {
   1: string reference  // A model reference: NAME, NAME@VERSION or NAME@ALIAS.
 }
 
+/** How often something occurred in the served rows, and in the training rows. */
+struct MonitoredShare {
+  1: i64 count,
+  2: double share,                   // From 0 to 1.
+  3: optional double training_share  // Absent if the model file has no training profile.
+}
+
+struct MonitoredColumn {
+  1: string name,
+  2: MonitoredShare missing,
+  3: optional MonitoredShare unknown,       // Categories that the model does not know.
+  4: optional MonitoredShare out_of_range,  // Numbers outside the training range.
+  5: optional double training_minimum,
+  6: optional double training_maximum
+}
+
+struct MonitoredClass {
+  1: string label,
+  2: MonitoredShare predicted  // The training share is that of the actual labels.
+}
+
+/** The inputs and predicted classes of a model's online requests. */
+struct InputStatistics {
+  1: i64 rows,                         // The rows that got a prediction.
+  2: list<MonitoredColumn> columns,    // At most the first 1024.
+  3: list<MonitoredClass> classes,     // Those after the first 1024 are merged.
+  4: list<common.Diagnostic> warnings  // About recent rows that differ from the training rows.
+}
+
 /** Serving statistics of one model version since the coordinator started. */
 struct ModelStatisticsResponse {
   1: string model,
   2: i64 version,
   3: QueryStatistics requests,  // Online prediction requests.
-  4: QueryStatistics batches    // Batches of prediction jobs.
+  4: QueryStatistics batches,   // Batches of prediction jobs.
+  5: optional InputStatistics inputs  // Absent until the first online prediction.
 }
 
 /**
@@ -890,12 +920,19 @@ struct ServedModelResponse {
                            // each: the factor on the width of its prediction interval.
 }
 
+/** What a client has counted before it encoded rows, for input monitoring. */
+struct InputCounts {
+  1: i32 rows,         // May include the rows of the requests that follow.
+  2: list<i32> counts  // Row-major [columns, kinds]; see src/protocol/input_statistics.h.
+}
+
 /** Requests online predictions for a batch of rows. The call is read-only and safe to retry. */
 struct PredictRequest {
   1: string model,  // A model reference: NAME, NAME@VERSION or NAME@ALIAS.
   2: common.Rows rows,
-  3: list<string> nodes  // Names or addresses of the nodes that may do the work. Empty allows all
+  3: list<string> nodes, // Names or addresses of the nodes that may do the work. Empty allows all
                          // nodes.
+  4: optional InputCounts inputs
 }
 
 struct PredictResponse {

@@ -105,6 +105,8 @@ class Client {
   [[nodiscard]] std::string models(const std::string& name = "") const;
   /// Returns the ModelDetails of a version.
   [[nodiscard]] std::string model(const std::string& reference) const;
+  /// Returns the ModelStatisticsResponse of a version: its latency and its monitored inputs.
+  [[nodiscard]] std::string model_statistics(const std::string& reference) const;
   /// Returns what a version predicts from, without downloading it.
   [[nodiscard]] ModelInput model_input(const std::string& reference) const;
   /// Downloads a version for use in this process.

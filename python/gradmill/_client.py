@@ -105,6 +105,14 @@ class Client(BaseClient):
         """Return the metrics, labels and lineage of a model version."""
         return _record(self._handle().model(reference))
 
+    def model_statistics(self, reference: str) -> Record:
+        """Return the throughput, latency and monitored inputs of a model version.
+
+        ``inputs`` is None until the first online prediction. Its ``columns`` and ``classes``
+        compare the served rows with the training rows, and its ``warnings`` report recent drift.
+        """
+        return _record(self._handle().model_statistics(reference))
+
     def register_model(self, name: str, estimator: LoadedModel) -> str:
         """Add a fitted or pretrained model to the registry, and return its "NAME@VERSION"."""
         from gradmill._loading import LoadedModel

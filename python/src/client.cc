@@ -109,6 +109,7 @@ void bind_client(nb::module_& module) {
       .def("delete_job", remote_call(&Client::delete_job))
       .def("models", remote_call(&Client::models))
       .def("model", remote_call(&Client::model))
+      .def("model_statistics", remote_call(&Client::model_statistics))
       .def("model_input", remote_call(&Client::model_input))
       .def("load_model", remote_call(&Client::load_model))
       .def("register_model", remote_call(&Client::register_model))

@@ -171,6 +171,13 @@ std::string Client::model(const std::string& reference) const {
   });
 }
 
+std::string Client::model_statistics(const std::string& reference) const {
+  return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
+    return json_text_of(link.call(&client::Service::modelStatistics,
+                                  [&](auto& request) { request.reference = reference; }));
+  });
+}
+
 ModelInput Client::model_input(const std::string& reference) const {
   return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
     return engine::input_of(client::find_served_model(link, reference).backbone);

@@ -32,6 +32,7 @@
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
 #include "protocol/model_name.h"
+#include "wire/diagnostic_convert.h"
 #include "wire/json.h"
 
 namespace gradmill::client {
@@ -155,10 +156,12 @@ Query show_model(const Arguments& given) {
 
 Query show_model_statistics(const Arguments& given) {
   return [model = read_model_reference(given)](auto& link, auto& console, Format format) {
-    write_statistics(console.out,
-                     link.call(&Service::modelStatistics,
-                               [&](auto& rpc_request) { rpc_request.reference = model; }),
-                     format);
+    const wire::ModelStatisticsResponse statistics = link.call(
+        &Service::modelStatistics, [&](auto& rpc_request) { rpc_request.reference = model; });
+    write_statistics(console.out, statistics, format);
+    for (const wire::Diagnostic& warning : statistics.inputs.warnings) {
+      console.warn(Diagnostics{wire::from_wire(warning)});
+    }
   };
 }
 
@@ -256,8 +259,9 @@ std::vector<QueryCommand> table() {
        show_model,
        parse_local_or_common},
       {"model",
-       {"stats", "", "stats NAME[@V|@ALIAS]", "Show prediction throughput and latency", {}},
-       "Show the prediction throughput and latency of a model version.",
+       {"stats", "", "stats NAME[@V|@ALIAS]", "Show latency and input statistics", {}},
+       "Show a model version's throughput and latency, and compare its inputs with the training "
+       "data.",
        add_version_argument,
        show_model_statistics},
       {"node",

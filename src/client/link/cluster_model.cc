@@ -3,7 +3,9 @@
 #include <utility>
 
 #include "base/error.h"
+#include "model/monitoring/input_counts.h"
 #include "protocol/model_name.h"
+#include "wire/input_convert.h"
 #include "wire/prediction_convert.h"
 
 namespace gradmill::client {
@@ -42,6 +44,16 @@ ClusterModel::ClusterModel(CoordinatorClient& link,
       nodes_(std::move(nodes)),
       signature_(std::move(signature)) {}
 
+Predictions ClusterModel::predict(const model::Batch& batch,
+                                  const model::PredictOptions& options) const {
+  const InputCounts counts = model::count_inputs(signature_, batch);
+  {
+    const std::lock_guard lock(mutex_);
+    model::add_counts(unreported_, counts);
+  }
+  return TabularModel::predict(batch, options);
+}
+
 Predictions ClusterModel::predict_features(const RawRows& rows) const {
   const std::lock_guard lock(mutex_);
   wire::Rows sent;
@@ -51,6 +63,9 @@ Predictions ClusterModel::predict_features(const RawRows& rows) const {
     request.model = reference_of(version_);
     request.__set_nodes(nodes_);
     request.rows = std::move(sent);
+    if (unreported_.rows > 0 && rows.values.size() < kCallBytesMax / 2) {  // Both must fit.
+      request.__set_inputs(wire::to_wire(std::exchange(unreported_, {})));
+    }
   };
   ModelPredictions response = wire::predictions_from(
       values ? link_.call_with_blob(*values, &Service::predict, fill, &Service::putRows)

@@ -31,6 +31,9 @@ class ClusterModel final : public model::TabularModel {
   [[nodiscard]] const model::Signature& signature() const override { return signature_; }
   [[nodiscard]] PredictionLayout layout() const override { return version_.layout; }
   [[nodiscard]] std::uint64_t bytes() const override { return sizeof *this; }
+  /// Also reports model::count_inputs() to the coordinator, which sees only encoded rows.
+  [[nodiscard]] Predictions predict(const model::Batch& batch,
+                                    const model::PredictOptions& options) const override;
 
  private:
   [[nodiscard]] std::size_t chunk_rows(const model::Batch& /*batch*/) const override {
@@ -39,7 +42,8 @@ class ClusterModel final : public model::TabularModel {
   [[nodiscard]] Predictions predict_features(const RawRows& rows) const override;
 
   mutable std::mutex mutex_;
-  CoordinatorClient& link_;  // Guarded by mutex_.
+  CoordinatorClient& link_;         // Guarded by mutex_.
+  mutable InputCounts unreported_;  // Guarded by mutex_. The next call takes them along.
   ServedModel version_;
   NodeFilter nodes_;
   model::Signature signature_;

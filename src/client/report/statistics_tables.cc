@@ -1,5 +1,6 @@
 #include "client/report/statistics_tables.h"
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <ostream>
@@ -86,6 +87,79 @@ void write_text(std::ostream& to,
   table.write(to);
 }
 
+/// Formats a share so that a rare event does not look like none.
+std::string monitored_percent(double share) {
+  return share == 0 ? "0%" : share < 0.001 ? "<0.1%" : fmt::format("{:.1f}%", 100 * share);
+}
+
+std::string shares_text(const wire::MonitoredShare& of) {
+  return monitored_percent(of.share) +
+         (of.__isset.training_share ? " (" + monitored_percent(of.training_share) + ')' : "");
+}
+
+/// Prints `table` with a row for each entry. Of many entries, it has those with the highest counts.
+template <class Entry>
+void write_monitored(std::ostream& to,
+                     Table table,
+                     std::vector<Entry> entries,
+                     const auto& count_of,
+                     const auto& cells_of) {
+  constexpr std::size_t kRowsMax = 30;
+  const std::size_t all = entries.size();
+  if (all > kRowsMax) {
+    std::ranges::stable_sort(entries, std::greater(), count_of);
+    entries.resize(kRowsMax);
+  }
+  for (const Entry& entry : entries) {
+    table.add(cells_of(entry));
+  }
+  if (all > 0) {
+    table.write(to << '\n');
+  }
+  if (all > kRowsMax) {
+    to << "and " << all - kRowsMax << " more; --format json lists all\n";
+  }
+}
+
+void write_inputs(std::ostream& to, const wire::InputStatistics& inputs) {
+  constexpr auto kRight = Table::Align::kRight;
+  const wire::MonitoredShare& any =
+      inputs.columns.empty() ? inputs.classes.front().predicted : inputs.columns.front().missing;
+  to << "\nshares of " << count_text(inputs.rows, "row", "rows") << " predicted online"
+     << (any.__isset.training_share ? " (and of the training rows):\n"
+                                    : "; the model file has no training shares:\n");
+  write_monitored(
+      to,
+      {{"COLUMN"},
+       {"MISSING", kRight},
+       {"UNKNOWN", kRight},
+       {"OUT OF RANGE", kRight},
+       {"TRAINING RANGE"}},
+      inputs.columns,
+      [](const wire::MonitoredColumn& column) {
+        return column.missing.count + column.unknown.count + column.out_of_range.count;
+      },
+      [](const wire::MonitoredColumn& column) -> std::vector<std::string> {
+        const bool has_range = column.__isset.out_of_range;
+        return {
+            column.name,
+            shares_text(column.missing),
+            column.__isset.unknown ? shares_text(column.unknown) : "",
+            has_range ? shares_text(column.out_of_range) : "",
+            has_range
+                ? fmt::format("{:.7g} to {:.7g}", column.training_minimum, column.training_maximum)
+                : ""};
+      });
+  write_monitored(
+      to,
+      {{"PREDICTED CLASS"}, {"ROWS", kRight}, {"SHARE", kRight}},
+      inputs.classes,
+      [](const wire::MonitoredClass& entry) { return entry.predicted.count; },
+      [](const wire::MonitoredClass& entry) -> std::vector<std::string> {
+        return {entry.label, std::to_string(entry.predicted.count), shares_text(entry.predicted)};
+      });
+}
+
 }  // namespace
 
 void write_statistics(std::ostream& to, const wire::JobStatisticsResponse& job, Format format) {
@@ -113,6 +187,9 @@ void write_statistics(std::ostream& to, const wire::ModelStatisticsResponse& mod
   write_text(to, model.requests, {"request", "requests"}, true);
   to << "model " << plain_line(name) << ", prediction jobs: ";
   write_text(to, model.batches, {"batch", "batches"}, true);
+  if (!model.inputs.columns.empty() || !model.inputs.classes.empty()) {
+    write_inputs(to, model.inputs);
+  }
   to << std::flush;
 }
 

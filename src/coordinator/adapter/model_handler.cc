@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "wire/input_convert.h"
 #include "wire/prediction_convert.h"
 #include "wire/promotion_convert.h"
 #include "wire/response_budget.h"
@@ -114,7 +115,8 @@ void ModelHandler::predict(wire::PredictResponse& response, const wire::PredictR
     const Blob values = std::exchange(uploaded_rows_, {});
     return wire::to_wire(predictor_.predict(request.model,
                                             wire::rows_from(request.rows, values),
-                                            {request.nodes, session_.caller().has_left}));
+                                            {request.nodes, session_.caller().has_left},
+                                            wire::from_wire(request.inputs)));
   });
 }
 

@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 #include <wire/coordinator_types.h>
 
+#include "model/monitoring/input_monitor.h"
 #include "model/tabular_model.h"
 #include "protocol/model_name.h"
 
@@ -13,8 +14,8 @@ namespace gradmill::coordinator {
 namespace {
 
 bool is_version_deleted(ModelSource& models, const ServedModel& version) try {
-  static_cast<void>(models.resolve(version_reference(version.model, version.version)));
-  return false;
+  // Another model may have taken over the name.
+  return models.resolve(version_reference(version.model, version.version))->file != version.file;
 } catch (const Error& error) {
   return error.code() == ErrorCode::kNotFound;
 }
@@ -122,7 +123,8 @@ evaluation::PredictionIntervals RemotePredictor::intervals(const ServedModel& ve
 
 ModelPredictions RemotePredictor::predict(const std::string& reference,
                                           const RawRows& rows,
-                                          const PredictionCaller& caller) {
+                                          const PredictionCaller& caller,
+                                          const InputCounts& inputs) {
   const std::shared_ptr<const ServedModel> version = served(reference);
   check_call(rows, version->layout);
   if ((rows.elements == ElementType::kItem) != version->backbone.has_value()) {
@@ -130,14 +132,49 @@ ModelPredictions RemotePredictor::predict(const std::string& reference,
                                     version_reference(version->model, version->version),
                                     version->backbone ? "images or texts" : "numeric features"));
   }
-  return predict(version, rows, caller);
+  return predict_counted(version, rows, caller, inputs);
 }
 
 ModelPredictions RemotePredictor::predict(const std::shared_ptr<const ServedModel>& version,
                                           const model::Batch& batch,
                                           const PredictionCaller& caller) {
+  const bool is_encoded = std::holds_alternative<RawRows>(batch);
+  return predict_counted(
+      version,
+      batch,
+      caller,
+      is_encoded ? InputCounts() : model::count_inputs(*signature(*version), batch));
+}
+
+std::shared_ptr<model::InputMonitor> RemotePredictor::monitor(const ServedModel& version) try {
+  if (auto known = recorders_->monitor(version.model, version.version)) {
+    return known;
+  }
+  // signature() omits the training profile of an image model, to avoid reading its file.
+  const std::string name = version_reference(version.model, version.version);
+  auto created = recorders_->add_monitor(
+      version.model,
+      version.version,
+      version.backbone ? model::Signature::of(
+                             formats::decode_model(models_.file(version.file).bytes, name), name)
+                       : *signature(version));
+  if (is_version_deleted(models_, version)) {
+    recorders_->forget(version.model, version.version);
+  }
+  return created;
+} catch (const Error&) {
+  return nullptr;  // Monitoring must not fail a finished prediction.
+}
+
+ModelPredictions RemotePredictor::predict_counted(const std::shared_ptr<const ServedModel>& version,
+                                                  const model::Batch& batch,
+                                                  const PredictionCaller& caller,
+                                                  const InputCounts& inputs) {
   const RemoteModel remote(*this, version, caller);
   Predictions predictions = remote.predict(batch, {});
+  if (const auto counters = recorders_ != nullptr ? monitor(*version) : nullptr) {
+    counters->add(inputs, predictions.view(version->layout));
+  }
   return {.model = version->model,
           .version = version->version,
           .rows = std::move(predictions),

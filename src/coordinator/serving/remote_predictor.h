@@ -50,11 +50,13 @@ class RemotePredictor final : public NodeListener {
                                          const model::Batch& batch,
                                          const PredictionCaller& caller = {});
   /// Resolves `reference` and predicts encoded rows, whose predictions must fit in one response.
+  /// `inputs` is what the client has counted before encoding.
   [[nodiscard]] ModelPredictions predict(const std::string& reference,
                                          const RawRows& rows,
-                                         const PredictionCaller& caller = {});
+                                         const PredictionCaller& caller = {},
+                                         const InputCounts& inputs = {});
 
-  /// Records latencies in `recorders`, which must outlive this. Call before the first request.
+  /// Records statistics in `recorders`, which must outlive this. Call before the first request.
   void record_in(ModelRecorders& recorders) { recorders_ = &recorders; }
   /// Reports requests to `listener`, which must outlive this. Call before the first request.
   void set_listener(PredictionListener& listener);
@@ -70,6 +72,12 @@ class RemotePredictor final : public NodeListener {
  private:
   class RemoteModel;
 
+  [[nodiscard]] ModelPredictions predict_counted(const std::shared_ptr<const ServedModel>& version,
+                                                 const model::Batch& batch,
+                                                 const PredictionCaller& caller,
+                                                 const InputCounts& inputs);
+  /// Returns a version's monitor, or null if its file is unavailable.
+  [[nodiscard]] std::shared_ptr<model::InputMonitor> monitor(const ServedModel& version);
   void run(const std::shared_ptr<QueuedRequest>& request);
   void record(const QueuedRequest& request) const;
 

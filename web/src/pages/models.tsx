@@ -4,6 +4,7 @@ import { api, unwrap, modelParams, type Api } from "../api/client";
 import { Session, useAction, useQuery, useMayOperate, useWholeList } from "../api/hooks";
 import { Card, Code, KeyValues, Collapsible, Pager, Table, Title, ErrorMessage, useSlice } from "../parts/basics";
 import { Diagnostics } from "../parts/diagnostics";
+import { ModelInputs } from "../parts/input_monitoring";
 import { MisclassifiedImages } from "../parts/job_items";
 import { ImportModel } from "../parts/pretrained";
 import { Percentiles } from "../parts/progress";
@@ -264,6 +265,7 @@ export function ModelPage({ id }: { id: string }) {
       </div>
       <Diagnostics key={nameOf(data)} model={data} />
       {mayOperate && <MisclassifiedImages key={data.version} model={data} />}
+      <ModelInputs key={`inputs ${nameOf(data)}`} reference={nameOf(data)} />
       <Versions model={name} />
       <Usage key={nameOf(data)} version={nameOf(data)} />
       <Collapsible title="Lineage">

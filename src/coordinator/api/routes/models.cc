@@ -211,7 +211,7 @@ Routes model_routes() {
           .returning({kBytes}),
       route("GET /api/v1/models/{reference}/statistics",
             "modelStatistics",
-            "Get a model version's prediction throughput and latency.",
+            "Get a model version's throughput, latency, input statistics and predicted classes.",
             &Service::modelStatistics),
       route("POST /api/v1/models/{reference}:promote",
             "promoteModel",

@@ -3,12 +3,19 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "coordinator/service/statistics/query_recorder.h"
+
+namespace gradmill::model {
+class InputMonitor;
+struct Signature;
+}  // namespace gradmill::model
 
 namespace gradmill::wire {
 class ModelStatisticsResponse;
@@ -20,6 +27,13 @@ namespace gradmill::coordinator {
 /// each per version. Thread-safe; its mutex is a leaf lock.
 class ModelRecorders {
  public:
+  struct Monitored {
+    std::string name;
+    std::uint32_t version = 0;
+    std::shared_ptr<model::InputMonitor> monitor;
+    std::uint64_t last_use = 0;  ///< A sequence number.
+  };
+
   /// Records an online request. Returns whether it is the version's first.
   bool add_request(const std::string& model,
                    std::uint32_t version,
@@ -30,6 +44,16 @@ class ModelRecorders {
                  std::uint32_t version,
                  const QueryTiming& timing,
                  TimePoint now);
+  /// Returns a version's input monitor and marks it as recently used, or returns null.
+  [[nodiscard]] std::shared_ptr<model::InputMonitor> monitor(const std::string& name,
+                                                             std::uint32_t version);
+  /// Like monitor(), but creates a missing monitor.
+  std::shared_ptr<model::InputMonitor> add_monitor(const std::string& name,
+                                                   std::uint32_t version,
+                                                   const model::Signature& signature);
+  /// Returns up to `limit` monitors, most recently used first.
+  [[nodiscard]] std::vector<Monitored> recent_monitors(std::size_t limit) const;
+
   [[nodiscard]] wire::ModelStatisticsResponse statistics(const std::string& model,
                                                          std::uint32_t version,
                                                          TimePoint now) const;
@@ -43,6 +67,8 @@ class ModelRecorders {
   mutable std::mutex mutex_;
   Recorders requests_;  // By model and version.
   Recorders batches_;
+  std::map<Recorders::key_type, Monitored> monitors_;
+  std::uint64_t monitor_uses_ = 0;
 };
 
 }  // namespace gradmill::coordinator
