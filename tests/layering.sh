@@ -31,6 +31,7 @@ declare -A allowed=(
   [net/http]="net/rpc"
   [net/pki]="net/rpc protocol wire"
   [net/faults]="protocol wire"
+  [rest]="$models engine model/exchange net/http net/rpc wire"
   # The registry is part of the scheduler's layer: the two share the record types.
   [$c/scheduler]="job ml protocol $c/registry"
   [$c/registry]="ml protocol $c/scheduler"
@@ -40,10 +41,11 @@ declare -A allowed=(
   [$c/serving]="model model/evaluation protocol $c/ports $c/scheduler $c/service"
   [$c/access]="net/pki net/rpc wire $c/ports"
   [$c/adapter]="net/rpc protocol wire $c/access $c/ports $c/service $c/serving"
-  [$c/api]="$models engine model/exchange net/http net/rpc wire $c/access $c/adapter $c/ports $c/service $c/serving"
+  [$c/api]="$models engine model/exchange net/http net/rpc rest wire $c/access $c/adapter $c/ports $c/service
+            $c/serving"
   [$c/autoscale]="worker $c/scheduler"
   [$c/command_line]="$c/access base/program ml $c/api $c/autoscale $c/scheduler $c/service $c/serving $c/store"
-  [$c/election]="base/program net/http $c/api $c/store"
+  [$c/election]="base/program net/http rest $c/store"
   [$c]="base/formats base/program ml net/faults net/pki net/rpc protocol $c/access $c/adapter $c/api $c/command_line
         $c/autoscale $c/election $c/service $c/serving $c/store"
   [compute_node/worker]="job ml model protocol worker"
@@ -86,7 +88,7 @@ may_include() {
 may_use_library() {
   case $2 in
     thrift/* | wire/*)
-      [[ $1 == @(client|net/faults|net/pki|net/rpc|wire|*/adapter|$c/access|$c/api|$c/election|$c/service)/* ||
+      [[ $1 == @(client|net/faults|net/pki|net/rpc|rest|wire|*/adapter|$c/access|$c/api|$c/election|$c/service)/* ||
          $1 == @(*/composition.cc|$c/ports/node_link.h|$c/serving/remote_predictor.cc) ]] ;;
     openssl/ssl.h) [[ $1 == net/rpc/* ]] ;;
     sqlite3* | libpq*) [[ $1 == $c/store/sql/* ]] ;;

@@ -253,6 +253,11 @@ struct PredictionQuery {
   4: string threshold  // Overrides the decision threshold: P for the positive class, or LABEL=P.
 }
 
+struct PredictionOptions {
+  1: optional double interval, // Adds prediction intervals with this coverage, such as 0.9.
+  2: string threshold  // Overrides the decision threshold: P for the positive class, or LABEL=P.
+}
+
 struct PredictVersionRequest {
   1: string model,
   2: string version,  // A version number or an alias.
@@ -434,7 +439,7 @@ struct InferenceServer {
 struct InferenceHealth {
   1: string name,
   2: bool live,
-  3: bool ready  // True if a node is available to serve predictions.
+  3: bool ready  // True if predictions can be served.
 }
 
 struct TensorMetadata {

@@ -11,7 +11,7 @@ const swaggerUi = {
   },
 };
 
-// File names have no content hash: src/coordinator/api embeds the files by name and serves ETags.
+// File names have no content hash: src/rest embeds the files by name and serves ETags.
 export default {
   plugins: [swaggerUi],
   esbuild: { legalComments: "inline" },

@@ -190,12 +190,9 @@ std::unique_ptr<rpc::Server> make_page_server(web::SiteOptions& http,
 void announce_page(const ServeRequest& request, bool lacks_users) {
   const std::string url =
       (request.has_tls() ? "https://" : "http://") + request.http->address.text();
-  const bool has_ui = !request.http->is_inference_only;
-  log_event({.event = "page",
-             .fields = {{"url", url}},
-             .message = (has_ui ? "web UI at " : "inference API at ") + url,
-             .plain = true});
-  if (has_ui && lacks_users) {
+  log_event(
+      {.event = "page", .fields = {{"url", url}}, .message = "web UI at " + url, .plain = true});
+  if (lacks_users) {
     log_event({.event = "no_users",
                .message = request.http->is_open_without_users
                               ? "no users are defined: anyone who can reach the web UI has full "

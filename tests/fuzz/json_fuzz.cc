@@ -5,13 +5,13 @@
 #include <wire/web_types.h>
 
 #include "base/error.h"
-#include "coordinator/api/json_body.h"
-#include "coordinator/api/json_rows.h"
-#include "coordinator/api/tensor_rows.h"
 #include "fuzz/target.h"
+#include "rest/inference/json_rows.h"
+#include "rest/inference/tensor_rows.h"
+#include "rest/json_body.h"
 #include "wire/json.h"
 
-namespace gradmill::coordinator::web {
+namespace gradmill::rest {
 namespace {
 
 table::Encoder mixed_encoder() {
@@ -54,12 +54,12 @@ void check_body(std::string_view input) {
 }
 
 }  // namespace
-}  // namespace gradmill::coordinator::web
+}  // namespace gradmill::rest
 
 int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace gradmill;
   try {
-    coordinator::web::check_body(fuzz::text_of(data, size));
+    rest::check_body(fuzz::text_of(data, size));
   } catch (const Error& error) {
     fuzz::check_message(error.what());
   }

@@ -1,70 +1,28 @@
 #include "coordinator/api/gate.h"
 
 #include <sodium.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <array>
 
 #include "base/error.h"
-#include "base/plain_text.h"
 
 namespace gradmill::coordinator::web {
 
-Gate::Gate(SiteOptions options, std::shared_ptr<const rpc::TlsContext> tls, Accounts& accounts)
-    : options_(std::move(options)), tls_(std::move(tls)), accounts_(accounts) {
+Gate::Gate(const SiteOptions& options,
+           std::shared_ptr<const rpc::TlsContext> tls,
+           Accounts& accounts)
+    : source_{options.address.host, options.hosts, std::move(tls)},
+      accounts_(accounts),
+      cookie_("gradmill_" + std::to_string(options.address.port)) {
   std::generate(attempts_.begin(), attempts_.end(), [] { return std::make_shared<ByteBudget>(2); });
   std::generate(names_.begin(), names_.end(), [] { return std::make_shared<ByteBudget>(1); });
 }
 
-bool Gate::is_own_name(const std::string& host) const {
-  const auto is_it = [&](std::string_view name) {
-    return !name.empty() && http::lower_case(name) == host;
-  };
-  if (is_loopback(host) || is_it(options_.address.host) ||
-      std::any_of(options_.hosts.begin(), options_.hosts.end(), is_it)) {
-    return true;
-  }
-  std::array<char, 256> machine{};
-  ::gethostname(machine.data(), machine.size() - 1);
-  return !is_loopback(options_.address.host) && (is_ip_address(host) || is_it(machine.data()) ||
-                                                 (tls_ != nullptr && tls_->matches_host(host)));
-}
-
-void Gate::check_source(const http::Request& request) const {
-  const std::string authority = http::lower_case(request.header("host"));
-  if (authority.empty()) {
-    throw http::HttpError(400, "the Host header is missing");
-  }
-  const std::optional<Address> address = parse_address(authority);
-  const std::string host = address ? address->host : std::string(without_brackets(authority));
-  if (!is_own_name(host)) {
-    throw http::HttpError(403,
-                          "unrecognised host name " + quoted_value(host, 100) +
-                              "; add it to the coordinator's --http-hosts");
-  }
-  const std::string_view origin = request.header("origin");
-  const std::string_view site = request.header("sec-fetch-site");
-  const bool is_link_to_page =
-      request.method == "GET" && request.header("sec-fetch-dest") == "document";
-  if ((!origin.empty() && origin != "https://" + authority &&
-       (tls_ != nullptr || origin != "http://" + authority)) ||
-      (site.ends_with("-site") && !is_link_to_page)) {
-    throw http::HttpError(403, "cross-site requests are not allowed");
-  }
-}
-
 Principal Gate::identify(const http::Request& request) const {
-  constexpr std::string_view kBearer = "bearer ";
-  if (is_inference_only()) {
-    return {.role = Role::VIEWER};
-  }
   if (!accounts_.requires_authentication()) {
     return {.role = Role::ADMIN};
   }
-  const std::string_view proof = request.header("authorization");
-  const bool is_bearer = http::lower_case(proof.substr(0, kBearer.size())) == kBearer;
-  return accounts_.by_token(is_bearer ? proof.substr(kBearer.size()) : request.cookie(cookie_))
+  return accounts_.by_token(rest::bearer_token(request).value_or(request.cookie(cookie_)))
       .value_or(Principal());
 }
 
@@ -144,7 +102,7 @@ http::Fields::value_type Gate::cookie_of(const wire::NewToken& session) const {
   const std::int64_t seconds = (session.token.expires - session.token.created) / 1000;
   return {"Set-Cookie",
           cookie_ + '=' + session.secret + "; Path=/; HttpOnly; SameSite=Strict; Max-Age=" +
-              std::to_string(seconds) + (tls_ == nullptr ? "" : "; Secure")};
+              std::to_string(seconds) + (source_.tls == nullptr ? "" : "; Secure")};
 }
 
 }  // namespace gradmill::coordinator::web

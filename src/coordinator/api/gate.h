@@ -10,7 +10,7 @@
 #include "coordinator/access/login_limit.h"
 #include "coordinator/api/site_options.h"
 #include "net/http/message.h"
-#include "net/rpc/tls.h"
+#include "rest/source_check.h"
 
 namespace gradmill::coordinator::web {
 
@@ -20,15 +20,12 @@ inline constexpr std::string_view kWrongPassword = "incorrect user name or passw
 class Gate {
  public:
   /// `accounts` must outlive the gate; `tls` may be null.
-  Gate(SiteOptions options, std::shared_ptr<const rpc::TlsContext> tls, Accounts& accounts);
-
-  [[nodiscard]] bool is_inference_only() const { return options_.is_inference_only; }
+  Gate(const SiteOptions& options, std::shared_ptr<const rpc::TlsContext> tls, Accounts& accounts);
 
   /// Rejects DNS rebinding and cross-site request forgery.
-  void check_source(const http::Request& request) const;
+  void check_source(const http::Request& request) const { source_.check(request); }
   /// Authenticates the request's bearer token or cookie. The principal has no role if that fails,
-  /// and is an anonymous admin if authentication is not required. On an inference-only port, every
-  /// caller is an anonymous viewer.
+  /// and is an anonymous admin if authentication is not required.
   [[nodiscard]] Principal identify(const http::Request& request) const;
   /// Throws 401 if the principal has no role, and Error(kNotAllowed) if the role is too low.
   void check_right(const Principal& principal, Right right) const;
@@ -41,13 +38,10 @@ class Gate {
   [[nodiscard]] http::Fields::value_type cookie_of(const wire::NewToken& session) const;
 
  private:
-  [[nodiscard]] bool is_own_name(const std::string& host) const;
-
-  const SiteOptions options_;
-  const std::shared_ptr<const rpc::TlsContext> tls_;
+  const rest::SourceCheck source_;
   Accounts& accounts_;
   // Cookies are shared by all ports of a host, which may run several coordinators.
-  const std::string cookie_ = "gradmill_" + std::to_string(options_.address.port);
+  const std::string cookie_;
   // An attempt counts as failed until it succeeds, so concurrency must stay below the rate limit.
   // The semaphores are indexed by a hash of the address, so that a flood delays few others.
   std::array<std::shared_ptr<ByteBudget>, 256> attempts_;

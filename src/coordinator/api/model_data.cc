@@ -1,10 +1,7 @@
 #include "coordinator/api/model_data.h"
 
 #include <algorithm>
-#include <array>
-#include <ctime>
 
-#include "base/number_text.h"
 #include "model/bad_rows.h"
 #include "model/evaluation/measurement.h"
 #include "model/formats/shard_blob.h"
@@ -110,16 +107,6 @@ ModelRows rows_of_model(const Call& call,
   }
   return rows_of_shards(
       call, decode_specification(training_job_of(call, version).specification), signature);
-}
-
-std::string input_text(const table::NumericInput& input, double value) {
-  const auto seconds = static_cast<std::time_t>(std::clamp(value, -1e12, 1e12));
-  std::tm time{};
-  if (input.date_format.empty() || ::gmtime_r(&seconds, &time) == nullptr) {
-    return number_text(value);
-  }
-  std::array<char, 64> text{};
-  return {text.data(), std::strftime(text.data(), text.size(), input.date_format.c_str(), &time)};
 }
 
 }  // namespace gradmill::coordinator::web

@@ -34,7 +34,4 @@ struct ModelRows {
                                       const ModelVersion& version,
                                       const model::Signature& signature);
 
-/// Formats a number, or a date given in seconds, as a cell that `input` accepts.
-[[nodiscard]] std::string input_text(const table::NumericInput& input, double value);
-
 }  // namespace gradmill::coordinator::web

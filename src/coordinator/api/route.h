@@ -1,4 +1,4 @@
-// An operation of the HTTP API. Its handler's types determine how the request is parsed, how the
+// The coordinator's operations. A handler's types determine how the request is parsed, how the
 // response is written, and how /openapi.json describes both.
 #pragma once
 
@@ -20,16 +20,23 @@
 #include "coordinator/api/table_models.h"
 #include "coordinator/api/uploads.h"
 #include "net/http/connection.h"
+#include "rest/embedded.h"
+#include "rest/json_body.h"
+#include "rest/route.h"
 #include "wire/json.h"
 #include "wire/wire_convert.h"
 
 namespace gradmill::coordinator::web {
 
-inline constexpr std::string_view kJson = "application/json";
-inline constexpr std::string_view kProblemJson = "application/problem+json";
-inline constexpr std::string_view kCsv = "text/csv";
-inline constexpr std::string_view kBytes = "application/octet-stream";
-inline constexpr std::string_view kAnyImage = "image/*";
+using rest::embedded_file;
+using rest::json_line;
+using rest::json_response;
+using rest::kAnyImage;
+using rest::kBytes;
+using rest::kCsv;
+using rest::kJson;
+using rest::parse_url;
+using rest::wrong_type;
 
 using Service = wire::CoordinatorServiceIf;
 
@@ -47,24 +54,13 @@ struct Backend : CoordinatorParts {
   Preparations preparations{};  ///< Last, because its threads use the other members.
 };
 
-struct Route;
-
-/// The context of one request.
-struct Call {
-  http::Exchange& exchange;
+/// The context of one request to the coordinator.
+struct Call : rest::Call {
   Backend& backend;
-  http::Fields path_values{};  ///< The value of each `{name}` in the path.
   Principal principal{};
-  const Route* route = nullptr;                          ///< Set before the handler runs.
-  http::Fields headers{};                                ///< To add to the response.
-  std::string subject{};                                 ///< For the audit log.
-  std::shared_ptr<const ServedModel> requested_model{};  ///< For counting rejected predictions.
-
-  [[nodiscard]] const http::Request& request() const { return exchange.request(); }
-  /// Returns the key for per-caller limits: the user name, or else the address.
-  [[nodiscard]] std::string caller() const {
-    return principal.user.empty() ? '@' + request().peer : principal.user;
-  }
+  const rest::Operation* route = nullptr;  ///< Set before the handler runs.
+  http::Fields headers{};                  ///< To add to the response.
+  std::string subject{};                   ///< For the audit log.
 
   /// Reads the body of a modifying request, then calls check_right().
   [[nodiscard]] std::string read_change(std::uint64_t bytes_max);
@@ -85,63 +81,13 @@ struct Call {
   void serve(const std::function<void(Service&)>& call) const;
 };
 
-/// A body that is not an IDL struct.
-struct Content {
-  std::string_view type;
-  std::string_view schema{};  ///< A name in schemas.json; empty for bytes or text.
-};
-
-/// An operation and its documentation. All string views refer to literals.
-struct Route {
-  /// `line` is "METHOD /path/{field}". The part of `id` before a dot names a rule in the access
-  /// list.
-  Route(std::string_view line,
-        std::string_view id,
-        std::string_view purpose,
-        std::function<http::Response(Call&)> function);
-
-  // These builders add what the handler's types do not express.
-  Route&& taking(Content content) &&;
-  Route&& returning(Content content) &&;
-  /// Documents an error status beyond those implied by the path, body and permission.
-  Route&& failing(int status) &&;
-  /// Makes a field of the body required.
-  [[nodiscard]] Route&& needing(std::string_view field) &&;
-  /// Marks an operation other than GET as read-only.
-  Route&& reading() &&;
-  /// Also accepts Basic authentication.
-  Route&& by_password() &&;
-
-  std::string_view method;
-  std::string_view path;
-  std::vector<std::string_view> segments;
-  std::string_view name;
-  std::string_view summary;
-  std::string_view group;  ///< The OpenAPI tag; empty if it is not part of the API.
-  Right right;
-  bool changes;  ///< Whether it modifies state and is therefore audited.
-  bool takes_password = false;
-  std::function<http::Response(Call&)> run;
-
-  const wire::StructDescription* request = nullptr;
-  nlohmann::ordered_json defaults;  ///< The default values of the request's fields.
-  const wire::StructDescription* response = nullptr;
-  std::vector<Content> takes;  ///< If any, the fields of the request are in the query.
-  std::vector<Content> gives;
-  std::vector<int> failures;
-  std::vector<std::string_view> needs;
-};
-
+using Route = rest::BasicRoute<Call>;
 using Routes = std::vector<Route>;
 
-/// Returns whether this method takes its parameters in the query string instead of a body.
-[[nodiscard]] inline bool has_query(std::string_view method) {
-  return method == "GET" || method == "HEAD" || method == "DELETE";
-}
+/// Returns the right that an operation requires. The part of its name before a dot must be a rule
+/// in the access list.
+[[nodiscard]] Right right_of(const rest::Operation& operation);
 
-/// Collects a struct's fields from the path and the query string. Throws Error(kInvalidInput).
-[[nodiscard]] nlohmann::ordered_json fields_in_url(const Call& call,
-                                                   const wire::StructDescription& structure);
 /// Collects a struct's fields from the path and, depending on the method, the query string or the
 /// body. Throws Error(kInvalidInput) or http::HttpError.
 [[nodiscard]] nlohmann::ordered_json fields_of(Call& call,
@@ -150,21 +96,12 @@ using Routes = std::vector<Route>;
 /// clients cannot collide. Throws Error(kInvalidInput).
 [[nodiscard]] nlohmann::ordered_json with_own_call_id(const Call& call,
                                                       nlohmann::ordered_json fields);
-[[nodiscard]] http::Response json_response(const nlohmann::ordered_json& json);
 /// Returns a response body that sends `bytes` without copying them.
 [[nodiscard]] http::BodySource stream_of(const SharedBytes& bytes);
 /// Returns the header that makes a browser save the response as the file `name`.
 [[nodiscard]] http::Fields::value_type attachment_header(std::string_view name);
-/// Returns the 415 error for a request whose Content-Type should be `wanted`.
-[[nodiscard]] http::HttpError wrong_type(const http::Request& request, std::string_view wanted);
 /// Validates a page size. Throws Error(kInvalidInput) unless it is from 1 to 1000.
 [[nodiscard]] std::size_t limit_of(std::int32_t limit);
-
-/// Parses a struct from the path and the query string.
-template <class Request>
-[[nodiscard]] Request parse_url(const Call& call) {
-  return wire::from_json<Request>(fields_in_url(call, wire::describe<Request>()));
-}
 
 /// Creates an operation that reads its own body. `Request` describes the path and query string.
 template <class Request>
@@ -172,10 +109,7 @@ template <class Request>
                                std::string_view id,
                                std::string_view purpose,
                                std::function<http::Response(Call&)> function) {
-  Route route(line, id, purpose, std::move(function));
-  route.request = &wire::describe<Request>();
-  route.defaults = wire::to_json(Request());
-  return route;
+  return Route(line, id, purpose, std::move(function)).parsing<Request>();
 }
 
 /// Implements both overloads of route().

@@ -16,8 +16,4 @@ namespace gradmill::coordinator::web {
                                                        std::shared_ptr<const rpc::TlsContext> tls,
                                                        const CoordinatorParts& parts);
 
-/// Formats an error as problem details (RFC 9457), or as the Open Inference Protocol specifies.
-[[nodiscard]] http::Response problem_response(const http::Request& request,
-                                              const http::HttpError& error);
-
 }  // namespace gradmill::coordinator::web

@@ -15,7 +15,6 @@ struct SiteOptions {
   bool is_open_without_users = false;  ///< Whether to allow anonymous access until a user exists.
   int clients_max = 0;                 ///< The maximum number of connections.
   std::uint64_t table_bytes_max = 0;   ///< Limits an upload before and after decompression.
-  bool is_inference_only = false;      ///< Serves only the inference routes, to anonymous callers.
 };
 
 }  // namespace gradmill::coordinator::web

@@ -7,71 +7,41 @@
 namespace gradmill::coordinator::web {
 namespace {
 
-constexpr std::uint64_t kJsonNumberBytesMax = 26;
+/// Predicts on the nodes in a request's `node` parameter, or on any node.
+class NodeRunner final : public rest::ModelRunner {
+ public:
+  NodeRunner(RemotePredictor& predictor, std::shared_ptr<const ServedModel> served)
+      : predictor_(predictor), served_(std::move(served)) {}
+
+  Predictions predict(const rest::Call& call, const model::Batch& batch) override {
+    PredictionCaller caller = {.has_left = [&] { return call.exchange.has_hung_up(); }};
+    for (const auto& [name, value] : call.request().parameters()) {
+      if (name == "node") {
+        const std::vector<std::string_view> names = http::split(value, ',');
+        caller.nodes.assign(names.begin(), names.end());
+      }
+    }
+    return predictor_.predict(served_, batch, caller).rows;
+  }
+
+  evaluation::PredictionIntervals intervals(double coverage) override {
+    return predictor_.intervals(*served_, coverage);
+  }
+
+ private:
+  RemotePredictor& predictor_;
+  const std::shared_ptr<const ServedModel> served_;
+};
 
 }  // namespace
-
-TableModel describe_outputs(std::shared_ptr<const ServedModel> served,
-                            const table::Header& header) {
-  TableModel model;
-  model.outputs = {*served, header};
-  model.json_row_bytes =
-      (3 + served->layout.target_count + served->layout.embedding) * kJsonNumberBytesMax;
-  std::size_t longest = 0;
-  for (const std::string& label : model.outputs.labels_in_json) {
-    const std::size_t bytes = label.size();
-    model.json_row_bytes += served->layout.probabilities > 0 ? bytes + kJsonNumberBytesMax : 0;
-    longest = std::max(longest, bytes);
-  }
-  // A multi-label prediction has a label and a separator per target.
-  const std::size_t label_bytes = longest + (longest + 2) * served->layout.target_count;
-  model.json_row_bytes += label_bytes;
-  // All probabilities are in memory until the table is written.
-  model.csv_row_bytes = std::min<std::uint64_t>(
-      model.json_row_bytes,
-      3 * kJsonNumberBytesMax + label_bytes + served->layout.target_count * kJsonNumberBytesMax +
-          served->layout.value_bytes());
-  model.served = std::move(served);
-  return model;
-}
-
-TableModel with_intervals(TableModel model, evaluation::PredictionIntervals intervals) {
-  const std::uint64_t bytes = kJsonNumberBytesMax * 2 * (1 + model.served->layout.target_count);
-  model.json_row_bytes += bytes;
-  model.csv_row_bytes += bytes;
-  model.intervals = std::move(intervals);
-  return model;
-}
-
-void check_response_size(std::uint64_t row_bytes, std::size_t rows) {
-  if (const std::uint64_t most = std::max<std::uint64_t>(1, kResponseBytesMax / row_bytes);
-      rows > most) {
-    throw http::HttpError(
-        413,
-        fmt::format(
-            "the response would be too large; send at most {} rows or submit a prediction job",
-            most));
-  }
-}
 
 std::shared_ptr<const TableModel> TableModels::find(const std::string& reference) {
   const std::shared_ptr<const ServedModel> served = predictor_.served(reference);
   if (auto cached = cache_.find(served.get())) {
     return cached;
   }
-  const std::shared_ptr<const model::Signature> signature = predictor_.signature(*served);
-  auto model = std::make_shared<TableModel>(describe_outputs(served, signature->encoder.header()));
-  model->signature = signature;
-  if (!model->signature->encoder.columns().empty()) {
-    model->inputs = exchange::graph_inputs(model->signature->encoder);
-  }
-  if (served->backbone) {
-    ItemColumns& columns = model->item_columns;
-    columns = {model->signature->text_columns, served->backbone->input == InputKind::kImage};
-    if (columns.names.empty()) {
-      columns.names.emplace_back(columns.holds_images ? "image" : "text");
-    }
-  }
+  auto model = std::make_shared<TableModel>(rest::describe_model(
+      served, predictor_.signature(*served), std::make_shared<NodeRunner>(predictor_, served)));
   cache_.put(served.get(), model, 3 * metadata_bytes(*served));
   return model;
 }
@@ -82,6 +52,48 @@ Diagnostics TableModels::warnings_on(const std::string& reference, const TableMo
   }
   return {
       {.code = "no_champion", .message = reference + " has no champion; using its newest version"}};
+}
+
+std::vector<ModelReference> TableModels::champions() const {
+  std::vector<ModelReference> all;
+  for (const wire::ModelSummary& champion : coordinator_.models().champions()) {
+    all.push_back({champion.model, static_cast<std::uint32_t>(champion.version), ""});
+  }
+  return all;
+}
+
+std::vector<std::int64_t> TableModels::versions(const std::string& model) const {
+  std::vector<std::int64_t> all;
+  for (const wire::ModelSummary& version : coordinator_.models().versions(model)) {
+    all.push_back(version.version);
+  }
+  return {all.rbegin(), all.rend()};
+}
+
+wire::QueryStatistics TableModels::statistics(const std::string& model,
+                                              std::uint32_t version) const {
+  return coordinator_.models()
+      .recorders()
+      .statistics(model, version, TimePoint::clock::now())
+      .requests;
+}
+
+std::string TableModels::outage(bool needs_backbone) const {
+  std::string reason = "no live node is available to serve predictions";
+  for (const wire::NodeStatus& node : coordinator_.membership().nodes()) {
+    if (node.state != wire::NodeState::ALIVE) {
+      continue;
+    }
+    if (!needs_backbone || !node.runtime.empty()) {
+      return "";
+    }
+    reason = fmt::format("no live node runs pretrained models; run {}", kInstallPretrained);
+  }
+  return reason;
+}
+
+std::shared_ptr<void> TableModels::reserve_table(const std::string& caller, std::uint64_t bytes) {
+  return std::make_shared<Uploads::Reservation>(uploads_, caller, bytes);
 }
 
 }  // namespace gradmill::coordinator::web

@@ -34,8 +34,6 @@ void add_http_options(program::CommandLine& line) {
               "LIST",
               std::nullopt,
               "additional accepted Host names, e.g. of a reverse proxy")
-      .flag("--http-inference-only",
-            "serve only predictions, health checks and metrics over HTTP, without authentication")
       .option("--max-http-clients", "N", "2048", "maximum concurrent HTTP connections")
       .option("--max-table-bytes",
               "N",
@@ -170,8 +168,7 @@ PredictorOptions read_prediction_options(const program::Arguments& arguments) {
 
 std::optional<web::SiteOptions> read_http_options(const program::Arguments& arguments) {
   if (!arguments.given("--http")) {
-    for (const char* const option :
-         {"--http-hosts", "--http-inference-only", "--max-http-clients", "--max-table-bytes"}) {
+    for (const char* const option : {"--http-hosts", "--max-http-clients", "--max-table-bytes"}) {
       if (arguments.given(option)) {
         throw invalid_input(std::string(option) + " requires --http");
       }
@@ -199,11 +196,9 @@ std::optional<web::SiteOptions> read_http_options(const program::Arguments& argu
                         ", which requires TLS and a user; use --auto-tls, or --tls-cert, --tls-key "
                         "and --tls-ca, or --insecure on a network that you trust");
   }
-  http.is_inference_only = arguments.flag("--http-inference-only");
   // Behind a proxy, a loopback address proves nothing. With TLS the RPC port requires a
   // certificate, so the HTTP port must require authentication too.
-  http.is_open_without_users =
-      !http.is_inference_only && (arguments.flag("--insecure") || (!has_tls && http.hosts.empty()));
+  http.is_open_without_users = arguments.flag("--insecure") || (!has_tls && http.hosts.empty());
   http.clients_max = static_cast<int>(arguments.integer("--max-http-clients", 2, 100'000));
   http.table_bytes_max = arguments.integer("--max-table-bytes", 1, INT64_MAX);
   return http;

@@ -6,7 +6,7 @@
 #include <thrift/TDispatchProcessor.h>
 #include <wire/CoordinatorService.h>
 
-#include "coordinator/api/site.h"
+#include "rest/status.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -88,7 +88,7 @@ class ReferringHttpHandler final : public http::Handler {
 
   [[nodiscard]] http::Response error_response(const http::Request& request,
                                               const http::HttpError& error) const override {
-    return web::problem_response(request, error);
+    return rest::problem_response(request, error);
   }
 
  private:

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "base/utc_time.h"
-#include "coordinator/api/json_body.h"
 #include "net/rpc/process_setup.h"
+#include "rest/json_body.h"
 #include "wire/json.h"
 
 namespace gradmill::coordinator::web {
@@ -27,7 +27,7 @@ Event event_of(std::uint64_t seq,
                std::string_view topic,
                const std::string& key,
                const nlohmann::ordered_json& data) {
-  return {seq, topic, json_line(event_json(seq, topic, key, data))};
+  return {seq, topic, rest::json_line(event_json(seq, topic, key, data))};
 }
 
 template <class Item>
@@ -95,7 +95,7 @@ Event EventFeed::of_job(std::uint64_t seq,
   for (const wire::FitStatus& fit : status.fits) {
     event["fits"].push_back(wire::to_json(fit));
   }
-  return {seq, "jobs", json_line(event)};
+  return {seq, "jobs", rest::json_line(event)};
 }
 
 Events EventFeed::after(std::uint64_t seq, std::chrono::milliseconds wait) {

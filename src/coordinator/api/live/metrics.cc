@@ -3,11 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include <prometheus/text_serializer.h>
-
-#include "base/plain_text.h"
 #include "coordinator/api/live/timeline.h"
-#include "coordinator/api/status.h"
 
 namespace gradmill::coordinator::web {
 namespace {
@@ -31,53 +27,6 @@ std::vector<wire::NodeStatus> watched_nodes(const std::vector<wire::NodeStatus>&
 }
 
 }  // namespace
-
-/// Groups samples into metric families. Names are given without the "gradmill_" prefix.
-class ClusterMetrics::Families {
- public:
-  using Labels = std::vector<prometheus::ClientMetric::Label>;
-
-  /// Adds a counter if the name ends in "_total", and otherwise a gauge.
-  void add(const std::string& name, const char* help, Labels labels, double value) {
-    prometheus::ClientMetric sample;
-    sample.counter.value = sample.gauge.value = value;
-    add(name,
-        help,
-        std::move(labels),
-        name.ends_with("_total") ? prometheus::MetricType::Counter : prometheus::MetricType::Gauge,
-        std::move(sample));
-  }
-  void add(const std::string& name,
-           const char* help,
-           Labels labels,
-           prometheus::ClientMetric histogram) {
-    add(name, help, std::move(labels), prometheus::MetricType::Histogram, std::move(histogram));
-  }
-  [[nodiscard]] std::string text() const { return prometheus::TextSerializer().Serialize(all_); }
-
- private:
-  void add(const std::string& name,
-           const char* help,
-           Labels labels,
-           prometheus::MetricType type,
-           prometheus::ClientMetric sample) {
-    const auto [place, is_new] = places_.emplace(name, all_.size());
-    if (is_new) {
-      all_.push_back({"gradmill_" + name, help, type, {}});
-    }
-    for (prometheus::ClientMetric::Label& label : labels) {
-      label.value = plain_value(label.value);
-    }
-    sample.label = std::move(labels);
-    all_[place->second].metric.push_back(std::move(sample));
-  }
-
-  std::vector<prometheus::MetricFamily> all_;
-  std::map<std::string, std::size_t> places_;
-};
-
-ClusterMetrics::Durations::Durations()
-    : Histogram({1e-5, 3e-5, 1e-4, 3e-4, 1e-3, 3e-3, 0.01, 0.03, 0.1, 0.3, 1, 3, 10, 30, 100}) {}
 
 void ClusterMetrics::attempt_ended(const TaskId& /*task*/,
                                    const Address& node,
@@ -115,52 +64,7 @@ void ClusterMetrics::recorded(const Record& record, std::string_view kind) {
   }
 }
 
-void ClusterMetrics::request_started(const ServedModel& model) {
-  const std::lock_guard lock(mutex_);
-  if (models_.size() >= kSeriesMax) {
-    std::erase_if(models_, [](const auto& entry) { return entry.second.in_flight == 0; });
-  }
-  ++models_[model.model].in_flight;
-}
-
-ClusterMetrics::ModelMetrics& ClusterMetrics::end_request(const ServedModel& model, int status) {
-  constexpr std::size_t kSeriesPerModelMax = 64;
-  ModelMetrics& counters = models_[model.model];
-  --counters.in_flight;
-  Requests& requests = counters.requests[{model.version, status}];
-  requests = {requests.count + 1, ++counters.ended};
-  if (counters.requests.size() > kSeriesPerModelMax) {
-    counters.requests.erase(std::ranges::min_element(
-        counters.requests, {}, [](const auto& entry) { return entry.second.last; }));
-  }
-  return counters;
-}
-
-void ClusterMetrics::request_succeeded(const ServedModel& model, const QueryTiming& timing) {
-  const std::lock_guard lock(mutex_);
-  ModelMetrics& counters = end_request(model, 200);
-  counters.queue.Observe(to_seconds(timing.queue));
-  counters.compute.Observe(to_seconds(timing.compute));
-  counters.total.Observe(to_seconds(timing.total));
-}
-
-void ClusterMetrics::request_failed(const ServedModel& model, ErrorCode code) {
-  const std::lock_guard lock(mutex_);
-  end_request(model, status_of(code));
-}
-
-void ClusterMetrics::refused(const ServedModel& model, int status) {
-  request_started(model);
-  const std::lock_guard lock(mutex_);
-  end_request(model, status);
-}
-
-void ClusterMetrics::batch_sent(const ServedModel& model, std::uint64_t rows) {
-  const std::lock_guard lock(mutex_);
-  models_[model.model].batch_rows.Observe(static_cast<double>(rows));
-}
-
-void ClusterMetrics::add_counts(Families& all) const {
+void ClusterMetrics::add_counts(rest::MetricFamilies& all) const {
   for (const auto& [key, count] : completed_) {
     all.add("jobs_completed_total",
             "Number of jobs that have ended, by kind and result.",
@@ -185,49 +89,6 @@ void ClusterMetrics::add_counts(Families& all) const {
   }
 }
 
-void ClusterMetrics::add_requests(Families& all, const std::string& name) {
-  std::unique_lock lock(mutex_);
-  const auto found = models_.find(name);
-  if (found == models_.end()) {
-    return;
-  }
-  const ModelMetrics& model = found->second;
-  const auto requests = model.requests;
-  const double in_flight = model.in_flight;
-  const auto [queue, compute, total, batch_rows] = std::array{model.queue.Collect(),
-                                                              model.compute.Collect(),
-                                                              model.total.Collect(),
-                                                              model.batch_rows.Collect()};
-  lock.unlock();
-
-  for (const auto& [key, some] : requests) {
-    all.add("inference_requests_total",
-            "Number of prediction requests over all protocols, by HTTP status code.",
-            {{"model", name},
-             {"version", std::to_string(key.first)},
-             {"code", std::to_string(key.second)}},
-            some.count);
-  }
-  const Families::Labels labels = {{"model", name}};
-  all.add("inference_queue_duration_seconds",
-          "Time that prediction requests spent queued for a node.",
-          labels,
-          queue);
-  all.add("inference_compute_duration_seconds",
-          "Time that nodes spent computing predictions.",
-          labels,
-          compute);
-  all.add("inference_request_duration_seconds",
-          "End-to-end latency of prediction requests.",
-          labels,
-          total);
-  all.add("inference_batch_size", "Number of rows per batch sent to a node.", labels, batch_rows);
-  all.add("inference_queue_depth",
-          "Number of prediction requests queued or in flight.",
-          labels,
-          in_flight);
-}
-
 std::string ClusterMetrics::scrape(Coordinator& coordinator) {
   std::shared_ptr<std::string> text;
   {
@@ -249,7 +110,7 @@ std::string ClusterMetrics::scrape(Coordinator& coordinator) {
 }
 
 std::string ClusterMetrics::make_text(Coordinator& coordinator) {
-  Families all;
+  rest::MetricFamilies all;
   const wire::CoordinatorStatus status = coordinator.status();
   all.add("build_info", "The version of the coordinator.", {{"version", status.version}}, 1);
   all.add("store_bytes",
@@ -295,14 +156,9 @@ std::string ClusterMetrics::make_text(Coordinator& coordinator) {
   {
     const std::lock_guard lock(mutex_);
     std::erase_if(rejected_, [&](const auto& entry) { return !nodes.contains(entry.first.first); });
-    std::erase_if(models_, [&](const auto& entry) {
-      return entry.second.in_flight == 0 && !models.contains(entry.first);
-    });
     add_counts(all);
   }
-  for (const std::string& name : models) {
-    add_requests(all, name);
-  }
+  requests_.collect(all, models);
   return all.text();
 }
 

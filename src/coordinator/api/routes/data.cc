@@ -1,6 +1,5 @@
 // Uploads tables and submits jobs on them.
 #include "base/plain_text.h"
-#include "coordinator/api/embedded.h"
 #include "coordinator/api/job_submission.h"
 #include "coordinator/api/routes/routes.h"
 #include "coordinator/api/stored_items.h"
@@ -10,6 +9,7 @@
 #include "engine/plan/folds.h"
 #include "engine/plan/training_job.h"
 #include "engine/predict/prediction_job.h"
+#include "rest/embedded.h"
 #include "wire/diagnostic_convert.h"
 #include "wire/prediction_convert.h"
 #include "wire/schema_convert.h"

@@ -152,9 +152,10 @@ wire::ExampleRow model_example(Call& call, const wire::ServedModelRequest& reque
     if (const auto found = inputs.find(column.name); found != inputs.end()) {
       const table::NumericInput* const input = found->second;
       const table::Cell cell = column.cells[row];
-      example.values[column.name] = is_decoded && input != nullptr && cell.is_number()
-                                        ? input_text(*input, rounded_input(*input, cell.number()))
-                                        : column.format_cell(cell);
+      example.values[column.name] =
+          is_decoded && input != nullptr && cell.is_number()
+              ? rest::input_text(*input, rounded_input(*input, cell.number()))
+              : column.format_cell(cell);
     }
   }
   return example;

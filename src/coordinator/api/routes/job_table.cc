@@ -102,8 +102,8 @@ SharedBytes predictions_csv(const Call& call, const wire::GetJobResponse& job) {
   Coordinator& coordinator = call.backend.coordinator;
   const PredictionPlan plan = wire::prediction_plan_of(job);
   const auto rows = static_cast<std::uint64_t>(job.status.prediction.rows);
-  const TableModel model = describe_outputs(std::make_shared<ServedModel>(plan.model),
-                                            training_header(call, plan.model));
+  const TableModel model = rest::describe_outputs(std::make_shared<ServedModel>(plan.model),
+                                                  training_header(call, plan.model));
   engine::OutputOptions options = {.format = engine::OutputFormat::kCsv,
                                    .has_names = engine::takes_items(plan.model)};
   // Without names, the writer holds all predictions until it finishes.

@@ -30,41 +30,6 @@ wire::ModelDetails model_details(Call& call, const wire::ServedModelRequest& req
   return call.backend.coordinator.models().details(request.model);
 }
 
-wire::ModelColumns model_columns(Call& call, const wire::ServedModelRequest& request) {
-  const std::shared_ptr<const TableModel> model = call.backend.models.find(request.model);
-  wire::ModelColumns all;
-  all.model = model->served->model;
-  all.version = model->served->version;
-  all.targets = model->signature->encoder.header().targets;
-  all.labels = model->served->labels;
-  for (const table::EncodedColumn& encoded : model->signature->encoder.columns()) {
-    wire::ModelColumn& column = all.columns.emplace_back();
-    column.name = encoded.name;
-    if (const auto* const number = std::get_if<table::NumericInput>(&encoded.input)) {
-      column.type = number->date_format.empty() ? "number" : "date";
-      column.typical = input_text(*number, number->median.value_or(0));
-      if (number->date_format.empty() && !number->edges.empty()) {
-        column.range = {number->edges.front(), number->edges.back()};
-      }
-    } else if (const auto* const category = std::get_if<table::CategoricalInput>(&encoded.input)) {
-      column.type = "category";
-      column.values = category->values;
-      column.typical = column.values.empty() ? "" : column.values.front();
-    } else {
-      column.type = "text";
-    }
-  }
-  for (const std::string& name : model->item_columns.names) {
-    wire::ModelColumn& column = all.columns.emplace_back();
-    column.name = name;
-    column.type = model->item_columns.holds_images ? "image" : "text";
-  }
-  if (const std::optional<BackboneInfo>& backbone = model->served->backbone) {
-    all.__set_backbone(wire::to_wire(*backbone));
-  }
-  return all;
-}
-
 http::Response model_file(Call& call, const wire::ModelFileRequest& request) {
   using Format = wire::FileFormat;
   const Format::type format =
@@ -200,10 +165,6 @@ Routes model_routes() {
             "listModels.versions",
             "List a model's versions.",
             list_versions),
-      route("GET /api/v1/models/{model}/columns",
-            "servedModel",
-            "Get a model version's input and output columns.",
-            model_columns),
       route("GET /api/v1/models/{model}/file",
             "getModelFile",
             "Download a model version.",

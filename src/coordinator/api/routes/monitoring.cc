@@ -7,23 +7,22 @@
 namespace gradmill::coordinator::web {
 namespace {
 
-constexpr std::string_view kPlainText = "text/plain; charset=utf-8";
 constexpr std::string_view kEventStream = "text/event-stream";
 
 http::Response metrics(Call& call, const wire::Nothing& /*request*/) {
-  return {.type = "text/plain; version=0.0.4; charset=utf-8",
+  return {.type = rest::kMetricsType,
           .body = call.backend.metrics.scrape(call.backend.coordinator)};
 }
 
 http::Response liveness(Call& /*call*/, const wire::HealthRequest& request) {
-  return {.type = kPlainText,
+  return {.type = rest::kPlainText,
           .body = request.verbose ? "[+]ping ok\nlivez check passed\n" : "ok\n"};
 }
 
 /// A Kubernetes readiness probe. It does not require nodes, which could not join an unready
 /// coordinator, and it gives no reasons because it is unauthenticated.
 http::Response readiness(Call& call, const wire::HealthRequest& request) {
-  http::Response response = {.type = kPlainText};
+  http::Response response = {.type = rest::kPlainText};
   const auto check = [&](const std::string& name, const auto& throws) {
     try {
       throws();

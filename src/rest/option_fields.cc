@@ -1,12 +1,12 @@
-#include "coordinator/api/option_fields.h"
+#include "rest/option_fields.h"
 
 #include <cmath>
 
 #include "base/error.h"
-#include "coordinator/api/json_body.h"
 #include "engine/options/option_table.h"
+#include "rest/json_body.h"
 
-namespace gradmill::coordinator::web {
+namespace gradmill::rest {
 namespace {
 
 using nlohmann::ordered_json;
@@ -157,4 +157,4 @@ std::string field_spelling(const std::string& option, const std::optional<std::s
   return value ? json_line(field) + ": " + json_line(*value) : '\'' + field + '\'';
 }
 
-}  // namespace gradmill::coordinator::web
+}  // namespace gradmill::rest

@@ -1,4 +1,4 @@
-#include "coordinator/api/tensor_rows.h"
+#include "rest/inference/tensor_rows.h"
 
 #include <algorithm>
 #include <array>
@@ -12,10 +12,10 @@
 #include "base/error.h"
 #include "base/formats/text.h"
 #include "base/number_text.h"
-#include "coordinator/api/json_rows.h"
+#include "rest/inference/json_rows.h"
 #include "table/cell_text.h"
 
-namespace gradmill::coordinator::web {
+namespace gradmill::rest {
 namespace {
 
 using nlohmann::json;
@@ -187,4 +187,4 @@ table::CellRows TensorRows::cells_with_placeholders(
   return all;
 }
 
-}  // namespace gradmill::coordinator::web
+}  // namespace gradmill::rest

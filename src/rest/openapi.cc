@@ -1,13 +1,12 @@
-#include "coordinator/api/openapi.h"
+#include "rest/openapi.h"
 
 #include <set>
 
 #include "base/json_text.h"
-#include "coordinator/api/embedded.h"
-#include "coordinator/api/option_fields.h"
-#include "coordinator/api/routes/routes.h"
+#include "rest/embedded.h"
+#include "rest/option_fields.h"
 
-namespace gradmill::coordinator::web {
+namespace gradmill::rest {
 namespace {
 
 using Json = nlohmann::ordered_json;
@@ -113,7 +112,7 @@ Json content_of(const std::vector<Content>& contents) {
 }
 
 /// Each field goes to the path, the query or the body.
-void add_request(Json& operation, const Route& route) {
+void add_request(Json& operation, const Operation& route) {
   Json body = request_schema(*route.request);
   const bool has_body = !has_query(route.method) && route.takes.empty();
   for (const wire::FieldDescription& field : route.request->fields) {
@@ -146,10 +145,10 @@ void add_request(Json& operation, const Route& route) {
   }
 }
 
-std::set<int> failures_of(const Route& route) {
+std::set<int> failures_of(const Operation& route) {
   std::set<int> all(route.failures.begin(), route.failures.end());
   all.insert({400, 403});
-  if (route.right != Right::kNone) {
+  if (!route.role.empty()) {
     all.insert(401);
   }
   if (route.path.find('{') != std::string_view::npos && route.method != "PUT") {
@@ -161,15 +160,15 @@ std::set<int> failures_of(const Route& route) {
   return all;
 }
 
-Json operation_of(const Route& route, Json& schemas) {
+Json operation_of(const Operation& route, Json& schemas) {
   Json operation = {{"operationId", route.name},
                     {"summary", route.summary},
                     {"tags", Json::array({route.group})}};
   add_request(operation, route);
-  if (route.right == Right::kNone) {
+  if (route.role.empty()) {
     operation["security"] = Json::array();
   } else {
-    operation["x-role"] = wire::enum_name(role_with(route.right));
+    operation["x-role"] = route.role;
   }
   if (route.takes_password) {
     operation["security"][0]["password"] = Json::array();
@@ -200,12 +199,12 @@ Json operation_of(const Route& route, Json& schemas) {
 
 }  // namespace
 
-Json openapi_of(const Routes& routes) {
+Json openapi_of(const Operations& routes) {
   Json document = parse_ordered_json(embedded_file("schemas.json"));
   document["info"]["version"] = GRADMILL_VERSION;
   Json schemas = document["components"]["schemas"];
   response_schema(wire::describe<wire::Problem>(), schemas);
-  for (const Route& route : routes) {
+  for (const Operation& route : routes) {
     if (!route.group.empty()) {
       Json operation = operation_of(route, schemas);
       if (const std::string name(route.name); document["components"]["examples"].contains(name)) {
@@ -219,4 +218,4 @@ Json openapi_of(const Routes& routes) {
   return document;
 }
 
-}  // namespace gradmill::coordinator::web
+}  // namespace gradmill::rest

@@ -6,7 +6,7 @@
 
 #include <nlohmann/json.hpp>
 
-namespace gradmill::coordinator::web {
+namespace gradmill::rest {
 
 /// Receives the values of a JSON text in order.
 class JsonListener {
@@ -24,8 +24,10 @@ class JsonListener {
 void read_object(std::string_view text, JsonListener& listener);
 /// Parses like read_object() and returns the tree.
 [[nodiscard]] nlohmann::json parse_object(std::string_view text);
+/// Like parse_object(), but also accepts an array.
+[[nodiscard]] nlohmann::json parse_object_or_array(std::string_view text);
 
 /// Serialises JSON on one line, with terminal control characters escaped.
 [[nodiscard]] std::string json_line(const nlohmann::ordered_json& json);
 
-}  // namespace gradmill::coordinator::web
+}  // namespace gradmill::rest

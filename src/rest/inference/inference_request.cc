@@ -1,4 +1,4 @@
-#include "coordinator/api/inference_request.h"
+#include "rest/inference/inference_request.h"
 
 #include <algorithm>
 #include <array>
@@ -6,10 +6,10 @@
 
 #include "base/error.h"
 #include "base/formats/text.h"
-#include "coordinator/api/json_body.h"
 #include "net/rpc/limits.h"
+#include "rest/json_body.h"
 
-namespace gradmill::coordinator::web {
+namespace gradmill::rest {
 namespace {
 
 using nlohmann::json;
@@ -214,4 +214,4 @@ InferenceRequest parse_inference_request(std::string_view text) {
   return reader.take();
 }
 
-}  // namespace gradmill::coordinator::web
+}  // namespace gradmill::rest

@@ -9,7 +9,7 @@
 
 #include "wire/description.h"
 
-namespace gradmill::coordinator::web {
+namespace gradmill::rest {
 
 /// Moves the options among `fields` into the field `options`, as text, if `request` takes options.
 /// Throws Error(kInvalidInput) for a value of the wrong type.
@@ -23,4 +23,4 @@ void expand_option_schemas(const wire::StructDescription& request,
 [[nodiscard]] std::string field_spelling(const std::string& option,
                                          const std::optional<std::string>& value);
 
-}  // namespace gradmill::coordinator::web
+}  // namespace gradmill::rest

@@ -9,7 +9,7 @@
 
 #include <nlohmann/json.hpp>
 
-namespace gradmill::coordinator::web {
+namespace gradmill::rest {
 
 /// An input with inline data or, taking precedence, the size of its binary data.
 struct InputTensor {
@@ -37,4 +37,4 @@ struct InferenceRequest {
 /// members, as the protocol requires. Throws Error(kInvalidInput).
 [[nodiscard]] InferenceRequest parse_inference_request(std::string_view text);
 
-}  // namespace gradmill::coordinator::web
+}  // namespace gradmill::rest

@@ -1,4 +1,4 @@
-#include "coordinator/api/item_rows.h"
+#include "rest/inference/item_rows.h"
 
 #include <sodium.h>
 
@@ -9,7 +9,7 @@
 #include "base/error.h"
 #include "base/formats/text.h"
 
-namespace gradmill::coordinator::web {
+namespace gradmill::rest {
 
 std::string item_in(nlohmann::json value, const std::string& column, bool is_base64) {
   if (value.is_null()) {
@@ -63,4 +63,4 @@ std::vector<std::string> take_items(nlohmann::json& rows,
   return items;
 }
 
-}  // namespace gradmill::coordinator::web
+}  // namespace gradmill::rest

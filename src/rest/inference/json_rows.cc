@@ -1,4 +1,4 @@
-#include "coordinator/api/json_rows.h"
+#include "rest/inference/json_rows.h"
 
 #include <algorithm>
 #include <map>
@@ -11,7 +11,7 @@
 #include "table/date_text.h"
 #include "table/encode/input_cells.h"
 
-namespace gradmill::coordinator::web {
+namespace gradmill::rest {
 namespace {
 
 using nlohmann::json;
@@ -172,4 +172,4 @@ table::Table table_in(const json& rows,
   return table;
 }
 
-}  // namespace gradmill::coordinator::web
+}  // namespace gradmill::rest

@@ -1,4 +1,4 @@
-#include "coordinator/api/json_body.h"
+#include "rest/json_body.h"
 
 #include <array>
 #include <charconv>
@@ -13,7 +13,7 @@
 #include "base/plain_text.h"
 #include "net/rpc/limits.h"
 
-namespace gradmill::coordinator::web {
+namespace gradmill::rest {
 namespace {
 
 using nlohmann::json;
@@ -57,7 +57,7 @@ class BoundedEvents final : public json::json_sax_t {
         byte,
         is_no_number ? "; JSON has no NaN or Infinity, so use null for a missing value" : ""));
   }
-  [[nodiscard]] bool is_object() const { return is_object_; }
+  [[nodiscard]] json::value_t root() const { return root_; }
 
  private:
   template <class Value>
@@ -70,7 +70,7 @@ class BoundedEvents final : public json::json_sax_t {
     if (++depth_ > rpc::kRecursionMax) {
       throw invalid_input("the request body is nested too deeply");
     }
-    is_object_ = depth_ == 1 ? type == json::value_t::object : is_object_;
+    root_ = depth_ == 1 ? type : root_;
     listener_.begin(key_, type);
     return true;
   }
@@ -78,7 +78,7 @@ class BoundedEvents final : public json::json_sax_t {
   JsonListener& listener_;
   std::string key_;
   int depth_ = 0;
-  bool is_object_ = false;
+  json::value_t root_ = json::value_t::null;
 };
 
 class TreeBuilder final : public JsonListener {
@@ -159,16 +159,21 @@ std::string replace_lone_surrogates(std::string text) {
   return text;
 }
 
-}  // namespace
-
-void read_object(std::string_view text, JsonListener& listener) {
+/// Returns the type of the outermost value, which is null for any scalar.
+json::value_t read_value(std::string_view text, JsonListener& listener) {
   std::string repaired;
   if (text.find("\\u") != std::string_view::npos) {
     text = repaired = replace_lone_surrogates(std::string(text));
   }
   BoundedEvents events(listener);
   parse_json_events(text, events);
-  if (!events.is_object()) {
+  return events.root();
+}
+
+}  // namespace
+
+void read_object(std::string_view text, JsonListener& listener) {
+  if (read_value(text, listener) != json::value_t::object) {
     throw invalid_input("the request body must be a JSON object");
   }
 }
@@ -180,8 +185,17 @@ json parse_object(std::string_view text) {
   return value;
 }
 
+json parse_object_or_array(std::string_view text) {
+  json value;
+  TreeBuilder builder(value);
+  if (read_value(text, builder) == json::value_t::null) {
+    throw invalid_input("the request body must be a JSON object or array");
+  }
+  return value;
+}
+
 std::string json_line(const nlohmann::ordered_json& json) {
   return plain_line(json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
 }
 
-}  // namespace gradmill::coordinator::web
+}  // namespace gradmill::rest

@@ -5,12 +5,12 @@
 #include <string_view>
 #include <vector>
 
-#include "coordinator/api/inference_request.h"
-#include "coordinator/api/item_rows.h"
 #include "model/exchange/onnx_file.h"
+#include "rest/inference/inference_request.h"
+#include "rest/inference/item_rows.h"
 #include "table/encode/encoder.h"
 
-namespace gradmill::coordinator::web {
+namespace gradmill::rest {
 
 /// The inputs of a request, checked against those of a model.
 class TensorRows {
@@ -43,4 +43,4 @@ class TensorRows {
   std::size_t rows_ = 0;
 };
 
-}  // namespace gradmill::coordinator::web
+}  // namespace gradmill::rest

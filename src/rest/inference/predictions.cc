@@ -1,17 +1,51 @@
+// Predictions for JSON records, CSV tables and images.
+#include <set>
+
 #include "base/plain_text.h"
-#include "coordinator/api/json_body.h"
-#include "coordinator/api/json_rows.h"
-#include "coordinator/api/routes/routes.h"
 #include "engine/predict/class_decision.h"
 #include "engine/predict/prediction_input.h"
 #include "engine/predict/prediction_writer.h"
 #include "model/tabular_model.h"
+#include "net/http/multipart.h"
+#include "rest/inference/json_rows.h"
+#include "rest/inference/routes.h"
+#include "rest/json_body.h"
 #include "table/read/read_table.h"
-#include "wire/job_convert.h"
-#include "wire/prediction_convert.h"
 
-namespace gradmill::coordinator::web {
+namespace gradmill::rest {
 namespace {
+
+/// Like predict_records(), for any batch and a response of `response_row_bytes` per row.
+Predictions predict_batch(const Call& call,
+                          const TableModel& model,
+                          const model::Batch& batch,
+                          std::size_t body_bytes,
+                          std::uint64_t response_row_bytes) {
+  const std::size_t rows = model::row_count(batch);
+  check_response_size(response_row_bytes, rows);
+  // While it waits, a request holds its text, cells, predictions and one encoded chunk.
+  const ServedModel& version = *model.served;
+  const std::size_t row_bytes =
+      (model.signature->encoder.columns().size() + 1) * sizeof(table::Cell) +
+      2 * version.layout.value_bytes();
+  const std::size_t chunk_rows = std::min<std::size_t>(rows, rows_of_part(version));
+  call.exchange.resize_reservation(3 * body_bytes + rows * row_bytes +
+                                   chunk_rows * version.features * sizeof(float));
+  call.exchange.abort_if_abandoned();
+
+  std::optional<engine::Threshold> threshold;
+  for (const auto& [name, value] : call.request().parameters()) {
+    if (name == "threshold") {
+      threshold = engine::Threshold::parse(value, version);
+    }
+  }
+  Predictions predictions = model.runner->predict(call, batch);
+  if (threshold) {
+    threshold->apply(predictions, version.layout);
+  }
+  call.exchange.reserve_memory(rows * response_row_bytes);
+  return predictions;
+}
 
 /// Returns the first few warnings as headers. CSV cannot carry them, and proxies limit header
 /// sizes.
@@ -76,10 +110,8 @@ engine::PredictionInput csv_input(const Call& call,
                                   table::RawRows& written) {
   const model::Signature& signature = *model.signature;
   constexpr std::size_t kSmallBodyBytes = 2048;
-  std::optional<Uploads::Reservation> reservation;
-  if (body.size() > kSmallBodyBytes) {
-    reservation.emplace(call.backend.uploads, call.caller(), body.size());
-  }
+  const std::shared_ptr<void> reservation =
+      body.size() > kSmallBodyBytes ? call.host.reserve_table(call.caller(), body.size()) : nullptr;
   table::Table whole = table::read_untrusted_table(
       {body, "the file"}, engine::input_read_options(signature), written);
   check_response_size(model.csv_row_bytes, whole.rows());  // Before rows get error messages.
@@ -159,29 +191,87 @@ http::Response predict_json(Call& call,
   return predictions_response(model, predictions, warnings);
 }
 
-http::Response predict_image(Call& call,
-                             const TableModel& model,
-                             const std::string& body,
-                             const Diagnostics& warnings) {
+http::Response predict_images(Call& call,
+                              const TableModel& model,
+                              std::span<const std::string> images,
+                              std::size_t body_bytes,
+                              const Diagnostics& warnings) {
   if (!model.item_columns.holds_images) {
     throw wrong_type(call.request(), "application/json, because the model does not take images");
   }
-  const model::RecordRows record = {.rows = 1, .texts = {&body, 1}};
-  return predictions_response(model, predict_records(call, model, record, body.size()), warnings);
+  const model::RecordRows records = {.rows = images.size(), .texts = images};
+  return predictions_response(model, predict_records(call, model, records, body_bytes), warnings);
+}
+
+/// Predicts the files of a form: any number of images, or one table.
+http::Response predict_form(Call& call,
+                            const TableModel& model,
+                            const std::string& body,
+                            Diagnostics warnings) {
+  const std::vector<std::string> files =
+      http::form_files(call.request().header("content-type"), body);
+  if (model.item_columns.holds_images) {
+    return predict_images(call, model, files, body.size(), warnings);
+  }
+  if (files.size() > 1) {
+    throw invalid_input("the model does not take images; send one CSV file per request");
+  }
+  if (files.front().size() > kRowsBytesMax) {
+    throw http::HttpError(413, "the table is too large: at most 8 MiB are accepted");
+  }
+  call.exchange.resize_reservation(body.size() + kParsedFactor * files.front().size());
+  return predict_csv(call, model, files.front(), std::move(warnings));
+}
+
+/// A prediction request that has been read.
+struct PredictionBody {
+  std::string type;
+  std::string bytes;
+  nlohmann::json rows{};  ///< Only for JSON.
+  std::optional<double> interval{};
+};
+
+template <class Query>
+PredictionBody read_prediction_body(Call& call, Query& query) {
+  const std::string type = call.request().media_type();
+  const bool has_files = type.starts_with("image/") || type == kMultipart;
+  if (type != kJson && type != kCsv && !has_files) {
+    throw wrong_type(call.request(), "application/json, text/csv, image/* or multipart/form-data");
+  }
+  if (!call.request().query.empty()) {
+    query = parse_url<Query>(call);
+  }
+  return {.type = type,
+          .bytes = has_files ? call.exchange.read_all(kItemBytesMax, 3)
+                             : call.exchange.read_all(kRowsBytesMax, kParsedFactor),
+          .interval = query.__isset.interval ? std::optional(query.interval) : std::nullopt};
+}
+
+http::Response predict_body(Call& call, const std::string& reference, PredictionBody body) {
+  std::shared_ptr<const TableModel> model = call.host.find(reference);
+  call.requested_model = model->served;
+  if (body.interval) {
+    model = std::make_shared<const TableModel>(
+        with_intervals(*model, model->runner->intervals(*body.interval)));
+  }
+  Diagnostics warnings = call.host.warnings_on(reference, *model);
+  if (body.type == kJson) {
+    return predict_json(call, *model, std::move(body.rows), body.bytes.size(), std::move(warnings));
+  }
+  if (body.type == kCsv) {
+    return predict_csv(call, *model, body.bytes, std::move(warnings));
+  }
+  if (body.type == kMultipart) {
+    return predict_form(call, *model, body.bytes, std::move(warnings));
+  }
+  return predict_images(call, *model, {&body.bytes, 1}, body.bytes.size(), warnings);
 }
 
 http::Response predict_rows(Call& call) {
-  const std::string type = call.request().media_type();
-  const bool is_image = type.starts_with("image/");
-  if (type != kJson && type != kCsv && !is_image) {
-    throw wrong_type(call.request(), "application/json, text/csv or image/*");
-  }
-  const auto query = call.request().query.empty() ? wire::PredictionQuery()
-                                                  : parse_url<wire::PredictionQuery>(call);
-  std::string reference = query.model;
-  const std::string body = is_image ? call.exchange.read_all(kItemBytesMax, 3)
-                                    : call.exchange.read_all(kRowsBytesMax, kParsedFactor);
-  nlohmann::json fields = type == kJson ? parse_object(body) : nlohmann::json::object();
+  wire::PredictionQuery query;
+  PredictionBody body = read_prediction_body(call, query);
+  std::string& reference = query.model;
+  nlohmann::json fields = body.type == kJson ? parse_object(body.bytes) : nlohmann::json::object();
   for (const auto& [name, value] : fields.get_ref<const nlohmann::json::object_t&>()) {
     if (name == "model" && value.is_string() && reference.empty()) {
       reference = value;
@@ -195,139 +285,56 @@ http::Response predict_rows(Call& call) {
     throw invalid_input(
         "'model' is missing; give NAME, NAME@VERSION or NAME@ALIAS in the body or query string");
   }
-  std::shared_ptr<const TableModel> model = call.backend.models.find(reference);
-  call.requested_model = model->served;
-  if (query.__isset.interval) {
-    model = std::make_shared<const TableModel>(
-        with_intervals(*model, call.backend.predictor.intervals(*model->served, query.interval)));
-  }
-  Diagnostics warnings = call.backend.models.warnings_on(reference, *model);
-  if (is_image) {
-    return predict_image(call, *model, body, warnings);
-  }
-  if (type == kCsv) {
-    return predict_csv(call, *model, body, std::move(warnings));
-  }
-  return predict_json(call, *model, std::move(fields["rows"]), body.size(), std::move(warnings));
+  body.rows = std::move(fields["rows"]);
+  return predict_body(call, reference, std::move(body));
 }
 
-/// Collects up to `rows` finished predictions, which may span several output blobs.
-JobPredictions known_predictions(const Call& call,
-                                 const wire::JobStatus& job,
-                                 std::uint64_t first_row,
-                                 std::uint32_t rows) {
-  JobPredictions all;
-  all.first_row = first_row;
-  for (bool has_more = true; has_more && all.rows < rows;) {
-    const JobPredictions part = call.backend.coordinator.jobs().predictions(
-        job.job_id, first_row + all.rows, rows - all.rows, {});
-    if (part.submitted_ms != job.submitted) {
-      throw Error(ErrorCode::kNotFound,
-                  "job '" + job.job_id + "' was deleted and its ID has been reused");
-    }
-    all.predictions.classes += part.predictions.classes;
-    all.predictions.values += part.predictions.values;
-    all.names.insert(all.names.end(), part.names.begin(), part.names.end());
-    all.rows += part.rows;
-    all.ended = part.ended;
-    has_more = part.rows > 0 && !part.ended;
+/// Returns the rows of one record, of an array of records, or of {"rows": [...]}.
+nlohmann::json records_in(nlohmann::json body) {
+  if (body.is_array()) {
+    return body;
   }
-  return all;
+  if (const auto rows = body.find("rows"); rows != body.end() && rows->is_array()) {
+    if (body.size() > 1) {
+      throw invalid_input("'rows' must be the only field; options belong in the query string");
+    }
+    return std::move(*rows);
+  }
+  nlohmann::json rows = nlohmann::json::array();
+  rows.push_back(std::move(body));
+  return rows;
 }
 
-/// Returns the names for a job's output. The classes of a multi-label model are only in its file.
-table::Header job_output_header(const Call& call, const ServedModel& version) {
-  try {
-    if (version.layout.target_count > 1) {
-      return call.backend.predictor.signature(version)->encoder.header();
-    }
-  } catch (const Error& error) {
-    if (error.code() != ErrorCode::kNotFound) {  // The output outlives a deleted model.
-      throw;
-    }
+http::Response predict_with(Call& call, const std::string& name) {
+  wire::PredictionOptions options;
+  PredictionBody body = read_prediction_body(call, options);
+  if (body.type == kJson) {
+    body.rows = records_in(parse_object_or_array(body.bytes));
   }
-  return {};
+  return predict_body(call, name, std::move(body));
 }
 
-http::Response job_output(Call& call, const wire::JobOutputRequest& request) {
-  const wire::GetJobResponse job = call.backend.coordinator.jobs().details(request.job_id);
-  if (!job.status.__isset.prediction) {
-    throw invalid_input("job '" + request.job_id + "' is not a prediction job");
-  }
-  const auto version = std::make_shared<ServedModel>(wire::prediction_plan_of(job).model);
-  TableModel model = describe_outputs(version, job_output_header(call, *version));
-  if (request.__isset.interval) {
-    model = with_intervals(std::move(model),
-                           call.backend.predictor.intervals(*version, request.interval));
-  }
-  const auto rows = static_cast<std::uint32_t>(std::clamp<std::uint64_t>(
-      kResponseBytesMax / model.json_row_bytes, 1, wire::rows_max_from(request.rows_max)));
-  call.exchange.reserve_memory(rows * model.json_row_bytes);
-  JobPredictions known =
-      known_predictions(call,
-                        job.status,
-                        wire::unsigned_from<std::uint64_t>(request.first_row, "the first row"),
-                        rows);
-  if (const auto threshold = engine::Threshold::parse(request.threshold, *version)) {
-    threshold->apply(known.predictions, version->layout);
-  }
-  if (request.acknowledge && known.ended && call.principal.role >= Role::OPERATOR) {
-    call.backend.coordinator.results().note_taken(request.job_id);
-  }
-  nlohmann::ordered_json page = {{"next_row", nullptr}};
-  if (!known.ended) {
-    page["next_row"] = known.first_row + known.rows;
-  }
-  if (!known.names.empty()) {
-    page["names"] = known.names;
-  }
-  http::Response response = {.type = kJson};
-  engine::PredictionWriter writer(model.outputs,
-                                  {.intervals = model.intervals},
-                                  [&](std::string_view bytes) { response.body += bytes; });
-  writer.write(known.predictions.view(version->layout));
-  // The submission returned the other warnings.
-  writer.finish(RowWarnings(known.predictions.view(version->layout)).appended_to({}),
-                json_line(page));
-  return response;
+wire::ModelColumns model_columns(Call& call, const wire::ServedModelRequest& request) {
+  return columns_of(*call.host.find(request.model));
+}
+
+constexpr std::string_view kPredictionSummary =
+    "Predict JSON rows or a CSV table of up to 8 MiB, or images of up to 64 MiB. With "
+    "Accept: text/csv, the response is the table with predictions appended.";
+
+Route predicting(Route route, std::string_view json_schema) {
+  return std::move(route)
+      .taking({kJson, json_schema})
+      .taking({kCsv})
+      .taking({kAnyImage})
+      .taking({kMultipart, "FormFiles"})
+      .returning({kJson, "Predictions"})
+      .returning({kCsv})
+      .failing(503)
+      .reading();
 }
 
 }  // namespace
-
-Predictions predict_batch(const Call& call,
-                          const TableModel& model,
-                          const model::Batch& batch,
-                          std::size_t body_bytes,
-                          std::uint64_t response_row_bytes) {
-  const std::size_t rows = model::row_count(batch);
-  check_response_size(response_row_bytes, rows);
-  // While it waits for nodes, a request holds its text, cells, predictions and one encoded chunk.
-  const ServedModel& version = *model.served;
-  const std::size_t row_bytes =
-      (model.signature->encoder.columns().size() + 1) * sizeof(table::Cell) +
-      2 * version.layout.value_bytes();
-  const std::size_t chunk_rows = std::min<std::size_t>(rows, rows_of_part(version));
-  call.exchange.resize_reservation(3 * body_bytes + rows * row_bytes +
-                                   chunk_rows * version.features * sizeof(float));
-  call.exchange.abort_if_abandoned();
-
-  PredictionCaller caller = {.has_left = [&] { return call.exchange.has_hung_up(); }};
-  std::optional<engine::Threshold> threshold;
-  for (const auto& [name, value] : call.request().parameters()) {
-    if (name == "node") {
-      const std::vector<std::string_view> names = http::split(value, ',');
-      caller.nodes.assign(names.begin(), names.end());
-    } else if (name == "threshold") {
-      threshold = engine::Threshold::parse(value, version);
-    }
-  }
-  Predictions predictions = call.backend.predictor.predict(model.served, batch, caller).rows;
-  if (threshold) {
-    threshold->apply(predictions, version.layout);
-  }
-  call.exchange.reserve_memory(rows * response_row_bytes);
-  return predictions;
-}
 
 Predictions predict_records(const Call& call,
                             const TableModel& model,
@@ -345,26 +352,22 @@ Predictions predict_records(const Call& call,
 
 Routes prediction_routes() {
   return {
-      body_route<wire::PredictionQuery>(
-          "POST /api/v1/predictions",
-          "predict",
-          "Predict JSON rows or a CSV table of up to 8 MiB, or an image of up to 64 MiB. With "
-          "Accept: text/csv, the response is the table with predictions appended.",
-          predict_rows)
-          .taking({kJson, "PredictionRequest"})
-          .taking({kCsv})
-          .taking({kAnyImage})
-          .returning({kJson, "Predictions"})
-          .returning({kCsv})
-          .failing(404)
-          .failing(503)
-          .reading(),
-      route("GET /api/v1/jobs/{job_id}/predictions",
-            "jobPredictions",
-            "Get a prediction job's output so far, in input order.",
-            job_output)
-          .returning({kJson, "Predictions"}),
+      predicting(Route("POST /api/v1/predictions", "predict", kPredictionSummary, predict_rows)
+                     .parsing<wire::PredictionQuery>()
+                     .failing(404),
+                 "PredictionRequest"),
+      query_route("GET /api/v1/models/{model}/columns",
+                  "servedModel",
+                  "Get a model version's input and output columns.",
+                  model_columns),
   };
 }
 
-}  // namespace gradmill::coordinator::web
+Route sole_model_route(const std::string& name) {
+  const auto run = [name](Call& call) { return predict_with(call, name); };
+  return predicting(Route("POST /predict", "predict.records", kPredictionSummary, run)
+                        .parsing<wire::PredictionOptions>(),
+                    "Records");
+}
+
+}  // namespace gradmill::rest

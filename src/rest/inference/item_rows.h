@@ -7,7 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
-namespace gradmill::coordinator::web {
+namespace gradmill::rest {
 
 /// The input columns that a backbone reads. They follow the encoder's columns.
 struct ItemColumns {
@@ -24,4 +24,4 @@ struct ItemColumns {
                                                   const ItemColumns& columns,
                                                   std::size_t other_columns);
 
-}  // namespace gradmill::coordinator::web
+}  // namespace gradmill::rest

@@ -8,15 +8,15 @@
 #include "base/formats/text.h"
 #include "base/number.h"
 #include "base/number_text.h"
-#include "coordinator/api/json_body.h"
-#include "coordinator/api/json_rows.h"
-#include "coordinator/api/routes/routes.h"
-#include "coordinator/api/tensor_rows.h"
 #include "engine/predict/class_decision.h"
 #include "protocol/model_name.h"
 #include "protocol/row_warnings.h"
+#include "rest/inference/json_rows.h"
+#include "rest/inference/routes.h"
+#include "rest/inference/tensor_rows.h"
+#include "rest/json_body.h"
 
-namespace gradmill::coordinator::web {
+namespace gradmill::rest {
 namespace {
 
 /// Builds a model reference from the name and the optional version in the path.
@@ -26,7 +26,7 @@ std::string reference_in(const Call& call) {
 }
 
 std::shared_ptr<const TableModel> model_in(const Call& call) {
-  return call.backend.models.find(reference_in(call));
+  return call.host.find(reference_in(call));
 }
 
 wire::TensorMetadata tensor_called(std::string_view name,
@@ -276,7 +276,7 @@ http::Response infer(Call& call) {
   if (!takes_errors) {
     require_all_rows(predictions.view(model->served->layout));
   }
-  auto warnings = call.backend.models.warnings_on(reference_in(call), *model);
+  auto warnings = call.host.warnings_on(reference_in(call), *model);
   std::ranges::move(model->signature->drift_warnings(rows, invalid_rows),
                     std::back_inserter(warnings));
   const PredictionsView view = predictions.view(model->served->layout);
@@ -297,8 +297,8 @@ wire::InferenceModel model_metadata(Call& call, const Path& /*path*/) {
   const std::shared_ptr<const TableModel> model = model_in(call);
   wire::InferenceModel about;
   about.name = model->served->model;
-  for (const wire::ModelSummary& version : call.backend.coordinator.models().versions(about.name)) {
-    about.versions.insert(about.versions.begin(), std::to_string(version.version));
+  for (const std::int64_t version : call.host.versions(about.name)) {
+    about.versions.push_back(std::to_string(version));
   }
   about.platform = "gradmill";
   about.inputs = inputs_of(*model);
@@ -308,45 +308,38 @@ wire::InferenceModel model_metadata(Call& call, const Path& /*path*/) {
   return about;
 }
 
-wire::InferenceHealth server_live(Call& call, const wire::Nothing& /*request*/) {
+wire::InferenceHealth health_of(const std::string& name, bool is_ready) {
   wire::InferenceHealth health;
-  health.name = "gradmill";
+  health.name = name;
   health.live = true;
-  health.ready = std::ranges::any_of(
-      call.backend.coordinator.membership().nodes(),
-      [](const wire::NodeStatus& node) { return node.state == wire::NodeState::ALIVE; });
+  health.ready = is_ready;
   return health;
 }
 
-wire::InferenceHealth server_ready(Call& call, const wire::Nothing& request) {
-  wire::InferenceHealth health = server_live(call, request);
-  if (!health.ready) {
-    throw Error(ErrorCode::kUnavailable, "no live node is available to serve predictions");
+void require_ready(const Call& call, bool needs_backbone) {
+  if (const std::string reason = call.host.outage(needs_backbone); !reason.empty()) {
+    throw Error(ErrorCode::kUnavailable, reason);
   }
-  return health;
+}
+
+wire::InferenceHealth server_live(Call& call, const wire::Nothing& /*request*/) {
+  return health_of("gradmill", call.host.outage(/*needs_backbone=*/false).empty());
+}
+
+wire::InferenceHealth server_ready(Call& call, const wire::Nothing& /*request*/) {
+  require_ready(call, /*needs_backbone=*/false);
+  return health_of("gradmill", /*is_ready=*/true);
 }
 
 template <class Path>
 wire::InferenceHealth model_ready(Call& call, const Path& /*path*/) {
-  const auto model = call.backend.predictor.served(reference_in(call));
-  wire::InferenceHealth health = server_ready(call, {});
-  const auto has_runtime = [](const wire::NodeStatus& node) {
-    return node.state == wire::NodeState::ALIVE && !node.runtime.empty();
-  };
-  if (model->backbone &&
-      std::ranges::none_of(call.backend.coordinator.membership().nodes(), has_runtime)) {
-    throw Error(ErrorCode::kUnavailable,
-                fmt::format("no live node runs pretrained models; run {}", kInstallPretrained));
-  }
-  health.name = model->model;
-  return health;
+  const std::shared_ptr<const ServedModel> model = model_in(call)->served;
+  require_ready(call, model->backbone.has_value());
+  return health_of(model->model, /*is_ready=*/true);
 }
 
 wire::InferenceCounts counts_of(const Call& call, const std::string& model, std::uint32_t version) {
-  const wire::QueryStatistics requests = call.backend.coordinator.models()
-                                             .recorders()
-                                             .statistics(model, version, TimePoint::clock::now())
-                                             .requests;
+  const wire::QueryStatistics requests = call.host.statistics(model, version);
   wire::InferenceCounts counts;
   counts.name = model;
   counts.version = std::to_string(version);
@@ -364,8 +357,7 @@ wire::InferenceCounts counts_of(const Call& call, const std::string& model, std:
 
 template <class Path>
 wire::InferenceStatistics model_statistics(Call& call, const Path& /*path*/) {
-  const std::shared_ptr<const ServedModel> model =
-      call.backend.predictor.served(reference_in(call));
+  const std::shared_ptr<const ServedModel> model = model_in(call)->served;
   wire::InferenceStatistics all;
   all.model_stats = {counts_of(call, model->model, model->version)};
   return all;
@@ -373,15 +365,16 @@ wire::InferenceStatistics model_statistics(Call& call, const Path& /*path*/) {
 
 wire::InferenceStatistics all_statistics(Call& call, const wire::Nothing& /*request*/) {
   wire::InferenceStatistics all;
-  for (const wire::ModelSummary& champion : call.backend.coordinator.models().champions()) {
-    all.model_stats.push_back(
-        counts_of(call, champion.model, static_cast<std::uint32_t>(champion.version)));
+  for (const ModelReference& champion : call.host.champions()) {
+    all.model_stats.push_back(counts_of(call, champion.model, champion.version));
   }
   return all;
 }
 
-Route as_inference(Route route) {
-  return std::move(route)
+template <class Path>
+Route infer_route(std::string_view line, std::string_view id, std::string_view purpose) {
+  return Route(line, id, purpose, infer)
+      .parsing<Path>()
       .taking({kJson, "InferenceRequest"})
       .returning({kJson, "InferenceResponse"})
       .returning({kBytes})
@@ -395,57 +388,54 @@ Routes open_inference_routes() {
   using Model = wire::ServedModelRequest;
   using Version = wire::VersionRequest;
   return {
-      as_inference(body_route<wire::PredictModelRequest>("POST /v2/models/{model}/infer",
-                                                         "predict.tensors",
-                                                         "Run inference with the champion version.",
-                                                         infer)),
-      as_inference(body_route<wire::PredictVersionRequest>(
-          "POST /v2/models/{model}/versions/{version}/infer",
-          "predict.tensorsByVersion",
-          "Run inference with a specific version.",
-          infer)),
-      route("GET /v2",
-            "getCoordinator.metadata",
-            "Get the server's name and version.",
-            server_metadata),
-      route(
+      infer_route<wire::PredictModelRequest>("POST /v2/models/{model}/infer",
+                                             "predict.tensors",
+                                             "Run inference with the champion version."),
+      infer_route<wire::PredictVersionRequest>("POST /v2/models/{model}/versions/{version}/infer",
+                                               "predict.tensorsByVersion",
+                                               "Run inference with a specific version."),
+      query_route("GET /v2",
+                  "getCoordinator.metadata",
+                  "Get the server's name and version.",
+                  server_metadata),
+      query_route(
           "GET /v2/health/live", "getHealth.inferenceLive", "Check server liveness.", server_live),
-      route("GET /v2/health/ready",
-            "getHealth.inferenceReady",
-            "Check whether a node is available to serve predictions.",
-            server_ready)
+      query_route("GET /v2/health/ready",
+                  "getHealth.inferenceReady",
+                  "Check whether predictions can be served.",
+                  server_ready)
           .failing(503),
-      route("GET /v2/models/stats",
-            "modelStatistics.allSums",
-            "Get inference statistics for all champion versions.",
-            all_statistics),
-      route("GET /v2/models/{model}",
-            "servedModel.metadata",
-            "Get the champion version's input and output metadata.",
-            &model_metadata<Model>),
-      route("GET /v2/models/{model}/ready",
-            "servedModel.ready",
-            "Check whether the champion version is ready.",
-            &model_ready<Model>)
+      query_route("GET /v2/models/stats",
+                  "modelStatistics.allSums",
+                  "Get inference statistics for all champion versions.",
+                  all_statistics),
+      query_route("GET /v2/models/{model}",
+                  "servedModel.metadata",
+                  "Get the champion version's input and output metadata.",
+                  &model_metadata<Model>),
+      query_route("GET /v2/models/{model}/ready",
+                  "servedModel.ready",
+                  "Check whether the champion version is ready.",
+                  &model_ready<Model>)
           .failing(503),
-      route("GET /v2/models/{model}/stats",
-            "modelStatistics.sums",
-            "Get the champion version's inference statistics in Triton's format.",
-            &model_statistics<Model>),
-      route("GET /v2/models/{model}/versions/{version}",
-            "servedModel.versionMetadata",
-            "Get a version's input and output metadata.",
-            &model_metadata<Version>),
-      route("GET /v2/models/{model}/versions/{version}/ready",
-            "servedModel.versionReady",
-            "Check whether a version is ready.",
-            &model_ready<Version>)
+      query_route("GET /v2/models/{model}/stats",
+                  "modelStatistics.sums",
+                  "Get the champion version's inference statistics in Triton's format.",
+                  &model_statistics<Model>),
+      query_route("GET /v2/models/{model}/versions/{version}",
+                  "servedModel.versionMetadata",
+                  "Get a version's input and output metadata.",
+                  &model_metadata<Version>),
+      query_route("GET /v2/models/{model}/versions/{version}/ready",
+                  "servedModel.versionReady",
+                  "Check whether a version is ready.",
+                  &model_ready<Version>)
           .failing(503),
-      route("GET /v2/models/{model}/versions/{version}/stats",
-            "modelStatistics.versionSums",
-            "Get a version's inference statistics.",
-            &model_statistics<Version>),
+      query_route("GET /v2/models/{model}/versions/{version}/stats",
+                  "modelStatistics.versionSums",
+                  "Get a version's inference statistics.",
+                  &model_statistics<Version>),
   };
 }
 
-}  // namespace gradmill::coordinator::web
+}  // namespace gradmill::rest

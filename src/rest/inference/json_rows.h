@@ -10,7 +10,7 @@
 
 #include "model/signature.h"
 
-namespace gradmill::coordinator::web {
+namespace gradmill::rest {
 
 // All functions throw Error(kInvalidInput), naming the row or column.
 
@@ -35,4 +35,4 @@ inline constexpr std::uint64_t kParsedFactor = 20;
                                     const model::Signature& signature,
                                     std::span<const std::string> texts);
 
-}  // namespace gradmill::coordinator::web
+}  // namespace gradmill::rest

@@ -3,9 +3,9 @@
 
 #include <string_view>
 
-namespace gradmill::coordinator::web {
+namespace gradmill::rest {
 
 /// Returns the file with this base name, or an empty view if CMakeLists.txt does not list it.
 [[nodiscard]] std::string_view embedded_file(std::string_view name);
 
-}  // namespace gradmill::coordinator::web
+}  // namespace gradmill::rest

@@ -1,0 +1,22 @@
+# Embeds the web UI from scripts/build-page, the schemas that the IDL cannot express, and the sample table.
+set(files app.css app.js docs.html docs.js icon.svg index.html swagger-ui.css swagger-ui.js)
+list(TRANSFORM files PREPEND "${PROJECT_SOURCE_DIR}/web/dist/")
+list(APPEND files "${CMAKE_CURRENT_SOURCE_DIR}/schemas.json" "${PROJECT_SOURCE_DIR}/data/penguins/penguins.csv")
+set(EMBEDDED_FILES)
+foreach(file IN LISTS files)
+  cmake_path(GET file FILENAME name)
+  string(MAKE_C_IDENTIFIER "${name}" symbol)
+  string(APPEND EMBEDDED_FILES " \\\n  FILE(${symbol}, \"${name}\", \"${file}\")")
+endforeach()
+configure_file(embedded.cc.in embedded.cc @ONLY)
+set_source_files_properties("${CMAKE_CURRENT_BINARY_DIR}/embedded.cc" PROPERTIES OBJECT_DEPENDS "${files}")
+add_library(gradmill_page STATIC "${CMAKE_CURRENT_BINARY_DIR}/embedded.cc")
+target_link_libraries(gradmill_page PRIVATE gradmill_options)
+set_target_properties(gradmill_page PROPERTIES CXX_COMPILER_LAUNCHER "")  # ccache does not see the embedded files.
+
+gradmill_sources(gradmill_rest_routes
+  SOURCES json_body.cc route.cc router.cc source_check.cc status.cc inference/inference_request.cc
+          inference/item_rows.cc inference/json_rows.cc inference/open_inference.cc inference/predictions.cc
+          inference/request_metrics.cc inference/table_model.cc inference/tensor_rows.cc
+  LINK PkgConfig::Prometheus PkgConfig::Sodium)
+gradmill_sources(gradmill_rest_documents SOURCES openapi.cc option_fields.cc static_files.cc LINK gradmill_page)

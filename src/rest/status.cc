@@ -1,0 +1,54 @@
+#include "rest/status.h"
+
+#include <thrift/transport/TTransportException.h>
+
+#include "base/plain_text.h"
+#include "net/rpc/process_setup.h"
+#include "rest/option_fields.h"
+#include "rest/route.h"
+#include "wire/diagnostic_convert.h"
+
+namespace gradmill::rest {
+
+http::HttpError current_http_error() {
+  try {
+    throw;
+  } catch (const http::HttpError& refusal) {
+    return refusal;
+  } catch (const Error& error) {
+    http::HttpError refusal(status_of(error.code()), error.diagnostic().text(field_spelling));
+    refusal.cause = error.diagnostic();
+    return refusal;
+  } catch (const std::bad_alloc&) {
+    return {503, "out of memory; try again later"};
+  } catch (const apache::thrift::transport::TTransportException&) {
+    throw;
+  } catch (const std::exception& error) {
+    rpc::warn_rate_limited(std::string("a request failed: ") + error.what());
+    return {500, "internal error"};
+  }
+}
+
+http::Response problem_response(const http::Request& request, const http::HttpError& error) {
+  wire::Problem problem;
+  problem.title = http::reason_phrase(error.status);
+  problem.status = error.status;
+  problem.detail = plain_line(error.what());
+  if (!error.cause.code.empty()) {
+    problem.__set_diagnostic(wire::to_wire(error.cause));
+  }
+  const bool is_inference = is_open_inference(request.path);
+  http::Response response = json_response(
+      is_inference ? nlohmann::ordered_json{{"error", problem.detail}} : wire::to_json(problem));
+  response.status = error.status;
+  response.type = is_inference ? kJson : kProblemJson;
+  response.headers = error.headers;
+  if (error.status == 401) {
+    response.headers.emplace_back("WWW-Authenticate", "Bearer");
+  } else if (error.status == 503) {
+    response.headers.emplace_back("Retry-After", "1");
+  }
+  return response;
+}
+
+}  // namespace gradmill::rest
