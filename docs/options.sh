@@ -47,7 +47,7 @@ for name in gradmill client coordinator compute_node; do
   if [ $name = gradmill ]; then
     commands=$(helps)
     common=$(common_options <<<"$commands")
-    printf '\n### Common options\n\nEvery command below, except serve, join, login and logout, also accepts these options:\n\n```text\n%s\n```\n' "$common"
+    printf '\n### Common options\n\nEvery command below, except join, login and logout, also accepts these options:\n\n```text\n%s\n```\n' "$common"
     section "$common" <<<"$commands"
   fi
 done

@@ -32,6 +32,7 @@ declare -A allowed=(
   [net/pki]="net/rpc protocol wire"
   [net/faults]="protocol wire"
   [rest]="$models engine model/exchange net/http net/rpc wire"
+  [model_server]="$models model/exchange net/http net/rpc rest wire"
   # The registry is part of the scheduler's layer: the two share the record types.
   [$c/scheduler]="job ml protocol $c/registry"
   [$c/registry]="ml protocol $c/scheduler"
@@ -60,7 +61,7 @@ declare -A allowed=(
   [client/files]="$models engine wire client/link"
   [client/report]="$models base/program engine model/exchange wire client/request"
   [client/commands]="$models base/program engine model/exchange net/pki net/rpc wire client/adapter client/files
-                     client/link client/login client/report client/request"
+                     client/link client/login client/report client/request model_server"
   [client/adapter]="net/rpc protocol wire client/link client/login"
   [client/api]="$models engine engine/api gradmill wire client/adapter client/files client/link client/login"
   [client]="base/program protocol client/adapter client/commands client/link client/login client/report client/request"
@@ -88,7 +89,7 @@ may_include() {
 may_use_library() {
   case $2 in
     thrift/* | wire/*)
-      [[ $1 == @(client|net/faults|net/pki|net/rpc|rest|wire|*/adapter|$c/access|$c/api|$c/election|$c/service)/* ||
+      [[ $1 == @(client|model_server|net/faults|net/pki|net/rpc|rest|wire|*/adapter|$c/access|$c/api|$c/election|$c/service)/* ||
          $1 == @(*/composition.cc|$c/ports/node_link.h|$c/serving/remote_predictor.cc) ]] ;;
     openssl/ssl.h) [[ $1 == net/rpc/* ]] ;;
     sqlite3* | libpq*) [[ $1 == $c/store/sql/* ]] ;;

@@ -20,9 +20,9 @@ helps() {
 }
 
 # Reads help texts from stdin and prints the option lines that occur in all of them. It skips
-# serve, join, login and logout, which take no connection options.
+# join, login and logout, which take no connection options.
 common_options() {
-  awk '{ gsub(/  +/, "  ") } /^usage: / { counts = $3 !~ /^(join|login|logout|serve)$/; count += counts }
+  awk '{ gsub(/  +/, "  ") } /^usage: / { counts = $3 !~ /^(join|login|logout)$/; count += counts }
     counts && /^  --/ { ++seen[$0] }
     END { for (line in seen) if (seen[line] == count) print line }' | LC_ALL=C sort
 }

@@ -27,6 +27,9 @@ gradmill_sources(gradmill_client_support
           request/program_name.cc request/row_options.cc request/table_options.cc
           request/submit_request.cc request/train_request.cc request/training_options.cc)
 gradmill_program(client gradmill_client)
+# Only the program serves HTTP. With USES, the Python extension would contain that code too.
+target_link_libraries(gradmill_client_commands PUBLIC gradmill_model_server)
+gradmill_link(client gradmill_model_server)
 # `gradmill` is the user-facing name of the client.
 add_custom_command(TARGET client POST_BUILD VERBATIM
   COMMAND "${CMAKE_COMMAND}" -E create_symlink client "${PROJECT_BINARY_DIR}/bin/gradmill")

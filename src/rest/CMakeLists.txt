@@ -1,5 +1,5 @@
 # Embeds the web UI from scripts/build-page, the schemas that the IDL cannot express, and the sample table.
-set(files app.css app.js docs.html docs.js icon.svg index.html swagger-ui.css swagger-ui.js)
+set(files app.css app.js docs.html docs.js icon.svg index.html served.html swagger-ui.css swagger-ui.js)
 list(TRANSFORM files PREPEND "${PROJECT_SOURCE_DIR}/web/dist/")
 list(APPEND files "${CMAKE_CURRENT_SOURCE_DIR}/schemas.json" "${PROJECT_SOURCE_DIR}/data/penguins/penguins.csv")
 set(EMBEDDED_FILES)

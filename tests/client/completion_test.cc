@@ -94,7 +94,7 @@ TEST(ClientCompletion, CompletesCommandsSubcommandsAndArguments) {
 TEST(ClientCompletion, EveryCommandHasFormatsAndTheOtherCommonOptions) {
   const std::vector<Words> all = commands();
   EXPECT_GE(all.size(), 28U);
-  const Words without_connection_options = {"serve", "join", "login", "logout"};
+  const Words without_connection_options = {"join", "login", "logout"};
   for (const Words& command : all) {
     if (std::ranges::count(without_connection_options, command.front()) > 0) {
       continue;

@@ -105,7 +105,7 @@ std::span<const Command> top_level_commands() {
       {"train", "", "train FILE", "Train a model on a table", parse_train},
       {"predict", "", "predict MODEL FILE", "Predict for rows, images or texts", parse_predict},
       {"up", "", "up", "Start a cluster and the web UI", parse_up},
-      {"serve", "", "serve MODEL_FILE", "Serve one model over HTTP", parse_serve},
+      {"serve", "", "serve MODEL", "Serve one model over HTTP", parse_serve},
       {"describe", "", "describe FILE", "Summarise data and report problems", parse_describe},
       {"explain", "", "explain MODEL FILE", "Show which columns matter", parse_explain},
       {"embed",

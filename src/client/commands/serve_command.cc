@@ -1,231 +1,244 @@
 #include "client/commands/serve_command.h"
 
-#include <poll.h>
-#include <unistd.h>
-
+#include <algorithm>
+#include <condition_variable>
 #include <filesystem>
+#include <mutex>
 
 #include <nlohmann/json.hpp>
 
+#include "base/durable_file.h"
+#include "base/environment.h"
 #include "base/error.h"
-#include "base/program/child_process.h"
+#include "base/event_log.h"
+#include "base/processors.h"
 #include "base/program/exit_code.h"
-#include "client/adapter/thrift_channel.h"
-#include "client/commands/log_pipe.h"
-#include "client/files/local_file.h"
+#include "base/program/log_options.h"
+#include "base/program/process.h"
+#include "base/program/thread_options.h"
+#include "client/commands/model_source.h"
 #include "client/link/lookups.h"
-#include "client/report/console.h"
 #include "client/report/json_output.h"
 #include "client/request/common_options.h"
-#include "model/exchange/model_format.h"
-#include "model/signature.h"
-#include "protocol/backbone_info.h"
-#include "protocol/model_name.h"
-#include "wire/wire_convert.h"
+#include "model_server/model_server.h"
 
 namespace gradmill::client {
 namespace {
 
-struct ModelServerOptions {
-  std::string file;
-  std::string name;
-  Address address;
-  std::string http_hosts;
+constexpr const char* kServeTokenVariable = "GRADMILL_SERVE_TOKEN";
+
+struct ServeSettings {
+  std::string model;
+  bool is_local = false;
+  std::chrono::milliseconds reload_interval{};
+  model_server::ServerOptions server;
 };
 
-/// Returns empty values for the environment variables that configure servers. They describe a real
-/// cluster, whose database the private servers must not open.
-std::vector<std::string> cleared_server_variables() {
-  std::vector<std::string> cleared;
-  for (char** variable = environ; *variable != nullptr; ++variable) {
-    const std::string_view entry = *variable;
-    if (entry.starts_with("GRADMILL_COORDINATOR_") || entry.starts_with("GRADMILL_NODE_")) {
-      cleared.emplace_back(entry.substr(0, entry.find('=') + 1));
+/// Follows a reference through promotions and rollbacks. `link` and `console` must outlive it.
+model_server::ModelSource watch_registered_model(CoordinatorClient& link,
+                                                 const std::string& reference,
+                                                 const Console& console) {
+  using Revision = std::optional<model_server::ModelRevision>;
+  return [&link, &console, reference, seen = ServedModel()]() mutable -> Revision {
+    const ServedModel found = seen.version == 0 ? resolve_served_model(link, reference, console)
+                                                : find_served_model(link, reference);
+    if (found.version == seen.version && found.file == seen.file) {
+      return std::nullopt;
     }
-  }
-  return cleared;
+    model_server::ModelRevision revision = {
+        fetch_model(link, found.file), reference_of(found), found.version};
+    seen = found;
+    return revision;
+  };
 }
 
-/// A coordinator or compute node that runs as a child process.
-class PrivateServer {
- public:
-  /// Starts the program `name`.
-  PrivateServer(const std::string& name, std::vector<std::string> arguments) {
-    arguments.insert(arguments.begin(), program::sibling_executable(name));
-    process_.emplace(std::move(arguments), log_.take_write_end(), cleared_server_variables());
+/// Resolves the model as `predict` does, and completes its names in `settings`.
+model_server::ModelSource source_to_serve(ServeSettings& settings,
+                                          CoordinatorClient& link,
+                                          const Console& console) {
+  const std::optional<std::string> file = settings.is_local
+                                              ? local_model_file(settings.model)
+                                              : resolve_model_file(link, settings.model);
+  const ModelReference reference =
+      file ? ModelReference{std::filesystem::path(*file).stem(), 0, std::string(kChampion)}
+           : parse_model_reference(settings.model);
+  model_server::ServerOptions& server = settings.server;
+  server.name = server.name.empty() ? reference.model : server.name;
+  server.alias = reference.alias;
+  try {
+    check_model_name(server.name);
+  } catch (const Error& error) {
+    throw invalid_input(std::string(error.what()) + "; choose another with --name");
   }
-
-  /// Skips the log up to `announcement` and returns the rest of that line. If the server exits
-  /// instead, throws its last message.
-  std::string wait_for(std::string_view announcement) {
-    std::string message = "the server exited during start-up";
-    while (const std::optional<std::string> line = log_.next_line()) {
-      message = line->substr(line->find(' ') + 1);  // Drops the program's name.
-      if (message.starts_with(announcement)) {
-        return message.substr(announcement.size());
-      }
-    }
-    throw Error(process_->wait() == program::kUsage ? ErrorCode::kInvalidInput : ErrorCode::kFailed,
-                message);
-  }
-
-  /// Prints the warnings and errors that the server logs within a short wait. Throws Error(kFailed)
-  /// if the server has exited.
-  void check(const Console& console) const {
-    constexpr int kLogWaitMs = 50;
-    pollfd readable = {log_.read_end(), POLLIN, 0};
-    while (!console.interrupted && ::poll(&readable, 1, kLogWaitMs) > 0) {
-      const std::optional<std::string> line = log_.next_line();
-      if (!line && !console.interrupted) {
-        throw Error(ErrorCode::kFailed, "a process of the server exited unexpectedly");
-      }
-      if (line && line->find(" info ") == std::string::npos) {
-        console.print_line(*line);
-      }
-    }
-  }
-
- private:
-  LogPipe log_;
-  std::optional<program::ChildProcess> process_;
-};
-
-/// Reads and validates a model file, and converts it to the registry's format.
-Blob read_model_to_serve(const std::string& path) {
-  if (std::error_code failure; !std::filesystem::is_regular_file(path, failure)) {
-    throw Error(ErrorCode::kNotFound,
-                "there is no model file " + quoted_name(path) +
-                    "; give the path of a .safetensors or .npz file");
-  }
-  const formats::ModelFile file = exchange::read_model_file(path);
-  static_cast<void>(model::Signature::of(file, path));
-  const SharedBytes bytes = formats::encode_model_file(file);
-  return {{sha256(*bytes), bytes->size()}, bytes};
+  return file ? model_server::watch_model_file(*file)
+              : watch_registered_model(link, settings.model, console);
 }
 
-ServedModel register_as_champion(CoordinatorClient& link,
-                                 const std::string& name,
-                                 const Blob& file) {
-  link.call_with_blob(file, &Service::importModel, [&](auto& rpc_request) {
-    rpc_request.model = name;
-    rpc_request.file = wire::to_wire(file.ref);
-  });
-  ServedModel served = find_served_model(link, name);
-  if (served.is_fallback) {  // The registry does not promote a model with a quality warning.
-    link.call(&Service::promoteModel, [&](auto& rpc_request) {
-      rpc_request.reference = version_reference(name, served.version);
-      rpc_request.alias_name = kChampion;
-      rpc_request.force = true;
-    });
-  }
-  return served;
-}
-
-/// Returns whether the node has joined. Throws Error(kInvalidInput) if it cannot run the model.
-bool is_ready_to_serve(CoordinatorClient& link, const ServedModel& served) {
-  const std::vector<wire::NodeStatus> nodes = find_nodes(link);
-  if (nodes.empty() || nodes.front().state != wire::NodeState::ALIVE) {
-    return false;
-  }
-  if (served.backbone && nodes.front().runtime.empty()) {
-    throw invalid_input("the model has a pretrained network; run " +
-                        std::string(kInstallPretrained));
-  }
-  return true;
-}
-
-void announce_model(const std::string& url,
+void announce_model(const model_server::ModelServer& server,
                     const std::string& name,
                     const Console& console,
                     Format format) {
+  const std::string& url = server.url();
   if (format == Format::kJson) {
     write_json(console.out, {{"url", url}, {"model", name}});
   } else {
-    console.out << url << '\n' << std::flush;
+    console.out << url << '\n';
   }
-  console.print_line("REST:           POST ", url, "/api/v1/predictions?model=", name);
-  console.print_line("Open Inference: POST ", url, "/v2/models/", name, "/infer");
-  console.print_line("API reference:  ", url, "/docs");
-  console.notify("listening on ", url.substr(url.rfind('/') + 1));
+  console.out << std::flush;
+  // These go through the log, because requests may already be writing to it.
+  for (const std::string& line : {"serving " + server.origin() + " on this machine",
+                                  "try it:         " + url + '/',
+                                  "predictions:    POST " + url + "/predict",
+                                  "Open Inference: POST " + url + "/v2/models/" + name + "/infer",
+                                  "API reference:  " + url + "/docs"}) {
+    log_event({.message = line, .plain = true});
+  }
+  program::announce_listening(parse_address(url.substr(url.rfind('/') + 1)).value());
 }
 
-void serve_model_file(const ModelServerOptions& options, const Console& console, Format format) {
-  Blob file = read_model_to_serve(options.file);
-  const StagingDirectory state;
-  std::vector<std::string> arguments = {
-      "0",
-      "load-balancing",
-      "--insecure",
-      "--http-inference-only",
-      "--http=" + options.address.text(),
-      "--state-dir=" + std::filesystem::absolute(state.path()).string()};
-  if (!options.http_hosts.empty()) {
-    arguments.push_back("--http-hosts=" + options.http_hosts);
-  }
-  PrivateServer coordinator("coordinator", std::move(arguments));
-  const std::string url = coordinator.wait_for("inference API at ");
-  const std::string address = coordinator.wait_for("listening on ");
+void serve_model(ServeSettings settings,
+                 CoordinatorClient& link,
+                 const Console& console,
+                 Format format) {
+  model_server::ModelSource source = source_to_serve(settings, link, console);
+  program::raise_descriptor_limit();
+  model_server::ModelServer server(settings.server, std::move(source));
+  announce_model(server, settings.server.name, console, format);
 
-  const auto channel = make_thrift_channel(parse_address(address).value(), std::nullopt, {});
-  const std::unique_ptr<RetryTimer> timer = make_retry_timer();
-  CoordinatorClient link(
-      *channel, *timer, {.timeout = std::chrono::seconds(5), .notify = [](const std::string&) {}});
-  const ServedModel served = register_as_champion(link, options.name, std::exchange(file, {}));
-
-  // The node starts last, so that readiness probes succeed only once the model is available.
-  PrivateServer node("compute_node",
-                     {"0", "0", "--threads=1", "--join=" + address, "--same-account-only"});
-  node.wait_for("listening on ");
-  for (bool is_announced = false; !console.interrupted;) {
-    if (!is_announced && is_ready_to_serve(link, served)) {
-      announce_model(url, options.name, console, format);
-      is_announced = true;
+  const bool reloads = settings.reload_interval.count() > 0;
+  std::mutex mutex;
+  std::unique_lock lock(mutex);
+  std::condition_variable_any timer;
+  const auto is_stopped = [&] { return console.stop.stop_requested(); };
+  while (!timer.wait_for(
+      lock, console.stop, reloads ? settings.reload_interval : std::chrono::hours(1), is_stopped)) {
+    if (reloads) {
+      server.reload();
     }
-    coordinator.check(console);
-    node.check(console);
   }
+  if (!server.stop()) {
+    program::exit_immediately(program::kSucceeded);
+  }
+}
+
+/// Returns the bearer token, or "" if none is configured. An empty token is an error, because it
+/// usually means that a secret was not delivered.
+std::string read_serve_token(const program::Arguments& given) {
+  constexpr std::size_t kTokenBytesMax = 4096;
+  const bool has_file = given.given("--token-file");
+  std::optional<std::string> token = has_file
+                                         ? read_file(given.text("--token-file"), kTokenBytesMax)
+                                         : environment_variable(kServeTokenVariable);
+  if (!token) {
+    return "";
+  }
+  token->erase(token->find_last_not_of(" \t\r\n") + 1);
+  if (token->empty() || !std::ranges::all_of(*token, [](char c) { return c > ' ' && c <= '~'; })) {
+    throw invalid_input(
+        std::string(has_file ? "--token-file" : kServeTokenVariable) +
+        ": the token must be one word in ASCII; create one with: openssl rand -hex 32");
+  }
+  return *token;
+}
+
+std::vector<std::string> read_cors_origins(const program::Arguments& given) {
+  std::vector<std::string> origins = given.names("--cors-origin");
+  for (std::string& origin : origins) {
+    origin.erase(origin.find_last_not_of('/') + 1);
+    if (origin != "*" &&
+        (origin.find("://") == std::string::npos || std::ranges::count(origin, '/') != 2 ||
+         origin.find('*') != std::string::npos)) {
+      throw invalid_input("--cors-origin: " + program::in_quotes(origin) +
+                          " is neither * nor an origin such as https://example.com");
+    }
+  }
+  return origins;
+}
+
+model_server::ServerOptions read_server_options(const program::Arguments& given) {
+  model_server::ServerOptions options;
+  options.name = given.text("--name");
+  options.address = {given.host("--host"),
+                     static_cast<std::uint16_t>(given.integer("--port", 0, 65'535))};
+  options.token = read_serve_token(given);
+  options.threads =
+      static_cast<std::uint64_t>(program::read_threads_option(given).value_or(usable_processors()));
+  options.logs_requests = given.flag("--access-log");
+  options.monitors_inputs = !given.flag("--no-input-monitoring");
+  if (given.given("--http-hosts")) {
+    options.hosts = given.names("--http-hosts");
+  }
+  if (given.given("--cors-origin")) {
+    options.cors_origins = read_cors_origins(given);
+  }
+  if (given.given("--tls-cert") != given.given("--tls-key")) {
+    throw invalid_input("HTTPS needs both --tls-cert and --tls-key");
+  }
+  if (given.given("--tls-cert")) {
+    options.tls = {given.text("--tls-cert"), given.text("--tls-key"), ""};
+  }
+  if (!is_loopback(options.address.host) && !given.flag("--insecure") &&
+      (options.token.empty() || !options.tls)) {
+    throw invalid_input(
+        "--host: other machines can reach " + program::in_quotes(options.address.host) +
+        ", which requires a token (--token-file or GRADMILL_SERVE_TOKEN) and TLS (--tls-cert and "
+        "--tls-key); or add --insecure on a network that you trust");
+  }
+  return options;
+}
+
+program::CommandLine serve_command_line() {
+  program::CommandLine line(program_name() + " serve",
+                            "Serve one model over HTTP from this machine until Ctrl-C.");
+  line.positional(kModel, kModelOrFileHelp)
+      .option("--name", "NAME", "", "model name in requests (default: the model's or file's name)")
+      .option("--host", "HOST", "127.0.0.1", "address to listen on")
+      .option("--port", "PORT", "8080", "HTTP port; 0 picks a free port")
+      .option("--token-file",
+              "FILE",
+              std::nullopt,
+              "require the bearer token in FILE (or set GRADMILL_SERVE_TOKEN)")
+      .flag("--insecure", "allow a --host that other machines can reach, without a token or TLS")
+      .option("--http-hosts", "LIST", "", "additional accepted Host names, e.g. of a reverse proxy")
+      .option("--cors-origin", "LIST", "", "web origins that may call the API, or * for any")
+      .option("--reload-interval", "TIME", "1s", "how often to look for a new model; 0s is never")
+      .option("--threads", "N", std::nullopt, "concurrent large requests (default: all cores)")
+      .flag("--no-input-monitoring", "do not count unusual input values and predicted classes")
+      .flag("--access-log", "log each request on stderr");
+  program::add_log_options(line);
+  line.epilogue(
+      "A file is reloaded when it is replaced. A registered name follows promotions and "
+      "rollbacks.\n"
+      "--tls-cert and --tls-key enable HTTPS. Only together with --tls-ca are they also used to\n"
+      "connect to the cluster.\n"
+      "\n"
+      "Examples:\n"
+      "  gradmill serve churn\n"
+      "  gradmill serve churn --host 0.0.0.0 --token-file token --tls-cert tls.crt --tls-key "
+      "tls.key\n");
+  return line;
 }
 
 }  // namespace
 
 std::optional<Request> parse_serve(const std::vector<std::string>& words) {
-  program::CommandLine line(
-      program_name() + " serve",
-      "Serve a model file by REST and the Open Inference Protocol until Ctrl-C.");
-  line.positional("<file>", "model file (.safetensors or .npz)")
-      .option("--name", "NAME", std::nullopt, "model name in requests (default: the file's name)")
-      .option("--host", "HOST", "127.0.0.1", "address to listen on")
-      .option("--port", "PORT", "8080", "HTTP port; 0 picks a free port")
-      .option("--http-hosts", "LIST", "", "additional accepted Host names, e.g. of a reverse proxy")
-      .flag("--insecure", "allow a --host that other machines can reach, without authentication");
-  add_format_option(line);
-  const std::optional<program::Arguments> given = line.parse(words);
+  QueryRequest request;
+  request.is_server = true;
+  program::CommandLine line = serve_command_line();
+  const std::optional<program::Arguments> given = parse_local_or_common(line, words, request);
   if (!given) {
     return std::nullopt;
   }
-  const std::filesystem::path file = given->text("<file>");
-  const ModelServerOptions options = {
-      .file = file.string(),
-      .name = given->given("--name") ? given->text("--name") : file.stem().string(),
-      .address = {given->host("--host"),
-                  static_cast<std::uint16_t>(given->integer("--port", 0, 65'535))},
-      .http_hosts = given->text("--http-hosts")};
-  try {
-    check_model_name(options.name);
-  } catch (const Error& error) {
-    throw invalid_input(std::string(error.what()) + "; choose another with --name");
+  const ServeSettings settings = {.model = given->text(kModel),
+                                  .is_local = request.is_local,
+                                  .reload_interval = given->duration("--reload-interval"),
+                                  .server = read_server_options(*given)};
+  if (!given->given("--reconnect-timeout")) {
+    request.reconnect_timeout = {};  // The next reload is the retry.
   }
-  if (!is_loopback(options.address.host) && !given->flag("--insecure")) {
-    throw invalid_input("--host: other machines can reach " +
-                        program::in_quotes(options.address.host) +
-                        ", and serve has no TLS or authentication; add --insecure on a network "
-                        "that you trust, or use gradmill up --host");
-  }
-  QueryRequest request;
-  request.is_local = true;
-  request.format = read_format(*given);
-  request.execute = [options](CoordinatorClient&, const Console& console, Format format) {
-    serve_model_file(options, console, format);
+  program::apply_log_options(*given);
+  request.execute = [settings](CoordinatorClient& link, const Console& console, Format format) {
+    serve_model(settings, link, console, format);
   };
   return request;
 }

@@ -1,4 +1,4 @@
-// The `serve` command, which serves one model file over HTTP.
+// The `serve` command, which serves one model over HTTP.
 //
 // It supervises a private coordinator and compute node, so requests take the same path as on a
 // cluster. The HTTP port offers only inference, and the RPC ports accept only this account.

@@ -20,6 +20,12 @@ constexpr std::array<std::string_view, 2> kFormats = {"text", "json"};
 /// Returns the value of an environment variable, or "" if it is unset.
 std::string environment(const char* name) { return environment_variable(name).value_or(""); }
 
+TlsFiles tls_from_environment() {
+  return {environment("GRADMILL_TLS_CERT"),
+          environment("GRADMILL_TLS_KEY"),
+          environment("GRADMILL_TLS_CA")};
+}
+
 std::vector<Address> read_coordinators(const program::Arguments& arguments) {
   try {
     return arguments.addresses("--coordinator");
@@ -70,10 +76,7 @@ void add_common_options(program::CommandLine& line) {
               "TIME",
               "60s",
               "how long to retry if the coordinator stops responding; 0s disables retries");
-  program::add_tls_options(line,
-                           {environment("GRADMILL_TLS_CERT"),
-                            environment("GRADMILL_TLS_KEY"),
-                            environment("GRADMILL_TLS_CA")});
+  program::add_tls_options(line, tls_from_environment());
   program::add_coordinators_option(line);
 }
 
@@ -120,7 +123,11 @@ std::string place_of_work(const CommonRequest& request) {
 void read_common_options(const program::Arguments& arguments, CommonRequest& request) {
   request.format = read_format(arguments);
   request.reconnect_timeout = arguments.duration("--reconnect-timeout");
-  request.tls = program::read_tls_options(arguments);
+  if (!request.is_server || arguments.given("--tls-ca")) {
+    request.tls = program::read_tls_options(arguments);
+  } else if (const TlsFiles files = tls_from_environment(); !files.cert.empty()) {
+    request.tls = files;
+  }
   request.tls_coordinators = arguments.names(kCoordinatorsOption);
 }
 

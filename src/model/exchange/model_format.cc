@@ -53,6 +53,18 @@ SharedBytes map_model_file(const std::string& path) {
   return file;
 }
 
+formats::ModelFile decode_file(const std::string& path,
+                               SharedBytes (*read)(const std::string&),
+                               const formats::ImportOptions& options) {
+  const ModelFormat format = model_format_of(path);
+  if (format == ModelFormat::kOnnx) {
+    throw invalid_input(path + ": ONNX is export-only; use a .safetensors or .npz file");
+  }
+  const SharedBytes bytes = read(path);
+  return format == ModelFormat::kNpz ? formats::decode_npz(*bytes, path, options)
+                                     : formats::decode_model(bytes, path, options);
+}
+
 }  // namespace
 
 bool has_model_extension(const std::string& path) {
@@ -114,13 +126,14 @@ void write_model_file(const std::string& path, const formats::ModelFile& model) 
 }
 
 formats::ModelFile read_model_file(const std::string& path, const formats::ImportOptions& options) {
-  const ModelFormat format = model_format_of(path);
-  if (format == ModelFormat::kOnnx) {
-    throw invalid_input(path + ": ONNX is export-only; use a .safetensors or .npz file");
-  }
-  const SharedBytes bytes = map_model_file(path);
-  return format == ModelFormat::kNpz ? formats::decode_npz(*bytes, path, options)
-                                     : formats::decode_model(bytes, path, options);
+  return decode_file(path, map_model_file, options);
+}
+
+formats::ModelFile read_model_snapshot(const std::string& path) {
+  const auto copy = [](const std::string& file) {
+    return share_bytes(read_file(file, kModelBytesMax));
+  };
+  return decode_file(path, copy, {});
 }
 
 }  // namespace gradmill::exchange

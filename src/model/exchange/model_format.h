@@ -30,4 +30,8 @@ void write_model_file(const std::string& path, const formats::ModelFile& model);
 [[nodiscard]] formats::ModelFile read_model_file(const std::string& path,
                                                  const formats::ImportOptions& options = {});
 
+/// Like read_model_file(), but copies the file instead of mapping it, so that it may be overwritten
+/// while the model is in use.
+[[nodiscard]] formats::ModelFile read_model_snapshot(const std::string& path);
+
 }  // namespace gradmill::exchange

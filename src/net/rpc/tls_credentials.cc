@@ -158,15 +158,17 @@ int verify_pinned(X509_STORE_CTX* verifier, void* fingerprint) noexcept try {
 }
 
 /// `files` names the parts of `pem` in error messages.
+/// A web server verifies no peers, so its CA is optional.
+bool needs_ca(const TlsFiles& files, TlsRole role) {
+  return role != TlsRole::kWebServer || !files.ca.empty();
+}
+
 openssl::Context context_from_pem(const TlsCredentials& pem, const TlsFiles& files, TlsRole role) {
   ERR_clear_error();
   openssl::Context context = make_context(role);
   SSL_CTX* const raw = context.get();
   const Certificates own = parse_certificates(pem.cert, files.cert);
   const openssl::Key key = parse_private_key(pem.key, files.key);
-  for (const openssl::Certificate& authority : parse_certificates(pem.ca, files.ca)) {
-    X509_STORE_add_cert(SSL_CTX_get_cert_store(raw), authority.get());
-  }
   if (SSL_CTX_use_certificate(raw, own.front().get()) != 1) {
     throw invalid_input(files.cert + ": the certificate cannot be used: " + openssl::last_reason());
   }
@@ -179,7 +181,12 @@ openssl::Context context_from_pem(const TlsCredentials& pem, const TlsFiles& fil
   if (SSL_CTX_use_PrivateKey(raw, key.get()) != 1) {
     throw invalid_input(files.key + ": the key cannot be used: " + openssl::last_reason());
   }
-  check_acceptable(raw, own.front().get(), files);
+  if (needs_ca(files, role)) {
+    for (const openssl::Certificate& authority : parse_certificates(pem.ca, files.ca)) {
+      X509_STORE_add_cert(SSL_CTX_get_cert_store(raw), authority.get());
+    }
+    check_acceptable(raw, own.front().get(), files);
+  }
   check_purpose(own.front().get(), role, files.cert);
   ERR_clear_error();
   return context;
@@ -225,7 +232,7 @@ openssl::Context load_credentials(const TlsFiles& files, TlsRole role) {
   const auto check_key = [&](const struct stat& status) { check_access(files.key, status); };
   const TlsCredentials pem{.cert = read_file(files.cert, kFileBytesMax),
                            .key = read_file(files.key, kFileBytesMax, check_key),
-                           .ca = read_file(files.ca, kFileBytesMax)};
+                           .ca = needs_ca(files, role) ? read_file(files.ca, kFileBytesMax) : ""};
   return context_from_pem(pem, files, role);
 }
 

@@ -42,22 +42,6 @@ wire::TensorMetadata tensor_called(std::string_view name,
   return tensor;
 }
 
-std::vector<wire::TensorMetadata> inputs_of(const TableModel& model) {
-  std::vector<wire::TensorMetadata> all;
-  for (const exchange::GraphInput& input : model.inputs) {
-    using Element = exchange::GraphInput::Element;
-    all.push_back(tensor_called(input.name,
-                                input.element == Element::kText     ? "BYTES"
-                                : input.element == Element::kDouble ? "FP64"
-                                                                    : "FP32",
-                                input.columns));
-  }
-  for (const std::string& name : model.item_columns.names) {
-    all.push_back(tensor_called(name, "BYTES", 0));
-  }
-  return all;
-}
-
 struct OutputTensor {
   std::string_view name;
   std::string_view datatype;
@@ -301,7 +285,7 @@ wire::InferenceModel model_metadata(Call& call, const Path& /*path*/) {
     about.versions.push_back(std::to_string(version));
   }
   about.platform = "gradmill";
-  about.inputs = inputs_of(*model);
+  about.inputs = input_tensors(*model);
   for (const OutputTensor& output : outputs_of(model->served->layout)) {
     about.outputs.push_back(tensor_called(output.name, output.datatype, output.columns));
   }
@@ -383,6 +367,22 @@ Route infer_route(std::string_view line, std::string_view id, std::string_view p
 }
 
 }  // namespace
+
+std::vector<wire::TensorMetadata> input_tensors(const TableModel& model) {
+  std::vector<wire::TensorMetadata> all;
+  for (const exchange::GraphInput& input : model.inputs) {
+    using Element = exchange::GraphInput::Element;
+    all.push_back(tensor_called(input.name,
+                                input.element == Element::kText     ? "BYTES"
+                                : input.element == Element::kDouble ? "FP64"
+                                                                    : "FP32",
+                                input.columns));
+  }
+  for (const std::string& name : model.item_columns.names) {
+    all.push_back(tensor_called(name, "BYTES", 0));
+  }
+  return all;
+}
 
 Routes open_inference_routes() {
   using Model = wire::ServedModelRequest;

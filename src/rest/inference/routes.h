@@ -13,6 +13,9 @@ namespace gradmill::rest {
 /// Returns the routes under /v2.
 [[nodiscard]] Routes open_inference_routes();
 
+/// Describes a model's inputs in the Open Inference Protocol, in the order of its columns.
+[[nodiscard]] std::vector<wire::TensorMetadata> input_tensors(const TableModel& model);
+
 /// Predicts a decoded request, and reserves memory for a JSON response. `records.texts` holds the
 /// model's item columns. The caller must have freed its parse tree. Throws http::HttpError(413) if
 /// the response would be too large, or as ModelRunner::predict() does.

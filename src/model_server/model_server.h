@@ -1,0 +1,44 @@
+// The HTTP server of `gradmill serve`.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "model_server/model_source.h"
+#include "model_server/server_options.h"
+#include "net/rpc/server.h"
+
+namespace gradmill::model_server {
+
+/// Serves one model, with a thread per connection. Not thread-safe.
+class ModelServer {
+ public:
+  /// Loads the first model of `source`, and starts to listen. Throws Error.
+  ModelServer(const ServerOptions& options, ModelSource source);
+  ModelServer(const ModelServer&) = delete;
+  ModelServer& operator=(const ModelServer&) = delete;
+  ~ModelServer();
+
+  /// Returns the scheme, host and actual port.
+  [[nodiscard]] const std::string& url() const { return url_; }
+  /// Returns the path or NAME@VERSION of the current model.
+  [[nodiscard]] const std::string& origin() const { return origin_; }
+
+  /// Switches to the source's model if that has changed, and logs the outcome. After a failure, the
+  /// current model keeps serving.
+  void reload();
+  /// Lets the requests in progress finish; see rpc::Server::stop().
+  [[nodiscard]] bool stop() { return server_->stop(); }
+
+ private:
+  class Site;
+
+  ModelSource source_;
+  std::string url_;
+  std::string origin_;
+  std::string last_failure_;  // A lasting failure is logged once.
+  std::unique_ptr<Site> site_;
+  std::unique_ptr<rpc::Server> server_;
+};
+
+}  // namespace gradmill::model_server

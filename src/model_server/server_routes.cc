@@ -1,0 +1,71 @@
+#include "model_server/server_routes.h"
+
+#include "model_server/model_document.h"
+#include "rest/inference/routes.h"
+#include "rest/static_files.h"
+
+namespace gradmill::model_server {
+namespace {
+
+wire::ModelColumns served_columns(rest::Call& call, const wire::Nothing& /*request*/) {
+  return rest::columns_of(*call.host.find(call.host.champions().front().model));
+}
+
+http::Response scrape(ServerCall& call) {
+  rest::MetricFamilies all;
+  all.add("build_info", "The version of gradmill.", {{"version", GRADMILL_VERSION}}, 1);
+  all.add("reload_failures_total",
+          "Number of failed attempts to look for or load another version of the model.",
+          {},
+          static_cast<double>(call.state.failed_reloads));
+  call.state.host.collect(all);
+  return {.type = rest::kMetricsType, .body = all.text()};
+}
+
+/// The server listens only once the model is loaded, so it is ready whenever it is alive.
+http::Response report_health(ServerCall& /*call*/) {
+  return {.type = rest::kPlainText, .body = "ok\n"};
+}
+
+http::Response describe_api(ServerCall& call) {
+  const auto described = call.is_authorised ? call.state.host.current() : nullptr;
+  return rest::json_response(model_document(call.operations, described.get()));
+}
+
+std::vector<ServerRoute> monitoring_routes() {
+  const auto as_text = [](ServerRoute route) -> ServerRoute {
+    return std::move(route).parsing<wire::Nothing>().returning({"text/plain"});
+  };
+  return {
+      as_text({"GET /metrics", "getMetrics", "Get metrics in Prometheus format.", scrape}),
+      as_text({"GET /livez", "getHealth.live", "Check liveness.", report_health}),
+      as_text({"GET /readyz", "getHealth.ready", "Check readiness.", report_health}),
+      as_text({"GET /healthz", "getHealth", "Check readiness (alias of /readyz).", report_health})};
+}
+
+}  // namespace
+
+std::vector<ServerRoute> server_routes(const ServerOptions& options) {
+  std::vector<ServerRoute> routes = {{"GET /openapi.json", "getOpenApi", "", describe_api}};
+  const auto add = [&](std::string_view group, const auto& some) {
+    for (const auto& given : some) {
+      ServerRoute& route = routes.emplace_back(given);
+      route.group = group;
+      const bool is_public = group.empty() || route.name.starts_with("getHealth");
+      route.role = is_public || options.token.empty() ? "" : "viewer";
+    }
+  };
+  add("Predictions",
+      rest::Routes{rest::sole_model_route(options.name),
+                   rest::query_route("GET /model",
+                                     "getModel",
+                                     "Get the model's name, version and columns.",
+                                     served_columns)});
+  add("Monitoring", monitoring_routes());
+  add("Cluster API", rest::prediction_routes());
+  add("Open Inference Protocol", rest::open_inference_routes());
+  add("", rest::static_routes("served.html"));
+  return routes;
+}
+
+}  // namespace gradmill::model_server
