@@ -387,7 +387,8 @@ struct ModelColumns {
   3: list<ModelColumn> columns,
   4: list<string> targets,  // Names of the predicted columns.
   5: list<string> labels,   // The class labels; empty for regression.
-  6: optional common.BackboneInfo backbone  // Set if the model has a pretrained network.
+  6: optional common.BackboneInfo backbone, // Set if the model has a pretrained network.
+  7: optional string positive_class  // Set if a request may give a `threshold` without a label.
 }
 
 enum FileFormat { UNKNOWN = 0, SAFETENSORS = 1, NPZ = 2, ONNX = 3 }

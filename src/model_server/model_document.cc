@@ -148,7 +148,7 @@ void collect_schemas(const Json& value, const Json& all, Json& used) {
   }
   if (const auto reference = value.find("$ref"); reference != value.end()) {
     const std::string name = reference->get<std::string>().substr(kSchemaPrefix.size());
-    if (used.emplace(name, all.at(name)).second) {
+    if (used.emplace(name, Json(all.at(name))).second) {
       collect_schemas(all.at(name), all, used);
     }
   }

@@ -10,6 +10,7 @@ import { JobPage } from "./pages/job";
 import { JobsPage } from "./pages/jobs";
 import { ModelPage, ModelsPage } from "./pages/models";
 import { NodesPage } from "./pages/nodes";
+import { ServedPage } from "./pages/served";
 import { TrainPage } from "./pages/train";
 import { TrainImagesPage } from "./pages/train_images";
 import { UploadPage } from "./pages/upload";
@@ -109,4 +110,5 @@ function App() {
   );
 }
 
-render(<App />, document.getElementById("app")!);
+const served = document.getElementById("served");
+render(served ? <ServedPage /> : <App />, served ?? document.getElementById("app")!);

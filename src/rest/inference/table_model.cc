@@ -84,6 +84,9 @@ wire::ModelColumns columns_of(const TableModel& model) {
   all.version = model.served->version;
   all.targets = model.signature->encoder.header().targets;
   all.labels = model.served->labels;
+  if (all.labels.size() == 2 && model.served->layout.probabilities == 2) {
+    all.__set_positive_class(all.labels.at(model.served->positive_class));
+  }
   for (const table::EncodedColumn& encoded : model.signature->encoder.columns()) {
     wire::ModelColumn& column = all.columns.emplace_back();
     column.name = encoded.name;

@@ -6,7 +6,10 @@ export type { paths };
 export type Api = components["schemas"];
 export type Training = Partial<paths["/api/v1/jobs"]["post"]["requestBody"]["content"]["application/json"]>;
 
-export const api = createClient<paths>();
+/** The headers of every request. */
+export const commonHeaders: Record<string, string> = {};
+
+export const api = createClient<paths>({ headers: commonHeaders });
 
 /** An error response from the coordinator. Status 0 means that no response arrived. */
 export class Problem extends Error {
@@ -42,6 +45,7 @@ export function sendFile<T>(url: string, file: File, options: SendOptions = {}):
     const request = new XMLHttpRequest();
     request.open(method, url);
     request.setRequestHeader("Content-Type", type);
+    for (const [name, value] of Object.entries(commonHeaders)) request.setRequestHeader(name, value);
     request.responseType = "json";
     request.upload.onprogress = (event) => onProgress?.(event.loaded / event.total);
     request.onloadend = () =>

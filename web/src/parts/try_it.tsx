@@ -61,9 +61,14 @@ function Fields({ model, example = {} }: Props & { example?: Record<string, stri
   const start = ({ name, type, typical }: Api["ModelColumn"]) =>
     Object.hasOwn(example, name) ? example[name] : type === "number" ? String(+(+typical).toPrecision(14)) : typical;
   const [row, setRow] = useState(() => Object.fromEntries(model.columns.map((column) => [column.name, start(column)])));
+  const [threshold, setThreshold] = useState("");
+  const params = { query: threshold ? { threshold } : {} };
   const { data, error } = useQuery(
-    () => unwrap(api.POST("/api/v1/predictions", { body: { model: `${model.model}@${model.version}`, rows: [row] } })),
-    [row],
+    () =>
+      unwrap(
+        api.POST("/api/v1/predictions", { params, body: { model: `${model.model}@${model.version}`, rows: [row] } }),
+      ),
+    [row, threshold],
   );
   const isBlank = model.columns.every(({ name, type }) => type === "text" && !row[name]);
   const shown = useSlice(model.columns, 24);
@@ -109,6 +114,19 @@ function Fields({ model, example = {} }: Props & { example?: Record<string, stri
       </div>
       <div class="grid">{shown.some.map(field)}</div>
       <Pager {...shown} of="fields" />
+      {model.positive_class !== null && (
+        <label>
+          Threshold for {model.positive_class}
+          <input
+            type="number"
+            min={0}
+            max={1}
+            step="any"
+            placeholder="the model's own"
+            onInput={(event) => setThreshold(event.currentTarget.value)}
+          />
+        </label>
+      )}
       {model.columns.map((column) => (
         <Warning text={rangeWarning(column, row[column.name])} />
       ))}
