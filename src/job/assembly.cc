@@ -6,7 +6,9 @@
 
 #include "job/model_evaluation.h"
 #include "model/evaluation/measurement.h"
+#include "model/evaluation/plots.h"
 #include "model/evaluation/trained_model.h"
+#include "model/explanation/importance.h"
 
 namespace gradmill::job {
 namespace {
@@ -62,6 +64,22 @@ evaluation::TrainedMembers evaluated_members(const JobSpecification& specificati
           selection};
 }
 
+/// Stores the importance of a table model's columns, from validation rows if the job has any.
+void store_importance(formats::ModelFile& file,
+                      const JobSpecification& specification,
+                      const BlobLoader& load,
+                      const std::stop_token& stop) {
+  const std::vector<BlobRef>& validation = specification.training().validation;
+  if (file.backbone || !file.metadata.contains("encoder")) {
+    return;
+  }
+  const Blob shard = load((validation.empty() ? specification.shards : validation).front());
+  if (const auto importance = model::sampled_importance(file, *shard.bytes, stop)) {
+    file.metadata[evaluation::kImportanceKey] =
+        evaluation::importance_text(*importance, !validation.empty());
+  }
+}
+
 }  // namespace
 
 TrainingOutputs::TrainingOutputs(std::string id,
@@ -95,10 +113,6 @@ std::optional<double> TrainingOutputs::validation_error() const {
   return errors.contains(round) ? std::optional(errors.at(round)) : std::nullopt;
 }
 
-evaluation::TrainedMembers select_members(const TrainingOutputs& outputs, const BlobLoader& load) {
-  return evaluation::trained_members(*outputs.specification, load_results(outputs, load));
-}
-
 AssembledModel assemble_model(const TrainingOutputs& outputs,
                               const BlobLoader& load,
                               const std::stop_token& stop) {
@@ -119,12 +133,12 @@ AssembledModel assemble_model(const TrainingOutputs& outputs,
                                        evaluated.metrics,
                                        evaluated.intervals,
                                        evaluated.decision};
+  formats::ModelFile file = with_backbone(
+      evaluation::trained_model(specification, outcome, trained), specification, results, load);
+  file.metadata[evaluation::kPlotsKey] = evaluated.plots;
+  store_importance(file, specification, load, stop);
   return {
-      with_backbone(
-          evaluation::trained_model(specification, outcome, trained), specification, results, load),
-      outcome.metrics,
-      std::move(evaluated.confusions),
-      evaluated.quality_warning};
+      std::move(file), outcome.metrics, std::move(evaluated.confusions), evaluated.quality_warning};
 }
 
 formats::ModelFile unevaluated_model(const TrainingOutputs& outputs, const BlobLoader& load) {

@@ -35,11 +35,6 @@ struct TrainingOutputs {
   [[nodiscard]] std::optional<double> validation_error() const;
 };
 
-/// Loads the results and selects the members. Throws Error(kNotFound) unless has_model(). Here and
-/// below, errors of `load` propagate.
-[[nodiscard]] evaluation::TrainedMembers select_members(const TrainingOutputs& outputs,
-                                                        const BlobLoader& load);
-
 /// A model and its evaluation on the job's held-out rows.
 struct AssembledModel {
   formats::ModelFile file;
@@ -49,7 +44,7 @@ struct AssembledModel {
 };
 
 /// Selects and evaluates the model, unless a node has, and describes it. `stop` causes
-/// Error(kCancelled).
+/// Error(kCancelled). Throws Error(kNotFound) unless has_model(). Errors of `load` propagate.
 [[nodiscard]] AssembledModel assemble_model(const TrainingOutputs& outputs,
                                             const BlobLoader& load,
                                             const std::stop_token& stop = {});

@@ -2,6 +2,7 @@
 
 #include "base/binary_codec.h"
 #include "model/evaluation/measurement.h"
+#include "model/evaluation/plots.h"
 #include "model/evaluation/trained_model.h"
 
 namespace gradmill::job {
@@ -15,7 +16,8 @@ auto as_tuple(MaybeConst<ModelEvaluation> auto& evaluated) {
                   evaluated.intervals.difficulty,
                   evaluated.rows_left_out,
                   evaluated.decision.positive_class,
-                  evaluated.decision.factors);
+                  evaluated.decision.factors,
+                  evaluated.plots);
 }
 
 ModelEvaluation evaluate_results(const JobSpecification& specification,
@@ -40,6 +42,10 @@ ModelEvaluation evaluate_results(const JobSpecification& specification,
   }
   const ml::HeldOut& held_out =
       specification.ensemble() != nullptr ? trained.selection.out_of_fold : measured.sample;
+  const ml::Problem problem = specification.learner()->problem();
+  const evaluation::Plots plots =
+      problem.is_multi_label ? evaluation::Plots()
+                             : evaluation::plots_of(measured.scores, problem.class_count());
   return {trained.selection.candidates,
           metrics,
           measured.scores.confusions(),
@@ -47,7 +53,8 @@ ModelEvaluation evaluate_results(const JobSpecification& specification,
           calibrates ? evaluation::calibrate_intervals(specification, held_out, load)
                      : evaluation::IntervalCalibration(),
           measured.rows_left_out,
-          measured.decision};
+          measured.decision,
+          evaluation::plots_text(plots)};
 }
 
 std::string encode_evaluation(const ModelEvaluation& evaluated) { return encode_binary(evaluated); }

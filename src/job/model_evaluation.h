@@ -24,6 +24,7 @@ struct ModelEvaluation {
   evaluation::IntervalCalibration intervals{};
   std::uint64_t rows_left_out = 0;
   ml::Decision decision{};
+  std::string plots{};  ///< See evaluation::plots_text().
 };
 
 /// `results` are those of evaluation::trained_members(), and `errors` the validation errors of a

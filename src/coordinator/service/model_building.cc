@@ -11,6 +11,7 @@
 #include "base/number.h"
 #include "ml/config_names.h"
 #include "model/evaluation/difficulty.h"
+#include "model/evaluation/plots.h"
 #include "model/evaluation/trained_model.h"
 #include "model/formats/model_file.h"
 #include "protocol/model_metadata.h"
@@ -105,6 +106,8 @@ ModelAdded version_of(const std::string& model, const formats::ModelFile& file, 
     version.backbone = file.backbone->info;
   }
   version.lineage = lineage_of(file, problem.objective);
+  version.lineage.confusion =
+      confusion_matrix(evaluation::stored_plots(file).confusions, problem.outputs);
   return {std::move(version), blob};
 }
 

@@ -46,6 +46,7 @@ class Scores {
 
   [[nodiscard]] std::uint64_t rows() const { return rows_; }
   [[nodiscard]] const Confusions& confusions() const { return confusions_; }
+  [[nodiscard]] const std::vector<ClassTotals>& class_totals() const { return classes_; }
 
   /// Returns (actual, predicted) pairs of the first regression target for up to 1000 sampled rows.
   [[nodiscard]] const std::vector<std::pair<double, double>>& examples() const { return examples_; }
@@ -57,6 +58,10 @@ class Scores {
   /// targets. Multi-label scores add `hamming_loss`, `subset_accuracy` and the mean `log_loss` per
   /// label.
   [[nodiscard]] Metrics metrics() const;
+  /// Returns whether rows both with and without the class `positive` had probabilities.
+  [[nodiscard]] bool has_curves(std::size_t positive) const {
+    return rankings_.at(positive).null_standard_error().has_value();
+  }
   /// Returns the curves of the class with the index `positive`. Throws like class_curves().
   [[nodiscard]] ClassCurves curves(std::size_t positive) const;
   /// Returns an upper bound on the standard error of `auc` for an uninformative model, exact for

@@ -14,29 +14,25 @@
 namespace gradmill::evaluation {
 namespace {
 
-/// Adds every n-th of a job's held-out rows to a Measurement.
+/// Adds a job's held-out rows to a Measurement.
 class RowScorer {
  public:
-  RowScorer(const JobSpecification& specification,
-            ml::Decision decision,
-            std::uint64_t rows,
-            std::uint64_t rows_max)
+  RowScorer(const JobSpecification& specification, ml::Decision decision, std::uint64_t rows)
       : problem_(specification.learner()->problem()),
         is_double_(specification.rounds() != nullptr &&
                    specification.rounds()->rule.precision == ml::Precision::kDouble),
         shards_(specification.training().validation.size()),
         tunes_decision_(specification.training().tunes_decision),
-        stride_(static_cast<std::uint32_t>(1 + rows / rows_max)),
-        sample_stride_(1 + rows / stride_ * problem_.outputs / ml::kHeldOutValuesMax),
+        sample_stride_(1 + rows * problem_.outputs / ml::kHeldOutValuesMax),
         result_{.scores = ml::Scores(labels_of(specification),
-                                     rows / stride_,
+                                     rows,
                                      problem_.is_multi_label,
                                      specification.training().positive_class),
                 .decision = std::move(decision)} {}
 
   void add_out_of_fold(const ml::HeldOut& held_out, const TrainingPlan& plan) {
     const std::size_t width = problem_.outputs;
-    for (std::size_t row = 0; row < held_out.rows.size(); row += stride_) {
+    for (std::size_t row = 0; row < held_out.rows.size(); ++row) {
       const std::span<const double> outputs(&held_out.outputs[row * width], width);
       const double weight =
           plan.has_sample_weights && !held_out.weights.empty() ? held_out.weights[row] : 1;
@@ -57,12 +53,12 @@ class RowScorer {
                  const std::stop_token& stop) {
     constexpr std::uint32_t kChunkRows = 256;
     const std::size_t width = problem_.outputs;
-    const std::uint32_t rows = (shard.rows + stride_ - 1) / stride_;
+    const std::uint32_t rows = shard.rows;
     std::vector<double> all(std::min(rows, kChunkRows) * width);
     for (std::uint32_t done = 0; done < rows; done += kChunkRows) {
       throw_if_stopped(stop);
       const ml::Shard chunk =
-          formats::decode_rows(shard, done * stride_, std::min(kChunkRows, rows - done), stride_);
+          formats::decode_rows(shard, done, std::min(kChunkRows, rows - done), 1);
       std::visit(
           [&](const auto& values) {
             predictor.predict_outputs({chunk.rows, chunk.features, values.data()}, all.data());
@@ -74,7 +70,7 @@ class RowScorer {
         if (chunk.target_count == 0) {
           add_class(chunk.labels[row], outputs, weight);
         } else {
-          const std::size_t index = (done + row) * stride_ * shards_ + number;
+          const std::size_t index = (done + row) * shards_ + number;
           add_targets({&chunk.targets[row * width], width}, outputs, weight, index);
         }
       }
@@ -130,7 +126,6 @@ class RowScorer {
   const bool is_double_;
   const std::size_t shards_;
   const bool tunes_decision_;
-  const std::uint32_t stride_;
   const std::uint64_t sample_stride_;
   Measurement result_;
 };
@@ -139,11 +134,10 @@ Measurement measure_with(const ml::Decision& decision,
                          const JobSpecification& specification,
                          const TrainedMembers& trained,
                          const BlobLoader& load,
-                         const std::stop_token& stop,
-                         std::uint64_t rows_max) {
+                         const std::stop_token& stop) {
   const std::vector<BlobRef>& shards = specification.training().validation;
   if (shards.empty() || trained.members.empty()) {
-    RowScorer scorer(specification, decision, trained.selection.out_of_fold.rows.size(), rows_max);
+    RowScorer scorer(specification, decision, trained.selection.out_of_fold.rows.size());
     scorer.add_out_of_fold(trained.selection.out_of_fold, specification.training());
     return scorer.finish();
   }
@@ -151,7 +145,7 @@ Measurement measure_with(const ml::Decision& decision,
   for (const BlobRef& shard : shards) {
     rows += formats::view_shard(*load(shard).bytes).rows;
   }
-  RowScorer scorer(specification, decision, rows, rows_max);
+  RowScorer scorer(specification, decision, rows);
   ml::Predictor predictor(specification.learner()->problem(), trained.members);
   for (std::size_t n = 0; n < shards.size(); ++n) {
     scorer.add_shard(formats::view_shard(*load(shards[n]).bytes), n, predictor, stop);
@@ -173,17 +167,16 @@ ml::Decision trained_decision(const JobSpecification& specification,
   const TrainedMembers source = specification.ensemble() != nullptr
                                     ? TrainedMembers{.selection = trained.selection}
                                     : trained;
-  const Measurement untuned = measure_with({}, specification, source, load, stop, UINT64_MAX);
+  const Measurement untuned = measure_with({}, specification, source, load, stop);
   return ml::tune_decision(untuned.sample, plan.metric, plan.positive_class);
 }
 
 Measurement measure(const JobSpecification& specification,
                     const TrainedMembers& trained,
                     const BlobLoader& load,
-                    const std::stop_token& stop,
-                    std::uint64_t rows_max) {
+                    const std::stop_token& stop) {
   const ml::Decision decision = trained_decision(specification, trained, load, stop);
-  return measure_with(decision, specification, trained, load, stop, rows_max);
+  return measure_with(decision, specification, trained, load, stop);
 }
 
 ValidationResult validate(const JobSpecification& specification,

@@ -26,13 +26,12 @@ struct Measurement {
                                             const std::stop_token& stop = {});
 
 /// Scores `trained` on the job's validation shards or, if it has none, by its out-of-fold
-/// predictions. The rows are subsampled evenly to about `rows_max`. Errors of `load` propagate, and
+/// predictions. Errors of `load` propagate, and
 /// `stop` causes Error(kCancelled) within milliseconds.
 [[nodiscard]] Measurement measure(const JobSpecification& specification,
                                   const TrainedMembers& trained,
                                   const BlobLoader& load,
-                                  const std::stop_token& stop = {},
-                                  std::uint64_t rows_max = UINT64_MAX);
+                                  const std::stop_token& stop = {});
 
 /// Like measure(), for the `results` of trained_members(). Returns only what ranks a round.
 [[nodiscard]] ValidationResult validate(const JobSpecification& specification,

@@ -260,8 +260,8 @@ void check_model_fits_file(const JobSpecification& specification) {
   if (!specification.is_training()) {
     return;
   }
-  // Reserve header space for the metrics, the intervals and the layers that a search may choose.
-  constexpr std::size_t kSpareBytes = 768U << 10U;
+  // Reserve header space for the metrics, plots, intervals and the layers that a search may choose.
+  constexpr std::size_t kSpareBytes = 1024U << 10U;
   const TrainingPlan& plan = specification.training();
   Outcome last = {.job = std::string(kSpareBytes, ' ')};
   if (plan.table.labels.size() <= kClassesNamed) {

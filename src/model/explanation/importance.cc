@@ -7,9 +7,12 @@
 #include <fmt/core.h>
 
 #include "base/error.h"
+#include "base/stop.h"
+#include "ml/predictor.h"
 #include "ml/threads/parallel.h"
 #include "model/explanation/row_mixer.h"
 #include "model/explanation/sampling.h"
+#include "model/formats/shard_blob.h"
 #include "model/scoring.h"
 
 namespace gradmill::model {
@@ -63,6 +66,44 @@ RowPredictions predict_shuffled(const RowMixer& mixer,
   return predictions;
 }
 
+/// Returns the log loss or RMSE of `sample` when the features from `first` to `end` of each row are
+/// those of its donor. The result is NaN after an overflow.
+double shuffled_loss(ml::Predictor& predictor,
+                     const ml::Problem& problem,
+                     const ml::Shard& sample,
+                     const Rows& donors,
+                     std::size_t first,
+                     std::size_t end) {
+  const std::size_t width = problem.outputs;
+  std::vector<double> outputs(sample.rows * width);
+  std::visit(
+      [&](const auto& values) {
+        auto mixed = values;
+        for (std::size_t row = 0; row < sample.rows; ++row) {
+          std::copy_n(values.data() + std::size_t{donors[row]} * sample.features + first,
+                      end - first,
+                      mixed.data() + row * sample.features + first);
+        }
+        predictor.predict_outputs({sample.rows, sample.features, mixed.data()}, outputs.data());
+      },
+      sample.values);
+  ml::WeightedMean loss;
+  for (std::size_t n = 0; n < outputs.size(); ++n) {
+    const double weight = sample.weights.empty() ? 1 : sample.weights[n / width];
+    if (std::isnan(outputs[n])) {
+      return outputs[n];
+    }
+    if (sample.target_count > 0) {
+      const double error = std::abs(sample.targets[n] - outputs[n]);
+      loss.add(problem.is_multi_label ? ml::log_loss(1 - error) : error * error, weight);
+    } else if (sample.labels[n / width] == n % width) {
+      loss.add(ml::log_loss(outputs[n]), weight);
+    }
+  }
+  return sample.target_count > 0 && !problem.is_multi_label ? std::sqrt(loss.value())
+                                                            : loss.value();
+}
+
 }  // namespace
 
 ImportanceResult permutation_importance(const Model& model,
@@ -108,6 +149,54 @@ ImportanceResult permutation_importance(const Model& model,
   }
   std::ranges::stable_sort(result.columns, std::greater(), &ColumnImportance::mean);
   return result;
+}
+
+std::optional<ImportanceResult> sampled_importance(const formats::ModelFile& file,
+                                                   std::string_view shard,
+                                                   const std::stop_token& stop) try {
+  constexpr std::uint32_t kRepeats = 3;  // Each has rows of its own.
+  constexpr std::uint32_t kCellsPerRepeat = 3000;
+  constexpr std::uint32_t kShuffledColumnsMax = 200;
+  const Signature signature = Signature::of(file, "the model");
+  const auto columns = static_cast<std::uint32_t>(signature.encoder.columns().size());
+  const formats::ShardView view = formats::view_shard(shard);
+  if (columns == 0 || columns > kShuffledColumnsMax || view.rows < 2 * kRepeats) {
+    return std::nullopt;
+  }
+  const std::uint32_t rows =
+      std::min(view.rows / kRepeats, std::clamp(kCellsPerRepeat / columns, 32U, 300U));
+  std::vector<std::size_t> offsets = signature.encoder.offsets();
+  offsets.push_back(view.features);
+  ml::Predictor predictor(file.problem, file.members);
+  ml::SplitMix64 random(1);
+  std::vector<RepeatedEstimate> losses(columns);
+  for (std::uint32_t repeat = 0; repeat < kRepeats; ++repeat) {
+    const ml::Shard sample = formats::decode_rows(view, repeat, rows, view.rows / rows);
+    const Rows donors = random_sample(rows_from(0, rows), rows, random);
+    const double before = shuffled_loss(predictor, file.problem, sample, donors, 0, 0);
+    for (std::size_t k = 0; k < columns; ++k) {
+      throw_if_stopped(stop);
+      losses[k].add(
+          shuffled_loss(predictor, file.problem, sample, donors, offsets[k], offsets[k + 1]) -
+          before);
+    }
+  }
+  ImportanceResult result{.metric = std::string(importance_metric(signature, "").name),
+                          .rows = std::size_t{kRepeats} * rows};
+  for (std::size_t k = 0; k < columns; ++k) {
+    if (!std::isfinite(losses[k].standard_deviation())) {
+      return std::nullopt;
+    }
+    result.columns.push_back(
+        {signature.encoder.columns()[k].name, losses[k].mean(), losses[k].standard_deviation()});
+  }
+  std::ranges::stable_sort(result.columns, std::greater(), &ColumnImportance::mean);
+  return result;
+} catch (const Error& error) {
+  if (error.code() != ErrorCode::kInvalidInput) {
+    throw;
+  }
+  return std::nullopt;  // A job's encoder comes from its client, and training never reads it.
 }
 
 }  // namespace gradmill::model

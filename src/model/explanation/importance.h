@@ -18,4 +18,10 @@ namespace gradmill::model {
                                                       const ImportanceOptions& options,
                                                       const PredictOptions& run);
 
+/// Estimates the importance from a small sample of an encoded, labelled `shard`, cheaply enough for
+/// every training, and reproducibly. Returns nullopt for too few rows or more than 200 columns.
+[[nodiscard]] std::optional<ImportanceResult> sampled_importance(const formats::ModelFile& file,
+                                                                 std::string_view shard,
+                                                                 const std::stop_token& stop);
+
 }  // namespace gradmill::model

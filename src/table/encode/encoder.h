@@ -186,6 +186,8 @@ class Encoder {
   [[nodiscard]] const std::vector<EncodedColumn>& columns() const { return columns_; }
   /// Returns the number of features in an encoded row.
   [[nodiscard]] std::size_t features() const { return features_; }
+  /// Returns where each column begins in an encoded row.
+  [[nodiscard]] const std::vector<std::size_t>& offsets() const { return offsets_; }
 
   /// Assigns the training column names to the columns of `table` by position. Does nothing if both
   /// `table` and the training table have a header. `table` may contain all training columns, all

@@ -1,0 +1,174 @@
+#include "model/evaluation/plots.h"
+
+#include <algorithm>
+#include <cmath>
+
+#include <fmt/core.h>
+#include <nlohmann/json.hpp>
+
+#include "base/error.h"
+#include "base/formats/strict_json.h"
+#include "base/number.h"
+
+namespace gradmill::evaluation {
+namespace {
+
+using PlotPoints = std::vector<ml::CurvePoint>;
+
+double to_significant_digits(double value, int digits) {
+  return parse_real<double>(fmt::format("{:.{}g}", value, digits)).value_or(value);
+}
+
+/// Keeps the ends of a curve, and up to about `points` evenly spaced points between them.
+void thin_curve(PlotPoints& curve, std::size_t points) {
+  const std::size_t stride = 1 + curve.size() / points;
+  PlotPoints kept;
+  for (std::size_t n = 0; n < curve.size(); ++n) {
+    // The turn towards the corner is the point that a good classifier's curve must not lose.
+    const bool is_corner = n > 0 && n + 1 < curve.size() && (curve[n].y == 1) &&
+                           (curve[n - 1].y != 1 || curve[n + 1].y != 1);
+    if (n % stride == 0 || n + 1 == curve.size() || is_corner) {
+      kept.push_back({std::round(curve[n].x * 1e4) / 1e4, std::round(curve[n].y * 1e4) / 1e4});
+    }
+  }
+  curve = std::move(kept);
+}
+
+/// Rounds and sorts the points, so that they reveal neither exact targets nor their rows.
+PlotPoints residual_points(const ml::Scores& scores) {
+  PlotPoints points;
+  for (const auto& [actual, predicted] : scores.examples()) {
+    if (std::isfinite(actual - predicted)) {
+      points.push_back(
+          {to_significant_digits(predicted, 6), to_significant_digits(actual - predicted, 2)});
+    }
+  }
+  std::ranges::sort(points, {}, [](ml::CurvePoint point) { return std::pair(point.x, point.y); });
+  return points;
+}
+
+std::vector<double> flat_points(const PlotPoints& points) {
+  std::vector<double> flat;
+  for (const auto [x, y] : points) {
+    flat.insert(flat.end(), {x, y});
+  }
+  return flat;
+}
+
+PlotPoints paired_points(const nlohmann::json& flat) {
+  PlotPoints points;
+  for (std::size_t n = 0; n < flat.size(); n += 2) {
+    points.push_back({flat.at(n).get<double>(), flat.at(n + 1).get<double>()});
+  }
+  return points;
+}
+
+/// Reads an integer below `end`. The library's conversion would accept any number.
+std::uint64_t stored_count(const nlohmann::json& value, std::uint64_t end = INT64_MAX) {
+  require_input(value.is_number_unsigned() && value.get<std::uint64_t>() < end, "invalid count");
+  return value.get<std::uint64_t>();
+}
+
+}  // namespace
+
+Plots plots_of(const ml::Scores& scores, std::size_t classes) {
+  constexpr std::size_t kCellsMax = 5000;
+  Plots plots = {.rows = scores.rows(), .residuals = residual_points(scores)};
+  if (scores.confusions().size() <= kCellsMax) {
+    plots.confusions = scores.confusions();
+  }
+  for (std::size_t k = 0; k < classes && plots.curves.size() < kPlottedClassesMax; ++k) {
+    if (scores.has_curves(k)) {
+      ml::ClassCurves& curves = plots.curves[k] = scores.curves(k);
+      for (PlotPoints* const curve : {&curves.roc, &curves.precision_recall, &curves.calibration}) {
+        thin_curve(*curve, std::clamp<std::size_t>(1000 / classes, 25, 150));
+      }
+    }
+  }
+  return plots;
+}
+
+std::string plots_text(const Plots& plots) {
+  nlohmann::json stored = {{"rows", plots.rows}, {"residuals", flat_points(plots.residuals)}};
+  for (const auto& [index, curves] : plots.curves) {
+    stored["classes"].push_back({index, curves.positives, curves.auc, curves.average_precision});
+    stored["roc"].push_back(flat_points(curves.roc));
+    stored["precision_recall"].push_back(flat_points(curves.precision_recall));
+    stored["calibration"].push_back(flat_points(curves.calibration));
+  }
+  for (const auto& [cell, rows] : plots.confusions) {
+    stored["confusion"].push_back({cell.first, cell.second, rows});
+  }
+  return stored.dump();
+}
+
+Plots stored_plots(const formats::ModelFile& model) try {
+  nlohmann::json stored = formats::parse_strict_json(model.metadata_value(kPlotsKey), kPlotsKey);
+  const auto class_index = [&](const nlohmann::json& value) {
+    return static_cast<std::uint32_t>(stored_count(value, model.problem.class_count()));
+  };
+  Plots plots = {.rows = stored_count(stored["rows"]),
+                 .residuals = paired_points(stored["residuals"])};
+  for (std::size_t n = 0; n < stored["classes"].size(); ++n) {
+    const nlohmann::json& summary = stored["classes"].at(n);
+    plots.curves[class_index(summary.at(0))] = {stored_count(summary.at(1)),
+                                                paired_points(stored["roc"].at(n)),
+                                                paired_points(stored["precision_recall"].at(n)),
+                                                paired_points(stored["calibration"].at(n)),
+                                                summary.at(2).get<double>(),
+                                                summary.at(3).get<double>()};
+  }
+  for (const nlohmann::json& cell : stored["confusion"]) {
+    plots.confusions[{class_index(cell.at(0)), class_index(cell.at(1))}] = stored_count(cell.at(2));
+  }
+  return plots;
+} catch (const Error&) {
+  return {};
+} catch (const nlohmann::json::exception&) {
+  return {};
+}
+
+nlohmann::ordered_json curves_json(const Plots& plots,
+                                   std::size_t index,
+                                   const std::string& label) {
+  const auto points_json = [](const PlotPoints& points) {
+    auto list = nlohmann::ordered_json::array();
+    for (const auto [x, y] : points) {
+      list.push_back({{"x", x}, {"y", y}});
+    }
+    return list;
+  };
+  const ml::ClassCurves& curves = plots.curves.at(index);
+  return {{"label", label},
+          {"rows", plots.rows},
+          {"positives", curves.positives},
+          {"roc", points_json(curves.roc)},
+          {"precision_recall", points_json(curves.precision_recall)},
+          {"calibration", points_json(curves.calibration)},
+          {"auc", curves.auc},
+          {"average_precision", curves.average_precision}};
+}
+
+nlohmann::ordered_json residuals_json(const Plots& plots) {
+  std::vector<double> actual;
+  std::vector<double> predicted;
+  for (const auto [value, residual] : plots.residuals) {
+    actual.push_back(value + residual);
+    predicted.push_back(value);
+  }
+  return {{"actual", actual}, {"predicted", predicted}};
+}
+
+std::string importance_text(const ImportanceResult& importance, bool is_held_out) {
+  nlohmann::json stored = {
+      {"metric", importance.metric}, {"rows", importance.rows}, {"held_out", is_held_out}};
+  for (const auto& [name, mean, deviation] : importance.columns) {
+    constexpr std::size_t kNameBytesMax = 200;  // The model's header has limited space.
+    stored["columns"].push_back({{"name", name.substr(0, kNameBytesMax)},
+                                 {"mean", to_significant_digits(mean, 4)},
+                                 {"sd", to_significant_digits(deviation, 4)}});
+  }
+  return stored.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+}
+
+}  // namespace gradmill::evaluation
