@@ -1,4 +1,6 @@
+import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
+import { build } from "vite";
 
 /** Copies Swagger UI, which is published as a bundle, beside the application. Only docs.html loads it. */
 const swaggerUi = {
@@ -11,9 +13,36 @@ const swaggerUi = {
   },
 };
 
+/** Builds the page of `gradmill evaluate --output` as one file. src/engine embeds it and inserts the data. */
+const report = {
+  name: "report",
+  async generateBundle() {
+    const lib = { entry: "src/report.tsx", formats: ["iife"], name: "report" };
+    const [{ output }] = await build({ configFile: false, logLevel: "warn", build: { target: "es2022", write: false, lib } });
+    const script = output[0].code;
+    const style = output.find(({ fileName }) => fileName.endsWith(".css")).source;
+    const hash = (text) => `'sha256-${createHash("sha256").update(text).digest("base64")}'`;
+    const source = `<!doctype html>
+<!-- With Preact (Jason Miller) and uPlot (Leon Sorokin), both under the MIT licence. -->
+<html lang="en">
+<meta charset="utf-8">
+<meta http-equiv="Content-Security-Policy" content="default-src 'none'; script-src ${hash(script)}; style-src ${hash(style)}">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<meta name="color-scheme" content="light dark">
+<title>Evaluation</title>
+<style>${style}</style>
+<main></main>
+<noscript>This report requires JavaScript.</noscript>
+<script type="application/json" id="evaluation">EVALUATION_JSON</script>
+<script>${script}</script>
+`;
+    this.emitFile({ type: "asset", fileName: "report.html", source });
+  },
+};
+
 // File names have no content hash: src/rest embeds the files by name and serves ETags.
 export default {
-  plugins: [swaggerUi],
+  plugins: [swaggerUi, report],
   esbuild: { legalComments: "inline" },
   build: {
     target: "es2022",

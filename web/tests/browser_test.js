@@ -423,7 +423,8 @@ describe("the web UI", () => {
     await follow(MODEL, other);
     await see("Starts from typical values", other);
     await see("ROC (AUC", other);
-    assert.equal(await other.getByText("Feature importance").count(), 0);
+    await see("Feature importance", other);
+    assert.equal(await other.getByText("Test on new data").count(), 0);
     await other.getByLabel("Predict a whole file").setInputFiles(`${cluster.directory}/homes.csv`);
     await see("Downloaded predictions for 600 rows", other);
     await press("Delete");

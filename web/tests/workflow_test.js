@@ -83,6 +83,25 @@ describe("the work around a model", () => {
     await inspect("diagnostics");
   });
 
+  it("compares two versions on a table, in a report that hostile labels cannot script", async () => {
+    const hostile = "</script><!--<img src=x onerror=alert(1)>";
+    await upload("Upload a table", "test.csv", sample.join("\n").replace("Adelie", hostile).replace("Dream", hostile));
+    await page.getByLabel("Compare with").fill(`${MODEL}@2`);
+    await page.getByLabel("Group by").fill("island");
+    await press("Evaluate");
+    await see("better", card("Metrics"));
+    await inspect("evaluation");
+    const report = await download(() => press("Download report"));
+    const modelPage = page.url();
+    await page.route("**/report.html", (route) => route.fulfill({ contentType: "text/html", body: report }));
+    await page.goto(`${cluster.url}/report.html`);
+    await see(hostile, card("By island"));
+    await chart(/^true positive rate by .*@2.*@1/);
+    assert.equal(await page.locator("img").count(), 0);
+    await inspect("report");
+    await page.goto(modelPage);
+  });
+
   it("compares versions, and keeps the selection when going back", async () => {
     for (const version of [1, 2]) await page.getByLabel(`Select ${MODEL}@${version}`).check();
     await press("Compare (2)");

@@ -13,6 +13,13 @@ export const storeReference = ({ name, version }: FileVersion) => `store:${name}
 export const putFile = (name: string, file: File, onProgress?: (share: number) => void) =>
   sendFile<Api["FileInfo"]>(fileUrl(name), file, { method: "PUT", type: "application/octet-stream", onProgress });
 
+/** Makes the browser download `content` as the file `name`. */
+export function saveAs(content: Blob, name: string) {
+  const href = URL.createObjectURL(content);
+  Object.assign(document.createElement("a"), { href, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(href), 60_000);
+}
+
 /** Returns a full page of files. A filtered response can be short or empty, so this may take several requests. */
 export async function listFiles(query: {
   prefix?: string;

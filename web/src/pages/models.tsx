@@ -5,6 +5,7 @@ import { Session, useAction, useQuery, useMayOperate, useWholeList } from "../ap
 import { Card, Code, KeyValues, Collapsible, Pager, Table, Title, ErrorMessage, useSlice } from "../parts/basics";
 import { Diagnostics } from "../parts/diagnostics";
 import { ModelInputs } from "../parts/input_monitoring";
+import { Evaluate } from "../parts/evaluate";
 import { MisclassifiedImages } from "../parts/job_items";
 import { ImportModel } from "../parts/pretrained";
 import { Percentiles } from "../parts/progress";
@@ -266,6 +267,7 @@ export function ModelPage({ id }: { id: string }) {
       <Diagnostics key={nameOf(data)} model={data} />
       {mayOperate && <MisclassifiedImages key={data.version} model={data} />}
       <ModelInputs key={`inputs ${nameOf(data)}`} reference={nameOf(data)} />
+      {mayOperate && <Evaluate key={`evaluate ${data.version}`} model={data} />}
       <Versions model={name} />
       <Usage key={nameOf(data)} version={nameOf(data)} />
       <Collapsible title="Lineage">

@@ -1,17 +1,14 @@
 // Feature importance, and the ROC, precision-recall and calibration curves of a classifier.
 import { useState } from "preact/hooks";
 import { api, modelParams, unwrap, type Api } from "../api/client";
-import { useMayOperate, useQuery, type QueryResult } from "../api/hooks";
+import { useQuery, type QueryResult } from "../api/hooks";
 import { metricName } from "../metrics";
 import { number, sentence } from "../text";
 import { Bars, Card, Pager, Select, useSlice } from "./basics";
-import { Chart, type Point } from "./chart";
-
-// prettier-ignore
-const DIAGONAL: [Point, Point] = [[0, 0], [1, 1]];
+import { CurvePlots } from "./plots";
 
 const Pending = ({ of: { error } }: { of: QueryResult<unknown> }) => (
-  <p class="hint">{error ? sentence(error.message) : "Computing…"}</p>
+  <p class="hint">{error ? sentence(error.message) : "Loading…"}</p>
 );
 
 function Importance({ version }: { version: string }) {
@@ -45,50 +42,8 @@ function Importance({ version }: { version: string }) {
   );
 }
 
-function CurvePlots({ of }: { of: Api["ClassCurves"] }) {
-  const series = (points: Api["CurvePoint"][]) => [{ name: of.label, points: points.map(({ x, y }): Point => [x, y]) }];
-  const prevalence = of.positives / of.rows;
-  return (
-    <div class="triple">
-      <div>
-        <h3>ROC (AUC {of.auc.toFixed(3)})</h3>
-        <Chart
-          kind="unit"
-          x="false positive rate"
-          y="true positive rate"
-          series={series(of.roc)}
-          reference={DIAGONAL}
-        />
-      </div>
-      <div>
-        <h3>Precision-recall (average {of.average_precision.toFixed(3)})</h3>
-        <Chart
-          kind="unit"
-          x="recall"
-          y="precision"
-          series={series(of.precision_recall)}
-          reference={[
-            [0, prevalence],
-            [1, prevalence],
-          ]}
-        />
-      </div>
-      <div>
-        <h3>Calibration</h3>
-        <Chart
-          kind="unit"
-          x="predicted probability"
-          y="observed frequency"
-          series={series(of.calibration)}
-          reference={DIAGONAL}
-        />
-      </div>
-    </div>
-  );
-}
-
 function ClassCurves({ version, model: { labels, positive_class } }: { version: string; model: Api["ModelDetails"] }) {
-  const [label, setLabel] = useState(positive_class ?? labels.at(-1)!);
+  const [label, setLabel] = useState(positive_class ?? labels[0]);
   const query = useQuery(
     () => unwrap(api.GET("/api/v1/models/{model}/curves", { params: { path: { model: version }, query: { label } } })),
     [version, label],
@@ -101,19 +56,17 @@ function ClassCurves({ version, model: { labels, positive_class } }: { version: 
       <div class="row">
         <Select name="Positive class" value={label} options={labels} onChange={setLabel} />
       </div>
-      {query.data ? <CurvePlots of={query.data} /> : <Pending of={query} />}
+      {query.data ? <CurvePlots of={[{ ...query.data, name: query.data.label }]} /> : <Pending of={query} />}
     </Card>
   );
 }
 
 export function Diagnostics({ model }: { model: Api["ModelDetails"] }) {
   const version = `${model.model}@${model.version}`;
-  // Importance is computed from the training data, which only operators may read.
-  const hasImportance = useMayOperate() && !model.backbone;
-  return model.job_id ? (
+  return model.members > 0 ? (
     <>
-      {hasImportance && <Importance version={version} />}
-      {model.confusion && model.labels.length > 0 && <ClassCurves version={version} model={model} />}
+      {!model.backbone && <Importance version={version} />}
+      {model.labels.length > 0 && <ClassCurves version={version} model={model} />}
     </>
   ) : null;
 }

@@ -1,7 +1,7 @@
 // Predicts every row of a file, or every image of a folder.
 import { useState } from "preact/hooks";
 import { api, sendFile, unwrap, type Api } from "../api/client";
-import { putFile, storeReference } from "../api/files";
+import { putFile, saveAs, storeReference } from "../api/files";
 import { useAction, useMayOperate } from "../api/hooks";
 import { uploadImagesToPredict, type ChosenFile } from "../api/image_sets";
 import { saveStored } from "../api/storage";
@@ -72,12 +72,7 @@ function AsRequest({ version }: Props) {
       }),
     );
     setResponse(prediction);
-    const href = URL.createObjectURL(table);
-    Object.assign(document.createElement("a"), {
-      href,
-      download: `${file.name.replace(/\.\w+$/, "")}-predictions.csv`,
-    }).click();
-    setTimeout(() => URL.revokeObjectURL(href), 60_000);
+    saveAs(table, `${file.name.replace(/\.\w+$/, "")}-predictions.csv`);
   };
   return (
     <>

@@ -1,91 +1,19 @@
 // Model evaluation: metrics, confusion matrix and residuals.
-import { api, unwrap, jobParams, type Api } from "../api/client";
-import { useQuery, useMayOperate } from "../api/hooks";
+import { api, unwrap, modelParams, type Api } from "../api/client";
+import { useQuery } from "../api/hooks";
 import { baseMetric, higherIsBetter, metricName, metricValue } from "../metrics";
-import { number, percent } from "../text";
-import { Card, KeyValues, Table, Warning } from "./basics";
-import { Chart } from "./chart";
+import { number, percent, sentence } from "../text";
+import { Card, KeyValues, Warning } from "./basics";
+import { ConfusionMatrix, ResidualPlot } from "./plots";
 
 type Props = { model: Api["ModelDetails"] };
 
-function ConfusionMatrix({ model: { labels, confusion } }: Props) {
-  const counts = confusion!.counts;
-  if (labels.length > 10) {
-    const worst = counts
-      .filter((cell) => cell.label !== cell.predicted)
-      .sort((a, b) => b.rows - a.rows)
-      .slice(0, 8);
-    return (
-      <>
-        <h3>Most frequent misclassifications</h3>
-        <Table
-          name="Misclassifications"
-          rows={worst}
-          empty="None."
-          columns={{
-            Actual: (cell) => labels[cell.label],
-            Predicted: (cell) => labels[cell.predicted],
-            "#Rows": (cell) => cell.rows,
-          }}
-        />
-      </>
-    );
-  }
-  const cell = (label: number, predicted: number) => {
-    const line = counts.filter((cell) => cell.label === label);
-    const rows = line.find((cell) => cell.predicted === predicted)?.rows ?? 0;
-    const share = rows && rows / line.reduce((sum, cell) => sum + cell.rows, 0);
-    return (
-      <td
-        style={{
-          background: `color-mix(in srgb, var(${label === predicted ? "--accent" : "--bad"}) ${35 * Math.sqrt(share)}%, transparent)`,
-        }}
-      >
-        {number(rows)}
-      </td>
-    );
-  };
-  return (
-    <div class="scroll" tabIndex={0} role="group" aria-label="Confusion matrix">
-      <table class="matrix">
-        <thead>
-          <tr>
-            <th>Actual&nbsp;↓ / Predicted&nbsp;→</th>
-            {labels.map((label) => (
-              <th>{label}</th>
-            ))}
-          </tr>
-        </thead>
-        <tbody>
-          {labels.map((label, n) => (
-            <tr>
-              <th scope="row">{label}</th>
-              {labels.map((_, k) => cell(n, k))}
-            </tr>
-          ))}
-        </tbody>
-      </table>
-    </div>
-  );
-}
-
 function Residuals({ model }: Props) {
-  const { data, error } = useQuery(async () => {
-    const job = await unwrap(api.GET("/api/v1/jobs/{job_id}/specification", jobParams(model.job_id)));
-    if (job.status.job_digest !== model.job_digest)
-      throw new Error("the training job was deleted and its ID has been reused");
-    return unwrap(api.GET("/api/v1/jobs/{job_id}/residuals", jobParams(model.job_id)));
-  }, [model.job_digest]);
-  if (!data) return error ? <p class="hint">Residuals are unavailable: {error.message}.</p> : null;
-  const points = data.predicted
-    .map((prediction, n): [number, number] => [prediction, data.actual[n] - prediction])
-    .sort((a, b) => a[0] - b[0]);
-  return (
-    <>
-      <h3>Residuals (one point per row; closer to 0 is better)</h3>
-      <Chart kind="scatter" x="predicted" y="actual minus predicted" series={[{ name: "residuals", points }]} />
-    </>
+  const { data, error } = useQuery(
+    () => unwrap(api.GET("/api/v1/models/{model}/residuals", modelParams(`${model.model}@${model.version}`))),
+    [model.file_sha256],
   );
+  return data ? <ResidualPlot of={data} /> : error ? <p class="hint">{sentence(error.message)}</p> : null;
 }
 
 /** Shows the accuracy of the majority-class baseline, for comparison with the model. */
@@ -122,7 +50,6 @@ const splitText = (split: string) =>
   `Estimated on ${split.replace(/^group/, "held-out values of").replace(/^time/, "the latest rows by") || "held-out rows"}.`;
 
 export function Quality({ model }: Props) {
-  const mayOperate = useMayOperate();
   const { accuracy, balanced_accuracy, auc, log_loss, mae, rmse, r2, hamming_loss, subset_accuracy } = model.metrics;
   const measured = (...names: string[]) =>
     Object.fromEntries(
@@ -194,10 +121,12 @@ export function Quality({ model }: Props) {
           <KeyValues
             of={{ "Variance explained (R²)": percent(r2), RMSE: number(rmse), ...measured("rmsle", "mape") }}
           />
-          {mayOperate && model.job_id && <Residuals model={model} />}
+          <Residuals model={model} />
         </>
       )}
-      {model.confusion && model.labels.length > 0 && <ConfusionMatrix model={model} />}
+      {model.confusion && model.labels.length > 0 && (
+        <ConfusionMatrix labels={model.labels} counts={model.confusion.counts} />
+      )}
       {model.confusion && isWeighted && <p class="hint">These counts are rows. The metrics use sample weights.</p>}
     </Card>
   );
