@@ -38,6 +38,7 @@ nav:
       - how-to/packages.md
       - how-to/train.md
       - how-to/predict.md
+      - how-to/evaluate.md
       - how-to/explain.md
       - how-to/intervals.md
       - how-to/serve.md

@@ -283,7 +283,7 @@ struct JobOutputRequest {
 
 /**
  * Actual and predicted values of the first regression target, for an evenly spaced sample of up to
- * about 1000 validation rows. Each row is predicted by networks that were not trained on it.
+ * about 1000 rows. Their differences are rounded to two significant digits.
  */
 struct Residuals {
   1: list<double> actual,
@@ -301,12 +301,11 @@ struct CurvePoint {
 }
 
 /**
- * One-vs-rest curves of a class, from validation or out-of-fold predictions. Each curve has at most
- * about 400 points, sorted by x.
+ * One-vs-rest curves of a class. Each curve has at most about 150 points, rounded and sorted by x.
  */
 struct ClassCurves {
   1: string label,                       // The positive class.
-  2: i64 rows,                           // Number of rows evaluated. Large tables are sampled.
+  2: i64 rows,                           // Number of rows evaluated.
   3: i64 positives,                      // Number of those rows that have the positive class.
   4: list<CurvePoint> roc,               // The true positive rate by false positive rate.
   5: list<CurvePoint> precision_recall,  // Precision by recall.
@@ -329,6 +328,80 @@ struct ModelImportance {
   2: i64 rows,                       // Number of rows in the sample.
   3: bool held_out,                  // True for validation rows, false for training rows.
   4: list<ColumnImportance> columns  // The most important column first.
+}
+
+struct EvaluationRequest {
+  1: list<string> models,   // Up to 10 model references. The others are compared with the first.
+  2: string data_id,        // A stored table with labels, or store:PREFIX/ with a folder per class.
+  3: string by,             // A column with up to 100 values, which each get results of their own.
+  4: string weight,         // The column of sample weights. Defaults to the one used in training.
+  5: i32 resamples = 1000,  // The maximum number of bootstrap resamples; 0 omits the intervals.
+  6: i32 seed = 1
+}
+
+/** A value with its bootstrap interval. The bounds are null if they cannot be estimated. */
+struct Estimate {
+  1: double value,
+  2: optional double lower,
+  3: optional double upper
+}
+
+/** How well a class, or a label of a multi-label model, is predicted. Counts ignore weights. */
+struct ClassScores {
+  1: string label,
+  2: i64 rows,
+  3: optional double precision,  // Null if the class is never predicted.
+  4: optional double recall,     // Null if no row has the class.
+  5: double f1,
+  6: i64 false_positives,
+  7: i64 false_negatives
+}
+
+/** The distribution of a regression target's actual minus predicted values. */
+struct ResidualStatistics {
+  1: string target,
+  2: double mean,
+  3: double sd,
+  4: double minimum,
+  5: double p5,
+  6: double median,
+  7: double p95,
+  8: double maximum
+}
+
+struct ModelEvaluation {
+  1: string model,
+  2: optional double threshold,         // The model's decision threshold, if it was tuned.
+  3: map<string, Estimate> metrics,     // Those that are defined on these rows.
+  4: map<string, Estimate> difference,  // This model minus the first; empty for the first.
+  5: list<ClassScores> classes,
+  6: optional coordinator.Confusion confusion,  // Its indices refer to the evaluation's labels.
+  7: list<ResidualStatistics> residuals,
+  8: list<ClassCurves> curves,           // Of up to 100 classes; empty in a group.
+  9: optional Residuals residual_sample  // Null in a group.
+}
+
+struct GroupEvaluation {
+  1: string group,
+  2: i64 rows,
+  3: list<ModelEvaluation> models
+}
+
+/** The results of one or more models on the same rows. */
+struct Evaluation {
+  1: string data,
+  2: string task,  // classification, multi_label or regression.
+  3: i64 rows,     // Those with a label, a positive weight and a prediction from every model.
+  4: bool weighted,
+  5: list<string> labels,  // The classes of all models, then those that only the data has.
+  6: optional string positive_class,  // That of the first model, if there are two labels.
+  7: double confidence,               // The nominal coverage of the intervals.
+  8: i32 resamples,
+  9: i64 resample_rows,  // Fewer than `rows` for large data; the intervals are then rescaled.
+  10: list<ModelEvaluation> models,
+  11: string by,
+  12: list<GroupEvaluation> groups,
+  13: list<common.Diagnostic> warnings
 }
 
 /** A row of the data that a model was trained or validated on. */

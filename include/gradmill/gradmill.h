@@ -3,6 +3,7 @@
 
 #include "gradmill/dataset.h"
 #include "gradmill/error.h"
+#include "gradmill/evaluation.h"
 #include "gradmill/explanation.h"
 #include "gradmill/items.h"
 #include "gradmill/model.h"

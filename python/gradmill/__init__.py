@@ -15,10 +15,12 @@ __all__ = [
     "Client",
     "Diagnostic",
     "DiagnosticWarning",
+    "Evaluation",
     "ImageClassifier",
     "MLPClassifier",
     "MLPRegressor",
     "PretrainedModel",
+    "evaluate",
     "import_model",
     "load",
 ]
@@ -33,10 +35,12 @@ _MODULES = {
     "Client": "_client",
     "Diagnostic": "_diagnostics",
     "DiagnosticWarning": "_diagnostics",
+    "Evaluation": "_evaluation",
     "ImageClassifier": "_image_classifier",
     "MLPClassifier": "_mlp",
     "MLPRegressor": "_mlp",
     "PretrainedModel": "_item_model",
+    "evaluate": "_evaluation",
     "import_model": "_loading",
     "load": "_loading",
 }
@@ -45,6 +49,7 @@ if TYPE_CHECKING:
     from gradmill._auto import AutoClassifier, AutoRegressor
     from gradmill._client import Client
     from gradmill._diagnostics import Diagnostic, DiagnosticWarning
+    from gradmill._evaluation import Evaluation, evaluate
     from gradmill._image_classifier import ImageClassifier
     from gradmill._item_model import PretrainedModel
     from gradmill._loading import import_model, load

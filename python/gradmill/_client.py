@@ -5,9 +5,12 @@ from __future__ import annotations
 import functools
 import json
 import os
+import re
+import tempfile
 import warnings
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from pathlib import Path
 from typing import TYPE_CHECKING, Any, cast
 
 import numpy as np
@@ -26,6 +29,7 @@ from gradmill._items import has_image_arrays, is_item_list, read_items
 
 # Methods import the estimators on demand, because scikit-learn is slow to load.
 if TYPE_CHECKING:
+    from gradmill._evaluation import Evaluation
     from gradmill._loading import LoadedModel
 
 Record = dict[str, Any]
@@ -214,6 +218,23 @@ class Client(BaseClient):
         warn_row_errors(result.errors)
         return result.values[:, np.argsort(labels)].astype(np.float32)
 
+    def evaluate(
+        self, references: str | Sequence[str], X: Any, y: Any = None, **options: Any
+    ) -> Evaluation:
+        """Download model versions, and pass them to `gradmill.evaluate` with its `options`.
+
+        `X` may also be a stored table, "store:NAME", or a stored folder, "store:PREFIX/".
+        """
+        from gradmill._evaluation import Evaluation, evaluate
+
+        names = [references] if isinstance(references, str) else references
+        models = {name: self.load_model(name) for name in names}
+        if not (isinstance(X, str) and X.startswith("store:")):
+            return evaluate(models, X, y, **options)
+        with tempfile.TemporaryDirectory() as directory:
+            copy = self._download(X.removeprefix("store:"), Path(directory))
+            return Evaluation(evaluate(models, copy, y, **options), data=X)
+
     def embed(self, reference: str, X: Any) -> NDArray[np.float32]:
         """Like `PretrainedModel.embed`, but run a job on the cluster's nodes."""
         handle = self._handle()
@@ -242,6 +263,20 @@ class Client(BaseClient):
     def delete_file(self, name: str) -> None:
         """Delete all versions of a stored file."""
         self._handle().delete_file(name)
+
+    def _download(self, reference: str, directory: Path) -> Path:
+        """Copy a stored file or folder into `directory`, and return the path of the copy."""
+        is_folder = reference.endswith("/")
+        names = [file["name"] for file in self.files(reference)] if is_folder else [reference]
+        if not names:
+            raise LookupError(f"no files are stored below {reference!r}")
+        for name in names:
+            path = directory / re.sub(r"@\d+$", "", name)
+            if not path.resolve().is_relative_to(directory.resolve()):
+                raise ValueError(f"invalid file name {name!r}")
+            path.parent.mkdir(parents=True, exist_ok=True)
+            self.download_file(name, path)
+        return directory / reference if is_folder else path
 
     def _predict(self, reference: str, X: Any) -> _core.ServedPredictions:
         handle = self._handle()

@@ -13,7 +13,7 @@ void bind_network(nb::module_& module);
 void bind_items(nb::module_& module);
 /// Adds Dataset, Model and the training functions. It refers to the types of bind_items().
 void bind_tables(nb::module_& module);
-/// Adds permutation_importance() and shapley_values(). It refers to the types of bind_tables().
+/// Adds evaluate() and the explanations. It refers to the types of bind_tables().
 void bind_explanations(nb::module_& module);
 /// Adds Client. It refers to the types of bind_tables().
 void bind_client(nb::module_& module);

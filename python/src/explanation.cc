@@ -1,16 +1,43 @@
-// Binds permutation importance and Shapley values.
+// Binds evaluation, permutation importance and Shapley values.
 #include <cstddef>
 #include <utility>
 
 #include <nanobind/stl/string.h>
+#include <nanobind/stl/string_view.h>
 #include <nanobind/stl/vector.h>
 
 #include "bindings.h"
+#include "gradmill/evaluation.h"
 #include "gradmill/model.h"
 #include "interruptible.h"
 
 namespace gradmill::python {
 namespace {
+
+void bind_evaluation(nb::module_& module) {
+  nb::class_<EvaluationOptions>(module, "EvaluationOptions")
+      .def(nb::init<>())
+      .def_rw("by", &EvaluationOptions::by)
+      .def_rw("groups", &EvaluationOptions::groups)
+      .def_rw("weight", &EvaluationOptions::weight)
+      .def_rw("weights", &EvaluationOptions::weights)
+      .def_rw("resamples", &EvaluationOptions::resamples)
+      .def_rw("seed", &EvaluationOptions::seed);
+  nb::class_<EvaluationInput>(module, "EvaluationInput")
+      .def(nb::init<std::string, Model>())
+      .def_rw("path", &EvaluationInput::path)
+      .def_rw("data", &EvaluationInput::data)
+      .def_rw("targets", &EvaluationInput::targets)
+      .def_rw("items", &EvaluationInput::items);
+  module.def(
+      "evaluate",
+      [](std::vector<EvaluationInput> inputs, const EvaluationOptions& options, int threads) {
+        return run_interruptible([&](const std::stop_token& stop) {
+          return evaluate(std::move(inputs), options, {threads, stop});
+        });
+      });
+  module.def("evaluation_html", &evaluation_html);
+}
 
 void bind_importance(nb::module_& module) {
   nb::class_<ImportanceOptions>(module, "ImportanceOptions")
@@ -74,6 +101,7 @@ void bind_shapley(nb::module_& module) {
 }  // namespace
 
 void bind_explanations(nb::module_& module) {
+  bind_evaluation(module);
   bind_importance(module);
   bind_shapley(module);
 }

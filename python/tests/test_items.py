@@ -342,3 +342,14 @@ def test_split_folders_are_not_classes(files, classifier, tmp_path):
     fitted = clone(classifier).fit(tmp_path)
     assert list(fitted.classes_) == sorted(COLOURS)
     assert fitted.metrics_["accuracy"] == 0  # The validation images are in the wrong folder.
+
+
+def test_evaluating_images_and_texts(files, classifier, sentiment):
+    result = gradmill.evaluate(classifier, files / "images", n_resamples=0)
+    assert [own["rows"] for own in result["models"][0]["classes"]] == [8] * len(COLOURS)
+    labels = classifier.predict(UNSEEN).tolist()
+    with pytest.warns(DiagnosticWarning, match="cannot predict"):
+        result = gradmill.evaluate(classifier, [*UNSEEN, b"broken"], [*labels, labels[0]])
+    assert (result["rows"], result["models"][0]["metrics"]["accuracy"]["value"]) == (len(UNSEEN), 1)
+    result = gradmill.evaluate(sentiment, TEXTS, sentiment.predict(TEXTS), by=MOODS)
+    assert [group["rows"] for group in result["groups"]] == [40, 40]

@@ -1,7 +1,7 @@
 gradmill_sources(gradmill_client_commands
   SOURCES composition.cc commands/backup_commands.cc commands/cluster_bootstrap.cc commands/commands.cc
           commands/completion.cc commands/describe_command.cc commands/enrollment_commands.cc
-          commands/explain_command.cc commands/fault_commands.cc commands/file_commands.cc
+          commands/evaluate_command.cc commands/explain_command.cc commands/fault_commands.cc commands/file_commands.cc
           commands/garbage_command.cc commands/job_commands.cc
           commands/job_control.cc commands/job_following.cc commands/job_logs.cc commands/job_profile.cc
           commands/job_reference.cc commands/job_scheduling.cc commands/local_job.cc commands/log_pipe.cc
@@ -25,7 +25,7 @@ gradmill_sources(gradmill_client_support
           request/explain_request.cc request/fault_request.cc request/item_options.cc request/job_request.cc
           request/model_request.cc request/node_request.cc request/predict_request.cc
           request/program_name.cc request/row_options.cc request/table_options.cc
-          request/submit_request.cc request/train_request.cc request/training_options.cc)
+          report/evaluation_tables.cc request/submit_request.cc request/train_request.cc request/training_options.cc)
 gradmill_program(client gradmill_client)
 # Only the program serves HTTP. With USES, the Python extension would contain that code too.
 target_link_libraries(gradmill_client_commands PUBLIC gradmill_model_server)

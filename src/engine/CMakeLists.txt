@@ -17,9 +17,17 @@ gradmill_sources(gradmill_engine_exchange
 gradmill_sources(gradmill_engine_prediction
   SOURCES evaluate/evaluation.cc evaluate/promotion.cc evaluate/validation_reuse.cc
           predict/class_decision.cc predict/output_columns.cc predict/prediction_input.cc predict/prediction_job.cc
-          predict/prediction_json.cc predict/prediction_writer.cc predict/row_details.cc)
+          predict/prediction_json.cc predict/prediction_writer.cc predict/row_details.cc
+          evaluate/bootstrap.cc evaluate/comparison.cc evaluate/report.cc)
 gradmill_sources(gradmill_engine_partitions
   SOURCES partition/partition.cc partition/partitioned_prediction.cc partition/partitioned_training.cc
           partition/profile.cc partition/row_placement.cc partition/sample_plan.cc partition/split.cc
           partition/stage_runner.cc partition/stripes.cc vision/cnn_job.cc vision/cnn_recipe.cc vision/image_decoding.cc)
+
+set(REPORT_PAGE "${PROJECT_SOURCE_DIR}/web/dist/report.html")
+file(SHA256 "${REPORT_PAGE}" REPORT_PAGE_SHA256)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${REPORT_PAGE}")
+configure_file(evaluate/report_html.cc.in report_html.cc @ONLY)
+target_sources(gradmill_engine PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/report_html.cc")
+
 add_subdirectory(api)

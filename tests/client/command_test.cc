@@ -106,7 +106,8 @@ TEST(Command, ErrorsNameTheInvalidArgument) {
        "node: unknown subcommand 'kill'; choose from list, stats, join, leave; see gradmill node "
        "--help"},
       {{"xyzzy"},
-       "unknown command 'xyzzy'; choose from train, predict, up, serve, describe, explain, embed, "
+       "unknown command 'xyzzy'; choose from train, predict, up, serve, describe, evaluate, "
+       "explain, embed, "
        "gc, backup, restore, join, login, logout, help, job, model, node, fault, coordinator, "
        "file, user, token; see gradmill --help"},
       {{"jobs", "list"}, "unknown command 'jobs'; did you mean 'job'?"},

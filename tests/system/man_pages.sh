@@ -32,7 +32,7 @@ for noun in $("$2/bin/client" --complete= | tail -n +2); do
     expect_all "$section$general" "$2/bin/client" "$noun" "$verb"
   done
 done
-for command in train predict up serve describe explain embed gc backup restore join login logout; do
+for command in train predict up serve describe evaluate explain embed gc backup restore join login logout; do
   expect_all "$(sed -n "/^   gradmill $command/,/^   gradmill/p" <<<"$page")$general" "$2/bin/client" $command
 done
 for code in $(sed -nE 's/^  k[A-Za-z]+ = ([0-9]+),.*/\1/p' "$1/src/base/program/exit_code.h"); do

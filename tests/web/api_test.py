@@ -19,10 +19,11 @@ ROLES = {
     None: "getHealth getKeys getSession signIn",
     "viewer": """addToken changePassword explainJob followEvents followJob getCoordinator getJob getMetrics getModel
         getModelFile getScheduling getTimeline jobLogs jobPredictions jobStatistics listFaults listJobs listModels
-        listFiles listFileVersions listNodes listTokens modelCurves modelStatistics predict revokeToken servedModel signOut""",
-    "operator": """addNode collectGarbage controlJob deleteData deleteJob deleteModel describeData importModel jobResiduals
+        listFiles listFileVersions listNodes listTokens modelCurves modelImportance modelResiduals
+        modelStatistics predict revokeToken servedModel signOut""",
+    "operator": """addNode collectGarbage controlJob deleteData deleteJob deleteModel describeData importModel evaluateModels
         listData promoteModel removeNode rollbackModel setBatchRows setFaults setPolicy setScheduling submitJob uploadData
-        commitFiles deleteFiles getFiles locateFile getPreparation jobItems jobTable modelExample modelImportance""",
+        commitFiles deleteFiles getFiles locateFile getPreparation jobItems jobTable modelExample""",
     "admin": "addUser changeUser deleteUser listAudit listUsers createJoinToken listCredentials revokeCredential",
 }
 
@@ -290,8 +291,9 @@ class AsTheCommandLine(Case):
 
     def test_residuals_are_those_of_the_metric(self):
         job = self.train(columns={"label": "price"})
-        pairs = self.ok(f"GET jobs/{job['job_id']}/residuals")
-        self.assertAlmostEqual(sum(abs(a - b) for a, b in zip(pairs["actual"], pairs["predicted"])) / 60, job["metrics"]["mae"])
+        self.ok("DELETE jobs/" + job["job_id"])
+        pairs = self.ok("GET models/fruit/residuals")
+        self.assertAlmostEqual(sum(abs(a - b) for a, b in zip(pairs["actual"], pairs["predicted"])) / 60 / job["metrics"]["mae"], 1, 1)
 
 
 class NodeFilters(Case):

@@ -14,6 +14,10 @@ def points(curve):
     return [(point["x"], point["y"]) for point in curve]
 
 
+def distance(curve, xs, ys):
+    return max(np.hypot(xs - x, ys - y).min() for x, y in points(curve))
+
+
 class Evaluation(Case):
     def setUp(self):
         super().setUp()
@@ -35,10 +39,20 @@ class Evaluation(Case):
 
         self.refused(400, "'label'", "GET models/penguins/curves?label=no")
         self.ok("POST models?model=copy", self.ok("GET models/penguins/file"), {"Content-Type": "application/octet-stream"})
-        for part in ("curves", "importance", "example"):
-            self.refused(404, "imported", f"GET models/copy/{part}")
+        self.refused(404, "imported", "GET models/copy/example")
         self.ok("DELETE jobs/" + job["job_id"])
-        self.refused(404, "deleted", "GET models/penguins/curves")
+        for part in ("curves", "importance"):
+            self.assertEqual(self.ok(f"GET models/copy/{part}"), self.ok(f"GET models/penguins/{part}"))
+        self.assertEqual(self.ok("GET models/copy")["confusion"], self.ok("GET models/penguins")["confusion"])
+
+        request = {"models": ["penguins", "copy"], "data_id": data, "by": "island"}
+        result = self.ok("POST evaluations", request)
+        self.assertEqual(result["models"][1]["difference"]["auc"], {"value": 0, "lower": 0, "upper": 0})
+        report = self.folder / "report.html"
+        self.client("evaluate", "penguins", "copy", data, "--by", "island", "--output", str(report))
+        self.assertTrue(self.ok("POST evaluations:report", request) == report.read_bytes())
+        self.refused(400, "no column 'isle'", "POST evaluations", {**request, "by": "isle"})
+        self.refused(404, "absent", "POST evaluations", {**request, "models": ["absent"]})
 
     def test_the_examples_in_the_openapi_document(self):
         examples = self.ok("GET /openapi.json")["components"]["examples"]
@@ -56,13 +70,13 @@ class Evaluation(Case):
         self.assertEqual((curves["rows"], curves["positives"]), (900, sum(actual)))
         self.assertAlmostEqual(curves["auc"], metrics.roc_auc_score(actual, predicted))
         self.assertAlmostEqual(curves["average_precision"], metrics.average_precision_score(actual, predicted))
-        self.assertIn(len(curves["roc"]), range(50, 403))
+        self.assertIn(len(curves["roc"]), range(50, 155))
         false_rate, true_rate, _ = metrics.roc_curve(actual, predicted, drop_intermediate=False)
-        self.assertLessEqual(set(points(curves["roc"])), set(zip(false_rate, true_rate)))
+        self.assertLessEqual(distance(curves["roc"], false_rate, true_rate), 1e-4)
         precision, recall, _ = metrics.precision_recall_curve(actual, predicted)
-        self.assertLessEqual(set(points(curves["precision_recall"])), set(zip(recall, precision)))
+        self.assertLessEqual(distance(curves["precision_recall"], recall, precision), 1e-4)
         observed, expected = calibration.calibration_curve(actual, predicted, n_bins=10)
-        np.testing.assert_allclose(points(curves["calibration"]), list(zip(expected, observed)), atol=1e-6)
+        np.testing.assert_allclose(points(curves["calibration"]), list(zip(expected, observed)), atol=1e-4)
 
         importance = self.ok("GET models/fruit/importance")
         first, second, _ = importance["columns"]

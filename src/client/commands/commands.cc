@@ -20,6 +20,7 @@
 #include "client/commands/backup_commands.h"
 #include "client/commands/describe_command.h"
 #include "client/commands/enrollment_commands.h"
+#include "client/commands/evaluate_command.h"
 #include "client/commands/explain_command.h"
 #include "client/commands/fault_commands.h"
 #include "client/commands/file_commands.h"
@@ -107,6 +108,7 @@ std::span<const Command> top_level_commands() {
       {"up", "", "up", "Start a cluster and the web UI", parse_up},
       {"serve", "", "serve MODEL", "Serve one model over HTTP", parse_serve},
       {"describe", "", "describe FILE", "Summarise data and report problems", parse_describe},
+      {"evaluate", "", "evaluate MODEL... DATA", "Measure and compare models", parse_evaluate},
       {"explain", "", "explain MODEL FILE", "Show which columns matter", parse_explain},
       {"embed",
        "",
@@ -291,6 +293,7 @@ std::vector<std::string*> input_paths(Request& request) {
                },
                [&](PredictRequest& predict) { return all(predict.tables, {&predict.model}); },
                [&](EmbedRequest& embed) { return all(embed.paths, {&embed.model}); },
+               [&](EvaluateRequest& evaluate) { return all(evaluate.models, {&evaluate.data}); },
                [&](ExplainRequest& explain) { return all(explain.tables, {&explain.model}); },
                [&](DescribeRequest& describe) { return all(describe.tables, {}); },
                [](ExportModelRequest& exported) { return Paths{&exported.model}; },

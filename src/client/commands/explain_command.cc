@@ -10,21 +10,11 @@
 #include "client/commands/prediction_input.h"
 #include "client/report/attribution_tables.h"
 #include "engine/evaluate/evaluation.h"
-#include "model/exchange/model_format.h"
 #include "model/explanation/importance.h"
 #include "model/explanation/shapley.h"
 
 namespace gradmill::client {
 namespace {
-
-formats::ModelFile model_to_explain(const ExplainRequest& request,
-                                    CoordinatorClient& link,
-                                    const Console& console) {
-  const std::optional<std::string> file =
-      request.is_local ? local_model_file(request.model) : resolve_model_file(link, request.model);
-  return file ? exchange::read_model_file(*file)
-              : fetch_model(link, resolve_served_model(link, request.model, console).file);
-}
 
 std::optional<std::size_t> class_to_explain(const ExplainRequest& request,
                                             const model::Signature& signature) {
@@ -71,8 +61,10 @@ engine::GroundTruth truth_for_importance(const engine::PredictionInput& input,
 }  // namespace
 
 int run(const ExplainRequest& request, CoordinatorClient& link, const Console& console) {
-  const std::shared_ptr<const model::Model> loaded = model::load_model(
-      model_to_explain(request, link, console), request.model, model::Probabilities::kAll);
+  const std::shared_ptr<const model::Model> loaded =
+      model::load_model(read_named_model(request.model, request.is_local, link, console).file,
+                        request.model,
+                        model::Probabilities::kAll);
   const model::Signature& signature = loaded->signature();
   if (signature.backbone && signature.text_columns.empty()) {
     throw invalid_input(request.model +

@@ -95,6 +95,17 @@ ServedModel resolve_served_model(CoordinatorClient& link,
   return model;
 }
 
+NamedModel read_named_model(const std::string& name,
+                            bool is_local,
+                            CoordinatorClient& link,
+                            const Console& console) {
+  if (const auto file = is_local ? local_model_file(name) : resolve_model_file(link, name)) {
+    return {console.label_paths(name), exchange::read_model_file(*file)};
+  }
+  const ServedModel version = resolve_served_model(link, name, console);
+  return {reference_of(version), fetch_model(link, version.file)};
+}
+
 BlobRef file_of(const wire::ModelDetails& model) {
   return {wire::digest_from(model.file_sha256, "the model file's digest"),
           static_cast<std::uint64_t>(model.file_bytes)};

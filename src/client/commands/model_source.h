@@ -36,6 +36,18 @@ namespace gradmill::client {
                                                const std::string& reference,
                                                const Console& console);
 
+/// A model file, and the name to show for it.
+struct NamedModel {
+  std::string name;
+  formats::ModelFile file;
+};
+
+/// Reads the model file `name` or, unless the command `is_local`, downloads a registered version.
+[[nodiscard]] NamedModel read_named_model(const std::string& name,
+                                          bool is_local,
+                                          CoordinatorClient& link,
+                                          const Console& console);
+
 /// Returns the digest and size of a registered version's model file.
 [[nodiscard]] BlobRef file_of(const wire::ModelDetails& model);
 

@@ -159,11 +159,7 @@ engine::GroundTruth weighted_truth(const engine::PredictionInput& input,
   truth.weights = engine::evaluation_weights(input.table, signature);
   if (const std::string& weight = signature.encoder.header().weight;
       !weight.empty() && truth.weights.empty()) {
-    truth.warnings.push_back({.code = "unweighted_validation",
-                              .column = weight,
-                              .message = "the data has no sample weights in column " +
-                                         formats::in_quotes(weight) +
-                                         ", so the metrics are unweighted"});
+    truth.warnings.push_back(engine::unweighted_warning(weight));
   }
   return truth;
 }

@@ -20,6 +20,7 @@ class Table {
   };
 
   Table(std::initializer_list<Column> columns) : columns_(columns) {}
+  explicit Table(std::vector<Column> columns) : columns_(std::move(columns)) {}
 
   /// Appends a row, which must have one cell per column. Control characters are escaped, and an
   /// empty cell is shown as a dash.

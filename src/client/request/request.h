@@ -13,6 +13,7 @@
 #include "base/address.h"
 #include "base/tls_files.h"
 #include "engine/options/training_options.h"
+#include "gradmill/evaluation_options.h"
 #include "gradmill/explanation.h"
 #include "ml/training_config.h"
 #include "protocol/fault_settings.h"
@@ -235,6 +236,18 @@ struct EmbedRequest : CommonRequest {
   NodeFilter nodes;
 };
 
+/// The arguments of `gradmill evaluate`, which measures and compares models on labelled data.
+struct EvaluateRequest : CommonRequest {
+  std::vector<std::string> models;  ///< References to registered models, or paths of model files.
+  std::string data;                 ///< A file or a directory; "-" is stdin.
+  std::string output;               ///< The HTML report, if any.
+  std::string metric;               ///< What the text output shows for each group.
+  ItemOptions items;
+  table::ReadOptions reading;
+  EvaluationOptions evaluation;
+  std::optional<int> threads;
+};
+
 /// The arguments of `gradmill explain`, which attributes a metric or a prediction to the columns.
 struct ExplainRequest : CommonRequest {
   std::string model;  ///< A reference to a registered model, or the path of a model file.
@@ -293,6 +306,7 @@ using Request = std::variant<QueryRequest,
                              ClearFaultsRequest,
                              PredictRequest,
                              EmbedRequest,
+                             EvaluateRequest,
                              ExplainRequest,
                              DescribeRequest,
                              UpRequest>;

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "model/bad_rows.h"
-#include "model/evaluation/measurement.h"
 #include "model/formats/shard_blob.h"
 #include "wire/job_convert.h"
 
@@ -39,27 +38,18 @@ ModelRows rows_of_stored_table(const Call& call,
 ModelRows rows_of_shards(const Call& call,
                          const JobSpecification& job,
                          const model::Signature& signature) {
-  constexpr std::size_t kSampledShardsMax = 16;
-  constexpr std::uint32_t kSampledRowsMax = 4000;
+  constexpr std::uint32_t kSampledRowsMax = 100;
+  const BlobRef ref =
+      (job.training().validation.empty() ? job.shards : job.training().validation).front();
   ModelRows rows;
-  rows.is_held_out = !job.training().validation.empty();
-  std::vector<BlobRef> shards = rows.is_held_out ? job.training().validation : job.shards;
-  shards.resize(std::min(shards.size(), kSampledShardsMax));
-  rows.reservation = std::make_unique<Uploads::Reservation>(
-      call.backend.uploads, call.caller(), shards.front().bytes);
-  const std::uint32_t rows_per_shard = kSampledRowsMax / static_cast<std::uint32_t>(shards.size());
-  std::vector<ml::Shard> samples;
-  for (const BlobRef& ref : shards) {
-    const Blob blob = call.backend.coordinator.blobs().get(ref);
-    const formats::ShardView shard = formats::view_shard(*blob.bytes);
-    const std::uint32_t stride = 1 + shard.rows / rows_per_shard;
-    samples.push_back(formats::decode_rows(shard, 0, shard.rows / stride, stride));
-  }
-  rows.table = signature.decode_shards(samples);
+  rows.reservation =
+      std::make_unique<Uploads::Reservation>(call.backend.uploads, call.caller(), ref.bytes);
+  const Blob blob = call.backend.coordinator.blobs().get(ref);
+  const formats::ShardView shard = formats::view_shard(*blob.bytes);
+  const ml::Shard sample = formats::decode_rows(shard, 0, std::min(shard.rows, kSampledRowsMax), 1);
+  rows.table = signature.decode_shards({&sample, 1});
   return rows;
 }
-
-}  // namespace
 
 wire::GetJobResponse training_job_of(const Call& call, const ModelVersion& version) {
   const ModelLineage& lineage = version.lineage;
@@ -80,20 +70,37 @@ wire::GetJobResponse training_job_of(const Call& call, const ModelVersion& versi
   throw Error(ErrorCode::kNotFound, "the model's data was deleted with job '" + lineage.job + "'");
 }
 
-ml::Scores evaluate_job(const Call& call, const wire::GetJobResponse& job, std::uint64_t rows_max) {
-  Coordinator& coordinator = call.backend.coordinator;
-  const job::TrainingOutputs outputs = coordinator.results().outputs(job.status.job_id);
-  require_input(outputs.has_model(), "the job has been replaced");
-  const auto& specification = outputs.specification;
-  const std::vector<BlobRef>& validation = specification->training().validation;
-  const Uploads::Reservation reservation(call.backend.uploads,
-                                         call.caller(),
-                                         validation.empty()
-                                             ? specification->shards.front().bytes
-                                             : validation.size() * validation.front().bytes);
-  const BlobLoader load = std::bind_front(&BlobRepository::get, &coordinator.blobs());
-  return evaluation::measure(*specification, job::select_members(outputs, load), load, {}, rows_max)
-      .scores;
+class ModelOnNodes final : public model::Model {
+ public:
+  ModelOnNodes(const Call& call, const std::shared_ptr<const ServedModel>& version)
+      : call_(call), version_(version), signature_(call.backend.predictor.signature(*version)) {}
+
+  [[nodiscard]] const model::Signature& signature() const override { return *signature_; }
+  [[nodiscard]] PredictionLayout layout() const override { return version_->layout; }
+  [[nodiscard]] std::uint64_t bytes() const override { return sizeof *this; }
+  [[nodiscard]] Predictions predict(const model::Batch& batch,
+                                    const model::PredictOptions& /*options*/) const override {
+    const PredictionCaller caller = {.has_left = [this] { return call_.exchange.has_hung_up(); }};
+    return call_.backend.predictor.predict(version_, batch, caller).rows;
+  }
+
+ private:
+  const Call& call_;
+  std::shared_ptr<const ServedModel> version_;
+  std::shared_ptr<const model::Signature> signature_;
+};
+
+}  // namespace
+
+std::shared_ptr<const model::Model> model_to_evaluate(
+    const Call& call, const std::shared_ptr<const ServedModel>& version) {
+  if (version->backbone) {
+    return std::make_shared<const ModelOnNodes>(call, version);
+  }
+  const Blob file = call.backend.coordinator.results().get_blob(version->file);
+  return model::load_model(formats::decode_model(file.bytes, version->model),
+                           version->model,
+                           model::Probabilities::kAll);
 }
 
 ModelRows rows_of_model(const Call& call,

@@ -50,7 +50,7 @@ struct Backend : CoordinatorParts {
   EventFeed events;
   Timeline timeline{};
   ClusterMetrics metrics{};
-  LruCache<Digest, wire::ModelImportance> importances{256};  ///< By job digest; each has size 1.
+  LruCache<Digest, formats::ModelFile> plots{16U << 20U};  ///< Model files, reduced to their plots.
   Preparations preparations{};  ///< Last, because its threads use the other members.
 };
 

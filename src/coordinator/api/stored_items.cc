@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "base/lru_cache.h"
+#include "coordinator/api/job_submission.h"
 
 namespace gradmill::coordinator::web {
 namespace {
@@ -115,6 +116,23 @@ engine::PredictionInput stored_texts(const Uploads& uploads,
     items.resize(limit);
   }
   return {.items = std::move(items), .warnings = std::move(warnings)};
+}
+
+engine::PredictionInput stored_input(const Uploads& uploads,
+                                     const FileManifest& file,
+                                     const ServedModel& version,
+                                     const model::Signature& signature,
+                                     const std::vector<std::string>& keep,
+                                     std::size_t limit) {
+  if (limit > 0 || !engine::reads_table_rows(version, file.info.name)) {
+    return stored_texts(uploads, file, signature, limit);
+  }
+  table::Table table = uploads.read(file, engine::input_read_options(signature, {}, keep));
+  signature.check_encoded_size(table.rows(), kEncodedBytesMax);
+  if (signature.takes_items()) {
+    check_item_count(table.rows());
+  }
+  return engine::identified_table_input(signature, std::move(table), file.info.name, keep);
 }
 
 }  // namespace gradmill::coordinator::web

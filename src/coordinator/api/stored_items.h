@@ -24,6 +24,15 @@ namespace gradmill::coordinator::web {
                                                    const model::Signature& signature,
                                                    std::size_t limit);
 
+/// Reads a stored file as the table rows or texts of a model; see engine::identified_table_input().
+/// The caller must hold a reservation.
+[[nodiscard]] engine::PredictionInput stored_input(const Uploads& uploads,
+                                                   const FileManifest& file,
+                                                   const ServedModel& version,
+                                                   const model::Signature& signature,
+                                                   const std::vector<std::string>& keep,
+                                                   std::size_t limit = 0);
+
 /// Throws Error(kInvalidInput) if a list of `count` items would take too much of the coordinator's
 /// memory.
 void check_item_count(std::size_t count);

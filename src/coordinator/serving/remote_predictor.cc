@@ -100,6 +100,7 @@ std::shared_ptr<const model::Signature> RemotePredictor::signature(const ServedM
   } else {  // It has no feature columns.
     loaded->labels = version.labels;
     loaded->backbone = version.backbone;
+    loaded->decision.positive_class = version.positive_class;
   }
   signatures_.put(version.file.digest, loaded, bytes);
   return loaded;

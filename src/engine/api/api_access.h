@@ -38,6 +38,7 @@ struct ApiAccess {
   [[nodiscard]] static Model make_model(const SharedBytes& bytes, const std::string& name);
   /// Serialises a model as a safetensors file.
   [[nodiscard]] static SharedBytes model_bytes(const Model& trained);
+  [[nodiscard]] static const model::Model& loaded(const Model& trained);
 };
 
 /// Returns items that read from `items`, which must outlive them. Throws Error(kInvalidInput) if a
@@ -67,6 +68,9 @@ struct ApiAccess {
 
 [[nodiscard]] PredictionResult to_prediction_result(const PredictionsView& view,
                                                     const RowDetails& details = {});
+
+/// Replaces or adds the columns `names`. Throws Error(kInvalidInput) if the shapes differ.
+void set_targets(table::Table& table, Dataset targets, const std::vector<std::string>& names);
 
 /// Resolves RunOptions::threads. Throws Error(kInvalidInput) if it is out of range.
 [[nodiscard]] int thread_count(const RunOptions& options);

@@ -155,6 +155,28 @@ SharedBytes engine::ApiAccess::model_bytes(const Model& trained) {
   return formats::encode_model_file(trained.impl_->file);
 }
 
+const model::Model& engine::ApiAccess::loaded(const Model& trained) {
+  return *trained.impl_->loaded;
+}
+
+void engine::set_targets(table::Table& table,
+                         Dataset targets,
+                         const std::vector<std::string>& names) {
+  table::Table& truth = ApiAccess::contents(targets).table;
+  if (truth.rows() != table.rows() || truth.columns.size() != names.size()) {
+    throw invalid_input(fmt::format("the targets have the shape ({}, {}); expected ({}, {})",
+                                    truth.rows(),
+                                    truth.columns.size(),
+                                    table.rows(),
+                                    names.size()));
+  }
+  for (std::size_t k = 0; k < names.size(); ++k) {
+    std::erase_if(table.columns,
+                  [&](const table::Column& column) { return column.name == names[k]; });
+    table.columns.emplace_back(std::move(truth.columns[k])).name = names[k];
+  }
+}
+
 Model::Model(std::shared_ptr<const Impl> impl) : impl_(std::move(impl)) {}
 
 Model Model::load(const std::string& path) {
@@ -360,20 +382,7 @@ ImportanceResult Model::permutation_importance(Dataset features,
                                                const ImportanceOptions& importance,
                                                const RunOptions& options) const {
   engine::PredictionInput input = dataset_input(*impl_->loaded, features);
-  table::Table& truth = engine::ApiAccess::contents(targets).table;
-  const std::vector<std::string>& names = target_names();
-  if (truth.rows() != input.table.rows() || truth.columns.size() != names.size()) {
-    throw invalid_input(fmt::format("the targets have the shape ({}, {}); expected ({}, {})",
-                                    truth.rows(),
-                                    truth.columns.size(),
-                                    input.table.rows(),
-                                    names.size()));
-  }
-  for (std::size_t k = 0; k < names.size(); ++k) {
-    std::erase_if(input.table.columns,
-                  [&](const table::Column& column) { return column.name == names[k]; });
-    input.table.columns.emplace_back(std::move(truth.columns[k])).name = names[k];
-  }
+  engine::set_targets(input.table, std::move(targets), target_names());
   return importance_with_warnings(*impl_->loaded, input, importance, options);
 }
 

@@ -83,10 +83,12 @@ GroundTruth ground_truth(std::span<const Item> items,
 }
 
 std::vector<float> evaluation_weights(const table::Table& table,
-                                      const model::Signature& signature) {
+                                      const model::Signature& signature,
+                                      const std::string& name) {
   const table::Header& header = signature.encoder.header();
-  const auto found = std::ranges::find(table.columns, header.weight, &table::Column::name);
-  if (header.weight.empty() || found == table.columns.end()) {
+  const std::string& weight = name.empty() ? header.weight : name;
+  const auto found = std::ranges::find(table.columns, weight, &table::Column::name);
+  if (weight.empty() || found == table.columns.end()) {
     return {};
   }
   table::Column column = *found;
@@ -98,6 +100,13 @@ std::vector<float> evaluation_weights(const table::Table& table,
   }
   const std::vector<double> weights = column_weights(column, rows);
   return {weights.begin(), weights.end()};
+}
+
+Diagnostic unweighted_warning(const std::string& column) {
+  return {.code = "unweighted_validation",
+          .column = column,
+          .message = "the data has no sample weights in column " + formats::in_quotes(column) +
+                     ", so the metrics are unweighted"};
 }
 
 void score_predictions(ml::Scores& scores,

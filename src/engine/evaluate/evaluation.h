@@ -32,9 +32,13 @@ struct GroundTruth {
 
 /// Returns a relative sample weight for each row of a prepared `table`, or nothing if the model or
 /// the table has no weight column. Throws Error(kInvalidInput) unless the labelled rows have
-/// non-negative weights that are not all zero.
+/// non-negative weights that are not all zero. `name` overrides the model's column.
 [[nodiscard]] std::vector<float> evaluation_weights(const table::Table& table,
-                                                    const model::Signature& signature);
+                                                    const model::Signature& signature,
+                                                    const std::string& name = "");
+
+/// Returns the warning that the data lacks the weight column of a model.
+[[nodiscard]] Diagnostic unweighted_warning(const std::string& column);
 
 /// Adds the predictions for the rows from `first_row` on to `scores`. A row without a prediction
 /// counts as an error in classification, and is skipped in regression.

@@ -125,22 +125,6 @@ std::string reference_for(const Call& call, const wire::PredictDataRequest& requ
   return request.model;
 }
 
-engine::PredictionInput stored_input(const Uploads& uploads,
-                                     const FileManifest& file,
-                                     const TableModel& model,
-                                     std::uint32_t limit) {
-  const model::Signature& signature = *model.signature;
-  if (limit > 0 || !engine::reads_table_rows(*model.served, file.info.name)) {
-    return stored_texts(uploads, file, signature, limit);
-  }
-  table::Table table = uploads.read(file, engine::input_read_options(signature));
-  signature.check_encoded_size(table.rows(), kEncodedBytesMax);
-  if (signature.takes_items()) {
-    check_item_count(table.rows());
-  }
-  return engine::identified_table_input(signature, std::move(table), file.info.name);
-}
-
 wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& request) {
   Uploads& uploads = call.backend.uploads;
   const std::string reference = reference_for(call, request);
@@ -167,7 +151,8 @@ wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& reque
         stored_images(call.backend.files, request.data_id, limit), signature, plan);
   } else {
     submission.options.inputs = {file.info.ref()};
-    engine::PredictionInput input = stored_input(uploads, file, *model, limit);
+    engine::PredictionInput input =
+        stored_input(uploads, file, *model->served, signature, {}, limit);
     input.warnings = input.all_warnings();
     job = engine::make_prediction_job(input, signature, plan);
   }

@@ -1,116 +1,126 @@
-// Diagnostics of a model, computed on demand from its training job.
+// Evaluates models on stored data, and returns the plots that their files hold.
 #include <algorithm>
 #include <cmath>
 
-#include <fmt/core.h>
-
+#include "base/formats/strict_json.h"
 #include "coordinator/api/model_data.h"
 #include "coordinator/api/routes/routes.h"
-#include "model/explanation/importance.h"
-#include "protocol/specification_codec.h"
+#include "coordinator/api/stored_items.h"
+#include "engine/evaluate/report.h"
+#include "model/evaluation/plots.h"
+#include "protocol/model_name.h"
 
 namespace gradmill::coordinator::web {
 namespace {
 
-wire::Residuals residuals(Call& call, const wire::GetJobRequest& request) {
-  constexpr std::uint64_t kSampleRows = 1000;
-  const wire::GetJobResponse job = call.backend.coordinator.jobs().details(request.job_id);
-  const JobSpecification specification = decode_specification(job.specification);
-  if (job.status.state != wire::JobState::SUCCEEDED || !specification.is_training() ||
-      ml::has_classes(specification.objective())) {
-    throw invalid_input("job '" + request.job_id +
-                        "' is not a successfully completed regression job");
+/// Returns a model file that has only its problem and its plots.
+std::shared_ptr<const formats::ModelFile> plotted_file(const Call& call,
+                                                       const ModelVersion& version) {
+  if (auto cached = call.backend.plots.find(version.file.digest)) {
+    return cached;
   }
-  const ml::Scores scores = evaluate_job(call, job, kSampleRows);
-  wire::Residuals all;
-  for (const auto& [actual, predicted] : scores.examples()) {
-    all.actual.push_back(actual);
-    all.predicted.push_back(predicted);
+  const Uploads::Reservation reservation(call.backend.uploads, call.caller(), version.file.bytes);
+  const formats::ModelFile file = formats::decode_model(
+      call.backend.coordinator.results().get_blob(version.file).bytes, version.model);
+  const auto reduced = std::make_shared<formats::ModelFile>();
+  reduced->problem = file.problem;
+  std::uint64_t bytes = metadata_bytes(served_model_of(version));
+  for (const char* const key : {evaluation::kPlotsKey, evaluation::kImportanceKey}) {
+    bytes += (reduced->metadata[key] = file.metadata_value(key)).size();
   }
-  return all;
+  call.backend.plots.put(version.file.digest, reduced, bytes);
+  return reduced;
 }
 
-std::vector<wire::CurvePoint> report_points(std::span<const ml::CurvePoint> curve) {
-  std::vector<wire::CurvePoint> points(curve.size());
-  for (std::size_t n = 0; n < curve.size(); ++n) {
-    points[n].x = curve[n].x;
-    points[n].y = curve[n].y;
+Error absent_plot(const std::string& what) {
+  return {ErrorCode::kNotFound,
+          "the model file has no " + what + "; evaluate the model on labelled data to get them"};
+}
+
+wire::Residuals model_residuals(Call& call, const wire::ServedModelRequest& request) {
+  const auto version = call.backend.coordinator.models().resolve(request.model);
+  const evaluation::Plots plots = evaluation::stored_plots(*plotted_file(call, *version));
+  if (plots.residuals.empty()) {
+    throw absent_plot("residuals");
   }
-  return points;
+  return wire::from_json<wire::Residuals>(evaluation::residuals_json(plots));
 }
 
 wire::ClassCurves model_curves(Call& call, const wire::ClassCurvesRequest& request) {
-  constexpr std::uint64_t kSampleRows = 100'000;
   const auto version = call.backend.coordinator.models().resolve(request.model);
   const std::vector<std::string>& labels = version->labels;
   if (labels.empty()) {
     throw invalid_input(
         "ROC, precision-recall and calibration curves need a classifier with one label");
   }
-  const std::size_t positive = request.__isset.label
-                                   ? model::find_class_index(labels, request.label, "'label'")
-                               : labels.size() == 2 ? version->positive_class
-                                                    : labels.size() - 1;
-  const ml::Scores scores = evaluate_job(call, training_job_of(call, *version), kSampleRows);
-  const ml::ClassCurves curves = scores.curves(positive);
-  wire::ClassCurves report;
-  report.label = labels[positive];
-  report.rows = static_cast<std::int64_t>(scores.rows());
-  report.positives = static_cast<std::int64_t>(curves.positives);
-  report.roc = report_points(curves.roc);
-  report.precision_recall = report_points(curves.precision_recall);
-  report.calibration = report_points(curves.calibration);
-  report.auc = curves.auc;
-  report.average_precision = curves.average_precision;
-  return report;
-}
-
-wire::ModelImportance measure_importance(const Call& call, const ModelVersion& version) {
-  // These limits keep a request to seconds of one core.
-  constexpr std::size_t kShuffledColumnsMax = 200;
-  constexpr std::size_t kShuffledCellsMax = 40'000;
-  const auto signature = call.backend.predictor.signature(served_model_of(version));
-  const std::size_t columns = signature->encoder.columns().size();
-  if (version.backbone || columns > kShuffledColumnsMax) {
-    throw invalid_input(
-        fmt::format("the coordinator measures importance only for models with up to {} columns and "
-                    "no pretrained network; use gradmill explain",
-                    kShuffledColumnsMax));
+  const std::size_t positive =
+      request.__isset.label ? model::find_class_index(labels, request.label, "'label'")
+      : labels.size() == 2  ? version->positive_class
+                            : std::min(labels.size(), evaluation::kPlottedClassesMax) - 1;
+  const evaluation::Plots plots = evaluation::stored_plots(*plotted_file(call, *version));
+  if (!plots.curves.contains(positive)) {
+    throw absent_plot(plots.curves.empty() ? "curves" : "curves of this class");
   }
-  const ModelRows rows = rows_of_model(call, version, *signature);
-  call.exchange.abort_if_abandoned();
-  call.exchange.reserve_memory(2 * version.file.bytes);
-  const Blob file = call.backend.coordinator.results().get_blob(version.file);
-  const auto loaded = model::load_model(
-      formats::decode_model(file.bytes, version.model), version.model, model::Probabilities::kAll);
-  ImportanceOptions options;
-  options.metric = version.lineage.metric;
-  options.sample_rows = std::min(options.sample_rows, kShuffledCellsMax / columns);
-  const ImportanceResult result =
-      model::permutation_importance(*loaded, rows.table, rows.incomplete, options, {});
-
-  wire::ModelImportance report;
-  report.metric = result.metric;
-  report.rows = static_cast<std::int64_t>(result.rows);
-  report.held_out = rows.is_held_out;
-  for (const auto& measured : result.columns) {
-    wire::ColumnImportance& column = report.columns.emplace_back();
-    column.name = measured.column;
-    column.mean = measured.mean;
-    column.sd = measured.standard_deviation;
-  }
-  return report;
+  return wire::from_json<wire::ClassCurves>(
+      evaluation::curves_json(plots, positive, labels[positive]));
 }
 
 wire::ModelImportance model_importance(Call& call, const wire::ServedModelRequest& request) {
   const auto version = call.backend.coordinator.models().resolve(request.model);
-  const Digest& job = version->lineage.job_digest;
-  auto report = call.backend.importances.find(job);
-  if (report == nullptr) {
-    report = std::make_shared<const wire::ModelImportance>(measure_importance(call, *version));
-    call.backend.importances.put(job, report, 1);
+  const std::string text = plotted_file(call, *version)->metadata_value(evaluation::kImportanceKey);
+  if (text.empty()) {
+    throw Error(ErrorCode::kNotFound,
+                "the model file has no feature importance; measure it with gradmill explain");
   }
-  return *report;
+  return wire::from_json<wire::ModelImportance>(
+      formats::parse_strict_json(text, "the model's feature importance"));
+}
+
+nlohmann::ordered_json evaluate_stored(const Call& call, const wire::EvaluationRequest& request) {
+  require_input(!request.models.empty() && request.models.size() <= 10,
+                "'models' must have from 1 to 10 entries");
+  const EvaluationOptions options = {
+      .by = request.by,
+      .weight = request.weight,
+      .resamples = wire::unsigned_from<std::uint32_t>(request.resamples, "'resamples'"),
+      .seed = wire::unsigned_from<std::uint32_t>(request.seed, "'seed'")};
+  engine::ComparisonBuilder builder(options);
+  Uploads& uploads = call.backend.uploads;
+  // Opening the file once gives all models the same version.
+  const std::optional<FileManifest> file =
+      request.data_id.ends_with('/') ? std::nullopt : std::optional(uploads.open(request.data_id));
+  const Uploads::Reservation reservation(
+      uploads, call.caller(), file ? uploads.bytes_to_reserve(*file) : 0);
+  for (const std::string& reference : request.models) {
+    const std::shared_ptr<const ServedModel> version = call.backend.predictor.served(reference);
+    const std::shared_ptr<const model::Model> loaded = model_to_evaluate(call, version);
+    const bool takes_images = version->backbone && version->backbone->input == InputKind::kImage;
+    const auto read = [&](const std::vector<std::string>& keep) {
+      constexpr std::size_t kEvaluatedOutputsMax = 50'000'000;
+      engine::PredictionInput input =
+          takes_images ? stored_images(call.backend.files, request.data_id)
+                       : stored_input(uploads, *file, *version, loaded->signature(), keep);
+      require_input(
+          input.rows() * loaded->layout().outputs() * request.models.size() <= kEvaluatedOutputsMax,
+          "the data is too large for the coordinator; use gradmill evaluate");
+      return input;
+    };
+    const std::string name = version_reference(version->model, version->version);
+    require_input(file || takes_images, name + " takes a file, not a folder of images");
+    builder.add(name, *loaded, read, {});
+    call.exchange.abort_if_abandoned();
+  }
+  return engine::evaluation_report(std::move(builder).finish(), request.data_id, options, {});
+}
+
+wire::Evaluation evaluate_models(Call& call, const wire::EvaluationRequest& request) {
+  return wire::from_json<wire::Evaluation>(evaluate_stored(call, request));
+}
+
+http::Response evaluation_page(Call& call, const wire::EvaluationRequest& request) {
+  return {.type = "text/html",
+          .body = engine::report_html(engine::report_text(evaluate_stored(call, request))),
+          .headers = {attachment_header("report.html")}};
 }
 
 /// Rounds away the error that a value got from being stored as a standardised float.
@@ -177,10 +187,27 @@ Routes evaluation_routes() {
             "modelExample",
             "Get a row of a model's data, to try a prediction with.",
             model_example),
-      route("GET /api/v1/jobs/{job_id}/residuals",
-            "jobResiduals",
-            "Get actual and predicted values for a regression job's validation rows.",
-            residuals),
+      route("GET /api/v1/models/{model}/residuals",
+            "modelResiduals",
+            "Get a regressor's actual and predicted values for a sample of held-out rows.",
+            model_residuals),
+      route("POST /api/v1/evaluations",
+            "evaluateModels",
+            "Evaluate and compare models on stored, labelled data.",
+            evaluate_models)
+          .needing("models")
+          .needing("data_id")
+          .reading()
+          .failing(404),
+      route("POST /api/v1/evaluations:report",
+            "evaluateModels.report",
+            "Get an evaluation as a self-contained HTML page.",
+            evaluation_page)
+          .needing("models")
+          .needing("data_id")
+          .returning({"text/html"})
+          .reading()
+          .failing(404),
   };
 }
 
