@@ -5,8 +5,10 @@
 
 #include <fmt/core.h>
 
+#include "model/monitoring/input_monitor.h"
 #include "model/tabular_model.h"
 #include "model_server/model_document.h"
+#include "rest/inference/input_metrics.h"
 
 namespace gradmill::model_server {
 namespace {
@@ -63,6 +65,9 @@ class LocalHost::Runner final : public rest::ModelRunner {
     if (file.backbone) {
       probe_backbone(model_, revision.origin);
     }
+    if (host.options_.monitors_inputs) {
+      monitor_.emplace(signature());
+    }
   }
 
   [[nodiscard]] const ServedModel& served() const { return served_; }
@@ -93,6 +98,10 @@ class LocalHost::Runner final : public rest::ModelRunner {
     return all;
   }
 
+  [[nodiscard]] std::optional<InputStatistics> inputs() const {
+    return monitor_ ? std::optional(monitor_->statistics()) : std::nullopt;
+  }
+
  private:
   Predictions compute(const model::Batch& batch) {
     // A few table rows need little memory, and must not queue behind a large table.
@@ -105,6 +114,9 @@ class LocalHost::Runner final : public rest::ModelRunner {
     Predictions predictions = model_->predict(batch, {});
     const Duration queued = started - arrived;
     const Duration computed = TimePoint::clock::now() - started;
+    if (monitor_) {
+      monitor_->add(model::count_inputs(signature(), batch), predictions.view(served_.layout));
+    }
     ++queries_;
     rows_ += static_cast<std::int64_t>(rows);
     queue_ticks_ += queued.count();
@@ -118,6 +130,7 @@ class LocalHost::Runner final : public rest::ModelRunner {
   const std::shared_ptr<const model::Model> model_;
   ServedModel served_;
   formats::ModelFile calibration_;  // Only what intervals need.
+  std::optional<model::InputMonitor> monitor_;
   std::atomic<std::int64_t> queries_ = 0;
   std::atomic<std::int64_t> rows_ = 0;
   std::atomic<Duration::rep> queue_ticks_ = 0;
@@ -153,12 +166,18 @@ std::shared_ptr<LocalHost::Runner> LocalHost::runner() const {
   return runner_;
 }
 
+std::optional<InputStatistics> LocalHost::inputs() const { return runner()->inputs(); }
+
 void LocalHost::collect(rest::MetricFamilies& all) {
   all.add("served_version",
           "The version of the model that answers requests.",
           {{"model", options_.name}},
           current()->served->version);
   requests_.collect(all, {options_.name});
+  const std::shared_ptr<Runner> loaded = runner();
+  if (const std::optional<InputStatistics> received = loaded->inputs()) {
+    rest::add_input_metrics(all, options_.name, loaded->served().version, *received);
+  }
 }
 
 std::shared_ptr<const rest::TableModel> LocalHost::find(const std::string& reference) {

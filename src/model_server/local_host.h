@@ -26,6 +26,8 @@ class LocalHost final : public rest::ModelHost {
 
   /// Counts a request that was rejected before it reached the model.
   void count_refusal(const ServedModel& model, int status) { requests_.refused(model, status); }
+  /// Returns what the current version has received, or nullopt if input monitoring is off.
+  [[nodiscard]] std::optional<InputStatistics> inputs() const;
   /// Adds the model's Prometheus metrics to `all`.
   void collect(rest::MetricFamilies& all);
 

@@ -3,12 +3,20 @@
 #include "model_server/model_document.h"
 #include "rest/inference/routes.h"
 #include "rest/static_files.h"
+#include "wire/input_convert.h"
 
 namespace gradmill::model_server {
 namespace {
 
 wire::ModelColumns served_columns(rest::Call& call, const wire::Nothing& /*request*/) {
   return rest::columns_of(*call.host.find(call.host.champions().front().model));
+}
+
+wire::InputStatistics served_inputs(ServerCall& call, const wire::Nothing& /*request*/) {
+  if (const std::optional<InputStatistics> inputs = call.state.host.inputs()) {
+    return wire::to_wire(*inputs);
+  }
+  throw Error(ErrorCode::kNotFound, "the server was started with --no-input-monitoring");
 }
 
 http::Response scrape(ServerCall& call) {
@@ -37,6 +45,10 @@ std::vector<ServerRoute> monitoring_routes() {
     return std::move(route).parsing<wire::Nothing>().returning({"text/plain"});
   };
   return {
+      rest::query_route("GET /statistics",
+                        "getStatistics",
+                        "Compare the inputs and predicted classes with the training rows.",
+                        served_inputs),
       as_text({"GET /metrics", "getMetrics", "Get metrics in Prometheus format.", scrape}),
       as_text({"GET /livez", "getHealth.live", "Check liveness.", report_health}),
       as_text({"GET /readyz", "getHealth.ready", "Check readiness.", report_health}),

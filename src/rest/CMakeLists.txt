@@ -17,6 +17,6 @@ set_target_properties(gradmill_page PROPERTIES CXX_COMPILER_LAUNCHER "")  # ccac
 gradmill_sources(gradmill_rest_routes
   SOURCES json_body.cc route.cc router.cc source_check.cc status.cc inference/inference_request.cc
           inference/item_rows.cc inference/json_rows.cc inference/open_inference.cc inference/predictions.cc
-          inference/request_metrics.cc inference/table_model.cc inference/tensor_rows.cc
+          inference/input_metrics.cc inference/request_metrics.cc inference/table_model.cc inference/tensor_rows.cc
   LINK PkgConfig::Prometheus PkgConfig::Sodium)
 gradmill_sources(gradmill_rest_documents SOURCES openapi.cc option_fields.cc static_files.cc LINK gradmill_page)

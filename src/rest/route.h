@@ -154,17 +154,18 @@ template <class Request>
 }
 
 /// Creates a GET operation whose request and response are IDL structs.
-template <class Response, class Request>
-[[nodiscard]] Route query_route(std::string_view line,
-                                std::string_view id,
-                                std::string_view purpose,
-                                Response (*function)(Call&, const Request&)) {
-  Route route(line, id, purpose, [function](Call& call) {
+template <class Response, class ServerCall, class Request>
+[[nodiscard]] BasicRoute<ServerCall> query_route(std::string_view line,
+                                                 std::string_view id,
+                                                 std::string_view purpose,
+                                                 Response (*function)(ServerCall&,
+                                                                      const Request&)) {
+  BasicRoute<ServerCall> route(line, id, purpose, [function](ServerCall& call) {
     check_parameter_place(call.request());
     return json_response(wire::to_json(function(call, parse_url<Request>(call))));
   });
   route.response = &wire::describe<Response>();
-  return std::move(route).parsing<Request>();
+  return std::move(route).template parsing<Request>();
 }
 
 }  // namespace gradmill::rest

@@ -1,6 +1,6 @@
-"""Input monitoring on the coordinator."""
+"""Input monitoring on the coordinator and in `gradmill serve`."""
 
-from cluster import ROW, Case, fruit
+from cluster import BIN, ROW, Case, fruit
 
 
 class Monitoring(Case):
@@ -36,6 +36,26 @@ class Monitoring(Case):
         self.assertNotIn("secret", metrics + str(inputs))
 
         self.ok("DELETE models/fruit")
+        self.assertNotIn(b"gradmill_input", self.ok("GET /metrics"))
+
+    def test_serve_warns_of_single_rows_in_another_unit(self):
+        def serve(*options):
+            server = self.launch([BIN / "gradmill", "serve", "fruit.safetensors", "--port", "0", *options])
+            self.port = int(server.address.split(":")[1])
+            self.ok("POST /predict", fruit(), {"Content-Type": "text/csv"})
+
+        self.address = ""
+        (self.folder / "fruit.csv").write_bytes(fruit())
+        self.client("train", "fruit.csv", "--preset", "fast")
+        serve()
+        self.assertEqual(self.ok("GET /statistics")["warnings"], [])
+        for _ in range(30):
+            self.ok("POST /predict", {**ROW, "weight": 120_000})
+        self.assertEqual([warning["column"] for warning in self.ok("GET /statistics")["warnings"]], ["weight"])
+        self.assertIn(b'column="weight",kind="out_of_range"} 30\n', self.ok("GET /metrics"))
+
+        serve("--no-input-monitoring")
+        self.refused(404, "--no-input-monitoring", "GET /statistics")
         self.assertNotIn(b"gradmill_input", self.ok("GET /metrics"))
 
     def test_series_are_bounded(self):

@@ -3,6 +3,7 @@ import { useEffect, useState } from "preact/hooks";
 import { api, commonHeaders, unwrap, type Api } from "../api/client";
 import { Session, useQuery } from "../api/hooks";
 import { Card, ErrorMessage } from "../parts/basics";
+import { InputMonitoring } from "../parts/input_monitoring";
 import { TryIt } from "../parts/try_it";
 
 /** Fetches a path that the coordinator's API, and therefore its generated types, lack. */
@@ -61,6 +62,17 @@ function Usage({ model, hasToken }: { model: Api["ModelColumns"]; hasToken: bool
   );
 }
 
+/** Shows nothing if the server does not monitor its inputs. */
+function ServedInputs() {
+  const [isOff, setOff] = useState(false);
+  const { data, error } = useQuery(() => fetchServed<Api["InputStatistics"]>("/statistics"), [], {
+    always: !isOff,
+    pause: 2000,
+  });
+  useEffect(() => setOff(error?.status === 404), [error]);
+  return data ? <InputMonitoring of={data} /> : null;
+}
+
 export function ServedPage() {
   const [token, setToken] = useState(() => applyToken());
   const [isLocked, setLocked] = useState(false);
@@ -95,6 +107,7 @@ export function ServedPage() {
             <Usage model={data} hasToken={!!token} />
           </div>
         )}
+        {data && <ServedInputs key={`inputs ${data.version}`} />}
       </main>
     </Session.Provider>
   );

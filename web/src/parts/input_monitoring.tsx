@@ -18,8 +18,14 @@ const shares = (of: Api["MonitoredShare"] | null) =>
 
 function Shares({ of }: { of: Api["InputStatistics"] }) {
   const isFlagged = (name: string) => of.warnings.some(({ column }) => column === name);
-  const columns = useSlice([...of.columns].sort((a, b) => +isFlagged(b.name) - +isFlagged(a.name)), 15);
-  const classes = useSlice([...of.classes].sort((a, b) => b.predicted.count - a.predicted.count), 10);
+  const columns = useSlice(
+    [...of.columns].sort((a, b) => +isFlagged(b.name) - +isFlagged(a.name)),
+    15,
+  );
+  const classes = useSlice(
+    [...of.classes].sort((a, b) => b.predicted.count - a.predicted.count),
+    10,
+  );
   const hasTraining = (of.columns[0]?.missing ?? of.classes[0]?.predicted)?.training_share != null;
   return (
     <>
@@ -27,7 +33,9 @@ function Shares({ of }: { of: Api["InputStatistics"] }) {
         Shares of {number(of.rows)} predicted {of.rows === 1 ? "row" : "rows"}
         {hasTraining ? ", with the training shares in parentheses." : ". The model file has no training shares."}
       </p>
-      {of.warnings.map((warning) => <Warning text={warning} />)}
+      {of.warnings.map((warning) => (
+        <Warning text={warning} />
+      ))}
       <Table
         name="Monitored columns"
         rows={columns.some}

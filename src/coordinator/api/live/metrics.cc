@@ -4,11 +4,14 @@
 #include <set>
 
 #include "coordinator/api/live/timeline.h"
+#include "model/monitoring/input_monitor.h"
+#include "rest/inference/input_metrics.h"
 
 namespace gradmill::coordinator::web {
 namespace {
 
 constexpr std::size_t kSeriesMax = 10'000;
+constexpr std::size_t kExportedMonitorsMax = 32;
 
 /// Returns the healthiest address of each node process, without nodes that have left.
 std::vector<wire::NodeStatus> watched_nodes(const std::vector<wire::NodeStatus>& nodes) {
@@ -159,6 +162,9 @@ std::string ClusterMetrics::make_text(Coordinator& coordinator) {
     add_counts(all);
   }
   requests_.collect(all, models);
+  for (const auto& entry : coordinator.models().recorders().recent_monitors(kExportedMonitorsMax)) {
+    rest::add_input_metrics(all, entry.name, entry.version, entry.monitor->statistics());
+  }
   return all.text();
 }
 
