@@ -220,7 +220,8 @@ struct EpochMetrics {
   2: double training_loss,    // Mean loss per training row.
   3: double validation_error, // Error rate on the validation rows, or the RMSE for regression.
   4: optional double validation_loss,  // Mean loss per validation row. Image networks only.
-  5: optional double training_error    // Error rate over the epoch's batches. Image networks only.
+  5: optional double training_error,   // Error rate over the epoch's batches. Image networks only.
+  6: optional double score    // The job's metric, unless that is the validation error.
 }
 
 /** Faults that a process injects into its own work to demonstrate or test fault tolerance. */

@@ -59,7 +59,7 @@ struct TaskReport {
   4: double compute,   // Seconds spent training on the node.
   5: double wait,      // Seconds from the start of the round to the accepted attempt, plus the
                        // simulated load delay.
-  6: i32 epochs,       // Number of complete passes over the shard.
+  6: i32 epochs,       // Number of complete passes over the shard. For a fit, the kept epoch.
   7: double loss,      // Training loss summed over the last epoch, or the mean over all steps
                        // scaled to one epoch.
   8: i32 attempts,     // Number of attempts at this task, across all nodes.
@@ -87,6 +87,7 @@ struct RoundReport {
   5: double validate,                   // Seconds spent on validation.
   6: list<TaskReport> tasks,            // Task reports in shard order, if requested. Truncated to
                                         // fit the response size limit.
+  8: optional double score,             // The job's metric. May be unset if that is the error.
   7: list<i32> missing_shards           // Shards omitted from the round, numbered from 1.
 }
 
@@ -157,6 +158,8 @@ struct JobStatus {
                                                  // be truncated; poll again for the rest.
   26: common.Digest job_digest,                  // Digest of the inputs that determine the result.
                                                  // Distinguishes jobs that reuse an ID.
+  35: string metric_name,                        // The metric of a training job: error, rmse, or
+                                                 // the one that the user chose.
   29: list<FitStatus> fits,                      // Fits that have started and are not in a round
                                                  // report yet.
   30: double progress                            // The completed fraction of the job, from 0 to 1.
@@ -217,11 +220,11 @@ struct JobSummary {
   25: double queries_per_second,         // Tasks finished per second over the last 10 s; 0 unless
                                          // the job is running.
   26: double rows_per_second,            // The rows of those tasks per second.
+  28: double progress,
   27: optional double seconds_left,      // An estimate, once a running job has made progress.
   21: map<string, double> metrics,       // Validation metrics of the registered version, without
                                          // the per-class scores.
-  20: map<string, double> metric         // At most one named metric: the validation error during
-                                         // training, and the selection metric afterwards.
+  20: map<string, double> metric         // The name and latest value of the job's metric, if known.
 }
 
 struct ListJobsRequest {

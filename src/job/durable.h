@@ -54,6 +54,7 @@ struct RoundReport {
   double validate = 0;
   std::vector<TaskReport> tasks;       ///< In shard order.
   std::vector<std::uint32_t> missing;  ///< The shards that missed the deadline, ascending.
+  std::optional<double> score{};       ///< See ValidationResult.
 };
 
 /// A job's user-visible progress. Fields that do not apply to its kind keep their defaults.
@@ -72,6 +73,7 @@ struct Summary {
   std::uint64_t items = 0;  ///< The images or texts that a training job has to embed.
   std::uint64_t items_done = 0;
   std::uint64_t rows_left_out = 0;  ///< The validation rows that the result could not be scored on.
+  std::optional<double> score{};    ///< The job's metric in the last validated round.
   // These describe the output kModelOutput.
   std::optional<Digest> parameters{};
   Metrics metrics{};

@@ -6,6 +6,7 @@
 #include "base/overload.h"
 #include "ml/config_names.h"
 #include "ml/hyperparameters.h"
+#include "ml/metrics/metric.h"
 #include "ml/mlp/mlp_learner.h"
 
 namespace gradmill {
@@ -53,6 +54,14 @@ std::vector<BlobRef> JobSpecification::stored_blobs() const {
     all.push_back(predicts->model.file);
   }
   return all;
+}
+
+std::string metric_name(const JobSpecification& specification) {
+  if (!specification.is_training()) {
+    return "";
+  }
+  const std::string& chosen = specification.training().metric;
+  return chosen.empty() ? std::string(metric_by_name("", specification.objective()).name) : chosen;
 }
 
 ml::HyperparameterValues hyperparameters(const JobSpecification& specification) {

@@ -160,6 +160,10 @@ struct JobSpecification {
   [[nodiscard]] std::vector<BlobRef> stored_blobs() const;
 };
 
+/// Returns the name of a training job's metric, which by default is its validation error. Returns
+/// an empty string for other jobs.
+[[nodiscard]] std::string metric_name(const JobSpecification& specification);
+
 /// Returns the name and value of each hyperparameter that has an effect on a training job.
 [[nodiscard]] ml::HyperparameterValues hyperparameters(const JobSpecification& specification);
 

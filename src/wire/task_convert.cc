@@ -105,6 +105,9 @@ EpochMetrics to_wire(const ml::EpochMetrics& point) {
   if (point.validation_loss) {
     to.__set_validation_loss(*point.validation_loss);
   }
+  if (point.score) {
+    to.__set_score(*point.score);
+  }
   if (point.training_error) {
     to.__set_training_error(*point.training_error);
   }
@@ -117,7 +120,8 @@ ml::EpochMetrics epoch_from(const EpochMetrics& point) {
       point.training_loss,
       point.validation_error,
       point.__isset.validation_loss ? std::optional(point.validation_loss) : std::nullopt,
-      point.__isset.training_error ? std::optional(point.training_error) : std::nullopt};
+      point.__isset.training_error ? std::optional(point.training_error) : std::nullopt,
+      point.__isset.score ? std::optional(point.score) : std::nullopt};
   if (!to.is_finite()) {
     throw invalid_input("the learning curve is not finite");
   }

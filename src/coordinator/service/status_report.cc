@@ -132,6 +132,9 @@ wire::RoundReport report_round(const RoundReport& round) {
   if (round.validation_error) {
     report.__set_validation_error(*round.validation_error);
   }
+  if (round.score) {
+    report.__set_score(*round.score);
+  }
   report.seconds = round.seconds;
   report.aggregate = round.aggregate;
   report.validate = round.validate;
@@ -193,6 +196,7 @@ wire::JobStatus report_status(const Job& job,
   } else if (summary.parameters) {
     report.__set_parameters_sha256(wire::to_wire(*summary.parameters));
   }
+  report.metric_name = metric_name(*job.definition.specification);
   report.metrics = summary.metrics;
   wire::set_quality_warning(report, summary.quality_warning);
   if (job.state == JobState::kFailed) {
@@ -231,6 +235,12 @@ wire::JobSummary summarize(const Job& job, SchedulingMode scheduling) {
     summary.__set_validation_error(*error);
     summary.metric.emplace(metric_by_name("", objective).name, *error);
   }
+  if (const std::optional<double> score = job.durable.summary.score) {
+    summary.metric = {{metric_name(*job.definition.specification), *score}};
+  }
+  summary.progress = job.state == JobState::kSucceeded
+                         ? 1.0
+                         : static_cast<double>(summary.round) / std::max(summary.rounds, 1);
   for (const auto& [node, tally] : job.tallies) {
     summary.tasks += static_cast<std::int64_t>(tally.tasks);
   }

@@ -77,6 +77,7 @@ void visit_fields(MaybeConst<Summary> auto& summary, const auto& field) {
   field("rounds", summary.rounds);
   field("best_round", summary.best_round);
   field("validation_error", summary.validation_error);
+  field("score", summary.score);
   field("exact", summary.exact);
   field("rows", summary.rows);
   field("rows_done", summary.rows_done);
@@ -100,6 +101,7 @@ void visit_fields(MaybeConst<Entry> auto& entry, const auto& field) {
 void visit_fields(MaybeConst<RoundReport> auto& report, const auto& field) {
   field("round", report.round);
   field("validation_error", report.validation_error);
+  field("score", report.score);
   field("seconds", report.seconds);
   field("aggregate", report.aggregate);
   field("validate", report.validate);

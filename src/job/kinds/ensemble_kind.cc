@@ -73,7 +73,7 @@ class EnsembleKind final : public Kind, private FitObserver {
       start_fits(selection_of(task->result), effects);
     } else if (task != nullptr && task->key.round == kValidationRound) {
       evaluation_ = make_blob(std::string(*task->result.output.bytes));
-      accept(validation_of(task->result, definition_.specification->objective()), now, effects);
+      accept(validation_of(task->result, *definition_.specification), now, effects);
     } else if (failure != nullptr && failure->key.round == kValidationRound) {
       accept({.error = NAN}, now, effects);
     } else {
@@ -152,7 +152,8 @@ class EnsembleKind final : public Kind, private FitObserver {
     }
     const std::uint32_t next = summary_.round;
     if (next == summary_.rounds) {
-      effects.outcome = training_success("all members trained", summary_);
+      effects.outcome =
+          training_success(next == 1 ? "the model is trained" : "all members trained", summary_);
     } else if (next == first_diverged_) {
       effects.outcome =
           divergence(fmt::format("the loss of fit {} has diverged", next + 1), summary_);
@@ -236,6 +237,7 @@ class EnsembleKind final : public Kind, private FitObserver {
     const std::uint32_t fit = summary_.round++;
     const SavedFit result = std::move(finished_.extract(fit).mapped());
     summary_.validation_error = validation.error;
+    summary_.score = validation.score;
     summary_.rows_left_out = validation.rows_left_out;
     accepted_.push_back(result.data);
     Commit& commit = commit_entry(fit, std::nullopt, effects);
@@ -246,6 +248,7 @@ class EnsembleKind final : public Kind, private FitObserver {
     RoundReport& report = commit.report.emplace();
     report.round = summary_.round;
     report.validation_error = validation.error;
+    report.score = validation.score;
     report.seconds = to_seconds(now - std::exchange(last_report_at_, now));
     report.validate = validation.seconds;
     TaskReport& task = report.tasks.emplace_back(result.report.value_or(TaskReport()));

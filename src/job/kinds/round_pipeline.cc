@@ -123,6 +123,7 @@ void RoundPipeline::commit_round(const ValidationResult& validation,
     return;
   }
   round.report.validation_error = validation.error;
+  round.report.score = validation.score;
   round.report.validate = validation.seconds;
   validated_.add_round(plan(), round.report, std::move(round.model), validation);
   Commit& commit = effects.commits.emplace_back(validated_.to_commit());

@@ -76,6 +76,7 @@ void TrainingState::add_round(const RoundsPlan& plan,
   model = std::move(next);
   if (validation.error) {
     summary.validation_error = validation.error;
+    summary.score = validation.score;
     lowest_error = std::min(lowest_error, *validation.error);
     const std::pair rank = validation.rank();
     const std::pair best(summary.rows_left_out, best_cost);

@@ -40,6 +40,10 @@ std::string fit_result_defect(const ml::Learner& learner,
   return defect.empty() ? "" : "sent an invalid result: " + defect;
 }
 
+ml::FitRequest seeded_fit_request(const EnsemblePlan& plan, const ml::FitSpec& spec) {
+  return {.spec = spec, .metric = ml::CurveMetric::named(plan.metric, plan.positive_class)};
+}
+
 }  // namespace
 
 Task training_task(const Definition& definition, TaskKey key, const Blob& weights) {
@@ -62,14 +66,15 @@ Task training_task(const Definition& definition, TaskKey key, const Blob& weight
 Task fit_task(const Definition& definition, TaskKey key, const ml::FitSpec& spec) {
   const EnsemblePlan& plan = *definition.specification->ensemble();
   const ml::LearnerPtr learner = plan.portfolio.candidate(spec.candidate);
-  Task task = {.key = key,
-               .input = {.operation = Operation::kFit,
-                         .learner = learner,
-                         .rounds = key.round,
-                         .weights = make_blob(ml::encode_fit_request({spec})),
-                         .shard = definition.specification->shards.front()},
-               .rows = definition.shard_rows.front(),
-               .output_bytes_max = ml::fit_record_bytes_max(*learner)};
+  Task task = {
+      .key = key,
+      .input = {.operation = Operation::kFit,
+                .learner = learner,
+                .rounds = key.round,
+                .weights = make_blob(ml::encode_fit_request(seeded_fit_request(plan, spec))),
+                .shard = definition.specification->shards.front()},
+      .rows = definition.shard_rows.front(),
+      .output_bytes_max = ml::fit_record_bytes_max(*learner)};
   task.verify = [learner, spec](const TaskResult& result) {
     return fit_result_defect(*learner, spec, result);
   };
@@ -85,13 +90,13 @@ Task fit_task(const Definition& definition, TaskKey key, const ml::FitSpec& spec
 ml::FitRequest fit_request(const EnsemblePlan& plan,
                            const ml::FitSpec& spec,
                            const BlobLoader& load) {
-  if (!plan.initial_weights) {
-    return {spec};
+  ml::FitRequest request = seeded_fit_request(plan, spec);
+  if (plan.initial_weights) {
+    const std::uint32_t folds = plan.portfolio.folds();
+    const std::uint64_t bytes = plan.initial_weights->bytes / folds;
+    request.start = load(*plan.initial_weights).bytes->substr(spec.fold % folds * bytes, bytes);
   }
-  const std::uint32_t folds = plan.portfolio.folds();
-  const std::uint64_t bytes = plan.initial_weights->bytes / folds;
-  return {spec,
-          std::string(load(*plan.initial_weights).bytes->substr(spec.fold % folds * bytes, bytes))};
+  return request;
 }
 
 }  // namespace gradmill::job

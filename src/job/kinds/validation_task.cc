@@ -7,6 +7,7 @@
 
 #include "base/binary_codec.h"
 #include "job/model_evaluation.h"
+#include "model/evaluation/measurement.h"
 #include "model/evaluation/trained_members.h"
 #include "model/formats/shard_blob.h"
 #include "protocol/specification_codec.h"
@@ -156,11 +157,10 @@ std::string run_selection(const StageInput& input) {
 
 std::string encode_selection(const ml::Stage& stage) { return encode_binary(stage); }
 
-ValidationResult validation_of(const TaskResult& result, ml::Objective objective) {
+ValidationResult validation_of(const TaskResult& result, const JobSpecification& specification) {
   const ModelEvaluation evaluated = decode_evaluation(*result.output.bytes);
-  return {value_of(metric_by_name("", objective), evaluated.metrics).value_or(NAN),
-          result.compute_seconds,
-          evaluated.rows_left_out};
+  return evaluation::validation_result(
+      specification, evaluated.metrics, result.compute_seconds, evaluated.rows_left_out);
 }
 
 ml::Stage selection_of(const TaskResult& result) {

@@ -38,7 +38,8 @@ inline constexpr std::uint32_t kValidationRound = 0;
 [[nodiscard]] std::string encode_selection(const ml::Stage& stage);
 
 /// Decode results that have passed their task's verification.
-[[nodiscard]] ValidationResult validation_of(const TaskResult& result, ml::Objective objective);
+[[nodiscard]] ValidationResult validation_of(const TaskResult& result,
+                                             const JobSpecification& specification);
 [[nodiscard]] ml::Stage selection_of(const TaskResult& result);
 
 }  // namespace gradmill::job

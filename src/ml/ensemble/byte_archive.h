@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <cstring>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -33,6 +34,10 @@ struct ArchiveWriter {
   template <class T>
   void field(const std::vector<T>& values) {
     field(std::span<const T>(values));
+  }
+  void field(const std::optional<double>& value) {
+    field(value.has_value());
+    field(value.value_or(0));
   }
   /// Writes only the size of a vector whose elements follow field by field.
   template <class T>
@@ -69,6 +74,11 @@ struct ArchiveReader {
     value = read<T>();
   }
   void field(bool& value) { value = read<std::uint8_t>() != 0; }
+  void field(std::optional<double>& value) {
+    const bool is_set = read<std::uint8_t>() != 0;
+    const auto number = read<double>();
+    value = is_set ? std::optional(number) : std::nullopt;
+  }
   template <class T>
   void field(std::vector<T>& values) {
     values = parameters_from<T>(take(read<std::uint64_t>(), sizeof(T)));

@@ -31,7 +31,7 @@ void serialize_checkpoint(Archive& archive, Checkpoint& checkpoint) {
   fields(trainer.beta1_power, trainer.beta2_power);
   archive.length(checkpoint.curve, kCurvePointsMax);
   for (auto& point : checkpoint.curve) {
-    fields(point.epoch, point.training_loss, point.validation_error);
+    fields(point.epoch, point.training_loss, point.validation_error, point.score);
   }
 }
 

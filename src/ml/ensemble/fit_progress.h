@@ -17,14 +17,16 @@ struct EpochMetrics {
   double training_loss = 0;  ///< The mean per row over the epoch's batches.
   /// The misclassification rate on the held-out fold, or the RMSE in the target's units.
   double validation_error = 0;
-  // Only image networks measure the following values.
+  // Only image networks measure the next two values.
   std::optional<double> validation_loss{};  ///< The mean per held-out row.
   std::optional<double> training_error{};  ///< The misclassification rate over the epoch's batches.
+  std::optional<double> score{};           ///< The value of the fit's CurveMetric, if it has one.
 
   /// Checks a point from an untrusted source.
   [[nodiscard]] bool is_finite() const {
     return std::isfinite(training_loss) && std::isfinite(validation_error) &&
-           std::isfinite(validation_loss.value_or(0)) && std::isfinite(training_error.value_or(0));
+           std::isfinite(validation_loss.value_or(0)) &&
+           std::isfinite(training_error.value_or(0)) && std::isfinite(score.value_or(0));
   }
 
   friend bool operator==(const EpochMetrics&, const EpochMetrics&) = default;
@@ -35,7 +37,8 @@ auto as_tuple(MaybeConst<EpochMetrics> auto& point) {
                   point.training_loss,
                   point.validation_error,
                   point.validation_loss,
-                  point.training_error);
+                  point.training_error,
+                  point.score);
 }
 
 /// The curve of a fit with more validations than this has every n-th.

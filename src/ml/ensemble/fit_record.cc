@@ -61,6 +61,7 @@ void HeldOut::append(const HeldOut& more) {
 std::string encode_fit_request(const FitRequest& request) {
   ArchiveWriter writer;
   archive_fit_spec(writer, request.spec);
+  writer.field(request.metric);
   return writer.bytes + request.start;
 }
 
@@ -68,6 +69,7 @@ FitRequest decode_fit_request(std::string_view bytes) {
   ArchiveReader reader = {bytes, "the fit request is malformed"};
   FitRequest request;
   archive_fit_spec(reader, request.spec);
+  reader.field(request.metric);
   request.start = reader.rest;
   return request;
 }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/fields.h"
+#include "ml/ensemble/curve_metric.h"
 
 namespace gradmill::ml {
 
@@ -28,6 +29,7 @@ struct FitSpec {
 struct FitRequest {
   FitSpec spec{};
   std::string start{};  ///< The parameters of a warm start; empty for seeded ones.
+  CurveMetric metric{};
 };
 
 /// Held-out rows are subsampled evenly, and alike for all candidates, to this many outputs.

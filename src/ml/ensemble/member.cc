@@ -150,6 +150,14 @@ class MemberTraining {
     const std::size_t per_point = validations_before(rule_.epochs) / kCurvePointsMax + 1;
     if (validations_before(epoch) % per_point == 0 && std::isfinite(metrics.error)) {
       progress_.curve.push_back({epoch, training_loss, metrics.error});
+      if (const CurveMetric& metric = attempt_.request.metric) {
+        progress_.curve.back().score = metric.score(predict_fold<T>(rule_,
+                                                                    samples_,
+                                                                    rows_.held_out,
+                                                                    trainer_.kernel(),
+                                                                    trainer_.block().data(),
+                                                                    CurveMetric::kValuesMax));
+      }
     }
     return metrics;
   }

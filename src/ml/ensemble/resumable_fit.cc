@@ -20,7 +20,8 @@ FitResult run_fit(const TrainingConfig& rule,
         "invalid ensemble task: it needs members, epochs and a mini-batch optimizer");
   }
   const FitAttempt attempt = {decode_fit_request(request), checkpoint, control};
-  const auto& [spec, start] = attempt.request;
+  const auto& spec = attempt.request.spec;
+  const auto& start = attempt.request.start;
   if (spec.fold > rule.members || spec.refit_epoch > rule.epochs ||
       (!start.empty() && start.size() != network_bytes(rule))) {
     throw invalid_input("invalid ensemble task: its fold, epoch or weights are out of range");

@@ -33,7 +33,7 @@ struct OuterState {
   std::uint32_t kept_epoch = 0;
   std::uint32_t epoch_rounds = 0;  // The rounds that best.epoch_loss sums.
   std::vector<T> velocity{};
-  std::vector<double> curve{};  // [points, the first three members of EpochMetrics]
+  std::vector<double> curve{};  // Per point: epoch, training loss, error, and score or NaN.
 
   auto fields() {
     return std::tie(best.epoch_loss,
@@ -92,10 +92,13 @@ class RoundMerge {
     }
     next_.blobs[kNextMessage] = round_blob(encode_fields(message_));
     next_.blobs[kOuterState] = round_blob(encode_fields(outer_));
-    for (std::size_t at = 0; at + 2 < outer_.curve.size(); at += 3) {
+    for (std::size_t at = 0; at + 3 < outer_.curve.size(); at += 4) {
       next_.progress.curve.push_back({static_cast<std::uint32_t>(outer_.curve[at]),
                                       outer_.curve[at + 1],
                                       outer_.curve[at + 2]});
+      if (const double score = outer_.curve[at + 3]; std::isfinite(score)) {
+        next_.progress.curve.back().score = score;
+      }
     }
     return std::move(next_);
   }
@@ -150,14 +153,17 @@ class RoundMerge {
                      .embeddings = std::vector<T>(message_.embeddings.codes.size()),
                      .touches = std::vector<std::uint32_t>(message_.accumulators.size())};
     std::vector<FoldMetrics> metrics;
+    HeldOut sample;
     for (std::size_t shard = 0; shard < answers_.size(); ++shard) {
       const RoundAnswer<T> answer = answer_of(shard);
       metrics.push_back(answer.metrics);
+      sample.append(answer.held_out);
       if (message_.trains() && answer.weight > 0) {
         add_answer(answer, update);
       }
     }
-    const bool overfits = message_.validates && !validate(pooled_metrics(metrics, rule_.objective));
+    const bool overfits = message_.validates && !validate(pooled_metrics(metrics, rule_.objective),
+                                                          message_.metric.score(std::move(sample)));
     if (overfits || !message_.trains() || !std::isfinite(update.training_loss)) {
       request_predictions();
       return;
@@ -220,15 +226,16 @@ class RoundMerge {
   }
 
   /// Takes the `metrics` of the message's parameters, and returns whether to continue.
-  bool validate(const FoldMetrics& metrics) {
+  bool validate(const FoldMetrics& metrics, std::optional<double> score) {
     require_input(metrics.rows > 0, "a fit has no held-out rows");
     const auto epoch = static_cast<std::uint32_t>(std::uint64_t{message_.round - 1} * rule_.epochs /
                                                   message_.schedule.rounds);
     const double training_loss =
         std::exchange(outer_.best.epoch_loss, 0) / std::exchange(outer_.epoch_rounds, 0);
     if (std::isfinite(metrics.error)) {
-      outer_.curve.insert(outer_.curve.end(),
-                          {static_cast<double>(epoch), training_loss, metrics.error});
+      outer_.curve.insert(
+          outer_.curve.end(),
+          {static_cast<double>(epoch), training_loss, metrics.error, score.value_or(NAN)});
     }
     const bool is_best = metrics.score < outer_.best.best_score;
     if (is_best) {
@@ -290,6 +297,7 @@ class MlpInRounds final : public FitInRounds {
                   kMalformedRound);
     RoundMessage<T> message = {.spec = request.spec,
                                .schedule = round_schedule(rule_, shard_rows),
+                               .metric = request.metric,
                                .layers = parameters_from<T>(request.start)};
     OuterState<T> outer;
     const Blob first = round_blob(encode_fields(message));

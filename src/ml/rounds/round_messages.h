@@ -32,6 +32,7 @@ template <class T>
 struct RoundMessage {
   FitSpec spec{};
   RoundSchedule schedule{};
+  CurveMetric metric{};
   /// Round 0 summarises the labels. Rounds beyond the schedule do not train.
   std::uint32_t round = 0;
   bool validates = false;              ///< Whether to score these parameters on the held-out rows.
@@ -48,6 +49,7 @@ struct RoundMessage {
                                    spec.fold,
                                    spec.keeps_member,
                                    schedule,
+                                   metric,
                                    round,
                                    validates,
                                    predicted_values,

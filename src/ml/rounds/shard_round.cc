@@ -63,9 +63,17 @@ class ShardRound {
     const T* const block = trainer_.block().data();
     if (message_.validates) {
       answer_.metrics = evaluate_fold<T>(rule_, samples_, rows_.held_out, trainer_.kernel(), block);
-    } else {
-      answer_.held_out = predict_fold<T>(
-          rule_, samples_, rows_.held_out, trainer_.kernel(), block, message_.predicted_values);
+    }
+    // The coordinator scores the samples of all shards together, so each is small.
+    constexpr std::uint64_t kScoredValues = CurveMetric::kValuesMax / 8;
+    if (!message_.validates || message_.metric) {
+      answer_.held_out =
+          predict_fold<T>(rule_,
+                          samples_,
+                          rows_.held_out,
+                          trainer_.kernel(),
+                          block,
+                          message_.validates ? kScoredValues : message_.predicted_values);
     }
   }
 

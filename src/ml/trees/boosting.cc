@@ -59,11 +59,12 @@ class Boosting {
  public:
   Boosting(const TreeConfig& config,
            const SampleRows<float>& samples,
-           const FitSpec& spec,
+           const FitRequest& request,
            const FitControl& control)
       : config_(config),
         samples_(samples),
-        spec_(spec),
+        spec_(request.spec),
+        metric_(request.metric),
         control_(control),
         loss_(config, samples) {}
 
@@ -109,8 +110,8 @@ class Boosting {
     training_ = expanded(std::move(training), [&](std::size_t row) {
       return RowStatistics{.cross_fitted = statistics.rows.data() + row * per_row};
     });
-    predictions_ = held_out_truth(samples_, held_out, kHeldOutValuesMax / config_.problem.outputs);
-    held_out_ = expanded(predictions_.rows, [&](std::size_t /*row*/) {
+    truth_ = held_out_truth(samples_, held_out, kHeldOutValuesMax / config_.problem.outputs);
+    held_out_ = expanded(truth_.rows, [&](std::size_t /*row*/) {
       return RowStatistics{.tables = model_.statistics.data()};
     });
     for (const std::uint32_t row : training_.rows) {
@@ -180,6 +181,19 @@ class Boosting {
            model_.forest.nodes() < config_.nodes_max;
   }
 
+  [[nodiscard]] HeldOut held_out_predictions() const {
+    const Problem& problem = config_.problem;
+    HeldOut predictions = truth_;
+    predictions.outputs.resize(held_out_.rows.size() * problem.outputs);
+    for (std::size_t n = 0; n < held_out_.rows.size(); ++n) {
+      write_tree_outputs(problem,
+                         config_.output,
+                         &held_out_.margins[n * model_.bias.size()],
+                         &predictions.outputs[n * problem.outputs]);
+    }
+    return predictions;
+  }
+
   void report_progress(double error) {
     constexpr std::uint32_t kPoints = 64;
     const std::uint32_t steps_per_point = config_.rounds / step_rounds_ / kPoints + 1;
@@ -187,6 +201,9 @@ class Boosting {
       const double loss = loss_.evaluate(training_.rows, training_.margins.data()).loss;
       if (std::isfinite(loss) && std::isfinite(error)) {
         progress_.curve.push_back({round_, loss, error});
+        if (metric_) {
+          progress_.curve.back().score = metric_.score(held_out_predictions());
+        }
       }
     }
     progress_.fraction = std::min(1.0, static_cast<double>(round_) / config_.rounds);
@@ -201,7 +218,7 @@ class Boosting {
     fields(model_.forest.features, model_.forest.values);
     archive.length(progress_.curve, kCurvePointsMax);
     for (EpochMetrics& point : progress_.curve) {
-      fields(point.epoch, point.training_loss, point.validation_error);
+      fields(point.epoch, point.training_loss, point.validation_error, point.score);
     }
   }
 
@@ -237,16 +254,8 @@ class Boosting {
     model_.forest.truncate(best_.nodes);
     model_.check(config_.problem, config_.inputs);  // A checkpoint may have chosen that size.
     held_out_.predict(model_);
-    const Problem& problem = config_.problem;
-    predictions_.outputs.resize(held_out_.rows.size() * problem.outputs);
-    for (std::size_t n = 0; n < held_out_.rows.size(); ++n) {
-      write_tree_outputs(problem,
-                         config_.output,
-                         &held_out_.margins[n * model_.bias.size()],
-                         &predictions_.outputs[n * problem.outputs]);
-    }
     const std::string parameters = spec_.keeps_member ? model_.encode() : "";
-    result.delta = encode_fit_record({spec_, best_.round, std::move(predictions_), parameters});
+    result.delta = encode_fit_record({spec_, best_.round, held_out_predictions(), parameters});
     return result;
   }
 
@@ -259,12 +268,13 @@ class Boosting {
   const TreeConfig& config_;
   const SampleRows<float>& samples_;
   const FitSpec& spec_;
+  const CurveMetric metric_;
   const FitControl& control_;
   const std::uint32_t step_rounds_ = rounds_per_step(config_.problem);
   BoostingLoss loss_;
   BoostedRows training_;
   BoostedRows held_out_;
-  HeldOut predictions_;
+  HeldOut truth_;
   WeightedMean weights_;  // Of the training rows.
   std::uint64_t fingerprint_ = 0;
   TreeParameters model_;
@@ -282,11 +292,11 @@ std::uint32_t rounds_per_step(const Problem& problem) {
 
 FitResult boost_trees(const TreeConfig& config,
                       const SampleRows<float>& samples,
-                      const FitSpec& spec,
+                      const FitRequest& request,
                       std::string_view checkpoint,
                       const FitControl& control) {
   const FlushSubnormals mode;
-  return Boosting(config, samples, spec, control).run(checkpoint);
+  return Boosting(config, samples, request, control).run(checkpoint);
 }
 
 }  // namespace gradmill::ml

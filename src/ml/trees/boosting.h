@@ -20,7 +20,7 @@ namespace gradmill::ml {
 /// whether or not the fit has yielded, so that a checkpoint needs only the trees.
 [[nodiscard]] FitResult boost_trees(const TreeConfig& config,
                                     const SampleRows<float>& samples,
-                                    const FitSpec& spec,
+                                    const FitRequest& request,
                                     std::string_view checkpoint,
                                     const FitControl& control);
 

@@ -133,7 +133,7 @@ FitResult TreeLearner::fit(const LearnerData& data,
                 "invalid ensemble task: its fold is out of range, or it has initial weights");
   const auto& samples = *static_cast<const Samples*>(data.rows.get());
   return boost_trees(
-      config_, std::get<SampleRows<float>>(samples.layout), request.spec, checkpoint, control);
+      config_, std::get<SampleRows<float>>(samples.layout), request, checkpoint, control);
 }
 
 LearnerPtr TreeLearner::with_moments(const Standardization& moments) const {

@@ -72,6 +72,9 @@ EpochVerdict EpochHistory::add(const CnnConfig& config,
                      .validation_error = metrics->at("error"),
                      .validation_loss = rank.second,
                      .training_error = totals.errors / images});
+    if (CurveMetric::named(config.metric, config.positive_class)) {
+      curve.back().score = value_of(metric, *metrics);
+    }
   }
   if (!is_best) {
     return EpochVerdict::kWorse;

@@ -193,13 +193,22 @@ ValidationResult validate(const JobSpecification& specification,
           : trained_members(specification, results);
   const Measurement measured = measure(specification, trained, load, stop);
   const Metrics metrics = measured.scores.metrics();
+  return validation_result(
+      specification, metrics, to_seconds(TimePoint::clock::now() - start), measured.rows_left_out);
+}
+
+ValidationResult validation_result(const JobSpecification& specification,
+                                   const Metrics& metrics,
+                                   double seconds,
+                                   std::uint64_t rows_left_out) {
   const Metric& metric = metric_by_name(specification.training().metric, specification.objective());
   const std::optional<double> value = value_of(metric, metrics);
   return {.error = value_of(metric_by_name("", specification.objective()), metrics)
                        .value_or(std::numeric_limits<double>::quiet_NaN()),
-          .seconds = to_seconds(TimePoint::clock::now() - start),
-          .rows_left_out = measured.rows_left_out,
-          .cost = value ? std::optional(metric.cost(*value)) : std::nullopt};
+          .seconds = seconds,
+          .rows_left_out = rows_left_out,
+          .cost = value ? std::optional(metric.cost(*value)) : std::nullopt,
+          .score = value};
 }
 
 }  // namespace gradmill::evaluation

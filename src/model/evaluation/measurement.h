@@ -39,4 +39,10 @@ struct Measurement {
                                         const BlobLoader& load,
                                         const std::stop_token& stop);
 
+/// Picks the validation error and the job's metric from `metrics`.
+[[nodiscard]] ValidationResult validation_result(const JobSpecification& specification,
+                                                 const Metrics& metrics,
+                                                 double seconds,
+                                                 std::uint64_t rows_left_out);
+
 }  // namespace gradmill::evaluation
