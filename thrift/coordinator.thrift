@@ -111,6 +111,28 @@ struct PredictionStatus {
   7: i32 version                // The model version, starting at 1.
 }
 
+/** A candidate of a training job: one learning algorithm with its hyperparameters. */
+struct LeaderboardEntry {
+  1: i32 candidate,            // Its number within the job, starting at 1.
+  2: string learner,           // Such as mlp or trees.
+  3: string settings,          // Its main hyperparameters, rounded for display.
+  4: optional double score,    // The metric on the rows that were held out in its folds.
+  5: double weight,            // Its share of the model; 0 if it was dropped.
+  6: i32 folds,                // Weak candidates are dropped after a few folds.
+  7: optional i32 kept_epoch,  // The epoch or boosting round that its fits kept, on average.
+  8: optional double seconds,  // The time of all its fits. Model files do not record it.
+  9: map<string, string> hyperparameters
+}
+
+/** The score of a model beside those of a baseline and of its candidates. */
+struct Leaderboard {
+  1: string metric,                     // The chosen metric; by default, accuracy or rmse.
+  2: string validation,                 // cross-validated, out-of-time, or empty for a validation set.
+  3: optional double score,
+  4: optional double baseline,          // The score of a constant prediction.
+  5: list<LeaderboardEntry> candidates  // At most 32, sorted by weight, folds and score.
+}
+
 /** The current status of a job. */
 struct JobStatus {
   1: string job_id,
@@ -160,6 +182,7 @@ struct JobStatus {
                                                  // Distinguishes jobs that reuse an ID.
   35: string metric_name,                        // The metric of a training job: error, rmse, or
                                                  // the one that the user chose.
+  36: optional Leaderboard leaderboard,          // Set once a training job has its model.
   29: list<FitStatus> fits,                      // Fits that have started and are not in a round
                                                  // report yet.
   30: double progress                            // The completed fraction of the job, from 0 to 1.
@@ -512,7 +535,8 @@ struct ModelDetails {
                                                // unset if unknown.
   17: i32 round,                               // The round that produced the weights; 0 if unknown.
   18: i64 seed,                                // The 64-bit random seed, as a signed integer.
-  19: list<NamedValue> hyperparameters,        // The training hyperparameters.
+  19: list<NamedValue> hyperparameters,        // The hyperparameters that all members share.
+  40: optional Leaderboard leaderboard,
   20: list<RoundError> errors,                 // The error of each validated round, in order.
   21: optional Confusion confusion,            // The confusion matrix at `round`.
   24: i32 members,                             // Number of ensemble members, whose predictions are

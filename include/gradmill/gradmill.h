@@ -6,6 +6,7 @@
 #include "gradmill/evaluation.h"
 #include "gradmill/explanation.h"
 #include "gradmill/items.h"
+#include "gradmill/leaderboard.h"
 #include "gradmill/model.h"
 #include "gradmill/network.h"
 #include "gradmill/train.h"

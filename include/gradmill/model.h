@@ -17,6 +17,7 @@
 #include "gradmill/diagnostic.h"
 #include "gradmill/explanation.h"
 #include "gradmill/items.h"
+#include "gradmill/leaderboard.h"
 
 namespace gradmill {
 
@@ -104,6 +105,8 @@ class Model {
   [[nodiscard]] const std::vector<std::string>& target_names() const;
   /// Returns the validation metrics from training by name, such as "accuracy" or "rmse".
   [[nodiscard]] std::map<std::string, double> metrics() const;
+  /// Returns the candidates that training compared, without their times; see TrainResult.
+  [[nodiscard]] Leaderboard leaderboard() const;
   /// Returns the warnings about the training data, such as suspected target leakage.
   [[nodiscard]] std::vector<Diagnostic> warnings() const;
   /// Returns the SHA-256 of the trained weights, in hexadecimal.

@@ -18,7 +18,7 @@ namespace gradmill {
 
 /// The progress of training. A fit trains one network; fits run in parallel.
 struct TrainProgress {
-  double fraction = 0;          ///< The completed share of all work, from 0 to 1.
+  double fraction = 0;          ///< The completed share of all work. It never decreases.
   std::uint32_t fit = 0;        ///< The zero-based index of the fit that has advanced.
   std::uint32_t fits = 0;       ///< An upper bound on the number of fits.
   std::uint32_t epoch = 0;      ///< The fit's latest validated epoch, or 0 before the first.
@@ -47,6 +47,7 @@ struct TrainResult {
   /// The "training_loss", "training_accuracy", "validation_loss" and "validation_accuracy" of each
   /// epoch. Empty unless a whole image network was trained.
   std::map<std::string, std::vector<double>> history{};
+  Leaderboard leaderboard{};  ///< Model::leaderboard() with the time of each candidate.
 };
 
 /// Trains a model in this process. The weights are bit-identical to those from `gradmill train`,

@@ -103,6 +103,8 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
         The positive class, if there are two classes.
     threshold_ : float or None
         The probability above which `predict` returns `positive_class_`.
+    leaderboard_ : list of dict
+        The score, weight and training time of each candidate. It prints as a table.
     metrics_ : dict of str to float
         The validation metrics, such as "accuracy" and "log_loss".
     notes_ : list of Diagnostic
@@ -208,6 +210,8 @@ class AutoRegressor(MultiOutputMixin, RegressorMixin, AutoEstimator):
 
     Attributes
     ----------
+    leaderboard_ : list of dict
+        The score, weight and training time of each candidate. It prints as a table.
     metrics_ : dict of str to float
         The validation metrics, such as "rmse", "mae" and "r2".
     notes_ : list of Diagnostic

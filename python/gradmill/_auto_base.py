@@ -19,6 +19,7 @@ from gradmill import _cluster, _core, _explanation
 from gradmill._cluster import BaseClient
 from gradmill._diagnostics import in_python_terms, raise_row_error, warn_all
 from gradmill._items import is_item_list, read_items
+from gradmill._leaderboard import Leaderboard
 from gradmill._progress import progress_bar
 from gradmill._recipe import RECIPE_CONSTRAINTS, option_text, option_values
 from gradmill._tables import Table
@@ -136,6 +137,7 @@ class AutoEstimator(BaseEstimator, ABC):
             else:
                 result = _cluster.train(self.cluster, data, options, advance)
         self._set_model(result.model, targets)
+        self.leaderboard_ = Leaderboard(result.leaderboard)
         self.notes_ = [in_python_terms(note) for note in result.notes]
         warn_all(result.warnings)
         return self
@@ -297,6 +299,7 @@ class AutoEstimator(BaseEstimator, ABC):
         elif hasattr(self, "feature_names_in_"):
             del self.feature_names_in_
         self.metrics_ = model.metrics
+        self.leaderboard_ = Leaderboard(model.leaderboard)
         self.parameters_sha256_ = model.parameters_sha256
         self.warnings_ = [in_python_terms(warning) for warning in model.warnings]
         self.notes_ = []

@@ -17,6 +17,7 @@ from gradmill._diagnostics import in_python_terms, warn_all
 from gradmill._item_model import ItemModel
 from gradmill._items import read_items
 from gradmill._labels import check_labels, class_options, parse_labels
+from gradmill._leaderboard import Leaderboard
 from gradmill._progress import progress_bar
 from gradmill._recipe import RECIPE_CONSTRAINTS, option_values, with_training_options
 from gradmill._threads import thread_count
@@ -44,6 +45,8 @@ class ImageClassifier(ItemModel, ClassifierMixin, BaseEstimator):
     ----------
     classes_ : ndarray of shape (n_classes,)
         The sorted class labels.
+    leaderboard_ : list of dict
+        The score, weight and training time of each candidate. It prints as a table.
     metrics_ : dict of str to float
         The validation metrics, such as "accuracy" and "log_loss".
     history_ : dict of str to list of float
@@ -117,6 +120,7 @@ class ImageClassifier(ItemModel, ClassifierMixin, BaseEstimator):
                 result = _cluster.train_images(self.cluster, images, options, advance)
         self._set_model(result.model, labels)
         self.history_ = result.history
+        self.leaderboard_ = Leaderboard(result.leaderboard)
         self.notes_ = [in_python_terms(note) for note in result.notes]
         warn_all(result.warnings)
         return self
@@ -142,6 +146,7 @@ class ImageClassifier(ItemModel, ClassifierMixin, BaseEstimator):
     def _set_model(self, model: _core.Model, targets: NDArray[Any] | None) -> None:
         super()._set_model(model, targets)
         self.metrics_ = model.metrics
+        self.leaderboard_ = Leaderboard(model.leaderboard)
         self.parameters_sha256_ = model.parameters_sha256
         self.history_ = {}
         self.notes_ = []

@@ -24,6 +24,25 @@
 namespace gradmill::python {
 namespace {
 
+void bind_leaderboard(nanobind::module_& module) {
+  nb::class_<LeaderboardEntry>(module, "LeaderboardEntry")
+      .def_ro("candidate", &LeaderboardEntry::candidate)
+      .def_ro("learner", &LeaderboardEntry::learner)
+      .def_ro("settings", &LeaderboardEntry::settings)
+      .def_ro("score", &LeaderboardEntry::score)
+      .def_ro("weight", &LeaderboardEntry::weight)
+      .def_ro("folds", &LeaderboardEntry::folds)
+      .def_ro("kept_epoch", &LeaderboardEntry::kept_epoch)
+      .def_ro("seconds", &LeaderboardEntry::seconds)
+      .def_ro("hyperparameters", &LeaderboardEntry::hyperparameters);
+  nb::class_<Leaderboard>(module, "Leaderboard")
+      .def_ro("metric", &Leaderboard::metric)
+      .def_ro("validation", &Leaderboard::validation)
+      .def_ro("score", &Leaderboard::score)
+      .def_ro("baseline", &Leaderboard::baseline)
+      .def_ro("candidates", &Leaderboard::candidates);
+}
+
 template <class T, std::size_t Dimensions>
 using TableArray = nb::ndarray<const T, nb::ndim<Dimensions>, nb::c_contig, nb::device::cpu>;
 
@@ -132,6 +151,7 @@ void bind_model(nb::module_& module) {
       .def_prop_ro("target_names", &Model::target_names)
       .def_prop_ro("has_column_names", &Model::has_column_names)
       .def_prop_ro("metrics", &Model::metrics)
+      .def_prop_ro("leaderboard", &Model::leaderboard)
       .def_prop_ro("warnings", &Model::warnings)
       .def_prop_ro("parameters_sha256", &Model::parameters_sha256)
       .def("intervals", &Model::intervals)
@@ -191,8 +211,10 @@ void bind_table_training(nb::module_& module) {
       .def_rw("validation", &TrainOptions::validation)
       .def_rw("validation_images", &TrainOptions::validation_images);
 
+  bind_leaderboard(module);
   nb::class_<TrainResult>(module, "TrainResult")
       .def_ro("model", &TrainResult::model)
+      .def_ro("leaderboard", &TrainResult::leaderboard)
       .def_ro("history", &TrainResult::history)
       .def_ro("notes", &TrainResult::notes)
       .def_ro("warnings", &TrainResult::warnings);

@@ -49,8 +49,7 @@ def write_table(machine, targets, rows=600):
 
 def learners_of(machine):
     """Return the learners that were compared, with their weights."""
-    metadata = safe_open(machine.directory / "m.safetensors", "np").metadata()
-    candidates = json.loads(metadata.get("candidates", '[{"learner": "one", "weight": 1}]'))
+    candidates = gradmill.load(machine.directory / "m.safetensors").leaderboard_
     return pd.DataFrame(candidates).groupby("learner").weight.sum().to_dict()
 
 

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "job/model_evaluation.h"
+#include "model/evaluation/leaderboard.h"
 #include "model/evaluation/measurement.h"
 #include "model/evaluation/plots.h"
 #include "model/evaluation/trained_model.h"
@@ -80,6 +81,29 @@ void store_importance(formats::ModelFile& file,
   }
 }
 
+/// Completes the encoded `scores`. The times differ between runs, so the file does not get them.
+void add_leaderboard(AssembledModel& model,
+                     std::string_view scores,
+                     const TrainingOutputs& outputs) {
+  Leaderboard board = decode_leaderboard(scores);
+  for (LeaderboardEntry& entry : board.candidates) {
+    const auto totals =
+        std::ranges::find(outputs.candidates, entry.candidate - 1, &CandidateTotals::candidate);
+    if (totals != outputs.candidates.end()) {
+      entry.seconds = totals->seconds;
+      if (totals->fits > 0) {
+        entry.kept_epoch =
+            static_cast<std::uint32_t>((totals->kept_epochs + totals->fits / 2) / totals->fits);
+      }
+    }
+  }
+  model.leaderboard = encode_leaderboard(board);
+  for (LeaderboardEntry& entry : board.candidates) {
+    entry.seconds.reset();
+  }
+  model.file.metadata[evaluation::kLeaderboardKey] = encode_leaderboard(board);
+}
+
 }  // namespace
 
 TrainingOutputs::TrainingOutputs(std::string id,
@@ -88,7 +112,8 @@ TrainingOutputs::TrainingOutputs(std::string id,
                                  std::span<const RoundReport> reports)
     : job(std::move(id)),
       specification(definition.specification),
-      round(state.summary.best_round > 0 ? state.summary.best_round : state.summary.round) {
+      round(state.summary.best_round > 0 ? state.summary.best_round : state.summary.round),
+      candidates(state.summary.candidates) {
   for (const auto& [key, output] : state.outputs) {
     if (key == kEvaluationOutput) {
       evaluated = output;
@@ -96,10 +121,15 @@ TrainingOutputs::TrainingOutputs(std::string id,
       results.push_back(output);
     }
   }
+  double seconds = 0;
   for (const RoundReport& report : reports) {
+    seconds += report.seconds;
     if (report.validation_error) {
       errors[report.round] = *report.validation_error;
     }
+  }
+  if (state.summary.kind == "training") {
+    candidates = {{.seconds = seconds}};
   }
 }
 
@@ -137,8 +167,10 @@ AssembledModel assemble_model(const TrainingOutputs& outputs,
       evaluation::trained_model(specification, outcome, trained), specification, results, load);
   file.metadata[evaluation::kPlotsKey] = evaluated.plots;
   store_importance(file, specification, load, stop);
-  return {
+  AssembledModel model = {
       std::move(file), outcome.metrics, std::move(evaluated.confusions), evaluated.quality_warning};
+  add_leaderboard(model, evaluated.leaderboard, outputs);
+  return model;
 }
 
 formats::ModelFile unevaluated_model(const TrainingOutputs& outputs, const BlobLoader& load) {
@@ -157,6 +189,7 @@ Commit model_commit(Summary summary, const AssembledModel& model, const Blob& fi
   summary.parameters = ml::parameters_digest(model.file.members);
   summary.metrics = model.metrics;
   summary.quality_warning = model.quality_warning;
+  summary.leaderboard = model.leaderboard;
   return {.summary = std::move(summary), .outputs = {{kModelOutput, file}}};
 }
 

@@ -26,8 +26,9 @@ struct TrainingOutputs {
   std::shared_ptr<const JobSpecification> specification;
   std::uint32_t round;           ///< The round or fit that completed the model; 0 if there is none.
   std::vector<BlobRef> results;  ///< See evaluation::trained_members().
-  std::map<std::uint32_t, double> errors;  ///< The validation errors by round.
-  std::optional<BlobRef> evaluated;        ///< The output kEvaluationOutput.
+  std::map<std::uint32_t, double> errors;   ///< The validation errors by round.
+  std::optional<BlobRef> evaluated;         ///< The output kEvaluationOutput.
+  std::vector<CandidateTotals> candidates;  ///< A network that is trained in rounds has no fits.
 
   /// Returns false if no round has finished, or if a search has only run trials.
   [[nodiscard]] bool has_model() const;
@@ -41,6 +42,7 @@ struct AssembledModel {
   Metrics metrics{};
   ml::Scores::Confusions confusions{};
   std::string quality_warning{};  ///< See evaluation::quality_warning().
+  std::string leaderboard{};      ///< Like the file's, but with times; see encode_leaderboard().
 };
 
 /// Selects and evaluates the model, unless a node has, and describes it. `stop` causes

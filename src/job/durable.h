@@ -57,6 +57,14 @@ struct RoundReport {
   std::optional<double> score{};       ///< See ValidationResult.
 };
 
+/// Sums over the accepted fits of one candidate.
+struct CandidateTotals {
+  std::uint32_t candidate = 0;
+  std::uint32_t fits = 0;
+  std::uint64_t kept_epochs = 0;
+  double seconds = 0;
+};
+
 /// A job's user-visible progress. Fields that do not apply to its kind keep their defaults.
 struct Summary {
   std::string kind;              ///< Such as training, ensemble, search or prediction.
@@ -74,10 +82,12 @@ struct Summary {
   std::uint64_t items_done = 0;
   std::uint64_t rows_left_out = 0;  ///< The validation rows that the result could not be scored on.
   std::optional<double> score{};    ///< The job's metric in the last validated round.
+  std::vector<CandidateTotals> candidates{};
   // These describe the output kModelOutput.
   std::optional<Digest> parameters{};
   Metrics metrics{};
   std::string quality_warning{};
+  std::string leaderboard{};  ///< With times; see encode_leaderboard().
 };
 
 /// The most blobs that one entry may have.

@@ -1,6 +1,7 @@
 #include "job/model_evaluation.h"
 
 #include "base/binary_codec.h"
+#include "model/evaluation/leaderboard.h"
 #include "model/evaluation/measurement.h"
 #include "model/evaluation/plots.h"
 #include "model/evaluation/trained_model.h"
@@ -17,7 +18,8 @@ auto as_tuple(MaybeConst<ModelEvaluation> auto& evaluated) {
                   evaluated.rows_left_out,
                   evaluated.decision.positive_class,
                   evaluated.decision.factors,
-                  evaluated.plots);
+                  evaluated.plots,
+                  evaluated.leaderboard);
 }
 
 ModelEvaluation evaluate_results(const JobSpecification& specification,
@@ -25,7 +27,7 @@ ModelEvaluation evaluate_results(const JobSpecification& specification,
                                  std::span<const double> errors,
                                  const BlobLoader& load,
                                  const std::stop_token& stop,
-                                 bool calibrates) {
+                                 bool is_final) {
   const evaluation::TrainedMembers trained = evaluation::trained_members(specification, results);
   const evaluation::Measurement measured = evaluation::measure(specification, trained, load, stop);
   Metrics metrics = measured.scores.metrics();
@@ -50,11 +52,14 @@ ModelEvaluation evaluate_results(const JobSpecification& specification,
           metrics,
           measured.scores.confusions(),
           evaluation::quality_warning(specification, measured.scores, metrics, errors),
-          calibrates ? evaluation::calibrate_intervals(specification, held_out, load)
-                     : evaluation::IntervalCalibration(),
+          is_final ? evaluation::calibrate_intervals(specification, held_out, load)
+                   : evaluation::IntervalCalibration(),
           measured.rows_left_out,
           measured.decision,
-          evaluation::plots_text(plots)};
+          evaluation::plots_text(plots),
+          is_final ? encode_leaderboard(evaluation::make_leaderboard(
+                         specification, results, trained.selection.candidates, measured, metrics))
+                   : ""};
 }
 
 std::string encode_evaluation(const ModelEvaluation& evaluated) { return encode_binary(evaluated); }

@@ -25,17 +25,18 @@ struct ModelEvaluation {
   std::uint64_t rows_left_out = 0;
   ml::Decision decision{};
   std::string plots{};  ///< See evaluation::plots_text().
+  std::string leaderboard{};  ///< See evaluation::make_leaderboard() and encode_leaderboard().
 };
 
 /// `results` are those of evaluation::trained_members(), and `errors` the validation errors of a
-/// single network's rounds. Only if it `calibrates` the intervals does it load
+/// single network's rounds. Only the evaluation that `is_final` has a leaderboard and loads
 /// evaluation::calibration_shards(). Throws like evaluation::measure().
 [[nodiscard]] ModelEvaluation evaluate_results(const JobSpecification& specification,
                                                std::span<const Blob> results,
                                                std::span<const double> errors,
                                                const BlobLoader& load,
                                                const std::stop_token& stop,
-                                               bool calibrates = true);
+                                               bool is_final = true);
 
 [[nodiscard]] std::string encode_evaluation(const ModelEvaluation& evaluated);
 /// Throws Error(kInvalidInput) for malformed bytes.

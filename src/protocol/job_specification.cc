@@ -1,5 +1,6 @@
 #include "protocol/job_specification.h"
 
+#include <algorithm>
 #include <set>
 
 #include "base/number_text.h"
@@ -64,8 +65,15 @@ std::string metric_name(const JobSpecification& specification) {
   return chosen.empty() ? std::string(metric_by_name("", specification.objective()).name) : chosen;
 }
 
-ml::HyperparameterValues hyperparameters(const JobSpecification& specification) {
-  ml::HyperparameterValues all = specification.learner()->hyperparameters();
+ml::HyperparameterValues hyperparameters(const JobSpecification& specification,
+                                         std::span<const ml::LearnerPtr> learners) {
+  ml::HyperparameterValues all =
+      (learners.empty() ? specification.learner() : learners.front())->hyperparameters();
+  for (const ml::LearnerPtr& learner : learners) {
+    std::erase_if(all, [own = learner->hyperparameters()](const auto& entry) {
+      return std::ranges::count(own, entry) == 0;
+    });
+  }
   if (const std::string& metric = specification.training().metric; !metric.empty()) {
     all.emplace_back("metric", metric);
   }

@@ -164,8 +164,10 @@ struct JobSpecification {
 /// an empty string for other jobs.
 [[nodiscard]] std::string metric_name(const JobSpecification& specification);
 
-/// Returns the name and value of each hyperparameter that has an effect on a training job.
-[[nodiscard]] ml::HyperparameterValues hyperparameters(const JobSpecification& specification);
+/// Returns the name and value of each hyperparameter that has an effect on a training job. Of
+/// the learner's, it has those on which all `learners` agree; by default, the first candidate's.
+[[nodiscard]] ml::HyperparameterValues hyperparameters(
+    const JobSpecification& specification, std::span<const ml::LearnerPtr> learners = {});
 
 /// Returns the SHA-256 of the canonical form (specification_codec.h) without the fields that do not
 /// affect the result. It identifies a resubmission, and seeds the draws of the simulated load.

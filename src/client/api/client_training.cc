@@ -9,15 +9,16 @@
 #include "engine/api/api_access.h"
 #include "gradmill/client.h"
 #include "wire/diagnostic_convert.h"
+#include "wire/leaderboard_convert.h"
 #include "wire/node_slots.h"
 #include "wire/task_convert.h"
 
 namespace gradmill {
 namespace {
 
-TrainProgress to_train_progress(const wire::JobStatus& status) {
+TrainProgress to_train_progress(const wire::JobStatus& status, double fraction) {
   TrainProgress progress = {
-      .fraction = status.progress,
+      .fraction = fraction,
       .fits = status.kind != "training" ? static_cast<std::uint32_t>(status.rounds) : 1};
   for (const wire::FitStatus& fit : status.fits) {
     if (!fit.curve.empty()) {
@@ -46,16 +47,19 @@ TrainResult train_through_coordinator(const ClientOptions& cluster,
             parsed,
             client::cluster_resolvers(link, {.stop = stop}, cluster.nodes));
       });
+  double fraction = 0;
   const client::RemoteResult remote =
       client::run_remote_job(cluster, stop, job, [&](const wire::JobStatus& status) {
         if (options.on_progress) {
-          options.on_progress(to_train_progress(status));
+          fraction = status.stage == "fitting" ? std::max(fraction, status.progress) : 0;
+          options.on_progress(to_train_progress(status, fraction));
         }
       });
   TrainResult trained =
       engine::make_train_result(engine::ApiAccess::make_model(remote.output.bytes, "the model"),
                                 remote.schema,
                                 wire::from_wire(remote.status.quality_warning));
+  trained.leaderboard = wire::from_wire(remote.status.leaderboard);
   for (const wire::RoundReport& fit : remote.status.finished) {
     for (const wire::EpochMetrics& point : fit.tasks.at(0).curve) {
       engine::add_to_history(wire::epoch_from(point), trained);

@@ -94,7 +94,7 @@ RemoteResult run_remote_job(const ClientOptions& options,
                   "job " + id + " may have been accepted");
       wire::JobStatus status = await_job_end(link, id, on_status);
       check_succeeded(status);
-      if (status.kind == "cnn") {  // Its task report has the learning curve.
+      if (status.rounds == 1) {  // The task report of a single fit has the learning curve.
         status = link.call(&Service::followJob, [&](auto& request) {
           request.job_id = id;
           request.with_tasks = true;

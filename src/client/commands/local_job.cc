@@ -6,6 +6,7 @@
 
 #include "client/report/progress.h"
 #include "wire/diagnostic_convert.h"
+#include "wire/leaderboard_convert.h"
 #include "wire/task_convert.h"
 #include "wire/wire_convert.h"
 
@@ -75,6 +76,7 @@ void record_result(wire::JobStatus& status, const job::AssembledModel& result) {
   status.__set_parameters_sha256(wire::to_wire(ml::parameters_digest(result.file.members)));
   status.parameters_bytes = static_cast<std::int64_t>(ml::parameters_size(result.file.members));
   status.metrics = result.metrics;
+  wire::set_leaderboard(status, decode_leaderboard(result.leaderboard));
   wire::set_quality_warning(status, result.quality_warning);
 }
 

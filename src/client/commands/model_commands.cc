@@ -30,6 +30,7 @@
 #include "ml/activation_name.h"
 #include "ml/config_names.h"
 #include "ml/hyperparameters.h"
+#include "model/evaluation/leaderboard.h"
 #include "model/evaluation/trained_model.h"
 #include "model/exchange/model_format.h"
 #include "model/formats/model_file.h"
@@ -37,6 +38,7 @@
 #include "protocol/model_name.h"
 #include "wire/diagnostic_convert.h"
 #include "wire/json.h"
+#include "wire/leaderboard_convert.h"
 #include "wire/prediction_convert.h"
 #include "wire/wire_convert.h"
 
@@ -283,6 +285,7 @@ void show_model_file(const std::string& path, Format format, const Console& cons
   wire::set_quality_warning(model, evaluation::leak_warning(file));
   model.suspects_leak = model.__isset.quality_warning;
   model.metrics = evaluation::stored_metrics(file);
+  wire::set_leaderboard(model, evaluation::stored_leaderboard(file));
   model.metric =
       metric_by_name(evaluation::stored_selection_metric(file, objective), objective).name;
   for (const auto& [name, value] : evaluation::stored_hyperparameters(file)) {

@@ -38,6 +38,8 @@ ordered_json job_to_json(ordered_json job) {
                                              "items_done",
                                              "registered",
                                              "champion",
+                                             "leaderboard",
+                                             "metric_name",
                                              "metrics",
                                              "quality_warning"}) {
       job.erase(training_field);

@@ -11,6 +11,7 @@
 #include "base/number.h"
 #include "ml/config_names.h"
 #include "model/evaluation/difficulty.h"
+#include "model/evaluation/leaderboard.h"
 #include "model/evaluation/plots.h"
 #include "model/evaluation/trained_model.h"
 #include "model/formats/model_file.h"
@@ -65,6 +66,7 @@ ModelLineage lineage_of(const formats::ModelFile& file, ml::Objective objective)
   lineage.round = static_cast<std::uint32_t>(
       std::max(0, parse_integer<std::int32_t>(metadata_value(metadata, "round")).value_or(0)));
   lineage.rule = evaluation::stored_hyperparameters(file);
+  lineage.leaderboard = encode_leaderboard(evaluation::stored_leaderboard(file));
   lineage.metrics = evaluation::stored_metrics(file);
   lineage.metric = evaluation::stored_selection_metric(file, objective);
   lineage.warning = evaluation::leak_warning(file);
@@ -140,6 +142,7 @@ ModelAdded trained_version(const job::TrainingOutputs& outputs,
   lineage.validation_error = outputs.validation_error();
   lineage.validation_rows = validation_identity(outputs.specification->training());
   lineage.confusion = confusion_matrix(model.confusions, model.file.problem.outputs);
+  lineage.leaderboard = model.leaderboard;
   lineage.metrics = model.metrics;
   lineage.warning = model.quality_warning;
   return added;

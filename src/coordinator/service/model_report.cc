@@ -9,6 +9,7 @@
 #include "protocol/model_name.h"
 #include "wire/diagnostic_convert.h"
 #include "wire/file_convert.h"
+#include "wire/leaderboard_convert.h"
 #include "wire/prediction_convert.h"
 #include "wire/wire_convert.h"
 
@@ -75,6 +76,7 @@ void fill(wire::ModelDetails& report, const ModelLineage& lineage) {
     report.__set_validation_rows(wire::to_wire(lineage.validation_rows));
   }
   report.metrics = lineage.metrics;
+  wire::set_leaderboard(report, decode_leaderboard(lineage.leaderboard));
   report.inputs = wire::to_wire(lineage.inputs);
   wire::set_quality_warning(report, lineage.warning);
   report.warnings = wire::decode_to_wire(lineage.warnings);

@@ -10,6 +10,7 @@
 #include "base/diagnostic.h"
 #include "ml/metrics/metric.h"
 #include "wire/diagnostic_convert.h"
+#include "wire/leaderboard_convert.h"
 #include "wire/scheduling_convert.h"
 #include "wire/status_convert.h"
 #include "wire/task_convert.h"
@@ -198,6 +199,7 @@ wire::JobStatus report_status(const Job& job,
   }
   report.metric_name = metric_name(*job.definition.specification);
   report.metrics = summary.metrics;
+  wire::set_leaderboard(report, decode_leaderboard(summary.leaderboard));
   wire::set_quality_warning(report, summary.quality_warning);
   if (job.state == JobState::kFailed) {
     report.message = decode_diagnostic(job.end.message).text();

@@ -71,6 +71,10 @@ void visit_fields(MaybeConst<MemberGroup> auto& group, const auto& field) {
 
 namespace gradmill::job {
 
+auto as_tuple(MaybeConst<CandidateTotals> auto& totals) {
+  return std::tie(totals.candidate, totals.fits, totals.kept_epochs, totals.seconds);
+}
+
 void visit_fields(MaybeConst<Summary> auto& summary, const auto& field) {
   field("kind", summary.kind);
   field("round", summary.round);
@@ -90,6 +94,8 @@ void visit_fields(MaybeConst<Summary> auto& summary, const auto& field) {
   field("rows_left_out", summary.rows_left_out);
   field("metrics", summary.metrics);
   field("quality_warning", summary.quality_warning);
+  field("candidates", summary.candidates);
+  field("leaderboard", summary.leaderboard);
 }
 
 void visit_fields(MaybeConst<Entry> auto& entry, const auto& field) {
@@ -178,6 +184,7 @@ void visit_fields(MaybeConst<ModelLineage> auto& lineage, const auto& field) {
   field("warnings", lineage.warnings);
   field("suspects_leak", lineage.suspects_leak);
   field("split", lineage.split);
+  field("leaderboard", lineage.leaderboard);
 }
 
 void visit_fields(MaybeConst<ModelVersion> auto& version, const auto& field) {

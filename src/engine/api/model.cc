@@ -14,6 +14,7 @@
 #include "engine/evaluate/evaluation.h"
 #include "engine/predict/class_decision.h"
 #include "model/evaluation/difficulty.h"
+#include "model/evaluation/leaderboard.h"
 #include "model/evaluation/prediction_intervals.h"
 #include "model/evaluation/trained_model.h"
 #include "model/exchange/model_format.h"
@@ -237,6 +238,8 @@ bool Model::has_column_names() const {
 const std::vector<std::string>& Model::target_names() const {
   return impl_->loaded->signature().encoder.header().targets;
 }
+
+Leaderboard Model::leaderboard() const { return evaluation::stored_leaderboard(impl_->file); }
 
 std::map<std::string, double> Model::metrics() const {
   return evaluation::stored_metrics(impl_->file);

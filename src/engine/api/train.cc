@@ -8,6 +8,7 @@
 #include "engine/embed/backbone_source.h"
 #include "engine/local/local_training.h"
 #include "engine/options/option_scope.h"
+#include "protocol/leaderboard_codec.h"
 
 namespace gradmill {
 namespace {
@@ -44,7 +45,8 @@ class ProgressTracker {
  private:
   void report(std::uint32_t fit, double fraction) {
     fractions_.at(fit) = std::max(fractions_.at(fit), fraction);
-    callback_({.fraction = std::accumulate(fractions_.begin(), fractions_.end(), 0.0) / fits_,
+    done_ = std::max(done_, std::accumulate(fractions_.begin(), fractions_.end(), 0.0) / fits_);
+    callback_({.fraction = done_,
                .fit = fit,
                .fits = fits_,
                .epoch = latest_[fit].epoch,
@@ -56,6 +58,7 @@ class ProgressTracker {
   std::uint32_t fits_ = 1;         // Shrinks to the exact count once the last stage starts.
   std::vector<double> fractions_;  // By fit, like `latest_`.
   std::vector<ml::EpochMetrics> latest_;
+  double done_ = 0;
 };
 
 TrainResult train_in_process(engine::TrainingInput input,
@@ -98,6 +101,7 @@ TrainResult train_in_process(engine::TrainingInput input,
   for (const ml::EpochMetrics& point : curve) {
     engine::add_to_history(point, trained);
   }
+  trained.leaderboard = decode_leaderboard(result.leaderboard);
   trained.interrupted = run.stop.stop_requested();
   return trained;
 }

@@ -37,6 +37,17 @@ Blob hashed_copy(const Blob& result) {
                                        : Blob{result.ref, share_bytes(std::move(bytes))};
 }
 
+void add_to_totals(std::vector<CandidateTotals>& all,
+                   std::uint32_t candidate,
+                   const TaskReport& fit) {
+  const auto found = std::ranges::find(all, candidate, &CandidateTotals::candidate);
+  CandidateTotals& totals =
+      found != all.end() ? *found : all.emplace_back(CandidateTotals{candidate});
+  ++totals.fits;
+  totals.kept_epochs += fit.epochs;
+  totals.seconds += fit.compute;
+}
+
 /// A fit is running, then finished, and then accepted, which makes it the job's output of that
 /// index.
 class EnsembleKind final : public Kind, private FitObserver {
@@ -239,6 +250,7 @@ class EnsembleKind final : public Kind, private FitObserver {
     summary_.validation_error = validation.error;
     summary_.score = validation.score;
     summary_.rows_left_out = validation.rows_left_out;
+    add_to_totals(summary_.candidates, specs_[fit].candidate, result.report.value_or(TaskReport()));
     accepted_.push_back(result.data);
     Commit& commit = commit_entry(fit, std::nullopt, effects);
     commit.outputs[fit] = result.data;

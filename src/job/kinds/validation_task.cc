@@ -90,8 +90,9 @@ Task validation_task(const JobSpecification& specification,
   }
   return {
       .key = key,
-      .input =
-          stage_input(kValidationStage, encode_specification(specification), std::move(results)),
+      .input = stage_input(kValidationStage,
+                           encode_binary(std::pair(encode_specification(specification), is_last)),
+                           std::move(results)),
       .rows = ml::kHeldOutValuesMax,
       .output_bytes_max = kSummaryBytesMax + 16 * classes * classes,
       .verify = [portfolio](const TaskResult& result) {
@@ -120,7 +121,8 @@ std::string validation_task_name(TaskKey key) {
 }
 
 std::string run_validation(const StageInput& input) {
-  const JobSpecification specification = decode_specification(input.request);
+  const auto [job, is_last] = decode_binary<std::pair<std::string, bool>>(input.request);
+  const JobSpecification specification = decode_specification(job);
   const EnsemblePlan* const plan = specification.ensemble();
   // The attachments are an optional training shard, the results, and the validation shards.
   const bool calibrates = !input.attachments.empty() && !specification.shards.empty() &&
@@ -137,8 +139,7 @@ std::string run_validation(const StageInput& input) {
                           rows.target_count == problem.target_count());
   }
   const BlobLoader load = loader_of({input.attachments.begin(), input.attachments.end()});
-  return encode_evaluation(
-      evaluate_results(specification, results, {}, load, input.stop, calibrates));
+  return encode_evaluation(evaluate_results(specification, results, {}, load, input.stop, is_last));
 }
 
 std::string run_selection(const StageInput& input) {

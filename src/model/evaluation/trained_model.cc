@@ -52,9 +52,17 @@ std::span<const double> baseline_means(const TrainingPlan& plan, const ml::Probl
   return means.subspan(features);
 }
 
-std::string hyperparameters_text(const JobSpecification& specification) {
+/// Lists the hyperparameters that hold for the whole model.
+std::string hyperparameters_text(const JobSpecification& specification,
+                                 const ml::Selection& selection) {
+  std::vector<ml::LearnerPtr> kept;
+  for (const ml::CandidateResult& result : selection.candidates) {
+    if (result.weight > 0) {
+      kept.push_back(specification.ensemble()->portfolio.candidate(result.candidate));
+    }
+  }
   std::string text;
-  for (const auto& [name, value] : hyperparameters(specification)) {
+  for (const auto& [name, value] : hyperparameters(specification, kept)) {
     text.append(text.empty() ? "" : ", ").append(name).append(" ").append(value);
   }
   return text;
@@ -155,21 +163,6 @@ std::string poor_model_warning(const std::string& message,
                                message + "; check that the features are related to the label");
 }
 
-std::string candidates_text(const ml::Portfolio& portfolio,
-                            std::span<const ml::CandidateResult> candidates) {
-  auto list = nlohmann::ordered_json::array();
-  for (const ml::CandidateResult& result : candidates) {
-    const ml::LearnerPtr learner = portfolio.candidate(result.candidate);
-    list.push_back({{"candidate", result.candidate + 1},
-                    {"learner", learner->name()},
-                    {"folds", result.folds},
-                    {"loss", result.loss},
-                    {"weight", result.weight}});
-    list.back().update(learner->summary());
-  }
-  return list.dump();
-}
-
 /// Returns the metadata that does not depend on the trained networks.
 std::map<std::string, std::string> job_metadata(const JobSpecification& specification,
                                                 const Outcome& outcome) {
@@ -177,7 +170,6 @@ std::map<std::string, std::string> job_metadata(const JobSpecification& specific
   std::map<std::string, std::string> metadata;
   metadata["job"] = outcome.job;
   metadata["round"] = std::to_string(outcome.round);
-  metadata["hyperparameters"] = hyperparameters_text(specification);
   metadata["seed"] = std::to_string(specification.learner()->seed());
   metadata["data_sha256"] = data_digest(specification).hex();
   metadata["validation_error"] =
@@ -235,11 +227,7 @@ formats::ModelFile trained_model(const JobSpecification& specification,
   formats::ModelFile model = {
       specification.learner()->problem(), trained.members, job_metadata(specification, outcome)};
   formats::store_decision(outcome.decision, model);
-  const EnsemblePlan* const ensemble = specification.ensemble();
-  if (ensemble != nullptr && trained.selection.candidates.size() > 1) {
-    model.metadata["candidates"] =
-        candidates_text(ensemble->portfolio, trained.selection.candidates);
-  }
+  model.metadata["hyperparameters"] = hyperparameters_text(specification, trained.selection);
   std::string residuals = outcome.intervals.residual_quantiles.empty()
                               ? residual_quantiles(model.problem, trained.selection.out_of_fold)
                               : outcome.intervals.residual_quantiles;
@@ -332,6 +320,10 @@ std::vector<std::pair<std::string, std::string>> stored_hyperparameters(
       rule.emplace_back(part.substr(0, blank), part.substr(blank + 1));
     }
   }
+  if (model.metadata.contains("candidates")) {  // Release 0.2 described only the first candidate.
+    std::erase_if(
+        rule, [](const auto& entry) { return entry.first != "metric" && entry.first != "search"; });
+  }
   return rule;
 }
 
@@ -346,6 +338,11 @@ std::string stored_selection_metric(const formats::ModelFile& model, ml::Objecti
   return "";
 }
 
+Metrics baseline_metrics(const JobSpecification& specification, const ml::Scores& scores) {
+  return scores.baseline(
+      baseline_means(specification.training(), specification.learner()->problem()));
+}
+
 std::string quality_warning(const JobSpecification& specification,
                             const ml::Scores& scores,
                             const Metrics& metrics,
@@ -354,7 +351,7 @@ std::string quality_warning(const JobSpecification& specification,
   const RoundsPlan* const rounds = specification.rounds();
   const ml::Problem problem = specification.learner()->problem();
   const bool has_classes = ml::has_classes(specification.objective());
-  const Metrics baseline = scores.baseline(baseline_means(plan, problem));
+  const Metrics baseline = baseline_metrics(specification, scores);
   const Metric& error = metric_by_name("", specification.objective());
   const double baseline_error = value_of(error, baseline).value_or(0);
   if (has_classes && problem.outputs == 1) {

@@ -66,6 +66,10 @@ void check_model_fits_file(const JobSpecification& specification);
 [[nodiscard]] std::string stored_selection_metric(const formats::ModelFile& model,
                                                   ml::Objective objective);
 
+/// Returns the metrics of the majority class or the mean on the rows of `scores`.
+[[nodiscard]] Metrics baseline_metrics(const JobSpecification& specification,
+                                       const ml::Scores& scores);
+
 /// Returns a warning if a target leak is suspected, the model does not beat a constant baseline, or
 /// training ended far worse than its best round, and an empty string otherwise.
 ///

@@ -79,10 +79,9 @@ class CustomLearner : public ServiceTest {
     const auto version = coordinator_->models().resolve("m@1");
     EXPECT_EQ(version->members.back().learner, "stump");
     const SharedBytes file = coordinator_->results().get_blob(version->file).bytes;
-    const std::string candidates = formats::decode_model(file, "m").metadata.at("candidates");
-    EXPECT_EQ(candidates, local.file.metadata.at("candidates"));
-    EXPECT_EQ(nlohmann::json::parse(candidates).at(0).at("learner").get<std::string>(),
-              rival->name());
+    const std::string candidates = formats::decode_model(file, "m").metadata.at("leaderboard");
+    EXPECT_EQ(candidates, local.file.metadata.at("leaderboard"));
+    EXPECT_NE(candidates.find(rival->name()), std::string::npos);
     const auto served = model::load_served_model(file);
     const Predictions predictions = served->predict(RawRows{ElementType::kByte, 2, 1, "\4\5"}, {});
     EXPECT_EQ(ml::parameters_from<std::uint16_t>(predictions.classes),

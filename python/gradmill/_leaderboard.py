@@ -1,0 +1,46 @@
+"""The table of the candidates that training compared."""
+
+from collections.abc import Callable
+from typing import Any
+
+from gradmill import _core
+
+_FORMATS: dict[str, Callable[[Any], str]] = {
+    "candidate": str,
+    "learner": str,
+    "score": lambda value: f"{value:.0f}" if 1000 <= abs(value) < 1e9 else f"{value:#.4g}",
+    "weight": "{:.0%}".format,
+    "seconds": "{:.1f}".format,
+    "folds": str,
+    "kept_epoch": str,
+    "settings": str,
+}
+
+
+class Leaderboard(list[dict[str, Any]]):
+    """A dict per candidate, which prints as a table. `pandas.DataFrame` accepts it.
+
+    Attributes
+    ----------
+    metric : str
+        The name of the scores.
+    score, baseline : float or None
+        The scores of the whole model and of a constant prediction.
+    """
+
+    def __init__(self, board: _core.Leaderboard) -> None:
+        keys = [*_FORMATS, "hyperparameters"]
+        super().__init__({key: getattr(entry, key) for key in keys} for entry in board.candidates)
+        self.metric = board.metric
+        self.score = board.score
+        self.baseline = board.baseline
+
+    def __repr__(self) -> str:
+        columns = []
+        for key, to_text in _FORMATS.items():
+            if any(row[key] is not None for row in self):
+                cells = [self.metric if key == "score" else key]
+                cells += ["-" if row[key] is None else to_text(row[key]) for row in self]
+                pad = str.ljust if isinstance(self[0][key], str) else str.rjust
+                columns.append([pad(cell, max(map(len, cells))) for cell in cells])
+        return "\n".join("  ".join(line).rstrip() for line in zip(*columns, strict=True)) or "[]"

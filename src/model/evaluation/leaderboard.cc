@@ -1,0 +1,166 @@
+#include "model/evaluation/leaderboard.h"
+
+#include <algorithm>
+#include <cmath>
+#include <tuple>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include "base/json_text.h"
+#include "ml/ensemble/completed_fits.h"
+#include "ml/hyperparameters.h"
+#include "model/evaluation/trained_model.h"
+
+namespace gradmill::evaluation {
+namespace {
+
+/// Formats a value of Learner::summary(), such as 128,64.
+std::string setting_text(const nlohmann::ordered_json& setting, bool is_rounded) {
+  std::vector<std::string> parts;
+  for (const nlohmann::ordered_json& value : setting) {  // A scalar iterates as one element.
+    if (value.is_number_float() && is_rounded) {
+      parts.push_back(fmt::format("{:.2g}", value.get<double>()));
+    } else {
+      parts.push_back(value.is_string() ? value.get<std::string>() : value.dump());
+    }
+  }
+  return fmt::to_string(fmt::join(parts, ","));
+}
+
+LeaderboardEntry leaderboard_entry(const ml::Learner& learner, const ml::CandidateResult& result) {
+  constexpr std::size_t kMainSettings = 2;
+  LeaderboardEntry entry = {.candidate = result.candidate + 1,
+                            .learner = std::string(learner.name()),
+                            .weight = result.weight,
+                            .folds = result.folds};
+  const nlohmann::ordered_json summary = learner.summary();
+  std::vector<std::string> shown;
+  for (const auto& [name, value] : summary.items()) {
+    entry.hyperparameters[name] = setting_text(value, false);
+    if (shown.size() < kMainSettings || (name == "link" && value != "identity")) {
+      shown.push_back(name + '=' + setting_text(value, true));
+    }
+  }
+  entry.settings = fmt::to_string(fmt::join(shown, " "));
+  for (const auto& [name, value] : learner.hyperparameters()) {
+    entry.hyperparameters[ml::api_name(name)] = value;
+  }
+  return entry;
+}
+
+/// Scores the median of each target. It is the fairer constant if large errors are discounted.
+Metrics median_baseline(const ml::HeldOut& sample, std::size_t targets) {
+  const std::size_t rows = sample.rows.size();
+  std::vector<double> medians(targets);
+  std::vector<double> column(rows);
+  for (std::size_t k = 0; k < targets && rows > 0; ++k) {
+    for (std::size_t row = 0; row < rows; ++row) {
+      column[row] = sample.truth[row * targets + k];
+    }
+    std::nth_element(column.begin(), column.begin() + std::ssize(column) / 2, column.end());
+    medians[k] = column[rows / 2];
+  }
+  ml::Scores scores({}, rows);
+  for (std::size_t row = 0; row < rows; ++row) {
+    scores.add({&sample.truth[row * targets], targets}, medians, sample.weight(row));
+  }
+  return scores.metrics();
+}
+
+void rank_candidates(Leaderboard& board, const Metric& metric) {
+  const auto rank = [&](const LeaderboardEntry& entry) {
+    return std::tuple(-entry.weight,
+                      -std::int64_t{entry.folds},
+                      entry.score ? metric.cost(*entry.score) : HUGE_VAL,
+                      entry.candidate);
+  };
+  std::ranges::sort(board.candidates, {}, rank);
+}
+
+/// Converts the `candidates` of release 0.2, which were all MLPs and recorded only their loss.
+Leaderboard legacy_leaderboard(const formats::ModelFile& model) try {
+  const ml::Objective objective = model.problem.objective;
+  const Metric& metric =
+      metric_by_name(ml::has_classes(objective) ? "log_loss" : "rmse", objective);
+  Leaderboard board = {.metric = std::string(metric.name),
+                       .score = value_of(metric, stored_metrics(model))};
+  for (const auto& entry :
+       parse_ordered_json(model.metadata_value("candidates").substr(0, kLeaderboardBytesMax))) {
+    board.candidates.push_back(
+        {.candidate = entry.at("candidate").get<std::uint32_t>(),
+         .learner = "mlp",
+         .settings = fmt::format("hidden={} epochs={}",
+                                 fmt::join(entry.at("hidden").get<std::vector<int>>(), ","),
+                                 entry.at("epochs").get<int>()),
+         .score = entry.at("loss").get<double>(),
+         .weight = entry.at("weight").get<double>(),
+         .folds = entry.at("folds").get<std::uint32_t>()});
+  }
+  rank_candidates(board, metric);
+  board.candidates.resize(std::min(board.candidates.size(), kLeaderboardEntriesMax));
+  return board;
+} catch (const std::exception&) {
+  return {};
+}
+
+}  // namespace
+
+std::string validation_method(const JobSpecification& specification) {
+  const EnsemblePlan* const plan = specification.ensemble();
+  if (plan == nullptr || !plan->validation.empty() || plan->portfolio.folds() == 1) {
+    return "";
+  }
+  return plan->portfolio.is_temporal ? "out-of-time" : "cross-validated";
+}
+
+Leaderboard make_leaderboard(const JobSpecification& specification,
+                             std::span<const Blob> results,
+                             std::vector<ml::CandidateResult> candidates,
+                             const Measurement& measured,
+                             const Metrics& metrics) {
+  const ml::Objective objective = specification.objective();
+  const std::string& chosen = specification.training().metric;
+  const Metric& metric =
+      metric_by_name(chosen.empty() && ml::has_classes(objective) ? "accuracy" : chosen, objective);
+  Leaderboard board = {std::string(metric.name),
+                       validation_method(specification),
+                       value_of(metric, metrics),
+                       value_of(metric, baseline_metrics(specification, measured.scores))};
+  if (!board.baseline && !ml::has_classes(objective)) {
+    board.baseline = value_of(
+        metric, median_baseline(measured.sample, specification.learner()->problem().outputs));
+  }
+  const EnsemblePlan* const plan = specification.ensemble();
+  if (plan == nullptr) {
+    board.candidates = {leaderboard_entry(*specification.learner(), {.folds = 1, .weight = 1})};
+    board.candidates.front().score = board.score;
+    return board;
+  }
+  std::ranges::sort(candidates, {}, [](const ml::CandidateResult& result) {
+    return std::tuple(-result.weight, -std::int64_t{result.folds}, result.loss, result.candidate);
+  });
+  candidates.resize(std::min(candidates.size(), kLeaderboardEntriesMax));
+  const std::vector<ml::FitRecord> fits = fit_records(results);
+  const ml::CompletedFits history(plan->portfolio, fits);
+  for (const ml::CandidateResult& result : candidates) {
+    LeaderboardEntry& entry = board.candidates.emplace_back(
+        leaderboard_entry(*plan->portfolio.candidate(result.candidate), result));
+    if (result.weight == 1 && plan->validation.empty()) {
+      entry.score = board.score;
+    } else {  // Without members, it is measured out of fold.
+      const TrainedMembers alone = {.selection = history.compare({result.candidate}, result.folds)};
+      entry.score = value_of(metric, measure(specification, alone, {}, {}).scores.metrics());
+    }
+  }
+  rank_candidates(board, metric);
+  return board;
+}
+
+Leaderboard stored_leaderboard(const formats::ModelFile& model) {
+  return model.metadata.contains("candidates")
+             ? legacy_leaderboard(model)
+             : decode_leaderboard(model.metadata_value(kLeaderboardKey));
+}
+
+}  // namespace gradmill::evaluation

@@ -1,0 +1,30 @@
+// Ranks the candidates of a training job.
+#pragma once
+
+#include <span>
+#include <string>
+
+#include "model/evaluation/measurement.h"
+#include "model/formats/model_file.h"
+#include "protocol/leaderboard_codec.h"
+
+namespace gradmill::evaluation {
+
+/// The metadata key of a model's encoded leaderboard.
+inline constexpr const char* kLeaderboardKey = "leaderboard";
+
+/// Returns Leaderboard::validation for a job.
+[[nodiscard]] std::string validation_method(const JobSpecification& specification);
+
+/// Scores the `candidates` of an ensemble, or lists a single network. `measured` and its `metrics`
+/// belong to the whole model. Only the job knows the kept epochs and the times, so they stay unset.
+[[nodiscard]] Leaderboard make_leaderboard(const JobSpecification& specification,
+                                           std::span<const Blob> results,
+                                           std::vector<ml::CandidateResult> candidates,
+                                           const Measurement& measured,
+                                           const Metrics& metrics);
+
+/// Returns the leaderboard in a model's metadata, which is empty if it is absent or malformed.
+[[nodiscard]] Leaderboard stored_leaderboard(const formats::ModelFile& model);
+
+}  // namespace gradmill::evaluation
