@@ -21,6 +21,7 @@ gradmill_sources(gradmill_client_support
           report/metric_output.cc report/model_output.cc report/model_tables.cc report/node_tables.cc
           report/prediction_report.cc report/profile.cc report/profile_plot.cc report/profile_table.cc
           report/progress.cc report/report.cc report/schema_table.cc report/statistics_tables.cc report/table.cc
+          report/training_summary.cc
           report/transfer_bar.cc request/command.cc request/common_options.cc request/describe_request.cc
           request/explain_request.cc request/fault_request.cc request/item_options.cc request/job_request.cc
           request/model_request.cc request/node_request.cc request/predict_request.cc

@@ -103,7 +103,13 @@ int run_request(const Request& request) {
     interrupted = true;
     stop.request_stop();
   }).detach();
-  const Console console{std::cout, std::cerr, terminal_columns(), interrupted, stop.get_token()};
+  const Console console{std::cout,
+                        std::cerr,
+                        terminal_columns(),
+                        interrupted,
+                        stop.get_token(),
+                        {},
+                        ::isatty(STDOUT_FILENO) != 0};
   try {
     return run(request, link, console);
   } catch (const Error& error) {

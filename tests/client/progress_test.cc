@@ -19,6 +19,7 @@ FollowedJob job_with(wire::JobState::type state) {
   job.status.state = state;
   job.status.rounds = 2;
   job.status.shards = 1;
+  job.status.metric_name = "error";
   wire::RoundReport& round = job.rounds.emplace_back();
   round.round = 1;
   round.__set_validation_error(0.5);
@@ -37,12 +38,13 @@ TEST(Progress, RedrawsOneLineOnTerminal) {
   progress.finish();
   EXPECT_EQ(err.str().find('\n'), err.str().size() - 1);
   EXPECT_NE(err.str().find("round 2/2 ["), std::string::npos) << err.str();
-  EXPECT_NE(err.str().find("1/1 shards, error 0.5000"), std::string::npos) << err.str();
+  EXPECT_NE(err.str().find("1/1 shards, accuracy 0.5000"), std::string::npos) << err.str();
 }
 
 TEST(Progress, LogsOneLinePerRoundWithoutTerminal) {
   std::ostringstream err;
   Progress progress(err, 0);
+  progress.log_every_step();
   FollowedJob job;
   job.status.job_id = "j";
   job.status.state = wire::JobState::PENDING;
@@ -60,6 +62,7 @@ std::string ensemble_output(unsigned columns) {
   Progress progress(err, columns, [&] { return now; });
   FollowedJob job;
   job.status.kind = "ensemble";
+  job.status.metric_name = "auc";
   job.status.state = wire::JobState::RUNNING;
   job.status.rounds = 2;
   progress.show(job);
@@ -71,7 +74,7 @@ std::string ensemble_output(unsigned columns) {
     wire::EpochMetrics& point = fit.curve.emplace_back();
     point.epoch = epoch;
     point.training_loss = 0.5;
-    point.validation_error = 0.125;
+    point.__set_score(0.875);
     progress.show(job);
   }
   return err.str();
@@ -79,15 +82,43 @@ std::string ensemble_output(unsigned columns) {
 
 TEST(Progress, BarShowsTimeLeftBeforeTheFirstMemberFinishes) {
   const std::string text = ensemble_output(80);
-  EXPECT_NE(text.find("fit 1/2 [###.............], 38 s left, epoch 12, loss 0.5, error 0.125"),
+  EXPECT_NE(text.find("[###.............] 24.0 %, 38 s left, epoch 12, loss 0.5, auc 0.8750"),
             std::string::npos)
       << text;
 }
 
-TEST(Progress, LogsALongFitAfterOneSecondAndThenEveryTenSeconds) {
+TEST(Progress, LogsALongFitAfterOneSecondAndThenSparsely) {
   EXPECT_EQ(ensemble_output(0),
-            "progress 2 %, 49 s left (fit 1, epoch 1, loss 0.5, error 0.125)\n"
-            "progress 22 %, 39 s left (fit 1, epoch 11, loss 0.5, error 0.125)\n");
+            "progress 2 %, 49 s left, epoch 1, loss 0.5, auc 0.8750\n"
+            "progress 22 %, 39 s left, epoch 11, loss 0.5, auc 0.8750\n");
+}
+
+TEST(Progress, BarNeverMovesBackwardsAndLeavesNoLine) {
+  std::ostringstream err;
+  Progress progress(err, 80);
+  FollowedJob job = job_with(wire::JobState::RUNNING);
+  job.status.kind = "ensemble";
+  for (const double fraction : {0.5, 0.25}) {
+    job.status.progress = fraction;
+    err.str("");
+    progress.show(job);
+    EXPECT_NE(err.str().find("] 50.0 %"), std::string::npos) << err.str();
+  }
+  job.status.state = wire::JobState::SUCCEEDED;
+  progress.show(job);
+  progress.finish();
+  EXPECT_EQ(err.str().find('\n'), std::string::npos);
+}
+
+TEST(Progress, LogsFewOfManyRounds) {
+  std::ostringstream err;
+  FollowedJob job = job_with(wire::JobState::RUNNING);
+  while (job.rounds.size() < 1000) {
+    job.rounds.push_back(job.rounds.back());
+    ++job.rounds.back().round;
+  }
+  Progress(err, 0).show(job);
+  EXPECT_LT(std::ranges::count(err.str(), '\n'), 20);
 }
 
 TEST(Progress, PrintsEachEpochOfAnImageNetworkOnce) {
@@ -184,7 +215,7 @@ TEST(Progress, ReportsEachPauseOnce) {
   progress.show(job);
   progress.show(job);
   const std::string paused = "job j: paused; resume it with: gradmill job resume j\n";
-  EXPECT_EQ(err.str(), "round 1/2: validation error 0.500000 (0.25 s)\n" + paused + "something\n");
+  EXPECT_EQ(err.str(), "round 1/2, accuracy 0.5000\n" + paused + "something\n");
   err.str("");
   job.status.state = wire::JobState::RUNNING;
   progress.show(job);

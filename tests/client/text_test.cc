@@ -36,6 +36,16 @@ TEST(Text, FormatsTimestampsAsCalendarDates) {
   EXPECT_EQ(utc_time_text(std::numeric_limits<std::int64_t>::max() / 1000).empty(), false);
 }
 
+TEST(Table, OmitsColumnsAndThenWrapsToFit) {
+  const std::string word(table_width() - 10, 'x');
+  Table table = {{"NAME"}, {"EMPTY"}, {"EXTRA"}, {"TEXT"}};
+  table.omit_if_too_wide({"EXTRA"});
+  table.add({"a", "", "b", word + " and more"});
+  std::ostringstream out;
+  table.write(out);
+  EXPECT_EQ(out.str(), "NAME  TEXT\na     " + word + " and\n      more\n");
+}
+
 TEST(Table, AlignsColumns) {
   Table table = {{"NAME"}, {"N", Table::Align::kRight}, {"LAST"}};
   table.add({"a", "100", "x"});

@@ -220,6 +220,7 @@ std::optional<Request> parse_positional(const Words& words) {
       Address{arguments->host("<coordinator_ip>"),
               static_cast<std::uint16_t>(arguments->integer("<coordinator_port>", 1, 65'535))}};
   request.tables = {arguments->text("<dir>")};
+  request.is_positional = true;
   return request;
 }
 

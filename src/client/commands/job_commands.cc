@@ -36,7 +36,7 @@ void show_output(Format format,
                  const wire::JobModelResponse& round,
                  const Digest& weights,
                  const Console& console) {
-  if (format == Format::kText && job.is_cnn()) {
+  if (format == Format::kText && job.is_single_fit()) {
     console.out << "saved the model to " << plain_line(path) << '\n' << std::flush;
     return;
   }

@@ -14,13 +14,12 @@
 #include "base/program/exit_code.h"
 #include "client/commands/job_reference.h"
 #include "client/link/lookups.h"
-#include "client/report/candidate_table.h"
 #include "client/report/json_output.h"
-#include "client/report/metric_output.h"
+#include "client/report/training_summary.h"
 #include "client/request/program_name.h"
+#include "model/evaluation/leaderboard.h"
 #include "protocol/model_name.h"
 #include "wire/description.h"
-#include "wire/diagnostic_convert.h"
 #include "wire/job_convert.h"
 #include "wire/json.h"
 #include "wire/status_convert.h"
@@ -31,20 +30,6 @@ namespace {
 
 // Rounds can take a millisecond, so the coordinator batches updates for this long.
 constexpr std::int32_t kGatherMs = 20;
-
-/// Returns a hint that the bare model name still resolves to another version than the one just
-/// trained, or an empty string if no hint is needed.
-std::string champion_notice(const wire::JobStatus& job) {
-  const std::string name = job.registered.substr(0, job.registered.rfind('@'));
-  if (job.champion == 0 || job.__isset.quality_warning ||
-      job.registered == name + '@' + std::to_string(job.champion)) {
-    return "";
-  }
-  return plain_line(name + " still refers to version " + std::to_string(job.champion) +
-                    "; to switch to the new version if it is better, run: " + program_name() +
-                    " model promote " + as_argument(job.registered)) +
-         '\n';
-}
 
 /// Finds the model version that a deleted job registered. Returns an empty string if there is none.
 std::string find_registered_version(const SubmittedJob& submitted, CoordinatorClient& link) try {
@@ -107,7 +92,7 @@ std::optional<FollowedJob> follow_until_done(CoordinatorClient& link,
     if (until && until(followed.status)) {
       return followed;
     }
-    if (followed.is_cnn() && !std::exchange(with_tasks, true)) {
+    if (followed.is_single_fit() && !std::exchange(with_tasks, true)) {
       followed.status.revision = 0;  // Poll again at once, for the whole learning curve.
       continue;
     }
@@ -190,28 +175,8 @@ bool try_write_output(const std::function<void()>& write,
 }
 
 int show_result(const FollowedJob& job, Format format, const Console& console) {
-  nlohmann::ordered_json chosen;
-  std::copy_if(job.candidates.begin(),
-               job.candidates.end(),
-               std::back_inserter(chosen),
-               [](const auto& candidate) { return candidate.at("chosen") == true; });
-  if (!chosen.empty()) {
-    write_candidates(console.err, chosen);
-  }
-  write_nodes(console.err, job);
-  if (!job.status.registered.empty()) {
-    console.err << "registered as " << plain_line(job.status.registered) << '\n'
-                << champion_notice(job.status) << std::flush;
-  }
-  if (!job.output.empty()) {
-    console.print_line("model saved to ", job.output);
-  }
-  if (!job.status.metrics.empty()) {
-    console.print_line(metrics_text(job.status.metrics));
-  }
-  if (const std::string scores = fine_tuning_text(job.status.metrics); !scores.empty()) {
-    console.print_line(scores);
-  }
+  write_destinations(job, console);
+  write_scores(job, console);
   // A job can succeed with a different reason, whose message the user should see too.
   if (job.status.reason != "succeeded") {
     console.notify("job ",
@@ -222,12 +187,7 @@ int show_result(const FollowedJob& job, Format format, const Console& console) {
                    job.status.message);
   }
   write_result(console.out, job, format);
-  if (job.status.__isset.quality_warning) {
-    console.err << "warning: " << plain_line(wire::from_wire(job.status.quality_warning).text())
-                << (job.status.registered.empty() ? "\n"
-                                                  : " (not promoted to champion automatically)\n")
-                << std::flush;
-  }
+  write_advice(job, console);
   return job.status.reason == kInvalidInputReason ? program::kUsage
                                                   : exit_code_of(job.status.state);
 }
@@ -256,7 +216,8 @@ int run(const FollowJobRequest& request, CoordinatorClient& link, const Console&
   }
   progress.finish();
   if (job->is_ensemble()) {
-    job->validation = validation_method(decode_specification(find_job(link, id).specification));
+    job->validation =
+        evaluation::validation_method(decode_specification(find_job(link, id).specification));
   }
   return show_result(*job, request.format, console);
 }

@@ -39,7 +39,9 @@ void record_round(FollowedJob& job, const job::RoundReport& round) {
   if (round.validation_error) {
     report.__set_validation_error(*round.validation_error);
   }
-  job.status.__set_seconds(job.status.seconds + round.seconds);
+  if (round.score) {
+    report.__set_score(*round.score);
+  }
   std::erase_if(job.status.fits, [&](const auto& fit) { return fit.fit <= report.round; });
 }
 
@@ -98,9 +100,11 @@ formats::ModelFile run_local_job(engine::TrainingJob job,
     progress.show(followed);
     next_redraw = TimePoint::clock::now() + kRedrawInterval;
   };
-  options.on_planned = [&progress, then = options.on_planned](const auto&... plan) {
+  options.on_planned = [&, then = options.on_planned](const auto& specification,
+                                                      const auto& schema) {
+    followed.status.metric_name = metric_name(specification);
     progress.finish();
-    then(plan...);
+    then(specification, schema);
   };
   options.on_commit = [&](const job::Commit& commit) {
     record_summary(followed.status, commit.summary);
@@ -116,8 +120,10 @@ formats::ModelFile run_local_job(engine::TrainingJob job,
     }
   };
   try {
+    const TimePoint start = TimePoint::clock::now();
     job::AssembledModel result = engine::train_locally(std::move(job), options);
     record_result(followed.status, result);
+    followed.status.__set_seconds(to_seconds(TimePoint::clock::now() - start));
     show();
     progress.finish();
     followed.status.progress = 1;

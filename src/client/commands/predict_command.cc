@@ -242,14 +242,16 @@ int predict_input(const PredictRequest& request,
 
   std::string file;
   const engine::OutputNames names(model, signature.encoder.header());
-  engine::PredictionWriter writer(names,
-                                  {.format = output_format(request),
-                                   .has_names = engine::takes_items(model),
-                                   .top = request.items.top,
-                                   .details = std::move(input.details),
-                                   .intervals = runner.intervals(),
-                                   .rows = input.rows()},
-                                  prediction_sink(request.output, file, console));
+  engine::PredictionWriter writer(
+      names,
+      {.format = output_format(request),
+       .has_names = engine::takes_items(model),
+       .top = request.items.top,
+       .details = std::move(input.details),
+       .intervals = runner.intervals(),
+       .rows = input.rows(),
+       .is_for_terminal = console.is_out_terminal && request.output.empty()},
+      prediction_sink(request.output, file, console));
   ml::Scores scores = model::make_scores(signature, truth.rows.size());
   for (std::size_t first = 0; first < input.rows(); first += runner.rows_per_chunk()) {
     if (console.interrupted) {

@@ -119,6 +119,7 @@ std::optional<Fetched> fetch(const wire::JobStatus& job,
   const engine::OutputNames names(
       model,
       names_targets ? header_of(model, link) : model::Signature::plain(model).encoder.header());
+  options.is_for_terminal = console.is_out_terminal && request.output.empty();
   engine::PredictionWriter writer(
       names, std::move(options), prediction_sink(request.output, file, console));
   for (bool ended = false; !ended;) {

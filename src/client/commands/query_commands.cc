@@ -27,6 +27,7 @@
 #include "client/report/json_output.h"
 #include "client/report/model_tables.h"
 #include "client/report/node_tables.h"
+#include "client/report/report.h"
 #include "client/report/statistics_tables.h"
 #include "client/report/table.h"
 #include "client/request/common_options.h"
@@ -116,7 +117,7 @@ Query show_job(const Arguments& given) {
     write_details(console.out,
                   details,
                   format,
-                  details.status.kind == "search" || details.status.kind == "cnn"
+                  details.status.kind == "search" || FollowedJob{details.status, {}}.is_single_fit()
                       ? fetch_round_reports(link, details.status)
                       : std::vector<wire::RoundReport>());
   };

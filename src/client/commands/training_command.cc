@@ -22,8 +22,10 @@
 #include "client/report/progress.h"
 #include "client/report/report.h"
 #include "client/report/schema_table.h"
+#include "client/request/common_options.h"
 #include "client/request/program_name.h"
 #include "client/request/store_path.h"
+#include "model/evaluation/leaderboard.h"
 #include "model/evaluation/trained_model.h"
 #include "model/exchange/model_format.h"
 #include "protocol/model_name.h"
@@ -70,7 +72,11 @@ std::string model_of(const TrainRequest& request) {
 class TrainCommand {
  public:
   TrainCommand(TrainRequest request, CoordinatorClient& link, const Console& console)
-      : request_(std::move(request)), link_(link), console_(console) {}
+      : request_(std::move(request)), link_(link), console_(console) {
+    if (request_.is_positional) {
+      progress_.log_every_step();
+    }
+  }
 
   int run() {
     check_output();
@@ -167,7 +173,9 @@ class TrainCommand {
   int show(FollowedJob& job) const {
     job.table = schema_;
     candidates_to_json(planned_, job.rounds).get_to(job.candidates);
-    job.validation = validation_method(planned_);
+    job.validation = evaluation::validation_method(planned_);
+    job.location = place_of_work(request_);
+    job.is_positional = request_.is_positional;
     job.reports_epochs = planned_.training().table.backbone.has_value();
     return show_result(job, request_.format, console_);
   }

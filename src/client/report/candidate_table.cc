@@ -1,6 +1,7 @@
 #include "client/report/candidate_table.h"
 
 #include <algorithm>
+#include <cctype>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -10,6 +11,7 @@
 #include <fmt/core.h>
 #include <fmt/format.h>
 
+#include "base/plain_text.h"
 #include "client/report/formatting.h"
 #include "client/report/table.h"
 #include "ml/ensemble/portfolio.h"
@@ -79,6 +81,45 @@ void write_candidates(std::ostream& to, const nlohmann::ordered_json& candidates
                fmt::to_string(fmt::join(settings, " "))});
   }
   table.write(to);
+}
+
+void write_leaderboard(std::ostream& to, const wire::Leaderboard& board, std::size_t rows_max) {
+  constexpr auto kRight = Table::Align::kRight;
+  std::string metric = plain_line(board.metric);
+  std::ranges::transform(
+      metric, metric.begin(), [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
+  Table table = {{"CANDIDATE"},
+                 {metric, kRight},
+                 {"WEIGHT", kRight},
+                 {"TIME", kRight},
+                 {"FOLDS", kRight},
+                 {"KEPT EPOCH", kRight},
+                 {"SETTINGS"}};
+  const std::size_t rows = std::min(rows_max, board.candidates.size());
+  for (const wire::LeaderboardEntry& entry : std::span(board.candidates).first(rows)) {
+    table.add({fmt::format("{} {}", entry.learner, entry.candidate),
+               entry.__isset.score ? score_text(entry.score) : "",
+               fmt::format("{:.0f} %", 100 * entry.weight),
+               entry.__isset.seconds ? elapsed_text(entry.seconds) : "",
+               std::to_string(entry.folds),
+               entry.__isset.kept_epoch ? std::to_string(entry.kept_epoch) : "",
+               entry.settings});
+  }
+  table.omit_empty_columns();
+  table.write(to);
+  if (rows < board.candidates.size()) {
+    to << "model show lists " << board.candidates.size() - rows << " more\n";
+  }
+}
+
+std::string verdict_text(const wire::Leaderboard& board) {
+  if (!board.__isset.score) {
+    return "";
+  }
+  return board.metric + ' ' + score_text(board.score) +
+         (board.validation.empty() ? "" : " (" + board.validation + ')') +
+         (board.__isset.baseline ? "; a constant prediction scores " + score_text(board.baseline)
+                                 : "");
 }
 
 }  // namespace gradmill::client

@@ -1,4 +1,4 @@
-// Formatting the candidates of a hyperparameter search.
+// Formatting the candidates of a training job.
 #pragma once
 
 #include <ostream>
@@ -17,5 +17,13 @@ namespace gradmill::client {
 
 /// Prints a table of hyperparameter search candidates and their scores, given as a JSON array.
 void write_candidates(std::ostream& to, const nlohmann::ordered_json& candidates);
+
+/// Prints the first `rows_max` candidates of a leaderboard, and counts the others.
+void write_leaderboard(std::ostream& to,
+                       const wire::Leaderboard& board,
+                       std::size_t rows_max = SIZE_MAX);
+
+/// Formats a model's score beside that of the baseline, or returns "" if it is unknown.
+[[nodiscard]] std::string verdict_text(const wire::Leaderboard& board);
 
 }  // namespace gradmill::client

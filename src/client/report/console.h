@@ -25,6 +25,7 @@ struct Console {
   std::stop_token stop{};
   /// The temporary copies of stored files, each with the `store:` name that the user should see.
   std::vector<std::pair<std::string, std::string>> path_labels{};
+  bool is_out_terminal = false;  ///< Whether stdout is a terminal.
 
   /// Replaces the paths of temporary copies in `text` with their `store:` names.
   [[nodiscard]] std::string label_paths(std::string text) const {

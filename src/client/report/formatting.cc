@@ -1,6 +1,8 @@
 #include "client/report/formatting.h"
 
+#include <algorithm>
 #include <array>
+#include <cmath>
 #include <cstddef>
 #include <ctime>
 
@@ -43,6 +45,19 @@ std::string error_text(double error) {
   constexpr double kMax = 1e6;
   return error == 0 || (error >= kMin && error < kMax) ? fmt::format("{:.6f}", error)
                                                        : fmt::format("{:g}", error);
+}
+
+std::string score_text(double value) {
+  const double size = std::abs(value);
+  if (size != 0 && !(size >= 1e-3 && size < 1e9)) {
+    return fmt::format("{:.2e}", value);
+  }
+  return fmt::format(
+      "{:.{}f}", value, size <= 1 ? 4 : std::max(0, 3 - static_cast<int>(std::log10(size))));
+}
+
+std::string elapsed_text(double seconds) {
+  return seconds < 60 ? fmt::format("{:.1f} s", seconds) : time_text(seconds);
 }
 
 std::string bytes_text(std::uint64_t bytes) {

@@ -16,6 +16,12 @@ namespace gradmill::client {
 /// if it is very small or very large.
 [[nodiscard]] std::string error_text(double error);
 
+/// Rounds the value of a metric to four decimals or, from 1 on, to about four significant digits.
+[[nodiscard]] std::string score_text(double value);
+
+/// Formats the duration of a job, for example "0.4 s" or "5 min".
+[[nodiscard]] std::string elapsed_text(double seconds);
+
 /// Formats a byte count in decimal (SI) units, for example "17 B", "1.2 kB" or "3.4 MB".
 [[nodiscard]] std::string bytes_text(std::uint64_t bytes);
 

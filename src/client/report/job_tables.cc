@@ -1,6 +1,7 @@
 #include "client/report/job_tables.h"
 
 #include <algorithm>
+#include <cmath>
 #include <cstdint>
 #include <ostream>
 #include <set>
@@ -39,23 +40,31 @@ std::string done_of(std::int64_t done, std::int64_t all) {
   return std::to_string(done) + '/' + std::to_string(all);
 }
 
-/// Formats the ERROR cell of the job list, which is empty until the job has an error metric.
-std::string error_of(const wire::JobSummary& job) {
+std::string score_cell(const wire::JobSummary& job) {
+  return named_score_text(job.prediction.__isset.accuracy
+                              ? Metrics{{"accuracy", job.prediction.accuracy}}
+                              : job.metric);
+}
+
+/// The number of fits is only a bound, and one fit may be the whole job, so fits are not counted.
+std::string done_cell(const wire::JobSummary& job) {
   if (job.__isset.prediction) {
-    return job.prediction.__isset.accuracy ? error_text(1 - job.prediction.accuracy) : "";
+    return done_of(job.prediction.rows_done, job.prediction.rows);
   }
-  return job.__isset.validation_error ? error_text(job.validation_error) : "";
+  if (job.stage == "embedding") {
+    return done_of(job.items_done, job.items);
+  }
+  return job.kind == "training" ? done_of(job.round, job.rounds)
+                                : fmt::format("{:.0f} %", std::floor(100 * job.progress));
+}
+
+/// Returns whether the job trains a backbone, in which case its member is only the last layer.
+bool trains_backbone(const JobSpecification& job) {
+  return job.ensemble() != nullptr && job.learner()->folds() == 1;
 }
 
 /// Formats a timestamp, or returns an empty string if it is unset (0).
 std::string time_or_empty(std::int64_t ms) { return ms == 0 ? "" : local_time_text(ms); }
-
-/// Formats the time from submission to completion, or returns an empty string for an active job.
-std::string time_taken_text(const wire::JobSummary& job) {
-  return !job.__isset.seconds ? ""
-         : job.seconds < 60   ? fmt::format("{:.1f} s", job.seconds)
-                              : time_text(job.seconds);
-}
 
 bool is_standardized(const ml::Problem& problem) {
   return ml::changes_features(problem.standardization, problem.row_width);
@@ -96,10 +105,13 @@ Properties properties_of(const JobSpecification& job) {
                      job.training().initial_weights ? job.training().initial_weights->digest.hex()
                                                     : "random (from the seed)"}};
   all.insert(all.begin() + 2, model.properties.begin(), model.properties.end());
-  if (learner->name() == "cnn") {  // Its member is only the last layer.
+  if (trains_backbone(job)) {
     all = {all.front(),
            {"seed", std::to_string(learner->seed())},
            {"image shards", std::to_string(job.shards.size())}};
+  }
+  if (job.ensemble() != nullptr && job.ensemble()->portfolio.listed() > 1) {
+    all.emplace(all.begin(), "settings of", "the first candidate");
   }
   if (job.rounds()) {
     all.emplace_back("validate-every", std::to_string(job.rounds()->validate_every));
@@ -113,11 +125,11 @@ Properties properties_of(const JobSpecification& job) {
   return all;
 }
 
-std::string fit_text(const wire::FitStatus& fit) {
+std::string fit_text(const wire::FitStatus& fit, const std::string& metric) {
   return fmt::format("{:.0f} %{}{}",
                      100 * fit.fraction,
                      fit.node.empty() ? "" : " on " + fit.node,
-                     latest_epoch_text(fit));
+                     latest_epoch_text(fit, metric));
 }
 
 /// Lists the state and progress of a job.
@@ -153,13 +165,15 @@ Properties properties_of(const wire::JobStatus& job) {
       add("progress", followed.is_ensemble() ? fmt::format("{:.0f} %", 100 * job.progress) : "");
     }
     for (const wire::FitStatus& fit : job.fits) {
-      all.emplace_back(fmt::format("{} {}", followed.step(), fit.fit), fit_text(fit));
+      all.emplace_back(fmt::format("{} {}", followed.step(), fit.fit),
+                       fit_text(fit, job.metric_name));
     }
     add("best round", job.__isset.best_round ? std::to_string(job.best_round) : "");
     add("exact", yes_or_no(job.exact));
     if (job.__isset.parameters_sha256) {
       add("weights", wire::digest_from(job.parameters_sha256, "the weights").hex());
     }
+    add("score", verdict_text(job.leaderboard));
     add("fine-tuning", fine_tuning_text(job.metrics));
     add("registered as", job.registered);
     add("warning", wire::from_wire(job.quality_warning).text());
@@ -193,7 +207,7 @@ ordered_json as_json(const JobSpecification& job) {
   const ml::LearnerPtr learner = job.learner();
   const ml::MemberDescription model = learner->member("", 1)->description();
   ordered_json json = {{"learner", learner->name()}};
-  if (learner->name() != "cnn") {
+  if (!trains_backbone(job)) {
     json["topology"] = model.topology;
     json.update(model.properties);
   }
@@ -245,7 +259,7 @@ void write_jobs(std::ostream& to, const std::vector<wire::JobSummary>& jobs, For
                  {"DONE", Table::Align::kRight},
                  {"SHARDS", Table::Align::kRight},
                  {"TASKS", Table::Align::kRight},
-                 {"ERROR", Table::Align::kRight},
+                 {"SCORE"},
                  {"EXACT"},
                  {"MODEL"},
                  {"SUBMITTED"},
@@ -255,6 +269,18 @@ void write_jobs(std::ostream& to, const std::vector<wire::JobSummary>& jobs, For
                  {"ROWS/S", Table::Align::kRight},
                  {"LEFT", Table::Align::kRight},
                  {"REASON"}};
+  table.omit_if_too_wide({"ENDED",
+                          "SHARDS",
+                          "TASKS",
+                          "EXACT",
+                          "WEIGHT",
+                          "REASON",
+                          "PRIORITY",
+                          "SUBMITTED",
+                          "ROWS/S",
+                          "KIND",
+                          "TIME",
+                          "MODEL"});
   for (const wire::JobSummary& job : jobs) {
     const bool predicts = job.__isset.prediction;
     const bool has_rate = job.queries_per_second > 0;  // A long task would look like a stall.
@@ -263,17 +289,15 @@ void write_jobs(std::ostream& to, const std::vector<wire::JobSummary>& jobs, For
                wire::enum_name(job.state),
                std::to_string(job.priority),
                std::to_string(job.weight),
-               predicts                   ? done_of(job.prediction.rows_done, job.prediction.rows)
-               : job.stage == "embedding" ? done_of(job.items_done, job.items)
-                                          : done_of(job.round, job.rounds),
+               done_cell(job),
                predicts ? "" : std::to_string(job.shards),
                std::to_string(job.tasks),
-               error_of(job),
+               score_cell(job),
                yes_or_no(job.exact),
                predicts ? model_text(job.prediction) : job.registered,
                time_or_empty(job.submitted),
                time_or_empty(job.ended),
-               time_taken_text(job),
+               job.__isset.seconds ? elapsed_text(job.seconds) : "",
                has_rate ? fmt::format("{:.1f}", job.queries_per_second) : "",
                has_rate ? fmt::format("{:.0f}", job.rows_per_second) : "",
                job.__isset.seconds_left ? time_text(std::max(1.0, job.seconds_left)) : "",
@@ -304,7 +328,7 @@ void write_details(std::ostream& to,
     json["weight"] = job.weight;
     json["node_filter"] = job.nodes;
     json["specification"] = as_json(specification);
-    if (followed.is_cnn()) {
+    if (!detailed_epochs(followed).empty()) {
       json["epochs"] = epochs_to_json(followed);
     }
     if (!candidates.empty()) {
@@ -325,12 +349,14 @@ void write_details(std::ostream& to,
   for (auto& property : properties_of(specification)) {
     all.push_back(std::move(property));
   }
-  if (followed.is_cnn()) {
-    for (const wire::EpochMetrics& point : single_curve(followed)) {
-      all.emplace_back(fmt::format("epoch {}", point.epoch), epoch_scores_text(point));
-    }
+  for (const wire::EpochMetrics& point : detailed_epochs(followed)) {
+    all.emplace_back(fmt::format("epoch {}", point.epoch),
+                     epoch_scores_text(point, job.status.metric_name));
   }
   write_properties(to, all);
+  if (job.status.__isset.leaderboard) {
+    write_leaderboard(to << '\n', job.status.leaderboard);
+  }
   if (!candidates.empty()) {
     write_candidates(to << '\n', candidates);
   }

@@ -25,6 +25,14 @@ std::string metrics_text(const Metrics& metrics) {
   return metrics.contains("class_offsets") ? text + ", with tuned class offsets" : text;
 }
 
+std::string named_score_text(const Metrics& metric) {
+  if (metric.empty()) {
+    return "";
+  }
+  const auto& [name, value] = *metric.begin();
+  return name == "error" ? "accuracy " + score_text(1 - value) : name + ' ' + score_text(value);
+}
+
 std::string fine_tuning_text(const Metrics& metrics) {
   for (const Metric& metric : kMetrics) {
     const auto frozen = metrics.find(fmt::format("frozen_{}", metric.name));

@@ -12,7 +12,9 @@
 #include <nlohmann/json.hpp>
 
 #include "base/json_text.h"
+#include "base/number.h"
 #include "base/plain_text.h"
+#include "client/report/candidate_table.h"
 #include "client/report/formatting.h"
 #include "client/report/json_output.h"
 #include "client/report/metric_output.h"
@@ -97,19 +99,42 @@ std::string member_group_text(const wire::MemberGroup& group) {
   return text;
 }
 
+/// Lists the score, and then all metrics on as many lines as they need.
+Properties metric_properties(const wire::ModelDetails& model) {
+  constexpr std::size_t kWidth = 75;
+  Properties all;
+  if (model.leaderboard.__isset.score) {
+    all.emplace_back("score", verdict_text(model.leaderboard));
+  }
+  all.emplace_back("metrics", metrics_text(model.metrics));
+  while (all.back().second.size() > kWidth) {
+    const std::string text = all.back().second;
+    const std::size_t comma = text.rfind(", ", kWidth);
+    all.back().second.resize(comma + 1);
+    all.emplace_back("", text.substr(comma + 2));
+  }
+  return all;
+}
+
+std::string rounded_setting(const std::string& value) {
+  const std::optional<double> number = parse_real<double>(value);
+  return number && value.find('.') != std::string::npos ? fmt::format("{:.4g}", *number) : value;
+}
+
 /// Describes the trained members, which a pretrained model without a head lacks.
 Properties training_properties(const wire::ModelDetails& model) {
   Properties all = {
       {"validation error", known_error(model.__isset.validation_error, model.validation_error)},
-      {"metrics", metrics_text(model.metrics)},
       {"objective", model.objective},
       {"standardized", model.standardized ? "yes" : "no"},
       {"job", model.job_id.empty() ? "imported" : model.job_id},
       {"round", std::to_string(model.round)},
       {"seed", std::to_string(static_cast<std::uint64_t>(model.seed))}};
   if (const std::string scores = fine_tuning_text(model.metrics); !scores.empty()) {
-    all.emplace(all.begin() + 2, "fine-tuning", scores);
+    all.emplace(all.begin() + 1, "fine-tuning", scores);
   }
+  const Properties metrics = metric_properties(model);
+  all.insert(all.begin(), metrics.begin(), metrics.end());
   if (model.__isset.positive_class) {
     all.emplace_back("positive class", model.positive_class);
   }
@@ -120,7 +145,8 @@ Properties training_properties(const wire::ModelDetails& model) {
     all.emplace_back("validation split", model.split);
   }
   for (const wire::NamedValue& setting : model.hyperparameters) {
-    std::ranges::replace(all.emplace_back(setting.name, setting.value).first, '_', '-');
+    std::ranges::replace(
+        all.emplace_back(setting.name, rounded_setting(setting.value)).first, '_', '-');
   }
   for (const wire::FileRef& input : model.inputs) {
     all.emplace_back("input",
@@ -296,17 +322,18 @@ void write_models(std::ostream& to, const std::vector<wire::ModelSummary>& model
                  {"VERSION", Table::Align::kRight},
                  {"ALIASES"},
                  {"VERSIONS", Table::Align::kRight},
-                 {"ERROR", Table::Align::kRight},
+                 {"SCORE"},
                  {"TOPOLOGY"},
                  {"OPTIMIZER"},
                  {"JOB"},
                  {"CREATED"}};
+  table.omit_if_too_wide({"OPTIMIZER", "TOPOLOGY", "JOB", "CREATED"});
   for (const wire::ModelSummary& model : models) {
     table.add({model.model,
                std::to_string(model.version),
                joined(model.aliases),
                std::to_string(model.versions),
-               known_error(model.__isset.validation_error, model.validation_error),
+               named_score_text(model.metric),
                model.backbone.source +
                    (model.__isset.backbone && !model.topology.empty() ? " + " : "") +
                    model.topology,
@@ -332,10 +359,15 @@ void write_model_details(std::ostream& to,
     return;
   }
   write_properties(to, properties_of(model));
+  if (model.__isset.leaderboard) {
+    write_leaderboard(to << '\n', model.leaderboard);
+  }
   if (model.has_encoder) {
     write_encoder(to, encoder, text_columns, model);
   }
-  write_errors(to, model.errors);
+  if (model.members <= 1) {  // An ensemble's errors only trace the order of its fits.
+    write_errors(to, model.errors);
+  }
   write_confusion(to, model);
   to << std::flush;
 }

@@ -70,6 +70,7 @@ void write_nodes(std::ostream& to, const std::vector<wire::NodeStatus>& nodes, F
                  {"RUNTIME"},
                  {"MODELS"},
                  {"PROBLEM"}};
+  table.omit_if_too_wide({"SOURCE", "TRAFFIC", "RUNTIME", "LAST SEEN", "MEMORY", "CPU"});
   for (const wire::NodeStatus& node : nodes) {
     const bool is_alive = node.state == wire::NodeState::ALIVE;  // Otherwise its usage is stale.
     table.add({node.node,
@@ -83,7 +84,7 @@ void write_nodes(std::ostream& to, const std::vector<wire::NodeStatus>& nodes, F
                is_alive ? bytes_text(static_cast<std::uint64_t>(node.bytes_per_second)) + "/s" : "",
                ago_text(node.__isset.last_contact_seconds_ago, node.last_contact_seconds_ago),
                runtimes_text(node),
-               fmt::format("{}", fmt::join(node.models, ",")),
+               fmt::format("{}", fmt::join(node.models, ", ")),
                node.status_message});
   }
   table.write(to);
@@ -108,6 +109,7 @@ void write_tasks(std::ostream& to, const std::vector<wire::NodeStatus>& nodes, F
                  {"JOB"},
                  {"TASK"},
                  {"ELAPSED", Table::Align::kRight}};
+  table.omit_if_too_wide({"MEMBER SINCE"});
   for (const wire::NodeStatus& node : nodes) {
     std::vector<std::string> cells = {
         node.node,
@@ -145,6 +147,7 @@ void write_stats(std::ostream& to, const std::vector<wire::NodeStatus>& nodes, F
                  {"SENT", Align::kRight},
                  {"RECEIVED", Align::kRight},
                  {"UPTIME", Align::kRight}};
+  table.omit_if_too_wide({"UPTIME", "SPECULATIVE", "RECEIVED", "SENT"});
   for (const wire::NodeStatus& node : nodes) {
     table.add({node.node,
                std::to_string(node.tasks),

@@ -11,15 +11,17 @@
 #include "base/plain_text.h"
 #include "base/program/plain_output.h"
 #include "client/report/formatting.h"
+#include "client/report/metric_output.h"
 #include "client/request/program_name.h"
 #include "wire/status_convert.h"
 
 namespace gradmill::client {
 namespace {
 
-// A log shows early that a long fit is advancing, and then only occasionally.
+// A log shows early that training is advancing, and then at growing intervals.
 constexpr std::chrono::seconds kFirstEpochLine{1};
-constexpr std::chrono::seconds kEpochLineInterval{10};
+constexpr std::chrono::seconds kLogIntervalMin{10};
+constexpr std::chrono::seconds kLogIntervalMax{120};
 
 double share_of(std::int64_t done, std::int64_t all) {
   return std::clamp(
@@ -75,42 +77,63 @@ const wire::FitStatus* current_fit(const wire::JobStatus& status) {
   return found == status.fits.end() ? nullptr : &*found;
 }
 
+/// Formats the `metric` of an epoch or a validated round as ", auc 0.9500", or returns "".
+std::string score_suffix(const auto& step, const std::string& metric) {
+  if (!step.__isset.score && metric != "error" && metric != "rmse") {
+    return "";
+  }
+  return ", " + plain_line(named_score_text(
+                    {{metric, step.__isset.score ? step.score : step.validation_error}}));
+}
+
+const wire::RoundReport* last_validated_round(const FollowedJob& job) {
+  const auto found = std::find_if(job.rounds.rbegin(), job.rounds.rend(), [](const auto& round) {
+    return round.__isset.validation_error;
+  });
+  return found == job.rounds.rend() ? nullptr : &*found;
+}
+
+/// Describes the model so far or, until there is one, the first running fit.
+std::string latest_score_text(const FollowedJob& job) {
+  if (const wire::RoundReport* const round = last_validated_round(job)) {
+    return score_suffix(*round, job.status.metric_name);
+  }
+  const wire::FitStatus* const fit = current_fit(job.status);
+  return fit == nullptr ? "" : latest_epoch_text(*fit, job.status.metric_name);
+}
+
 }  // namespace
 
-std::string latest_epoch_text(const wire::FitStatus& fit) {
+std::string latest_epoch_text(const wire::FitStatus& fit, const std::string& metric) {
   if (fit.curve.empty()) {
     return "";
   }
   const wire::EpochMetrics& last = fit.curve.back();
-  return fmt::format(", epoch {}, loss {:.3g}, error {:.3g}",
-                     last.epoch,
-                     last.training_loss,
-                     last.validation_error);
+  return fmt::format(
+      ", epoch {}, loss {:.3g}{}", last.epoch, last.training_loss, score_suffix(last, metric));
 }
 
-std::string epoch_scores_text(const wire::EpochMetrics& point) {
-  return fmt::format(
-      "training loss {:.4f}, accuracy {:.4f}; validation loss {:.4f}, accuracy {:.4f}",
-      point.training_loss,
-      1 - point.training_error,
-      point.validation_loss,
-      1 - point.validation_error);
+std::string epoch_scores_text(const wire::EpochMetrics& point, const std::string& metric) {
+  return fmt::format("training loss {:.4f}, accuracy {:.4f}; validation loss {:.4f}{}",
+                     point.training_loss,
+                     1 - point.training_error,
+                     point.validation_loss,
+                     score_suffix(point, point.__isset.score ? metric : "error"));
 }
 
 Progress::Progress(std::ostream& to, unsigned columns, TimeSource now)
     : to_(to), columns_(columns), now_(std::move(now)) {}
 
 void Progress::show(const FollowedJob& job) {
+  done_ = is_preparing(job.status) ? 0 : std::max(done_, fraction_done(job));
   if (job.status.state != wire::JobState::RUNNING || is_preparing(job.status)) {
     started_.reset();  // Estimate the remaining time only from the current run.
-  } else if (!started_ && (!job.is_cnn() || fraction_done(job) > 0)) {  // PyTorch starts slowly.
+  } else if (!started_ && (!job.is_single_fit() || done_ > 0)) {  // Its start-up is no guide.
     started_ = now_();
     next_epoch_line_ = *started_ + kFirstEpochLine;
-    fraction_at_start_ = fraction_done(job);
+    fraction_at_start_ = done_;
   }
-  if (job.is_cnn()) {
-    print_epochs(job);
-  }
+  print_epochs(job);
   if (columns_ > 0) {
     draw(job);
     return;
@@ -119,12 +142,14 @@ void Progress::show(const FollowedJob& job) {
 }
 
 void Progress::print_epochs(const FollowedJob& job) {
-  for (const wire::EpochMetrics& point : single_curve(job)) {
+  for (const wire::EpochMetrics& point : detailed_epochs(job)) {
     if (point.epoch > last_epoch_shown_) {
       if (std::exchange(drawn_, false)) {
         to_ << program::RedrawnLine{""};
       }
-      to_ << fmt::format("epoch {}: {}\n", point.epoch, epoch_scores_text(point)) << std::flush;
+      to_ << fmt::format(
+                 "epoch {}: {}\n", point.epoch, epoch_scores_text(point, job.status.metric_name))
+          << std::flush;
       last_epoch_shown_ = point.epoch;
     }
   }
@@ -132,30 +157,22 @@ void Progress::print_epochs(const FollowedJob& job) {
 
 double Progress::seconds_running() const { return started_ ? to_seconds(now_() - *started_) : 0; }
 
-std::string Progress::time_left_text(const FollowedJob& job) const {
-  const double done = fraction_done(job);
-  if (!started_ || done <= fraction_at_start_) {
+std::string Progress::time_left_text() const {
+  if (!started_ || done_ <= fraction_at_start_ || done_ >= 1) {
     return "";
   }
-  const double seconds = seconds_running() * (1 - done) / (done - fraction_at_start_);
+  const double seconds = seconds_running() * (1 - done_) / (done_ - fraction_at_start_);
   return fmt::format(", {} left", time_text(std::max(1.0, seconds)));
 }
 
 std::string Progress::new_epochs(const FollowedJob& job) {
-  const wire::FitStatus* const fit = current_fit(job.status);
-  if (fit == nullptr || !started_ || now_() < next_epoch_line_) {
+  if (!job.is_ensemble() || done_ == 0 || !started_ || now_() < next_epoch_line_) {
     return "";
   }
-  next_epoch_line_ = now_() + kEpochLineInterval;
-  if (job.is_cnn()) {
-    return fmt::format("progress {:.0f} %{}\n", 100 * fraction_done(job), time_left_text(job));
-  }
-  return fmt::format("progress {:.0f} %{} ({} {}{})\n",
-                     100 * fraction_done(job),
-                     time_left_text(job),
-                     job.step(),
-                     fit->fit,
-                     latest_epoch_text(*fit));
+  next_epoch_line_ = now_() + std::clamp<TimePoint::duration>(
+                                  (now_() - *started_) / 2, kLogIntervalMin, kLogIntervalMax);
+  return fmt::format(
+      "progress {:.0f} %{}{}\n", 100 * done_, time_left_text(), latest_score_text(job));
 }
 
 std::string Progress::new_rounds(const FollowedJob& job) {
@@ -163,13 +180,18 @@ std::string Progress::new_rounds(const FollowedJob& job) {
   std::string update;
   for (; rounds_shown_ < job.rounds.size(); ++rounds_shown_) {
     const wire::RoundReport& round = job.rounds[rounds_shown_];
-    if (round.__isset.validation_error && !job.is_cnn()) {
-      update += fmt::format("{} {}/{}: validation error {} ({:.2f} s)\n",
-                            job.step(),
-                            round.round,
-                            job.status.rounds,
+    if (!round.__isset.validation_error) {
+      continue;
+    }
+    const std::string step = fmt::format("{} {}/{}", job.step(), round.round, job.status.rounds);
+    if (logs_every_step_) {
+      update += fmt::format("{}: validation error {} ({:.2f} s)\n",
+                            step,
                             error_text(round.validation_error),
                             round.seconds);
+    } else if (!job.is_ensemble() && round.round >= next_round_line_) {
+      next_round_line_ = std::int64_t{round.round} * 3 / 2;
+      update += step + score_suffix(round, job.status.metric_name) + '\n';
     }
   }
   return update;
@@ -212,36 +234,24 @@ void Progress::log_lines(const FollowedJob& job) {
 
 std::string Progress::round_line(const FollowedJob& job) const {
   const wire::JobStatus& status = job.status;
-  if (job.is_cnn()) {
-    const double done = fraction_done(job);
-    return fmt::format(
-        "training {} {:.1f} %{}", bar_of(done), 100 * done, done < 1 ? time_left_text(job) : "");
+  if (job.is_ensemble()) {
+    return fmt::format("training {} {:.1f} %{}{}",
+                       bar_of(done_),
+                       100 * done_,
+                       time_left_text(),
+                       latest_score_text(job));
   }
-  if (const wire::FitStatus* const fit = current_fit(status)) {
-    return fmt::format("{} {}/{} {}{}{}",
-                       job.step(),
-                       fit->fit,
-                       status.rounds,
-                       bar_of(fraction_done(job)),
-                       time_left_text(job),
-                       latest_epoch_text(*fit));
-  }
-  const auto finished = static_cast<std::int64_t>(job.rounds.size());
   const std::int32_t shards_done = has_ended(status.state) ? status.shards : status.shards_done;
-  std::string line = std::string(job.step()) + ' ' +
-                     std::to_string(std::max<std::int64_t>(status.round, finished)) + '/' +
-                     std::to_string(status.rounds) + ' ' + bar_of(fraction_done(job)) +
-                     (job.is_ensemble() || status.shards == 0
-                          ? ""
-                          : fmt::format(" {}/{} shards", shards_done, status.shards));
-  const auto validated =
-      std::find_if(job.rounds.rbegin(), job.rounds.rend(), [](const auto& round) {
-        return round.__isset.validation_error;
-      });
-  if (validated != job.rounds.rend()) {
-    line += fmt::format(", error {:.4f}", validated->validation_error);
-  }
-  return line + time_left_text(job);
+  const wire::RoundReport* const round = last_validated_round(job);
+  return fmt::format(
+      "round {}/{} {}{}{}{}",
+      std::max<std::int64_t>(status.round, std::ssize(job.rounds)),
+      status.rounds,
+      bar_of(done_),
+      status.shards == 0 ? "" : fmt::format(" {}/{} shards", shards_done, status.shards),
+      logs_every_step_ && round != nullptr ? fmt::format(", error {:.4f}", round->validation_error)
+                                           : latest_score_text(job),
+      time_left_text());
 }
 
 std::string Progress::row_line(const wire::PredictionStatus& rows) const {
@@ -257,7 +267,7 @@ void Progress::draw(const FollowedJob& job) {
     line = (line.empty() ? status.stage + " the data" : line) +
            (status.notice.empty() ? "" : ", " + status.notice);
   } else if (line.empty()) {
-    line = status.__isset.prediction ? row_line(status.prediction) + time_left_text(job)
+    line = status.__isset.prediction ? row_line(status.prediction) + time_left_text()
                                      : round_line(job);
     if (!status.notice.empty()) {
       line += ", " + status.notice;
@@ -266,11 +276,13 @@ void Progress::draw(const FollowedJob& job) {
   to_ << program::RedrawnLine{std::string(cut_to_columns(plain_line(line), columns_ - 1))}
       << std::flush;
   drawn_ = true;
+  is_transient_ = !logs_every_step_ && !status.__isset.prediction &&
+                  (is_preparing(status) || status.state == wire::JobState::SUCCEEDED);
 }
 
 void Progress::finish() {
   if (drawn_) {
-    to_ << '\n' << std::flush;
+    (is_transient_ ? to_ << program::RedrawnLine{} : to_ << '\n') << std::flush;
     drawn_ = false;
   }
 }

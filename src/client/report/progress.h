@@ -12,11 +12,12 @@
 
 namespace gradmill::client {
 
-/// Formats a fit's latest metrics as ", epoch 3, loss 0.21, error 0.05", or "" if it has none yet.
-[[nodiscard]] std::string latest_epoch_text(const wire::FitStatus& fit);
+/// Formats a fit's latest metrics as ", epoch 3, loss 0.21, auc 0.9500", or "" if it has none.
+[[nodiscard]] std::string latest_epoch_text(const wire::FitStatus& fit, const std::string& metric);
 
-/// Formats the loss and accuracy of an image network on its training and validation images.
-[[nodiscard]] std::string epoch_scores_text(const wire::EpochMetrics& point);
+/// Formats one of the detailed_epochs() of a job whose metric is named `metric`.
+[[nodiscard]] std::string epoch_scores_text(const wire::EpochMetrics& point,
+                                            const std::string& metric);
 
 /// Displays a job's progress: a progress bar on a terminal, otherwise log lines. Not thread-safe.
 class Progress {
@@ -24,13 +25,15 @@ class Progress {
   /// Creates a progress display on `to`. `columns` is the terminal width, or 0 if `to` is not a
   /// terminal.
   Progress(std::ostream& to, unsigned columns, TimeSource now = TimePoint::clock::now);
+  /// Logs every round and fit, and keeps the finished bar, as the positional client does.
+  void log_every_step() { logs_every_step_ = true; }
   /// Updates the progress display. Call this whenever the job's status changes.
   void show(const FollowedJob& job);
-  /// Ends the progress bar's line, if one was drawn, so that other output can follow.
+  /// Ends the bar's line, so that other output can follow. Erases it if a summary will follow.
   void finish();
 
  private:
-  /// Prints a permanent line for each new epoch of an image network.
+  /// Prints a permanent line for each of the detailed_epochs() that is new.
   void print_epochs(const FollowedJob& job);
   void log_lines(const FollowedJob& job);
   void draw(const FollowedJob& job);
@@ -38,7 +41,7 @@ class Progress {
   [[nodiscard]] std::string new_rounds(const FollowedJob& job);
   /// Returns a log line if a prediction job has completed another 10 % of its rows, otherwise "".
   [[nodiscard]] std::string new_rows(const wire::PredictionStatus& rows);
-  /// Returns a log line about the fit in progress if one is due, otherwise "".
+  /// Returns a log line about a job of fits if one is due, otherwise "".
   [[nodiscard]] std::string new_epochs(const FollowedJob& job);
   /// Formats the progress bar of a training job.
   [[nodiscard]] std::string round_line(const FollowedJob& job) const;
@@ -48,12 +51,16 @@ class Progress {
   [[nodiscard]] std::string throughput_text(const wire::PredictionStatus& rows) const;
   [[nodiscard]] double seconds_running() const;
   /// Formats the estimated remaining time, or returns "" if there is no estimate.
-  [[nodiscard]] std::string time_left_text(const FollowedJob& job) const;
+  [[nodiscard]] std::string time_left_text() const;
 
   std::ostream& to_;
   unsigned columns_;
   TimeSource now_;
   bool drawn_ = false;
+  bool is_transient_ = false;  // Whether finish() erases the bar.
+  bool logs_every_step_ = false;
+  double done_ = 0;  // The highest completed fraction so far. Lost work does not lower it.
+  std::int64_t next_round_line_ = 0;
   std::size_t rounds_shown_ = 0;
   std::int32_t last_epoch_shown_ = 0;
   double tenths_shown_ = 0;  // The last logged progress of a prediction job, in tenths.

@@ -13,20 +13,13 @@
 #include "client/report/json_output.h"
 #include "client/report/prediction_report.h"
 #include "client/report/schema_table.h"
+#include "ml/metrics/losses.h"
 #include "table/cell_text.h"
 #include "wire/json.h"
 
 namespace gradmill::client {
 
 using nlohmann::ordered_json;
-
-std::string validation_method(const JobSpecification& job) {
-  if (job.ensemble() == nullptr || !job.training().validation.empty() ||
-      job.learner()->name() == "cnn") {
-    return "";
-  }
-  return job.ensemble()->portfolio.is_temporal ? "out-of-time" : "cross-validated";
-}
 
 const wire::RoundReport* result_round(const FollowedJob& job) {
   const std::int32_t best = job.status.best_round;
@@ -104,6 +97,7 @@ ordered_json mean_curve_to_json(const FollowedJob& job) {
     int members = 0;
     double loss = 0;
     double error = 0;
+    ml::WeightedMean score;
   };
   std::map<std::int32_t, Sums> by_epoch;
   for (const wire::RoundReport& round : job.rounds) {
@@ -115,6 +109,9 @@ ordered_json mean_curve_to_json(const FollowedJob& job) {
       ++sums.members;
       sums.loss += point.training_loss;
       sums.error += point.validation_error;
+      if (point.__isset.score) {
+        sums.score.add(point.score);
+      }
     }
   }
   const bool is_regression = job.table && job.table->task == table::Task::kRegression;
@@ -125,6 +122,9 @@ ordered_json mean_curve_to_json(const FollowedJob& job) {
                       {"loss", sums.loss / sums.members},
                       {is_regression ? "rmse" : "accuracy", is_regression ? error : 1 - error},
                       {"members", sums.members}});
+    if (sums.score.total_weight > 0) {
+      epochs.back()[job.status.metric_name] = sums.score.value();
+    }
   }
   return epochs;
 }
@@ -162,27 +162,30 @@ void write_text_result(std::ostream& to, const FollowedJob& job) {
 
 }  // namespace
 
-std::span<const wire::EpochMetrics> single_curve(const FollowedJob& job) {
+std::span<const wire::EpochMetrics> detailed_epochs(const FollowedJob& job) {
+  std::span<const wire::EpochMetrics> curve;
   if (!job.rounds.empty() && !job.rounds.front().tasks.empty()) {
-    return job.rounds.front().tasks.front().curve;
+    curve = job.rounds.front().tasks.front().curve;
+  } else if (!job.status.fits.empty()) {
+    curve = job.status.fits.front().curve;
   }
-  if (!job.status.fits.empty()) {
-    return job.status.fits.front().curve;
-  }
-  return {};
+  return curve.empty() || curve.front().__isset.validation_loss ? curve : curve.first(0);
 }
 
 ordered_json epochs_to_json(const FollowedJob& job) {
-  if (!job.is_cnn()) {
+  if (detailed_epochs(job).empty()) {
     return mean_curve_to_json(job);
   }
   ordered_json epochs = ordered_json::array();
-  for (const wire::EpochMetrics& point : single_curve(job)) {
+  for (const wire::EpochMetrics& point : detailed_epochs(job)) {
     epochs.push_back({{"epoch", point.epoch},
                       {"loss", point.training_loss},
                       {"training_accuracy", 1 - point.training_error},
                       {"validation_loss", point.validation_loss},
                       {"accuracy", 1 - point.validation_error}});
+    if (point.__isset.score) {
+      epochs.back()[job.status.metric_name] = point.score;
+    }
   }
   return epochs;
 }
@@ -196,7 +199,7 @@ void write_result(std::ostream& to, const FollowedJob& job, Format format) {
   if (!job.status.__isset.prediction) {
     add_rounds(result, job);
   }
-  if (job.reports_epochs || job.is_cnn()) {
+  if (job.reports_epochs || !detailed_epochs(job).empty()) {
     result["epochs"] = epochs_to_json(job);
   }
   if (!job.output.empty()) {

@@ -21,20 +21,20 @@ namespace gradmill::client {
 struct FollowedJob {
   wire::JobStatus status;
   std::vector<wire::RoundReport> rounds;
-  std::string validation{};  ///< See validation_method().
+  std::string validation{};  ///< See Leaderboard::validation.
   // The remaining fields are set only by the process that submitted the job.
   std::optional<table::Schema> table{};
   std::string output{};                              ///< The path of the saved model, or empty.
   std::vector<nlohmann::ordered_json> candidates{};  ///< Hyperparameter search candidates.
   bool reports_epochs = false;  ///< Whether the JSON result includes the learning curve.
+  std::string location{};       ///< Where the job ran, such as "on this machine".
+  bool is_positional = false;   ///< See TrainRequest.
 
-  /// Returns whether the job trains all weights of one image network.
-  [[nodiscard]] bool is_cnn() const { return status.kind == "cnn"; }
-  /// A job with one network is displayed as an ensemble of one fit.
+  /// Returns whether the job consists of fits. One network is displayed as an ensemble of one fit.
   [[nodiscard]] bool is_ensemble() const {
-    return status.kind == "ensemble" || status.kind == "search" || status.kind == "network" ||
-           is_cnn();
+    return !status.kind.empty() && status.kind != "training" && status.kind != "prediction";
   }
+  [[nodiscard]] bool is_single_fit() const { return is_ensemble() && status.rounds == 1; }
   /// Returns the noun that progress messages use for a job's unit of work.
   [[nodiscard]] const char* step() const { return is_ensemble() ? "fit" : "round"; }
 };
@@ -44,9 +44,6 @@ struct FollowedJob {
   return !job.stage.empty() && job.stage != "fitting";
 }
 
-/// Returns "cross-validated", "out-of-time", or an empty string for an ordinary validation set.
-[[nodiscard]] std::string validation_method(const JobSpecification& job);
-
 /// Returns the round that produced the job's final model: the best round if the job tracks it,
 /// otherwise the last round. Returns null if no round has completed.
 [[nodiscard]] const wire::RoundReport* result_round(const FollowedJob& job);
@@ -54,8 +51,9 @@ struct FollowedJob {
 /// Returns a round's validation error as JSON, or JSON null if the round was not validated.
 [[nodiscard]] nlohmann::ordered_json error_to_json(const wire::RoundReport& round);
 
-/// Returns the learning curve so far of a job with one fit. It needs the task reports.
-[[nodiscard]] std::span<const wire::EpochMetrics> single_curve(const FollowedJob& job);
+/// Returns the epochs so far of a single fit that measures loss and accuracy on both its training
+/// and its validation data. They are worth a line each. It needs the task reports.
+[[nodiscard]] std::span<const wire::EpochMetrics> detailed_epochs(const FollowedJob& job);
 
 /// Returns the learning curve for a JSON report. An ensemble's values are means over the members
 /// that had not stopped early, each validated on its own held-out fold.

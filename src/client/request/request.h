@@ -74,6 +74,8 @@ struct TrainRequest : CommonRequest, engine::TrainingOptions {
   NodeFilter nodes;      ///< The nodes that may run the job.
   bool wait = true;      ///< Whether to wait until the job finishes.
   int threads = 0;       ///< The number of threads for local training; 0 uses all cores.
+  /// The positional client prints a line per round and node instead of a summary.
+  bool is_positional = false;
   std::vector<FileRef> stored_inputs;  ///< The versions that the `store:` inputs resolved to.
 };
 

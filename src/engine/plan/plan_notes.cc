@@ -34,12 +34,10 @@ std::string ensemble_note(const ml::Portfolio& portfolio) {
                        ml::fit_count_max(portfolio));
   }
   if (portfolio.listed() > 1) {
-    return fmt::format(
-        "comparing {} kinds of model ({}), then training {} of each useful kind: up to {} fits",
-        portfolio.listed(),
-        candidate_families(portfolio),
-        portfolio.members(),
-        ml::fit_count_max(portfolio));
+    return fmt::format("comparing {} kinds of model ({}), then training {} of each useful kind",
+                       portfolio.listed(),
+                       candidate_families(portfolio),
+                       portfolio.members());
   }
   const std::string topology = portfolio.candidate(0)->member("", 1)->description().topology;
   return fmt::format("training {} {}{} {}, {}",

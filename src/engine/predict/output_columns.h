@@ -57,6 +57,7 @@ struct OutputOptions {
   const table::RawRows* input = nullptr;  ///< Required by kAppendedCsv.
   /// For kCsv and kParquet: writes only the rows, as CSV, to be joined with other parts.
   bool is_part = false;
+  bool is_for_terminal = false;  ///< For kText: aligns the columns and rounds the numbers.
 
   /// Returns how many class probabilities CSV, Parquet and JSON list.
   [[nodiscard]] std::size_t listed_classes(const PredictionLayout& layout) const {

@@ -1,6 +1,7 @@
 #include "engine/predict/prediction_writer.h"
 
 #include <algorithm>
+#include <cmath>
 #include <limits>
 #include <utility>
 
@@ -39,6 +40,28 @@ table::Fields input_column_names(table::Fields names) {
   return names;
 }
 
+/// Replaces the tabs in `lines` with padding, after growing `widths` to fit their fields.
+std::string expand_tabs(std::string_view lines, std::vector<std::size_t>& widths) {
+  constexpr std::size_t kPaddedWidthMax = 64;
+  std::string text;
+  for (const bool is_measured : {false, true}) {
+    for (std::size_t at = 0, column = 0; at < lines.size();) {
+      const std::size_t end = lines.find_first_of("\t\n", at);
+      const std::string_view field = lines.substr(at, end - at);
+      const bool is_last = lines.at(end) == '\n';
+      const std::size_t width = is_last ? 0 : std::min(columns_of(field), kPaddedWidthMax);
+      widths.resize(std::max(widths.size(), column + 1));
+      widths[column] = std::max(widths[column], width);
+      if (is_measured) {
+        text.append(field).append(is_last ? "\n" : std::string(widths[column] - width + 2, ' '));
+      }
+      column = is_last ? 0 : column + 1;
+      at = end + 1;
+    }
+  }
+  return text;
+}
+
 }  // namespace
 
 struct PredictionWriter::Row {
@@ -50,7 +73,9 @@ struct PredictionWriter::Row {
 
 PredictionWriter::PredictionWriter(const OutputNames& names, OutputOptions options, Sink sink)
     : names_(names), options_(std::move(options)), sink_(std::move(sink)) {
-  if (is(OutputFormat::kText)) {
+  if (is_aligned()) {
+    delimiter_.front() = '\t';  // Fields have their tabs escaped.
+  } else if (is(OutputFormat::kText)) {
     delimiter_.assign(options_.has_names ? 2 : 1, ' ');  // Names contain single spaces.
   } else if (is(OutputFormat::kAppendedCsv)) {
     const char delimiter = options_.input->dialect.delimiter;
@@ -253,6 +278,12 @@ std::string PredictionWriter::field(const OutputColumn& column,
   const std::size_t k = column.index;
   const auto ranked_class = [&] { return row.top.empty() ? prediction.index : row.top[rank + k]; };
   const auto number = [&](auto value) {
+    if (is_aligned()) {
+      const bool is_probability =
+          column.kind == Kind::kProbability || column.kind == Kind::kTargetProbability;
+      return is_probability ? fmt::format("{:.4f}", value)
+                            : fmt::format("{:.{}g}", value, std::abs(value) < 1e6F ? 6 : 10);
+    }
     std::string text = number_text(value);
     if (decimal_ != '.') {
       std::ranges::replace(text, '.', decimal_);
@@ -294,6 +325,9 @@ std::string PredictionWriter::field(const OutputColumn& column,
 }
 
 void PredictionWriter::flush() {
+  if (is_aligned()) {
+    buffer_ = expand_tabs(buffer_, widths_);
+  }
   parquet_ ? parquet_->append_csv(buffer_) : sink_(buffer_);
   buffer_.clear();
 }

@@ -48,6 +48,9 @@ class PredictionWriter {
   struct Row;
 
   [[nodiscard]] bool is(OutputFormat format) const { return options_.format == format; }
+  [[nodiscard]] bool is_aligned() const {
+    return is(OutputFormat::kText) && options_.is_for_terminal;
+  }
   [[nodiscard]] std::string escaped(const std::string& text) const;
   void start();
   void start_table();
@@ -73,6 +76,7 @@ class PredictionWriter {
   std::optional<table::ParquetWriter> parquet_;
   Predictions deferred_;
   std::string buffer_;
+  std::vector<std::size_t> widths_;  // Of the aligned columns so far.
   std::uint64_t rows_ = 0;
   std::uint64_t formatted_rows_ = 0;
   std::uint64_t errors_ = 0;

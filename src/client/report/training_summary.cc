@@ -1,0 +1,92 @@
+#include "client/report/training_summary.h"
+
+#include <set>
+
+#include <fmt/format.h>
+
+#include "client/report/candidate_table.h"
+#include "client/report/formatting.h"
+#include "client/report/metric_output.h"
+#include "protocol/model_name.h"
+#include "wire/diagnostic_convert.h"
+
+namespace gradmill::client {
+namespace {
+
+/// The positional client keeps its lines, and a job of an earlier release has no leaderboard.
+bool has_summary(const FollowedJob& job) {
+  return job.status.__isset.leaderboard && !job.is_positional;
+}
+
+}  // namespace
+
+void write_scores(const FollowedJob& job, const Console& console) {
+  constexpr std::size_t kCandidatesShown = 8;
+  Metrics metrics = job.status.metrics;
+  if (has_summary(job)) {
+    const wire::Leaderboard& board = job.status.leaderboard;
+    write_leaderboard(console.err << '\n', board, kCandidatesShown);
+    console.err << '\n';
+    console.print_line(verdict_text(board));
+    for (const char* const name :
+         {board.metric.c_str(), "error", "average_precision", "f1_macro", "mcc"}) {
+      metrics.erase(name);  // The others fit on one line.
+    }
+  }
+  for (const std::string& line : {metrics_text(metrics), fine_tuning_text(metrics)}) {
+    if (!line.empty()) {
+      console.print_line(line);
+    }
+  }
+}
+
+void write_destinations(const FollowedJob& job, const Console& console) {
+  if (has_summary(job)) {
+    console.print_line("trained in ",
+                       elapsed_text(job.status.seconds),
+                       job.location.empty() ? "" : " ",
+                       job.location);
+  } else {
+    write_nodes(console.err, job);
+  }
+  if (!job.status.registered.empty()) {
+    console.print_line("registered as ", job.status.registered);
+  }
+  if (!job.output.empty()) {
+    console.print_line("model saved to ", job.output);
+  }
+}
+
+void write_advice(const FollowedJob& job, const Console& console) {
+  const wire::JobStatus& status = job.status;
+  if (has_summary(job) && job.table && !job.table->warnings.empty()) {
+    // They were printed before training, when it was still cheap to act on them.
+    std::set<std::string> codes;
+    for (const Diagnostic& warning : job.table->warnings) {
+      codes.insert(warning.code);
+    }
+    console.print_line(fmt::format("check the warnings above: {}", fmt::join(codes, ", ")));
+  }
+  if (status.__isset.quality_warning) {
+    console.print_line(
+        "warning: ",
+        wire::from_wire(status.quality_warning).text(),
+        status.registered.empty() ? "" : " (not promoted to champion automatically)");
+  }
+  const std::string name = status.registered.substr(0, status.registered.rfind('@'));
+  const std::string& model = status.registered.empty() ? job.output : status.registered;
+  if (status.champion > 0 && !status.__isset.quality_warning &&
+      status.registered != version_reference(name, status.champion)) {
+    console.print_line(name,
+                       " still refers to version ",
+                       status.champion,
+                       "; to switch: ",
+                       program_name(),
+                       " model promote ",
+                       as_argument(model));
+  } else if (has_summary(job) && !model.empty() && !model.ends_with(".onnx")) {
+    console.print_line("next: ", program_name(), " predict ", as_argument(model), " NEW_DATA");
+  }
+}
+
+}  // namespace gradmill::client
