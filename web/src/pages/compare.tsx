@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { useQuery } from "../api/hooks";
 import { hasFits, runOfJob, runOfModel, type Run } from "../api/runs";
 import { hyperparametersOf, settingsOf } from "../api/specification";
-import { byEpoch, errorByRound, errorMetric, leadingCurve } from "../curves";
+import { byEpoch, curveMetric, leadingCurve, scoreByRound } from "../curves";
 import { higherIsBetter, metricName, metricValue } from "../metrics";
 import { Card, ErrorMessage, Pager, Title, useSlice, Warning } from "../parts/basics";
 import { Chart, type Point } from "../parts/chart";
@@ -134,11 +134,11 @@ function Parameters(props: Props) {
 /** Returns the curves of a run, keyed by "METRIC by STEP". Curves with equal keys share a chart. */
 function curvesOf({ job, plan }: Run): Record<string, Point[]> {
   if (!job || job.prediction) return {};
-  if (!hasFits(job)) return { [`${errorMetric(plan)} by round`]: errorByRound(job) };
+  if (!hasFits(job)) return { [`${curveMetric(job, plan)} by round`]: scoreByRound(job) };
   const curve = leadingCurve(job);
   return {
     "training_loss by epoch": byEpoch(curve, "training_loss"),
-    ...(plan && { [`${errorMetric(plan)} by epoch`]: byEpoch(curve, "validation_error") }),
+    ...(plan && { [`${curveMetric(job, plan)} by epoch`]: byEpoch(curve, "score") }),
   };
 }
 

@@ -5,11 +5,12 @@ import { useAction, useQuery, useMayOperate } from "../api/hooks";
 import { followJob, hasFits } from "../api/runs";
 import { loadSpecification } from "../api/specification";
 import { loadStored } from "../api/storage";
-import { errorByRound, errorMetric } from "../curves";
+import { curveMetric, scoreByRound } from "../curves";
 import { metricName, metricValue } from "../metrics";
 import { Badge, Card, KeyValues, Collapsible, Pager, Table, Title, ErrorMessage, Warning } from "../parts/basics";
 import { Chart } from "../parts/chart";
 import { JobItems, MisclassifiedImages } from "../parts/job_items";
+import { Leaderboard } from "../parts/leaderboard";
 import { LearningCurves } from "../parts/learning_curves";
 import { Percentiles, Progress, rateText, timeText } from "../parts/progress";
 import { Quality } from "../parts/quality";
@@ -124,16 +125,17 @@ function DataWarnings({ job }: Props) {
 function Curves({ job }: Props) {
   const data = useSpecification(job);
   if (!data) return null;
-  const metric = errorMetric(data.training);
+  const metric = curveMetric(job, data.training);
   if (hasFits(job)) return <LearningCurves job={job} metric={metric} />;
   return (
     <div class="pair">
-      <Card title="Validation error" hint="Measured on the validation set; lower is better.">
+      <Card title={`Validation ${metricName(metric)}`} hint="Measured on the validation set.">
         <Chart
           kind="steps"
           x="round"
           y={metricName(metric)}
-          series={[{ name: "validation", points: errorByRound(job) }]}
+          series={[{ name: "validation", points: scoreByRound(job) }]}
+          kept={job.best_round ?? (job.state === "succeeded" ? job.round : null)}
           format={(value) => metricValue(metric, value)}
         />
       </Card>
@@ -342,6 +344,7 @@ export function JobPage({ id }: { id: string }) {
       {job.state === "failed" && <ErrorMessage error={{ message: job.message, diagnostic: job.cause }} />}
       {job.reason === "upgraded" && <Warning text={job.message} />}
       {job.registered && <Result version={job.registered} champion={job.champion} />}
+      <Leaderboard of={job.leaderboard} />
       {job.prediction ? <Output job={job} /> : job.stage === "fitting" && <Curves job={job} />}
       <Timeline job={id} isLive={job.state === "running"} />
       <Collapsible title="Task placement">

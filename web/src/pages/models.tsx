@@ -7,6 +7,7 @@ import { Diagnostics } from "../parts/diagnostics";
 import { ModelInputs } from "../parts/input_monitoring";
 import { Evaluate } from "../parts/evaluate";
 import { MisclassifiedImages } from "../parts/job_items";
+import { Leaderboard } from "../parts/leaderboard";
 import { ImportModel } from "../parts/pretrained";
 import { Percentiles } from "../parts/progress";
 import { Quality } from "../parts/quality";
@@ -264,6 +265,7 @@ export function ModelPage({ id }: { id: string }) {
         <Quality model={data} />
         <TryIt version={nameOf(data)} />
       </div>
+      <Leaderboard of={data.leaderboard} />
       <Diagnostics key={nameOf(data)} model={data} />
       {mayOperate && <MisclassifiedImages key={data.version} model={data} />}
       <ModelInputs key={`inputs ${nameOf(data)}`} reference={nameOf(data)} />

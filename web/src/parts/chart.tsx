@@ -29,6 +29,8 @@ interface Props {
   background?: Point[][];
   /** The ends of a dashed reference line. */
   reference?: [Point, Point];
+  /** The epoch or round that the model comes from, which a vertical line marks. */
+  kept?: number | null;
   format?: (value: number) => string;
 }
 
@@ -51,6 +53,20 @@ function drawReference(chart: uPlot, ends: Point[]) {
   ctx.beginPath();
   for (const [x, y] of ends) ctx.lineTo(chart.valToPos(x, "x", true), chart.valToPos(y, "y", true));
   ctx.stroke();
+  ctx.restore();
+}
+
+function drawKept(chart: uPlot, { x, kept }: Props) {
+  if (!kept) return;
+  const { ctx, bbox } = chart;
+  const left = chart.valToPos(Math.min(kept, chart.scales.x.max!), "x", true);
+  ctx.save();
+  ctx.fillStyle = colour("--ink")();
+  ctx.fillRect(left, bbox.top, devicePixelRatio, bbox.height);
+  ctx.font = `${12 * devicePixelRatio}px system-ui, sans-serif`;
+  ctx.textAlign = left > bbox.left + bbox.width / 2 ? "right" : "left";
+  ctx.textBaseline = "bottom";
+  ctx.fillText(`kept ${x} ${kept}`, left, bbox.top - devicePixelRatio);
   ctx.restore();
 }
 
@@ -79,7 +95,7 @@ function optionsOf(props: Props): Omit<uPlot.Options, "width" | "height"> {
     scales: SCALES[kind],
     cursor: { drag: { x: false }, y: false, points: { show: false } },
     legend: { markers: { dash: (chart, n) => (chart.series[n].dash ? "dashed" : "solid") } },
-    hooks: { drawAxes: [(chart) => drawReference(chart, reference)] },
+    hooks: { drawAxes: [(chart) => drawReference(chart, reference)], draw: [(chart) => drawKept(chart, props)] },
     axes: [
       {
         ...axis,
@@ -112,7 +128,7 @@ export function Chart(props: Props) {
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot>();
   const { kind, x, y, series, background = [], reference, format = number } = props;
-  const layout = JSON.stringify([kind, x, y, reference, background.length, series.map(({ name }) => name)]);
+  const layout = JSON.stringify([kind, x, y, reference, props.kept, background.length, series.map(({ name }) => name)]);
   useEffect(() => {
     const element = box.current!;
     const size = () => ({ width: element.clientWidth, height: 240 });
@@ -130,5 +146,6 @@ export function Chart(props: Props) {
   useEffect(() => plot.current!.setData(aligned([...background, ...series.map(({ points }) => points)])));
   const describe = ({ name, points }: Series) =>
     `${points.length} points of ${name}${kind === "steps" && points.length ? `, latest ${format(points.at(-1)![1])}` : ""}`;
-  return <div class="chart" ref={box} role="img" aria-label={`${y} by ${x}: ${series.map(describe).join("; ")}`} />;
+  const parts = [...series.map(describe), ...(props.kept ? [`kept ${x} ${props.kept}`] : [])];
+  return <div class="chart" ref={box} role="img" aria-label={`${y} by ${x}: ${parts.join("; ")}`} />;
 }

@@ -1,21 +1,31 @@
-// Training loss and validation error by epoch, with the fits of a job overlaid.
+// Training loss and validation score by epoch, with the fits of a job overlaid.
 import { useState } from "preact/hooks";
 import type { Api } from "../api/client";
-import { byEpoch, leadingCurve, type Measure } from "../curves";
+import { byEpoch, fitsOf, leadingCurve, type Measure } from "../curves";
 import { metricName, metricValue } from "../metrics";
 import { Card, Select } from "./basics";
 import { Chart } from "./chart";
+import { candidateName } from "./leaderboard";
 
 const BACKGROUND_FITS_MAX = 40;
 
 /** Compares one image network on its training and validation images. */
-function NetworkCurves({ curve }: { curve: Api["EpochMetrics"][] }) {
+function NetworkCurves({
+  curve,
+  chosen,
+  kept,
+}: {
+  curve: Api["EpochMetrics"][];
+  chosen: string;
+  kept?: number | null;
+}) {
   const chart = (metric: string, valuesOf: (point: Api["EpochMetrics"]) => number[]) => (
     <Chart
       kind="steps"
       x="epoch"
-      y={metric}
-      series={["training", "validation"].map((name, n) => ({
+      y={metricName(metric)}
+      kept={kept}
+      series={["training", "validation"].slice(-valuesOf(curve[0]).length).map((name, n) => ({
         name,
         points: curve.map((point) => [point.epoch, valuesOf(point)[n]]),
       }))}
@@ -30,21 +40,25 @@ function NetworkCurves({ curve }: { curve: Api["EpochMetrics"][] }) {
       <div class="pair">
         {chart("loss", (point) => [point.training_loss, point.validation_loss!])}
         {chart("accuracy", (point) => [1 - point.training_error!, 1 - point.validation_error])}
+        {!["error", "accuracy", "log_loss"].includes(chosen) && chart(chosen, (point) => [point.score!])}
       </div>
     </Card>
   );
 }
 
-/** `job` must include task reports. `metric` names its validation error. */
+/** `job` must include task reports. `metric` is its curveMetric(). */
 export function LearningCurves({ job, metric }: { job: Api["JobStatus"]; metric: string }) {
   const [chosen, setChosen] = useState("");
-  const finished = job.finished.map(({ round, tasks }) => ({ fit: round, fraction: 1, curve: tasks[0]?.curve ?? [] }));
-  const fits = [...finished, ...job.fits].filter(({ curve }) => curve.length > 0);
+  const fits = fitsOf(job);
   if (fits.length === 0) return null;
-  if (job.kind === "cnn") return <NetworkCurves curve={fits[0].curve} />;
+  const leader = job.leaderboard?.candidates[0];
+  if (fits[0].curve[0].validation_loss != null)
+    return <NetworkCurves curve={fits[0].curve} chosen={metric} kept={leader?.kept_epoch} />;
   const hasFolds = job.kind !== "network";
-  const highlighted = fits.find(({ fit, fraction }) => (chosen ? fit === +chosen : fraction < 1));
-  const lines = [{ name: hasFolds ? "leading candidate" : "network", curve: leadingCurve(job) }];
+  const highlighted = fits.find(({ fit, task }) => (chosen ? fit === +chosen : !task));
+  const lines = [
+    { name: leader ? candidateName(leader) : hasFolds ? "leading candidate" : "network", curve: leadingCurve(job) },
+  ];
   if (hasFolds && highlighted) lines.push({ name: `fit ${highlighted.fit}`, curve: highlighted.curve });
   const chart = (measure: Measure, shown: string) => (
     <Chart
@@ -52,6 +66,7 @@ export function LearningCurves({ job, metric }: { job: Api["JobStatus"]; metric:
       x="epoch"
       y={metricName(shown)}
       series={lines.map(({ name, curve }) => ({ name, points: byEpoch(curve, measure) }))}
+      kept={highlighted ? highlighted.task?.epochs : leader?.kept_epoch}
       background={fits.slice(-BACKGROUND_FITS_MAX).map(({ curve }) => byEpoch(curve, measure))}
       format={(value) => metricValue(shown, value)}
     />
@@ -65,7 +80,7 @@ export function LearningCurves({ job, metric }: { job: Api["JobStatus"]; metric:
     >
       <div class="pair">
         {loss}
-        {chart("validation_error", metric)}
+        {chart("score", metric)}
       </div>
       <div class="row">
         <Select

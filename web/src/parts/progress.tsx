@@ -5,33 +5,46 @@ import { KeyValues, Table } from "./basics";
 
 type Job = Pick<
   Api["JobSummary"],
-  "job_id" | "kind" | "state" | "prediction" | "round" | "rounds" | "seconds" | "stage" | "items" | "items_done"
-> & {
-  progress?: number;
-};
+  | "job_id"
+  | "kind"
+  | "state"
+  | "prediction"
+  | "round"
+  | "rounds"
+  | "seconds"
+  | "stage"
+  | "items"
+  | "items_done"
+  | "progress"
+  | "submitted"
+>;
 
 const isEmbedding = (job: Job) => job.stage === "embedding";
 export const stepOf = (job: Job) =>
-  isEmbedding(job)
-    ? "embedding"
-    : ({ prediction: "row", ensemble: "fit", search: "fit", cnn: "fit", network: "fit" }[job.kind] ?? "round");
+  isEmbedding(job) ? "embedding" : ({ prediction: "row", training: "round" }[job.kind] ?? "fit");
 const countsOf = (job: Job) =>
   job.prediction
     ? [job.prediction.rows_done, job.prediction.rows]
     : isEmbedding(job)
       ? [job.items_done, job.items]
       : [job.round, job.rounds];
-/** Counts the finished steps, including the finished parts of running fits if `job` reports them. */
-const workDone = (job: Job) =>
-  job.progress != null && job.state !== "succeeded" && !isEmbedding(job)
-    ? job.progress * countsOf(job)[1]
-    : countsOf(job)[0];
+
+// By job. Progress can fall, because speculative or lost work is discarded, but the bar must not.
+const furthest = new Map<string, number>();
+
+/** Returns the finished work and its total. The number of fits is only a bound, so they count as a fraction. */
+function workOf(job: Job) {
+  if (stepOf(job) !== "fit") return countsOf(job);
+  const key = `${job.job_id} ${job.submitted}`;
+  furthest.set(key, Math.max(job.progress, furthest.get(key) ?? 0));
+  return [furthest.get(key)!, 1];
+}
 
 // Progress samples by job ID. A rate based on submission time would include paused and queued time.
 const seen = new Map<string, { at: number; done: number }[]>();
 
 function rateOf(job: Job): number | undefined {
-  const done = workDone(job);
+  const [done] = workOf(job);
   if (job.state !== "running") {
     seen.delete(job.job_id);
     return job.seconds ? done / job.seconds : undefined;
@@ -44,16 +57,16 @@ function rateOf(job: Job): number | undefined {
 
 export function rateText(job: Job) {
   const rate = rateOf(job);
-  return rate && job.kind !== "cnn" ? `${number(rate, 2)} ${stepOf(job)}s/s` : "–";
+  return rate && stepOf(job) !== "fit" ? `${number(rate, 2)} ${stepOf(job)}s/s` : "–";
 }
 
 export function timeText(job: Job) {
-  const remaining = countsOf(job)[1] - workDone(job);
+  const [done, all] = workOf(job);
   const rate = rateOf(job);
   return job.seconds != null
     ? `took ${duration(job.seconds)}`
     : rate
-      ? `${duration(Math.max(1, Math.round(remaining / rate)))} left`
+      ? `${duration(Math.max(1, Math.round((all - done) / rate)))} left`
       : "–";
 }
 
@@ -65,12 +78,12 @@ export function Progress({ job }: { job: Job }) {
         {job.stage} the data
       </span>
     );
-  const [done, all] = countsOf(job);
+  const [done, all] = workOf(job);
   return (
     <span class="progress">
-      <progress aria-label="Progress" value={workDone(job)} max={all} />
-      {job.kind === "cnn" && job.progress != null
-        ? percent(job.progress)
+      <progress aria-label="Progress" value={done} max={all} />
+      {stepOf(job) === "fit"
+        ? percent(done)
         : `${number(done)} of ${number(all)} ${stepOf(job)}${all === 1 ? "" : "s"}`}
     </span>
   );

@@ -1,0 +1,43 @@
+// The candidates that training compared, beside the whole model and a baseline.
+import type { Api } from "../api/client";
+import { metricName, metricValue } from "../metrics";
+import { duration, percent } from "../text";
+import { Card, Table } from "./basics";
+
+export const candidateName = ({ learner, candidate }: Api["LeaderboardEntry"]) => `${learner} ${candidate}`;
+
+const allSettings = ({ hyperparameters }: Api["LeaderboardEntry"]) =>
+  Object.entries(hyperparameters)
+    .map((setting) => setting.join(" "))
+    .join("\n");
+
+export function Leaderboard({ of: board }: { of: Api["Leaderboard"] | null }) {
+  if (!board) return null;
+  const { metric, candidates } = board;
+  const score = (value: number | null) => metricValue(metric, value ?? undefined);
+  const has = (field: "seconds" | "kept_epoch") => candidates.some((entry) => entry[field] != null);
+  return (
+    <Card
+      title="Leaderboard"
+      hint="Each candidate is scored on its held-out folds. Weak candidates are dropped after a few folds."
+    >
+      <p>
+        The model's {board.validation || "validation"} {metricName(metric)} is <b>{score(board.score)}</b>.
+        {board.baseline != null && ` A constant prediction scores ${score(board.baseline)}.`}
+      </p>
+      <Table<Api["LeaderboardEntry"]>
+        name="Candidates"
+        rows={candidates}
+        columns={{
+          Candidate: candidateName,
+          [`#${metricName(metric).replace(/^./, (first) => first.toUpperCase())}`]: (entry) => score(entry.score),
+          "#Weight": (entry) => percent(entry.weight),
+          "#Time": has("seconds") && ((entry) => duration(entry.seconds)),
+          "#Folds": (entry) => entry.folds,
+          "#Kept epoch": has("kept_epoch") && ((entry) => entry.kept_epoch),
+          Settings: (entry) => <span title={allSettings(entry)}>{entry.settings}</span>,
+        }}
+      />
+    </Card>
+  );
+}
