@@ -1,6 +1,5 @@
 """Boosted trees in the default recipe, on a cluster and in ONNX Runtime."""
 
-import json
 import subprocess
 
 import numpy as np
@@ -8,7 +7,6 @@ import onnxruntime
 import pandas as pd
 import pytest
 from harness import Deployment, wait_until
-from safetensors import safe_open
 
 import gradmill
 

@@ -160,8 +160,8 @@ TEST_F(TrainingCommandTest, ReportsWhenModelNameRefersToOlderVersion) {
   err_.str("");
   link_.responses.back().champion = 1;
   EXPECT_EQ(run(), 0);
-  EXPECT_NE(err_.str().find("\nletters still refers to version 1; to switch to the new version "
-                            "if it is better, run: gradmill model promote letters@2\n"),
+  EXPECT_NE(err_.str().find("\nletters still refers to version 1; to switch: "
+                            "gradmill model promote letters@2\n"),
             std::string::npos)
       << err_.str();
 }

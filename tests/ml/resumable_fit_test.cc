@@ -31,7 +31,7 @@ class ResumableFit : public testing::Test {
                               const FitControl& control) const {
     return run_fit(rule,
                    prepare_samples(shard, rule),
-                   encode_fit_request({spec_of(fit)}),
+                   encode_fit_request({spec_of(fit), "", CurveMetric::named("log_loss", 1)}),
                    checkpoint,
                    control);
   }
