@@ -80,7 +80,8 @@ class ModelOnNodes final : public model::Model {
   [[nodiscard]] std::uint64_t bytes() const override { return sizeof *this; }
   [[nodiscard]] Predictions predict(const model::Batch& batch,
                                     const model::PredictOptions& /*options*/) const override {
-    const PredictionCaller caller = {.has_left = [this] { return call_.exchange.has_hung_up(); }};
+    const PredictionCaller caller = {.has_left = [this] { return call_.exchange.has_hung_up(); },
+                                     .is_monitored = false};
     return call_.backend.predictor.predict(version_, batch, caller).rows;
   }
 

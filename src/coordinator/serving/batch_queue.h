@@ -22,6 +22,7 @@ struct PredictionCaller {
   NodeFilter nodes{};
   /// If set, returns whether the client has disconnected. Any thread may call it.
   std::function<bool()> has_left{};
+  bool is_monitored = true;  ///< Whether input monitoring counts the rows.
 };
 
 struct QueuedRequest;

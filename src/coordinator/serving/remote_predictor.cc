@@ -173,7 +173,8 @@ ModelPredictions RemotePredictor::predict_counted(const std::shared_ptr<const Se
                                                   const InputCounts& inputs) {
   const RemoteModel remote(*this, version, caller);
   Predictions predictions = remote.predict(batch, {});
-  if (const auto counters = recorders_ != nullptr ? monitor(*version) : nullptr) {
+  if (const auto counters =
+          recorders_ != nullptr && caller.is_monitored ? monitor(*version) : nullptr) {
     counters->add(inputs, predictions.view(version->layout));
   }
   return {.model = version->model,
