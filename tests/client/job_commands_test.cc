@@ -16,6 +16,7 @@
 #include "client/fake_coordinator.h"
 #include "model/formats/model_file.h"
 #include "model/formats/small_model.h"
+#include "wide_tables.h"
 
 namespace gradmill::client {
 namespace {
@@ -94,7 +95,16 @@ TEST_F(JobCommandsTest, ListShowsTheQueryRateAndTheTimeLeft) {
   EXPECT_NE(out_.str().find("2.5     640  42 s"), std::string::npos) << out_.str();
 }
 
+TEST_F(JobCommandsTest, ListShowsProgressWithinASingleFit) {
+  link_.summaries[0].kind = "cnn";
+  link_.summaries[0].progress = 0.375;
+  EXPECT_EQ(run({"job", "list"}), 0);
+  EXPECT_NE(out_.str().find(" 37 %"), std::string::npos) << out_.str();
+}
+
 TEST_F(JobCommandsTest, ListPrintsTableOrJsonArray) {
+  const WideTables wide;
+  link_.summaries[0].metric = {{"auc", 0.25}};
   link_.summaries[0].priority = -5;
   link_.summaries[0].weight = 7;
   link_.summaries[1].state = wire::JobState::FAILED;
@@ -111,21 +121,21 @@ TEST_F(JobCommandsTest, ListPrintsTableOrJsonArray) {
   std::getline(lines, line);
   EXPECT_EQ(
       line.find(
-          "JOB     KIND      STATE    PRIORITY  WEIGHT  DONE  SHARDS  TASKS     ERROR  EXACT  "
+          "JOB     KIND      STATE    PRIORITY  WEIGHT  DONE  SHARDS  TASKS  SCORE       EXACT  "
           "MODEL  SUBMITTED"),
       0U)
       << line;
   std::getline(lines, line);
   EXPECT_EQ(
       line.find(
-          "newest  training  running        -5       7  3/10      11      0  0.250000  yes    "
+          "newest  training  running        -5       7  3/10      11      0  auc 0.2500  yes    "
           "-      2023-11-1"),
       0U)
       << line;
   std::getline(lines, line);
   EXPECT_EQ(
       line.find(
-          "older   training  failed          0       1  3/10      11     33         -  no     "
+          "older   training  failed          0       1  3/10      11     33  -           no     "
           "-      2023-11-1"),
       0U)
       << line;

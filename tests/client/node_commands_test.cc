@@ -11,6 +11,7 @@
 #include "client/commands/commands.h"
 #include "client/fake_coordinator.h"
 #include "client/report/formatting.h"
+#include "wide_tables.h"
 
 namespace gradmill::client {
 namespace {
@@ -90,14 +91,15 @@ class NodeCommandsTest : public testing::Test {
 };
 
 TEST_F(NodeCommandsTest, ListsNodeStates) {
+  const WideTables wide;
   EXPECT_EQ(run({"node", "list"}), 0);
   EXPECT_EQ(out_.str(),
             "NODE           NAME  STATE   SOURCE  SLOTS  RUNNING    CPU   MEMORY   TRAFFIC  LAST "
-            "SEEN  RUNTIME  MODELS   PROBLEM\n"
+            "SEEN  RUNTIME  MODELS    PROBLEM\n"
             "10.0.0.1:9001  ada   alive   joined      2        1  100 %  25.0 MB  1.2 kB/s  0.2 s "
-            "ago  -        a@1,b@2  -\n"
+            "ago  -        a@1, b@2  -\n"
             "h:1            -     failed  listed      1        0      -        -         -      "
-            "never  -        -        connection refused\n");
+            "never  -        -         connection refused\n");
   EXPECT_EQ(run({"node", "ls", "--format", "json"}), 0);
   expect_has(json()[0],
              (nlohmann::json{{"node", "10.0.0.1:9001"},
@@ -149,6 +151,7 @@ TEST_F(NodeCommandsTest, ListsRunningTasks) {
 }
 
 TEST_F(NodeCommandsTest, ShowsStatsForAllNodesOrOneNode) {
+  const WideTables wide;
   EXPECT_EQ(run({"node", "stats"}), 0);
   EXPECT_EQ(
       out_.str().find("NODE           TASKS  REFUSED  FAILED  SPECULATIVE  MISSED HEARTBEATS  "

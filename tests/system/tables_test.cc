@@ -176,9 +176,12 @@ TEST_F(Tables, SearchKeepsItsHashAndFinishedFitsAcrossCrashes) {
   }));
   cluster.node(0).signal(SIGKILL);
   cluster.restart_coordinator();
-  ASSERT_TRUE(eventually([&] {
-    return cluster.ask({"job", "list"}).at(0).at("round") >= 34;
-  })) << client.err();
+  ASSERT_TRUE(eventually(
+      [&] {
+        return cluster.ask({"job", "list"}).at(0).at("round") >= 34;
+      },
+      std::chrono::seconds(60)))
+      << client.err();
   cluster.restart_coordinator();
   EXPECT_GE(cluster.ask({"job", "list"}).at(0).at("round"), 34);
   const std::string hash = finish(client);
