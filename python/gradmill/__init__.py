@@ -20,9 +20,11 @@ __all__ = [
     "MLPClassifier",
     "MLPRegressor",
     "PretrainedModel",
+    "Server",
     "evaluate",
     "import_model",
     "load",
+    "serve",
 ]
 __version__: str
 
@@ -40,9 +42,11 @@ _MODULES = {
     "MLPClassifier": "_mlp",
     "MLPRegressor": "_mlp",
     "PretrainedModel": "_item_model",
+    "Server": "_serving",
     "evaluate": "_evaluation",
     "import_model": "_loading",
     "load": "_loading",
+    "serve": "_serving",
 }
 
 if TYPE_CHECKING:
@@ -54,6 +58,7 @@ if TYPE_CHECKING:
     from gradmill._item_model import PretrainedModel
     from gradmill._loading import import_model, load
     from gradmill._mlp import MLPClassifier, MLPRegressor
+    from gradmill._serving import Server, serve
 else:
 
     def __getattr__(name: str) -> object:
