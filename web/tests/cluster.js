@@ -70,6 +70,10 @@ export class Cluster {
     return this.#start("compute_node", "0", "0", "--join", address, "--token", token);
   }
 
+  serve(...words) {
+    return this.#start("gradmill", "serve", "--port", "0", ...words);
+  }
+
   client(...words) {
     return this.run([...words, "--coordinator", this.address]);
   }
