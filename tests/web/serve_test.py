@@ -161,8 +161,7 @@ class Serve(Case):
             for sender in senders:
                 sender.result()
 
-        flipped = files[1][:-4] + bytes([files[1][-4] ^ 1]) + files[1][-3:]
-        for content in (files[1][:100], flipped, None):
+        for content in (files[1][:100], files[1][:-4] + b"\xff" * 4, None):
             failures = server.log().count("reload_failed")
             self.file.write_bytes(content) if content else self.file.unlink()
             eventually(lambda: server.log().count("reload_failed") > failures, 30)

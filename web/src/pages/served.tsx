@@ -2,7 +2,7 @@
 import { useEffect, useState } from "preact/hooks";
 import { api, commonHeaders, unwrap, type Api } from "../api/client";
 import { Session, useQuery } from "../api/hooks";
-import { Card, ErrorMessage } from "../parts/basics";
+import { Card, Code, ErrorMessage } from "../parts/basics";
 import { InputMonitoring } from "../parts/input_monitoring";
 import { TryIt } from "../parts/try_it";
 
@@ -50,11 +50,13 @@ function Usage({ model, hasToken }: { model: Api["ModelColumns"]; hasToken: bool
   const curl = `curl ${location.origin}/predict${hasToken ? ' -H "Authorization: Bearer $TOKEN"' : ""}`;
   return (
     <Card title="Call it">
-      <pre tabIndex={0}>
-        {model.backbone?.input === "image"
-          ? `${curl} -F file=@first.jpg -F file=@second.jpg`
-          : `${curl} --json '${JSON.stringify(record, null, 2).replaceAll("'", "\\u0027")}'`}
-      </pre>
+      <Code
+        text={
+          model.backbone?.input === "image"
+            ? `${curl} -F file=@first.jpg -F file=@second.jpg`
+            : `${curl} --json '${JSON.stringify(record, null, 2).replaceAll("'", "\\u0027")}'`
+        }
+      />
       <p class="hint">
         The <a href="/docs">API reference</a> describes the other formats and the response.
       </p>
