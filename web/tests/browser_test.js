@@ -146,6 +146,8 @@ describe("the web UI", () => {
     await page.getByRole("checkbox", { name: "price" }).uncheck();
     await press("Train");
     await see("Version 1 is still the champion");
+    await press("Promote this version");
+    await see(`${MODEL}@2 is worse than ${MODEL}@1`, page.getByRole("alert"));
   });
 
   it("trains a regression model on an uploaded table using only the keyboard", async () => {

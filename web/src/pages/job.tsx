@@ -13,6 +13,7 @@ import { JobItems, MisclassifiedImages } from "../parts/job_items";
 import { Leaderboard } from "../parts/leaderboard";
 import { LearningCurves } from "../parts/learning_curves";
 import { Percentiles, Progress, rateText, timeText } from "../parts/progress";
+import { PROMOTION_RULE, usePromotion } from "../parts/promotion";
 import { Quality } from "../parts/quality";
 import { Timeline } from "../parts/timeline";
 import { predictionText, TryIt } from "../parts/try_it";
@@ -63,24 +64,23 @@ function Controls({ job }: Props) {
   );
 }
 
-/** Explains that a new version was not promoted, and lets an operator force the promotion. */
-function NotPromoted({ version, champion }: { version: string; champion: number }) {
-  const { act, error } = useAction();
-  const promote = () =>
-    unwrap(
-      api.POST("/api/v1/models/{reference}:promote", {
-        params: { path: { reference: version } },
-        body: { force: true },
-      }),
-    );
+/** Offers to promote a new version while another version is the champion. */
+function Promotion({ version, champion }: { version: string; champion: number }) {
+  const { promote, field, outcome } = usePromotion();
+  const mayOperate = useMayOperate();
   return (
     <>
-      <p class="notice">
-        Version {champion} is still the champion (the default version). A new version is promoted automatically only if
-        it scores better on the same validation rows.{" "}
-        {useMayOperate() && <button onClick={() => act(promote)}>Promote this version</button>}
-      </p>
-      <ErrorMessage error={error} />
+      {champion > 0 && !version.endsWith(`@${champion}`) && (
+        <Card title={`Version ${champion} is still the champion`} hint={PROMOTION_RULE}>
+          {mayOperate && (
+            <div class="row fields">
+              {field}
+              <button onClick={() => promote(version)}>Promote this version</button>
+            </div>
+          )}
+        </Card>
+      )}
+      {outcome}
     </>
   );
 }
@@ -93,7 +93,7 @@ function Result({ version, champion }: { version: string; champion: number }) {
         The model is ready and registered as <a href={link("models", version)}>{version}</a>. Its page has diagnostic
         plots and downloads.
       </p>
-      {data && champion > 0 && champion !== data.version && <NotPromoted version={version} champion={champion} />}
+      {data && <Promotion version={version} champion={champion} />}
       <ErrorMessage error={error} />
       <div class="pair">
         {data && (

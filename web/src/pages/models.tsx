@@ -1,5 +1,5 @@
 // The model list page and the model details page.
-import { useContext, useMemo, useState } from "preact/hooks";
+import { useContext, useMemo } from "preact/hooks";
 import { api, unwrap, modelParams, type Api } from "../api/client";
 import { Session, useAction, useQuery, useMayOperate, useWholeList } from "../api/hooks";
 import { Card, Code, KeyValues, Collapsible, Pager, Table, Title, ErrorMessage, useSlice } from "../parts/basics";
@@ -10,6 +10,7 @@ import { MisclassifiedImages } from "../parts/job_items";
 import { Leaderboard } from "../parts/leaderboard";
 import { ImportModel } from "../parts/pretrained";
 import { Percentiles } from "../parts/progress";
+import { PROMOTION_RULE, usePromotion } from "../parts/promotion";
 import { Quality } from "../parts/quality";
 import { RateChart } from "../parts/rate_chart";
 import { RunList, type RunSummary } from "../parts/run_list";
@@ -78,28 +79,16 @@ function Versions({ model }: { model: string }) {
     (page) => page.models,
     { topic: "models", key: model },
   );
-  const { act, error } = useAction();
-  const [candidate, setCandidate] = useState("");
-  const change = (promoted: string, call: () => Promise<unknown>) => {
-    setCandidate(promoted);
-    act(call);
-  };
-  const promote = (reference: string, force: boolean) =>
-    change(reference, () =>
-      unwrap(api.POST("/api/v1/models/{reference}:promote", { params: { path: { reference } }, body: { force } })),
-    );
-  const rollBack = (from_version: number) =>
-    change("", () =>
-      unwrap(api.POST("/api/v1/models/{model}:rollback", { ...modelParams(model), body: { from_version } })),
-    );
+  const { promote, rollBack, field, outcome } = usePromotion();
+  const mayOperate = useMayOperate();
   const actionOf = (summary: Summary) =>
     !summary.aliases.includes("champion") ? (
-      <button onClick={() => promote(nameOf(summary), false)}>Promote</button>
+      <button onClick={() => promote(nameOf(summary))}>Promote</button>
     ) : (
-      summary.versions > 1 && <button onClick={() => rollBack(summary.version)}>Roll back</button>
+      summary.versions > 1 && <button onClick={() => rollBack(model, summary.version)}>Roll back</button>
     );
   return (
-    <Card title="Versions" hint="The champion serves requests that do not specify a version.">
+    <Card title="Versions" hint={`The champion serves requests that do not specify a version. ${PROMOTION_RULE}`}>
       <RunList<Summary>
         noun="Version"
         part="models"
@@ -107,13 +96,11 @@ function Versions({ model }: { model: string }) {
         summarize={summarizeVersion}
         columns={{
           "From job": origin,
-          "#Action": useMayOperate() && actionOf,
+          "#Action": mayOperate && actionOf,
         }}
       />
-      <ErrorMessage error={error} />
-      {error?.diagnostic?.remedy?.option === "force" && candidate && (
-        <button onClick={() => promote(candidate, true)}>Promote {candidate} anyway</button>
-      )}
+      {mayOperate && <div class="row fields">{field}</div>}
+      {outcome}
     </Card>
   );
 }

@@ -1,0 +1,57 @@
+// Promoting and rolling back a model's champion.
+import { useState } from "preact/hooks";
+import { api, modelParams, unwrap, type Api } from "../api/client";
+import { useAction } from "../api/hooks";
+import { ErrorMessage, Warning } from "./basics";
+
+export const PROMOTION_RULE = "A promotion is refused only if the version leaks its target or is worse on the same rows.";
+
+type Result = Pick<Api["PromotionResult"], "move"> & Partial<Api["PromotionResult"]>;
+
+/** Returns the two actions, a `field` for the data to compare on, and the `outcome` of the last action. */
+export function usePromotion() {
+  const { act, error, busy } = useAction();
+  const [data, setData] = useState("");
+  const [candidate, setCandidate] = useState("");
+  const [result, setResult] = useState<Result>();
+  const change = (reference: string, call: () => Promise<Result>) =>
+    act(async () => {
+      setCandidate(reference);
+      setResult(undefined);
+      setResult(await call());
+    });
+  const promote = (reference: string, force = false) =>
+    change(reference, () =>
+      unwrap(
+        api.POST("/api/v1/models/{reference}:promote", {
+          params: { path: { reference } },
+          body: { force, validation_id: data && data.replace(/^(store:)?/, "store:") },
+        }),
+      ),
+    );
+  const rollBack = (model: string, from_version: number) =>
+    change("", () =>
+      unwrap(api.POST("/api/v1/models/{model}:rollback", { ...modelParams(model), body: { from_version } })),
+    );
+  const field = (
+    <label>
+      Validation data (optional)
+      <input placeholder="stored file or folder/" onInput={(event) => setData(event.currentTarget.value.trim())} />
+    </label>
+  );
+  const isRefused = error?.diagnostic?.code === "promotion_refused";
+  const outcome = (
+    <div role="status">
+      {busy && candidate && <p class="hint">Checking {candidate}…</p>}
+      {result && (
+        <p class="notice good">
+          Version {result.move.to} is now the champion{result.notes?.length ? `: ${result.notes.join("; ")}` : ""}.
+        </p>
+      )}
+      {result?.warnings?.map(({ message }) => <Warning text={message} />)}
+      <ErrorMessage error={isRefused ? { message: error.diagnostic!.message } : error} />
+      {isRefused && <button onClick={() => promote(candidate, true)}>Promote {candidate} anyway</button>}
+    </div>
+  );
+  return { promote, rollBack, field, outcome };
+}
