@@ -653,25 +653,14 @@ struct ImportModelResponse {
   2: i64 version
 }
 
-/**
- * Compares a promotion candidate with the version that it would replace. Both are evaluated on the
- * same rows, using the selection metrics of both.
- */
-struct Remeasurement {
-  1: i64 incumbent_version,  // The version that the alias currently points to.
-  2: map<string, double> candidate_metrics,
-  3: map<string, double> incumbent_metrics
-}
-
-/** Points an alias at a version. */
+/** Points an alias at a version. The caller applies the promotion rule. */
 struct PromoteModelRequest {
   1: string reference,                // The candidate, as NAME@VERSION or NAME@ALIAS.
   2: string alias_name = "champion",  // The alias to move.
-  3: bool force,                      // Promote even if the candidate is no better than the current
-                                      // version.
+  3: bool force,                      // Record in the history that the rule was skipped.
   4: common.CallId call_id,           // Optional idempotency key.
-  5: optional Remeasurement measured  // Required unless both versions were validated on the same
-                                      // rows.
+  5: optional i64 from_version        // Fail unless the alias still points to this version; 0 for a
+                                      // new alias.
 }
 
 struct PromoteModelResponse {

@@ -143,21 +143,22 @@ struct TrainDataRequest {
   14: optional list<string> nodes  // Run only on these nodes, given by name or host:port.
 }
 
-/** Points an alias at a version, if that version is better on the same rows. */
+/** Points an alias at a version, unless it leaks its target or is worse on the same rows. */
 struct PromotionRequest {
   1: string reference,                // The candidate, as NAME@VERSION or NAME@ALIAS.
   2: string alias_name = "champion",  // The alias to move.
   3: bool force,                      // Promote without comparing the versions.
-  4: string validation_id,            // A stored table to compare on, as store:NAME[@VERSION]. By
-                                      // default, the candidate's validation rows are used.
+  4: string validation_id,            // Labelled data to compare on: a table as store:NAME[@VERSION],
+                                      // or images as store:PREFIX/. By default, the scores from
+                                      // training are compared.
   5: common.CallId call_id            // Optional idempotency key.
 }
 
 struct PromotionResult {
   1: string reference,            // Copied from the request.
   2: coordinator.AliasMove move,  // Its two versions are equal if the alias did not have to move.
-  3: list<string> notes,          // The scores of both versions, if they were evaluated again.
-  4: list<common.Diagnostic> warnings
+  3: list<string> notes,          // The scores of both versions, if they were compared.
+  4: list<common.Diagnostic> warnings  // Has the code not_comparable if they could not be.
 }
 
 /** Starts a batch prediction job on an uploaded table. */

@@ -113,14 +113,18 @@ class Client {
   [[nodiscard]] Model load_model(const std::string& reference) const;
   /// Uploads a model and returns NAME@VERSION. An identical model keeps its existing version.
   [[nodiscard]] std::string register_model(const std::string& name, const Model& trained) const;
-  /// Points an alias at a version that is better than its current version, and returns the
-  /// PromotionResult of thrift/web.thrift. This process compares them on the local table
-  /// `validation`, or else on the new version's validation rows. Throws Error(kInvalidInput) if the
-  /// promotion is refused, which `force` prevents.
+  /// Points an alias at a version, and returns the PromotionResult of thrift/web.thrift. Unless
+  /// `force` is set, throws Error(kInvalidInput) if the version leaks its target or is worse than
+  /// the alias's current version on the same rows. `validation` is a labelled table or image
+  /// folder, "store:NAME" or "store:PREFIX/"; without it, the scores from training are compared.
   [[nodiscard]] std::string promote_model(const std::string& reference,
                                           const std::string& alias = "champion",
                                           const std::string& validation = "",
                                           bool force = false) const;
+  /// Moves an alias back to its previous version, whatever its score, and returns the AliasMove.
+  /// Throws Error(kInvalidInput) if there is no previous version.
+  [[nodiscard]] std::string rollback_model(const std::string& name,
+                                           const std::string& alias = "champion") const;
   /// Points an alias, such as "champion", at a version, without comparing metrics.
   void set_model_alias(const std::string& reference, const std::string& alias) const;
   /// Deletes one version, or all versions if `version` is 0.

@@ -142,10 +142,12 @@ class Client(BaseClient):
         validation: StrPath | None = None,
         force: bool = False,
     ) -> Record:
-        """Point an alias at a better model version. Unless forced, others raise ValueError.
+        """Point an alias at a model version, and return the `move`, `notes` and `warnings`.
 
-        Both versions are compared on the table file `validation`, or by default on the validation
-        rows of the new version. The result has the alias's `move`, and the scores in `notes`.
+        Unless forced, raises ValueError if the version leaks its target, or is worse than the
+        alias's current version on the same rows. Warns if their scores are not comparable.
+        `validation` is a labelled table file or image folder, "store:NAME" or "store:PREFIX/".
+        Without it, the scores from training are compared.
         """
         path = "" if validation is None else os.fspath(validation)
         result: Record = json.loads(self._handle().promote_model(reference, alias, path, force))
@@ -153,6 +155,11 @@ class Client(BaseClient):
             diagnostic = Diagnostic(warning["message"], warning["code"], warning["column"] or None)
             warnings.warn(DiagnosticWarning(diagnostic), stacklevel=2)
         return result
+
+    def rollback_model(self, name: str, alias: str = "champion") -> Record:
+        """Move an alias back to its previous version, whatever its score, and return the move."""
+        move: Record = json.loads(self._handle().rollback_model(name, alias))
+        return move
 
     def set_model_alias(self, reference: str, alias: str = "champion") -> None:
         """Point an alias at a model version, without comparing metrics."""

@@ -74,7 +74,7 @@ def in_python_terms(source: _core.Diagnostic) -> Diagnostic:
     spelling = _EQUIVALENTS.get((option, value), "")
     remedy = {}
     if source.code == "promotion_refused":  # It names an argument of Client.promote_model.
-        spelling = "force=True" if option == "force" else option
+        spelling = "force=True"
     elif _is_parameter(option) and value is None:
         spelling = parameter_name(option)
     elif _is_parameter(option) and value is not None:

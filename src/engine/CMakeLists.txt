@@ -15,7 +15,7 @@ gradmill_sources(gradmill_engine_training
 gradmill_sources(gradmill_engine_exchange
   SOURCES options/option_table.cc options/option_value.cc options/preset.cc options/training_options.cc)
 gradmill_sources(gradmill_engine_prediction
-  SOURCES evaluate/evaluation.cc evaluate/promotion.cc evaluate/validation_reuse.cc
+  SOURCES evaluate/evaluation.cc evaluate/promotion.cc
           predict/class_decision.cc predict/output_columns.cc predict/prediction_input.cc predict/prediction_job.cc
           predict/prediction_json.cc predict/prediction_writer.cc predict/row_details.cc
           evaluate/bootstrap.cc evaluate/comparison.cc evaluate/report.cc)

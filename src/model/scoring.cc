@@ -4,13 +4,11 @@
 
 namespace gradmill::model {
 
-ml::Scores make_scores(const Signature& signature,
-                       std::uint64_t rows,
-                       std::optional<std::uint32_t> positive_class) {
+ml::Scores make_scores(const Signature& signature, std::uint64_t rows) {
   return {signature.labels,
           rows,
           !signature.encoder.header().target_classes.empty(),
-          positive_class.value_or(signature.decision.positive_class)};
+          signature.decision.positive_class};
 }
 
 void add_score(ml::Scores& scores,

@@ -11,10 +11,7 @@
 namespace gradmill::model {
 
 /// Creates an accumulator for the metrics of about `rows` predictions of a model.
-/// `positive_class` overrides the model's own.
-[[nodiscard]] ml::Scores make_scores(const Signature& signature,
-                                     std::uint64_t rows,
-                                     std::optional<std::uint32_t> positive_class = {});
+[[nodiscard]] ml::Scores make_scores(const Signature& signature, std::uint64_t rows);
 
 /// Adds one prediction to `scores`, comparing it with row `row` of `truth`. An absent prediction
 /// counts as an error in classification and is skipped in regression. `weight` must be positive.

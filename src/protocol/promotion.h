@@ -1,4 +1,4 @@
-// The inputs and the result of comparing a candidate version with the incumbent of an alias.
+// What the promotion rule knows about a model version.
 #pragma once
 
 #include <cstdint>
@@ -6,8 +6,9 @@
 #include <vector>
 
 #include "base/blob.h"
-#include "base/error.h"
+#include "base/diagnostic.h"
 #include "ml/metrics/metric.h"
+#include "protocol/model_name.h"
 
 namespace gradmill {
 
@@ -18,28 +19,19 @@ struct VersionSummary {
   BlobRef file;
   std::vector<std::string> labels;
   bool has_backbone = false;
-  std::string job;         ///< Empty if the version was imported.
-  std::string job_digest;  ///< Distinguishes jobs that reuse an ID.
-  std::string metric;      ///< The name of the selection metric.
+  std::string positive_class;  ///< Empty unless there are two classes.
+  std::string job;             ///< Empty if the version was imported.
+  std::string job_digest;      ///< Distinguishes jobs that reuse an ID.
+  std::string metric;          ///< The name of the selection metric.
+  Metrics metrics;             ///< As recorded in training.
   /// Equal for versions that were validated on the same rows with the same split; empty if unknown.
   std::string validation_key;
   Diagnostic quality_warning;  ///< Has no message if there is none.
   bool suspects_leak = false;
-};
+  bool is_optimistic = false;  ///< Whether it may have been trained on its validation rows.
 
-/// The selection metrics of both versions, measured on the same rows.
-struct Remeasurement {
-  std::uint32_t incumbent_version = 0;
-  Metrics candidate_metrics{};
-  Metrics incumbent_metrics{};
+  /// Returns NAME@VERSION.
+  [[nodiscard]] std::string reference() const { return version_reference(model, version); }
 };
-
-/// Returns the Error(kInvalidInput) for a promotion that succeeds only if it is forced.
-[[nodiscard]] inline Error promotion_refused(const std::string& reason) {
-  return invalid_input(
-      Diagnostic{.code = "promotion_refused",
-                 .message = reason,
-                 .remedy = {.option = "force", .advice = "use {} to promote it anyway"}});
-}
 
 }  // namespace gradmill

@@ -14,7 +14,4 @@ namespace gradmill::wire {
 [[nodiscard]] gradmill::JobSpecification training_job_from(const GetJobResponse& job,
                                                            const VersionSummary& version);
 
-[[nodiscard]] Remeasurement to_wire(const gradmill::Remeasurement& measured);
-[[nodiscard]] gradmill::Remeasurement remeasurement_from(const Remeasurement& measured);
-
 }  // namespace gradmill::wire

@@ -75,7 +75,7 @@ TEST_F(Models, ABetterVersionIsPromotedAndRolledBack) {
   const std::string better = second_is_better ? "letters@2" : "letters@1";
   const std::string worse = second_is_better ? "letters@1" : "letters@2";
   EXPECT_EQ(cluster_.client({"model", "promote", better, "--force"}).code, 0);
-  expect_refused({"model", "promote", worse}, 2, "is not lower than that of " + better);
+  expect_refused({"model", "promote", worse}, 2, "is worse than " + better);
   EXPECT_EQ(cluster_.ask({"model", "promote", worse, "--force"}).at("changed"), true);
   EXPECT_EQ(cluster_.ask({"model", "promote", better}).at("changed"), true);
   EXPECT_EQ(cluster_.ask({"model", "rollback", "letters"}).at("changed"), true);

@@ -104,24 +104,6 @@ TEST_F(Regression, LeavesOutValidationRowsThatAreTooLargeForTheModel) {
   EXPECT_EQ(rmse_of("plane@2"), rmse_of("plane@1"));
 }
 
-TEST_F(Regression, MissingValueCodesDoNotDecideTheChampion) {
-  static_cast<void>(train({}));
-  static_cast<void>(train({"--rounds", "1", "--eta", "0.00001"}));
-  const auto promote = [&](const std::string& version, const std::string& odd_row) {
-    directory_.write("odd.csv", rows_of_plane(900, 100) + odd_row + '\n');
-    return cluster_.client(
-        {"model", "promote", version, "--validation", directory_.path("odd.csv")});
-  };
-  for (const char* const row :
-       {"9.96921e36,1,100,0", "-3.4e38,1,100,0", "1,-9999,100,0", "1,1,-3.4e38,0", "1,1,99999,0"}) {
-    const Ended refused = promote("plane@2", row);
-    ASSERT_NE(refused.code, 0) << row << refused.err;
-    EXPECT_NE(refused.err.find("row 101"), std::string::npos) << row << refused.err;
-  }
-  ASSERT_EQ(cluster_.client({"model", "promote", "plane@2", "--force"}).code, 0);
-  EXPECT_EQ(promote("plane@1", "1,1,-3.4e38,0").code, 0);
-}
-
 TEST_F(Regression, ReportsErrorsForTargetsOfAnyScale) {
   static_cast<void>(train({}));
   directory_.write("far.csv", "1,2,1e200,0\n3,4,0,-1e200\n");

@@ -324,162 +324,11 @@ TEST_F(Tables, NoOutputReplacesWhatItsCommandReads) {
   }
 }
 
-TEST_F(Tables, ChampionIsNotScoredOnRowsThatLostCategories) {
-  const auto towns = [&](const std::string& name, int count) {
-    const Spelling in_towns = [&](double x, double, int kind) {
-      return number_text(x) + ",town " + std::to_string(drawn_ % count * 2 + kind) + ',' +
-             std::to_string(kind);
-    };
-    return file(name, 200, in_towns, "a,town,kind\n");
-  };
-  static_cast<void>(error_of(towns("all.csv", 5), rounds()));
-  ASSERT_EQ(cluster_.client({"model", "promote", "m@1"}).code, 0) << "despite the leak warning";
-  static_cast<void>(
-      error_of(towns("few.csv", 2), with(rounds(), {"--validation", towns("v.csv", 5)})));
-  EXPECT_THAT(cluster_.client({"model", "promote", "m@2"}).err,
-              HasSubstr("do not preserve all values of column 'town'"));
-}
-
-TEST_F(Tables, ChampionIsNotScoredOnRowsThatLostMissingValues) {
-  const Spelling with_missing = [](double x, double y, int kind) {
-    return kind == 1 && x > 0.7 ? "," + number_text(y) + ",1" : as_numbers(x, y, kind);
-  };
-  static_cast<void>(error_of(file("gaps.csv", 300, with_missing), rounds()));
-  const std::string validation = file("v.csv", 100, with_missing);
-  static_cast<void>(error_of(file("whole.csv", 300), with(rounds(), {"--validation", validation})));
-  EXPECT_THAT(cluster_.client({"model", "promote", "m@2"}).err,
-              HasSubstr("do not preserve the missing values of column '1'"));
-}
-
-TEST_F(Tables, AVersionIsNotComparedOnTheRowsThatAreLeftOfItsOwn) {
-  const auto regression_table = [&](const std::string& name, int rows, double far) {
-    const Spelling spelling = [&](double x, double y, int) {
-      return number_text(x) + ',' + number_text(x + y + (drawn_ % 10 == 0 ? far : 0));
-    };
-    return file(name, rows, spelling);
-  };
-  const Strings options = with(rounds(), {"--validation", regression_table("v.csv", 100, 1000)});
-  static_cast<void>(error_of(regression_table("all.csv", 300, 1000), options));
-  ASSERT_EQ(cluster_.client({"model", "promote", "m@1"}).code, 0);
-  static_cast<void>(error_of(regression_table("narrow.csv", 300, 0), options));
-  cluster_.restart_coordinator();
-  const Ended ended = cluster_.client({"model", "promote", "m@2"});
-  EXPECT_EQ(ended.code, 2);
-  EXPECT_THAT(ended.err, HasSubstr("omits outliers far outside the training range"));
-}
-
-TEST_F(Tables, VersionCannotWinByLearningAMissingValueCode) {
-  const auto regression_table = [&](const std::string& name, int rows, int coded_every) {
-    const Spelling spelling = [&](double x, double y, int) {
-      return number_text(x) + ',' + number_text(y) + ',' +
-             number_text(drawn_ % coded_every == 0 ? -9999 : x + y);
-    };
-    return file(name, rows, spelling);
-  };
-  static_cast<void>(error_of(regression_table("clean.csv", 400, 10'000), rounds()));
-  static_cast<void>(error_of(regression_table("coded.csv", 400, 25),
-                             with(rounds(), {"--validation", regression_table("v.csv", 200, 25)})));
-  const Ended ended = cluster_.client({"model", "promote", "m@2"});
-  EXPECT_EQ(ended.code, 2);
-  EXPECT_THAT(ended.err, HasSubstr("excluded for both"));
-}
-
-TEST_F(Tables, MissingValueCodesDoNotDecideBetweenVersionsOnTheSameRows) {
-  const auto regression_table = [&](const std::string& name, int rows, double coded_above) {
-    const Spelling spelling = [&](double x, double y, int) {
-      return number_text(x) + ',' + number_text(y) + ',' +
-             number_text(x + y > coded_above ? -35 : x + y);
-    };
-    return file(name, rows, spelling, "a,b,y\n");
-  };
-  const std::string table = regression_table("t.csv", 400, 2);
-  const Strings options = with(rounds(), {"--validation", regression_table("v.csv", 400, 1.8)});
-  const double good = error_of(table, options);
-  ASSERT_LT(error_of(table, with(options, {"--ignore", "b"})), good) << "by the codes";
-  ASSERT_EQ(cluster_.client({"model", "promote", "m@1"}).code, 0);
-  const Ended ended = cluster_.client({"model", "promote", "m@2"});
-  EXPECT_EQ(ended.code, 2);
-  EXPECT_THAT(ended.err, HasSubstr("excluded for both"));
-  ASSERT_EQ(cluster_.client({"gc", "--keep-jobs", "0"}).code, 0);
-  EXPECT_THAT(cluster_.client({"model", "promote", "m@2"}).err,
-              HasSubstr("warning: comparing only the recorded"));
-}
-
 TEST_F(Tables, ModelAcceptsTheMissingValuesOfItsValidationSet) {
   const std::string gaps = file("gaps.csv", 100, with_some_missing);
   const double error = error_of(file("whole.csv", 300), with(rounds(), {"--validation", gaps}));
   const json said = cluster_.ask({"predict", "m@1", gaps, "--labelled"});
   EXPECT_NEAR(said.at("accuracy").get<double>(), 1 - error, 1e-9);
-}
-
-TEST_F(Tables, ChampionIsNotScoredOnRowsThatLostPrecision) {
-  // A float can separate values that crowd near 0, but not near 1.
-  const Spelling as_chance = [](double x, double y, int kind) {
-    return as_numbers(1 - std::pow(10, 7 * x - 7), y, kind);
-  };
-  const Strings small = {"--hidden", "8", "--members", "2", "--preset", "fast", "--validation"};
-  for (const char* const name : {"old.csv", "new.csv"}) {
-    static_cast<void>(
-        error_of(file(name, 600, as_chance), with(small, {file("v.csv", 100, as_chance)})));
-  }
-  EXPECT_THAT(cluster_.client({"model", "promote", "m@2"}).err,
-              HasSubstr("do not preserve the precision of column '1'"));
-}
-
-TEST_F(Tables, NoVersionIsMeasuredOnNumbersThatHaveBecomeZero) {
-  const Spelling as_chance = [](double x, double y, int kind) {
-    return as_numbers(std::pow(10, 90 * x - 90), y, kind);
-  };
-  const Strings small = {
-      "--hidden", "8", "--members", "2", "--validation", file("v.csv", 100, as_chance)};
-  const std::string table = file("t.csv", 600, as_chance);
-  static_cast<void>(error_of(table, small));
-  static_cast<void>(error_of(table, rounds()));
-  EXPECT_THAT(cluster_.client({"model", "promote", "m@2"}).err,
-              HasSubstr("do not preserve the precision"));
-  ASSERT_EQ(cluster_.client({"model", "promote", "m@2", "--force"}).code, 0);
-  EXPECT_THAT(cluster_.client({"model", "promote", "m@1"}).err,
-              HasSubstr("do not preserve the precision"));
-}
-
-TEST_F(Tables, ChampionIsNotScoredOnClippedValues) {
-  const Spelling in_millions = [](double x, double y, int kind) {
-    return as_numbers(1e6 * x, y, kind);
-  };
-  const Strings rows = {"--validation", file("v.csv", 100, in_millions)};
-  const Strings small = {"--hidden", "8", "--members", "2"};
-  static_cast<void>(error_of(file("old.csv", 300, in_millions), small));
-  static_cast<void>(error_of(file("new.csv", 300), with(small, rows)));
-  EXPECT_THAT(cluster_.client({"model", "promote", "m@2"}).err,
-              HasSubstr("do not preserve the precision of column '1'"));
-}
-
-TEST_F(Tables, ChampionIsNotScoredOnValuesFarFromTheOtherVersionsOffset) {
-  const Spelling far_off = [](double x, double y, int kind) {
-    return as_numbers(x + 1e9, y, kind);
-  };
-  static_cast<void>(error_of(file("old.csv", 300), rounds()));
-  static_cast<void>(error_of(file("new.csv", 300, far_off),
-                             with(rounds(), {"--validation", file("v.csv", 100)})));
-  EXPECT_THAT(cluster_.client({"model", "promote", "m@2"}).err,
-              HasSubstr("do not preserve the precision of column '1'"));
-}
-
-TEST_F(Tables, ZerosAmongLargeNumbersHaveEnoughDigitsForAPromotion) {
-  const Spelling as_prices = [](double x, double y, int kind) {
-    return as_numbers(std::max(0.0, 1e6 * (x + 0.9)), y, kind);
-  };
-  static_cast<void>(error_of(file("old.csv", 300, as_prices), rounds()));
-  static_cast<void>(error_of(file("new.csv", 300, as_prices),
-                             {"--hidden",
-                              "8",
-                              "--members",
-                              "2",
-                              "--preset",
-                              "fast",
-                              "--validation",
-                              file("v.csv", 100, as_prices)}));
-  EXPECT_THAT(cluster_.client({"model", "promote", "m@2"}).err, HasSubstr("re-evaluated"));
 }
 
 TEST_F(Tables, PromotingAPoorVersionPrintsAWarning) {
@@ -492,60 +341,13 @@ TEST_F(Tables, PromotingAPoorVersionPrintsAWarning) {
   EXPECT_THAT(ended.err, HasSubstr("warning: m@1: the model is no better than always guessing"));
 }
 
-TEST_F(Tables, ComparisonDoesNotSkipManyUnsupportedRows) {
-  const std::string gaps = file("gaps.csv", 300, with_some_missing);
-  static_cast<void>(error_of(gaps, rounds()));
-  static_cast<void>(error_of(file("whole.csv", 300), rounds()));
-  EXPECT_THAT(cluster_.client({"model", "promote", "m@2", "--validation", gaps}).err,
-              HasSubstr("of 300 rows that the other version can"));
-}
-
-TEST_F(Tables, VersionsGetTheirOwnColumnsThoughOnlyOneKnowsTheirNames) {
-  const Spelling label_first = [](double x, double y, int kind) {
-    return std::to_string(kind) + ',' + number_text(x) + ',' + number_text(y);
-  };
-  const Strings options = with(rounds(), {"--label", "first"});
-  const std::string named = file("named.csv", 300, label_first, "kind,a,b\n");
-  ASSERT_EQ(error_of(file("bare.csv", 300, label_first), options), 0);
-  ASSERT_EQ(error_of(named, options), 0);
-  const auto expect_few_errors = [&](const Strings& words) {
-    EXPECT_THAT(cluster_.client(with({"model", "promote"}, words)).err,
-                testing::ContainsRegex("error 0\\.0[0-9]* for m@., 0\\.0[0-9]* for m@."))
-        << json(words);
-  };
-  const std::string turned = file("turned.csv", 50, as_numbers, "a,b,kind\n");
-  EXPECT_THAT(cluster_.client({"model", "promote", "m@2", "--validation", turned}).err,
-              HasSubstr("matches columns by position"));
-  expect_few_errors({"m@2"});
-  expect_few_errors({"m@2", "--validation", named});
-  ASSERT_EQ(cluster_.client({"model", "promote", "m@2", "--force"}).code, 0);
-  expect_few_errors({"m@1"});
-  expect_few_errors({"m@1", "--validation", named});
-}
-
 TEST_F(Tables, OneOddRowDoesNotKeepVersionsFromBeingCompared) {
   const std::string table = file("t.csv", 300);
   static_cast<void>(error_of(table, gd("0.001")));
   static_cast<void>(error_of(table, gd("0.002")));
   const std::string odd = file("v.csv", 100, as_numbers, "0.5,1.7e308,1\n");
   EXPECT_THAT(cluster_.client({"model", "promote", "m@2", "--validation", odd}).err,
-              HasSubstr("re-evaluated on"));
-}
-
-TEST_F(Tables, VersionThatMissesTheRareClassIsNotPromoted) {
-  int row = 0;
-  const Spelling rare = [&](double x, double y, int) {
-    return as_numbers(x, y, x > 0.7 && ++row % 3 == 0 ? 1 : 0);
-  };
-  const std::string table = file("t.csv", 600, rare);
-  const Strings common = with(rounds(), {"--validation", file("v.csv", 400, rare)});
-  static_cast<void>(error_of(table, with(common, {"--class-weight", "balanced"})));
-  static_cast<void>(error_of(table, common));
-  for (const Strings& more : {Strings{}, Strings{"--validation", file("w.csv", 400, rare)}}) {
-    const Ended refused = cluster_.client(with({"model", "promote", "m@2"}, more));
-    EXPECT_EQ(refused.code, 2);
-    EXPECT_THAT(refused.err, HasSubstr("m@1, which is champion, is ranked by balanced_accuracy"));
-  }
+              HasSubstr("rows of " + odd));
 }
 
 TEST_F(Tables, VersionsAreComparedOnTheSameRows) {
@@ -556,17 +358,14 @@ TEST_F(Tables, VersionsAreComparedOnTheSameRows) {
   ASSERT_EQ(error_of(file("old.csv", 200, inverted, "a;b;side;kind\n"), rounds()), 0);
   const std::string table = people("t.csv", 300);
   const std::string validation = people("v.csv", 100);
-  static_cast<void>(error_of(table, {"--hidden", "16", "--validation", validation}));
-  static_cast<void>(error_of(table, {"--hidden", "16"}));
+  static_cast<void>(error_of(table, rounds()));
   cluster_.restart_coordinator();
 
-  EXPECT_THAT(cluster_.client({"model", "promote", "m@3"}).err,
-              HasSubstr("cannot be compared with m@1 on the same rows"));
   const Ended promoted = cluster_.client({"model", "promote", "m@2"});
   EXPECT_EQ(promoted.code, 0);
-  EXPECT_THAT(promoted.err, HasSubstr("re-evaluated on the validation rows of m@2"));
+  EXPECT_THAT(promoted.err, HasSubstr("are not comparable"));
   EXPECT_THAT(cluster_.client({"model", "promote", "m@1", "--validation", validation}).err,
-              HasSubstr("is not lower than that of m@2"));
+              HasSubstr("m@1 is worse than m@2"));
 }
 
 }  // namespace

@@ -252,20 +252,5 @@ TEST(Encoder, RejectsDeeplyNestedJson) {
   }
 }
 
-TEST(Encoder, DecodesWithinTheEstimatedRoundingError) {
-  NumericInput input;
-  input.mean = 5;
-  input.deviation = 2;
-  const Encoder encoder({.names = {"x"}, .targets = {}, .has_header = true}, {{"x", input}});
-  for (double x = 0.001; x < 1e12; x *= 1.7) {
-    const Table table = table_of("x\n" + number_text(x) + '\n');
-    const std::vector<float> features = encoder.encode(table, all_rows(table));
-    const double again = encoder.decode(features).columns[0].cells[0].number();
-    EXPECT_LE(std::abs(again - x), input.rounding_error(again)) << x;
-  }
-  const Encoder plain = Encoder::plain(1, 1);
-  EXPECT_EQ(std::get<NumericInput>(plain.columns()[0].input).rounding_error(202401), 0);
-}
-
 }  // namespace
 }  // namespace gradmill::table

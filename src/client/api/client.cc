@@ -9,6 +9,7 @@
 #include "client/api/remote_job.h"
 #include "client/api/session.h"
 #include "client/files/download.h"
+#include "client/files/local_file.h"
 #include "client/files/upload.h"
 #include "client/link/cluster_model.h"
 #include "client/link/lookups.h"
@@ -214,13 +215,26 @@ std::string Client::promote_model(const std::string& reference,
                                               .force = force,
                                               .validation = validation,
                                               .run = {engine::thread_count({}), stop_}};
-    wire::PromotionResult result;
-    result.reference = reference;
-    result.move = client::promote(link, options, [&](const engine::Promotion& promotion) {
-      result.notes = promotion.notes;
-      result.warnings = wire::to_wire(promotion.warnings);
-    });
-    return json_text_of(result);
+    if (!validation.starts_with(kStoreScheme)) {
+      return json_text_of(client::promote(link, options, validation));
+    }
+    const client::StagingDirectory staging;
+    std::filesystem::path copy = staging.path();
+    if (validation.ends_with('/')) {
+      const std::string prefix = validation.substr(kStoreScheme.size());
+      client::download_files(link, client::directory_downloads(link, {.prefix = prefix}, copy));
+    } else {
+      const FileRef file = parse_file_ref(validation);
+      copy /= std::filesystem::path(file.name).filename();
+      client::download_files(link, {{file, copy}});
+    }
+    return json_text_of(client::promote(link, options, copy));
+  });
+}
+
+std::string Client::rollback_model(const std::string& name, const std::string& alias) const {
+  return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
+    return json_text_of(client::roll_back(link, name, alias));
   });
 }
 

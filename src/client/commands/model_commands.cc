@@ -206,26 +206,23 @@ int run(const PromoteModelRequest& request, CoordinatorClient& link, const Conso
   const engine::PromotionOptions options = {.reference = request.model,
                                             .alias = request.alias,
                                             .force = request.force,
-                                            .validation = request.validation,
+                                            .validation = console.label_paths(request.validation),
                                             .run = {usable_processors(), console.stop}};
-  const wire::AliasMove move = promote(link, options, [&](const engine::Promotion& promotion) {
-    for (const std::string& note : promotion.notes) {
-      console.print_line(note);
-    }
-    console.warn(promotion.warnings);
-  });
-  write_alias_move(console.out, parse_model_reference(request.model).model, move, request.format);
+  const wire::PromotionResult result = promote(link, options, request.validation);
+  for (const std::string& note : result.notes) {
+    console.print_line(note);
+  }
+  for (const wire::Diagnostic& warning : result.warnings) {
+    console.warn(Diagnostics{wire::from_wire(warning)});
+  }
+  write_alias_move(
+      console.out, parse_model_reference(request.model).model, result.move, request.format);
   return program::kSucceeded;
 }
 
 int run(const RollBackModelRequest& request, CoordinatorClient& link, const Console& console) {
-  const std::int64_t from = find_model(link, request.model + "@" + request.alias).version;
-  const auto response = link.call(&Service::rollbackModel, [&](auto& rpc_request) {
-    rpc_request.model = request.model;
-    rpc_request.alias_name = request.alias;
-    rpc_request.from_version = from;
-  });
-  write_alias_move(console.out, request.model, response.move, request.format);
+  write_alias_move(
+      console.out, request.model, roll_back(link, request.model, request.alias), request.format);
   return program::kSucceeded;
 }
 

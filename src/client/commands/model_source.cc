@@ -30,10 +30,6 @@ void report_missing_champion(const std::string& model,
                  " has no champion, so its newest version is used; see why with: ",
                  program_name(),
                  " model show ",
-                 newest,
-                 "; promote it with: ",
-                 program_name(),
-                 " model promote ",
                  newest);
 }
 

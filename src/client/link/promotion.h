@@ -1,17 +1,22 @@
 // Promoting a model version from a client.
 #pragma once
 
-#include <functional>
+#include <wire/web_types.h>
 
 #include "client/link/coordinator_client.h"
 #include "engine/evaluate/promotion.h"
 
 namespace gradmill::client {
 
-/// Compares the versions in this process, passes the result to `report`, and asks the registry to
-/// move the alias. Throws Error(kInvalidInput) if they cannot be compared, or the registry refuses.
-wire::AliasMove promote(CoordinatorClient& link,
-                        const engine::PromotionOptions& options,
-                        const std::function<void(const engine::Promotion&)>& report);
+/// Applies engine::check_promotion() in this process, and asks the registry to move the alias.
+/// `path` is the local file or directory that has the data of `options.validation`.
+wire::PromotionResult promote(CoordinatorClient& link,
+                              const engine::PromotionOptions& options,
+                              const std::string& path);
+
+/// Moves an alias back to its previous version. Throws Error(kInvalidInput) if there is none.
+wire::AliasMove roll_back(CoordinatorClient& link,
+                          const std::string& model,
+                          const std::string& alias);
 
 }  // namespace gradmill::client

@@ -118,16 +118,17 @@ std::optional<Request> parse_import(const Words& words) {
 std::optional<Request> parse_promote(const Words& words) {
   PromoteModelRequest request;
   CommandLine line(program_name() + " model promote",
-                   "Point an alias at a version if it scores better than the current version.");
+                   "Make a version the champion, or point another alias at it.");
   line.epilogue(
-      "Both versions are evaluated on the same rows. If they were trained for different metrics,\n"
-      "the new version must also be no worse on the current version's metric.\n");
+      "A promotion is refused only if the version leaks its target, or is worse than the current\n"
+      "version on the same rows. If the scores are not comparable, it succeeds with a warning.\n");
   line.positional(kModel, "version to promote: NAME@VERSION or NAME@ALIAS")
       .option("--validation",
-              "FILE",
+              "DATA",
               "",
-              "table to evaluate both versions on (default: the new version's validation set)")
-      .flag("--force", "promote the version even if it is not better");
+              "labelled table or image folder, local or store:NAME, to compare both versions on "
+              "(default: compare the scores from training)")
+      .flag("--force", "promote the version even if it is worse or leaks its target");
   add_alias_option(line);
   const auto arguments = parse_common(line, words, request);
   if (!arguments) {
@@ -147,7 +148,8 @@ std::optional<Request> parse_promote(const Words& words) {
 std::optional<Request> parse_rollback(const Words& words) {
   RollBackModelRequest request;
   CommandLine line(program_name() + " model rollback",
-                   "Point an alias back at its previous version.");
+                   "Point an alias back at its previous version, whatever its score.");
+  line.epilogue("To return to any other version, use: model promote NAME@VERSION --force\n");
   line.positional(kModel, "name of the model");
   add_alias_option(line);
   const auto arguments = parse_common(line, words, request);
@@ -195,7 +197,7 @@ std::span<const Command> model_subcommands() {
        "import SOURCE --model NAME",
        "Import a file or a pretrained model",
        parse_import},
-      {"promote", "", "promote NAME@V", "Make a better version the champion", parse_promote},
+      {"promote", "", "promote NAME@V", "Make a version the champion", parse_promote},
       {"rollback", "", "rollback NAME", "Restore the previous champion", parse_rollback},
       {"delete",
        "rm",

@@ -180,9 +180,7 @@ struct PromoteModelRequest : CommonRequest {
   std::string model;
   std::string alias;
   bool force = false;
-  /// The path of the data on which model versions are compared before promotion. If empty, the
-  /// training job's validation set is used.
-  std::string validation;
+  std::string validation;  ///< The data to compare on. If empty, the recorded scores are compared.
 };
 
 struct RollBackModelRequest : CommonRequest {

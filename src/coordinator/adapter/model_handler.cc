@@ -4,7 +4,6 @@
 
 #include "wire/input_convert.h"
 #include "wire/prediction_convert.h"
-#include "wire/promotion_convert.h"
 #include "wire/response_budget.h"
 #include "wire/wire_convert.h"
 
@@ -51,15 +50,15 @@ void ModelHandler::promoteModel(wire::PromoteModelResponse& response,
                                 const wire::PromoteModelRequest& request) {
   response.reference = request.reference;
   response.move = wire::translate([&] {
-    std::optional<Remeasurement> measured;
-    if (request.__isset.measured) {
-      measured = wire::remeasurement_from(request.measured);
+    std::optional<std::uint32_t> incumbent;
+    if (request.__isset.from_version) {
+      incumbent = wire::unsigned_from<std::uint32_t>(request.from_version, "the version");
     }
     return coordinator_.models().promote(request.reference,
                                          request.alias_name,
                                          request.force,
                                          wire::call_from(request.call_id),
-                                         measured);
+                                         incumbent);
   });
   session_.audit("promoteModel", request);
 }

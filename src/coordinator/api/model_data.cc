@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "coordinator/api/stored_items.h"
 #include "model/bad_rows.h"
 #include "model/formats/shard_blob.h"
 #include "wire/job_convert.h"
@@ -92,6 +93,32 @@ class ModelOnNodes final : public model::Model {
 };
 
 }  // namespace
+
+EvaluationData::EvaluationData(const Call& call, const std::string& data_id, std::size_t models)
+    : call_(call),
+      data_id_(data_id),
+      models_(models),
+      file_(data_id.ends_with('/') ? std::nullopt
+                                   : std::optional(call.backend.uploads.open(data_id))),
+      reservation_(call.backend.uploads,
+                   call.caller(),
+                   file_ ? call.backend.uploads.bytes_to_reserve(*file_) : 0) {}
+
+engine::PredictionInput EvaluationData::read(const ServedModel& version,
+                                             const model::Signature& signature,
+                                             const std::vector<std::string>& keep) const {
+  constexpr std::size_t kEvaluatedOutputsMax = 50'000'000;
+  const bool takes_images = version.backbone && version.backbone->input == InputKind::kImage;
+  require_input(file_ || takes_images, version.model + " takes a file, not a folder of images");
+  engine::PredictionInput input =
+      takes_images ? stored_images(call_.backend.files, data_id_)
+                   : stored_input(call_.backend.uploads, *file_, version, signature, keep);
+  const std::size_t outputs =
+      std::max<std::size_t>(version.layout.outputs(), version.labels.size());
+  require_input(input.rows() * outputs * models_ <= kEvaluatedOutputsMax,
+                "the data is too large for the coordinator; use the command line or Python");
+  return input;
+}
 
 std::shared_ptr<const model::Model> model_to_evaluate(
     const Call& call, const std::shared_ptr<const ServedModel>& version) {

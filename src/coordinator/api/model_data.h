@@ -5,6 +5,7 @@
 #include <string>
 
 #include "coordinator/api/route.h"
+#include "engine/predict/prediction_input.h"
 
 namespace gradmill::coordinator::web {
 
@@ -21,6 +22,26 @@ struct ModelRows {
 [[nodiscard]] ModelRows rows_of_model(const Call& call,
                                       const ModelVersion& version,
                                       const model::Signature& signature);
+
+/// A stored table or image folder on which models are evaluated, and the memory reserved for it.
+class EvaluationData {
+ public:
+  /// Pins the version of a table. `call` must outlive this object.
+  EvaluationData(const Call& call, const std::string& data_id, std::size_t models);
+
+  /// Reads the data for one of the models. Throws Error(kInvalidInput) if it is unsuitable, or if
+  /// the predictions of all models would be too large.
+  [[nodiscard]] engine::PredictionInput read(const ServedModel& version,
+                                             const model::Signature& signature,
+                                             const std::vector<std::string>& keep = {}) const;
+
+ private:
+  const Call& call_;
+  std::string data_id_;
+  std::size_t models_;
+  std::optional<FileManifest> file_;
+  Uploads::Reservation reservation_;
+};
 
 /// Loads a version with all class probabilities. A pretrained network runs on the nodes instead,
 /// because the coordinator may lack its runtime. `call` must outlive the result.

@@ -15,7 +15,6 @@
 #include "ml/metrics/metric.h"
 #include "protocol/file_name.h"
 #include "protocol/prediction.h"
-#include "protocol/promotion.h"
 
 namespace gradmill::coordinator {
 
@@ -100,8 +99,8 @@ struct ModelVersion {
 /// Why an alias moved.
 enum class AliasChange {
   kRegistered,  ///< The first version without a quality warning became the champion.
-  kPromoted,    ///< Its validation error is lower.
-  kForced,      ///< A user promoted it regardless of its validation error.
+  kPromoted,    ///< It passed the promotion rule.
+  kForced,      ///< A user promoted it without that check.
   kRolledBack,  ///< To where it pointed before.
   kDeleted,     ///< No alias: version `from` is gone.
 };

@@ -1,15 +1,12 @@
 #include "coordinator/registry/model_registry.h"
 
 #include <algorithm>
-#include <tuple>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "base/error.h"
-#include "base/number_text.h"
 #include "protocol/model_name.h"
-#include "protocol/promotion.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -35,101 +32,17 @@ std::string list_available(const Items& items, const std::string& none, const Na
   return "; available:" + text;
 }
 
-std::string error_text(const std::optional<double>& error) {
-  return error ? number_text(*error) : "none";
-}
-
-/// Returns the value that `of` has recorded for the selection metric of `judge`. An imported
-/// version's metrics are ignored, because they were measured on unknown rows.
-std::optional<double> recorded(const ModelVersion& of, const ModelVersion& judge) {
-  const std::string& metric = judge.lineage.metric;
-  if (metric.empty() || !of.lineage.validation_error) {
-    return of.lineage.validation_error;
-  }
-  if (metric == "f1" && judge.labels.size() == 2) {  // The positive classes may differ.
-    const std::string name = std::string(kF1Of) + judge.labels.at(judge.positive_class);
-    return value_of({name, judge.objective}, of.lineage.metrics);
-  }
-  return uses_positive_class(metric) && of.positive_class != judge.positive_class
-             ? std::nullopt
-             : value_of(metric_by_name(metric, judge.objective), of.lineage.metrics);
-}
-
-/// Returns whether callers could switch between two models. Their backbones may differ.
-bool has_same_interface(const ServedModel& served, const ServedModel& other) {
-  const auto input_of = [](const ServedModel& model) {
-    return model.backbone ? std::optional(model.backbone->input) : std::nullopt;
-  };
-  const bool takes_tables = (served.has_encoder || other.has_encoder) &&
-                            input_of(served) != InputKind::kImage &&
-                            input_of(other) != InputKind::kImage;
-  return (takes_tables ||
-          (served.features == other.features && input_of(served) == input_of(other))) &&
-         served.labels == other.labels && served.layout.target_count == other.layout.target_count &&
-         served.layout.embedding == other.layout.embedding;
-}
-
-/// Throws unless `version` is compatible with the alias's holder, is better by its own metric, and
-/// is no worse by the holder's metric. A version with a suspected target leak loses to any other.
-void check_is_better(const ModelVersion& version,
-                     const ModelVersion& before,
-                     const std::string& alias,
-                     const std::optional<Remeasurement>& measured) {
-  const std::string name = version_reference(version.model, version.version);
-  const std::string other = version_reference(version.model, before.version);
-  const std::string ending = ", which is " + alias;
-  if (version.objective != before.objective ||
-      !has_same_interface(served_model_of(version), served_model_of(before))) {
-    throw promotion_refused(
-        fmt::format("{} differs in its features or outputs from {}{}", name, other, ending));
-  }
-  if (before.lineage.suspects_leak && !version.lineage.suspects_leak) {
-    return;
-  }
-  if (version.lineage.suspects_leak && !before.lineage.suspects_leak) {
-    throw promotion_refused(
-        fmt::format("{} has a suspected target leak, unlike {}{}", name, other, ending));
-  }
-  const bool is_measured = measured && measured->incumbent_version == before.version;
-  // Returns the selection metric of `judge`, and its values for the candidate and the incumbent.
-  const auto scores_by = [&](const ModelVersion& judge) {
-    const Metric& metric = metric_by_name(judge.lineage.metric, judge.objective);
-    return is_measured ? std::tuple(metric,
-                                    value_of(metric, measured->candidate_metrics),
-                                    value_of(metric, measured->incumbent_metrics))
-                       : std::tuple(metric, recorded(version, judge), recorded(before, judge));
-  };
-  auto [metric, candidate, incumbent] = scores_by(version);
-  if (!is_measured && candidate && incumbent &&
-      version.lineage.validation_rows != before.lineage.validation_rows) {
-    throw promotion_refused(
-        fmt::format("{} was not validated on the same rows as {}{}", name, other, ending));
-  }
-  if (!candidate || !incumbent || !(metric.cost(*candidate) < metric.cost(*incumbent))) {
-    throw promotion_refused(
-        fmt::format("the {} of {} ({}) is not {} than that of {} ({}){}",
-                    version.lineage.metric.empty() ? "validation error" : metric.name,
-                    name,
-                    error_text(candidate),
-                    metric.higher_is_better ? "higher" : "lower",
-                    other,
-                    error_text(incumbent),
-                    ending));
-  }
-  // Without this check, two versions with different metrics could each replace the other. The score
-  // of an incumbent with a quality warning may be due to guessing.
-  std::tie(metric, candidate, incumbent) = scores_by(before);
-  if (candidate && incumbent && before.lineage.warning.empty() &&
-      metric.cost(*candidate) > metric.cost(*incumbent)) {
-    throw promotion_refused(
-        fmt::format("{}, which is {}, is ranked by {} ({}), and the value for {} is {} ({})",
-                    other,
-                    alias,
-                    metric.name,
-                    error_text(incumbent),
-                    name,
-                    metric.higher_is_better ? "lower" : "higher",
-                    error_text(candidate)));
+/// Throws if an alias has moved since the caller saw it at version `expected`.
+void check_unmoved(const std::string& model,
+                   const std::string& alias,
+                   std::uint32_t present,
+                   std::uint32_t expected) {
+  if (present != expected) {
+    throw invalid_input(fmt::format("the alias {} of the model {} now points to version {}, not {}",
+                                    alias,
+                                    quoted_name(model),
+                                    present,
+                                    expected));
   }
 }
 
@@ -338,7 +251,7 @@ AliasMove ModelRegistry::promote(std::string_view reference,
                                  const std::string& alias,
                                  bool force,
                                  std::int64_t now_ms,
-                                 const std::optional<Remeasurement>& measured) {
+                                 std::optional<std::uint32_t> incumbent) {
   check_model_alias(alias);
   const ModelVersion& version = resolve(reference);
   Model& model = edit(version.model);
@@ -356,9 +269,7 @@ AliasMove ModelRegistry::promote(std::string_view reference,
                     quoted_name(version.model),
                     kAliasesMax));
   }
-  if (from > 0 && !force) {
-    check_is_better(version, *model.versions.at(from), alias, measured);
-  }
+  check_unmoved(version.model, alias, from, incumbent.value_or(from));
   apply(model, move);
   return move;
 }
@@ -368,13 +279,7 @@ AliasMove ModelRegistry::roll_back(const std::string& name,
                                    std::uint32_t from,
                                    std::int64_t now_ms) {
   const std::uint32_t present = alias_at(at(name), name, alias);
-  if (present != from) {
-    throw invalid_input(fmt::format("the alias {} of the model {} now points to version {}, not {}",
-                                    alias,
-                                    quoted_name(name),
-                                    present,
-                                    from));
-  }
+  check_unmoved(name, alias, present, from);
   Model& model = edit(name);
   AliasStations& stations = model.aliases.at(alias);
   if (stations.size() < 2) {

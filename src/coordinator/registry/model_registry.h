@@ -71,14 +71,15 @@ class ModelRegistry {
                                                         const std::string& job,
                                                         std::int64_t ended_ms) const;
 
-  /// Points an alias to a version. Unless the alias is new or `force` is set, the version must beat
-  /// the current holder on the same rows, as recorded or as `measured`, and be no worse by the
-  /// holder's metric. If the alias already points there, the result has `from` equal to `to`.
+  /// Points an alias to a version. If `incumbent` is set, the alias must still point to that
+  /// version, or be new if it is 0. `force` records that the caller skipped
+  /// engine::check_promotion(). If the alias already points to the version, the result has `from`
+  /// equal to `to`.
   AliasMove promote(std::string_view reference,
                     const std::string& alias,
                     bool force,
                     std::int64_t now_ms,
-                    const std::optional<Remeasurement>& measured = {});
+                    std::optional<std::uint32_t> incumbent = {});
   /// Moves an alias from version `from` back to its latest previous version that still exists.
   AliasMove roll_back(const std::string& model,
                       const std::string& alias,

@@ -114,14 +114,14 @@ wire::AliasMove ModelService::promote(const std::string& reference,
                                       const std::string& alias,
                                       bool force,
                                       const std::string& call,
-                                      const std::optional<Remeasurement>& measured) {
+                                      std::optional<std::uint32_t> incumbent) {
   const std::string model = parse_model_reference(reference).model;
   AliasMove move;
   const std::int64_t now = wall_now_ms();
   change_(
       {call, now},
       [&](ModelRegistry& registry) -> std::vector<Record> {
-        move = registry.promote(reference, alias, force, now, measured);
+        move = registry.promote(reference, alias, force, now, incumbent);
         if (move.from == move.to) {
           return {};
         }

@@ -72,7 +72,7 @@ class ModelService {
                           const std::string& alias,
                           bool force,
                           const std::string& call = {},
-                          const std::optional<Remeasurement>& measured = {});
+                          std::optional<std::uint32_t> incumbent = {});
   /// Rolls the alias back, provided that it points to version `from`.
   wire::AliasMove roll_back(const std::string& model,
                             const std::string& alias,

@@ -125,11 +125,10 @@ void score_predictions(ml::Scores& scores,
 Metrics evaluate(const model::Model& model,
                  const PredictionInput& input,
                  std::vector<float> weights,
-                 const model::PredictOptions& options,
-                 std::optional<std::uint32_t> positive_class) {
+                 const model::PredictOptions& options) {
   GroundTruth truth = ground_truth(input, model.signature());
   truth.weights = std::move(weights);
-  ml::Scores scores = model::make_scores(model.signature(), truth.rows.size(), positive_class);
+  ml::Scores scores = model::make_scores(model.signature(), truth.rows.size());
   const Predictions predictions = predict_range(model, input, 0, input.rows(), options);
   score_predictions(scores, truth, 0, predictions.view(model.layout()));
   return scores.metrics();

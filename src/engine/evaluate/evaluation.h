@@ -48,11 +48,10 @@ void score_predictions(ml::Scores& scores,
                        const PredictionsView& predictions);
 
 /// Predicts `input` and returns all metrics, using GroundTruth::weights from `weights`. Throws like
-/// ground_truth() and Model::predict(). `positive_class` overrides the model's own.
+/// ground_truth() and Model::predict().
 [[nodiscard]] Metrics evaluate(const model::Model& model,
                                const PredictionInput& input,
                                std::vector<float> weights,
-                               const model::PredictOptions& options,
-                               std::optional<std::uint32_t> positive_class = {});
+                               const model::PredictOptions& options);
 
 }  // namespace gradmill::engine

@@ -2,438 +2,274 @@
 
 #include <algorithm>
 #include <cmath>
-#include <iterator>
-#include <limits>
-#include <string>
+#include <filesystem>
+#include <set>
 #include <utility>
-#include <vector>
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "base/error.h"
 #include "base/formats/text.h"
-#include "engine/evaluate/evaluation.h"
-#include "engine/evaluate/validation_reuse.h"
-#include "model/bad_rows.h"
-#include "model/evaluation/outlier_rows.h"
+#include "engine/evaluate/report.h"
+#include "engine/plan/split_warnings.h"
+#include "ml/parameter_bytes.h"
 #include "model/formats/shard_blob.h"
-#include "protocol/model_name.h"
 #include "table/read/read_table.h"
 
 namespace gradmill::engine {
 namespace {
 
-/// Loads the validation shards of the job that trained `version`.
-std::vector<ml::Shard> validation_shards_of(const VersionSummary& version,
-                                            const PromotionSource& source) try {
-  if (version.job.empty()) {
-    throw invalid_input("it was imported and has no validation rows");
-  }
-  const JobSpecification specification = source.training_job(version);
-  if (specification.training().table.outliers_removed) {
-    throw invalid_input("its validation set omits outliers far outside the training range");
-  }
-  std::vector<ml::Shard> shards;
-  for (const BlobRef& shard : specification.training().validation) {
-    shards.push_back(formats::decode_shard(*source.blob(shard).bytes));
-  }
-  if (shards.empty()) {
-    throw invalid_input(
-        "it was cross-validated on rows that the other version may have been trained on");
-  }
-  return shards;
+Error promotion_refused(const std::string& reason) {
+  return invalid_input(
+      Diagnostic{.code = "promotion_refused",
+                 .message = reason,
+                 .remedy = {.option = "force", .advice = "use {} to promote it anyway"}});
+}
+
+/// Returns the result of `find`, or an empty value if it throws Error(kNotFound).
+template <class Find>
+auto unless_absent(const Find& find) -> decltype(find()) try {
+  return find();
 } catch (const Error& error) {
-  if (error.code() == ErrorCode::kNotFound) {
-    throw invalid_input("its validation rows were deleted with job " + version.job);
+  if (error.code() != ErrorCode::kNotFound) {
+    throw;
   }
-  throw;
+  return {};
 }
 
-/// Compares target columns by name if both training tables had a header, otherwise by position.
-bool have_same_targets(const table::Header& candidate, const table::Header& incumbent) {
-  const auto positions = [](const table::Header& header) {
-    std::vector<std::ptrdiff_t> found;
-    found.reserve(header.targets.size());
-    for (const std::string& target : header.targets) {
-      found.push_back(std::ranges::find(header.names, target) - header.names.begin());
+/// Appends a hash of each row's features and targets.
+void append_row_keys(const ml::Shard& shard, RowKeys& keys) {
+  std::vector<double> values;
+  for (std::size_t row = 0; row < shard.rows; ++row) {
+    values.assign(
+        1, shard.labels.empty() ? shard.targets[row * shard.target_count] : shard.labels[row]);
+    for (std::size_t column = 0; column < shard.features; ++column) {
+      values.push_back(shard.value(row, column));
     }
-    return found;
-  };
-  return candidate.has_header && incumbent.has_header
-             ? candidate.targets == incumbent.targets
-             : positions(candidate) == positions(incumbent);
-}
-
-std::string targets_text(const table::Header& header) {
-  std::string text = header.targets.size() == 1 ? "column" : "columns";
-  for (const std::string& target : header.targets) {
-    text += ' ' + formats::in_quotes(target);
+    keys.push_back(std::hash<std::string>()(ml::bytes_from<double>(values)));
   }
-  return text;
 }
 
-/// The evaluation rows, with their columns matched to each version's signature.
-struct SharedRows {
-  table::Table of_newer;
-  table::Table of_older;
-  model::Rows excluded;        ///< Sorted. Skipped in regression; wrong for both classifiers.
-  std::vector<float> weights;  ///< The sample weights for both versions, or empty.
+/// Returns the rows of `table` that the job of `version` trained on. Returns none if the job is too
+/// large to search, or if chance explains the overlap, as in a table with few distinct rows.
+std::set<std::uint32_t> rows_seen_in_training(const PromotionSource& source,
+                                              const VersionSummary& version,
+                                              const model::Signature& signature,
+                                              const table::Table& table) {
+  constexpr std::uint64_t kSearchedBytesMax = std::uint64_t{256} << 20U;
+  if (version.job.empty() || version.has_backbone) {
+    return {};
+  }
+  const std::vector<BlobRef> shards = source.training_job(version).shards;
+  std::uint64_t bytes = 0;
+  for (const BlobRef& shard : shards) {
+    bytes += shard.bytes;
+  }
+  const model::Rows rows = signature.labelled_rows(table);
+  if (bytes > kSearchedBytesMax || rows.empty()) {
+    return {};
+  }
+  RowKeys training;
+  for (const BlobRef& shard : shards) {
+    append_row_keys(formats::decode_shard(*source.blob(shard).bytes), training);
+  }
+  std::ranges::sort(training);
+  RowKeys keys;
+  append_row_keys(signature.shard(table, rows), keys);
+  std::set<std::uint32_t> seen;
+  for (std::size_t n = 0; n < rows.size(); ++n) {
+    if (std::ranges::binary_search(training, keys[n])) {
+      seen.insert(rows[n]);
+    }
+  }
+  std::ranges::sort(keys);
+  return leakage_warning(training, keys).empty() ? std::set<std::uint32_t>() : seen;
+}
+
+/// Compares a candidate with an incumbent. Each method returns why they are not comparable, or ""
+/// if the candidate has passed, and throws if it is worse.
+struct VersionComparison {
+  const PromotionSource& source;
+  const PromotionOptions& options;
+  const VersionSummary& candidate;
+  const VersionSummary& incumbent;
+  Promotion& result;
+
+  [[nodiscard]] std::string run() const {
+    if (incumbent.suspects_leak) {
+      return incumbent.reference() + " has a suspected target leak";
+    }
+    if (!options.validation.empty()) {
+      return by_evaluation();
+    }
+    const bool has_same_rows =
+        !candidate.validation_key.empty() && candidate.validation_key == incumbent.validation_key;
+    return has_same_rows ? by_recorded_scores() : describe_difference();
+  }
+
+  [[nodiscard]] std::string describe_difference() const {
+    if (!candidate.has_backbone && !incumbent.has_backbone) {
+      const auto targets_of = [&](const VersionSummary& version) {
+        return formats::in_quotes(fmt::format(
+            "{}", fmt::join(source.load(version)->signature().encoder.header().targets, ",")));
+      };
+      if (const std::string now = targets_of(candidate), before = targets_of(incumbent);
+          now != before) {
+        return candidate.reference() + " predicts column " + now + " instead of " + before;
+      }
+    }
+    return candidate.labels == incumbent.labels ? "they were not validated on the same rows"
+                                                : "they predict different classes";
+  }
+
+  [[nodiscard]] std::string by_recorded_scores() const {
+    if (uses_positive_class(candidate.metric) &&
+        candidate.positive_class != incumbent.positive_class) {
+      return "their positive classes differ";
+    }
+    return decide(candidate.metrics, incumbent.metrics, "the same validation rows");
+  }
+
+  [[nodiscard]] std::string by_evaluation() const {
+    constexpr std::size_t kUnseenRowsMin = 20;
+    ComparisonBuilder builder(EvaluationOptions{});
+    std::set<std::uint32_t> seen;
+    const auto add = [&](const VersionSummary& version) {
+      const std::shared_ptr<const model::Model> loaded = source.load(version);
+      const auto read = [&](const std::vector<std::string>& /*keep*/) {
+        PredictionInput input = source.read(version, loaded->signature());
+        seen.merge(unless_absent([&] {
+          return rows_seen_in_training(source, version, loaded->signature(), input.table);
+        }));
+        return input;
+      };
+      builder.add(version.reference(), *loaded, read, options.run);
+    };
+    add(candidate);
+    try {
+      add(incumbent);
+    } catch (const Error& error) {
+      if (error.code() != ErrorCode::kInvalidInput) {
+        throw;
+      }
+      return error.diagnostic().message;
+    }
+    Comparison both = std::move(builder).finish();
+    const std::size_t all = both.rows.size();
+    const std::size_t trained =
+        std::erase_if(both.rows, [&](std::uint32_t row) { return seen.contains(row); });
+    if (trained > 0 && both.rows.size() < kUnseenRowsMin) {
+      return fmt::format(
+          "{} of the {} rows of {} were used in training", trained, all, options.validation);
+    }
+    result.warnings = both.warnings;
+    return decide(compared_metrics(both, both.models.front()),
+                  compared_metrics(both, both.models.back()),
+                  fmt::format("{} rows of {}{}",
+                              both.rows.size(),
+                              options.validation,
+                              trained > 0 ? " that neither was trained on" : ""));
+  }
+
+  [[nodiscard]] std::string decide(const Metrics& of_candidate,
+                                   const Metrics& of_incumbent,
+                                   const std::string& rows) const {
+    const Metric& metric = metric_by_name(
+        candidate.metric,
+        candidate.labels.empty() ? ml::Objective::kSquaredError : ml::Objective::kCrossEntropy);
+    const std::optional<double> now = value_of(metric, of_candidate);
+    const std::optional<double> before = value_of(metric, of_incumbent);
+    if (!now || !before) {
+      return candidate.metric + " is not available for both on " + rows;
+    }
+    const bool is_worse = metric.cost(*now) > metric.cost(*before);
+    // An optimistic score proves nothing if it wins, but it is conclusive if it loses.
+    if (const VersionSummary& winner = is_worse ? incumbent : candidate;
+        options.validation.empty() && winner.is_optimistic) {
+      return winner.reference() + " may have been trained on its validation rows";
+    }
+    // Use enough digits to show which score is better.
+    const int digits = *now != *before && std::abs(*now - *before) < 1e-3 * std::abs(*before) ? 9
+                       : std::max(*now, *before) < 9999                                       ? 4
+                                                                                              : 7;
+    const std::string scores = fmt::format("{} on {}: {:.{}g} for {}, {:.{}g} for {}",
+                                           metric.name,
+                                           rows,
+                                           *now,
+                                           digits,
+                                           candidate.reference(),
+                                           *before,
+                                           digits,
+                                           incumbent.reference());
+    if (is_worse) {
+      throw promotion_refused(fmt::format(
+          "{} is worse than {} by {}", candidate.reference(), incumbent.reference(), scores));
+    }
+    result.notes.push_back(scores);
+    return "";
+  }
 };
 
-/// Throws if a version that matches the columns of `file` by position could get the wrong columns.
-void check_column_positions(const table::Table& file,
-                            const table::Header& candidate,
-                            const table::Header& incumbent) {
-  const auto has_name = [](const table::Column& column, const std::string& name) {
-    return column.name == name;
-  };
-  if (!candidate.has_header || (file.has_header && incumbent.has_header)) {
+void apply_promotion_rule(const PromotionSource& source,
+                          const PromotionOptions& options,
+                          const VersionSummary& candidate,
+                          Promotion& result) {
+  const VersionSummary incumbent =
+      unless_absent([&] { return source.version(candidate.model + '@' + options.alias); });
+  result.incumbent = incumbent.version;
+  if (candidate.version == incumbent.version) {
     return;
   }
-  if (file.has_header ? !std::ranges::equal(file.columns, candidate.names, has_name)
-                      : incumbent.has_header && incumbent.names != candidate.names) {
-    throw invalid_input(file.has_header
-                            ? "the other version matches columns by position, and the file's "
-                              "columns differ from the training table's"
-                            : "they were trained on different columns, and the file has no header");
+  if (candidate.suspects_leak) {
+    throw promotion_refused(result.reference + " has a suspected target leak");
   }
-}
-
-/// Reads the validation table for both versions in the same way as `predict` would.
-SharedRows rows_of_file(const PromotionOptions& options,
-                        const model::Signature& newer,
-                        const model::Signature& older) {
-  SharedRows rows;
-  const std::string& file = options.validation;
-  const table::Header& header = newer.encoder.header();
-  table::ReadOptions reading = header.read_options();
-  if (header.has_header && older.encoder.header().has_header) {
-    std::set<std::string>& needed = reading.needed.emplace(newer.used_columns());
-    needed.merge(older.used_columns());
-    needed.insert(header.targets.begin(), header.targets.end());
-    for (const std::string& weight : {header.weight, older.encoder.header().weight}) {
-      if (!weight.empty()) {
-        needed.insert(weight);
-      }
-    }
+  if (incumbent.version == 0) {
+    return;
   }
-  rows.of_newer = options.read_validation
-                      ? options.read_validation(reading)
-                      : table::read_table(table::list_table_files(file), reading);
-  check_column_positions(rows.of_newer, newer.encoder.header(), older.encoder.header());
-  rows.of_older = rows.of_newer;
-  model::Rows candidate;
-  model::Rows incumbent;
-  newer.prepare_table(rows.of_newer, file, &candidate);
-  model::require_usable_row(rows.of_newer, file);
-  older.prepare_table(rows.of_older, file, &incumbent);
-  model::require_usable_row(rows.of_older, file);
-  rows.weights = evaluation_weights(rows.of_newer, newer);
-  if (rows.weights.empty()) {
-    rows.weights = evaluation_weights(rows.of_older, older);
+  const std::string reason = VersionComparison{source, options, candidate, incumbent, result}.run();
+  if (!reason.empty()) {
+    result.warnings.push_back(
+        {.code = "not_comparable",
+         .message = fmt::format("the scores of {} and {} are not comparable: {}",
+                                result.reference,
+                                incumbent.reference(),
+                                reason)});
   }
-  std::ranges::set_union(candidate, incumbent, std::back_inserter(rows.excluded));
-  if (4 * incumbent.size() > rows.of_older.rows()) {
-    throw invalid_input("the other version cannot predict over a quarter of the rows: " +
-                        rows.of_older.bad_rows.front().message);
-  }
-  const std::size_t spared = rows.excluded.size() - incumbent.size();
-  if (!evaluation::is_small_fraction(spared, rows.of_newer.rows())) {
-    throw invalid_input(fmt::format("it cannot predict {} of {} rows that the other version can",
-                                    spared,
-                                    rows.of_newer.rows()));
-  }
-  return rows;
-}
-
-/// A model version loaded into this process for comparison.
-struct LoadedVersion {
-  LoadedVersion(const VersionSummary& version, const PromotionSource& source)
-      : details(version), name(version_reference(version.model, version.version)) {
-    const formats::ModelFile file = formats::decode_model(source.blob(version.file).bytes, name);
-    const std::vector<double>& deviations = file.problem.standardization.deviation;
-    for (std::size_t n = file.problem.row_width; n < deviations.size(); ++n) {
-      deviation = std::max(deviation, deviations[n]);
-    }
-    loaded = model::load_model(file, name, model::Probabilities::kAll);
-  }
-
-  [[nodiscard]] const table::Encoder& encoder() const { return loaded->signature().encoder; }
-  [[nodiscard]] bool reads_text() const {
-    return details.has_backbone ||
-           std::ranges::any_of(encoder().columns(), [](const table::EncodedColumn& column) {
-             return std::holds_alternative<table::NgramInput>(column.input);
-           });
-  }
-
-  const VersionSummary& details;
-  std::string name;
-  std::shared_ptr<const model::Model> loaded;
-  double deviation = 0;  ///< The largest standard deviation of a target, or 0 if it is unknown.
-};
-
-SharedRows rows_of_job(const LoadedVersion& newer,
-                       const LoadedVersion& older,
-                       const PromotionSource& source) {
-  if (newer.reads_text() || older.reads_text()) {
-    throw invalid_input("a training job does not keep the texts of its validation rows");
-  }
-  SharedRows rows;
-  const std::vector<ml::Shard> shards = validation_shards_of(newer.details, source);
-  for (const ml::Shard& shard : shards) {
-    rows.weights.insert(rows.weights.end(), shard.weights.begin(), shard.weights.end());
-  }
-  rows.of_newer = newer.loaded->signature().decode_shards(shards);
-  rows.of_older = adapt_validation_rows(rows.of_newer, newer.encoder(), older.encoder());
-  return rows;
-}
-
-/// Returns whether a retry would fail in the same way.
-bool is_permanent(const Error& error) {
-  return error.code() != ErrorCode::kCancelled && error.code() != ErrorCode::kUnreachable &&
-         error.code() != ErrorCode::kUnavailable;
-}
-
-/// For two versions with the same validation set, loads it from whichever job can still supply it.
-SharedRows rows_of_either_job(const LoadedVersion& version,
-                              const LoadedVersion& other,
-                              const PromotionSource& source) try {
-  return rows_of_job(version, other, source);
-} catch (const Error& error) {
-  if (!is_permanent(error)) {
-    throw;
-  }
-  SharedRows rows = rows_of_job(other, version, source);
-  std::swap(rows.of_newer, rows.of_older);
-  return rows;
-}
-
-/// Returns each row's largest absolute error over its targets, or infinity without a prediction.
-std::vector<double> absolute_errors(const model::Model& model,
-                                    const table::Table& table,
-                                    const model::Rows& rows,
-                                    const model::PredictOptions& options) {
-  const ml::Shard truth = model.signature().ground_truth(table, rows);
-  const Predictions predicted = model.predict(model::TableRows{&table, rows}, options);
-  std::vector<double> all(rows.size(), std::numeric_limits<double>::infinity());
-  for (std::size_t n = 0; n < rows.size(); ++n) {
-    if (const std::optional<RowPrediction> prediction = predicted.view(model.layout()).at(n)) {
-      all[n] = 0;
-      for (std::size_t k = 0; k < truth.target_count; ++k) {
-        all[n] = std::max(
-            all[n], std::abs(prediction->values[k] - truth.targets[n * truth.target_count + k]));
-      }
-    }
-  }
-  return all;
-}
-
-/// Excludes the outliers that would dominate a comparison of regression models, and returns notes
-/// for the user. The notes give row numbers only if the rows come from a file, because the user
-/// does not know the order of a job's validation rows.
-std::vector<std::string> exclude_dominant_outliers(const LoadedVersion& newer,
-                                                   const LoadedVersion& older,
-                                                   const PromotionOptions& options,
-                                                   SharedRows& shared) {
-  model::Rows rows = newer.loaded->signature().labelled_rows(shared.of_newer);
-  std::erase_if(
-      rows, [&](std::uint32_t row) { return std::ranges::binary_search(shared.excluded, row); });
-  const std::vector<double> misses =
-      absolute_errors(*newer.loaded, shared.of_newer, rows, options.run);
-  // Prefer the smaller deviation: missing-value codes such as -999 may have inflated the larger.
-  const auto [less, more] = std::minmax({newer.deviation, older.deviation});
-  const evaluation::OutlierRows found = evaluation::classify_outlier_rows(
-      absolute_errors(*older.loaded, shared.of_older, rows, options.run),
-      misses,
-      less > 0 ? less : more);
-  const auto text_of = [&](const std::vector<std::size_t>& positions) {
-    return fmt::format("{} of {} rows{}",
-                       positions.size(),
-                       rows.size(),
-                       options.validation.empty()
-                           ? ""
-                           : ", for example row " + std::to_string(rows[positions.front()] + 1));
-  };
-  std::vector<std::size_t> unpredicted = found.against_challenger;
-  std::erase_if(unpredicted, [&](std::size_t position) { return !std::isinf(misses[position]); });
-  if (!unpredicted.empty()) {
-    throw invalid_input("it has no prediction for " + text_of(unpredicted) +
-                        ", whose values are too large for it");
-  }
-  std::vector<std::string> lines;
-  if (!found.excluded.empty()) {
-    lines.push_back("outliers excluded for both versions (possible missing-value codes): " +
-                    text_of(found.excluded));
-  }
-  const auto report = [&](const std::string& version, const std::vector<std::size_t>& positions) {
-    if (!positions.empty()) {
-      lines.push_back("the " + version + " version has extreme errors on " + text_of(positions) +
-                      "; check the data for missing-value codes such as -999");
-    }
-  };
-  report("new", found.against_challenger);
-  report("old", found.against_incumbent);
-  for (const std::size_t position : found.excluded) {
-    shared.excluded.push_back(rows[position]);
-  }
-  std::ranges::sort(shared.excluded);
-  return lines;
-}
-
-/// Evaluates both versions on `rows`, by the selection metrics of both.
-Promotion evaluate_both(const LoadedVersion& newer,
-                        const LoadedVersion& older,
-                        SharedRows rows,
-                        const PromotionOptions& options) {
-  Promotion promotion;
-  if (newer.details.labels.empty() && newer.encoder().header().target_classes.empty()) {
-    promotion.notes = exclude_dominant_outliers(newer, older, options, rows);
-  }
-  const std::string& metric = newer.details.metric;
-  const std::uint32_t positive_class =
-      (uses_positive_class(metric) ? newer : older).loaded->signature().decision.positive_class;
-  const auto measure = [&](const LoadedVersion& version, table::Table& table) {
-    Metrics metrics = evaluate(*version.loaded,
-                               {std::move(table), rows.excluded},
-                               rows.weights,
-                               options.run,
-                               positive_class);
-    if (!metrics.contains(metric)) {
-      throw invalid_input(metric + " cannot be computed on these rows");
-    }
-    std::erase_if(metrics, [&](const auto& entry) {
-      return entry.first != metric && entry.first != older.details.metric;
-    });
-    return metrics;
-  };
-  promotion.measured = {
-      older.details.version, measure(newer, rows.of_newer), measure(older, rows.of_older)};
-  return promotion;
-}
-
-/// Returns whether a version takes images or plain texts, and has no columns to match in a table.
-bool lacks_columns(const LoadedVersion& version) {
-  const model::Signature& signature = version.loaded->signature();
-  return signature.backbone && signature.text_columns.empty();
-}
-
-/// Evaluates both versions on the validation table, or else on the newer version's validation set.
-Promotion compare_versions(const LoadedVersion& newer,
-                           const LoadedVersion& older,
-                           const PromotionSource& source,
-                           const PromotionOptions& options) {
-  const std::string& file = options.validation;
-  if (lacks_columns(newer) || lacks_columns(older)) {
-    throw promotion_refused(newer.name + " cannot be compared with " + older.name +
-                            ": only models trained on tables can be re-evaluated, so train both "
-                            "with the same validation data");
-  }
-  const table::Header& candidate = newer.encoder().header();
-  const table::Header& incumbent = older.encoder().header();
-  if (!have_same_targets(candidate, incumbent)) {
-    throw promotion_refused(newer.name + " predicts " + targets_text(candidate) + ", but " +
-                            older.name + " predicts " + targets_text(incumbent));
-  }
-  try {
-    return evaluate_both(
-        newer,
-        older,
-        file.empty() ? rows_of_job(newer, older, source)
-                     : rows_of_file(options, newer.loaded->signature(), older.loaded->signature()),
-        options);
-  } catch (const Error& error) {
-    if (error.code() != ErrorCode::kInvalidInput) {
-      throw;
-    }
-    Diagnostic cause = promotion_refused(newer.name + " cannot be compared with " + older.name +
-                                         " on the same rows: " + error.what())
-                           .diagnostic();
-    if (file.empty()) {
-      cause.remedy = {.option = "validation",
-                      .advice = "use {} to evaluate both on a table, or force the promotion"};
-    }
-    throw invalid_input(cause);
-  }
-}
-
-/// Measures two regression models that share a validation set again, if outliers dominate their
-/// recorded metrics. Warns if the rows or a model file are unavailable.
-Promotion recheck_recorded_metrics(const VersionSummary& candidate,
-                                   const VersionSummary& incumbent,
-                                   const PromotionSource& source,
-                                   const PromotionOptions& options) try {
-  if (!candidate.labels.empty() || candidate.has_backbone || incumbent.has_backbone) {
-    return {};
-  }
-  const LoadedVersion newer(candidate, source);
-  const LoadedVersion older(incumbent, source);
-  const Promotion promotion =
-      evaluate_both(newer, older, rows_of_either_job(newer, older, source), options);
-  return promotion.notes.empty() ? Promotion() : promotion;
-} catch (const Error& error) {
-  if (!is_permanent(error)) {
-    throw;
-  }
-  Promotion promotion;
-  promotion.warnings.push_back(
-      {.code = "recorded_metric",
-       .message = "comparing only the recorded " + candidate.metric +
-                  ", which a single outlier can dominate (re-evaluation failed: " + error.what() +
-                  ')',
-       .remedy = {.option = "validation", .advice = "use {} to evaluate both on a table"}});
-  return promotion;
-}
-
-Promotion compare_with_incumbent(const VersionSummary& candidate,
-                                 const PromotionSource& source,
-                                 const PromotionOptions& options) {
-  VersionSummary incumbent;
-  try {
-    incumbent = source.version(candidate.model + '@' + options.alias);
-  } catch (const Error& error) {
-    if (error.code() != ErrorCode::kNotFound) {
-      throw;
-    }
-    return {};
-  }
-  // The registry decides these cases without scores. A leak would inflate the score on any table.
-  if (candidate.version == incumbent.version || candidate.labels != incumbent.labels ||
-      candidate.suspects_leak != incumbent.suspects_leak) {
-    return {};
-  }
-  const bool have_same_rows =
-      !candidate.validation_key.empty() && candidate.validation_key == incumbent.validation_key;
-  return have_same_rows && options.validation.empty()
-             ? recheck_recorded_metrics(candidate, incumbent, source, options)
-             : compare_versions({candidate, source}, {incumbent, source}, source, options);
 }
 
 }  // namespace
 
-Promotion prepare_promotion(const PromotionSource& source, const PromotionOptions& options) {
+Promotion check_promotion(const PromotionSource& source, const PromotionOptions& options) {
   check_model_alias(options.alias);
   const VersionSummary candidate = source.version(options.reference);
-  Promotion promotion =
-      options.force ? Promotion() : compare_with_incumbent(candidate, source, options);
-  const std::string name = version_reference(candidate.model, candidate.version);
-  promotion.reference = name;
-  const Remeasurement measured = promotion.measured.value_or(Remeasurement());
-  for (const auto& [metric, value] : measured.candidate_metrics) {
-    if (measured.incumbent_metrics.contains(metric)) {
-      promotion.notes.push_back(fmt::format(
-          "re-evaluated on {}: {} {:#.6g} for {}, {:#.6g} for {}",
-          options.validation.empty() ? "the validation rows of " + name : options.validation,
-          metric,
-          value,
-          name,
-          measured.incumbent_metrics.at(metric),
-          version_reference(candidate.model, measured.incumbent_version)));
-    }
+  Promotion result = {candidate.reference()};
+  if (!options.force) {
+    apply_promotion_rule(source, options, candidate, result);
   }
   if (!candidate.quality_warning.message.empty()) {
-    promotion.warnings.emplace_back(candidate.quality_warning).message.insert(0, name + ": ");
+    result.warnings.emplace_back(candidate.quality_warning)
+        .message.insert(0, result.reference + ": ");
   }
-  return promotion;
+  return result;
+}
+
+PredictionInput read_validation_data(const std::string& path, const model::Signature& signature) {
+  std::error_code ignored;
+  if (path == "-" || std::filesystem::is_fifo(path, ignored)) {
+    throw invalid_option("validation", "the data is read once per version, so it cannot be a pipe");
+  }
+  PredictionInput input;
+  if (signature.backbone && signature.backbone->input == InputKind::kImage) {
+    input.items = list_images({path}, input.warnings);
+  } else if (signature.backbone && signature.text_columns.empty()) {
+    input.items = read_texts(path, signature, {}, input.warnings);
+  } else {
+    input =
+        table_input(signature,
+                    table::read_table(table::list_table_files(path), input_read_options(signature)),
+                    path);
+  }
+  return input;
 }
 
 }  // namespace gradmill::engine

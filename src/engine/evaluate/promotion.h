@@ -1,14 +1,14 @@
-// Evaluates two model versions on the same rows, so that the registry can decide on a promotion.
+// The rule for promoting a model version, which every interface applies before it moves an alias.
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "base/blob_loader.h"
-#include "base/diagnostic.h"
-#include "model/model.h"
+#include "engine/predict/prediction_input.h"
 #include "protocol/job_specification.h"
 #include "protocol/promotion.h"
 
@@ -17,35 +17,41 @@ namespace gradmill::engine {
 /// Read access to a cluster, from a client or within the coordinator. Each function throws
 /// Error(kNotFound) for something that does not exist.
 struct PromotionSource {
-  std::function<VersionSummary(const std::string& reference)> version;
-  std::function<JobSpecification(const VersionSummary& version)> training_job;
-  BlobLoader blob;
+  std::function<VersionSummary(const std::string& reference)> version{};
+  std::function<JobSpecification(const VersionSummary&)> training_job{};
+  BlobLoader blob{};
+  /// Loads a version so that it predicts all class probabilities.
+  std::function<std::shared_ptr<const model::Model>(const VersionSummary&)> load{};
+  /// Reads the validation data as the input of a version.
+  std::function<PredictionInput(const VersionSummary&, const model::Signature&)> read{};
 };
 
 struct PromotionOptions {
   std::string reference;  ///< The candidate, as NAME@VERSION or NAME@ALIAS.
   std::string alias;
-  bool force = false;  ///< Skips the comparison.
-  /// The name of a table to compare on. If empty, the candidate's validation rows are used.
+  bool force = false;  ///< Skips the rule.
+  /// Names the data of PromotionSource::read. If empty, the scores from training are compared.
   std::string validation{};
-  /// Parses that table. If unset, `validation` is a local file or directory.
-  std::function<table::Table(const table::ReadOptions&)> read_validation{};
   model::PredictOptions run{};
 };
 
-/// What to ask of the registry, and what to tell the user.
+/// What to ask of the registry, and what to report to the user.
 struct Promotion {
   std::string reference;  ///< NAME@VERSION, because an alias could move during the evaluation.
-  /// Unset if there is nothing to compare, or if the recorded metrics already come from the same
-  /// rows and are not dominated by outliers.
-  std::optional<Remeasurement> measured{};
-  std::vector<std::string> notes{};  ///< The scores, and how outliers were treated.
-  Diagnostics warnings{};
+  /// The version that held the alias during the check, or 0 if none did. Unset if forced.
+  std::optional<std::uint32_t> incumbent{};
+  std::vector<std::string> notes{};  ///< The scores, if they were compared.
+  Diagnostics warnings{};            ///< Includes "not_comparable" if they could not be.
 };
 
-/// Evaluates the candidate and the incumbent, which holds the alias, in this process. Throws
-/// Error(kInvalidInput) if they cannot be compared, and the errors of `source`.
-[[nodiscard]] Promotion prepare_promotion(const PromotionSource& source,
-                                          const PromotionOptions& options);
+/// Throws Error(kInvalidInput) with the code "promotion_refused" if the candidate leaks its target,
+/// or is worse by its own metric than the alias's incumbent on the same rows. Also throws if the
+/// candidate cannot be evaluated on the validation data, and the errors of `source`.
+[[nodiscard]] Promotion check_promotion(const PromotionSource& source,
+                                        const PromotionOptions& options);
+
+/// Implements PromotionSource::read for a local table or image folder. Throws Error(kInvalidInput).
+[[nodiscard]] PredictionInput read_validation_data(const std::string& path,
+                                                   const model::Signature& signature);
 
 }  // namespace gradmill::engine

@@ -123,6 +123,7 @@ Diagnostic restate(Diagnostic diagnostic,
        text.starts_with(validation->origins().paths.begin()->second + ':'));
   const TableProfile& profile = is_about_validation ? *validation : training;
   const bool has_counts = is_about_validation || diagnostic.code == "duplicate_rows" ||
+                          diagnostic.code == "optimistic_validation" ||
                           diagnostic.code == "constant_label" ||
                           diagnostic.code == "too_many_classes";
   if (has_counts && profile.sample().rows() < profile.totals().rows) {

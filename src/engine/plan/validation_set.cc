@@ -149,14 +149,16 @@ ValidationSet select_validation_rows(DataSet& data,
   const RowKeys of_training = table::row_hashes(data.training, used);
   const RowKeys of_validation = data.validation ? table::row_hashes(table, used) : RowKeys();
   const RowKeys& keys = data.validation ? of_validation : of_training;
-  if (std::string same = duplicate_files_warning(data, of_training, keys); !same.empty()) {
-    add_schema_warning(job.schema, "duplicate_files", std::move(same));
-  } else if (data.validation || splits_duplicates) {
-    const RowKeys training_rows = sorted_keys(of_training, training);
-    add_schema_warning(job.schema,
-                       "duplicate_rows",
-                       data.validation ? leakage_warning(training_rows, sorted_keys(keys, rows))
-                                       : duplicate_rows_warning(training_rows));
+  const std::string same = duplicate_files_warning(data, of_training, keys);
+  add_schema_warning(job.schema, "duplicate_files", same);
+  if (data.validation) {
+    add_schema_warning(
+        job.schema,
+        "optimistic_validation",
+        leakage_warning(sorted_keys(of_training, training), sorted_keys(keys, rows)));
+  } else if (same.empty() && splits_duplicates) {
+    add_schema_warning(
+        job.schema, "duplicate_rows", duplicate_rows_warning(sorted_keys(of_training, training)));
   }
   std::vector<std::string> identifying = with_targets_last(signature.encoder.header());
   if (weights != nullptr) {  // Metrics with different weights are not comparable.

@@ -217,17 +217,6 @@ bool NumericInput::can_encode(double number) const {
   return is_clipped || std::abs((number - mean) / deviation) < kFloatOverflow;
 }
 
-double NumericInput::rounding_error(double number) const {
-  constexpr double kWholeFloats = 0x1p22;  // Smaller floats still have fractional bits.
-  if (!is_clipped && mean == 0 && number == std::floor(number) && std::abs(number) < kWholeFloats) {
-    return 0;
-  }
-  const double z = (number - mean) / deviation;
-  const double fraction = kFloatStep * (is_clipped ? 1 + z / kClipLimit * (z / kClipLimit) : 1);
-  return fraction < 0.1 ? fraction * std::abs(number - mean)
-                        : std::numeric_limits<double>::infinity();
-}
-
 bool NumericInput::treats_as_missing(std::string_view word) const {
   return allows_invalid_text &&
          (date_format.empty() || word.find_first_of("123456789") == std::string_view::npos);

@@ -54,9 +54,6 @@ struct NumericInput {
 
   /// Returns whether `number` can be encoded as a model feature without overflowing a float.
   [[nodiscard]] bool can_encode(double number) const;
-  /// Estimates the absolute rounding error of a number returned by Encoder::decode(). Returns
-  /// infinity where clipping saturates and the original value cannot be recovered.
-  [[nodiscard]] double rounding_error(double number) const;
   /// Returns whether the unparsable `text` is treated as a missing value. In a date column, text
   /// with a non-zero digit never is, because it may be a date in another format.
   [[nodiscard]] bool treats_as_missing(std::string_view text) const;

@@ -81,130 +81,17 @@ TEST_F(ModelRegistryTest, ErrorsListTheAlternatives) {
   EXPECT_EQ(resolve("digits@best"), "the model 'digits' has no alias 'best'; available: champion");
 }
 
-TEST_F(ModelRegistryTest, ASuspectedLeakNeitherWinsNorBlocksAPromotion) {
-  ModelVersion leaky = version_of("letters", 0.0);
-  leaky.lineage.suspects_leak = true;
-  registry_.add(leaky);
+TEST_F(ModelRegistryTest, PromotesOnlyOverTheVersionThatWasCompared) {
+  EXPECT_EQ(registry_.promote("letters@2", "champion", false, 9, 1).change, AliasChange::kPromoted);
+  EXPECT_EQ(registry_.promote("letters@2", "champion", false, 9, 1).from, 2U);
   EXPECT_EQ(refusal(ErrorCode::kInvalidInput,
-                    [&] { return registry_.promote("letters@4", "champion", false, 9); }),
-            "letters@4 has a suspected target leak, unlike letters@1, which is champion; use "
-            "--force to promote it anyway");
-  registry_.promote("letters@4", "champion", true, 9);
-  EXPECT_EQ(registry_.promote("letters@3", "champion", false, 9).to, 3U);
-}
-
-// All clients of the name send rows of its features, and know its classes.
-TEST_F(ModelRegistryTest, PromotesAModelOfOtherDataOnlyByForce) {
-  ModelVersion other = version_of("letters", 0.0);
-  other.labels = {"another"};
-  registry_.add(other);
-  EXPECT_EQ(refusal(ErrorCode::kInvalidInput,
-                    [&] { return registry_.promote("letters@4", "champion", false, 9); }),
-            "letters@4 differs in its features or outputs from letters@1, which is champion; use "
-            "--force to promote it anyway");
-  EXPECT_EQ(registry_.promote("letters@4", "champion", true, 9).to, 4U);
-}
-
-TEST_F(ModelRegistryTest, PromotesAcrossBackbonesButNotAcrossKindsOfInput) {
-  const auto add_head = [&](InputKind input, std::uint32_t width, double error) {
-    ModelVersion version = version_of("head", error);
-    version.row_width = width;
-    version.backbone = BackboneInfo{.input = input, .embedding = width};
-    version.has_encoder = input != InputKind::kImage;
-    registry_.add(version);
-  };
-  add_head(InputKind::kImage, 384, 0.3);
-  add_head(InputKind::kText, 384, 0.1);
-  add_head(InputKind::kImage, 2048, 0.2);
-  EXPECT_NE(refusal(ErrorCode::kInvalidInput,
-                    [&] { return registry_.promote("head@2", "champion", false, 9); }),
-            "");
-  EXPECT_EQ(registry_.promote("head@3", "champion", false, 9).to, 3U);
-}
-
-TEST_F(ModelRegistryTest, PromotesOnlyWhatIsBetter) {
-  EXPECT_EQ(refusal(ErrorCode::kInvalidInput,
-                    [&] { return registry_.promote("letters@3", "champion", false, 9); }),
-            "the validation error of letters@3 (0.4) is not lower than that of letters@1 (0.3), "
-            "which is champion; use --force to promote it anyway");
-  EXPECT_EQ(champion(), 1U);
-  EXPECT_EQ(registry_.promote("letters@2", "champion", false, 9).change, AliasChange::kPromoted);
-  EXPECT_EQ(champion(), 2U);
-  EXPECT_EQ(registry_.promote("letters@2", "champion", false, 9).from, 2U) << "it stood there";
+                    [&] { return registry_.promote("letters@3", "champion", false, 9, 1); }),
+            "the alias champion of the model 'letters' now points to version 2, not 1");
   EXPECT_EQ(registry_.promote("letters@3", "champion", true, 9).change, AliasChange::kForced);
   EXPECT_EQ(champion(), 3U);
 }
 
-TEST_F(ModelRegistryTest, AnEqualOrUnknownErrorIsNotBetter) {
-  EXPECT_EQ(add(registry_, "letters", 0.3), 4U);
-  EXPECT_EQ(add(registry_, "letters", std::nullopt), 5U);
-  for (const char* reference : {"letters@4", "letters@5"}) {
-    EXPECT_NE(refusal(ErrorCode::kInvalidInput,
-                      [&] { return registry_.promote(reference, "champion", false, 9); }),
-              "");
-  }
-  EXPECT_EQ(registry_.promote("letters@5", "champion", true, 9).to, 5U);
-}
-
-TEST_F(ModelRegistryTest, IgnoresImportedMetrics) {
-  for (const double accuracy : {0.5, 0.9}) {
-    ModelVersion imported = version_of("fraud", std::nullopt);
-    imported.lineage.metric = "balanced_accuracy";
-    imported.lineage.metrics = {{"balanced_accuracy", accuracy}};
-    registry_.add(imported);
-  }
-  EXPECT_NE(refusal(ErrorCode::kInvalidInput,
-                    [&] { return registry_.promote("fraud@2", "champion", false, 9); }),
-            "");
-}
-
-TEST_F(ModelRegistryTest, AVersionDoesNotWinByChangingThePositiveClass) {
-  ModelVersion version = version_of("fraud", 0.1);
-  version.labels = {"no", "yes"};
-  version.lineage.metric = "f1";
-  version.lineage.metrics = {{"f1", 0.5}, {"f1 of no", 0.9}, {"f1 of yes", 0.5}};
-  ModelVersion other = version;
-  other.positive_class = 0;
-  other.lineage.metrics["f1"] = 0.9;
-  registry_.add(version);
-  registry_.add(other);
-  EXPECT_NE(refusal(ErrorCode::kInvalidInput,
-                    [&] { return registry_.promote("fraud@2", "champion", false, 9); }),
-            "");
-}
-
-TEST_F(ModelRegistryTest, AVersionDoesNotWinByChangingTheMetric) {
-  const auto add_with = [&](const std::string& metric, double error, double balanced) {
-    ModelVersion version = version_of("fraud", error);
-    version.lineage.metric = metric;
-    version.lineage.metrics = {{"balanced_accuracy", balanced}};
-    registry_.add(version);
-  };
-  const auto refusal_of = [&](const char* reference) {
-    return refusal(ErrorCode::kInvalidInput,
-                   [&] { return registry_.promote(reference, "champion", false, 9); });
-  };
-  add_with("balanced_accuracy", 0.2, 0.85);
-  add_with("", 0.1, 0.6);
-  add_with("", 0.1, 0.85);
-  add_with("balanced_accuracy", 0.3, 0.9);
-  EXPECT_EQ(refusal_of("fraud@2"),
-            "fraud@1, which is champion, is ranked by balanced_accuracy (0.85), and the value for "
-            "fraud@2 is lower (0.6); use --force to promote it anyway");
-  EXPECT_EQ(refusal_of("fraud@3"), "") << "as good by the one, and better by the other";
-  EXPECT_EQ(refusal_of("fraud@4"),
-            "fraud@3, which is champion, is ranked by error (0.1), and the value for fraud@4 is "
-            "higher (0.3); use --force to promote it anyway");
-
-  ModelVersion guessing = version_of("fraud", 0.05);
-  guessing.lineage.metrics = {{"balanced_accuracy", 0.5}};
-  guessing.lineage.warning = "it is no better than guessing";
-  registry_.add(guessing);
-  registry_.promote("fraud@5", "champion", true, 9);
-  EXPECT_EQ(refusal_of("fraud@4"), "");
-}
-
-TEST_F(ModelRegistryTest, ANewAliasNeedsNoComparison) {
+TEST_F(ModelRegistryTest, ANewAliasLeavesTheChampion) {
   EXPECT_EQ(registry_.promote("letters@3", "canary", false, 9).from, 0U);
   EXPECT_EQ(registry_.resolve("letters@canary").version, 3U);
   EXPECT_EQ(champion(), 1U);

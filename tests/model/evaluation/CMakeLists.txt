@@ -1,3 +1,3 @@
 gradmill_test(evaluation_test unit
-  SOURCES outlier_rows_test.cc scores_test.cc validation_rows_test.cc
+  SOURCES scores_test.cc validation_rows_test.cc
   LINK gradmill_engine)

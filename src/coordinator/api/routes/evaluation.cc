@@ -5,7 +5,6 @@
 #include "base/formats/strict_json.h"
 #include "coordinator/api/model_data.h"
 #include "coordinator/api/routes/routes.h"
-#include "coordinator/api/stored_items.h"
 #include "engine/evaluate/report.h"
 #include "model/evaluation/plots.h"
 #include "protocol/model_name.h"
@@ -85,29 +84,14 @@ nlohmann::ordered_json evaluate_stored(const Call& call, const wire::EvaluationR
       .resamples = wire::unsigned_from<std::uint32_t>(request.resamples, "'resamples'"),
       .seed = wire::unsigned_from<std::uint32_t>(request.seed, "'seed'")};
   engine::ComparisonBuilder builder(options);
-  Uploads& uploads = call.backend.uploads;
-  // Opening the file once gives all models the same version.
-  const std::optional<FileManifest> file =
-      request.data_id.ends_with('/') ? std::nullopt : std::optional(uploads.open(request.data_id));
-  const Uploads::Reservation reservation(
-      uploads, call.caller(), file ? uploads.bytes_to_reserve(*file) : 0);
+  const EvaluationData data(call, request.data_id, request.models.size());
   for (const std::string& reference : request.models) {
     const std::shared_ptr<const ServedModel> version = call.backend.predictor.served(reference);
     const std::shared_ptr<const model::Model> loaded = model_to_evaluate(call, version);
-    const bool takes_images = version->backbone && version->backbone->input == InputKind::kImage;
     const auto read = [&](const std::vector<std::string>& keep) {
-      constexpr std::size_t kEvaluatedOutputsMax = 50'000'000;
-      engine::PredictionInput input =
-          takes_images ? stored_images(call.backend.files, request.data_id)
-                       : stored_input(uploads, *file, *version, loaded->signature(), keep);
-      require_input(
-          input.rows() * loaded->layout().outputs() * request.models.size() <= kEvaluatedOutputsMax,
-          "the data is too large for the coordinator; use gradmill evaluate");
-      return input;
+      return data.read(*version, loaded->signature(), keep);
     };
-    const std::string name = version_reference(version->model, version->version);
-    require_input(file || takes_images, name + " takes a file, not a folder of images");
-    builder.add(name, *loaded, read, {});
+    builder.add(version_reference(version->model, version->version), *loaded, read, {});
     call.exchange.abort_if_abandoned();
   }
   return engine::evaluation_report(std::move(builder).finish(), request.data_id, options, {});

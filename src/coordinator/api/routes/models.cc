@@ -89,8 +89,13 @@ http::Response import_model(Call& call) {
 
 engine::Promotion compare_for_promotion(const Call& call, const wire::PromotionRequest& request) {
   Coordinator& coordinator = call.backend.coordinator;
-  Uploads& uploads = call.backend.uploads;
-  std::optional<Uploads::Reservation> reservation;
+  std::optional<EvaluationData> data;
+  if (!request.validation_id.empty() && !request.force) {
+    data.emplace(call, request.validation_id, 2);
+  }
+  const auto served = [&](const VersionSummary& version) {
+    return call.backend.predictor.served(version.reference());
+  };
   const engine::PromotionSource source = {
       [&](const std::string& name) {
         return wire::version_summary_from(coordinator.models().details(name));
@@ -98,17 +103,13 @@ engine::Promotion compare_for_promotion(const Call& call, const wire::PromotionR
       [&](const VersionSummary& version) {
         return wire::training_job_from(coordinator.jobs().details(version.job), version);
       },
-      [&](const BlobRef& blob) {
-        if (!reservation) {  // Only an evaluation loads blobs, and its size is not known yet.
-          reservation.emplace(uploads, call.caller(), uploads.bytes_max());
-        }
-        return coordinator.results().get_blob(blob);
+      [&](const BlobRef& blob) { return coordinator.results().get_blob(blob); },
+      [&](const VersionSummary& version) { return model_to_evaluate(call, served(version)); },
+      [&](const VersionSummary& version, const model::Signature& signature) {
+        return data.value().read(*served(version), signature);
       }};
-  const auto read = [&](const table::ReadOptions& options) {
-    return uploads.read(uploads.open(request.validation_id), options);
-  };
-  return engine::prepare_promotion(
-      source, {request.reference, request.alias_name, request.force, request.validation_id, read});
+  return engine::check_promotion(
+      source, {request.reference, request.alias_name, request.force, request.validation_id});
 }
 
 wire::PromotionResult promote_model(Call& call, const wire::PromotionRequest& request) {
@@ -121,8 +122,8 @@ wire::PromotionResult promote_model(Call& call, const wire::PromotionRequest& re
   change.alias_name = request.alias_name;
   change.force = request.force;
   change.call_id = request.call_id;
-  if (promotion.measured) {
-    change.__set_measured(wire::to_wire(*promotion.measured));
+  if (promotion.incumbent) {
+    change.__set_from_version(*promotion.incumbent);
   }
   wire::PromotionResult result;
   result.move = call.invoke(&Service::promoteModel, change).move;
