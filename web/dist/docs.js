@@ -9,6 +9,11 @@ SwaggerUIBundle({
   url: "/openapi.json",
   dom_id: "#docs",
   plugins: [fastResolver],
+  // The home page of `gradmill serve` saves its token.
+  requestInterceptor: (request) => {
+    if (sessionStorage.token) request.headers.Authorization ??= `Bearer ${sessionStorage.token}`;
+    return request;
+  },
   deepLinking: true,
   defaultModelsExpandDepth: 0,
   showExtensions: true, // x-role names the role that an operation requires.

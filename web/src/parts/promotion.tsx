@@ -4,7 +4,8 @@ import { api, modelParams, unwrap, type Api } from "../api/client";
 import { useAction } from "../api/hooks";
 import { ErrorMessage, Warning } from "./basics";
 
-export const PROMOTION_RULE = "A promotion is refused only if the version leaks its target or is worse on the same rows.";
+export const PROMOTION_RULE =
+  "A promotion is refused only if the version leaks its target or is worse on the same rows.";
 
 type Result = Pick<Api["PromotionResult"], "move"> & Partial<Api["PromotionResult"]>;
 
@@ -48,7 +49,9 @@ export function usePromotion() {
           Version {result.move.to} is now the champion{result.notes?.length ? `: ${result.notes.join("; ")}` : ""}.
         </p>
       )}
-      {result?.warnings?.map(({ message }) => <Warning text={message} />)}
+      {result?.warnings?.map(({ message }) => (
+        <Warning text={message} />
+      ))}
       <ErrorMessage error={isRefused ? { message: error.diagnostic!.message } : error} />
       {isRefused && <button onClick={() => promote(candidate, true)}>Promote {candidate} anyway</button>}
     </div>
