@@ -46,8 +46,9 @@ ModelEvaluation evaluate_results(const JobSpecification& specification,
       specification.ensemble() != nullptr ? trained.selection.out_of_fold : measured.sample;
   const ml::Problem problem = specification.learner()->problem();
   const evaluation::Plots plots =
-      problem.is_multi_label ? evaluation::Plots()
-                             : evaluation::plots_of(measured.scores, problem.class_count());
+      problem.is_multi_label || !is_final
+          ? evaluation::Plots()
+          : evaluation::plots_of(measured.scores, problem.class_count());
   return {trained.selection.candidates,
           metrics,
           measured.scores.confusions(),

@@ -148,6 +148,12 @@ class LocalTraining {
     const auto has_other_key = [&](const ml::LearnerPtr& learner) {
       return learner->data_key() != key;
     };
+    // job::assemble_model() measures the importance of a table's columns on the first shard.
+    if (const TrainingPlan& plan = specification.training();
+        plan.validation.empty() && !plan.table.encoder.empty() &&
+        shard == specification.shards.front()) {
+      return true;
+    }
     return std::ranges::count(specification.training().validation, shard) > 0 ||
            std::ranges::count(evaluation::calibration_shards(specification), shard) > 0 ||
            (ensemble != nullptr &&
