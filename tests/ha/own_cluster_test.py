@@ -4,6 +4,7 @@ import fcntl
 import os
 import shutil
 import subprocess
+import tempfile
 import unittest
 
 from account import Account
@@ -18,9 +19,9 @@ class OwnCluster(unittest.TestCase):
     def records(self):
         return sorted(self.user.directory.glob("config/gradmill/up/*/*"))
 
-    def output_of(self, *arguments):
+    def output_of(self, *arguments, **variables):
         return subprocess.check_output([*self.user.command, *map(str, arguments)], cwd=self.user.directory,
-                                       env=self.user.environment, stderr=subprocess.STDOUT, text=True, timeout=300)
+                                       env=self.user.environment | variables, stderr=subprocess.STDOUT, text=True, timeout=300)
 
     def assert_no_cluster(self):
         self.assertIn("no cluster found", self.user.gradmill("job", "list", code=2))
@@ -33,6 +34,7 @@ class OwnCluster(unittest.TestCase):
         place = f"on the cluster at {first.address} (gradmill up)"
         self.assertIn(place, self.output_of(*train))
         self.assertIn(f"fruit@1 {place}", self.output_of(*predict))
+        self.assertIn(f"on the cluster at {first.address}", self.output_of(*predict, GRADMILL_COORDINATOR=first.address))
         for options in (["--local"], ["--threads", 1]):
             self.assertIn("on this machine", self.output_of(*train, *options))
         self.user.gradmill(*train, "--local", GRADMILL_COORDINATOR=first.address)
@@ -64,9 +66,13 @@ class OwnCluster(unittest.TestCase):
         fcntl.flock(self.enterContext(record.open()), fcntl.LOCK_EX)
         port = self.user.reserve_port()
         record.write_text(f"127.0.0.1:{port} 0")
+        state = self.enterContext(tempfile.TemporaryDirectory())
+        os.chown(state, 65534, -1)
         as_nobody = ["setpriv", "--reuid=65534", "--inh-caps=+dac_override", "--ambient-caps=+dac_override"]
-        command = [*as_nobody, BIN / "coordinator", port, "random", "--state-dir", self.user.directory / "foreign"]
-        self.user.add_server("foreign", 0, command, lambda server: "listening on" in server.log()).start()
+        command = [*as_nobody, BIN / "coordinator", port, "random", "--state-dir", state]
+        foreign = self.user.add_server("foreign", 0, command, lambda server: "listening on" in server.log())
+        self.addCleanup(foreign.stop)
+        foreign.start()
         self.assertIn("no longer belongs", self.user.gradmill(*training(1), code=4))
         record.chmod(0o644)
         self.assert_no_cluster()

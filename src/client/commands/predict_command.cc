@@ -291,19 +291,30 @@ int predict_input(const PredictRequest& request,
   return program::kSucceeded;
 }
 
+/// Says where a model's name has led, unless the user has chosen that place for this command.
+void show_place(const CommonRequest& request,
+                const std::string& work,
+                bool uses_nodes,
+                const Console& console) {
+  const bool is_default =
+      request.is_local ? request.choice == ClusterChoice::kNone
+                       : !request.coordinators.empty() &&
+                             program::address_list(request.coordinators) == default_coordinator();
+  if (is_default && request.format == Format::kText) {
+    console.print_line(work, ' ', uses_nodes ? place_of_work(request) : "on this machine");
+  }
+}
+
 }  // namespace
 
 int run(const PredictRequest& request, CoordinatorClient& link, const Console& console) {
   check_prediction_output(request.output);
   ModelRunner runner(request, link, console);
   const int code = predict_input(request, runner, link, console);
-  // What a name means depends on whether a cluster was found.
   const bool is_path = runner.model().version == 0 && runner.model().model == request.model;
-  if (code == program::kSucceeded && request.choice != ClusterChoice::kExplicit && !is_path) {
-    console.print_line("predicted by ",
-                       reference_of(runner.model()),
-                       ' ',
-                       runner.uses_nodes() ? place_of_work(request) : "on this machine");
+  if (code == program::kSucceeded && !is_path) {
+    show_place(
+        request, "predicted by " + reference_of(runner.model()), runner.uses_nodes(), console);
   }
   return code;
 }
@@ -311,6 +322,7 @@ int run(const PredictRequest& request, CoordinatorClient& link, const Console& c
 int run(const EmbedRequest& request, CoordinatorClient& link, const Console& console) {
   check_prediction_output(request.output);
   if (!request.is_local && !resolve_model_file(link, request.model)) {
+    show_place(request, "embedding with " + request.model, true, console);
     return run_embedding_job(request, link, console);
   }
   PredictRequest local;
@@ -323,6 +335,9 @@ int run(const EmbedRequest& request, CoordinatorClient& link, const Console& con
   local.items = request.items;
   ModelRunner runner(local, link, console);
   runner.use_embeddings();
+  if (runner.model().model != request.model) {
+    show_place(request, "embedding with " + runner.model().model, false, console);
+  }
   return predict_input(local, runner, link, console);
 }
 

@@ -14,11 +14,13 @@ namespace gradmill::client {
 namespace {
 
 // Options without a value. Every other option consumes the next word unless it contains '='.
-constexpr std::array<std::string_view, 16> kFlags = {"--help",
+constexpr std::array<std::string_view, 18> kFlags = {"--help",
                                                      "--version",
                                                      "--no-wait",
                                                      "--no-open",
                                                      "--local",
+                                                     "--access-log",
+                                                     "--no-input-monitoring",
                                                      "--insecure",
                                                      "--help-all",
                                                      "--dry-run",
