@@ -250,8 +250,9 @@ describe("images and texts in the web UI", () => {
     await follow("Train");
     await page.getByLabel("Choose a folder").setInputFiles(local("split/colours"));
     await row("green 10 10").waitFor();
+    await page.getByPlaceholder("colours", { exact: true }).waitFor(); // The same model gets a new version.
     await follow("Choose other data");
-    await row("images/colours-2/").waitFor();
+    await row("images/upload-2/colours/").waitFor();
     assert.equal(await card("Stored files").locator("tbody tr").count(), 2);
   });
 

@@ -37,7 +37,7 @@ export const skippedFiles = (prefix: string) => loadStored<{ count: number; exam
 
 /** Returns the prefix of the image set that a stored image belongs to. A set or a class may be named "train". */
 export const imageSetOf = (name: string) =>
-  (name.match(/^(images\/[^/]+\/)(train|validation)\/[^/]+\//) ??
+  (name.match(/^(images\/(?:upload-\d+\/)?[^/]+\/)(train|validation)\/[^/]+\//) ??
     name.match(/^(.+?\/)train\/(?!(train|validation|valid|val|test)\/[^/]+\/)[^/]+\//))?.[1];
 
 /** Lists the files of dropped entries recursively. */
@@ -91,10 +91,11 @@ async function findImages(chosen: ChosenFile[]) {
   return { images, skipped };
 }
 
-/** Returns NAME/, or NAME-2/ and so on if that folder exists. */
-async function unusedFolder(name: string) {
-  let prefix = `${name}/`;
-  for (let n = 2; (await listFiles({ prefix, cursor: "", limit: 1 })).files.length; ++n) prefix = `${name}-${n}/`;
+/** Returns PARENT/NAME/, or PARENT/upload-2/NAME/ and so on if that exists. The model is named after NAME. */
+async function unusedFolder(parent: string, name: string) {
+  let prefix = `${parent}/${name}/`;
+  for (let n = 2; (await listFiles({ prefix, cursor: "", limit: 1 })).files.length; ++n)
+    prefix = `${parent}/upload-${n}/${name}/`;
   return prefix;
 }
 
@@ -116,7 +117,7 @@ export async function uploadImageSet(chosen: ChosenFile[], onProgress: OnProgres
   const { files, classes } = arrange(hasRoot ? withoutRoot(images) : images);
   if (classes < 2) throw new Error("training requires at least two folders of images, one per class");
   // Merging with an earlier upload could put an image into both the training and validation sets.
-  const prefix = await unusedFolder(`images/${hasRoot ? images[0].path[0] : "photos"}`);
+  const prefix = await unusedFolder("images", hasRoot ? images[0].path[0] : "photos");
   saveStored(
     `skipped ${prefix}`,
     skipped.length ? { count: skipped.length, example: skipped[0].path.join("/") } : null,
@@ -181,7 +182,7 @@ export async function extendImageSet(prefix: string, chosen: ChosenFile[], onPro
 export async function uploadImagesToPredict(chosen: ChosenFile[], onProgress: OnProgress) {
   const { images, skipped } = await findImages(chosen);
   if (!images.length) throw new Error("the folder has no images");
-  const prefix = await unusedFolder(`to-predict/${images[0].path[0]}`);
+  const prefix = await unusedFolder("to-predict", images[0].path[0]);
   await putFiles(prefix, withoutRoot(images), onProgress);
   return { prefix, skipped };
 }
