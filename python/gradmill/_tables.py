@@ -40,6 +40,8 @@ class Table:
             table = _read_pandas(X)  # Its Arrow stream needs pyarrow, and includes the index.
         elif hasattr(X, "__arrow_c_stream__") and len(getattr(X, "shape", ())) != 1:
             table = _read_arrow(X)
+        elif type(X) is dict:  # A sparse DOK matrix is a subclass.
+            raise TypeError("X is a dict; pass a list with one dict per row, or a data frame")
         elif isinstance(X, Sequence) and len(X) > 0 and isinstance(X[0], Mapping):
             table = _read_records(X)
         else:

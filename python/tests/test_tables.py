@@ -188,5 +188,6 @@ def test_records_are_read_like_their_frame(frame):
     assert list(model.feature_names_in_) == list(frame.columns)
     sparse = [{k: v for k, v in reversed(row.items()) if not pd.isna(v)} for row in records]
     assert_array_equal(model.predict_proba(sparse), expected)
-    with pytest.raises(TypeError, match="one dict per row"):
-        model.predict([records[0], [1, 2]])
+    for bad in (records[0], [records[0], [1, 2]]):
+        with pytest.raises(TypeError, match="one dict per row"):
+            model.predict(bad)
