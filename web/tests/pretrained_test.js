@@ -198,7 +198,7 @@ describe("images and texts in the web UI", () => {
     assert.equal(await page.getByLabel("Hidden layers").count(), 0);
     await inspect("fine-tune");
     const common = {
-      model: "colours",
+      model: "",
       data_id: "store:images/colours/train/",
       validation_id: "store:images/colours/validation/",
       epochs: "3",
@@ -290,7 +290,7 @@ describe("images and texts in the web UI", () => {
     await press("Train");
     await card("Try it").getByLabel("review").fill("we love the film number one");
     await see("author: fan");
-    cluster.client(..."job submit predict --model reviews-author --data reviews.csv --id texts --no-wait".split(" "));
+    cluster.client(..."job submit predict --model reviews --data reviews.csv --id texts --no-wait".split(" "));
     await follow("Jobs");
     await follow("texts");
     await row("we hate the film number 2 critic").waitFor();
