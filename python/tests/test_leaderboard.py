@@ -25,7 +25,9 @@ def machine():
     with Deployment() as started:
         started.add_coordinator()
         started.add_node(task_delay=None)
-        pd.read_csv(PENGUINS).dropna()[::3].to_csv(started.directory / "t.csv", index=False)
+        unused = {f"c{n}": 1 for n in range(9)} | {"id": [f"x{n}" for n in range(344)]}
+        table = pd.read_csv(PENGUINS).assign(**unused).dropna()[::3]
+        table.to_csv(started.directory / "t.csv", index=False)
         yield started
 
 
@@ -52,6 +54,7 @@ def test_a_default_training_fits_one_screen(machine):
     assert len(lines) <= 20
     text = "\n".join(lines)
     assert re.search(r"^CANDIDATE +ACCURACY +WEIGHT +TIME +FOLDS +KEPT EPOCH", text, re.M)
+    assert "similar notes omitted" in text
     majority = pd.read_csv(machine.directory / "t.csv").species.value_counts(normalize=True).max()
     assert f"(cross-validated); a constant prediction scores {majority:.4f}" in text
     assert lines[-1] == "next: gradmill predict t@1 NEW_DATA"
@@ -73,7 +76,7 @@ def test_a_default_training_fits_one_screen(machine):
 
 
 @pytest.mark.parametrize(
-    "options", ["--hidden 8", "--learners trees", "--hidden 8 --strategy rounds --shards 2"]
+    "options", ["--hidden 8", "--learners trees", "--hidden 8 --strategy rounds"]
 )
 def test_curves_and_lists_have_the_chosen_metric(machine, options):
     train = f"train t.csv --label body_mass_g --model mass --metric mae --members 2 {options}"

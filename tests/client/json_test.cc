@@ -26,6 +26,8 @@ const std::set<std::string>& may_be_null() {
                                                "confusion",
                                                "data_sha256",
                                                "encoder",
+                                               "inputs",
+                                               "leaderboard",
                                                "validation_rows",
                                                "positive_class",
                                                "ended",

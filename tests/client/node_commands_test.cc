@@ -189,7 +189,7 @@ TEST_F(NodeCommandsTest, JoinShowsTheNode) {
   request.node = "h:1";
   EXPECT_EQ(run(request), 0);
   EXPECT_EQ(link_.calls, std::vector<std::string>{"add h:1"});
-  EXPECT_NE(out_.str().find("h:1   -     failed"), std::string::npos) << out_.str();
+  EXPECT_NE(out_.str().find("h:1   failed"), std::string::npos) << out_.str();
   request.format = Format::kJson;
   EXPECT_EQ(run(request), 0);
   EXPECT_EQ(json().at("node"), "h:1");

@@ -325,8 +325,8 @@ TEST_F(PredictionJobTest, ListShowAndFollowReportRowCounts) {
   summary.__set_prediction(link_.details.status.prediction);
   link_.summaries = {summary};
   EXPECT_EQ(run({"job", "list"}), 0);
-  EXPECT_NE(out_.str().find("j    prediction  pending         0       1   3/3       -      0  "
-                            "0.333333  yes    letters@3"),
+  EXPECT_NE(out_.str().find("j    prediction  pending         0       1   3/3      0  "
+                            "accuracy 0.6667  yes    letters@3"),
             std::string::npos)
       << out_.str();
   EXPECT_EQ(run({"job", "list", "--format", "json"}), 0);

@@ -186,7 +186,13 @@ int show_result(const FollowedJob& job, Format format, const Console& console) {
                    ": ",
                    job.status.message);
   }
-  write_result(console.out, job, format);
+  // The line with the validation error is for scripts. On a terminal, it would repeat the summary.
+  const bool is_repetition = console.is_out_terminal && console.columns > 0 &&
+                             format == Format::kText && job.is_ensemble() &&
+                             job.status.__isset.leaderboard && !job.is_positional;
+  if (!is_repetition) {
+    write_result(console.out, job, format);
+  }
   write_advice(job, console);
   return job.status.reason == kInvalidInputReason ? program::kUsage
                                                   : exit_code_of(job.status.state);

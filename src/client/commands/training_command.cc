@@ -68,6 +68,23 @@ std::string model_of(const TrainRequest& request) {
   return name;
 }
 
+/// Omits notes of a kind that repeats, so that the output of training fits on one screen.
+table::Schema with_few_notes(table::Schema schema) {
+  constexpr std::size_t kNotesMax = 5;
+  Diagnostics& notes = schema.notes;
+  const std::size_t all = notes.size();
+  for (std::size_t n = all; all > kNotesMax && notes.size() >= kNotesMax && n-- > 0;) {
+    if (std::ranges::count(notes, notes[n].code, &Diagnostic::code) > 1) {
+      notes.erase(notes.begin() + static_cast<std::ptrdiff_t>(n));
+    }
+  }
+  if (notes.size() < all) {
+    notes.push_back({.message = "similar notes omitted: " + std::to_string(all - notes.size()) +
+                                "; " + program_name() + " describe lists every column"});
+  }
+  return schema;
+}
+
 /// One run of the command. `link` and `console` must outlive it.
 class TrainCommand {
  public:
@@ -157,6 +174,10 @@ class TrainCommand {
     schema_ = std::move(schema);
   }
 
+  void show_plan() const {
+    write_summary(console_.err, console_.columns > 0 ? with_few_notes(schema_) : schema_);
+  }
+
   /// Saves the finished model and returns its path. Hold the lock of its directory.
   [[nodiscard]] std::string save_final_model(const formats::ModelFile& model) const {
     check_output();
@@ -200,7 +221,7 @@ class TrainCommand {
     options.on_planned = [this](const JobSpecification& specification,
                                 const table::Schema& schema) {
       adopt_plan(specification, schema);
-      write_summary(console_.err, schema_);
+      show_plan();
     };
     FollowedJob job;
     formats::ModelFile model;
@@ -316,7 +337,7 @@ class TrainCommand {
   }
 
   int follow_fitting(SubmittedJob submitted) {
-    write_summary(console_.err, schema_);
+    show_plan();
     if (!request_.wait) {
       show_submitted(request_.job, request_.format, console_);
       return program::kSucceeded;

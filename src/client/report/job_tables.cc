@@ -356,8 +356,7 @@ void write_details(std::ostream& to,
   write_properties(to, all);
   if (job.status.__isset.leaderboard) {
     write_leaderboard(to << '\n', job.status.leaderboard);
-  }
-  if (!candidates.empty()) {
+  } else if (!candidates.empty()) {  // The search has no model yet.
     write_candidates(to << '\n', candidates);
   }
 }

@@ -133,6 +133,9 @@ Properties training_properties(const wire::ModelDetails& model) {
   if (const std::string scores = fine_tuning_text(model.metrics); !scores.empty()) {
     all.emplace(all.begin() + 1, "fine-tuning", scores);
   }
+  if (model.leaderboard.__isset.score) {
+    all.erase(all.begin());  // The metrics include the validation error.
+  }
   const Properties metrics = metric_properties(model);
   all.insert(all.begin(), metrics.begin(), metrics.end());
   if (model.__isset.positive_class) {
@@ -145,6 +148,9 @@ Properties training_properties(const wire::ModelDetails& model) {
     all.emplace_back("validation split", model.split);
   }
   for (const wire::NamedValue& setting : model.hyperparameters) {
+    if (setting.name == "members") {
+      continue;  // The member groups have their numbers.
+    }
     std::ranges::replace(
         all.emplace_back(setting.name, rounded_setting(setting.value)).first, '_', '-');
   }

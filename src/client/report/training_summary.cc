@@ -41,19 +41,26 @@ void write_scores(const FollowedJob& job, const Console& console) {
 }
 
 void write_destinations(const FollowedJob& job, const Console& console) {
+  std::vector<std::string> places;
+  if (!job.status.registered.empty()) {
+    places.push_back("registered as " + job.status.registered);
+  }
+  if (!job.output.empty()) {
+    places.push_back("model saved to " + job.output);
+  }
   if (has_summary(job)) {
     console.print_line("trained in ",
                        elapsed_text(job.status.seconds),
                        job.location.empty() ? "" : " ",
                        job.location);
+    if (places.size() > 1) {
+      places = {places.front() + "; " + places.back()};
+    }
   } else {
     write_nodes(console.err, job);
   }
-  if (!job.status.registered.empty()) {
-    console.print_line("registered as ", job.status.registered);
-  }
-  if (!job.output.empty()) {
-    console.print_line("model saved to ", job.output);
+  for (const std::string& line : places) {
+    console.print_line(line);
   }
 }
 
@@ -72,11 +79,11 @@ void write_advice(const FollowedJob& job, const Console& console) {
         "warning: ",
         wire::from_wire(status.quality_warning).text(),
         status.registered.empty() ? "" : " (not promoted to champion automatically)");
+    return;  // The warning says what to do next.
   }
   const std::string name = status.registered.substr(0, status.registered.rfind('@'));
   const std::string& model = status.registered.empty() ? job.output : status.registered;
-  if (status.champion > 0 && !status.__isset.quality_warning &&
-      status.registered != version_reference(name, status.champion)) {
+  if (status.champion > 0 && status.registered != version_reference(name, status.champion)) {
     console.print_line(name,
                        " still refers to version ",
                        status.champion,

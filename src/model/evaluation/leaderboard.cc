@@ -38,7 +38,7 @@ LeaderboardEntry leaderboard_entry(const ml::Learner& learner, const ml::Candida
   std::vector<std::string> shown;
   for (const auto& [name, value] : summary.items()) {
     entry.hyperparameters[name] = setting_text(value, false);
-    if (shown.size() < kMainSettings || (name == "link" && value != "identity")) {
+    if ((shown.size() < kMainSettings && value != 0) || (name == "link" && value != "identity")) {
       shown.push_back(name + '=' + setting_text(value, true));
     }
   }
