@@ -93,7 +93,8 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
     cluster : str or Client, default=None
         Train on the cluster with this "HOST:PORT" coordinator. The result is bit-identical.
     verbose : bool, default=None
-        Whether to show a progress bar. By default, long fits show one in terminals and notebooks.
+        Whether to show a progress bar and the leaderboard. By default, long fits show only the
+        bar, in terminals and notebooks.
 
     Attributes
     ----------

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import sys
 import warnings
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
@@ -138,6 +139,8 @@ class AutoEstimator(BaseEstimator, ABC):
                 result = _cluster.train(self.cluster, data, options, advance)
         self._set_model(result.model, targets)
         self.leaderboard_ = Leaderboard(result.leaderboard)
+        if self.verbose:
+            print(self.leaderboard_, file=sys.stderr)
         self.notes_ = [in_python_terms(note) for note in result.notes]
         warn_all(result.warnings)
         return self

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import sys
 from pathlib import Path
 from typing import Any, ClassVar, Self
 
@@ -121,6 +122,8 @@ class ImageClassifier(ItemModel, ClassifierMixin, BaseEstimator):
         self._set_model(result.model, labels)
         self.history_ = result.history
         self.leaderboard_ = Leaderboard(result.leaderboard)
+        if self.verbose:
+            print(self.leaderboard_, file=sys.stderr)
         self.notes_ = [in_python_terms(note) for note in result.notes]
         warn_all(result.warnings)
         return self

@@ -43,4 +43,8 @@ class Leaderboard(list[dict[str, Any]]):
                 cells += ["-" if row[key] is None else to_text(row[key]) for row in self]
                 pad = str.ljust if isinstance(self[0][key], str) else str.rjust
                 columns.append([pad(cell, max(map(len, cells))) for cell in cells])
-        return "\n".join("  ".join(line).rstrip() for line in zip(*columns, strict=True)) or "[]"
+        lines = ["  ".join(line).rstrip() for line in zip(*columns, strict=True)]
+        if self.score is not None and self.baseline is not None:
+            score, baseline = map(_FORMATS["score"], (self.score, self.baseline))
+            lines.append(f"{self.metric} {score}; a constant prediction scores {baseline}")
+        return "\n".join(lines) or "[]"
