@@ -1,6 +1,6 @@
 // Derives learning curves from the reports of a job.
 import type { Api } from "./api/client";
-import { settingsOf, type TrainingPlan } from "./api/specification";
+import { REGRESSION_METRICS } from "./metrics";
 import type { Point } from "./parts/chart";
 
 type Job = Api["JobStatus"];
@@ -14,25 +14,31 @@ const hasScores = (job: Job) =>
   job.finished.some(({ score, tasks }) => (tasks[0]?.curve[0]?.score ?? score) != null) ||
   job.fits.some(({ curve }) => curve[0]?.score != null);
 
-const errorMetric = (plan?: TrainingPlan) => (settingsOf(plan).objective === "squared-error" ? "rmse" : "error");
-const scoreField = (job: Job) =>
-  hasScores(job) && !["error", "rmse"].includes(job.metric_name) ? "score" : "validation_error";
+const reportedMetric = (job: Job) =>
+  hasScores(job) ? job.metric_name : REGRESSION_METRICS.includes(job.metric_name) ? "rmse" : "error";
 
-/** Names the metric that the scores of a job's curves measure. */
-export const curveMetric = (job: Job, plan?: TrainingPlan) => (hasScores(job) ? job.metric_name : errorMetric(plan));
+/** Names the metric that the scores of a job's curves measure. The error rate is shown as accuracy. */
+export const curveMetric = (job: Job) => reportedMetric(job).replace(/^error$/, "accuracy");
+
+/** Returns a function that reads the curveMetric() of an epoch or a round. */
+function scoreReader(job: Job) {
+  const metric = reportedMetric(job);
+  return ({ score, validation_error: error }: { score: number | null; validation_error: number | null }) =>
+    metric === "error" && error != null ? 1 - error : metric === "rmse" ? error : score;
+}
 
 export const byEpoch = (curve: Curve, measure: Measure) => curve.map((point): Point => [point.epoch, point[measure]]);
 
 export function scoreByRound(job: Job) {
-  const field = scoreField(job);
-  return job.finished.flatMap(({ round, [field]: score }): Point[] => (score == null ? [] : [[round, score]]));
+  const scoreOf = scoreReader(job);
+  return job.finished.flatMap((step): Point[] => (scoreOf(step) == null ? [] : [[step.round, scoreOf(step)!]]));
 }
 
 /** Lists the fits that have a curve. Only those that have finished have a `task`. */
 export function fitsOf(job: Job) {
-  const field = scoreField(job);
+  const scoreOf = scoreReader(job);
   const scored = (curve: Api["EpochMetrics"][]) =>
-    curve.flatMap((point) => (point[field] == null ? [] : { ...point, score: point[field] }));
+    curve.flatMap((point) => (scoreOf(point) == null ? [] : { ...point, score: scoreOf(point)! }));
   return [
     ...job.finished.flatMap(({ round, tasks }) =>
       tasks.map((task) => ({ fit: round, task, curve: scored(task.curve) })),

@@ -104,7 +104,7 @@ describe("the web UI", () => {
     await inspect("train");
     cluster.client("fault", "set", "all", "--delay-ms", "700");
     await press("Train");
-    await page.getByRole("img", { name: /^error rate by epoch: [1-9].*; kept epoch \d+$/ }).waitFor();
+    await page.getByRole("img", { name: /^accuracy by epoch: [1-9].*; kept epoch \d+$/ }).waitFor();
     await card("Leaderboard")
       .getByRole("cell", { name: /^mlp 1$/ })
       .waitFor();
@@ -378,7 +378,7 @@ describe("the web UI", () => {
 
   it("reconnects after the coordinator restarts", async () => {
     const points = async () =>
-      +(await card("Validation error rate").getByRole("img").getAttribute("aria-label")).match(/\d+/)[0];
+      +(await card("Validation accuracy").getByRole("img").getAttribute("aria-label")).match(/\d+/)[0];
     await cluster.kill(cluster.coordinator);
     await see("is not responding");
     const before = await points();

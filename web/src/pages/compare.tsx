@@ -134,11 +134,11 @@ function Parameters(props: Props) {
 /** Returns the curves of a run, keyed by "METRIC by STEP". Curves with equal keys share a chart. */
 function curvesOf({ job, plan }: Run): Record<string, Point[]> {
   if (!job || job.prediction) return {};
-  if (!hasFits(job)) return { [`${curveMetric(job, plan)} by round`]: scoreByRound(job) };
+  if (!hasFits(job)) return { [`${curveMetric(job)} by round`]: scoreByRound(job) };
   const curve = leadingCurve(job);
   return {
     "training_loss by epoch": byEpoch(curve, "training_loss"),
-    ...(plan && { [`${curveMetric(job, plan)} by epoch`]: byEpoch(curve, "score") }),
+    ...(plan && { [`${curveMetric(job)} by epoch`]: byEpoch(curve, "score") }),
   };
 }
 

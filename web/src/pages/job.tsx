@@ -65,17 +65,17 @@ function Controls({ job }: Props) {
 }
 
 /** Offers to promote a new version while another version is the champion. */
-function Promotion({ version, champion }: { version: string; champion: number }) {
-  const { promote, field, outcome } = usePromotion();
+function Promotion({ model, champion }: { model: Api["ModelDetails"]; champion: number }) {
+  const { promote, field, outcome } = usePromotion(model.backbone?.input === "image");
   const mayOperate = useMayOperate();
   return (
     <>
-      {champion > 0 && !version.endsWith(`@${champion}`) && (
+      {champion > 0 && champion !== model.version && (
         <Card title={`Version ${champion} is still the champion`} hint={PROMOTION_RULE}>
           {mayOperate && (
             <div class="row fields">
               {field}
-              <button onClick={() => promote(version)}>Promote this version</button>
+              <button onClick={() => promote(`${model.model}@${model.version}`)}>Promote this version</button>
             </div>
           )}
         </Card>
@@ -93,7 +93,7 @@ function Result({ version, champion }: { version: string; champion: number }) {
         The model is ready and registered as <a href={link("models", version)}>{version}</a>. Its page has diagnostic
         plots and downloads.
       </p>
-      {data && <Promotion version={version} champion={champion} />}
+      {data && <Promotion model={data} champion={champion} />}
       <ErrorMessage error={error} />
       <div class="pair">
         {data && (
@@ -123,9 +123,7 @@ function DataWarnings({ job }: Props) {
 }
 
 function Curves({ job }: Props) {
-  const data = useSpecification(job);
-  if (!data) return null;
-  const metric = curveMetric(job, data.training);
+  const metric = curveMetric(job);
   if (hasFits(job)) return <LearningCurves job={job} metric={metric} />;
   return (
     <div class="pair">

@@ -40,7 +40,7 @@ function NetworkCurves({
       <div class="pair">
         {chart("loss", (point) => [point.training_loss, point.validation_loss!])}
         {chart("accuracy", (point) => [1 - point.training_error!, 1 - point.validation_error])}
-        {!["error", "accuracy", "log_loss"].includes(chosen) && chart(chosen, (point) => [point.score!])}
+        {!["accuracy", "log_loss"].includes(chosen) && chart(chosen, (point) => [point.score!])}
       </div>
     </Card>
   );

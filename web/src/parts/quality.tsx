@@ -85,13 +85,21 @@ export function Quality({ model }: Props) {
       {[model.quality_warning, ...model.warnings].map((text) => (
         <Warning text={text} />
       ))}
+      {!["error", "accuracy", "rmse", "mae"].includes(model.metric) &&
+        Object.entries(measured(model.metric)).map(([name, value]) => (
+          <p class="verdict">
+            {name}: <b>{value}</b>
+          </p>
+        ))}
       {accuracy != null && (
         <>
           <p class="verdict">
             Accuracy: <b>{percent(accuracy)}</b>
           </p>
           <FineTuning model={model} />
-          {!isWeighted && !!model.confusion?.counts.length && model.labels.length > 0 && <Baseline model={model} />}
+          {!model.leaderboard && !isWeighted && !!model.confusion?.counts.length && model.labels.length > 0 && (
+            <Baseline model={model} />
+          )}
           <KeyValues
             of={{
               "Balanced accuracy": percent(balanced_accuracy),
