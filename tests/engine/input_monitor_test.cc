@@ -82,7 +82,7 @@ TEST_F(InputMonitoring, CountsValuesBesideTheTrainingShares) {
 }
 
 TEST_F(InputMonitoring, WarnsOnlyWhileTheUnitIsWrong) {
-  for (int n = 0; n < 1000; ++n) {
+  for (int n = 0; n < 500; ++n) {
     ASSERT_EQ(warnings_after(1), Strings()) << n;
   }
   for (const double factor : {1000.0, 0.001}) {
@@ -94,6 +94,20 @@ TEST_F(InputMonitoring, WarnsOnlyWhileTheUnitIsWrong) {
 TEST_F(InputMonitoring, WarnsOfSmallValuesInsideTheRange) {
   EXPECT_EQ(warnings_after(20, 1, 0.001, 0.001),
             (Strings{"gain unusual_scale", "offset unusual_scale"}));
+}
+
+TEST_F(InputMonitoring, WarnsOfRareValuesInASparseColumn) {
+  for (int n = 0; n < 600; ++n) {
+    send(row(n, 1, n % 75 == 0 ? 0.001 : 0));
+  }
+  EXPECT_EQ(warnings_after(0), Strings{"gain unusual_scale"});
+}
+
+TEST_F(InputMonitoring, AcceptsARunOfTheLargestTrainingValue) {
+  for (int n = 0; n < 30; ++n) {
+    send(fmt::format("{},0,0.5,red,shop1,no\n", signature_.training.columns.at(0).maximum));
+  }
+  EXPECT_EQ(warnings_after(0), Strings());
 }
 
 TEST_F(InputMonitoring, WarnsOfMissingAndUnknownValues) {

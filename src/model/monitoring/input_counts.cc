@@ -56,12 +56,13 @@ void count_value(table::Cell cell,
   };
   const auto* const number = std::get_if<table::NumericInput>(&known.input);
   if (number != nullptr && cell.is_number()) {
+    constexpr double kFar = 2;  // Otherwise, the first rows of a sorted table would be unusual.
     const double x = cell.number();
     count(InputCounts::kBelow, x < usual.minimum);
     count(InputCounts::kAbove, x > usual.maximum);
     count(InputCounts::kNonZero, x != 0);
-    count(InputCounts::kSmall, std::abs(x) < usual.small && x != 0);
-    count(InputCounts::kLarge, std::abs(x) > usual.large);
+    count(InputCounts::kSmall, kFar * std::abs(x) < usual.small && x != 0);
+    count(InputCounts::kLarge, std::abs(x) > kFar * usual.large);
   } else if (cell.is_missing()) {
     count(InputCounts::kMissing, true);
   } else if (number != nullptr) {

@@ -51,6 +51,26 @@ ToleratedShares tolerated_shares(const table::EncodedColumn& known,
   return shares;
 }
 
+/// Reduces the weight of earlier rows. A sparse column keeps enough non-zero values for a test.
+void decay_counts(InputCounts& recent) {
+  constexpr std::uint64_t kHalfLifeRows = 100;
+  constexpr std::uint64_t kNonZeroMin = 10;
+  if (recent.rows < 2 * kHalfLifeRows) {
+    return;
+  }
+  const InputCounts before = recent;
+  rescale_counts(recent, kHalfLifeRows);
+  for (std::size_t k = 0; k < recent.columns.size(); ++k) {
+    if (recent.columns[k][InputCounts::kNonZero] < kNonZeroMin) {
+      const InputCounts::Column& old = before.columns[k];
+      for (const auto kind : {InputCounts::kNonZero, InputCounts::kSmall, InputCounts::kLarge}) {
+        recent.columns[k][kind] =
+            old[kind] * kNonZeroMin / std::max(kNonZeroMin, old[InputCounts::kNonZero]);
+      }
+    }
+  }
+}
+
 /// A one-sided binomial test. By the Chernoff bound, its level is below 1e-4.
 bool exceeds_share(std::uint64_t count, std::uint64_t trials, double tolerated) {
   const auto term = [](double p, double q) { return p > 0 ? p * std::log(p / q) : 0; };
@@ -77,7 +97,7 @@ std::pair<const char*, std::string> describe_excess(InputCounts::Kind kind,
                           usual.maximum)};
     default:
       return {"unusual_scale",
-              fmt::format("non-zero values are {} than in training, where the usual magnitude "
+              fmt::format("non-zero values are far {} than in training, where the usual magnitude "
                           "was {:.7g} to {:.7g}; check the unit",
                           kind == InputCounts::kSmall ? "smaller" : "larger",
                           usual.small,
@@ -135,12 +155,9 @@ InputMonitor::InputMonitor(const Signature& signature)
 }
 
 void InputMonitor::add(const InputCounts& inputs, const PredictionsView& predictions) {
-  constexpr std::uint64_t kHalfLifeRows = 100;
   const std::lock_guard lock(mutex_);
   if (inputs.columns.size() == columns_.size()) {
-    if (counters_.recent.rows >= 2 * kHalfLifeRows) {
-      rescale_counts(counters_.recent, kHalfLifeRows);
-    }
+    decay_counts(counters_.recent);
     add_counts(counters_.recent, inputs);
     add_counts(counters_.total, inputs);
   }
