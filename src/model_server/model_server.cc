@@ -131,6 +131,17 @@ ModelServer::ModelServer(const ServerOptions& options, ModelSource source)
 
 ModelServer::~ModelServer() = default;
 
+void ModelServer::log_input_warnings() {
+  const InputStatistics inputs = site_->state().host.inputs().value_or(InputStatistics());
+  const std::set<std::string> earlier = std::exchange(warned_columns_, {});
+  for (const Diagnostic& warning : inputs.warnings) {
+    warned_columns_.insert(warning.column);
+    if (!earlier.contains(warning.column)) {
+      log_event({.level = LogLevel::kWarning, .event = "input_drift", .message = warning.message});
+    }
+  }
+}
+
 void ModelServer::reload() {
   ServerState& state = site_->state();
   try {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <set>
 #include <string>
 
 #include "model_server/model_source.h"
@@ -27,6 +28,8 @@ class ModelServer {
   /// Switches to the source's model if that has changed, and logs the outcome. After a failure, the
   /// current model keeps serving.
   void reload();
+  /// Logs the warnings of input monitoring that have appeared since the previous call.
+  void log_input_warnings();
   /// Lets the requests in progress finish; see rpc::Server::stop().
   [[nodiscard]] bool stop() { return server_->stop(); }
 
@@ -36,6 +39,7 @@ class ModelServer {
   ModelSource source_;
   std::string url_;
   std::string origin_;
+  std::set<std::string> warned_columns_;
   std::string last_failure_;  // A lasting failure is logged once.
   std::unique_ptr<Site> site_;
   std::unique_ptr<rpc::Server> server_;

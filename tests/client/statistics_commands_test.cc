@@ -106,6 +106,7 @@ TEST_F(StatisticsCommands, ModelStatsSeparateOnlineAndBatchPredictions) {
       << out_.str();
   EXPECT_NE(out_.str().find("\nmodel m@3, prediction jobs: none so far\n"), std::string::npos)
       << out_.str();
+  EXPECT_NE(err_.str().find("gradmill serve are not included"), std::string::npos);
   EXPECT_EQ(run({"model", "stats", "m", "--format", "json"}), 0);
   EXPECT_EQ(json().at("model"), "m");
   EXPECT_EQ(json().at("version"), 3);

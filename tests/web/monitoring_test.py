@@ -1,6 +1,6 @@
 """Input monitoring on the coordinator and in `gradmill serve`."""
 
-from cluster import BIN, ROW, Case, fruit
+from cluster import BIN, ROW, Case, eventually, fruit
 
 
 class Monitoring(Case):
@@ -43,16 +43,18 @@ class Monitoring(Case):
             server = self.launch([BIN / "gradmill", "serve", "fruit.safetensors", "--port", "0", *options])
             self.port = int(server.address.split(":")[1])
             self.ok("POST /predict", fruit(), {"Content-Type": "text/csv"})
+            return server
 
         self.address = ""
         (self.folder / "fruit.csv").write_bytes(fruit())
         self.client("train", "fruit.csv", "--preset", "fast")
-        serve()
+        server = serve()
         self.assertEqual(self.ok("GET /statistics")["warnings"], [])
         for _ in range(30):
             self.ok("POST /predict", {**ROW, "weight": 120_000})
         self.assertEqual([warning["column"] for warning in self.ok("GET /statistics")["warnings"]], ["weight"])
         self.assertIn(b'column="weight",kind="out_of_range"} 30\n', self.ok("GET /metrics"))
+        eventually(lambda: "check the unit" in server.log())
 
         serve("--no-input-monitoring")
         self.refused(404, "--no-input-monitoring", "GET /statistics")

@@ -121,6 +121,9 @@ class Pretrained(Case):
         self.assertEqual(len(self.ok("GET jobs")["jobs"]), 1)
         self.assertIn("30 computed", self.ok(f"GET jobs/{first['job_id']}/schema")["notes"][0]["message"])
         self.assertIn({"name": "epochs", "value": "60"}, self.ok("GET models/colours")["hyperparameters"])
+        self.ok("POST predictions?model=colours", self.images[0], PNG)
+        red = self.ok("GET models/colours/statistics")["inputs"]["classes"][-1]
+        self.assertEqual(red["predicted"], {"count": 1, "share": 1, "training_share": 1 / 3})
 
         self.ok("PUT files/colours%2Fgreen%2F0.png", self.images[0])
         self.ok("PUT files/colours%2Fred%2F0.png", b"corrupt")
@@ -179,4 +182,6 @@ class Pretrained(Case):
             self.assertEqual(self.predict(model, [row[len(ignored):2] for row in rows])["predictions"], expected)
             inputs = [tensor("review", reviews), tensor("features", ages, "FP32")]
             self.assertEqual(self.ok(f"POST /v2/models/{model}/infer", {"inputs": inputs})["outputs"][0]["data"], authors)
+            monitored = self.ok(f"GET models/{model}/statistics")["inputs"]
+            self.assertEqual(monitored["classes"][0]["predicted"], {"count": 160, "share": 0.5, "training_share": 0.5})
             self.assertEqual(self.run_job(model=model, data_id=data, labelled=True)["prediction"]["accuracy"], 1)

@@ -160,6 +160,10 @@ Query show_model_statistics(const Arguments& given) {
     const wire::ModelStatisticsResponse statistics = link.call(
         &Service::modelStatistics, [&](auto& rpc_request) { rpc_request.reference = model; });
     write_statistics(console.out, statistics, format);
+    if (format == Format::kText) {
+      console.print_line(
+          "requests to gradmill serve are not included; see its home page or /statistics");
+    }
     for (const wire::Diagnostic& warning : statistics.inputs.warnings) {
       console.warn(Diagnostics{wire::from_wire(warning)});
     }

@@ -49,11 +49,12 @@ function Shares({ of }: { of: Api["InputStatistics"] }) {
         }}
       />
       <Pager {...columns} of="columns" />
+      {of.classes.length > 0 && <h3>Predicted classes</h3>}
       <Table
         name="Predicted classes"
         rows={classes.some}
         columns={{
-          "Predicted class": ({ label }) => <span class="cut">{label}</span>,
+          Class: ({ label }) => <span class="cut">{label}</span>,
           "#Rows": ({ predicted }) => number(predicted.count),
           "#Share": ({ predicted }) => shares(predicted),
         }}
@@ -63,8 +64,10 @@ function Shares({ of }: { of: Api["InputStatistics"] }) {
   );
 }
 
-export const InputMonitoring = ({ of }: { of?: Api["InputStatistics"] | null }) => (
-  <Card title="Input monitoring">{of?.rows ? <Shares of={of} /> : <p class="hint">No predictions yet.</p>}</Card>
+export const InputMonitoring = ({ of, hint }: { of?: Api["InputStatistics"] | null; hint?: string }) => (
+  <Card title="Input monitoring" hint={hint}>
+    {of?.rows ? <Shares of={of} /> : <p class="hint">No predictions yet.</p>}
+  </Card>
 );
 
 /** Polls the statistics of a registered model version. */
@@ -74,5 +77,7 @@ export function ModelInputs({ reference }: { reference: string }) {
     [reference],
     { always: true, pause: 2000 },
   );
-  return data ? <InputMonitoring of={data.inputs} /> : null;
+  return data ? (
+    <InputMonitoring of={data.inputs} hint="Requests to gradmill serve are not included; see that server's own page." />
+  ) : null;
 }
