@@ -1,4 +1,4 @@
-gradmill_sources(gradmill_client_commands
+gradmill_sources(gradmill_cli_commands
   SOURCES composition.cc commands/backup_commands.cc commands/cluster_bootstrap.cc commands/commands.cc
           commands/completion.cc commands/describe_command.cc commands/enrollment_commands.cc
           commands/evaluate_command.cc commands/explain_command.cc commands/fault_commands.cc commands/file_commands.cc
@@ -27,10 +27,7 @@ gradmill_sources(gradmill_client_support
           request/model_request.cc request/node_request.cc request/predict_request.cc
           request/program_name.cc request/row_options.cc request/table_options.cc
           report/evaluation_tables.cc request/submit_request.cc request/train_request.cc request/training_options.cc)
-gradmill_program(client gradmill_client)
-# Only the program serves HTTP. With USES, the Python extension would contain that code too.
-target_link_libraries(gradmill_client_commands PUBLIC gradmill_model_server)
-gradmill_link(client gradmill_model_server)
+gradmill_program(client gradmill_cli)
 # `gradmill` is the user-facing name of the client.
 add_custom_command(TARGET client POST_BUILD VERBATIM
   COMMAND "${CMAKE_COMMAND}" -E create_symlink client "${PROJECT_BINARY_DIR}/bin/gradmill")

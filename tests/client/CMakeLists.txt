@@ -5,4 +5,4 @@ gradmill_test(client_test unit
           profile_test.cc progress_test.cc report_test.cc request_test.cc
           statistics_commands_test.cc text_test.cc thrift_channel_test.cc
           training_command_test.cc command_test.cc file_transfer_test.cc
-  LINK gradmill_client)
+  LINK gradmill_cli)

@@ -16,7 +16,7 @@ function(gradmill_fuzz name)
 endfunction()
 
 gradmill_fuzz(command_line
-  LINK gradmill_client gradmill_coordinator gradmill_node)
+  LINK gradmill_cli gradmill_coordinator gradmill_node)
 gradmill_fuzz(coordinator_processor
   SOURCES connection.cc jobs.cc ../coordinator/service/memory_store.cc
   LINK gradmill_coordinator)
