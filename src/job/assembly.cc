@@ -165,6 +165,7 @@ AssembledModel assemble_model(const TrainingOutputs& outputs,
                                        evaluated.decision};
   formats::ModelFile file = with_backbone(
       evaluation::trained_model(specification, outcome, trained), specification, results, load);
+  file.metadata["parameters_sha256"] = ml::parameters_digest(file.members).hex();
   file.metadata[evaluation::kPlotsKey] = evaluated.plots;
   store_importance(file, specification, load, stop);
   AssembledModel model = {

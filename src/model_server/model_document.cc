@@ -20,20 +20,6 @@ Json schema_called(const char* name) { return {{"$ref", std::string(kSchemaPrefi
 
 Json array_of(const Json& items) { return {{"type", "array"}, {"minItems", 1}, {"items", items}}; }
 
-/// Returns the median, which is some row's value, without the digits that are small beside the
-/// column's spread.
-double example_number(const table::NumericInput& input) {
-  const double median = input.median.value_or(input.mean);
-  if (median == 0 || !input.date_format.empty()) {
-    return median;
-  }
-  const double decimals =
-      std::floor(std::log10(std::abs(median))) - std::floor(std::log10(input.deviation / 2));
-  return parse_real<double>(
-             fmt::format("{:.{}e}", median, static_cast<int>(std::clamp(decimals, 0.0, 16.0))))
-      .value_or(median);
-}
-
 /// Returns an example value for each column, in order. Tensors take dates as timestamps.
 std::vector<Json> example_cells(const rest::TableModel& model,
                                 const wire::ModelColumns& about,
@@ -42,8 +28,9 @@ std::vector<Json> example_cells(const rest::TableModel& model,
   std::vector<Json> cells;
   for (const wire::ModelColumn& column : about.columns) {
     if (column.type == "number" || (column.type == "date" && for_tensors)) {
+      const auto& input = std::get<table::NumericInput>(encoded[cells.size()].input);
       const double value =
-          example_number(std::get<table::NumericInput>(encoded[cells.size()].input));
+          (column.type == "date" ? input.median : parse_real<double>(column.typical)).value_or(0);
       const bool is_whole = std::abs(value) < 1e15 && value == std::round(value);
       cells.push_back(is_whole ? Json(std::llround(value)) : Json(value));
     } else {

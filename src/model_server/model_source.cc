@@ -1,6 +1,7 @@
 #include "model_server/model_source.h"
 
 #include <array>
+#include <thread>
 
 #include <sys/stat.h>
 
@@ -23,17 +24,33 @@ FileStamp stamp_of(const std::string& path) {
           status.st_ctim.tv_nsec};
 }
 
+/// An interrupted copy can leave a file of the right length, with zeros in place of weights.
+formats::ModelFile read_verified(const std::string& path) {
+  formats::ModelFile file = exchange::read_model_snapshot(path);
+  if (const std::string digest = file.metadata_value("parameters_sha256");
+      !digest.empty() && digest != ml::parameters_digest(file.members).hex()) {
+    throw invalid_input(path + ": is corrupt: its weights do not match its parameters_sha256");
+  }
+  return file;
+}
+
 }  // namespace
 
 ModelSource watch_model_file(const std::string& path) {
-  return [path, seen = std::optional<FileStamp>()]() mutable {
-    std::optional<ModelRevision> revision;
-    // The loop discards a file that changed while it was being read.
-    for (FileStamp stamp = stamp_of(path); stamp != seen; stamp = stamp_of(path)) {
-      seen = stamp;
-      revision = {exchange::read_model_snapshot(path), path};
+  return [path, seen = std::optional<FileStamp>()]() mutable -> std::optional<ModelRevision> {
+    constexpr std::chrono::milliseconds kQuietTime{100};
+    const FileStamp stamp = stamp_of(path);
+    if (stamp == seen) {
+      return std::nullopt;
     }
-    return revision;
+    if (seen) {
+      std::this_thread::sleep_for(kQuietTime);
+      if (stamp_of(path) != stamp) {
+        return std::nullopt;  // It is still being written.
+      }
+    }
+    seen = stamp;
+    return ModelRevision{read_verified(path), path};
   };
 }
 

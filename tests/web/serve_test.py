@@ -94,7 +94,8 @@ class Serve(Case):
         self.client("train", "line.csv", "--preset", "fast")
         self.serve(model="line")
         (example,) = self.try_examples()["paths"]["/predict"]["post"]["requestBody"]["content"]["application/json"]["example"]
-        self.assertEqual([value % 1 for value in example.values()], [0, 0])
+        self.assertEqual(example, {"a": 30, "b": 900})  # That row has 30.125 and 900.5.
+        self.assertEqual([column["typical"] for column in self.ok("GET /model")["columns"]], ["30", "900"])
         self.assertIn("lower", self.ok("POST /predict?interval=0.5", example)["predictions"][0])
 
     def test_refuses_other_requests(self):
@@ -120,7 +121,7 @@ class Serve(Case):
         for half in (token, tls):
             self.assertIn("--insecure", self.client("serve", "fruit", "--host", "0.0.0.0", *half, code=2))
         site = {"Origin": "https://shop.example"}
-        server = self.serve("--host", "0.0.0.0", *token, *tls, "--cors-origin", site["Origin"], "--access-log")
+        server = self.serve("--host", "0.0.0.0", *token, *tls, "--cors-origin", "https://Shop.example:443/", "--access-log")
         self.tls = ssl.create_default_context(cafile=self.folder / "certs/ca.crt")
 
         public = self.ok("GET /openapi.json")
@@ -161,7 +162,7 @@ class Serve(Case):
             for sender in senders:
                 sender.result()
 
-        for content in (files[1][:100], files[1][:-4] + b"\xff" * 4, None):
+        for content in (files[1][:100], files[1][:-400] + bytes(400), None):
             failures = server.log().count("reload_failed")
             self.file.write_bytes(content) if content else self.file.unlink()
             eventually(lambda: server.log().count("reload_failed") > failures, 30)
@@ -170,10 +171,11 @@ class Serve(Case):
         eventually(lambda: self.predict(fruit(), CSV) == expected[1], 30)
 
     def test_follows_a_registered_name_and_outlives_the_cluster(self):
+        self.client("train", "fruit.csv", "--preset", "fast", "--seed", "5", "--output", "other.safetensors")
         self.start(nodes=0)
         cluster_port = self.port
-        for _ in range(2):
-            self.client("model", "import", "fruit.safetensors", "--model", "shop")
+        for file in ("fruit.safetensors", "other.safetensors"):
+            self.client("model", "import", file, "--model", "shop")
         server = self.serve("--coordinator", self.address, model="shop")
         self.wait_for_version(1)
         self.client("model", "promote", "shop@2", "--force")

@@ -21,6 +21,7 @@
 #include "client/report/json_output.h"
 #include "client/request/common_options.h"
 #include "model_server/model_server.h"
+#include "net/http/message.h"
 
 namespace gradmill::client {
 namespace {
@@ -40,15 +41,22 @@ model_server::ModelSource watch_registered_model(CoordinatorClient& link,
                                                  const Console& console) {
   using Revision = std::optional<model_server::ModelRevision>;
   return [&link, &console, reference, seen = ServedModel()]() mutable -> Revision {
-    const ServedModel found = seen.version == 0 ? resolve_served_model(link, reference, console)
-                                                : find_served_model(link, reference);
-    if (found.version == seen.version && found.file == seen.file) {
-      return std::nullopt;
+    try {
+      const ServedModel found = seen.version == 0 ? resolve_served_model(link, reference, console)
+                                                  : find_served_model(link, reference);
+      if (found.version == seen.version && found.file == seen.file) {
+        return std::nullopt;
+      }
+      model_server::ModelRevision revision = {
+          fetch_model(link, found.file), reference_of(found), found.version};
+      seen = found;
+      return revision;
+    } catch (const Error&) {
+      if (console.interrupted && seen.version > 0) {
+        return std::nullopt;  // Stopping the server is not a failed reload.
+      }
+      throw;
     }
-    model_server::ModelRevision revision = {
-        fetch_model(link, found.file), reference_of(found), found.version};
-    seen = found;
-    return revision;
   };
 }
 
@@ -86,11 +94,12 @@ void announce_model(const model_server::ModelServer& server,
   }
   console.out << std::flush;
   // These go through the log, because requests may already be writing to it.
-  for (const std::string& line : {"serving " + server.origin() + " on this machine",
-                                  "try it:         " + url + '/',
-                                  "predictions:    POST " + url + "/predict",
-                                  "Open Inference: POST " + url + "/v2/models/" + name + "/infer",
-                                  "API reference:  " + url + "/docs"}) {
+  for (const std::string& line :
+       {"serving " + server.origin() + " on this machine",
+        "try it:         " + url + '/',
+        "predictions:    POST " + url + "/predict",
+        "Open Inference: POST " + url + "/v2/models/" + http::percent_encode(name) + "/infer",
+        "API reference:  " + url + "/docs"}) {
     log_event({.message = line, .plain = true});
   }
   program::announce_listening(parse_address(url.substr(url.rfind('/') + 1)).value());
@@ -110,8 +119,11 @@ void serve_model(ServeSettings settings,
   std::unique_lock lock(mutex);
   std::condition_variable_any timer;
   const auto is_stopped = [&] { return console.stop.stop_requested(); };
-  while (!timer.wait_for(
-      lock, console.stop, reloads ? settings.reload_interval : std::chrono::hours(1), is_stopped)) {
+  while (!timer.wait_for(lock,
+                         console.stop,
+                         reloads ? settings.reload_interval : std::chrono::seconds(1),
+                         is_stopped)) {
+    server.log_input_warnings();
     if (reloads) {
       server.reload();
     }
@@ -144,7 +156,11 @@ std::string read_serve_token(const program::Arguments& given) {
 std::vector<std::string> read_cors_origins(const program::Arguments& given) {
   std::vector<std::string> origins = given.names("--cors-origin");
   for (std::string& origin : origins) {
-    origin.erase(origin.find_last_not_of('/') + 1);
+    // Browsers send an origin in lower case, without a slash or a default port.
+    origin = http::lower_case(origin.substr(0, origin.find_last_not_of('/') + 1));
+    if (origin.ends_with(origin.starts_with("https:") ? ":443" : ":80")) {
+      origin.erase(origin.rfind(':'));
+    }
     if (origin != "*" &&
         (origin.find("://") == std::string::npos || std::ranges::count(origin, '/') != 2 ||
          origin.find('*') != std::string::npos)) {

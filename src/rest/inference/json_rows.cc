@@ -28,7 +28,7 @@ void check_date(table::Cell cell, const table::EncodedColumn& column) {
 
 void check_shape(const json& rows, const std::vector<table::EncodedColumn>& columns) {
   if (!rows.is_array() || rows.empty() || rows.front().is_primitive()) {
-    throw invalid_input("'rows' must be a non-empty array of objects or arrays");
+    throw invalid_input("the rows must be a non-empty array of objects or arrays");
   }
   for (std::size_t n = 0; n < rows.size(); ++n) {
     const json& row = rows[n];

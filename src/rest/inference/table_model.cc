@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <ctime>
 
 #include <fmt/core.h>
 
+#include "base/number.h"
 #include "base/number_text.h"
 #include "wire/prediction_convert.h"
 
@@ -13,6 +15,22 @@ namespace gradmill::rest {
 namespace {
 
 constexpr std::uint64_t kJsonNumberBytesMax = 26;
+
+/// Returns the median, which is some row's value, without the digits that are small beside the
+/// column's spread.
+double typical_number(const table::NumericInput& input) {
+  const double median = input.median.value_or(0);
+  if (median == 0 || !input.date_format.empty()) {
+    return median;
+  }
+  const auto magnitude = [](double value) { return std::floor(std::log10(std::abs(value))); };
+  const auto decimals =
+      static_cast<int>(std::clamp(magnitude(median) - magnitude(input.deviation / 2), 0.0, 16.0));
+  const double rounded =
+      parse_real<double>(fmt::format("{:.{}e}", median, decimals)).value_or(median);
+  return input.edges.empty() ? rounded
+                             : std::clamp(rounded, input.edges.front(), input.edges.back());
+}
 
 }  // namespace
 
@@ -92,7 +110,7 @@ wire::ModelColumns columns_of(const TableModel& model) {
     column.name = encoded.name;
     if (const auto* const number = std::get_if<table::NumericInput>(&encoded.input)) {
       column.type = number->date_format.empty() ? "number" : "date";
-      column.typical = input_text(*number, number->median.value_or(0));
+      column.typical = input_text(*number, typical_number(*number));
       if (number->date_format.empty() && !number->edges.empty()) {
         column.range = {number->edges.front(), number->edges.back()};
       }
