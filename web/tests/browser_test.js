@@ -431,7 +431,7 @@ describe("the web UI", () => {
     await see("Feature importance", other);
     assert.equal(await other.getByText("Test on new data").count(), 0);
     await other.getByLabel("Predict a whole file").setInputFiles(`${cluster.directory}/homes.csv`);
-    await see("Downloaded predictions for 600 rows", other);
+    await see("Downloaded predictions for homes.csv", other);
     await press("Delete");
     await other.getByRole("heading", { name: "Sign in", exact: true }).waitFor();
     await other.close();

@@ -26,7 +26,7 @@ describe("a served model", () => {
     await ui.page.getByLabel("Threshold for yes").fill("0");
     await ui.see("ripe: yes");
     const predicted = await ui.download(() => ui.upload("Predict a whole file…", "fruit.csv", table));
-    assert.match(predicted.toString(), /^size,ripe,/);
+    assert.match(predicted.toString(), /^7,no,no,/m);
     await ui.inspect("served");
 
     await ui.follow("API");

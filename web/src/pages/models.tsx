@@ -79,7 +79,7 @@ function Versions({ model }: { model: string }) {
     (page) => page.models,
     { topic: "models", key: model },
   );
-  const { promote, rollBack, field, outcome } = usePromotion();
+  const { promote, rollBack, field, outcome } = usePromotion(versions.data?.[0]?.backbone?.input === "image");
   const mayOperate = useMayOperate();
   const actionOf = (summary: Summary) =>
     !summary.aliases.includes("champion") ? (
@@ -151,6 +151,8 @@ function Usage({ version }: { version: string }) {
           <Code text={`curl "${url}"${has_users ? ' -H "Authorization: Bearer $TOKEN"' : ""} \\\n  ${curlBody}`} />
           <h3>Python</h3>
           <Code text={python.join("\n")} />
+          <h3>A server of its own, which follows promotions</h3>
+          <Code text={`gradmill serve '${data.model.replaceAll("'", "'\\''")}'`} />
         </>
       )}
     </Card>

@@ -1,11 +1,11 @@
 // Predicts every row of a file, or every image of a folder.
 import { useState } from "preact/hooks";
-import { api, sendFile, unwrap, type Api } from "../api/client";
+import { api, unwrap } from "../api/client";
 import { putFile, saveAs, storeReference } from "../api/files";
 import { useAction, useMayOperate } from "../api/hooks";
 import { uploadImagesToPredict, type ChosenFile } from "../api/image_sets";
 import { saveStored } from "../api/storage";
-import { link, number } from "../text";
+import { link } from "../text";
 import { ErrorMessage, FileButton, FilesButton, Warning } from "./basics";
 
 type Props = { version: string };
@@ -55,23 +55,21 @@ export function PredictAsJob({ version, images }: Props & { images?: boolean }) 
 
 function AsRequest({ version }: Props) {
   const { act, error } = useAction();
-  const [response, setResponse] = useState<Api["Predictions"]>();
+  const [result, setResult] = useState<{ name: string; warnings: string }>();
   const predict = async (file: File) => {
-    setResponse(undefined);
-    const prediction = await sendFile<Api["Predictions"]>(
-      `/api/v1/predictions?model=${encodeURIComponent(version)}`,
-      file,
-    );
-    const table = await unwrap(
-      api.POST("/api/v1/predictions", {
-        params: { query: { model: version } },
-        headers: { "Content-Type": "text/csv", Accept: "text/csv" },
-        body: "",
-        bodySerializer: () => file,
-        parseAs: "blob",
-      }),
-    );
-    setResponse(prediction);
+    setResult(undefined);
+    const call = api.POST("/api/v1/predictions", {
+      params: { query: { model: version } },
+      headers: { "Content-Type": "text/csv", Accept: "text/csv" },
+      body: "",
+      bodySerializer: () => file,
+      parseAs: "blob",
+    });
+    const table = await unwrap(call);
+    // The header is in UTF-8, but fetch returns one character per byte.
+    const header = (await call).response.headers.get("Gradmill-Warning") ?? "";
+    const warnings = new TextDecoder().decode(Uint8Array.from(header, (byte) => byte.charCodeAt(0)));
+    setResult({ name: file.name, warnings });
     saveAs(table, `${file.name.replace(/\.\w+$/, "")}-predictions.csv`);
   };
   return (
@@ -79,15 +77,13 @@ function AsRequest({ version }: Props) {
       <div class="row">
         <FileButton text="Predict a whole file…" onFile={(file) => act(() => predict(file))} />
         <span class="hint" aria-live="polite">
-          {response
-            ? `Downloaded predictions for ${number(response.predictions.length)} rows.`
+          {result
+            ? `Downloaded predictions for ${result.name}.`
             : "Downloads a copy of a CSV file of up to 8 MB, with a prediction added to each row."}
         </span>
       </div>
       <ErrorMessage error={error} />
-      {response?.warnings.map((warning) => (
-        <Warning text={warning.message} />
-      ))}
+      <Warning text={result?.warnings ?? ""} />
     </>
   );
 }
