@@ -22,11 +22,12 @@ class EchoModels final : public ModelSource {
     if (name != "m" && name != "m@7" && name != "large") {
       throw Error(ErrorCode::kNotFound, "no such model");
     }
-    const BlobRef file = {sha256(name), name == "large" ? 100'000'000U : 1U};
+    const BlobRef file = {sha256(name.substr(0, name.find('@'))),
+                          name == "large" ? 100'000'000U : 1U};
     return std::make_shared<const ServedModel>(
         ServedModel{name, 7, file, 1, std::vector<std::string>(128)});
   }
-  Blob file(const BlobRef& ref) override { return {ref, nullptr}; }
+  Blob file(const BlobRef& ref) override { return {ref, make_blob("not a model").bytes}; }
 };
 
 class RemotePredictorTest : public testing::Test {
