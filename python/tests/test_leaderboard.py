@@ -71,8 +71,9 @@ def test_a_default_training_fits_one_screen(machine):
     loaded = gradmill.load(machine.directory / "t.safetensors").leaderboard_
     assert loaded == [entry | {"seconds": None} for entry in registered]
 
-    rows = [line for line in screen(machine, "predict t.safetensors t.csv") if line[0].isdigit()]
-    assert {re.search(r"[01]\.\d{4}$", row).start() for row in rows[:100]} == {18}
+    predicted = screen(machine, "predict t.safetensors t.csv")
+    [column] = [line.index("probability") for line in predicted if line.endswith("probability")]
+    assert sum(bool(re.fullmatch(r"[01]\.\d{4}", line[column:])) for line in predicted) > 100
 
 
 @pytest.mark.parametrize(

@@ -87,6 +87,11 @@ TEST(Progress, BarShowsTimeLeftBeforeTheFirstMemberFinishes) {
       << text;
 }
 
+TEST(Progress, NarrowBarOmitsWholeFields) {
+  EXPECT_NE(ensemble_output(75).find("38 s left, epoch 12, auc 0.8750"), std::string::npos);
+  EXPECT_EQ(ensemble_output(64).find("auc"), std::string::npos);
+}
+
 TEST(Progress, LogsALongFitAfterOneSecondAndThenSparsely) {
   EXPECT_EQ(ensemble_output(0),
             "progress 2 %, 49 s left, epoch 1, loss 0.5, auc 0.8750\n"

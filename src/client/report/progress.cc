@@ -102,6 +102,15 @@ std::string latest_score_text(const FollowedJob& job) {
   return fit == nullptr ? "" : latest_epoch_text(*fit, job.status.metric_name);
 }
 
+/// Omits whole fields of a bar's line, first the loss, because a truncated number would be wrong.
+std::string fit_bar_line(std::string line, std::size_t width) {
+  while (line.size() > width && line.find(", ") != std::string::npos) {
+    const std::size_t field = std::min(line.find(", loss "), line.rfind(", "));
+    line.erase(field, line.find(", ", field + 1) - field);
+  }
+  return line;
+}
+
 }  // namespace
 
 std::string latest_epoch_text(const wire::FitStatus& fit, const std::string& metric) {
@@ -269,6 +278,7 @@ void Progress::draw(const FollowedJob& job) {
   } else if (line.empty()) {
     line = status.__isset.prediction ? row_line(status.prediction) + time_left_text()
                                      : round_line(job);
+    line = fit_bar_line(std::move(line), columns_ - 1);
     if (!status.notice.empty()) {
       line += ", " + status.notice;
     }

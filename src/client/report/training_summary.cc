@@ -1,7 +1,5 @@
 #include "client/report/training_summary.h"
 
-#include <set>
-
 #include <fmt/format.h>
 
 #include "client/report/candidate_table.h"
@@ -18,25 +16,47 @@ bool has_summary(const FollowedJob& job) {
   return job.status.__isset.leaderboard && !job.is_positional;
 }
 
+/// Formats as many metrics as fit on one line, other than the `chosen` one.
+std::string other_scores_text(const Metrics& metrics, const std::string& chosen) {
+  std::vector<std::string> parts;
+  for (const char* const name : {"accuracy",
+                                 "balanced_accuracy",
+                                 "subset_accuracy",
+                                 "hamming_loss",
+                                 "log_loss",
+                                 "auc",
+                                 "f1",
+                                 "rmse",
+                                 "mae",
+                                 "r2",
+                                 "rmsle",
+                                 "mape",
+                                 kThresholdKey}) {
+    if (name != chosen && metrics.contains(name)) {
+      parts.push_back(named_score_text({{name, metrics.at(name)}}));
+    }
+  }
+  return fmt::format("{}{}",
+                     fmt::join(parts, ", "),
+                     metrics.contains("class_offsets") ? ", with tuned class offsets" : "");
+}
+
 }  // namespace
 
 void write_scores(const FollowedJob& job, const Console& console) {
   constexpr std::size_t kCandidatesShown = 8;
-  Metrics metrics = job.status.metrics;
+  const Metrics& metrics = job.status.metrics;
   if (has_summary(job)) {
     const wire::Leaderboard& board = job.status.leaderboard;
     write_leaderboard(console.err << '\n', board, kCandidatesShown);
     console.err << '\n';
     console.print_line(verdict_text(board));
-    for (const char* const name :
-         {board.metric.c_str(), "error", "average_precision", "f1_macro", "mcc"}) {
-      metrics.erase(name);  // The others fit on one line.
-    }
+    console.print_line(other_scores_text(metrics, board.metric));
+  } else if (!metrics.empty()) {
+    console.print_line(metrics_text(metrics));
   }
-  for (const std::string& line : {metrics_text(metrics), fine_tuning_text(metrics)}) {
-    if (!line.empty()) {
-      console.print_line(line);
-    }
+  if (const std::string comparison = fine_tuning_text(metrics); !comparison.empty()) {
+    console.print_line(comparison);
   }
 }
 
@@ -68,11 +88,10 @@ void write_advice(const FollowedJob& job, const Console& console) {
   const wire::JobStatus& status = job.status;
   if (has_summary(job) && job.table && !job.table->warnings.empty()) {
     // They were printed before training, when it was still cheap to act on them.
-    std::set<std::string> codes;
-    for (const Diagnostic& warning : job.table->warnings) {
-      codes.insert(warning.code);
-    }
-    console.print_line(fmt::format("check the warnings above: {}", fmt::join(codes, ", ")));
+    const std::size_t count = job.table->warnings.size();
+    console.print_line("check the ",
+                       count == 1 ? "warning" : fmt::format("{} warnings", count),
+                       " about the data above");
   }
   if (status.__isset.quality_warning) {
     console.print_line(
