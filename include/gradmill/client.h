@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "gradmill/evaluation.h"
 #include "gradmill/network.h"
 #include "gradmill/train.h"
 
@@ -121,6 +122,11 @@ class Client {
                                           const std::string& alias = "champion",
                                           const std::string& validation = "",
                                           bool force = false) const;
+  /// Like promote_model(), with validation data in memory. `inputs` has an entry for the version
+  /// and for the alias's current version, each named NAME@VERSION.
+  [[nodiscard]] std::string promote_model_on(const std::string& reference,
+                                             const std::string& alias,
+                                             std::vector<EvaluationInput> inputs) const;
   /// Moves an alias back to its previous version, whatever its score, and returns the AliasMove.
   /// Throws Error(kInvalidInput) if there is no previous version.
   [[nodiscard]] std::string rollback_model(const std::string& name,

@@ -139,22 +139,37 @@ class Client(BaseClient):
         reference: str,
         alias: str = "champion",
         *,
-        validation: StrPath | None = None,
+        validation: Any = None,
         force: bool = False,
     ) -> Record:
         """Point an alias at a model version, and return the `move`, `notes` and `warnings`.
 
         Unless forced, raises ValueError if the version leaks its target, or is worse than the
         alias's current version on the same rows. Warns if their scores are not comparable.
-        `validation` is a labelled table file or image folder, "store:NAME" or "store:PREFIX/".
-        Without it, the scores from training are compared.
+        `validation` is a labelled table, a tuple `(X, y)`, or the path of a table or image folder,
+        also as "store:NAME" or "store:PREFIX/". Without it, the scores from training are compared.
         """
-        path = "" if validation is None else os.fspath(validation)
-        result: Record = json.loads(self._handle().promote_model(reference, alias, path, force))
+        if force or validation is None:
+            text = self._handle().promote_model(reference, alias, "", force)
+        elif isinstance(validation, (str, os.PathLike)):
+            text = self._handle().promote_model(reference, alias, os.fspath(validation), False)
+        else:
+            X, y = validation if isinstance(validation, tuple) else (validation, None)
+            text = self._promote_on(reference, alias, X, y)
+        result: Record = json.loads(text)
         for warning in result["warnings"]:
             diagnostic = Diagnostic(warning["message"], warning["code"], warning["column"] or None)
             warnings.warn(DiagnosticWarning(diagnostic), stacklevel=2)
         return result
+
+    def _promote_on(self, reference: str, alias: str, X: Any, y: Any) -> str:
+        from gradmill._evaluation import _input
+
+        candidate = self.model(reference)
+        holders = [one for one in self.models(candidate["model"]) if alias in one["aliases"]]
+        names = [f"{one['model']}@{one['version']}" for one in [candidate, *holders]]
+        inputs = [_input(name, self.load_model(name), X, y) for name in names]
+        return self._handle().promote_model_on(names[0], alias, inputs)
 
     def rollback_model(self, name: str, alias: str = "champion") -> Record:
         """Move an alias back to its previous version, whatever its score, and return the move."""
@@ -235,7 +250,8 @@ class Client(BaseClient):
         from gradmill._evaluation import Evaluation, evaluate
 
         names = [references] if isinstance(references, str) else references
-        models = {name: self.load_model(name) for name in names}
+        versions = ["{model}@{version}".format_map(self.model(name)) for name in names]
+        models = {version: self.load_model(version) for version in versions}
         if not (isinstance(X, str) and X.startswith("store:")):
             return evaluate(models, X, y, **options)
         with tempfile.TemporaryDirectory() as directory:

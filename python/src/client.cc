@@ -114,6 +114,7 @@ void bind_client(nb::module_& module) {
       .def("load_model", remote_call(&Client::load_model))
       .def("register_model", remote_call(&Client::register_model))
       .def("promote_model", remote_call(&Client::promote_model))
+      .def("promote_model_on", remote_call(&Client::promote_model_on))
       .def("rollback_model", remote_call(&Client::rollback_model))
       .def("set_model_alias", remote_call(&Client::set_model_alias))
       .def("delete_model", remote_call(&Client::delete_model))

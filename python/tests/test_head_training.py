@@ -8,6 +8,7 @@ import pytest
 from harness import BIN, Deployment
 from servers import wait_until
 
+import gradmill
 import tiny_networks
 
 
@@ -196,7 +197,13 @@ def test_cluster_trains_the_same_heads(place):
     train_tickets(place, "team", "mood,score", "--seed", 2)
     promotion = ["model", "promote", "tickets@2", "--validation", "tickets.csv"]
     done = place.run("gradmill", *promotion, "--coordinator", place.addresses)
-    assert "error 0.00000 for tickets@2, 0.00000 for tickets@1" in done.stderr
+    assert "with the training data): 1 for tickets@2, 1 for tickets@1" in done.stderr
+
+    train_images(place, "--model", "head", "--seed", 2)
+    client = gradmill.Client(place.addresses)
+    for folder in place.directory / "colours", "store:stored/":
+        assert "on 24 rows" in client.promote_model("head@2", validation=folder)["notes"][0]
+        client.rollback_model("head")
 
 
 def test_training_survives_its_client_and_a_coordinator_crash(place):

@@ -114,32 +114,66 @@ def test_row_errors_agree(cluster):
 
 
 def promote(cluster, interface, reference, table=None):
-    """Move the alias that is named after the interface, and return the notes."""
+    """Move the alias that is named after the interface, and return the notes and warnings."""
+    stored = f"store:{table}" if table else ""
     if interface == "cli":
-        option = f"--validation {table}" if table else ""
-        return cluster.cli(f"model promote {reference} --alias cli {option}").stderr.splitlines()
+        option = f"--validation {stored}" if table else ""
+        return cluster.cli(f"model promote {reference} --alias cli {option}").stderr
     if interface == "rest":
-        body = {"alias_name": "rest", "validation_id": f"store:{table}" if table else ""}
-        return cluster.rest(f"models/{reference}:promote", body)["notes"]
-    path = table and cluster.directory / table
-    client = gradmill.Client(cluster.addresses)
-    return client.promote_model(reference, "python", validation=path)["notes"]
+        body = {"alias_name": "rest", "validation_id": stored}
+        result = cluster.rest(f"models/{reference}:promote", body)
+    else:
+        client = gradmill.Client(cluster.addresses)
+        with warnings.catch_warnings(record=True):
+            warnings.simplefilter("always")
+            result = client.promote_model(reference, "python", validation=stored)
+    return " ".join(result["notes"] + [warning["message"] for warning in result["warnings"]])
 
 
 @pytest.mark.parametrize("interface", ["cli", "rest", "python"])
 def test_promotions_agree_with_labelled_predictions(cluster, interface):
-    def rmse(reference, table):
-        return cluster.client("predict", reference, table, "--labelled")["rmse"]
-
+    rmse = cluster.client("predict", "m@1", "v2.csv", "--labelled")["rmse"]
     cluster.cli(f"model promote m@1 --alias {interface}")
-    (note,) = promote(cluster, interface, "m@2")
-    assert note.startswith("re-evaluated on the validation rows of m@2: rmse")
-    assert float(note.split()[-3]) == pytest.approx(rmse("m@1", "v2.csv"), rel=1e-4)
-    with pytest.raises(ValueError, match="do not preserve the values of column 'area'"):
-        promote(cluster, interface, "m@1")
-    with pytest.raises(ValueError, match=rf"m@1 \({rmse('m@1', 'train.csv')}\) is not lower"):
-        promote(cluster, interface, "m@1", "train.csv")
+    assert "not comparable" in promote(cluster, interface, "m@2")
+    cluster.save("mixed.csv", pd.concat([houses(300, 0), houses(100, 2)]))
+    for table in "v2.csv", "mixed.csv":  # The training rows are left out.
+        with pytest.raises(ValueError, match=f"worse than m@2 .* 100 rows .*: {rmse:.4g} for m@1"):
+            promote(cluster, interface, "m@1", table)
     assert cluster.client("model", "show", f"m@{interface}")["version"] == 2
+    assert "m@2 was trained on the rows" in promote(cluster, interface, "m@1", "train.csv")
+
+
+def test_promotion_reports_a_warm_start_and_another_target(cluster):
+    train = "job submit train --data train.csv --model w --preset fast"
+    for options in "--epochs 1", "--init-from w@1", "--label area":
+        cluster.cli(f"{train} {options}")
+    promote(cluster, "cli", "w@1")
+    assert "w@2 may have been trained on the validation rows" in promote(cluster, "cli", "w@2")
+    assert "predicts column 'area' instead of 'price'" in promote(cluster, "cli", "w@3")
+    assert "predict different targets" in promote(cluster, "cli", "w@1", "v1.csv")
+
+
+def test_a_training_table_as_validation_does_not_weaken_the_rule(cluster):
+    cluster.save("grown.csv", pd.concat([houses(300, 0), houses(60, 5)]))
+    for options in "train.csv", "train.csv --ignore area", "grown.csv --ignore area":
+        cluster.cli(f"job submit train --model g --preset fast --data {options}")
+    with pytest.raises(ValueError, match="worse than g@1 by rmse on the same validation rows"):
+        cluster.cli("model promote g@2 --validation train.csv")
+    with pytest.raises(ValueError, match=r"worse than g@1 .* 60 rows .*without 300 training rows"):
+        cluster.cli("model promote g@3 --validation grown.csv")
+
+
+def test_registered_estimators_are_compared(cluster):
+    client = gradmill.Client(cluster.addresses)
+    train, test = [(t[["area"]].values, list(t.price)) for t in (houses(200, 0), houses(50, 1))]
+    for epochs in 30, 1:
+        model = gradmill.AutoRegressor(preset="fast", epochs=epochs, random_state=1)
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore")  # The second model is poor.
+            client.register_model("fitted", model.fit(*train))
+    for validation, rows in (None, "the same validation rows"), (test, "50 rows"):
+        with pytest.raises(ValueError, match=f"worse than fitted@1 by rmse on {rows}.*force=True"):
+            client.promote_model("fitted@2", validation=validation)
 
 
 def test_retried_promotion_is_not_evaluated_again(cluster):

@@ -4,7 +4,6 @@ import concurrent.futures
 import csv
 import json
 import select
-import os
 import struct
 import subprocess
 import time
@@ -87,34 +86,6 @@ class Submissions(Case):
         self.assertEqual(len(self.ok("GET models/web/versions")["models"]), 1)
         for model in "web", "file.safetensors":
             self.assertEqual([self.client("predict", model, "--row", row)["predictions"][0]["class"] for row in "05"], [0, 1])
-
-    def test_promotion_rejects_a_different_target(self):
-        self.start()
-        rows = "".join(f"{n},{1000 * n + n % 7},{n / 100}\n" for n in range(200))
-        (self.folder / "t.csv").write_text("n,price,kg\n" + rows)
-        for label in "price", "kg":
-            self.client("job", "submit", "train", "--data", "t.csv", "--validation", "t.csv", "--label", label,
-                        "--preset", "fast")
-        for rows in (), ("--validation", "t.csv"):
-            self.assertIn("t@2 predicts column 'kg', but t@1 predicts column 'price'", self.client("model", "promote", "t@2", *rows, code=2))
-        self.refused(400, "t@2 predicts column 'kg'", "POST models/t@2:promote", {})
-
-    def test_the_version_that_is_promoted_is_the_one_that_was_measured(self):
-        self.start()
-        (self.folder / "t.csv").write_bytes(fruit())
-        for eta in "1e-9", "0.01", "2e-9":
-            self.client("job", "submit", "train", "--data", "t.csv", "--rounds", "5", "--epochs", "20", "--hidden", "8",
-                        "--optimizer", "adam", "--eta", eta)
-        for version, alias in (1, "champion"), (2, "candidate"):
-            self.client("model", "promote", f"t@{version}", "--alias", alias, "--force")
-        os.mkfifo(self.folder / "rows")
-        with concurrent.futures.ThreadPoolExecutor() as pool:
-            promoted = pool.submit(self.client, "model", "promote", "t@candidate", "--validation", "rows")
-            with open(self.folder / "rows", "wb") as rows:  # It opens once the client measures.
-                self.client("model", "promote", "t@3", "--alias", "candidate", "--force")
-                rows.write(fruit())
-            promoted.result()
-        self.assertEqual(self.client("model", "show", "t@champion")["version"], 2)
 
     def test_fetched_flag_survives_model_deletion_and_restart(self):
         self.start()

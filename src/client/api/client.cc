@@ -232,6 +232,23 @@ std::string Client::promote_model(const std::string& reference,
   });
 }
 
+std::string Client::promote_model_on(const std::string& reference,
+                                     const std::string& alias,
+                                     std::vector<EvaluationInput> inputs) const {
+  const auto read = [&](const VersionSummary& version, const model::Signature& signature) {
+    const auto found = std::ranges::find(inputs, version.reference(), &EvaluationInput::name);
+    if (found == inputs.end()) {
+      throw Error(ErrorCode::kNotFound,
+                  "there is no input for " + version.reference() + "; the alias may have moved");
+    }
+    return engine::input_to_evaluate(*found, signature, {});
+  };
+  return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
+    return json_text_of(client::promote(
+        link, {reference, alias, false, "the data", {engine::thread_count({}), stop_}}, read));
+  });
+}
+
 std::string Client::rollback_model(const std::string& name, const std::string& alias) const {
   return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
     return json_text_of(client::roll_back(link, name, alias));

@@ -9,6 +9,15 @@ namespace gradmill::client {
 wire::PromotionResult promote(CoordinatorClient& link,
                               const engine::PromotionOptions& options,
                               const std::string& path) {
+  return promote(
+      link, options, [&](const VersionSummary& /*version*/, const model::Signature& signature) {
+        return engine::read_validation_data(path, signature);
+      });
+}
+
+wire::PromotionResult promote(CoordinatorClient& link,
+                              const engine::PromotionOptions& options,
+                              const decltype(engine::PromotionSource::read)& read) {
   const engine::PromotionSource source = {
       [&](const std::string& name) { return wire::version_summary_from(find_model(link, name)); },
       [&](const VersionSummary& version) {
@@ -21,9 +30,7 @@ wire::PromotionResult promote(CoordinatorClient& link,
                                  name,
                                  model::Probabilities::kAll);
       },
-      [&](const VersionSummary& /*version*/, const model::Signature& signature) {
-        return engine::read_validation_data(path, signature);
-      }};
+      read};
   const engine::Promotion promotion = engine::check_promotion(source, options);
   const auto response = link.call(&Service::promoteModel, [&](auto& request) {
     request.reference = promotion.reference;

@@ -14,6 +14,11 @@ wire::PromotionResult promote(CoordinatorClient& link,
                               const engine::PromotionOptions& options,
                               const std::string& path);
 
+/// Likewise, for validation data that `read` supplies.
+wire::PromotionResult promote(CoordinatorClient& link,
+                              const engine::PromotionOptions& options,
+                              const decltype(engine::PromotionSource::read)& read);
+
 /// Moves an alias back to its previous version. Throws Error(kInvalidInput) if there is none.
 wire::AliasMove roll_back(CoordinatorClient& link,
                           const std::string& model,

@@ -50,18 +50,12 @@ void copy_data_warnings(const formats::ModelFile& file, ModelLineage& lineage) {
   lineage.split = evaluation::stored_split(file);
 }
 
-/// Identifies the validation of a job. Cross-validated scores also depend on the kind of split.
-Digest validation_identity(const TrainingPlan& plan) {
-  const TableOrigin& table = plan.table;
-  return table.split.empty() || !plan.validation.empty()
-             ? table.validation_rows
-             : sha256(table.validation_rows.hex() + table.split);
-}
-
 ModelLineage lineage_of(const formats::ModelFile& file, ml::Objective objective) {
   const Metadata& metadata = file.metadata;
   ModelLineage lineage;
   lineage.data_digest = parse_digest(metadata_value(metadata, "data_sha256")).value_or(Digest());
+  lineage.validation_rows =
+      parse_digest(metadata_value(metadata, "validation_sha256")).value_or(Digest());
   lineage.seed = parse_integer<std::uint64_t>(metadata_value(metadata, "seed")).value_or(0);
   lineage.round = static_cast<std::uint32_t>(
       std::max(0, parse_integer<std::int32_t>(metadata_value(metadata, "round")).value_or(0)));
@@ -140,7 +134,6 @@ ModelAdded trained_version(const job::TrainingOutputs& outputs,
   lineage.inputs = options.inputs;
   lineage.errors = thinned(outputs.errors);
   lineage.validation_error = outputs.validation_error();
-  lineage.validation_rows = validation_identity(outputs.specification->training());
   lineage.confusion = confusion_matrix(model.confusions, model.file.problem.outputs);
   lineage.leaderboard = model.leaderboard;
   lineage.metrics = model.metrics;

@@ -13,6 +13,7 @@
 #include "engine/local/local_training.h"
 #include "engine/pipeline/submission.h"
 #include "engine/plan/training_job.h"
+#include "engine/predict/prediction_input.h"
 #include "engine/predict/row_details.h"
 #include "gradmill/gradmill.h"
 #include "ml/ensemble/fit_progress.h"
@@ -68,6 +69,11 @@ struct ApiAccess {
 
 [[nodiscard]] PredictionResult to_prediction_result(const PredictionsView& view,
                                                     const RowDetails& details = {});
+
+/// Reads or consumes the data of `given`, keeping the columns `keep`. Throws Error(kInvalidInput).
+[[nodiscard]] PredictionInput input_to_evaluate(EvaluationInput& given,
+                                                const model::Signature& signature,
+                                                const std::vector<std::string>& keep);
 
 /// Replaces or adds the columns `names`. Throws Error(kInvalidInput) if the shapes differ.
 void set_targets(table::Table& table, Dataset targets, const std::vector<std::string>& names);

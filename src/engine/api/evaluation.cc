@@ -30,9 +30,11 @@ engine::PredictionInput items_to_evaluate(const EvaluationInput& given,
   return input;
 }
 
-engine::PredictionInput input_to_evaluate(EvaluationInput& given,
-                                          const model::Signature& signature,
-                                          const std::vector<std::string>& keep) {
+}  // namespace
+
+engine::PredictionInput engine::input_to_evaluate(EvaluationInput& given,
+                                                  const model::Signature& signature,
+                                                  const std::vector<std::string>& keep) {
   if (!given.items.empty() || (signature.backbone && signature.text_columns.empty())) {
     return items_to_evaluate(given, signature);
   }
@@ -50,8 +52,6 @@ engine::PredictionInput input_to_evaluate(EvaluationInput& given,
   return input;
 }
 
-}  // namespace
-
 std::string evaluate(std::vector<EvaluationInput> inputs,
                      const EvaluationOptions& options,
                      const RunOptions& run) {
@@ -61,7 +61,7 @@ std::string evaluate(std::vector<EvaluationInput> inputs,
   for (EvaluationInput& input : inputs) {
     const model::Model& loaded = engine::ApiAccess::loaded(input.model);
     const auto read = [&](const std::vector<std::string>& keep) {
-      return input_to_evaluate(input, loaded.signature(), keep);
+      return engine::input_to_evaluate(input, loaded.signature(), keep);
     };
     builder.add(input.name, loaded, read, predicting);
   }

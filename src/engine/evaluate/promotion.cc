@@ -12,6 +12,7 @@
 #include "base/formats/text.h"
 #include "engine/evaluate/report.h"
 #include "engine/plan/split_warnings.h"
+#include "engine/read/idx_images.h"
 #include "ml/parameter_bytes.h"
 #include "model/formats/shard_blob.h"
 #include "table/read/read_table.h"
@@ -50,12 +51,12 @@ void append_row_keys(const ml::Shard& shard, RowKeys& keys) {
   }
 }
 
-/// Returns the rows of `table` that the job of `version` trained on. Returns none if the job is too
-/// large to search, or if chance explains the overlap, as in a table with few distinct rows.
-std::set<std::uint32_t> rows_seen_in_training(const PromotionSource& source,
-                                              const VersionSummary& version,
-                                              const model::Signature& signature,
-                                              const table::Table& table) {
+/// Returns the rows of `table` that the job of `version` trained on, or nullopt if they are
+/// unknown. The set is empty if chance explains the overlap, as in a table with few distinct rows.
+std::optional<std::set<std::uint32_t>> rows_seen_in_training(const PromotionSource& source,
+                                                             const VersionSummary& version,
+                                                             const model::Signature& signature,
+                                                             const table::Table& table) {
   constexpr std::uint64_t kSearchedBytesMax = std::uint64_t{256} << 20U;
   if (version.job.empty() || version.has_backbone) {
     return {};
@@ -95,16 +96,23 @@ struct VersionComparison {
   const VersionSummary& incumbent;
   Promotion& result;
 
+  /// Which versions may have been trained on the rows that they are scored on.
+  struct Optimistic {
+    bool of_candidate = false;
+    bool of_incumbent = false;
+  };
+
   [[nodiscard]] std::string run() const {
     if (incumbent.suspects_leak) {
       return incumbent.reference() + " has a suspected target leak";
     }
-    if (!options.validation.empty()) {
-      return by_evaluation();
-    }
     const bool has_same_rows =
         !candidate.validation_key.empty() && candidate.validation_key == incumbent.validation_key;
-    return has_same_rows ? by_recorded_scores() : describe_difference();
+    if (options.validation.empty()) {
+      return has_same_rows ? by_recorded_scores() : describe_difference();
+    }
+    const std::string reason = by_evaluation();
+    return !reason.empty() && has_same_rows ? by_recorded_scores() : reason;
   }
 
   [[nodiscard]] std::string describe_difference() const {
@@ -118,6 +126,11 @@ struct VersionComparison {
         return candidate.reference() + " predicts column " + now + " instead of " + before;
       }
     }
+    if (candidate.validation_key.empty() || incumbent.validation_key.empty()) {
+      return "the validation rows of " +
+             (candidate.validation_key.empty() ? candidate : incumbent).reference() +
+             " are unknown";
+    }
     return candidate.labels == incumbent.labels ? "they were not validated on the same rows"
                                                 : "they predict different classes";
   }
@@ -127,20 +140,26 @@ struct VersionComparison {
         candidate.positive_class != incumbent.positive_class) {
       return "their positive classes differ";
     }
-    return decide(candidate.metrics, incumbent.metrics, "the same validation rows");
+    return decide(candidate.metrics,
+                  incumbent.metrics,
+                  "the same validation rows",
+                  {candidate.is_optimistic, incumbent.is_optimistic});
   }
 
   [[nodiscard]] std::string by_evaluation() const {
     constexpr std::size_t kUnseenRowsMin = 20;
     ComparisonBuilder builder(EvaluationOptions{});
-    std::set<std::uint32_t> seen;
+    std::vector<std::set<std::uint32_t>> seen;  // By the candidate, and by the incumbent.
+    bool is_checked = true;
     const auto add = [&](const VersionSummary& version) {
       const std::shared_ptr<const model::Model> loaded = source.load(version);
       const auto read = [&](const std::vector<std::string>& /*keep*/) {
         PredictionInput input = source.read(version, loaded->signature());
-        seen.merge(unless_absent([&] {
+        const auto rows = unless_absent([&] {
           return rows_seen_in_training(source, version, loaded->signature(), input.table);
-        }));
+        });
+        is_checked = is_checked && rows;
+        seen.push_back(rows.value_or(std::set<std::uint32_t>()));
         return input;
       };
       builder.add(version.reference(), *loaded, read, options.run);
@@ -156,26 +175,42 @@ struct VersionComparison {
     }
     Comparison both = std::move(builder).finish();
     const std::size_t all = both.rows.size();
-    const std::size_t trained =
-        std::erase_if(both.rows, [&](std::uint32_t row) { return seen.contains(row); });
-    if (trained > 0 && both.rows.size() < kUnseenRowsMin) {
-      return fmt::format(
-          "{} of the {} rows of {} were used in training", trained, all, options.validation);
+    // Removes rows and returns true, unless too few would remain.
+    const auto leave_out = [&](const std::set<std::uint32_t>& rows) {
+      model::Rows rest = both.rows;
+      if (std::erase_if(rest, [&](std::uint32_t row) { return rows.contains(row); }) > 0 &&
+          rest.size() < kUnseenRowsMin) {
+        return false;
+      }
+      both.rows = std::move(rest);
+      return true;
+    };
+    if (!leave_out(seen.back())) {
+      return incumbent.reference() + " was trained on the rows of " + options.validation;
     }
+    const Optimistic optimistic = {.of_candidate = !leave_out(seen.front())};
     result.warnings = both.warnings;
+    std::string rows = fmt::format("{} rows of {}", both.rows.size(), options.validation);
+    if (!is_checked) {
+      rows += " (not checked for overlap with the training data)";
+    } else if (both.rows.size() < all) {
+      rows += fmt::format(" (without {} training rows)", all - both.rows.size());
+    }
     return decide(compared_metrics(both, both.models.front()),
                   compared_metrics(both, both.models.back()),
-                  fmt::format("{} rows of {}{}",
-                              both.rows.size(),
-                              options.validation,
-                              trained > 0 ? " that neither was trained on" : ""));
+                  rows,
+                  optimistic);
   }
 
   [[nodiscard]] std::string decide(const Metrics& of_candidate,
                                    const Metrics& of_incumbent,
-                                   const std::string& rows) const {
+                                   const std::string& rows,
+                                   Optimistic optimistic) const {
+    // Like the summary of a training job, report the error rate as accuracy.
+    const bool shows_accuracy = candidate.metric == "error" && of_candidate.contains("accuracy") &&
+                                of_incumbent.contains("accuracy");
     const Metric& metric = metric_by_name(
-        candidate.metric,
+        shows_accuracy ? "accuracy" : candidate.metric,
         candidate.labels.empty() ? ml::Objective::kSquaredError : ml::Objective::kCrossEntropy);
     const std::optional<double> now = value_of(metric, of_candidate);
     const std::optional<double> before = value_of(metric, of_incumbent);
@@ -184,9 +219,9 @@ struct VersionComparison {
     }
     const bool is_worse = metric.cost(*now) > metric.cost(*before);
     // An optimistic score proves nothing if it wins, but it is conclusive if it loses.
-    if (const VersionSummary& winner = is_worse ? incumbent : candidate;
-        options.validation.empty() && winner.is_optimistic) {
-      return winner.reference() + " may have been trained on its validation rows";
+    if (is_worse ? optimistic.of_incumbent : optimistic.of_candidate) {
+      return (is_worse ? incumbent : candidate).reference() +
+             " may have been trained on the validation rows";
     }
     // Use enough digits to show which score is better.
     const int digits = *now != *before && std::abs(*now - *before) < 1e-3 * std::abs(*before) ? 9
@@ -234,6 +269,11 @@ void apply_promotion_rule(const PromotionSource& source,
                                 result.reference,
                                 incumbent.reference(),
                                 reason)});
+    if (options.validation.empty()) {
+      result.warnings.back().remedy = {
+          .option = "validation",
+          .advice = "to compare them on test data, roll back and promote with {}"};
+    }
   }
 }
 
@@ -260,7 +300,9 @@ PredictionInput read_validation_data(const std::string& path, const model::Signa
   }
   PredictionInput input;
   if (signature.backbone && signature.backbone->input == InputKind::kImage) {
-    input.items = list_images({path}, input.warnings);
+    input.items = is_idx_image_file(path, table::local_files())
+                      ? read_idx_images(path, table::local_files())
+                      : list_images({path}, input.warnings);
   } else if (signature.backbone && signature.text_columns.empty()) {
     input.items = read_texts(path, signature, {}, input.warnings);
   } else {

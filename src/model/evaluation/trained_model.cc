@@ -177,6 +177,12 @@ std::map<std::string, std::string> job_metadata(const JobSpecification& specific
   if (!outcome.metrics.empty()) {
     metadata["metrics"] = nlohmann::json(outcome.metrics).dump();
   }
+  if (const Digest& rows = plan.table.validation_rows; rows != Digest()) {
+    // Cross-validated scores also depend on the kind of split.
+    const bool has_split = !plan.table.split.empty() && plan.validation.empty();
+    metadata["validation_sha256"] =
+        (has_split ? sha256(rows.hex() + plan.table.split) : rows).hex();
+  }
   if (plan.table.whole_images) {
     metadata["image_fit"] = "whole";
   }

@@ -1,8 +1,10 @@
 // Promoting and rolling back a model's champion.
 import { useState } from "preact/hooks";
 import { api, modelParams, unwrap, type Api } from "../api/client";
+import { putFile, storeReference } from "../api/files";
 import { useAction } from "../api/hooks";
-import { ErrorMessage, Warning } from "./basics";
+import { uploadImagesToPredict } from "../api/image_sets";
+import { ErrorMessage, FileButton, FilesButton, Warning } from "./basics";
 
 export const PROMOTION_RULE =
   "A promotion is refused only if the version leaks its target or is worse on the same rows.";
@@ -10,7 +12,7 @@ export const PROMOTION_RULE =
 type Result = Pick<Api["PromotionResult"], "move"> & Partial<Api["PromotionResult"]>;
 
 /** Returns the two actions, a `field` for the data to compare on, and the `outcome` of the last action. */
-export function usePromotion() {
+export function usePromotion(takesImages: boolean) {
   const { act, error, busy } = useAction();
   const [data, setData] = useState("");
   const [candidate, setCandidate] = useState("");
@@ -34,16 +36,35 @@ export function usePromotion() {
     change("", () =>
       unwrap(api.POST("/api/v1/models/{model}:rollback", { ...modelParams(model), body: { from_version } })),
     );
+  const store = (upload: () => Promise<string>) => act(async () => setData(await upload()));
   const field = (
-    <label>
-      Validation data (optional)
-      <input placeholder="stored file or folder/" onInput={(event) => setData(event.currentTarget.value.trim())} />
-    </label>
+    <>
+      <label>
+        Validation data (optional)
+        <input
+          placeholder={takesImages ? "a stored folder/" : "a stored table"}
+          value={data}
+          onInput={(event) => setData(event.currentTarget.value)}
+        />
+      </label>
+      {takesImages ? (
+        <FilesButton
+          folder
+          text="Upload validation images…"
+          onFiles={(files) => store(async () => (await uploadImagesToPredict(files, () => {})).prefix)}
+        />
+      ) : (
+        <FileButton
+          text="Upload validation table…"
+          onFile={(file) => store(async () => storeReference(await putFile(`to-evaluate/${file.name}`, file)))}
+        />
+      )}
+    </>
   );
   const isRefused = error?.diagnostic?.code === "promotion_refused";
   const outcome = (
     <div role="status">
-      {busy && candidate && <p class="hint">Checking {candidate}…</p>}
+      {busy && <progress aria-label="Working" />}
       {result && (
         <p class="notice good">
           Version {result.move.to} is now the champion{result.notes?.length ? `: ${result.notes.join("; ")}` : ""}.
