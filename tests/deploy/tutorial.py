@@ -4,9 +4,19 @@ import re
 from pathlib import Path
 
 PAGE = (Path(__file__).resolve().parents[2] / "docs/tutorial.md").read_text()
-# Omissions, durations, and the nodes' ports and task counts.
-VARIABLE = re.compile(r"\.\.\.|\([\d.]+ s\)|:\d+: \d+ tasks")
-WAIT_FOR_SERVER = "timeout 60 sh -c 'until grep -q ^http:// /tmp/up.log; do sleep 0.1; done' || cat /tmp/up.log"
+# Omissions, durations and ports.
+VARIABLE = re.compile(r"\.\.\.| +[\d.]+ m?s\b| +TIME|:\d{4,5}\b")
+PRELUDE = """set -eo pipefail
+exec 2>&1
+trap 'kill $(jobs -p); wait' EXIT
+eventually() { timeout 60 sh -c "until $1; do sleep 0.1; done"; }
+start() {
+  log=$(mktemp)
+  "$@" >"$log" 2>&1 &
+  eventually "grep -q ^http:// $log" || cat "$log"
+  rm "$log"
+}"""
+WAIT_FOR_ROLLBACK = "eventually 'curl -s 127.0.0.1:8080/metrics | grep -q \"^gradmill_served_version.* 1$\"'"
 
 
 def blocks(language):
@@ -14,10 +24,9 @@ def blocks(language):
 
 
 def script():
-    """Returns the commands. `gradmill up` runs in the background instead of in a second terminal."""
-    commands = [f"{block} >/tmp/up.log 2>&1 &\n{WAIT_FOR_SERVER}" if block.endswith("gradmill up") else block
-                for block in blocks("sh")]
-    return "\n".join(["set -eo pipefail", "exec 2>&1", ": > /tmp/up.log", *commands, "kill $!", "wait $!"])
+    """Returns the commands. The servers run in the background instead of in other terminals."""
+    commands = [f"start {block}" if block.startswith("build/") else f"{block}\necho" for block in blocks("sh")]
+    return "\n".join([PRELUDE, *commands]).replace("sleep 2", WAIT_FOR_ROLLBACK)
 
 
 def check(output):

@@ -33,7 +33,6 @@ class Curl(Case):
         self.assertIn("predicted kind", (self.folder / "predictions.csv").read_text())
         self.client("job", "submit", "train", "--data", ROOT / "data/letters", *"--rounds 1 --epochs 1 --hidden 4 --eta 0.0001".split())
         label = self.client("predict", "letters", "--row", "2,8,3,5,1,8,13,0,6,6,10,8,0,8,0,8")["predictions"][0]["label"]
-        self.assertIn(f'"label": "{label}"', shell(self, lines_of(self, "docs/tutorial.md", "Serve the model")))
         self.assertIn(f'"label": "{label}"', shell(self, lines_of(self, "docs/how-to/http.md", "## Predict")))
         self.assertIn(f'"data":["{label}"]', shell(self, lines_of(self, "docs/how-to/http.md", "## Use the Open Inference")))
 

@@ -34,14 +34,14 @@ export const card = (name) => page.getByRole("region", { name });
 export const expand = (title) => page.locator("summary", { hasText: title }).first().click();
 export const download = async (start) =>
   readFileSync(await (await Promise.all([page.waitForEvent("download"), start()]))[0].path());
-export const upload = (button, name, content) =>
-  page.getByLabel(button).setInputFiles({ name, mimeType: "application/octet-stream", buffer: Buffer.from(content) });
+export const upload = (button, name, content, on = page) =>
+  on.getByLabel(button).setInputFiles({ name, mimeType: "application/octet-stream", buffer: Buffer.from(content) });
 export const row = (name) => page.getByRole("row", { name });
 
 /** Saves a screenshot if GRADMILL_SCREENSHOTS is set. It is opt-in because a capture can hang a busy Chromium. */
-export async function screenshot(name, options) {
+export async function screenshot(name, options, of = page) {
   if (!process.env.GRADMILL_SCREENSHOTS) return;
-  await page.screenshot({ path: `${ROOT}/build/screenshots/${name}.png`, caret: "initial", ...options });
+  await of.screenshot({ path: `${ROOT}/build/screenshots/${name}.png`, caret: "initial", ...options });
 }
 
 /** Checks accessibility and page width, in dark mode at phone size and light mode at desktop size. */
