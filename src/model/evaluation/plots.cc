@@ -34,14 +34,28 @@ void thin_curve(PlotPoints& curve, std::size_t points) {
   curve = std::move(kept);
 }
 
-/// Rounds and sorts the points, so that they reveal neither exact targets nor their rows.
+/// Rounds one coordinate of the non-empty `points` to a hundredth of its range.
+void snap_to_grid(PlotPoints& points, double ml::CurvePoint::*axis, int digits) {
+  const auto ends = std::ranges::minmax(points, {}, axis);
+  const double step = to_significant_digits(ends.max.*axis / 100 - ends.min.*axis / 100, 2);
+  for (ml::CurvePoint& point : points) {
+    double& value = point.*axis;
+    value = to_significant_digits(step > 0 ? std::round(value / step) * step : value, digits);
+  }
+}
+
+/// The points are coarse and sorted, because an exact prediction or a position would link a target
+/// to its row.
 PlotPoints residual_points(const ml::Scores& scores) {
   PlotPoints points;
   for (const auto& [actual, predicted] : scores.examples()) {
     if (std::isfinite(actual - predicted)) {
-      points.push_back(
-          {to_significant_digits(predicted, 6), to_significant_digits(actual - predicted, 2)});
+      points.push_back({predicted, actual - predicted});
     }
+  }
+  if (!points.empty()) {
+    snap_to_grid(points, &ml::CurvePoint::x, 14);
+    snap_to_grid(points, &ml::CurvePoint::y, 2);
   }
   std::ranges::sort(points, {}, [](ml::CurvePoint point) { return std::pair(point.x, point.y); });
   return points;

@@ -155,7 +155,7 @@ std::optional<ImportanceResult> sampled_importance(const formats::ModelFile& fil
                                                    std::string_view shard,
                                                    const std::stop_token& stop) try {
   constexpr std::uint32_t kRepeats = 3;  // Each has rows of its own.
-  constexpr std::uint32_t kCellsPerRepeat = 3000;
+  constexpr std::uint32_t kCellsPerRepeat = 6000;
   constexpr std::uint32_t kShuffledColumnsMax = 200;
   const Signature signature = Signature::of(file, "the model");
   const auto columns = static_cast<std::uint32_t>(signature.encoder.columns().size());
