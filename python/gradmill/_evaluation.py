@@ -38,13 +38,15 @@ class Evaluation(dict[str, Any]):
 
     def __repr__(self) -> str:
         lines = [f"Evaluation on {self['rows']} rows"]
-        for model in self["models"]:
+        main = {"regression": "rmse", "multi_label": "hamming_loss"}.get(self["task"], "accuracy")
+        for n, model in enumerate(self["models"]):
             lines.append(f"{model['model']}:")
-            for name, estimate in model["metrics"].items():
-                line = f"  {name:<18} {_estimate_text(estimate, '#.4g'):<31}"
-                if difference := model["difference"].get(name):
-                    line += f" difference {_estimate_text(difference, '+.2g')}"
-                lines.append(line.rstrip())
+            others = sorted(model["metrics"].keys() - {main, "error"})
+            lines += [_metric_line(name, model, name) for name in (main, *others)]
+            if self["groups"]:
+                lines.append(f"{main} of {model['model']} by {self['by'] or 'group'}:")
+            for group in self["groups"]:
+                lines.append(_metric_line(repr(group["group"]), group["models"][n], main))
         return "\n".join(lines)
 
 
@@ -140,6 +142,13 @@ def _input(name: str, model: Any, X: Any, y: Any) -> _core.EvaluationInput:
             item.label = label if isinstance(label, str) else format_object(label)
         given.items = items
     return given
+
+
+def _metric_line(caption: str, model: Mapping[str, Any], metric: str) -> str:
+    line = f"  {caption:<18} {_estimate_text(model['metrics'][metric], '#.4g'):<31}"
+    if difference := model["difference"].get(metric):
+        line += f" difference {_estimate_text(difference, '+.2g')}"
+    return line.rstrip()
 
 
 def _estimate_text(estimate: Mapping[str, Any], style: str) -> str:

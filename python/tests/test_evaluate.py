@@ -76,6 +76,7 @@ def test_different_and_unknown_classes_by_group():
         report = evaluate(models, data, by="shop", n_resamples=0)
     assert (report["rows"], report["labels"]) == (399, ["mid", "top", "low", "new"])
     assert [group["group"] for group in report["groups"]][1:] == ["s2", "s10"]
+    assert "accuracy of model 2 by shop" in repr(report)
     data = data[1:]
     for part in [report, *report["groups"]]:
         rows = data if part is report else data[data.shop == part["group"]]
@@ -155,6 +156,14 @@ def test_large_data_gets_smaller_resamples(regressors):
     assert [value - lower, upper - value] == approx([1.96 * error] * 2, 0.3)
 
 
+def test_stored_residuals_are_too_coarse_to_identify_rows(regressors, tmp_path):
+    regressors[1].save(tmp_path / "m.safetensors")
+    file = (tmp_path / "m.safetensors").read_bytes()
+    header = json.loads(file[8 : 8 + int.from_bytes(file[:8], "little")])
+    predicted = json.loads(header["__metadata__"]["plots"])["residuals"][::2]
+    assert len(set(predicted)) < 110 < len(predicted)
+
+
 def test_invalid_input(regressors):
     other = AutoRegressor(**SMALL).fit(TRAIN[["a"]], TRAIN.b)
     for models, options, message in [
@@ -165,6 +174,7 @@ def test_invalid_input(regressors):
         (regressors, {"by": "town"}, "no column 'town'"),
         (regressors, {"by": [1, 2]}, "2 groups or weights for 400 rows"),
         (regressors, {"sample_weight": -TEST.weight}, "non-negative"),
+        (regressors, {"n_resamples": 1}, "from 100"),
         ([], {}, "no model"),
     ]:
         with pytest.raises(ValueError, match=message):

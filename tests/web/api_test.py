@@ -106,6 +106,9 @@ class Description(Case):
         self.finish(self.ok("POST jobs:predict", {"job_id": "photos", "data_id": "store:photos/", "model": "image"})["job_id"])
         self.call("jobItems", job_id="photos")
         self.call("jobItems.image", job_id="photos")
+        self.ok("PUT files/test%2Fred%2F0.png", (self.folder / "images/red/0.png").read_bytes())
+        evaluation = self.call("evaluateModels", body={"models": ["image"], "data_id": "store:test/"})
+        self.assertEqual(evaluation["models"][0]["metrics"]["accuracy"]["value"], 1)
         self.assertEqual(self.call("getPreparation.check")["error_message"], "")
         self.call("submitJob", 404, {"data_id": "store:no/"})
 
@@ -116,6 +119,10 @@ class Description(Case):
 
     def read(self):
         self.predict(200)
+        self.call("modelResiduals", model="price")
+        for name in ("evaluateModels", "evaluateModels.report"):
+            for model, status in ("fruit", 200), ("price", 200), ("no", 404):
+                self.call(name, status, {"models": [model], "data_id": self.known["data_id"]})
         self.call("jobTable", job_id="rows")
         self.assertEqual(len(self.call("jobPredictions", job_id="rows", first_row=50)["predictions"]), 10)
         for name, (method, _, _) in self.operations.items():
@@ -132,7 +139,7 @@ class Description(Case):
             self.call(name, 403, headers={"Origin": "http://evil.example"})
             if kind:
                 self.call(name, 413, headers={**kind, "Content-Length": str(1 << 40)})
-                self.call(name, 415, b"--", {"Content-Type": "multipart/form-data"})
+                self.call(name, 415, b"--", {"Content-Type": "text/plain"})
             if "{" in path and method != "PUT" and name != "revokeCredential":
                 self.call(name, 404, bodies.get(name), **{key: value for key, value in unknown.items() if f"{{{key}}}" in path})
         self.call("predict", 404, {"model": "no", "rows": [ROW]})

@@ -1,7 +1,10 @@
 """The sample table, model diagnostics and file prediction, which the web UI builds on."""
 
 import csv
+import http.client
 import io
+import json
+import socket
 
 import numpy as np
 from cluster import Case, fruit
@@ -53,6 +56,14 @@ class Evaluation(Case):
         self.assertTrue(self.ok("POST evaluations:report", request) == report.read_bytes())
         self.refused(400, "no column 'isle'", "POST evaluations", {**request, "by": "isle"})
         self.refused(404, "absent", "POST evaluations", {**request, "models": ["absent"]})
+
+        # Hanging up ends an evaluation that would otherwise succeed after many seconds.
+        peer = http.client.HTTPConnection("127.0.0.1", self.port)
+        self.addCleanup(peer.close)
+        slow = json.dumps({**request, "models": ["copy"] * 10, "resamples": 10_000})
+        peer.request("POST", "/api/v1/evaluations", slow, {"Content-Type": "application/json"})
+        peer.sock.shutdown(socket.SHUT_WR)
+        self.assertRegex(peer.getresponse().read(), b"interrupted")
 
     def test_the_examples_in_the_openapi_document(self):
         examples = self.ok("GET /openapi.json")["components"]["examples"]

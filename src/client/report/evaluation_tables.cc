@@ -85,10 +85,11 @@ EvaluatedCells with_estimate(EvaluatedCells cells,
     const bool higher_is_better =
         metric == kMetrics.end() ? name == "subset_accuracy" : metric->higher_is_better;
     const bool is_higher = difference["lower"] > 0;
-    cells.emplace_back(difference["lower"].is_null()            ? ""
-                       : !is_higher && difference["upper"] >= 0 ? "unclear"
-                       : is_higher == higher_is_better          ? "better"
-                                                                : "worse");
+    cells.emplace_back(difference["lower"].is_null()                          ? ""
+                       : difference["lower"] == 0 && difference["upper"] == 0 ? "same"
+                       : !is_higher && difference["upper"] >= 0               ? "unclear"
+                       : is_higher == higher_is_better                        ? "better"
+                                                                              : "worse");
   }
   return cells;
 }
@@ -199,6 +200,9 @@ void write_evaluated_model(std::ostream& to, const Evaluated& report, std::size_
     table.add(with_estimate({metric}, model, metric));
   }
   table.write(to << "\nmodel " << plain_line(title) << '\n');
+  if (model.at("metrics").contains("error") && model.at("metrics").at("error").at("lower") == 0) {
+    to << "with so few errors, the intervals are too narrow\n";
+  }
   if (model.at("residuals").empty()) {
     write_class_scores(to << '\n', model.at("classes"));
   } else {
@@ -218,7 +222,8 @@ void write_evaluation(std::ostream& to, const Evaluated& report, const std::stri
   require_input(!metrics.empty(), "no metric is finite on this data");
   require_input(group_metric.empty() || std::ranges::count(metrics, group_metric) > 0,
                 fmt::format("--metric: choose one of: {}", fmt::join(metrics, ", ")));
-  to << report.at("rows") << (report.at("weighted").get<bool>() ? " weighted" : "") << " rows of "
+  to << report.at("rows") << (report.at("weighted").get<bool>() ? " weighted" : "")
+     << (report.at("rows") == 1 ? " row of " : " rows of ")
      << plain_line(report.at("data").get<std::string>());
   if (const Evaluated& positive = report.at("positive_class"); !positive.is_null()) {
     to << "; the positive class is " << quoted_value(positive.get<std::string>(), 40);

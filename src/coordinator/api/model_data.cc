@@ -100,9 +100,8 @@ EvaluationData::EvaluationData(const Call& call, const std::string& data_id, std
       models_(models),
       file_(data_id.ends_with('/') ? std::nullopt
                                    : std::optional(call.backend.uploads.open(data_id))),
-      reservation_(call.backend.uploads,
-                   call.caller(),
-                   file_ ? call.backend.uploads.bytes_to_reserve(*file_) : 0) {}
+      // The largest reservation admits one evaluation at a time, to bound their CPU and memory.
+      reservation_(call.backend.uploads, call.caller(), UINT64_MAX) {}
 
 engine::PredictionInput EvaluationData::read(const ServedModel& version,
                                              const model::Signature& signature,

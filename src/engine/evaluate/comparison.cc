@@ -38,6 +38,14 @@ std::string written_label(const PredictionInput& input,
       std::ranges::find(input.table.columns, target, &table::Column::name)->original_text(row)));
 }
 
+GroundTruth truth_for_model(const PredictionInput& input,
+                            const model::Signature& signature,
+                            const std::string& name) try {
+  return ground_truth(input, signature, name);
+} catch (const Error& error) {
+  throw input.is_table() ? with_context(name, error) : error;
+}
+
 /// Removes the `rows` that a model did not predict, and returns a warning if there are any.
 Diagnostics remove_unpredicted(const ComparedModel& compared,
                                const RowDetails& details,
@@ -62,8 +70,8 @@ Diagnostics remove_unpredicted(const ComparedModel& compared,
 }  // namespace
 
 ComparisonBuilder::ComparisonBuilder(EvaluationOptions options) : options_(std::move(options)) {
-  if (options_.resamples > 10'000) {
-    throw invalid_option("resamples", "at most 10000 resamples are possible");
+  if (options_.resamples != 0 && (options_.resamples < 100 || options_.resamples > 10'000)) {
+    throw invalid_option("resamples", "must be 0, or from 100 to 10000");
   }
   double largest = 0;
   for (const double weight : options_.weights) {
@@ -175,7 +183,7 @@ void ComparisonBuilder::add(const std::string& name,
   const model::Signature& signature = model.signature();
   const table::Header& header = signature.encoder.header();
   const PredictionInput input = read_with_columns(read);
-  const GroundTruth truth = ground_truth(input, signature, name);
+  const GroundTruth truth = truth_for_model(input, signature, name);
   if (result_.models.empty()) {
     describe_task(signature, input);
   }

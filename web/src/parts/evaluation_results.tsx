@@ -25,7 +25,8 @@ const shownMetrics = ({ task, labels, models }: Api["Evaluation"]) =>
 
 function Estimate({ metric, of, signed }: { metric: string; of?: Api["Estimate"]; signed?: boolean }) {
   if (!of) return <>–</>;
-  const change = (value: number) => (isPercentage(metric) ? `${number(100 * value, 2)}%` : number(value, 2));
+  const change = (value: number) =>
+    isPercentage(metric) ? `${number(100 * value, Math.abs(value) < 0.1 ? 2 : 3)}%` : number(value, 3);
   const text = (value: number) => (signed ? (value > 0 ? "+" : "") + change(value) : metricValue(metric, value));
   const { value, lower, upper } = of;
   if (lower == null || upper == null) return <>{text(value)}</>;
@@ -140,6 +141,7 @@ export function EvaluationResults({ of }: Props) {
   const hint = [
     `On ${number(of.rows)}${of.weighted ? " weighted" : ""} rows${of.data && ` of ${of.data}`}.`,
     of.resamples > 0 && `The ranges are ${100 * of.confidence}% bootstrap intervals.`,
+    models.some(({ metrics }) => metrics.error?.lower === 0) && "With so few errors, they are too narrow.",
     models.length > 1 && `Differences are from ${models[0].model}; an interval that includes 0 may be due to chance.`,
     of.positive_class != null && `The positive class is “${of.positive_class}”.`,
   ];

@@ -1,6 +1,8 @@
 // Evaluates models on stored data, and returns the plots that their files hold.
 #include <algorithm>
 #include <cmath>
+#include <condition_variable>
+#include <thread>
 
 #include "base/formats/strict_json.h"
 #include "coordinator/api/model_data.h"
@@ -33,7 +35,7 @@ std::shared_ptr<const formats::ModelFile> plotted_file(const Call& call,
 
 Error absent_plot(const std::string& what) {
   return {ErrorCode::kNotFound,
-          "the model file has no " + what + "; evaluate the model on labelled data to get them"};
+          "the model file has no " + what + "; an evaluation shows them for new data"};
 }
 
 wire::Residuals model_residuals(Call& call, const wire::ServedModelRequest& request) {
@@ -75,6 +77,19 @@ wire::ModelImportance model_importance(Call& call, const wire::ServedModelReques
       formats::parse_strict_json(text, "the model's feature importance"));
 }
 
+/// Returns a thread that requests `stop` when the client disconnects.
+std::jthread stop_on_hang_up(const Call& call, std::stop_source& stop) {
+  return std::jthread([&call, &stop](const std::stop_token& finished) {
+    std::mutex mutex;
+    std::unique_lock lock(mutex);
+    std::condition_variable_any timer;
+    while (!finished.stop_requested() && !call.exchange.has_hung_up()) {
+      timer.wait_for(lock, finished, std::chrono::milliseconds(100), [] { return false; });
+    }
+    stop.request_stop();
+  });
+}
+
 nlohmann::ordered_json evaluate_stored(const Call& call, const wire::EvaluationRequest& request) {
   require_input(!request.models.empty() && request.models.size() <= 10,
                 "'models' must have from 1 to 10 entries");
@@ -85,16 +100,18 @@ nlohmann::ordered_json evaluate_stored(const Call& call, const wire::EvaluationR
       .seed = wire::unsigned_from<std::uint32_t>(request.seed, "'seed'")};
   engine::ComparisonBuilder builder(options);
   const EvaluationData data(call, request.data_id, request.models.size());
+  std::stop_source abandoned;
+  const std::jthread watcher = stop_on_hang_up(call, abandoned);
+  const model::PredictOptions run = {.stop = abandoned.get_token()};
   for (const std::string& reference : request.models) {
     const std::shared_ptr<const ServedModel> version = call.backend.predictor.served(reference);
     const std::shared_ptr<const model::Model> loaded = model_to_evaluate(call, version);
     const auto read = [&](const std::vector<std::string>& keep) {
       return data.read(*version, loaded->signature(), keep);
     };
-    builder.add(version_reference(version->model, version->version), *loaded, read, {});
-    call.exchange.abort_if_abandoned();
+    builder.add(version_reference(version->model, version->version), *loaded, read, run);
   }
-  return engine::evaluation_report(std::move(builder).finish(), request.data_id, options, {});
+  return engine::evaluation_report(std::move(builder).finish(), request.data_id, options, run);
 }
 
 wire::Evaluation evaluate_models(Call& call, const wire::EvaluationRequest& request) {
