@@ -139,7 +139,7 @@ class Description(Case):
             self.call(name, 403, headers={"Origin": "http://evil.example"})
             if kind:
                 self.call(name, 413, headers={**kind, "Content-Length": str(1 << 40)})
-                self.call(name, 415, b"--", {"Content-Type": "text/plain"})
+                self.call(name, 415, b"--", {"Content-Type": "video/mp4" if name == "predict" else "multipart/form-data"})
             if "{" in path and method != "PUT" and name != "revokeCredential":
                 self.call(name, 404, bodies.get(name), **{key: value for key, value in unknown.items() if f"{{{key}}}" in path})
         self.call("predict", 404, {"model": "no", "rows": [ROW]})
