@@ -147,6 +147,8 @@ class Description(Case):
         self.call("submitJob", 404, {"data_id": "store:no"})
         self.call("submitJob.prediction", 404, {"data_id": self.known["data_id"], "model": "no"})
         self.call("followEvents", 404, job_id="no")
+        self.call("setFaults", 404, {"scope": "node", "host": "no", "faults": {"delay_ms": 1}})
+        self.call("setFaults.preset", 404, {"preset": "none", "node": "no"})
 
     def try_each_role(self):
         """Sends invalid requests, so that an authorised one changes nothing."""
