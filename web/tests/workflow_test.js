@@ -151,7 +151,7 @@ describe("the work around a model", () => {
 
   it("compares jobs, and models whose job was deleted", async () => {
     await press("Compare (2)");
-    await chart(/^accuracy by epoch: 12 points .*; 8 points/);
+    await chart(/^log loss by epoch: 12 points .*; 8 points/);
     assert.deepEqual(
       await row(/^log loss/)
         .locator("b")
