@@ -62,7 +62,7 @@ TEST_F(StatisticsCommands, JobStatsPrintTableOrJson) {
   EXPECT_EQ(link_.calls, (std::vector<std::string>{"jobs 1", "job statistics j"}));
   EXPECT_EQ(
       out_.str(),
-      "job j, running: 42 batches, 4200 rows in 4.00 s; 10.5 batches per second overall, 12.5 "
+      "job j, running: 42 batches, 4200 rows in 4.00 s\n10.5 batches per second overall, 12.5 "
       "over the last 10 s (1250.0 rows/s)\n"
       "TIME        MEAN      SD      P50      P90      P95      P99\n"
       "queue    1.20 ms  340 us  1.00 ms  2.00 ms  3.00 ms  4.00 ms\n"
@@ -86,7 +86,7 @@ TEST_F(StatisticsCommands, EndedJobOmitsCurrentRate) {
   link_.statistics_of_job.__set_tasks(queries());
   EXPECT_EQ(run({"job", "stats", "j"}), 0);
   EXPECT_EQ(out_.str().find(
-                "job j, succeeded: 42 tasks, 4200 rows in 4.00 s; 10.5 tasks per second overall\n"),
+                "job j, succeeded: 42 tasks, 4200 rows in 4.00 s\n10.5 tasks per second overall\n"),
             0U)
       << out_.str();
   link_.statistics_of_job.__isset.tasks = false;

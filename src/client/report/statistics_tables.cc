@@ -63,7 +63,7 @@ void write_text(std::ostream& to,
   }
   to << count_text(queries.queries, unit.singular, unit.plural) << ", "
      << count_text(queries.rows, "row", "rows") << " in " << duration_text(queries.seconds)
-     << fmt::format("; {:.1f} {} per second overall", all, unit.plural);
+     << fmt::format("\n{:.1f} {} per second overall", all, unit.plural);
   if (is_active) {
     to << fmt::format(", {:.1f} over the last 10 s ({:.1f} rows/s)",
                       queries.queries_per_second,

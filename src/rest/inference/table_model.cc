@@ -21,7 +21,7 @@ constexpr std::uint64_t kJsonNumberBytesMax = 26;
 double typical_number(const table::NumericInput& input) {
   const double median = input.median.value_or(0);
   if (median == 0 || !input.date_format.empty()) {
-    return median;
+    return median + 0.0;  // Turns -0 into 0.
   }
   const auto magnitude = [](double value) { return std::floor(std::log10(std::abs(value))); };
   const auto decimals =
