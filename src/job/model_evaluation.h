@@ -24,7 +24,7 @@ struct ModelEvaluation {
   evaluation::IntervalCalibration intervals{};
   std::uint64_t rows_left_out = 0;
   ml::Decision decision{};
-  std::string plots{};  ///< See evaluation::plots_text().
+  std::string plots{};        ///< See evaluation::plots_text().
   std::string leaderboard{};  ///< See evaluation::make_leaderboard() and encode_leaderboard().
 };
 

@@ -70,7 +70,7 @@ void write_nodes(std::ostream& to, const std::vector<wire::NodeStatus>& nodes, F
                  {"RUNTIME"},
                  {"MODELS"},
                  {"PROBLEM"}};
-  table.omit_if_too_wide({"SOURCE", "TRAFFIC", "RUNTIME", "LAST SEEN", "MEMORY", "CPU"});
+  table.omit_if_too_wide({"SOURCE", "TRAFFIC", "LAST SEEN", "MEMORY", "CPU", "RUNTIME"});
   for (const wire::NodeStatus& node : nodes) {
     const bool is_alive = node.state == wire::NodeState::ALIVE;  // Otherwise its usage is stale.
     table.add({node.node,
