@@ -50,16 +50,20 @@ class ShuffledEnsemble : public job::KindDriver {
     definition = define_planned_job(training.specification, load);
   }
 
-  std::string output_of(const job::Task& task) {
+  TaskResult result_of(const job::Task& task) {
     TaskInput input = task.input;
     for (Blob& blob : input.attachments) {
       blob = blob.bytes == nullptr ? load(blob.ref) : blob;
     }
     job::TaskResources resources;
     resources.shard = [&] { return job::prepare_shard(load(input.shard), input); };
-    std::string output(*job::TaskRunner(1).run(task.key, input, resources, {}).result.output.bytes);
-    EXPECT_LE(output.size(), task.output_bytes_max);
-    return output;
+    TaskResult result = job::TaskRunner(1).run(task.key, input, resources, {}).result;
+    EXPECT_LE(result.output.bytes->size(), task.output_bytes_max);
+    return result;
+  }
+
+  std::string output_of(const job::Task& task) {
+    return std::string(*result_of(task).output.bytes);
   }
 
   /// Restarts after every `restart_interval` tasks, and expects the model of the local executor.
@@ -74,7 +78,8 @@ class ShuffledEnsemble : public job::KindDriver {
       ++tasks_by_round[task.key.round];
       ++tasks_by_stage[task.input.stage];
       now += std::chrono::seconds(1);
-      finish(task.key, output_of(task));
+      const TaskResult result = result_of(task);
+      finish(task.key, std::string(*result.output.bytes), result.epochs);
       if (count % restart_interval == 0) {
         restart();
       }

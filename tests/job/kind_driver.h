@@ -39,11 +39,14 @@ class KindDriver : public testing::Test {
     apply(std::move(effects));
   }
 
-  void finish(TaskKey key, std::string output) {
+  void finish(TaskKey key, std::string output, std::uint32_t epochs = 0) {
     const TaskResult result = {.output = make_blob(std::move(output))};
     EXPECT_EQ(tasks.at(key).verify ? tasks.at(key).verify(result) : "", "");
     tasks.erase(key);
-    send(TaskFinished{key, result, {.shard = key.shard, .node = "a:1", .curve = {{1, 0.1, 0.2}}}});
+    send(TaskFinished{
+        key,
+        result,
+        {.shard = key.shard, .node = "a:1", .epochs = epochs, .curve = {{1, 0.1, 0.2}}}});
   }
 
   void diverge(TaskKey key) {

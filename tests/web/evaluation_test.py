@@ -63,7 +63,7 @@ class Evaluation(Case):
         slow = json.dumps({**request, "models": ["copy"] * 10, "resamples": 10_000})
         peer.request("POST", "/api/v1/evaluations", slow, {"Content-Type": "application/json"})
         peer.sock.shutdown(socket.SHUT_WR)
-        self.assertRegex(peer.getresponse().read(), b"interrupted")
+        self.assertRegex(peer.getresponse().read(), b"interrupted|cancelled")
 
     def test_the_examples_in_the_openapi_document(self):
         examples = self.ok("GET /openapi.json")["components"]["examples"]

@@ -74,6 +74,7 @@ TEST_F(ModelReportTest, DescribesATrainedVersion) {
                             {"positive_class", "one"},
                             {"metrics", nlohmann::json::object()},
                             {"metric", "error"},
+                            {"leaderboard", nullptr},
                             {"validation_rows", nullptr},
                             {"quality_warning", nullptr},
                             {"warnings", nlohmann::json::array()},

@@ -10,6 +10,7 @@
 #include <thrift/transport/TTransportUtils.h>
 
 #include "coordinator/scheduler/job_progress.h"
+#include "ml/mlp/mlp_learner.h"
 #include "protocol/specification_check.h"
 
 namespace gradmill::coordinator {
@@ -104,7 +105,8 @@ TEST_F(StatusReport, ProgressCountsPredictedRows) {
 }
 
 TEST_F(StatusReport, IncludesUnfinishedFits) {
-  specification_->plan.emplace<EnsemblePlan>();
+  specification_->plan.emplace<EnsemblePlan>().portfolio.candidates = {
+      std::make_shared<const ml::MlpLearner>(ml::TrainingConfig{.topology = {{2, 2, 2}}})};
   activity_.fits = {{{1, 1}, "node:1", {0.5, {{1, 0.9, 0.4}, {2, 0.7, 0.3}}}}, {{1, 2}, "", {1}}};
   for (const FitActivity& fit : activity_.fits) {
     job_.fits[fit.key] = fit.progress;
