@@ -104,13 +104,14 @@ describe("the web UI", () => {
     await inspect("train");
     cluster.client("fault", "set", "all", "--delay-ms", "700");
     await press("Train");
+    await page.getByRole("img", { name: /^accuracy by epoch: [1-9]/ }).waitFor();
+    await find("[data-word=running]");
+    cluster.client("fault", "clear", "all");
+    await see(/Accuracy: [789]\d/);
     await page.getByRole("img", { name: /^accuracy by epoch: [1-9].*; kept epoch \d+$/ }).waitFor();
     await card("Leaderboard")
       .getByRole("cell", { name: /^mlp 1$/ })
       .waitFor();
-    await find("[data-word=running]");
-    cluster.client("fault", "clear", "all");
-    await see(/Accuracy: [789]\d/);
     await card("Learning curves").getByLabel("Highlight").selectOption("fit 2");
     await page.getByRole("img", { name: /^training loss by epoch: .*; [1-9]\d* points of fit 2/ }).waitFor();
     await card("Try it").getByLabel("area").fill("90");
@@ -231,7 +232,7 @@ describe("the web UI", () => {
     await see(/Accuracy: \d/);
     const followLineage = async () => {
       await follow("Models");
-      await follow("Köln_1_100-sold_in_a_month");
+      await follow("Köln #1 + 100%");
       await expand("Lineage");
       await follow(`${STORED}@1`);
     };
