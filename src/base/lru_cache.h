@@ -3,10 +3,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <list>
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -31,27 +33,32 @@ class LruCache {
   }
 
   /// Inserts a value unless the key is present. A value above the size limit evicts all others.
-  void put(const Key& key, std::shared_ptr<const Value> value, std::uint64_t bytes) {
-    Entries added = {{key, std::move(value), bytes}};
+  ///
+  /// A value may have an `owner`, without which it is useless. Inserting such a value first evicts
+  /// all values whose owners have expired, in linear time.
+  void put(const Key& key,
+           std::shared_ptr<const Value> value,
+           std::uint64_t bytes,
+           const std::optional<std::weak_ptr<const void>>& owner = std::nullopt) {
+    Entries added = {{key, std::move(value), bytes, owner}};
     const std::lock_guard lock(mutex_);
+    for (auto entry = entries_.begin(); owner && entry != entries_.end();) {
+      entry = entry->owner && entry->owner->expired() ? evict(entry) : std::next(entry);
+    }
     if (!index_.emplace(key, added.begin()).second) {
       return;
     }
     entries_.splice(entries_.begin(), added);
     bytes_ += bytes;
     while (bytes_ > bytes_max_ && entries_.size() > 1) {
-      bytes_ -= entries_.back().bytes;
-      index_.erase(entries_.back().key);
-      entries_.pop_back();
+      evict(std::prev(entries_.end()));
     }
   }
 
   void erase(const Key& key) {
     const std::lock_guard lock(mutex_);
     if (const auto found = index_.find(key); found != index_.end()) {
-      bytes_ -= found->second->bytes;
-      entries_.erase(found->second);
-      index_.erase(found);
+      evict(found->second);
     }
   }
 
@@ -72,8 +79,15 @@ class LruCache {
     Key key;
     std::shared_ptr<const Value> value;
     std::uint64_t bytes = 0;
+    std::optional<std::weak_ptr<const void>> owner;
   };
   using Entries = std::list<Entry>;
+
+  typename Entries::iterator evict(typename Entries::iterator entry) {
+    bytes_ -= entry->bytes;
+    index_.erase(entry->key);
+    return entries_.erase(entry);
+  }
 
   const std::uint64_t bytes_max_;
   std::mutex mutex_;  // Guards the members below.

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -192,6 +193,8 @@ struct ServedModel {
   /// If set, rows are items and `features` is 1.
   std::optional<BackboneInfo> backbone{};
   std::uint32_t positive_class = 1;  ///< See ml::Decision.
+  /// On the coordinator, expires when the version is deleted. It owns the version's cache entries.
+  std::weak_ptr<const void> registration{};
 };
 
 /// Describes `model` as a function from images or texts to the embeddings of its backbone. Throws

@@ -19,5 +19,15 @@ TEST(LruCache, EvictsTheLeastRecentlyUsedValuesBySize) {
   EXPECT_NE(cache.find('d'), nullptr);
 }
 
+TEST(LruCache, EvictsTheValuesOfExpiredOwners) {
+  LruCache<char, int> cache(10);
+  const auto alive = std::make_shared<int>();
+  cache.put('a', std::make_shared<int>(1), 3);
+  cache.put('b', std::make_shared<int>(2), 3, alive);
+  cache.put('c', std::make_shared<int>(3), 3, std::make_shared<int>());
+  cache.put('d', std::make_shared<int>(4), 3, alive);
+  EXPECT_EQ(cache.keys(10), (std::vector{'d', 'b', 'a'}));
+}
+
 }  // namespace
 }  // namespace gradmill

@@ -42,7 +42,7 @@ std::shared_ptr<const TableModel> TableModels::find(const std::string& reference
   }
   auto model = std::make_shared<TableModel>(rest::describe_model(
       served, predictor_.signature(*served), std::make_shared<NodeRunner>(predictor_, served)));
-  cache_.put(served.get(), model, 3 * metadata_bytes(*served));
+  cache_.put(served.get(), model, 3 * metadata_bytes(*served), served->registration);
   return model;
 }
 

@@ -23,8 +23,7 @@ class RegisteredModels final : public ModelSource {
 
  private:
   Coordinator& coordinator_;
-  // A key keeps its version alive, so its address cannot be reused.
-  LruCache<std::shared_ptr<const ModelVersion>, ServedModel> served_{std::uint64_t{64} << 20U};
+  LruCache<const ModelVersion*, ServedModel> served_{std::uint64_t{64} << 20U};
 };
 
 }  // namespace gradmill::coordinator

@@ -102,7 +102,7 @@ std::shared_ptr<const model::Signature> RemotePredictor::signature(const ServedM
     loaded->backbone = version.backbone;
     loaded->decision.positive_class = version.positive_class;
   }
-  signatures_.put(version.file.digest, loaded, bytes);
+  signatures_.put(version.file.digest, loaded, bytes, version.registration);
   return loaded;
 }
 
@@ -118,7 +118,10 @@ evaluation::PredictionIntervals RemotePredictor::intervals(const ServedModel& ve
   const auto reduced = std::make_shared<formats::ModelFile>();
   reduced->problem = file.problem;
   reduced->metadata[evaluation::kResidualQuantilesKey] = quantiles;
-  calibrations_.put(version.file.digest, reduced, metadata_bytes(version) + quantiles.size());
+  calibrations_.put(version.file.digest,
+                    reduced,
+                    metadata_bytes(version) + quantiles.size(),
+                    version.registration);
   return {*reduced, coverage};
 }
 
