@@ -11,7 +11,7 @@ from harness import BIN, Deployment
 from servers import exit_on_signals, wait_until
 from servers.process import ROOT, run
 
-from bench.common.measurement import report, scaled, status, timed
+from bench.common.measurement import interleaved, report, scaled, status, timed
 
 LETTERS = ROOT / "data/letters"
 ROW = "2,8,3,5,1,8,13,0,6,6,10,8,0,8,0,8"
@@ -48,13 +48,7 @@ def both_versions(options, nodes):
 
 def compare(name, unit, clusters, measure, runs):
     """Reports the medians of interleaved runs, and their ratio."""
-    values = [[] for _ in clusters]
-    order = list(zip(clusters, values))
-    for _ in range(runs):
-        for cluster, results in order:
-            results.append(measure(cluster))
-        order.reverse()
-    ours, *baseline = map(statistics.median, values)
+    ours, *baseline = map(statistics.median, interleaved(clusters, measure, runs))
     report(name, ours, unit)
     if baseline:
         report("  baseline", baseline[0], unit)
@@ -196,23 +190,29 @@ def overhead(options):
         compare("time per task", "us", clusters, microseconds, runs=scaled(options, 7))
 
 
+def prepare_serving(cluster):
+    (cluster.directory / "post.lua").write_text(WRK_SCRIPT)
+    cluster.client(*rounds(LETTERS, 3))
+    cluster.client("predict", "letters", "--row", ROW)
+
+
+def http_load(cluster, connections):
+    """Returns the median latency in microseconds and the requests per second. Call prepare_serving() first."""
+    url = f"http://127.0.0.1:{cluster.coordinators[0].http_port}/api/v1/predictions"
+    output = run(["wrk", "-t1", f"-c{connections}", "-d1s", "-s", cluster.directory / "post.lua", url])
+    median, rate, errors = map(float, output.splitlines()[-1].split())
+    assert errors == 0, output
+    return median, rate
+
+
 def serving(options):
     """Single rows over HTTP, measured by wrk (the RPC protocol differs between versions)"""
-    def load(cluster, connections):
-        url = f"http://127.0.0.1:{cluster.coordinators[0].http_port}/api/v1/predictions"
-        output = run(["wrk", "-t1", f"-c{connections}", "-d1s", "-s", cluster.directory / "post.lua", url])
-        median, rate, errors = map(float, output.splitlines()[-1].split())
-        assert errors == 0, output
-        return median, rate
-
     with both_versions(options, nodes=2) as clusters:
         for cluster in clusters:
-            (cluster.directory / "post.lua").write_text(WRK_SCRIPT)
-            cluster.client(*rounds(LETTERS, 3))
-            cluster.client("predict", "letters", "--row", ROW)
+            prepare_serving(cluster)
         runs = scaled(options, 5)
-        compare("median latency, 1 connection", "us", clusters, lambda target: load(target, 1)[0], runs)
-        compare("throughput, 64 connections", "/s", clusters, lambda target: load(target, 64)[1], runs)
+        compare("median latency, 1 connection", "us", clusters, lambda target: http_load(target, 1)[0], runs)
+        compare("throughput, 64 connections", "/s", clusters, lambda target: http_load(target, 64)[1], runs)
 
 
 def utilisation(options):

@@ -22,6 +22,17 @@ def timed(function, *arguments):
     return time.monotonic() - start
 
 
+def interleaved(subjects, measure, runs):
+    """Returns a list of results for each subject. The order alternates, so that drift affects all subjects alike."""
+    values = [[] for _ in subjects]
+    order = list(zip(subjects, values))
+    for _ in range(runs):
+        for subject, results in order:
+            results.append(measure(subject))
+        order.reverse()
+    return values
+
+
 def status(cluster, job, query=""):
     """Returns a job's status from the HTTP API of a harness.Deployment."""
     code, body = http_request(cluster.coordinators[0].http_port, f"/api/v1/jobs/{job}{query}")

@@ -97,6 +97,11 @@ class Server:
     def is_running(self):
         return self.process is not None and self.process.poll() is None
 
+    def child(self, pattern):
+        """Waits for the child process whose command line matches `pattern`, and returns its ID."""
+        command = ["pgrep", "--parent", str(self.process.pid), "--full", pattern]
+        return int(wait_until(lambda: subprocess.run(command, capture_output=True).stdout, pattern))
+
     def log(self):
         """The output since the last start."""
         return self.log_path.read_text(errors="replace")
