@@ -56,6 +56,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+          fetch-depth: 0  # The suite `upgrade` builds the previous release.
       - uses: mamba-org/setup-micromamba@v2  # Some suites take programs from conda-forge.
         with:
           micromamba-binary-path: /usr/local/bin/micromamba

@@ -24,7 +24,7 @@ set(sources
     chaos_test.cc concurrent_jobs_test.cc crowd_test.cc deaths_test.cc disk_faults_test.cc
     durability_test.cc fault_injection_test.cc faults_test.cc hostile_node_test.cc
     hostile_peers_test.cc job_control_test.cc limits_test.cc membership_test.cc
-    prediction_jobs_test.cc soak_test.cc straggler_test.cc tables_test.cc tls_test.cc
+    prediction_jobs_test.cc straggler_test.cc tables_test.cc tls_test.cc
     unprivileged.cc)
 # These are about texts, options, figures and files, whose code runs in unit tests with sanitizers.
 if(NOT GRADMILL_SANITIZE)

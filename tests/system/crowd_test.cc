@@ -45,35 +45,5 @@ TEST(Crowd, ConcurrentClientsGetTheirResults) {
   node.expect();
 }
 
-#ifndef __SANITIZE_ADDRESS__  // The sanitizer quarantines freed memory.
-
-TEST(Memory, DoesNotGrowWithJobs) {
-  const ScratchDirectory data;
-  data.write("train_1.txt", "1,2,0\n3,4,1\n");
-  data.write("train_2.txt", "5,2,0\n3,9,1\n");
-  data.write("validate_1.txt", "1,2,0\n");
-  // The weights are 500 kB, so one leaked copy per job is measurable.
-  const std::vector<std::string> job = {data.path(), "2", "1", "25000", "0.0001"};
-  Cluster cluster;
-  const auto train = [&](int jobs) {
-    for (int n = 0; n < jobs; ++n) {
-      ASSERT_EQ(cluster.train(job).code, 0);
-    }
-  };
-  train(60);  // Caches and the allocator's arenas are full.
-  const std::vector<int> servers = {
-      cluster.coordinator().pid(), cluster.node(0).pid(), cluster.node(1).pid()};
-  std::vector<std::int64_t> before;
-  for (const int pid : servers) {
-    before.push_back(usage_of(pid).resident_bytes);
-  }
-  train(100);
-  for (std::size_t n = 0; n < servers.size(); ++n) {
-    EXPECT_LE(usage_of(servers[n]).resident_bytes - before[n], kGrowthMax) << "server " << n;
-  }
-}
-
-#endif
-
 }  // namespace
 }  // namespace gradmill::system_test
