@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(gradmill VERSION 0.2.0 DESCRIPTION "Reproducible machine learning on CPU clusters"
+project(gradmill VERSION 0.3.0 DESCRIPTION "Reproducible machine learning on CPU clusters"
         LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 20)
