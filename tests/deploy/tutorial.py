@@ -16,7 +16,6 @@ start() {
   eventually "grep -q ^http:// $log" || cat "$log"
   rm "$log"
 }"""
-WAIT_FOR_ROLLBACK = "eventually 'curl -s 127.0.0.1:8080/metrics | grep -q \"^gradmill_served_version.* 1$\"'"
 
 
 def blocks(language):
@@ -25,8 +24,11 @@ def blocks(language):
 
 def script():
     """Returns the commands. The servers run in the background instead of in other terminals."""
-    commands = [f"start {block}" if block.startswith("build/") else f"{block}\necho" for block in blocks("sh")]
-    return "\n".join([PRELUDE, *commands]).replace("sleep 2", WAIT_FOR_ROLLBACK)
+    commands = [
+        f"start {block}" if block.startswith("build/") else f"{block}\necho"
+        for block in blocks("sh")
+    ]
+    return "\n".join([PRELUDE, *commands])
 
 
 def check(output):
@@ -34,4 +36,6 @@ def check(output):
     remaining = iter(output.splitlines())
     for expected in "\n".join(blocks("text")).splitlines():
         pattern = ".*".join(map(re.escape, VARIABLE.split(expected)))
-        assert any(re.fullmatch(pattern, line) for line in remaining), f"missing {expected!r} in:\n{output}"
+        assert any(re.fullmatch(pattern, line) for line in remaining), (
+            f"missing {expected!r} in:\n{output}"
+        )
