@@ -575,6 +575,7 @@ struct ModelSummary {
   9: i64 created (format = "time"),
   10: map<string, double> metric,  // Name and value of the selection metric, if known.
   12: map<string, double> metrics,  // Validation metrics, without the per-class scores.
+  14: optional i64 previous_champion,  // Of the champion: the version that a rollback restores.
   11: optional common.BackboneInfo backbone  // Set if the model has a pretrained network.
 }
 

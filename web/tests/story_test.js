@@ -62,6 +62,8 @@ describe("the tutorial's story", () => {
   });
 
   it("promotes the better version", async () => {
+    await card("Versions").getByRole("button", { name: "Promote" }).waitFor();
+    await card("Versions").getByRole("button", { name: "Roll back" }).waitFor({ state: "detached" });
     await upload("Upload validation table", "test.csv", csv(TEST));
     await page.waitForFunction((input) => input.value, await page.getByLabel("Validation data").elementHandle());
     await press("Promote");

@@ -283,12 +283,7 @@ AliasMove ModelRegistry::roll_back(const std::string& name,
   Model& model = edit(name);
   AliasStations& stations = model.aliases.at(alias);
   if (stations.size() < 2) {
-    throw invalid_input(
-        fmt::format("the alias {} of the model {} has no remaining version from before version {} "
-                    "to roll back to",
-                    alias,
-                    quoted_name(name),
-                    present));
+    throw invalid_input(fmt::format("{}@{} has no previous version to roll back to", name, alias));
   }
   stations.pop_back();
   AliasMove move{now_ms, alias, present, stations.back(), AliasChange::kRolledBack};

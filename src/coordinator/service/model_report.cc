@@ -35,6 +35,11 @@ wire::ModelSummary summary_of(const Model& model, const ModelVersion& version) {
   report.version = version.version;
   report.aliases = aliases_at(model, version.version);
   report.versions = static_cast<std::int32_t>(model.versions.size());
+  for (const auto& [alias, stations] : model.aliases) {
+    if (alias == kChampion && stations.back() == version.version && stations.size() > 1) {
+      report.__set_previous_champion(stations[stations.size() - 2]);
+    }
+  }
   if (lineage.validation_error) {
     report.__set_validation_error(*lineage.validation_error);
   }

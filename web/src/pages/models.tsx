@@ -85,7 +85,7 @@ function Versions({ model }: { model: string }) {
     !summary.aliases.includes("champion") ? (
       <button onClick={() => promote(nameOf(summary))}>Promote</button>
     ) : (
-      summary.versions > 1 && <button onClick={() => rollBack(model, summary.version)}>Roll back</button>
+      summary.previous_champion && <button onClick={() => rollBack(model, summary.version)}>Roll back</button>
     );
   return (
     <Card title="Versions" hint={`The champion serves requests that do not specify a version. ${PROMOTION_RULE}`}>
