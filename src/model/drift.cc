@@ -79,17 +79,18 @@ std::optional<Diagnostic> range_shift_warning(const auto& column,
   if (count < kMinRows || 10 * count < 9 * column.cells.size()) {
     return std::nullopt;
   }
-  return Diagnostic{.code = "out_of_range",
-                    .column = column.name,
-                    .message = fmt::format("column {}: {} of {} values, e.g. {}, are far outside "
-                                           "the training range of {} to {}; check "
-                                           "the unit and the decimal separator",
-                                           formats::in_quotes(column.name),
-                                           count,
-                                           column.cells.size(),
-                                           column.format_cell(*first),
-                                           number_text(input->edges.front()),
-                                           number_text(input->edges.back()))};
+  return Diagnostic{
+      .code = "out_of_range",
+      .column = column.name,
+      .message = fmt::format("column {}: {} of {} values, e.g. {:.7g}, are far outside "
+                             "the training range of {:.7g} to {:.7g}; check "
+                             "the unit and the decimal separator",
+                             formats::in_quotes(column.name),
+                             count,
+                             column.cells.size(),
+                             (*first).number(),
+                             least,
+                             input->edges.back())};
 }
 
 /// Returns a warning if a feature column matched by position seems to hold class labels.
