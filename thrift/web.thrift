@@ -202,11 +202,12 @@ struct Preparation {
   6: string model  // After the import, the new version as NAME@VERSION.
 }
 
-/** Whether the cluster has the software to train on images. */
+/** Whether the cluster has the software to train on images, or with a text backbone. */
 struct ImageTrainingCheck {
   1: string error_message,  // What is missing, and how to install it; empty if nothing is.
   2: string finetune_message,  // Likewise for fine-tuning and the small CNN.
-  3: string import_message  // Likewise for importing timm models, such as resnet18.
+  3: string import_message,  // Likewise for importing timm models, such as resnet18.
+  4: string text_message  // Likewise for a table with a text backbone.
 }
 
 struct PreparationRequest {

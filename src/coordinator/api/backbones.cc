@@ -63,16 +63,19 @@ wire::ImageTrainingCheck check_image_training(Coordinator& coordinator) {
         extra,
         command);
   };
-  const auto is_image_backbone = [](const wire::ModelSummary& summary) {
-    return summary.backbone.input == wire::InputKind::IMAGE && wire::is_imported_backbone(summary);
+  const auto backbone_failure = [&](wire::InputKind::type input) {
+    const auto is_backbone = [input](const wire::ModelSummary& summary) {
+      return summary.backbone.input == input && wire::is_imported_backbone(summary);
+    };
+    if (model::pretrained_runtime().empty() &&
+        std::ranges::none_of(coordinator.models().champions(), is_backbone)) {
+      return lacks("'pretrained' extra", kInstallPretrained);
+    }
+    return failure_of([&] { coordinator.submissions().check_runtime(); });
   };
   wire::ImageTrainingCheck result;
-  if (model::pretrained_runtime().empty() &&
-      std::ranges::none_of(coordinator.models().champions(), is_image_backbone)) {
-    result.error_message = lacks("'pretrained' extra", kInstallPretrained);
-  } else {
-    result.error_message = failure_of([&] { coordinator.submissions().check_runtime(); });
-  }
+  result.error_message = backbone_failure(wire::InputKind::IMAGE);
+  result.text_message = backbone_failure(wire::InputKind::TEXT);
   result.finetune_message =
       failure_of([&] { wire::check_finetune_nodes(coordinator.membership().nodes(), {}); });
   if (model::finetune_runtime().empty()) {

@@ -2,7 +2,7 @@
 import { useMemo, useRef } from "preact/hooks";
 import { api, unwrap, type Api, type Training } from "../api/client";
 import { useAction, useQuery } from "../api/hooks";
-import { usePreparation } from "../api/preparations";
+import { checkExtras, usePreparation } from "../api/preparations";
 import { saveStored, useStoredState } from "../api/storage";
 import { messageText } from "../messages";
 import { Bars, Card, Collapsible, Pager, Select, Table, Title, ErrorMessage, useSlice, Warning } from "../parts/basics";
@@ -228,6 +228,7 @@ export function TrainPage({ id }: { id: string }) {
   const action = useAction();
   const preparation = usePreparation();
   const [backbone, setBackbone] = useStoredState(`backbone ${id}`, "");
+  const extras = useQuery(async () => (backbone ? checkExtras() : undefined), [backbone]);
   // A stable job ID suffix makes a second click idempotent if the first response was lost.
   const tag = useMemo(() => Math.random().toString(36).slice(2, 8), [overrides, options, backbone]);
   if (!data)
@@ -312,6 +313,7 @@ export function TrainPage({ id }: { id: string }) {
             {action.busy ? "Starting…" : "Train"}
           </button>
         </div>
+        {textBackbone && extras.data?.text_message && <ErrorMessage error={new Error(extras.data.text_message)} />}
         <PreparationProgress of={preparation.running} />
         <ErrorMessage error={error ?? (diagnostic ? { ...diagnostic, diagnostic } : action.error)} />
         {diagnostic && Object.keys(overrides).length > 0 && (
