@@ -153,6 +153,15 @@ def test_parquet_output(files):
     assert written["probability of yes"].tolist() == expected
 
 
+def test_parquet_output_keeps_string_columns(files):
+    frame = orders().assign(key="123", flag="true", count=123).astype({"flag": "category"})
+    frame.to_parquet(files / "keys.parquet")
+    command = "predict m.safetensors keys.parquet --keep key,flag,count --output keyed.parquet"
+    assert files.run("gradmill", *command.split()).returncode == 0
+    written = pq.read_table(files / "keyed.parquet", columns=["key", "flag", "count"])
+    assert written.to_pylist()[0] == {"key": "123", "flag": "true", "count": 123}
+
+
 def test_json_lines_with_absent_keys_and_a_bad_row(files):
     rows = orders().astype({"sent": str}).iterrows()
     lines = [json.dumps(row.dropna().to_dict()) for _, row in rows]

@@ -26,6 +26,8 @@ struct Column {
   Cells cells;     ///< The column's values, one per row.
   TextPool texts;  ///< The strings that text cells refer to. May contain unused strings.
   Spellings spellings{};
+  /// Whether a Parquet or Arrow file declares strings. This affects only the output of predictions.
+  bool has_string_type = false;
 
   /// Formats a cell of this column. A missing value gives "", and a number its canonical form.
   [[nodiscard]] std::string format_cell(Cell cell) const { return texts.format_cell(cell); }

@@ -1,7 +1,8 @@
 """Reads Parquet and Arrow IPC files for src/table/read/formats/arrow_table.cc.
 
-The first chunk holds the column names as a string list, and then 1 for each nested column and 0 for
-each other column. The values of a nested column are all missing.
+The first chunk holds the column names as a string list, and then each column's kind: 1 if it is
+nested, 2 if it has a string type, and otherwise 0. The values of a nested column are
+all missing.
 
 Each later chunk holds a row count and then every column: either 0 and one float64 per row (NaN if
 missing), or 1, a string list and one index per row. A string list is its length n, n + 1 offsets
@@ -35,7 +36,7 @@ def chunks(file: BinaryIO, wanted: range | None = None) -> Iterator[bytes]:
         schema, batches = _open(file, wanted)
         positions = _column_order(schema)
         names = _string_list(pa.array([schema[n].name for n in positions], pa.string()))
-        yield b"".join([*names, *(_integer(_is_nested(schema[n])) for n in positions)])
+        yield b"".join([*names, *(_integer(_column_kind(schema[n])) for n in positions)])
         rows = _batch_rows(schema)
         for stored in batches:
             batch = _without_nested_values(stored, schema)
@@ -93,6 +94,13 @@ def _validated(batch: pa.RecordBatch) -> pa.RecordBatch:
 
 def _is_nested(field: pa.Field) -> bool:
     return bool(pa.types.is_nested(getattr(field.type, "storage_type", field.type)))
+
+
+def _column_kind(field: pa.Field) -> int:
+    if _is_nested(field):
+        return 1
+    values = field.type.value_type if pa.types.is_dictionary(field.type) else field.type
+    return 2 if values in (pa.string(), pa.large_string(), pa.string_view()) else 0
 
 
 def _without_nested_values(batch: pa.RecordBatch, schema: pa.Schema) -> pa.RecordBatch:

@@ -24,8 +24,10 @@ bool has_inferred_type(const OutputColumn& column) {
          column.kind == Kind::kTargetLabel;
 }
 
-table::ParquetColumn parquet_column(const OutputColumn& column) {
-  if (has_inferred_type(column)) {
+table::ParquetColumn parquet_column(const OutputColumn& column, const RowDetails& details) {
+  const bool is_string =
+      column.kind == OutputColumn::Kind::kInput && details.has_string_type(column.index);
+  if (has_inferred_type(column) && !is_string) {
     return {column.name};
   }
   return {column.name, column.needs_prediction() ? table::ParquetColumn::kNumber : 0};
@@ -163,7 +165,9 @@ void PredictionWriter::start_table() {
   for (const std::string& label : names_.labels) {
     labels_.push_back(escaped(label));
   }
-  std::ranges::transform(columns_, std::back_inserter(typed_columns_), parquet_column);
+  for (const OutputColumn& column : columns_) {
+    typed_columns_.push_back(parquet_column(column, options_.details));
+  }
   if (options_.is_part) {
     return;
   }

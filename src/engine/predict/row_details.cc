@@ -11,7 +11,12 @@ RowDetails::RowDetails(SharedBytes bytes, std::size_t rows)
   while (columns_ < records_.size() && !records_[columns_].bytes.empty()) {
     ++columns_;
   }
-  if (records_.size() != (rows + 1) * (columns_ + 1)) {
+  const std::size_t expected = (rows + 1) * (columns_ + 1);
+  if (columns_ > 0 && records_.size() == expected + 1) {
+    types_ = records_.back().bytes;
+    records_.pop_back();
+  }
+  if (records_.size() != expected) {
     throw invalid_input("the passed-through columns do not match the job's rows");
   }
 }
@@ -21,8 +26,10 @@ RowDetails RowDetails::of(const table::Table& table, std::span<const table::Colu
     return {};
   }
   ItemBatch batch;
+  std::string types;
   for (const table::Column& column : columns) {
     batch.add({.bytes = column.name});
+    types += column.has_string_type ? 's' : '-';
   }
   batch.add({});
   auto bad = table.bad_rows.begin();
@@ -33,11 +40,18 @@ RowDetails RowDetails::of(const table::Table& table, std::span<const table::Colu
     const bool is_bad = bad != table.bad_rows.end() && bad->row == row;
     batch.add(is_bad ? ItemView{.bytes = (bad++)->message} : ItemView());
   }
+  if (types.find('s') != std::string::npos) {
+    batch.add({.bytes = types});
+  }
   return {share_bytes(std::move(batch.records)), table.rows()};
 }
 
 std::string RowDetails::name(std::size_t column) const {
   return std::string(records_.at(column).bytes);
+}
+
+bool RowDetails::has_string_type(std::size_t column) const {
+  return column < types_.size() && types_[column] == 's';
 }
 
 std::string RowDetails::field(std::size_t row, std::size_t column) const {

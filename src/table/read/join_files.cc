@@ -128,6 +128,7 @@ void append_rows(Table& table, std::span<FileTable> files) {
     Column& column = table.columns[n];
     for (FileTable& file : files) {
       const Column part = std::move(file.table.columns[n]);
+      column.has_string_type = column.has_string_type || part.has_string_type;
       column.spellings.append(part.spellings,
                               [&](std::size_t row) { return column.cells.size() + row; });
       std::vector<Cell> texts;

@@ -14,6 +14,10 @@
 namespace gradmill::table {
 namespace {
 
+// The kinds of column in the first chunk.
+constexpr std::size_t kArrowNested = 1;
+constexpr std::size_t kArrowString = 2;
+
 void require_valid_chunk(bool is_valid) {
   if (!is_valid) {
     throw Error(ErrorCode::kFailed, "the worker process sent a malformed table");
@@ -59,7 +63,7 @@ void check_nested_columns(ArrowChunk chunk, const ReadOptions& options, const st
   const std::vector<std::string_view> names = chunk.strings();
   for (std::size_t n = 0; n < names.size(); ++n) {
     const std::string name(names[n]);
-    if (chunk.integer() != 0 && options.needs_column(name, n)) {
+    if (chunk.integer() == kArrowNested && options.needs_column(name, n)) {
       throw invalid_input(
           Diagnostic{.code = "nested_column",
                      .column = name,
@@ -83,6 +87,9 @@ class ArrowTableBuilder {
     }
     table_.columns = numbered_columns(views.size(), input_.name());
     const Fields names(views.begin(), views.end());
+    for (Column& column : table_.columns) {
+      column.has_string_type = chunk.integer() == kArrowString;
+    }
     set_names(table_, names, input_.name());
   }
 
