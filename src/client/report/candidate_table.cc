@@ -15,6 +15,7 @@
 #include "client/report/formatting.h"
 #include "client/report/table.h"
 #include "ml/ensemble/portfolio.h"
+#include "model/evaluation/leaderboard.h"
 
 namespace gradmill::client {
 
@@ -57,26 +58,17 @@ nlohmann::ordered_json candidates_to_json(const JobSpecification& job,
 }
 
 void write_candidates(std::ostream& to, const nlohmann::ordered_json& candidates) {
-  const auto text_of = [](const nlohmann::ordered_json& field) {
-    std::vector<std::string> parts;
-    for (const nlohmann::ordered_json& value :
-         field) {  // A scalar iterates as a one-element array.
-      parts.push_back(value.is_number()   ? fmt::format("{:.4g}", value.get<double>())
-                      : value.is_string() ? value.get<std::string>()
-                                          : value.dump());
-    }
-    return fmt::to_string(fmt::join(parts, ","));
-  };
+  constexpr int kDigits = 4;
   Table table = {{"CANDIDATE", Table::Align::kRight}, {"FOLD ERRORS"}, {"CHOSEN"}, {"SETTINGS"}};
   for (const nlohmann::ordered_json& candidate : candidates) {
     std::vector<std::string> settings;
     for (const auto& [name, value] : candidate.items()) {
       if (name != "candidate" && name != "scores" && name != "chosen") {
-        settings.push_back(name + '=' + text_of(value));
+        settings.push_back(name + '=' + evaluation::setting_text(value, kDigits));
       }
     }
-    table.add({text_of(candidate.at("candidate")),
-               text_of(candidate.at("scores")),
+    table.add({candidate.at("candidate").dump(),
+               evaluation::setting_text(candidate.at("scores"), kDigits),
                candidate.at("chosen") == true ? "yes" : "no",
                fmt::to_string(fmt::join(settings, " "))});
   }

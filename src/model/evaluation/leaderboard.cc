@@ -15,19 +15,6 @@
 namespace gradmill::evaluation {
 namespace {
 
-/// Formats a value of Learner::summary(), such as 128,64.
-std::string setting_text(const nlohmann::ordered_json& setting, bool is_rounded) {
-  std::vector<std::string> parts;
-  for (const nlohmann::ordered_json& value : setting) {  // A scalar iterates as one element.
-    if (value.is_number_float() && is_rounded) {
-      parts.push_back(fmt::format("{:.2g}", value.get<double>()));
-    } else {
-      parts.push_back(value.is_string() ? value.get<std::string>() : value.dump());
-    }
-  }
-  return fmt::to_string(fmt::join(parts, ","));
-}
-
 LeaderboardEntry leaderboard_entry(const ml::Learner& learner, const ml::CandidateResult& result) {
   constexpr std::size_t kMainSettings = 2;
   LeaderboardEntry entry = {.candidate = result.candidate + 1,
@@ -37,9 +24,9 @@ LeaderboardEntry leaderboard_entry(const ml::Learner& learner, const ml::Candida
   const nlohmann::ordered_json summary = learner.summary();
   std::vector<std::string> shown;
   for (const auto& [name, value] : summary.items()) {
-    entry.hyperparameters[name] = setting_text(value, false);
+    entry.hyperparameters[name] = setting_text(value);
     if ((shown.size() < kMainSettings && value != 0) || (name == "link" && value != "identity")) {
-      shown.push_back(name + '=' + setting_text(value, true));
+      shown.push_back(name + '=' + setting_text(value, 2));
     }
   }
   entry.settings = fmt::to_string(fmt::join(shown, " "));
@@ -105,6 +92,18 @@ Leaderboard legacy_leaderboard(const formats::ModelFile& model) try {
 }
 
 }  // namespace
+
+std::string setting_text(const nlohmann::ordered_json& setting, std::optional<int> digits) {
+  std::vector<std::string> parts;
+  for (const nlohmann::ordered_json& value : setting) {  // A scalar iterates as one element.
+    if (value.is_number_float() && digits) {
+      parts.push_back(fmt::format("{:.{}g}", value.get<double>(), *digits));
+    } else {
+      parts.push_back(value.is_string() ? value.get<std::string>() : value.dump());
+    }
+  }
+  return fmt::to_string(fmt::join(parts, ","));
+}
 
 std::string validation_method(const JobSpecification& specification) {
   const EnsemblePlan* const plan = specification.ensemble();

@@ -1,8 +1,11 @@
 // Ranks the candidates of a training job.
 #pragma once
 
+#include <optional>
 #include <span>
 #include <string>
+
+#include <nlohmann/json_fwd.hpp>
 
 #include "model/evaluation/measurement.h"
 #include "model/formats/model_file.h"
@@ -12,6 +15,11 @@ namespace gradmill::evaluation {
 
 /// The metadata key of a model's encoded leaderboard.
 inline constexpr const char* kLeaderboardKey = "leaderboard";
+
+/// Formats a value of Learner::summary(), such as 128,64. If `digits` is set, floating-point
+/// numbers are rounded to that many significant digits.
+[[nodiscard]] std::string setting_text(const nlohmann::ordered_json& setting,
+                                       std::optional<int> digits = std::nullopt);
 
 /// Returns Leaderboard::validation for a job.
 [[nodiscard]] std::string validation_method(const JobSpecification& specification);

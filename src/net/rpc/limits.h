@@ -21,8 +21,6 @@ inline constexpr std::int32_t kBlobChunkBytesMax = 4 << 20;
 inline constexpr std::uint64_t kBlobBytesMax = std::uint64_t{4} << 30U;
 /// The initial chunk size of a blob transfer, in bytes. It is also the minimum on a slow network.
 inline constexpr std::int32_t kBlobChunkBytesMin = 1 << 20;
-/// The maximum size in bytes of a blob embedded in another message instead of being sent in chunks.
-inline constexpr std::int32_t kInlineBlobBytesMax = 1 << 20;
 /// The maximum size in bytes of a buffer that a connection retains between messages. Larger buffers
 /// are charged to the memory budget and freed after use.
 inline constexpr std::uint32_t kRetainedBufferBytesMax = 64 << 10;
