@@ -142,6 +142,9 @@ class Client {
   [[nodiscard]] std::string file_versions(const std::string& name) const;
   /// Stores the local file `path` as a new version of `name`, and returns NAME@VERSION.
   [[nodiscard]] std::string upload_file(const std::string& path, const std::string& name) const;
+  /// Copies the stored table or folder `reference` below `directory`, and returns the copy's path.
+  [[nodiscard]] std::string download_data(const std::string& reference,
+                                          const std::string& directory) const;
   /// Atomically replaces `path` with the stored file NAME or NAME@VERSION.
   void download_file(const std::string& reference, const std::string& path) const;
   /// Deletes all versions of a file.

@@ -5,7 +5,6 @@ from __future__ import annotations
 import functools
 import json
 import os
-import re
 import tempfile
 import warnings
 from collections.abc import Mapping, Sequence
@@ -255,7 +254,7 @@ class Client(BaseClient):
         if not (isinstance(X, str) and X.startswith("store:")):
             return evaluate(models, X, y, **options)
         with tempfile.TemporaryDirectory() as directory:
-            copy = self._download(X.removeprefix("store:"), Path(directory))
+            copy = Path(self._handle().download_data(X, directory))
             return Evaluation(evaluate(models, copy, y, **options), data=X)
 
     def embed(self, reference: str, X: Any) -> NDArray[np.float32]:
@@ -286,20 +285,6 @@ class Client(BaseClient):
     def delete_file(self, name: str) -> None:
         """Delete all versions of a stored file."""
         self._handle().delete_file(name)
-
-    def _download(self, reference: str, directory: Path) -> Path:
-        """Copy a stored file or folder into `directory`, and return the path of the copy."""
-        is_folder = reference.endswith("/")
-        names = [file["name"] for file in self.files(reference)] if is_folder else [reference]
-        if not names:
-            raise LookupError(f"no files are stored below {reference!r}")
-        for name in names:
-            path = directory / re.sub(r"@\d+$", "", name)
-            if not path.resolve().is_relative_to(directory.resolve()):
-                raise ValueError(f"invalid file name {name!r}")
-            path.parent.mkdir(parents=True, exist_ok=True)
-            self.download_file(name, path)
-        return directory / reference if is_folder else path
 
     def _predict(self, reference: str, X: Any) -> _core.ServedPredictions:
         handle = self._handle()

@@ -121,6 +121,7 @@ void bind_client(nb::module_& module) {
       .def("files", remote_call(&Client::files))
       .def("file_versions", remote_call(&Client::file_versions))
       .def("upload_file", remote_call(&Client::upload_file))
+      .def("download_data", remote_call(&Client::download_data))
       .def("download_file", remote_call(&Client::download_file))
       .def("delete_file", remote_call(&Client::delete_file));
 }

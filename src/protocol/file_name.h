@@ -36,4 +36,9 @@ void check_file_name(std::string_view name);
 /// Parses `[store:]NAME[@VERSION]`. Throws Error(kInvalidInput) for an invalid name or version.
 [[nodiscard]] FileRef parse_file_ref(std::string_view text);
 
+/// Like parse_file_ref(), but ignores the trailing slash of a directory.
+[[nodiscard]] inline FileRef parse_store_path(std::string_view path) {
+  return parse_file_ref(path.substr(0, path.size() - (path.ends_with('/') ? 1 : 0)));
+}
+
 }  // namespace gradmill

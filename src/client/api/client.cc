@@ -9,6 +9,7 @@
 #include "client/api/remote_job.h"
 #include "client/api/session.h"
 #include "client/files/download.h"
+#include "client/files/input_download.h"
 #include "client/files/local_file.h"
 #include "client/files/upload.h"
 #include "client/link/cluster_model.h"
@@ -219,15 +220,7 @@ std::string Client::promote_model(const std::string& reference,
       return json_text_of(client::promote(link, options, validation));
     }
     const client::StagingDirectory staging;
-    std::filesystem::path copy = staging.path();
-    if (validation.ends_with('/')) {
-      const std::string prefix = validation.substr(kStoreScheme.size());
-      client::download_files(link, client::directory_downloads(link, {.prefix = prefix}, copy));
-    } else {
-      const FileRef file = parse_file_ref(validation);
-      copy /= std::filesystem::path(file.name).filename();
-      client::download_files(link, {{file, copy}});
-    }
+    const std::string copy = client::download_input(link, validation, staging.path()).path;
     return json_text_of(client::promote(link, options, copy));
   });
 }
@@ -289,6 +282,13 @@ std::string Client::file_versions(const std::string& name) const {
 std::string Client::upload_file(const std::string& path, const std::string& name) const {
   return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
     return FileRef{name, client::upload_files(link, {{path, name}}).front().version}.text();
+  });
+}
+
+std::string Client::download_data(const std::string& reference,
+                                  const std::string& directory) const {
+  return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
+    return client::download_input(link, reference, directory).path;
   });
 }
 

@@ -14,11 +14,6 @@ namespace gradmill::client {
   return path.starts_with(kStoreScheme);
 }
 
-/// Like parse_file_ref(), but ignores the trailing slash of a directory.
-[[nodiscard]] inline FileRef parse_store_path(std::string_view path) {
-  return parse_file_ref(path.substr(0, path.size() - (path.ends_with('/') ? 1 : 0)));
-}
-
 /// Returns the name of `file`. Throws Error(kInvalidInput) with `reason` if it has a version.
 [[nodiscard]] inline std::string unversioned_name(const FileRef& file, const std::string& reason) {
   if (file.version != 0) {

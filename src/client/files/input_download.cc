@@ -1,0 +1,65 @@
+#include "client/files/input_download.h"
+
+#include "engine/read/item_set.h"
+#include "table/read/array_table.h"
+#include "table/read/partitions.h"
+
+namespace gradmill::client {
+namespace {
+
+/// Pins the version of a stored file. The version of a directory stays 0.
+FileRef resolve_input(CoordinatorClient& link, const std::string& path) {
+  FileRef file = parse_store_path(path);
+  if (file.version == 0 && !path.ends_with('/')) {
+    const std::vector<wire::FileInfo> newest = list_file_versions(link, file.name, 1);
+    file.version = newest.empty() ? 0 : newest.front().version;
+  }
+  return file;
+}
+
+std::vector<FileDownload> input_downloads(CoordinatorClient& link,
+                                          const FileRef& input,
+                                          const std::filesystem::path& local) {
+  if (input.version != 0) {
+    if (input.name.find("idx3") != std::string::npos) {  // IDX images have a separate label file.
+      for (const std::string& name : table::label_file_paths(input.name)) {
+        if (const auto newest = list_file_versions(link, name, 1); !newest.empty()) {
+          return {{input, local},
+                  {{name, newest.front().version},
+                   local.parent_path() / std::filesystem::path(name).filename()}};
+        }
+      }
+    }
+    return {{input, local}};
+  }
+  std::vector<FileDownload> files = directory_downloads(link, {.prefix = input.name + '/'}, local);
+  std::erase_if(files, [&](const FileDownload& file) {
+    return engine::is_hidden_path(file.file.name.substr(input.name.size() + 1));
+  });
+  if (files.empty()) {
+    throw Error(ErrorCode::kNotFound,
+                std::string(kStoreScheme) + input.text() +
+                    " is neither a file nor a directory of files; see gradmill file ls");
+  }
+  return files;
+}
+
+}  // namespace
+
+std::filesystem::path staged_path(const std::filesystem::path& directory, const std::string& name) {
+  const std::filesystem::path parent = directory / table::partition_directories(name);
+  std::error_code failure;  // Writing the file reports it.
+  std::filesystem::create_directories(parent, failure);
+  return parent / std::filesystem::path(name).filename();
+}
+
+InputCopy download_input(CoordinatorClient& link,
+                         const std::string& reference,
+                         const std::filesystem::path& directory,
+                         const TransferCallback& on_progress) {
+  const FileRef source = resolve_input(link, reference);
+  const std::string path = staged_path(directory, source.name);
+  return {source, path, download_files(link, input_downloads(link, source, path), on_progress)};
+}
+
+}  // namespace gradmill::client
