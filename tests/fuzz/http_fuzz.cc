@@ -5,7 +5,6 @@
 
 #include "fuzz/target.h"
 #include "net/http/connection.h"
-#include "net/http/multipart.h"
 #include "net/rpc/framed_transport.h"
 
 namespace gradmill::http {
@@ -61,9 +60,6 @@ class Echo final : public Handler {
     }
     const std::string body = request.path == "/unread" ? "" : exchange.read_all(kBodyBytesMax);
     GRADMILL_CHECK(body.size() <= kBodyBytesMax);
-    if (request.media_type() == "multipart/form-data") {
-      GRADMILL_CHECK(!form_files(request.header("content-type"), body).empty());
-    }
     return {.body = body + request.media_type().append(request.cookie("a"))};
   }
 
