@@ -72,7 +72,8 @@ std::vector<coordinator::Record> finished_job() {
   records.push_back(StateChanged{.job = name,
                                  .state = JobState::kSucceeded,
                                  .end = {.reason = "succeeded", .message = "all rounds are done"},
-                                 .ended_ms = kSubmittedMs + 1000});
+                                 .ended_ms = kSubmittedMs + 1000,
+                                 .tallies = {}});
   return records;
 }
 
