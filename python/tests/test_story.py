@@ -74,13 +74,18 @@ def test_the_tutorial_prints_the_documented_output():
     tutorial["check"](done.stdout)
 
 
-def test_python(cluster):
+def test_python(cluster, tmp_path):
     client = gradmill.Client(cluster.addresses)
     for rows in FIRST, MORE:
         model = gradmill.AutoClassifier(preset="fast", random_state=1, cluster=client)
         client.register_model("birds", model.fit(rows.drop(columns="species"), rows.species))
     report = client.evaluate(["birds@1", "birds@2"], TEST)
     assert report["models"][1]["difference"]["accuracy"]["value"] > 0
+    TEST.to_csv(tmp_path / "birds.csv", index=False)
+    client.upload_file(tmp_path / "birds.csv", "held/birds.csv")
+    for stored in "store:held/birds.csv@1", "store:held/":
+        (scored,) = client.evaluate("birds@1", stored)["models"]
+        assert scored["metrics"] == report["models"][0]["metrics"]
 
     assert client.promote_model("birds@2", validation=TEST)["notes"]
     with pytest.warns(UserWarning, match="check the unit"):

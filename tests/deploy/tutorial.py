@@ -1,4 +1,4 @@
-"""Converts docs/tutorial.md to a shell script, and checks a run against the output that the page shows."""
+"""Converts docs/tutorial.md to a shell script, and checks a run against the documented output."""
 
 import re
 from pathlib import Path
@@ -10,6 +10,7 @@ PRELUDE = """set -eo pipefail
 exec 2>&1
 trap 'kill $(jobs -p); wait' EXIT
 eventually() { timeout 60 sh -c "until $1; do sleep 0.1; done"; }
+sleep() { ((++sleeps < 300)); command sleep "$@"; }  # Bounds the loops of the page.
 start() {
   log=$(mktemp)
   "$@" >"$log" 2>&1 &

@@ -78,6 +78,14 @@ describe("images and texts in the web UI", () => {
     process.env.GRADMILL_PYTHON = PYTHON;
     await cluster.startCoordinator();
     await refuses("no node can run");
+
+    // A table needs the extra only with a backbone.
+    const notes = Array.from({ length: 80 }, (_, n) => `this is the note with the number ${n},${n % 2}`);
+    writeFileSync(local("notes.csv"), ["note,odd", ...notes].join("\n"));
+    await page.getByLabel("Choose a file").setInputFiles(local("notes.csv"));
+    await page.getByLabel("Backbone for texts").selectOption({ label: "MiniLM (English)" });
+    await see("--extras pretrained", page.getByRole("alert"));
+    await follow("Choose another table");
     await cluster.startNode();
   });
 
