@@ -6,10 +6,14 @@
 
 #include <sys/stat.h>
 
+#include "base/disk_space.h"
+
 namespace gradmill {
 namespace {
 
-[[noreturn]] void throw_cache_error() { throw CacheError(std::generic_category().message(errno)); }
+[[noreturn]] void throw_cache_error(int number = errno) {
+  throw CacheError(std::generic_category().message(number), number == ENOSPC);
+}
 
 Descriptor create_unnamed_file(const std::string& directory) {
   int file = ::open(directory.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, S_IRUSR | S_IWUSR);
@@ -41,9 +45,14 @@ void BlobBuffer::append(std::string_view bytes) {
     size_ = memory_.append(bytes).size();
     return;
   }
+  constexpr std::size_t kBytesPerCheck = 4U << 20U;  // Other writers use the same free space.
   while (!bytes.empty()) {
+    if (!has_space_for(file_, bytes.size())) {
+      throw_cache_error(ENOSPC);
+    }
+    const std::string_view part = bytes.substr(0, kBytesPerCheck);
     const ssize_t written = TEMP_FAILURE_RETRY(
-        ::pwrite(file_.get(), bytes.data(), bytes.size(), static_cast<off_t>(size_)));
+        ::pwrite(file_.get(), part.data(), part.size(), static_cast<off_t>(size_)));
     if (written < 0) {
       throw_cache_error();
     }

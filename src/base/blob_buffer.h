@@ -17,10 +17,17 @@ namespace gradmill {
 /// Reports that a file in the cache directory cannot be created, written or mapped.
 class CacheError final : public Error {
  public:
-  explicit CacheError(const std::string& reason)
+  explicit CacheError(const std::string& reason, bool is_disk_full = false)
       : Error(ErrorCode::kFailed,
               "cannot write to the disk cache: " + reason +
-                  "; free some space or choose another --cache-dir") {}
+                  "; free some space or choose another --cache-dir"),
+        is_disk_full_(is_disk_full) {}
+
+  /// Returns whether freeing disk space would help.
+  [[nodiscard]] bool is_disk_full() const noexcept { return is_disk_full_; }
+
+ private:
+  bool is_disk_full_;
 };
 
 /// An append-only buffer that ends as SharedBytes. Not thread-safe.
@@ -38,7 +45,7 @@ class BlobBuffer {
   void attach(std::shared_ptr<void> reservation) { reservation_ = std::move(reservation); }
   /// Preallocates memory for `bytes` in total. Has no effect on a file buffer.
   void reserve(std::uint64_t bytes);
-  /// Throws CacheError.
+  /// Throws CacheError, also rather than use the disk's reserve.
   void append(std::string_view bytes);
   /// Discards the content, for example before a download is retried.
   void clear() noexcept;

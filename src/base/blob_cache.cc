@@ -1,11 +1,10 @@
 #include "base/blob_cache.h"
 
 #include <algorithm>
-#include <filesystem>
-#include <system_error>
 #include <utility>
 
 #include "base/checksum.h"
+#include "base/disk_space.h"
 
 namespace gradmill {
 namespace {
@@ -17,6 +16,13 @@ constexpr std::uint64_t kCacheFilesMax = 55'000;  // Including pinned blobs.
 constexpr std::uint64_t kDiskHeadroomBytes = std::uint64_t{1} << 30U;
 // A blob that was just verified is served from the page cache rather than from the disk.
 constexpr std::chrono::seconds kVerificationLifetime{5};
+
+/// Returns how many bytes of a disk a cache may use, if it uses `cached` bytes now.
+std::uint64_t cache_share(const DiskSpace& space, std::uint64_t cached) {
+  const std::uint64_t usable = cached + space.available;
+  const std::uint64_t headroom = std::clamp(usable / 2, 2 * space.reserve(), kDiskHeadroomBytes);
+  return usable - std::min(usable, headroom);
+}
 
 }  // namespace
 
@@ -105,6 +111,15 @@ void BlobCache::erase(const Digest& digest) {
   }
 }
 
+void BlobCache::trim() {
+  const auto space = disk_bytes() == 0 ? std::nullopt : disk_space(options_.directory);
+  if (space) {
+    Entries evicted;
+    const std::lock_guard lock(mutex_);
+    static_cast<void>(evict(disk_, 0, cache_share(*space, disk_bytes()), evicted));
+  }
+}
+
 bool BlobCache::verify(const Blob& blob) {
   const auto entry = [&]() -> Entry* {
     const auto found = index_.find(blob.ref.digest);
@@ -157,12 +172,9 @@ BlobCache::Reservation BlobCache::reserve_memory(std::uint64_t bytes) {
 }
 
 BlobCache::Reservation BlobCache::reserve_disk(std::uint64_t bytes) {
-  std::uint64_t capacity = options_.disk_bytes;
-  std::error_code error;
-  if (const auto space = std::filesystem::space(options_.directory, error); !error) {
-    const std::uint64_t usable = disk_bytes() + space.available;
-    capacity = std::min(capacity, usable - std::min(usable / 2, kDiskHeadroomBytes));
-  }
+  const std::optional<DiskSpace> space = disk_space(options_.directory);
+  const std::uint64_t capacity =
+      std::min(options_.disk_bytes, space ? cache_share(*space, disk_bytes()) : UINT64_MAX);
   Entries evicted;
   const std::lock_guard lock(mutex_);
   if (!evict(disk_, bytes, capacity, evicted) && disk_.usage->blobs >= kCacheFilesMax) {

@@ -47,6 +47,9 @@ class BlobCache {
   [[nodiscard]] std::optional<Blob> find(const Digest& digest);
   /// Removes a blob from the index. Its holders can still read it.
   void erase(const Digest& digest);
+  /// Evicts unpinned blobs if their disk is nearly full. Call it periodically, so that an idle
+  /// cache does not keep space from a store on the same disk.
+  void trim();
 
   /// Like is_intact(), but erases a corrupt blob, and trusts a check of the last few seconds.
   [[nodiscard]] bool verify(const Blob& blob);

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include <sys/resource.h>
-#include <sys/statvfs.h>
 
+#include "base/disk_space.h"
 #include "base/error.h"
 
 namespace gradmill {
@@ -23,10 +23,9 @@ SpillFile::SpillFile()
 }
 
 std::optional<std::uint64_t> SpillFile::append(std::string_view bytes) {
-  constexpr std::uint64_t kLeftFree = 256U << 20U;
-  struct statvfs disk {};
-  if (::fstatvfs(file_.get(), &disk) != 0 ||
-      disk.f_bavail * disk.f_frsize < kLeftFree + bytes.size()) {
+  // Most callers can use memory instead, so they stop before the store has to.
+  if (const auto space = disk_space(file_);
+      !space || !space->fits(bytes.size() + space->reserve())) {
     return std::nullopt;
   }
   const std::uint64_t offset = end_.fetch_add(bytes.size());

@@ -2,6 +2,7 @@
 
 #include <filesystem>
 
+#include "base/disk_space.h"
 #include "base/durable_file.h"
 #include "base/mapped_file.h"
 #include "client/link/lookups.h"
@@ -24,7 +25,9 @@ SharedBytes fetch_backbone(CoordinatorClient& link, const BlobRef& ref) {
   try {
     if (std::error_code failure; !embeddings.empty()) {
       std::filesystem::create_directories(path.parent_path(), failure);
-      write_file_durably(path, {file.get(), 1});
+      if (has_space_for(path.parent_path().native(), ref.bytes)) {
+        write_file_durably(path, {file.get(), 1});
+      }
     }
   } catch (const Error&) {  // An unwritable cache only costs another download.
   }

@@ -58,6 +58,7 @@ class NodeHandler final : public wire::NodeServiceIf {
     wire::translate([&] {
       response = wire::to_wire(worker_.heartbeat(wire::fence_from(request.fence)));
       response.running = static_cast<std::int32_t>(worker_.busy_slots());
+      worker_.blobs().trim();
     });
   }
 

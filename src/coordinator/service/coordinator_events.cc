@@ -27,6 +27,7 @@ std::optional<Compute> take_short_computation(Actions& actions) {
 
 void Coordinator::heartbeat(NodeId node, const Heartbeat& beat) {
   scheduler_.handle([&](TimePoint now) { return scheduler_->heartbeat(node, beat, now); });
+  blobs_.cache().trim();
 }
 
 void Coordinator::heartbeat_missed(NodeId node, const std::string& why) {

@@ -3,6 +3,7 @@
 #include <cstdlib>
 #include <cstring>
 
+#include "base/disk_space.h"
 #include "base/durable_file.h"
 #include "base/error.h"
 #include "base/mapped_file.h"
@@ -116,6 +117,9 @@ void EmbeddingCache::add(Embeddings embeddings) const {
   for (const Blob& segment : encode_segments(embeddings)) {
     std::error_code failure;  // The write reports a missing directory.
     std::filesystem::create_directories(directory_, failure);
+    if (!has_space_for(directory_.native(), segment.ref.bytes)) {
+      throw Error(ErrorCode::kFailed, "its disk is nearly full; free some space");
+    }
     write_file_durably(directory_ / segment.ref.digest.hex(), {segment.bytes.get(), 1});
     evict();
   }
