@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 
 #include "base/descriptor.h"
+#include "base/disk_space.h"
 #include "base/random_id.h"
 #include "blob/validation.h"
 
@@ -40,6 +41,7 @@ bool is_temporary_file(const fs::path& path) {
   if (number == ENOSPC || number == EDQUOT || number == EFBIG) {
     message = "the blob store is out of disk space (" + reason + "): " +
               (number == EFBIG ? "raise the file size limit (ulimit -f)" : "free some space");
+    throw OutOfDiskSpace(Error(ErrorCode::kFailed, message, path.native() + ": " + message));
   }
   const bool is_transient =
       number == EMFILE || number == ENFILE || number == ENOMEM || number == ESTALE;

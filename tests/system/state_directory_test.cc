@@ -200,7 +200,7 @@ class FullStateDirectory : public testing::Test {
   /// Each task is delayed, so that the job is still running when the test intervenes.
   const std::vector<std::string> job_ = {GRADMILL_LETTERS, "200", "1", "24", "0.0001"};
   const ScratchDirectory directory_;
-  const mounts::SmallFileSystem small_{directory_.path("small"), "8m"};
+  const mounts::SmallFileSystem small_{directory_.path("small"), "32m"};
   std::optional<Cluster> cluster_;
   std::optional<Process> client_;
   std::string undisturbed_;
@@ -209,9 +209,7 @@ class FullStateDirectory : public testing::Test {
 TEST_F(FullStateDirectory, JobWaitsWithANoticeUntilThereIsSpace) {
   start_job("job");
   small_.fill();
-  EXPECT_TRUE(
-      client_->wait_for_output("is out of disk space (No space left on device)", seconds(20)))
-      << client_->err();
+  EXPECT_TRUE(client_->wait_for_output("is out of disk space", seconds(20))) << client_->err();
   EXPECT_EQ(client_->err().find(directory_.path()), std::string::npos) << "paths are for the log";
   EXPECT_TRUE(cluster_->coordinator().wait_for_output("store_failed", seconds(5)))
       << cluster_->coordinator().err();
@@ -239,22 +237,18 @@ TEST_F(FullStateDirectory, RefusesNewJobsAndLosesNothingInACrash) {
   EXPECT_EQ(cluster_->ask({"job", "list"}).size(), 1U);
 }
 
-TEST_F(FullStateDirectory, CancellationsAndDeletionsCompleteOnceThereIsSpace) {
+TEST_F(FullStateDirectory, JobsCanBeCancelledAndDeletedAfterARestart) {
   ASSERT_EQ(hash_of(cluster_->train(with(short_job(), {"--id", "old"}))).size(), 64U);
   start_job("job");
+  cluster_->kill_coordinator();
   small_.fill();
+  cluster_->restart_coordinator();
   ASSERT_TRUE(client_->wait_for_output("is out of disk space", seconds(20))) << client_->err();
   const std::string address = "--coordinator=127.0.0.1:" + std::to_string(cluster_->port());
-  Process cancellation(command("client", {"job", "cancel", "job", address}));
-  Process deletion(command("client", {"job", "delete", "old", address}));
-  // The deletion may fit into the space that the write-ahead log already has.
-  EXPECT_TRUE(eventually([&] {
-    return deletion.wait(seconds(0)) == 0 ||
-           deletion.err().find("is out of disk space") != std::string::npos;
-  })) << deletion.err();
-  small_.free_up_space();
-  EXPECT_EQ(deletion.wait(seconds(20)), 0) << deletion.err();
-  EXPECT_EQ(cancellation.wait(seconds(20)), 0) << cancellation.err();
+  for (const auto& [verb, id] : {std::pair("delete", "old"), {"cancel", "job"}}) {
+    Process request(command("client", {"job", verb, id, address}));
+    EXPECT_EQ(request.wait(seconds(20)), 0) << request.err();
+  }
   EXPECT_EQ(client_->wait(seconds(20)), 3) << client_->err();
   cluster_->restart_coordinator();
   EXPECT_EQ(cluster_->ask({"job", "list"}).size(), 1U);

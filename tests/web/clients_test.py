@@ -85,7 +85,7 @@ class Prometheus(Case):
                 return json.load(answer)["data"]["result"]
 
         self.assertEqual(eventually(scraped)[0]["value"][1], "3")
-        self.assertEqual(self.ok("GET /readyz?verbose"), b"[+]running ok\n[+]store ok\nreadyz check passed\n")
+        self.assertEqual(self.ok("GET /readyz?verbose"), b"[+]running ok\nreadyz check passed\n")
 
 
 class OpenInference(Case):

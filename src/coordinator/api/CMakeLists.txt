@@ -4,4 +4,4 @@ gradmill_sources(gradmill_coordinator_api
           training.cc uploads.cc live/event_feed.cc live/metrics.cc live/timeline.cc routes/credentials.cc
           routes/data.cc routes/evaluation.cc routes/files.cc routes/job_items.cc routes/job_table.cc routes/jobs.cc
           routes/models.cc routes/monitoring.cc routes/nodes.cc routes/page.cc routes/pretrained.cc routes/users.cc
-          routes/job_predictions.cc)
+          routes/job_predictions.cc live/credential_metrics.cc)

@@ -42,6 +42,7 @@ using Service = wire::CoordinatorServiceIf;
 
 /// The state that all handlers share.
 struct Backend : CoordinatorParts {
+  std::shared_ptr<const rpc::TlsContext> tls;  ///< Null without TLS.
   WaitPlaces waits;
   ByteBudget streams;  ///< One unit per open event stream.
   Gate gate;

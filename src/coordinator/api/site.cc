@@ -15,6 +15,7 @@ class Site final : public http::Handler {
        std::shared_ptr<const rpc::TlsContext> tls,
        const CoordinatorParts& parts)
       : backend_{parts,
+                 tls,
                  WaitPlaces(options.clients_max / 8),
                  ByteBudget(rpc::long_polls_max(options.clients_max), kConnectionAlpha),
                  Gate(options, std::move(tls), parts.accounts),

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -12,6 +13,7 @@
 
 #include "base/blob.h"
 #include "base/blob_cache.h"
+#include "base/disk_space.h"
 #include "coordinator/scheduler/job_event.h"
 #include "coordinator/scheduler/record.h"
 
@@ -39,6 +41,12 @@ struct Garbage {
   std::uint64_t bytes = 0;         ///< Their total size.
 };
 
+/// What monitoring needs to know about the store.
+struct StoreHealth {
+  std::map<std::string, DiskSpace> disks;  ///< The local disks, by what they hold.
+  std::uint64_t failed_writes = 0;  ///< Of jobs, models and files, including refusals and retries.
+};
+
 /// Protects blobs from garbage collection for as long as any copy of it exists.
 using BlobPin = std::shared_ptr<void>;
 
@@ -58,7 +66,13 @@ class JobStore {
   [[nodiscard]] virtual StoredState load() = 0;
   /// Stores the records' blobs, then applies the records in one transaction. After an exception the
   /// outcome is unknown; committing the same records again, with or without more, is safe.
+  /// Throws OutOfDiskSpace rather than use the disk's reserve for blobs or the progress of jobs,
+  /// unless the records also cancel a job.
   virtual void commit(std::span<const Record> records) = 0;
+  /// Throws OutOfDiskSpace if only the reserve is left.
+  virtual void check_space() = 0;
+  /// Does not query the database, so it also works during an outage.
+  [[nodiscard]] virtual StoreHealth health() = 0;
   /// Stores blobs ahead of the commit that references them, which keeps that commit short.
   [[nodiscard]] virtual BlobPin put_blobs(std::span<const Blob> blobs) = 0;
   /// Protects blobs from garbage collection, including those that are stored later. Does no I/O.

@@ -43,6 +43,7 @@ class BlobRepository {
   /// Like put(), for running jobs. It reports errors like load_input().
   [[nodiscard]] BlobPin store_input(const Blob& content);
 
+  [[nodiscard]] JobStore& store() const { return store_; }
   /// See JobStore::pin_blobs().
   [[nodiscard]] BlobPin pin(std::span<const BlobRef> refs) { return store_.pin_blobs(refs); }
   /// See JobStore::missing_blobs().

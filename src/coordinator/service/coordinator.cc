@@ -52,7 +52,7 @@ Coordinator::Coordinator(const CoordinatorOptions& options,
       sessions_(scheduler_, *this, std::move(make_link), options.heartbeat_interval),
       computations_(scheduler_, input_loader()),
       submissions_(scheduler_, calls_, blobs_, durable_registry_, options.jobs_max),
-      jobs_(scheduler_, calls_, store, blobs_, models_, job_recorders_),
+      jobs_(scheduler_, calls_, computations_, blobs_, models_, job_recorders_),
       results_(scheduler_, journal_, store, blobs_, durable_registry_),
       removal_(scheduler_, calls_, store, collector_, job_recorders_, options.scheduler.retention),
       membership_(scheduler_, calls_, sessions_, stored_.coordinator, durable_registry_) {
@@ -93,6 +93,7 @@ KindFactory Coordinator::kind_factory() {
 
 Journal::Hooks Coordinator::journal_hooks() {
   return {.complete = [this](std::vector<Record>& batch) { durable_registry_.complete(batch); },
+          .discarded = [this] { durable_registry_.discard(); },
           .saved = [this](std::uint64_t ticket) { saved(ticket); },
           .committed =
               [this](std::span<const Record> records) {
@@ -195,6 +196,14 @@ std::uint64_t Coordinator::store_bytes() {
   } catch (const Error&) {
     return store_bytes_;
   }
+}
+
+StoreHealth Coordinator::store_health() {
+  StoreHealth health = store_.health();
+  if (const std::optional<DiskSpace> space = disk_space(options_.cache.directory)) {
+    health.disks["cache"] = *space;
+  }
+  return health;
 }
 
 wire::CoordinatorStatus Coordinator::status() {

@@ -85,8 +85,8 @@ class Coordinator final : private NodeEvents {
   [[nodiscard]] wire::CoordinatorStatus status();
   /// Throws Error(kUnavailable) if the coordinator is stopping.
   void check_serving() const { static_cast<void>(scheduler_.lock_running()); }
-  /// Throws the store's error while commits are failing.
-  void check_store() { calls_.check_store(); }
+  /// Returns the health of the store, with the disk of the cache as the volume "cache".
+  [[nodiscard]] StoreHealth store_health();
   /// Sets the scheduling mode durably; see DurableCalls for `call` and the errors.
   void set_scheduling(SchedulingMode mode, const std::string& call = {});
   [[nodiscard]] SchedulingMode scheduling();

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/disk_space.h"
 #include "base/error.h"
 
 namespace gradmill::coordinator {
@@ -41,6 +42,12 @@ std::optional<std::int64_t> DurableCalls::transact(
     journal_.transact(if_blocked, [&] {
       return is_repeated() ? Journal::Transaction{} : with_key(prepare(), call);
     });
+  } catch (const OutOfDiskSpace&) {
+    const std::unique_lock lock = scheduler_.lock();
+    if (pending_call_ == call.call) {
+      pending_call_.clear();
+    }
+    throw;
   } catch (const Error&) {
     // A refusal means that nothing has changed, which is untrue after an earlier attempt.
     if (!is_repeated()) {

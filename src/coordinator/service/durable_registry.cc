@@ -108,6 +108,11 @@ void DurableRegistry::publish() {
   }
 }
 
+void DurableRegistry::discard() {
+  staged_.reset();
+  pending_logs_.clear();
+}
+
 std::vector<Record> DurableRegistry::stage(
     const std::function<std::vector<Record>(ModelRegistry& registry)>& edit) {
   auto changed = std::make_shared<ModelRegistry>(*registry());

@@ -54,6 +54,8 @@ class DurableRegistry {
       const std::function<std::vector<Record>(ModelRegistry& registry)>& edit);
   /// Shows the changes of complete() or stage() to readers, once their records are durable.
   void publish();
+  /// Drops those changes instead.
+  void discard();
 
  private:
   void add(ModelAdded added, std::vector<Record>& records);

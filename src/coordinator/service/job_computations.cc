@@ -27,6 +27,7 @@ constexpr unsigned kComputeThreadsMin = 8;
 constexpr unsigned kComputeThreadsMax = 16;
 constexpr unsigned kDataThreads = 4;
 constexpr std::chrono::milliseconds kComputeRetryDelay{100};
+constexpr std::chrono::milliseconds kComputeRetryDelayMax{1000};
 
 }  // namespace
 
@@ -137,6 +138,15 @@ void JobComputations::attach_version(StateChanged& change) {
   }
 }
 
+std::optional<std::string> JobComputations::obstacle(const std::string& job) const {
+  for (auto [entry, end] = obstacles_.equal_range(job); entry != end; ++entry) {
+    if (const auto message = entry->second.lock()) {
+      return *message;
+    }
+  }
+  return std::nullopt;
+}
+
 void JobComputations::trim_memory() {
   pool_->post([] { release_freed_memory(); });
 }
@@ -158,7 +168,15 @@ void JobComputations::stop() {
 void JobComputations::run_with_retries(const std::string& id,
                                        const std::stop_token& token,
                                        const std::function<void()>& work) {
-  while (!token.stop_requested()) {
+  std::shared_ptr<const std::string> message;  // Visible until this function returns.
+  const auto publish = [&](const Error& error) {
+    const std::unique_lock lock = scheduler_.lock();
+    message = std::make_shared<const std::string>(error.what());
+    std::erase_if(obstacles_, [](const auto& entry) { return entry.second.expired(); });
+    obstacles_.emplace(id, message);
+  };
+  for (auto delay = kComputeRetryDelay; !token.stop_requested();
+       delay = std::min(2 * delay, kComputeRetryDelayMax)) {
     try {
       work();
       return;
@@ -167,12 +185,18 @@ void JobComputations::run_with_retries(const std::string& id,
         return scheduler_->fail(id, {"data_lost", lost.what()}, now);
       });
       return;
+    } catch (const CacheError& error) {
+      if (!error.is_disk_full()) {
+        throw;
+      }
+      publish(error);
     } catch (const Error& error) {
       if (error.code() != ErrorCode::kUnavailable) {
         throw;
       }
+      publish(error);
     }
-    std::this_thread::sleep_for(kComputeRetryDelay);
+    std::this_thread::sleep_for(delay);
   }
 }
 

@@ -38,6 +38,9 @@ class JobComputations {
   /// Ends a job's finalization, and attaches the model version if `change` records the success.
   void attach_version(StateChanged& change);
 
+  /// Returns the error after which a computation of the job is being retried, if any.
+  [[nodiscard]] std::optional<std::string> obstacle(const std::string& job) const;
+
   /// Returns freed memory to the operating system, in the background.
   void trim_memory();
 
@@ -52,8 +55,8 @@ class JobComputations {
   };
 
   void assemble(const Job& job, const std::stop_token& token);
-  /// Calls `work` until it no longer throws Error(kUnavailable) or `token` requests a stop. Fails
-  /// the job after InputLost; other exceptions propagate.
+  /// Calls `work` until it no longer throws Error(kUnavailable) or lacks disk space, or `token`
+  /// requests a stop. Fails the job after InputLost; other exceptions propagate.
   void run_with_retries(const std::string& id,
                         const std::stop_token& token,
                         const std::function<void()>& work);
@@ -63,7 +66,8 @@ class JobComputations {
   SharedScheduler& scheduler_;
   const job::BlobLoader load_;
   std::map<RunId, std::stop_source> runs_;
-  std::map<std::string, Finalization> finalizations_;  // By job.
+  std::map<std::string, Finalization> finalizations_;                       // By job.
+  std::multimap<std::string, std::weak_ptr<const std::string>> obstacles_;  // By job.
   const std::unique_ptr<Pool> pool_;
   const std::unique_ptr<Pool> data_pool_;  // See job::Computation::reads_data.
 };

@@ -102,8 +102,11 @@ wire::JobStatus JobService::status_of(const Job& job,
 }
 
 std::string JobService::notice_of(const Job& job, const JobActivity& activity) {
+  if (has_ended(job.state)) {
+    return activity.notice;
+  }
   const std::optional<Error> failure = calls_.journal().failure();
-  return failure && !has_ended(job.state) ? failure->what() : activity.notice;
+  return failure ? failure->what() : computations_.obstacle(job.id).value_or(activity.notice);
 }
 
 wire::ControlJobResponse JobService::control(const std::string& id,

@@ -12,6 +12,7 @@
 
 #include "coordinator/service/blob_repository.h"
 #include "coordinator/service/durable_calls.h"
+#include "coordinator/service/job_computations.h"
 #include "coordinator/service/model_service.h"
 #include "coordinator/service/shared_scheduler.h"
 #include "coordinator/service/statistics/job_recorders.h"
@@ -36,13 +37,14 @@ class JobService {
   /// The arguments must outlive this object. The scheduler's lock guards `recorders`.
   JobService(SharedScheduler& scheduler,
              DurableCalls& calls,
-             JobStore& store,
+             const JobComputations& computations,
              BlobRepository& blobs,
              const ModelService& models,
              JobRecorders& recorders)
       : scheduler_(scheduler),
         calls_(calls),
-        store_(store),
+        computations_(computations),
+        store_(blobs.store()),
         blobs_(blobs),
         models_(models),
         job_recorders_(recorders) {}
@@ -107,6 +109,7 @@ class JobService {
 
   SharedScheduler& scheduler_;
   DurableCalls& calls_;
+  const JobComputations& computations_;
   JobStore& store_;
   BlobRepository& blobs_;
   const ModelService& models_;

@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/disk_space.h"
 #include "base/event_log.h"
 
 namespace gradmill::coordinator {
@@ -138,8 +139,20 @@ void Journal::commit_queue(Lock& lock) {
   };
   batch_ = Transaction{std::exchange(queue_, {}), acknowledge};
   lock.unlock();
+  const std::ptrdiff_t queued = std::ssize(batch_->records);
   hooks_.complete(batch_->records);
-  try_commit(batch_);
+  is_queue_refused_ = false;
+  try {
+    try_commit(batch_, /*is_first=*/true);
+  } catch (const OutOfDiskSpace& error) {
+    hooks_.discarded();
+    is_queue_refused_ = true;
+    set_failure(error);
+    Transaction refused = *std::exchange(batch_, std::nullopt);
+    const auto first = std::make_move_iterator(refused.records.begin());
+    const std::lock_guard relock(mutex_);
+    queue_.insert(queue_.begin(), first, first + queued);
+  }
   lock.lock();
 }
 
@@ -159,7 +172,7 @@ void Journal::serve_request(Lock& lock) {
 
 void Journal::execute(const Request& request) {
   if (const std::optional<Error> error = failure();
-      error && (requested_ || request.if_blocked == IfBlocked::kRefuse)) {
+      error && (requested_ || (batch_ && request.if_blocked == IfBlocked::kRefuse))) {
     throw Error(*error);
   }
   Transaction transaction = (*request.prepare)();
@@ -167,8 +180,17 @@ void Journal::execute(const Request& request) {
     return;
   }
   requested_ = std::move(transaction);
-  if (!try_commit(requested_)) {
-    throw not_durable_yet();
+  try {
+    if (!try_commit(requested_, /*is_first=*/true)) {
+      throw not_durable_yet();
+    }
+  } catch (const OutOfDiskSpace&) {
+    requested_.reset();
+    if (!batch_) {  // Otherwise the request has overtaken the batch, whose changes are still
+                    // staged.
+      hooks_.discarded();
+    }
+    throw;
   }
 }
 
@@ -178,13 +200,16 @@ NotDurableYet Journal::not_durable_yet() const {
                        (error ? error->what() : "the store is slow"));
 }
 
-bool Journal::try_commit(std::optional<Transaction>& transaction) {
+bool Journal::try_commit(std::optional<Transaction>& transaction, bool is_first) {
   if (!transaction) {
     return true;
   }
   try {
     store_.commit(transaction->records);
   } catch (const Error& error) {
+    if (is_first && dynamic_cast<const OutOfDiskSpace*>(&error) != nullptr) {
+      throw;
+    }
     set_failure(error);
     return false;
   } catch (const std::exception& error) {
@@ -193,7 +218,7 @@ bool Journal::try_commit(std::optional<Transaction>& transaction) {
     return false;
   }
   const Transaction committed = *std::exchange(transaction, std::nullopt);
-  if (!requested_ && !batch_) {
+  if (!requested_ && !batch_ && !is_queue_refused_) {
     clear_failure();
   }
   committed.on_commit();

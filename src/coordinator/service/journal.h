@@ -27,6 +27,9 @@ namespace gradmill::coordinator {
 ///
 /// A failed commit may have taken effect, so it is never abandoned or changed: the journal retries
 /// it until it succeeds, and later records wait. This keeps memory and the database consistent.
+///
+/// Only OutOfDiskSpace rules out an effect. Such a batch returns to the queue, where it does not
+/// block transact(), and is retried together with the later records.
 class Journal {
  public:
   /// Records that are committed atomically, and the matching change to the in-memory state.
@@ -39,6 +42,8 @@ class Journal {
   struct Hooks {
     /// May append records to a batch, once, before the first attempt to commit it.
     std::function<void(std::vector<Record>& batch)> complete;
+    /// Reports that the last result of `complete`, or of a transaction's `prepare`, was discarded.
+    std::function<void()> discarded;
     /// Reports that the batch is durable, and with it every ticket up to `ticket`.
     std::function<void(std::uint64_t ticket)> saved;
     /// Reports the records of every successful commit.
@@ -47,7 +52,7 @@ class Journal {
     std::function<void()> failed;
   };
 
-  /// What transact() does while a failed batch waits for its retry.
+  /// What transact() does while a batch with an unknown outcome waits for its retry.
   enum class IfBlocked {
     kRefuse,
     kOvertake,  ///< For deletions that commute with any batch and may free the space it needs.
@@ -70,7 +75,7 @@ class Journal {
   /// Runs `prepare` on the commit thread, between two batches, and commits its result.
   ///
   /// Throws NotDurableYet if the commit failed and is being retried. After any other exception,
-  /// nothing has changed: `prepare` threw it, or the store is busy or failing.
+  /// nothing has changed: `prepare` threw it, or the store is busy, full or failing.
   void transact(IfBlocked if_blocked, const std::function<Transaction()>& prepare);
   /// Commits the queued records now. Returns false if that fails or takes several seconds.
   [[nodiscard]] bool flush();
@@ -99,7 +104,8 @@ class Journal {
   void serve_request(Lock& lock);
   void execute(const Request& request);
   /// Commits and clears `transaction`, if there is one. Returns false if the commit failed.
-  bool try_commit(std::optional<Transaction>& transaction);
+  /// If the first attempt throws OutOfDiskSpace, so does this method.
+  bool try_commit(std::optional<Transaction>& transaction, bool is_first = false);
   void set_failure(const Error& error);
   void clear_failure();
 
@@ -109,6 +115,7 @@ class Journal {
   // Commits that have not succeeded yet, in the order of their retries. Commit thread only.
   std::optional<Transaction> requested_;
   std::optional<Transaction> batch_;
+  bool is_queue_refused_ = false;  // The queue waits for disk space.
 
   mutable std::mutex mutex_;  // Guards the members below.
   std::condition_variable work_arrived_;

@@ -150,6 +150,7 @@ std::vector<Digest> Submissions::submit(const std::string& id,
     durable_registry_.check_capacity(options.model);
   }
   calls_.check_store();
+  blobs_.store().check_space();
   BlobPin pin = blobs_.pin(shared->stored_blobs());
   std::vector<Digest> missing = blobs_.missing(blobs);
   if (!missing.empty()) {

@@ -29,12 +29,18 @@ class BackendOpener {
         blob_location_(location.blobs.empty() ? directory_.blobs_path() : location.blobs),
         database_(std::make_unique<Database>(
             is_sqlite() ? sqlite_connector(directory_.database_path(), name_)
-                        : postgresql_connector(location.database, kStatementTimeout))) {}
+                        : postgresql_connector(location.database, kStatementTimeout),
+            [directory = database_directory()] {
+              if (!directory.empty()) {
+                adjust_ballast(directory);
+              }
+            })) {}
 
   Backend open(OpenMode mode) && {
     if (uses_directory()) {
       directory_.check();
     }
+    release_ballast_if_full(database_directory());
     inspect_database();
     if (version_ > 0) {
       database_->unfenced_writer()->check_integrity();
@@ -61,7 +67,11 @@ class BackendOpener {
     Backend backend{.name = name_, .id = id_, .blob_directory = is_remote() ? "" : blob_location_};
     backend.lease = is_sqlite() ? make_file_lease(*database_, location_.state_directory)
                                 : make_postgresql_lease(*database_, location_.database);
-    backend.blobs = std::make_unique<BlobCatalog>(*database_, std::move(objects), id_);
+    backend.blobs = std::make_unique<BlobCatalog>(
+        *database_,
+        std::move(objects),
+        id_,
+        std::make_unique<StoreDisks>(database_directory(), backend.blob_directory));
     backend.database = std::move(database_);
     return backend;
   }
@@ -70,6 +80,9 @@ class BackendOpener {
   [[nodiscard]] bool is_sqlite() const { return location_.database.empty(); }
   [[nodiscard]] bool is_remote() const { return location_.blobs.find("://") != std::string::npos; }
   [[nodiscard]] bool uses_directory() const { return is_sqlite() || location_.blobs.empty(); }
+  [[nodiscard]] std::string database_directory() const {
+    return is_sqlite() ? location_.state_directory : "";
+  }
   [[nodiscard]] std::string marker_key() const { return kMarkerNamespace + ("/" + id_); }
 
   void inspect_database() {

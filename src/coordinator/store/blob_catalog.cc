@@ -131,10 +131,12 @@ class BlobCatalog::Usage : public std::enable_shared_from_this<Usage> {
 
 BlobCatalog::BlobCatalog(Database& database,
                          std::unique_ptr<blob::BlobStore> objects,
-                         std::string store_id)
+                         std::string store_id,
+                         std::unique_ptr<StoreDisks> disks)
     : database_(database),
       objects_(std::move(objects)),
       store_id_(std::move(store_id)),
+      disks_(std::move(disks)),
       usage_(std::make_shared<Usage>()) {}
 
 BlobPin BlobCatalog::pin(std::span<const BlobRef> blobs) { return usage_->pin(blobs); }
@@ -148,10 +150,26 @@ BlobPin BlobCatalog::put(std::span<const Blob> blobs) {
   return pin;
 }
 
-BlobPin BlobCatalog::put_object(const Blob& content) {
+BlobPin BlobCatalog::put_object(const Blob& content) try {
   BlobPin pinned = pin({&content.ref, 1});
-  upload({&content, 1});
+  upload({&content, 1}, Reserve::kLeave);
   return pinned;
+} catch (const Error&) {
+  rethrow_failed_write();
+}
+
+void BlobCatalog::check_space() try {
+  static_cast<void>(disks_->claim({}, Reserve::kLeave));
+} catch (const Error&) {
+  rethrow_failed_write();
+}
+
+void BlobCatalog::rethrow_failed_write() try {
+  ++failed_writes_;
+  throw;
+} catch (const OutOfDiskSpace&) {
+  staged_.release_all();  // Unfinished uploads must not keep the disk full.
+  throw;
 }
 
 std::optional<std::string> BlobCatalog::find_object(SqlConnection& sql, const BlobRef& ref) {
@@ -162,7 +180,7 @@ std::optional<std::string> BlobCatalog::find_object(SqlConnection& sql, const Bl
   return object_key(entry);
 }
 
-void BlobCatalog::commit(std::span<const Blob> blobs, const Change& change) {
+void BlobCatalog::commit(std::span<const Blob> blobs, const Change& change, Reserve reserve) try {
   const BlobPin pin = usage_->pin(blobs);
   std::vector<Blob> small;
   std::vector<Blob> large;
@@ -173,8 +191,13 @@ void BlobCatalog::commit(std::span<const Blob> blobs, const Change& change) {
       (given.ref.bytes <= kInlineBlobBytes ? small : large).push_back(given);
     }
   }
-  upload(large);
+  upload(large, reserve);
   usage_->mark_intact(large);
+  std::uint64_t inline_bytes = 0;
+  for (const Blob& given : small) {
+    inline_bytes += given.ref.bytes;
+  }
+  const auto space = small.empty() ? nullptr : disks_->claim({.database = inline_bytes}, reserve);
 
   // The last batch of inline blobs, usually the only one, shares the transaction of the change.
   std::vector<std::string> keys;
@@ -196,9 +219,12 @@ void BlobCatalog::commit(std::span<const Blob> blobs, const Change& change) {
   } while (!remaining.empty());
   usage_->mark_intact(small);
   delete_objects(keys);
+} catch (const Error&) {
+  rethrow_failed_write();
 }
 
-void BlobCatalog::upload(std::span<const Blob> blobs) {
+void BlobCatalog::upload(std::span<const Blob> blobs, Reserve reserve) {
+  std::uint64_t bytes = 0;
   std::vector<blob::Object> uploads;
   std::map<std::string, std::string> previous_keys;  // By digest; empty for a new blob.
   for (const Blob& given : blobs) {
@@ -207,6 +233,7 @@ void BlobCatalog::upload(std::span<const Blob> blobs) {
     const SqlRows entry = find_entry(*database_.begin_write(), digest);
     if (object_key(entry).empty() || !load(digest, entry)) {
       previous_keys[digest] = object_key(entry);
+      bytes += given.ref.bytes;
       uploads.push_back(
           {fmt::format(
                "{}/{}-{}-{}", store_id_, digest, database_.epoch(), random_id(kKeyRandomDigits)),
@@ -216,6 +243,7 @@ void BlobCatalog::upload(std::span<const Blob> blobs) {
   if (uploads.empty()) {
     return;
   }
+  const auto space = disks_->claim({.objects = bytes}, reserve);
   std::vector<std::string> unused_keys;
   try {
     objects_->put(uploads);

@@ -15,6 +15,7 @@
 #include "coordinator/ports/job_store.h"
 #include "coordinator/store/sql/database.h"
 #include "coordinator/store/staged_pins.h"
+#include "coordinator/store/store_disks.h"
 
 namespace gradmill::coordinator::storage {
 
@@ -31,7 +32,10 @@ class BlobCatalog {
   /// Changes rows in a write transaction. Returns the blobs that it has superseded.
   using Change = std::function<HexDigests(SqlConnection&)>;
 
-  BlobCatalog(Database& database, std::unique_ptr<blob::BlobStore> objects, std::string store_id);
+  BlobCatalog(Database& database,
+              std::unique_ptr<blob::BlobStore> objects,
+              std::string store_id,
+              std::unique_ptr<StoreDisks> disks);
 
   /// Protects blobs from deletion, whether or not they are stored yet.
   [[nodiscard]] BlobPin pin(std::span<const BlobRef> blobs);
@@ -45,7 +49,11 @@ class BlobCatalog {
   /// Returns the pins of unfinished uploads. Garbage collection releases those that have expired.
   [[nodiscard]] StagedPins& staged() { return staged_; }
   /// Stores blobs and commits `change`. Superseded blobs are deleted as soon as they are unused.
-  void commit(std::span<const Blob> blobs, const Change& change);
+  /// Like every method that stores blobs, throws OutOfDiskSpace if they do not fit.
+  void commit(std::span<const Blob> blobs, const Change& change, Reserve reserve = Reserve::kLeave);
+  /// See JobStore.
+  void check_space();
+  [[nodiscard]] StoreHealth health() const { return {disks_->measure(), failed_writes_}; }
 
   /// Returns the blobs that have no row. The caller must have pinned them.
   [[nodiscard]] std::vector<Digest> missing(std::span<const BlobRef> blobs);
@@ -70,7 +78,9 @@ class BlobCatalog {
                                          const SqlRows& entry,
                                          BlobCache* cache = nullptr);
   /// Stores blobs as objects, and then records their keys.
-  void upload(std::span<const Blob> blobs);
+  void upload(std::span<const Blob> blobs, Reserve reserve);
+  /// Counts the current exception as a failed write, and rethrows it.
+  [[noreturn]] void rethrow_failed_write();
   /// Deletes a blob's row unless it is referenced. Adds its object, if any, to `keys`.
   static bool delete_row(SqlConnection& sql,
                          const std::string& digest,
@@ -86,6 +96,8 @@ class BlobCatalog {
   Database& database_;
   const std::unique_ptr<blob::BlobStore> objects_;
   const std::string store_id_;
+  const std::unique_ptr<StoreDisks> disks_;
+  std::atomic<std::uint64_t> failed_writes_ = 0;
   const std::shared_ptr<Usage> usage_;  // Shared with pins, which may outlive the catalog.
   StagedPins staged_;
   HexDigests superseded_;  // Those that are still pinned. Guarded by the write transaction.

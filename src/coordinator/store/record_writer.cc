@@ -248,6 +248,16 @@ class RecordWriter {
 }  // namespace
 
 void commit_records(BlobCatalog& catalog, std::span<const Record> records) {
+  // A job must be cancelled before its data can be deleted, and records are committed in order.
+  const bool cancels = std::ranges::any_of(records, [](const Record& record) {
+    const auto* const change = std::get_if<StateChanged>(&record);
+    return change != nullptr && change->state == JobState::kCancelled;
+  });
+  if (!cancels && std::ranges::any_of(records, [](const Record& record) {
+        return std::holds_alternative<JobCommitted>(record);
+      })) {
+    catalog.check_space();  // A job's history grows even without new blobs.
+  }
   const FoldedCommits commits = fold_commits(records);
   std::vector<Blob> blobs = commits.blobs;
   for (const Record& record : records) {
@@ -255,8 +265,10 @@ void commit_records(BlobCatalog& catalog, std::span<const Record> records) {
       blobs.push_back(added->file);
     }
   }
-  catalog.commit(blobs,
-                 [&](SqlConnection& sql) { return RecordWriter(sql, commits).write(records); });
+  catalog.commit(
+      blobs,
+      [&](SqlConnection& sql) { return RecordWriter(sql, commits).write(records); },
+      cancels ? Reserve::kUse : Reserve::kLeave);
 }
 
 }  // namespace gradmill::coordinator::storage

@@ -17,8 +17,6 @@ namespace {
 
 /// How long staged chunks and idempotency keys are kept.
 constexpr std::chrono::milliseconds kUploadGracePeriod = std::chrono::hours(24);
-/// Uploads leave this much disk space for jobs and deletions.
-constexpr std::uint64_t kReservedDiskBytes = 128U << 20U;
 
 void check_manifest(const FileManifest& file) {
   check_file_name(file.info.name);
@@ -128,10 +126,7 @@ class SqlFileStore final : public FileStore {
         directory_(backend.blob_directory),
         location_(std::move(location)) {}
 
-  [[nodiscard]] BlobPin put_chunk(const Blob& chunk) override {
-    check_disk_space(chunk.ref.bytes);
-    return catalog_.put_object(chunk);
-  }
+  [[nodiscard]] BlobPin put_chunk(const Blob& chunk) override { return catalog_.put_object(chunk); }
 
   void stage_chunk(const Blob& chunk) override {
     catalog_.staged().hold(chunk.ref, put_chunk(chunk), kUploadGracePeriod);
@@ -143,7 +138,8 @@ class SqlFileStore final : public FileStore {
         return std::move(*found);
       }
     }
-    if (!is_stored(chunk)) {
+    // After the restore of a partial backup, a file can reference a chunk that is not stored.
+    if (!is_stored(chunk) && !is_lost(chunk)) {
       throw Error(ErrorCode::kNotFound, "the file was deleted while it was being read");
     }
     throw Error(ErrorCode::kFailed,
@@ -259,24 +255,21 @@ class SqlFileStore final : public FileStore {
     return removed;
   }
 
+  [[nodiscard]] bool is_lost(const BlobRef& chunk) {
+    const SqlRows references = database_.reader()->query(
+        "SELECT 1 FROM blob_refs WHERE content = $1"
+        " AND NOT EXISTS (SELECT 1 FROM blobs WHERE digest = $1) LIMIT 1",
+        {chunk.digest.hex()});
+    return !references.empty();
+  }
+
   [[nodiscard]] bool is_stored(const BlobRef& chunk) {
     return BlobCatalog::find_object(*database_.reader(), chunk).has_value();
   }
 
-  void check_disk_space(std::uint64_t bytes) {
-    std::error_code unknown;
-    const std::uintmax_t available = std::filesystem::space(directory_, unknown).available;
-    if (!unknown && available < bytes + kReservedDiskBytes) {
-      catalog_.staged().release_all();  // Unfinished uploads must not keep the disk full.
-      throw Error(ErrorCode::kFailed,
-                  "the coordinator has too little disk space for the file; run gradmill gc, or "
-                  "delete files, jobs or models");
-    }
-  }
-
   Database& database_;
   BlobCatalog& catalog_;
-  const std::filesystem::path directory_;  // Empty with S3, whose free space is unknown.
+  const std::filesystem::path directory_;  // Empty with S3.
   const StoreLocation location_;
 };
 

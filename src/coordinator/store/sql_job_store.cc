@@ -22,6 +22,10 @@ class SqlJobStore final : public JobStore {
 
   void commit(std::span<const Record> records) override { commit_records(catalog_, records); }
 
+  void check_space() override { catalog_.check_space(); }
+
+  [[nodiscard]] StoreHealth health() override { return catalog_.health(); }
+
   [[nodiscard]] BlobPin put_blobs(std::span<const Blob> blobs) override {
     return catalog_.put(blobs);
   }

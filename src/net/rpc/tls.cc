@@ -1,5 +1,6 @@
 #include "net/rpc/tls.h"
 
+#include <ctime>
 #include <new>
 #include <utility>
 
@@ -60,6 +61,16 @@ bool TlsContext::matches_host(const std::string& host) const {
                          host.size(),
                          X509_CHECK_FLAG_NEVER_CHECK_SUBJECT,
                          nullptr) == 1;
+}
+
+std::int64_t TlsContext::expires_ms() const {
+  const std::lock_guard lock(mutex_);
+  const X509* const certificate = SSL_CTX_get0_certificate(context_.get());
+  std::tm fields{};
+  if (certificate == nullptr || ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &fields) != 1) {
+    return 0;
+  }
+  return std::int64_t{::timegm(&fields)} * 1000;
 }
 
 std::unique_ptr<Stream> TlsContext::accept(Descriptor fd) const {

@@ -1,6 +1,7 @@
 // Mutual TLS for incoming and outgoing connections.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -50,6 +51,8 @@ class TlsContext {
 
   /// Returns whether this process's certificate is valid for the DNS name `host`.
   [[nodiscard]] bool matches_host(const std::string& host) const;
+  /// Returns when this process's certificate expires, in Unix milliseconds, or 0 if it has none.
+  [[nodiscard]] std::int64_t expires_ms() const;
 
   /// Wraps an accepted socket in a server-side TLS stream.
   [[nodiscard]] std::unique_ptr<Stream> accept(Descriptor fd) const;

@@ -317,6 +317,24 @@ TEST_F(DurabilityTest, DeletesJobsOnAFullDisk) {
   EXPECT_EQ(finish("job").state, wire::JobState::CANCELLED);
 }
 
+TEST_F(DurabilityTest, DeletesAModelWhileItsNextVersionWaitsForDiskSpace) {
+  start("load-balancing", {{0, Fault::kNone}});
+  submit("data", specification_);
+  for (const std::string id : {"1", "2", "3"}) {
+    store_->at_reserve = id == "3";
+    ASSERT_TRUE(coordinator_->submissions().submit(id, specification_, {.model = "m"}).empty());
+    await_status(id, [](const wire::JobStatus& status) {
+      return status.state == wire::JobState::SUCCEEDED || status.notice == "out of disk space";
+    });
+  }
+  coordinator_->models().delete_version("m", 2, "");
+  EXPECT_THAT(coordinator_->models().versions("m"), SizeIs(1));
+  store_->at_reserve = false;
+  EXPECT_EQ(finish("3").registered, "m@3");
+  EXPECT_THAT(coordinator_->models().versions("m"), SizeIs(2));
+  EXPECT_THAT(store_->load().models, SizeIs(2));
+}
+
 TEST_F(DurabilityTest, RoundsOfAnEndedJobComeFromTheStoreAfterARestart) {
   start("load-balancing", {{0, Fault::kNone}});
   submit("job", specification_);

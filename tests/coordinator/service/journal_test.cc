@@ -56,6 +56,7 @@ class JournalTest : public testing::Test {
   Journal journal_{
       store_,
       {.complete = [this](std::vector<Record>& batch) { batch_sizes_.push_back(batch.size()); },
+       .discarded = [] {},
        .saved =
            [this](std::uint64_t ticket) {
              saved_ = ticket;
@@ -107,6 +108,21 @@ TEST_F(JournalTest, OnlyDeletionsOvertakeAFailedBatch) {
   remove_job(IfBlocked::kOvertake);
   EXPECT_EQ(removals_, 1);
   EXPECT_TRUE(journal_.failure());
+}
+
+TEST_F(JournalTest, ARefusalForDiskSpaceBlocksNoTransaction) {
+  store_.at_reserve = true;
+  add_node(1);
+  EXPECT_FALSE(journal_.flush());
+  const auto add_another = [] { return Journal::Transaction{{NodeAdded{{"node", 9}}}, [] {}}; };
+  EXPECT_THROW(journal_.transact(IfBlocked::kRefuse, add_another), OutOfDiskSpace);
+  remove_job(IfBlocked::kRefuse);
+  EXPECT_TRUE(journal_.failure());
+  journal_.add(2, NodeRemoved{{"node", 1}});
+  store_.at_reserve = false;
+  await_ticket(2);
+  EXPECT_THAT(store_.load().nodes, IsEmpty());
+  EXPECT_FALSE(journal_.failure());
 }
 
 TEST_F(JournalTest, RetriesAFailedTransactionBeforeAnythingElse) {

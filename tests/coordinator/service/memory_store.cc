@@ -72,6 +72,9 @@ StoredState MemoryStore::load() {
 }
 
 void MemoryStore::commit(std::span<const Record> records) {
+  if (at_reserve && (has_record<NodeAdded>(records) || has_record<ModelAdded>(records))) {
+    throw OutOfDiskSpace(Error(ErrorCode::kFailed, "out of disk space"));
+  }
   fail_if_unavailable(unavailable || (ends_at_moves && has_record<StateChanged>(records)));
   fail_if_full(full && !has_record<JobRemoved>(records));
   if (held) {

@@ -21,6 +21,8 @@ class MemoryStore final : public JobStore {
  public:
   /// While set, writes fail as on a full disk, except for the removal of jobs.
   std::atomic<bool> full = false;
+  /// While set, a commit that adds a node or a model throws OutOfDiskSpace.
+  std::atomic<bool> at_reserve = false;
   /// While set, writes, blob() and bytes() fail as during an outage.
   std::atomic<bool> unavailable = false;
   /// While set, commit() takes effect and then fails.
@@ -64,6 +66,8 @@ class MemoryStore final : public JobStore {
 
   [[nodiscard]] StoredState load() override;
   void commit(std::span<const Record> records) override;
+  void check_space() override {}
+  [[nodiscard]] StoreHealth health() override { return {}; }
   [[nodiscard]] BlobPin put_blobs(std::span<const Blob> blobs) override;
   [[nodiscard]] BlobPin pin_blobs(std::span<const BlobRef> /*refs*/) override { return nullptr; }
   [[nodiscard]] std::vector<Digest> missing_blobs(std::span<const BlobRef> refs) override;

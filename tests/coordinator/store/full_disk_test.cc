@@ -18,8 +18,6 @@ TEST(StoreDisk, WhenFullLosesNothingAndRecovers) {
   {
     const Leader leader(sandbox);
     leader.commit({added("a"), finished_large("a", 1)});
-    EXPECT_THAT(failure(ErrorCode::kFailed, [&] { std::ignore = leader.upload("t", "x"); }),
-                HasSubstr("too little disk space"));
     disk.fill();
     for (const JobCommitted& round : {finished("a", 2), finished_large("a", 2)}) {
       EXPECT_THAT(failure(ErrorCode::kFailed, [&] { leader.commit({round}); }),
@@ -31,6 +29,22 @@ TEST(StoreDisk, WhenFullLosesNothingAndRecovers) {
     leader.commit({finished("a", 2)});
   }
   EXPECT_THAT(Leader(sandbox).state.jobs.at(0).rounds, SizeIs(2));
+}
+
+TEST(StoreDisk, ACacheLeavesTheReserveAndShrinksWhenIdle) {
+  const Sandbox sandbox;
+  const mounts::SmallFileSystem disk(sandbox.path("disk"), "8m");
+  if (!disk.mounted()) {
+    GTEST_SKIP() << "mounting is not permitted";
+  }
+  BlobCache cache({.directory = sandbox.path("disk"), .memory_bytes = 0});
+  EXPECT_THROW(cache.put(make_blob(std::string(7U << 20U, 'x'))), CacheError);
+  cache.put(large_blob(1));
+  cache.trim();
+  EXPECT_GT(cache.disk_bytes(), 0U);
+  disk.fill();
+  cache.trim();
+  EXPECT_EQ(cache.disk_bytes(), 0U);
 }
 
 TEST(StoreDisk, AnUploadThatCannotBeRecordedIsDeleted) {

@@ -29,6 +29,25 @@ std::vector<wire::NodeStatus> watched_nodes(const std::vector<wire::NodeStatus>&
   return watched;
 }
 
+void add_store_health(rest::MetricFamilies& all, const StoreHealth& health) {
+  for (const auto& [volume, space] : health.disks) {
+    const rest::MetricFamilies::Labels labels = {{"volume", volume}};
+    all.add("disk_size_bytes", "Size of the file system.", labels, static_cast<double>(space.size));
+    all.add("disk_available_bytes",
+            "Free space of the file system, including the reserve.",
+            labels,
+            static_cast<double>(space.available));
+    all.add("disk_reserve_bytes",
+            "Free space below which no new data is written.",
+            labels,
+            static_cast<double>(space.reserve()));
+  }
+  all.add("store_write_failures_total",
+          "Number of failed or refused attempts to write jobs, models or files.",
+          {},
+          static_cast<double>(health.failed_writes));
+}
+
 }  // namespace
 
 void ClusterMetrics::attempt_ended(const TaskId& /*task*/,
@@ -123,6 +142,10 @@ std::string ClusterMetrics::make_text(Coordinator& coordinator) {
   for (const auto& [state, count] : status.jobs) {
     all.add("jobs", "Number of jobs, by state.", {{"state", state}}, count);
   }
+  for (const auto& [state, count] : status.nodes) {
+    all.add("nodes", "Number of nodes, by state.", {{"state", state}}, count);
+  }
+  add_store_health(all, coordinator.store_health());
   all.add("demanded_slots",
           "Number of slots that the running jobs could use: their queued and running tasks.",
           {},

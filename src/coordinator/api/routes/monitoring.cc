@@ -2,6 +2,7 @@
 
 #include "base/number.h"
 #include "base/plain_text.h"
+#include "coordinator/api/live/credential_metrics.h"
 #include "coordinator/api/routes/routes.h"
 
 namespace gradmill::coordinator::web {
@@ -11,7 +12,8 @@ constexpr std::string_view kEventStream = "text/event-stream";
 
 http::Response metrics(Call& call, const wire::Nothing& /*request*/) {
   return {.type = rest::kMetricsType,
-          .body = call.backend.metrics.scrape(call.backend.coordinator)};
+          .body = call.backend.metrics.scrape(call.backend.coordinator) +
+                  credential_metrics(call.backend)};
 }
 
 http::Response liveness(Call& /*call*/, const wire::HealthRequest& request) {
@@ -19,27 +21,17 @@ http::Response liveness(Call& /*call*/, const wire::HealthRequest& request) {
           .body = request.verbose ? "[+]ping ok\nlivez check passed\n" : "ok\n"};
 }
 
-/// A Kubernetes readiness probe. It does not require nodes, which could not join an unready
-/// coordinator, and it gives no reasons because it is unauthenticated.
-http::Response readiness(Call& call, const wire::HealthRequest& request) {
-  http::Response response = {.type = rest::kPlainText};
-  const auto check = [&](const std::string& name, const auto& throws) {
-    try {
-      throws();
-      response.body += "[+]" + name + " ok\n";
-    } catch (const Error&) {
-      response.body += "[-]" + name + " failed\n";
-      response.status = 503;
-      response.headers = {{"Retry-After", "1"}};
-    }
-  };
-  check("running", [&] { call.backend.coordinator.check_serving(); });
-  check("store", [&] { call.backend.coordinator.check_store(); });
-  if (response.status != 200) {
-    response.body += "readyz check failed\n";
-  } else {
-    response.body = request.verbose ? response.body + "readyz check passed\n" : "ok\n";
-  }
+/// A Kubernetes readiness probe. An unready leader gets no traffic, so the probe requires neither
+/// nodes, which could not join, nor a writable store, which nobody could then free.
+http::Response readiness(Call& call, const wire::HealthRequest& request) try {
+  call.backend.coordinator.check_serving();
+  return {.type = rest::kPlainText,
+          .body = request.verbose ? "[+]running ok\nreadyz check passed\n" : "ok\n"};
+} catch (const Error&) {
+  http::Response response = {.type = rest::kPlainText,
+                             .body = "[-]running failed\nreadyz check failed\n"};
+  response.status = 503;
+  response.headers = {{"Retry-After", "1"}};
   return response;
 }
 
@@ -144,7 +136,7 @@ Routes monitoring_routes() {
       route("GET /livez", "getHealth.live", "Check liveness.", liveness).returning({"text/plain"}),
       route("GET /readyz",
             "getHealth.ready",
-            "Check readiness to accept jobs. A 503 response lists the result of each check.",
+            "Check that this coordinator is the leader and serves requests.",
             readiness)
           .failing(503)
           .returning({"text/plain"}),

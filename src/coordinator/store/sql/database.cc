@@ -6,6 +6,7 @@ namespace gradmill::coordinator::storage {
 
 PooledConnection Database::begin_write() {
   PooledConnection connection = writer_.acquire();
+  before_write_();
   connection->begin_write();
   const SqlRow row = connection->query_row("SELECT epoch, schema_version FROM gradmill");
   if (epoch_ == 0 || row[0].integer<std::uint64_t>() != epoch_) {

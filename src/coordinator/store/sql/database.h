@@ -11,8 +11,9 @@ namespace gradmill::coordinator::storage {
 /// A coordinator's connections to its database. Reads never wait for writes. Thread-safe.
 class Database {
  public:
-  explicit Database(const SqlConnector& connect)
-      : writer_(connect, 1), readers_(connect, kReaders) {}
+  /// `before_write` runs before each begin_write(), on one thread at a time.
+  Database(const SqlConnector& connect, std::function<void()> before_write)
+      : before_write_(std::move(before_write)), writer_(connect, 1), readers_(connect, kReaders) {}
 
   /// Returns a connection for reading, outside a transaction.
   [[nodiscard]] PooledConnection reader() { return readers_.acquire(); }
@@ -29,6 +30,7 @@ class Database {
  private:
   static constexpr std::uint64_t kReaders = 4;
 
+  const std::function<void()> before_write_;
   ConnectionPool writer_;
   ConnectionPool readers_;
   std::atomic<std::uint64_t> epoch_ = 0;

@@ -11,6 +11,7 @@
 #include <sys/file.h>
 
 #include "base/descriptor.h"
+#include "base/disk_space.h"
 
 namespace gradmill::coordinator::storage {
 namespace {
@@ -77,14 +78,21 @@ class SqliteConnection final : public SqlConnection {
   }
 
   void shrink() override {
-    if (query_row("PRAGMA freelist_count")[0].integer() > kFreePagesKept) {
-      run_script("PRAGMA incremental_vacuum; PRAGMA wal_checkpoint(PASSIVE)");
+    // Moved pages pass through the write-ahead log, so one large step could fill the disk.
+    const std::string step = "PRAGMA incremental_vacuum(" + std::to_string(kPagesPerVacuum) +
+                             "); PRAGMA wal_checkpoint(PASSIVE)";
+    if (std::int64_t pages = query_row("PRAGMA freelist_count")[0].integer();
+        pages > kFreePagesKept) {
+      for (; pages > 0; pages -= kPagesPerVacuum) {
+        run_script(step.c_str());
+      }
     }
   }
 
  private:
   static constexpr int kBusyTimeoutMs = 5000;
   static constexpr int kFreePagesKept = 256;
+  static constexpr int kPagesPerVacuum = 512;
 
   using Statement = std::unique_ptr<sqlite3_stmt, int (*)(sqlite3_stmt*)>;
 
@@ -159,7 +167,7 @@ class SqliteConnection final : public SqlConnection {
       case SQLITE_DONE:
         return result;
       case SQLITE_FULL:
-        throw name().disk_full(ENOSPC);
+        throw OutOfDiskSpace(name().disk_full(ENOSPC));
       case SQLITE_IOERR:
         throw io_error(result);
       case SQLITE_ERROR:  // A table or column is missing.
