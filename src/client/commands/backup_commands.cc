@@ -17,6 +17,10 @@ std::optional<Request> parse_store_command(const std::string& command,
                                            const std::vector<std::string>& words) {
   program::CommandLine line(program_name() + " " + command, purpose);
   line.positional("<file>", "backup file");
+  const bool is_backup = command == "backup";
+  if (is_backup) {
+    line.flag("--skip-corrupt", "leave out missing or corrupt data, and list what it belongs to");
+  }
   program::add_store_options(line);
   QueryRequest request;
   const std::optional<program::Arguments> arguments = parse_local_or_common(line, words, request);
@@ -45,6 +49,9 @@ std::optional<Request> parse_store_command(const std::string& command,
   }
   if (own && !own->state_directory.empty()) {
     delegated.push_back("--state-dir=" + own->state_directory);
+  }
+  if (is_backup && arguments->flag("--skip-corrupt")) {
+    delegated.emplace_back("--skip-corrupt");
   }
   if (request.format == Format::kJson) {
     delegated.emplace_back("--json");

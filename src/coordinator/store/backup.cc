@@ -9,7 +9,10 @@
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
+#include <set>
 
+#include "base/disk_space.h"
+#include "base/event_log.h"
 #include "base/number.h"
 #include "base/plain_text.h"
 #include "base/random_id.h"
@@ -25,6 +28,8 @@ namespace {
 
 constexpr DocumentTable kBackupManifest("gradmill_backup");  ///< Property: its value.
 constexpr DocumentTable kBackupChunks("chunks");             ///< Digest, index: part of the blob.
+/// The manifest has one numbered row of this name with the digest of each skipped blob.
+constexpr const char* kSkippedProperty = "skipped";
 constexpr std::size_t kBackupChunkBytes = 4U << 20U;
 /// Larger blobs, such as pretrained models, pass through a temporary file instead of memory.
 constexpr std::uint64_t kBackupMemoryBytes = std::uint64_t{64} << 20U;
@@ -92,21 +97,53 @@ std::uint64_t checksum_tables(SqlConnection& sql) {
   return sum;
 }
 
-/// Returns the digest of each referenced blob, one of its owners, and whether a file uses it.
+/// Returns the digest of each referenced blob that was not skipped, and whether a file uses it.
 SqlRows referenced_blobs(SqlConnection& backup) {
   return backup.query(
-      "SELECT content, min(name), max(instr(name, $1) = 1) FROM blob_refs GROUP BY content",
-      {std::string(owner::kFile)});
+      "SELECT content, max(instr(name, $1) = 1) FROM blob_refs"
+      " WHERE content NOT IN (SELECT content FROM gradmill_backup WHERE name = $2) GROUP BY "
+      "content",
+      {std::string(owner::kFile), std::string(kSkippedProperty)});
+}
+
+/// Returns the owners of the skipped blobs.
+std::vector<SkippedItem> skipped_items(SqlConnection& backup) {
+  std::set<SkippedItem> items;
+  for (const SqlRow& row :
+       backup.query("SELECT name, number FROM blob_refs"
+                    " WHERE content IN (SELECT content FROM gradmill_backup WHERE name = $1)",
+                    {std::string(kSkippedProperty)})) {
+    const std::string text = row[0].string();
+    const std::string prefix = text.substr(0, text.find('/') + 1);
+    const std::string name = text.substr(prefix.size());
+    if (prefix == owner::kFile) {
+      items.insert({"file", name});
+    } else if (std::count(owner::kOfJobs.begin(), owner::kOfJobs.end(), prefix) > 0) {
+      items.insert({"job", name});
+    } else {
+      items.insert({"model", name + '@' + row[1].string()});
+    }
+  }
+  return {items.begin(), items.end()};
 }
 
 BackupSummary summarize_backup(SqlConnection& backup) {
   const SqlRow bytes = backup.query_row("SELECT sum(length(content)) FROM chunks");
   return {.jobs = schema::kJobs.count(backup),
           .model_versions = schema::kModels.count(backup),
-          .blob_bytes = bytes[0].integer<std::uint64_t>()};
+          .blob_bytes = bytes[0].integer<std::uint64_t>(),
+          .skipped = skipped_items(backup)};
+}
+
+/// The backup may be on the disk of the store.
+void require_backup_space(const DatabaseName& name, std::uint64_t bytes) {
+  if (!has_space_for(std::filesystem::absolute(name.location).parent_path().native(), bytes)) {
+    throw name.disk_full(ENOSPC);
+  }
 }
 
 void write_chunks(SqlConnection& backup, const Blob& whole) {
+  require_backup_space(backup.name(), whole.ref.bytes);
   std::int64_t index = 0;
   for (std::size_t offset = 0; offset < whole.ref.bytes; offset += kBackupChunkBytes) {
     kBackupChunks.put(backup,
@@ -141,9 +178,25 @@ std::uint64_t manifest_value(SqlConnection& backup, const std::string& property)
   return *value;
 }
 
+/// With kSkip, returns nullopt also for a permanent read error, such as a bad sector.
+std::optional<Blob> read_for_backup(const std::function<std::optional<Blob>()>& read,
+                                    OnCorrupt on_corrupt) try {
+  return read();
+} catch (const CacheError&) {
+  throw;
+} catch (const Error& error) {
+  if (on_corrupt == OnCorrupt::kFail || error.code() != ErrorCode::kFailed) {
+    throw;
+  }
+  log_event({.level = LogLevel::kError, .event = "blob_corrupt", .message = error.log_message()});
+  return std::nullopt;
+}
+
 BackupSummary dump_store(const Backend& source,
                          SqlConnection& backup,
-                         const std::function<void()>& check_cancelled) {
+                         const std::function<void()>& check_cancelled,
+                         OnCorrupt on_corrupt) {
+  require_backup_space(backup.name(), 0);
   backup.query("PRAGMA journal_mode = MEMORY");  // An incomplete file is discarded anyway.
   backup.begin_write();
   kBackupManifest.create(backup);
@@ -157,17 +210,24 @@ BackupSummary dump_store(const Backend& source,
   snapshot->begin_read();
   const std::string epoch = snapshot->query_row("SELECT epoch FROM gradmill")[0].string();
   copy_tables(*snapshot, backup);
+  std::int64_t skipped = 0;
   BlobCache buffers({.memory_bytes = 4 * kBackupMemoryBytes});
   for (const SqlRow& row : referenced_blobs(backup)) {
     check_cancelled();
-    const std::optional<Blob> found = source.blobs->read(*snapshot, row[0].string(), &buffers);
-    if (!found) {
-      throw Error(
-          ErrorCode::kFailed,
-          "cannot back up " + plain_line(row[1].string()) +
-              ": a blob is missing or corrupt; upload it again, or delete the job, model or file");
+    const std::string digest = row[0].string();
+    const auto read = [&] { return source.blobs->read(*snapshot, digest, &buffers); };
+    if (const std::optional<Blob> found = read_for_backup(read, on_corrupt)) {
+      write_chunks(backup, *found);
+      continue;
     }
-    write_chunks(backup, *found);
+    kBackupManifest.put(backup, {kSkippedProperty, skipped++, digest});
+    if (on_corrupt == OnCorrupt::kFail) {
+      const SkippedItem item = skipped_items(backup).at(0);
+      throw Error(ErrorCode::kFailed,
+                  "cannot back up the " + item.kind + " " + plain_line(item.name) +
+                      ": its data is missing or corrupt; upload it again, delete it, or use "
+                      "--skip-corrupt");
+    }
   }
   snapshot->commit();
 
@@ -219,7 +279,7 @@ void restore_blobs(SqlConnection& backup, BlobCatalog& catalog) {
   std::vector<Blob> batch;
   std::uint64_t bytes = 0;
   for (const SqlRow& row : referenced_blobs(backup)) {
-    if (row[2].integer() != 0) {
+    if (row[1].integer() != 0) {
       static_cast<void>(catalog.put_object(read_chunks(backup, row[0].string())));
       continue;
     }
@@ -263,12 +323,13 @@ void restore_store(SqlConnection& backup, const Backend& target) {
 
 BackupSummary write_backup(const StoreLocation& location,
                            const std::string& path,
-                           const std::function<void()>& check_cancelled) try {
+                           const std::function<void()>& check_cancelled,
+                           OnCorrupt on_corrupt) try {
   const storage::Backend source = storage::open_backend(location, storage::OpenMode::kExisting);
   const storage::DatabaseName name{"the backup", path};
   const storage::PendingBackup file(name);
-  const BackupSummary summary =
-      storage::dump_store(source, *storage::sqlite_connector(file.path(), name)(), check_cancelled);
+  const BackupSummary summary = storage::dump_store(
+      source, *storage::sqlite_connector(file.path(), name)(), check_cancelled, on_corrupt);
   file.publish();
   return summary;
 } catch (const Error& error) {

@@ -41,6 +41,27 @@ TEST_P(StoreContract, ABackupRestoresIntoAnotherKindAndBack) {
   }
 }
 
+TEST_P(StoreContract, APartialBackupRestoresTheRestAndCanBeRepaired) {
+  commit({added_with("a", large_blob(1))});
+  const std::string content(*large_blob(1).bytes);
+  const FileRef bad = leader_->upload("bad", content);
+  const FileRef good = leader_->upload("good", "intact");
+  sandbox_.corrupt(large_blob(1));
+  const std::string path = sandbox_.path("partial");
+  const std::vector<SkippedItem> skipped = {{"file", "bad@1"}, {"job", "a"}};
+  const auto proceed = [] {};
+  EXPECT_TRUE(write_backup(sandbox_.location, path, proceed, OnCorrupt::kSkip).skipped == skipped);
+
+  const Sandbox target(GetParam());
+  EXPECT_TRUE(restore_backup(path, target.location).skipped == skipped);
+  const Leader restored(target);
+  EXPECT_EQ(restored.download(good), "intact");
+  EXPECT_THAT(failure(ErrorCode::kFailed, [&] { std::ignore = restored.download(bad); }),
+              HasSubstr("missing or corrupt"));
+  std::ignore = restored.upload("copy", content);
+  EXPECT_TRUE(restored.download(bad) == content);
+}
+
 TEST_P(StoreContract, ObjectsAreNotDeletedDuringABackup) {
   commit({added("a"), finished_large("a", 1)});
   auto backup = sandbox_.connect();
@@ -92,7 +113,7 @@ TEST(Backup, ThatFailsChangesNoFile) {
   });
   EXPECT_EQ(sandbox.files(), untouched);
   sandbox.corrupt(large_blob(1));
-  EXPECT_THAT(fails(ErrorCode::kFailed, "new"), HasSubstr("cannot back up input/a"));
+  EXPECT_THAT(fails(ErrorCode::kFailed, "new"), HasSubstr("cannot back up the job a"));
 }
 
 class CorruptBackup : public testing::Test {
