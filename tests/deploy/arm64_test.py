@@ -1,17 +1,33 @@
-"""Cross-compiles the kernel tests for arm64 and runs them under QEMU. They expect the checksums of x86-64."""
+"""Cross-compiles the tests of kernels and trees for arm64 and runs them under QEMU. They expect the checksums of x86-64."""
 
 import subprocess
 
 import pytest
 
-from artifacts import CACHE, ROOT
+from artifacts import CACHE, ROOT, cached
+from servers.process import run
+
+
+def unpack_xgboost(target):
+    """Downloads Debian's arm64 libraries, without changing the state of this machine's apt."""
+    lists = target.parent / "lists"
+    (lists / "partial").mkdir(parents=True)
+    settings = ["APT::Architecture=arm64", "APT::Architectures=arm64", f"Dir::State::Lists={lists}",
+                "Dir::State::status=/dev/null", f"Dir::Cache={target.parent}"]
+    apt = ["apt-get", *(f"--option={setting}" for setting in settings)]
+    run([*apt, "update"])
+    run([*apt, "download", "libxgboost0", "libdmlc0"], cwd=target.parent)
+    for package in target.parent.glob("*.deb"):
+        run(["dpkg-deb", "--extract", package, target])
 
 
 @pytest.mark.timeout(1800)
-def test_kernels_give_the_results_of_x86():
+def test_kernels_and_trees_give_the_results_of_x86():
     build = CACHE / "arm64"
-    subprocess.run(["cmake", "-G", "Ninja", "-S", ROOT / "tests/ml/arm64", "-B", build], check=True)
+    xgboost = next(cached("arm64-xgboost", [], unpack_xgboost).rglob("libxgboost.so*"))
+    subprocess.run(["cmake", "-G", "Ninja", "-S", ROOT / "tests/ml/arm64", "-B", build, f"-DGRADMILL_XGBOOST={xgboost}"],
+                   check=True)
     subprocess.run(["cmake", "--build", build], check=True)
     # The Cortex-A72 implements only the base architecture, Armv8.0-A.
-    emulator = ["qemu-aarch64", "-cpu", "cortex-a72", "-L", "/usr/aarch64-linux-gnu"]
+    emulator = ["qemu-aarch64", "-cpu", "cortex-a72", "-L", "/usr/aarch64-linux-gnu", "-E", f"LD_LIBRARY_PATH={xgboost.parent}"]
     subprocess.run([*emulator, build / "kernel_test"], check=True)

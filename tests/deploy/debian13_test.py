@@ -1,9 +1,10 @@
-"""Runs the quickstart and the tutorial in a minimal Debian 13 system.
+"""Runs the commands of the README and the tutorial in a minimal Debian 13 system.
 
 To keep the system, set GRADMILL_DEBIAN13_TREE to a new path. A later run with the same path rebuilds incrementally.
 Enter it with `unshare --pid --fork --mount-proc --root=PATH --wd=/gradmill bash`.
 """
 
+import contextlib
 import filecmp
 import os
 import re
@@ -14,19 +15,24 @@ from pathlib import Path
 
 import pytest
 
+import readme
 import tutorial
 from artifacts import CACHE, ROOT, base_tree
 from servers.process import run
 
 PACKAGES = set((ROOT / "scripts/support/build-packages.txt").read_text().split())
-# The tutorial uses fixed ports.
+# The servers use fixed ports.
 PRIVATE_NETWORK = ("unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh")
+# The settings with which this machine reaches PyPI and Hugging Face.
+INHERITED = re.compile(r"PIP_.*|HF_.*|SSL_CERT_.*|.*_CA_BUNDLE|.*_PROXY", re.IGNORECASE)
 
 
 def prepare(tree):
     """Creates the system unless it exists, and copies new and changed sources to its /gradmill."""
     if not tree.exists():
         run(["cp", "--archive", base_tree("trixie"), tree], timeout=600)
+        shutil.copytree("/usr/local/share/ca-certificates", tree / "usr/local/share/ca-certificates")
+        (tree / "etc/hosts").write_text("127.0.0.1 localhost\n127.0.1.1 box1\n")
     listing = run(["git", "-C", ROOT, "ls-files", "-z", "--cached", "--others", "--exclude-standard"])
     for name in listing.split("\0"):
         source, copy = ROOT / name, tree / "gradmill" / name
@@ -39,8 +45,10 @@ def prepare(tree):
 def run_inside(tree, *command, user=0, prefix=()):
     """Uses a PID namespace, so that no process or mount outlives the command."""
     enter = ["unshare", "--pid", "--kill-child", "--mount-proc", f"--root={tree}", "--wd=/gradmill", f"--setuid={user}"]
-    environment = {"HOME": "/root", "PATH": "/usr/sbin:/usr/bin"}
-    return subprocess.run([*prefix, *enter, *command], env=environment, stdin=subprocess.DEVNULL,
+    with_sys = ["unshare", "--mount", "sh", "-c", 'mount --rbind /sys "$0/sys" && exec "$@"', tree]
+    environment = {name: value for name, value in os.environ.items() if INHERITED.fullmatch(name)}
+    environment |= {"HOME": "/root", "PATH": "/usr/sbin:/usr/bin"}
+    return subprocess.run([*prefix, *with_sys, *enter, *command], env=environment, stdin=subprocess.DEVNULL,
                           capture_output=True, text=True)
 
 
@@ -48,21 +56,26 @@ def quickstart(tree, user=0):
     return run_inside(tree, "scripts/quickstart", user=user)
 
 
-def follow_tutorial(tree):
-    installation = run_inside(tree, "scripts/support/install-packages", "curl")
-    assert installation.returncode == 0, installation.stderr
-    shutil.rmtree(tree / "root/.local/state/gradmill", ignore_errors=True)  # From an earlier run in a kept tree.
-    result = run_inside(tree, "bash", "-c", tutorial.script(), prefix=PRIVATE_NETWORK)
-    assert result.returncode == 0, result.stdout + result.stderr
-    tutorial.check(result.stdout)
-
-
-@pytest.fixture
-def system():
+@contextlib.contextmanager
+def temporary_system():
     # Not in /tmp, which may be small or forbid device files.
     CACHE.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(dir=CACHE) as directory:
         yield prepare(Path(directory, "system"))
+
+
+@pytest.fixture
+def system():
+    with temporary_system() as tree:
+        yield tree
+
+
+@pytest.fixture(scope="module")
+def shared_system():
+    """The tests that use this system share one build, and must run in order."""
+    kept = os.environ.get("GRADMILL_DEBIAN13_TREE")
+    with contextlib.nullcontext(prepare(Path(kept).resolve())) if kept else temporary_system() as tree:
+        yield tree
 
 
 def test_quickstart_without_root_lists_the_missing_packages(system):
@@ -87,11 +100,27 @@ def test_dependency_check_accepts_the_build_machine():
 
 
 @pytest.mark.timeout(3600)
-def test_quickstart_and_tutorial_print_the_documented_results(request):
-    kept = os.environ.get("GRADMILL_DEBIAN13_TREE")
-    tree = prepare(Path(kept).resolve()) if kept else request.getfixturevalue("system")
-    result = quickstart(tree)
+def test_quickstart_prints_the_documented_results(shared_system):
+    result = quickstart(shared_system)
     assert result.returncode == 0, result.stderr
     expected = re.findall(r"^final validation error: .*", (ROOT / "README.md").read_text(), re.MULTILINE)
     assert result.stdout.splitlines() == expected[:2]
-    follow_tutorial(tree)
+
+
+@pytest.mark.timeout(3600)
+def test_tutorial_prints_the_documented_results(shared_system):
+    installation = run_inside(shared_system, "scripts/support/install-build-packages", "curl")
+    assert installation.returncode == 0, installation.stderr
+    shutil.rmtree(shared_system / "root/.local/state/gradmill", ignore_errors=True)  # From an earlier run.
+    result = run_inside(shared_system, "bash", "-c", tutorial.script(), prefix=PRIVATE_NETWORK)
+    assert result.returncode == 0, result.stdout + result.stderr
+    tutorial.check(result.stdout)
+
+
+@pytest.mark.timeout(3600)
+@pytest.mark.parametrize("script", [pytest.param(script, id=title) for title, script in readme.scripts()])
+def test_readme(shared_system, script):
+    readme.write_inputs(shared_system / "gradmill")
+    (shared_system / "gradmill/resnet50.safetensors").unlink(missing_ok=True)  # From an earlier run.
+    result = run_inside(shared_system, "bash", "-c", script, prefix=PRIVATE_NETWORK if readme.starts_servers(script) else ())
+    assert result.returncode == 0, result.stdout + result.stderr

@@ -1,6 +1,6 @@
 # Cross-compiles src/ml and its kernel tests for arm64; tests/deploy/arm64_test.py runs them under QEMU.
-# This is a separate project so that it needs no arm64 libraries: it compiles GoogleTest from source, and
-# uses the build machine's copies of the other dependencies as header-only libraries.
+# This is a separate project so that GRADMILL_XGBOOST is its only arm64 library: it compiles GoogleTest from source,
+# and uses the build machine's copies of the other dependencies as header-only libraries.
 cmake_minimum_required(VERSION 3.25)
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)
@@ -32,8 +32,9 @@ add_subdirectory("${PROJECT_SOURCE_DIR}/src/ml" ml)
 
 # Emulated arithmetic is slow, so this omits the tests that sweep over large networks.
 add_executable(kernel_test ../compact_test.cc ../exact_math_test.cc ../flush_subnormals_test.cc
-               ../known_checksums_test.cc ../lanes_test.cc ../sparse_tiles_test.cc)
+               ../known_checksums_test.cc ../lanes_test.cc ../sparse_tiles_test.cc ../trees_test.cc)
 target_include_directories(kernel_test PRIVATE "${PROJECT_SOURCE_DIR}/tests")
 target_compile_options(kernel_test PRIVATE -O1 -fstack-reuse=none)  # See src/ml/CMakeLists.txt.
 target_link_libraries(kernel_test PRIVATE gradmill_ml gradmill_openmp gradmill_warnings GTest::gtest_main)
+target_link_options(kernel_test PRIVATE LINKER:--allow-shlib-undefined)
 gradmill_compile_together(kernel_test)
