@@ -54,6 +54,7 @@ nav:
       - how-to/slurm.md
       - how-to/autoscale.md
       - how-to/backup.md
+      - how-to/full-disk.md
       - how-to/upgrade.md
       - how-to/jobs.md
       - how-to/models.md

@@ -2,7 +2,9 @@
 
 import base64
 import json
+import re
 import secrets
+import shlex
 import socket
 import time
 
@@ -46,7 +48,9 @@ class Release:
     def install(self, *values):
         repository, tag = artifacts.IMAGE.split(":")
         values = (f"image.repository={repository}", f"image.tag={tag}", *values)
-        self.helm("install", "gradmill", CHART, "--set", ",".join(values))
+        notes = self.helm("install", "gradmill", CHART, "--set", ",".join(values))
+        self.cluster.kubectl(*shlex.split(re.search(r"kubectl (.* wait .*)", notes)[1]))
+        assert sum(map(is_ready, self.pods("coordinator").values())) == 1
         self.address = self.get("service/gradmill")["spec"]["clusterIP"]
         self.wait_until_serving()
         self.login(f"{self.address}:9000")

@@ -18,7 +18,7 @@ def render(values):
     return {f"{item['kind']}/{item['metadata']['name']}": item for item in documents if item}
 
 
-@pytest.mark.parametrize("values", ["", f"{HA},autoscaling.enabled=true"])
+@pytest.mark.parametrize("values", ["", f"{HA},autoscaling.enabled=true,prometheusRule.enabled=true"])
 def test_lint(values):
     run([HELM, "lint", "--strict", CHART, "--set", values])
 
@@ -42,6 +42,19 @@ def test_an_existing_secret_makes_the_output_reproducible():
     objects = render("credentials.existingSecret=mine")
     assert objects == render("credentials.existingSecret=mine")
     assert "'mine'" in str(objects["Deployment/gradmill-node"])
+
+
+def test_the_alert_rules_are_optional():
+    assert "PrometheusRule/gradmill" not in render("")
+    rule = render("prometheusRule.enabled=true,prometheusRule.labels.release=mine")["PrometheusRule/gradmill"]
+    assert rule["spec"] == yaml.safe_load((CHART / "files/alerts.yml").read_text())
+    assert rule["metadata"]["labels"]["release"] == "mine"
+
+
+def test_the_guide_waits_for_the_leader_like_the_notes():
+    """Release.install() runs the command of the notes."""
+    notes = run([HELM, "install", "gradmill", CHART, "--dry-run=client", "--set", HA])
+    assert "kubectl" + re.search(r"kubectl .*( wait .*)", notes)[1] in (ROOT / "docs/how-to/kubernetes.md").read_text()
 
 
 def test_options_override_those_of_the_chart():

@@ -47,6 +47,7 @@ def test_installs_commands_pages_and_completions(machine):
     files = [Path(line) for line in machine.shell("dpkg --listfiles gradmill").splitlines()]
     assert sorted(path.name for path in files if path.parent.name == "bin") == COMMANDS
     assert not [path for path in files if path.name.startswith("client")]
+    assert Path("/usr/share/gradmill/alerts.yml") in files
     for command in COMMANDS:
         assert machine.shell(f"{command} --help").startswith(f"usage: {command} ")
         assert Path(f"/usr/share/man/man1/{command}.1.gz") in files
@@ -61,6 +62,10 @@ def test_services_are_confined(cluster):
         assert "NoNewPrivs:\t1" in cluster.shell(f"cat /proc/{pid}/status")
         assert "Read-only" in cluster.attempt(f"touch /proc/{pid}/root/etc/probe").stderr
     assert "Permission denied" in cluster.attempt("runuser -u gradmill-node ls /var/lib/gradmill").stderr
+
+
+def test_the_confined_node_trains_trees(cluster):
+    cluster.shell("gradmill train /letters/train_letters1.txt --preset fast --learners trees")
 
 
 def test_reload_and_restart_after_a_crash(cluster):

@@ -40,6 +40,31 @@ class Backup(Case):
     def test_postgresql_to_sqlite(self):
         self.check_migration(self.cluster.new_store(self.postgresql), ["--state-dir", self.cluster.directory / "state"])
 
+    def test_skip_corrupt_saves_the_rest(self):
+        cluster = self.cluster
+        state = cluster.directory / "state"
+        old = cluster.add_coordinator("--state-dir", state)
+        cluster.add_node(task_delay=None)
+        cluster.client(*training(1), "--model", "m", "--id", "first")
+        for path in state.glob("blobs/*/*-*"):
+            path.write_bytes(b"damaged")
+        cluster.client("file", "put", "data/train_1.txt", "intact")
+        old.stop()
+        backup = ["backup", "partial", "--state-dir", state]
+        self.assert_fails("--skip-corrupt", "gradmill", *backup, code=1)
+        self.assertEqual(cluster.client(*backup, "--skip-corrupt")["skipped"],
+                         [{"kind": "job", "name": "first"}, {"kind": "model", "name": "m@1"}])
+
+        target = cluster.new_store(self.postgresql)
+        self.assertIn("skipped corrupt data of the model m@1", cluster.run("gradmill", "restore", "partial", *target).stdout)
+        address = cluster.add_coordinator(*target).address
+        cluster.client("file", "get", "intact", "copy")
+        self.assert_fails("missing or corrupt", "gradmill", "model", "export", "m", "--output", "copy.safetensors",
+                          "--coordinator", address, code=1)
+        cluster.client("job", "delete", "first")
+        cluster.client("model", "delete", "m", "--yes")
+        self.assertEqual(cluster.client("backup", "complete", *target)["skipped"], [])
+
     def test_default_store_is_named_and_is_not_assumed_for_a_named_coordinator(self):
         address = self.cluster.add_coordinator().address
         for command in ("backup", "restore"):

@@ -73,6 +73,12 @@ service:
   type: ClusterIP
   annotations: {}
 
+# The alert rules in files/alerts.yml, for the Prometheus Operator.
+prometheusRule:
+  enabled: false
+  # The labels by which your Prometheus selects its rules.
+  labels: {}
+
 podSecurityContext:
   runAsNonRoot: true
   fsGroup: 65532
