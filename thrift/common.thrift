@@ -118,7 +118,8 @@ struct HelloResponse {
   8: string name,              // Nodes only. The value of --name, which may be empty.
   9: string runtime, // Nodes only. Identifies the CPU type and libraries that run pretrained
                      // models; empty if they are not installed.
-  10: string finetune_runtime  // Nodes only. Likewise for the libraries that train image networks.
+  10: string finetune_runtime, // Nodes only. Likewise for the libraries that train image networks.
+  11: list<string> sandbox_missing  // Nodes only. The sandbox mechanisms that its workers lack.
 }
 
 /**

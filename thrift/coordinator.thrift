@@ -746,8 +746,11 @@ struct NodeStatus {
   26: list<string> models,                     // The loaded models, as NAME@VERSION.
   27: string runtime, // Identifies the CPU type and libraries that run pretrained models; empty if
                       // they are not installed.
-  28: string finetune_runtime  // Identifies the CPU type and libraries that train image networks;
+  28: string finetune_runtime, // Identifies the CPU type and libraries that train image networks;
                                // empty if they are not installed.
+  29: list<string> sandbox_missing  // The mechanisms that the sandbox of its worker processes lacks:
+                                    // landlock or seccomp. Empty if it is complete, or if the node
+                                    // cannot start workers.
 }
 
 /** Registers a node with the coordinator. The node retries until the call is acknowledged. */

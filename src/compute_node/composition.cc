@@ -207,6 +207,7 @@ int parse_and_serve(const std::vector<std::string>& words) {
   program::block_sighup();
   request->options.runtime = model::pretrained_runtime();
   request->options.finetune_runtime = model::finetune_runtime();
+  request->options.sandbox_missing = model::missing_sandbox_mechanisms();
   if (::isatty(STDERR_FILENO) != 0) {
     request->options.log_decision = log_event;
   }

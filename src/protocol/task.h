@@ -149,7 +149,8 @@ struct NodeHello {
   std::string name{};           ///< From --name; may be empty and need not be unique.
   /// Nodes with equal runtimes give identical embeddings. Empty without pretrained support.
   std::string runtime{};
-  std::string finetune_runtime{};  ///< See model::finetune_runtime().
+  std::string finetune_runtime{};              ///< See model::finetune_runtime().
+  std::vector<std::string> sandbox_missing{};  ///< See model::missing_sandbox_mechanisms().
 };
 
 /// The maximum number of loaded models that a node reports.

@@ -42,6 +42,13 @@ std::string runtimes_text(const wire::NodeStatus& node) {
   return fmt::to_string(fmt::join(libraries, ", "));
 }
 
+/// A fault takes precedence over an incomplete sandbox, which does not stop the node.
+std::string node_problem_text(const wire::NodeStatus& node) {
+  return !node.status_message.empty() || node.sandbox_missing.empty()
+             ? node.status_message
+             : fmt::format("incomplete sandbox: no {}", fmt::join(node.sandbox_missing, " or "));
+}
+
 void write_in_json(std::ostream& to, const std::vector<wire::NodeStatus>& nodes) {
   auto list = nlohmann::ordered_json::array();
   for (const wire::NodeStatus& node : nodes) {
@@ -85,7 +92,7 @@ void write_nodes(std::ostream& to, const std::vector<wire::NodeStatus>& nodes, F
                ago_text(node.__isset.last_contact_seconds_ago, node.last_contact_seconds_ago),
                runtimes_text(node),
                fmt::format("{}", fmt::join(node.models, ", ")),
-               node.status_message});
+               node_problem_text(node)});
   }
   table.write(to);
 }

@@ -50,6 +50,7 @@ class NodeHandler final : public wire::NodeServiceIf {
     response.name = hello.name;
     response.runtime = hello.runtime;
     response.finetune_runtime = hello.finetune_runtime;
+    response.sandbox_missing = hello.sandbox_missing;
   }
 
   void heartbeat(wire::HeartbeatResponse& response,

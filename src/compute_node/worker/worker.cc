@@ -126,7 +126,8 @@ NodeHello Worker::hello() const {
           .load_probability = load_.probability(),
           .name = options_.name,
           .runtime = options_.runtime,
-          .finetune_runtime = options_.finetune_runtime};
+          .finetune_runtime = options_.finetune_runtime,
+          .sandbox_missing = options_.sandbox_missing};
 }
 
 Heartbeat Worker::heartbeat(const Fence& fence) {

@@ -33,10 +33,11 @@ struct TaskFaults {
 
 struct WorkerOptions {
   std::string name{};
-  std::string runtime{};           ///< See NodeHello::runtime.
-  std::string finetune_runtime{};  ///< See NodeHello::finetune_runtime.
-  std::uint32_t slots = 1;         ///< The number of concurrent attempts.
-  int threads = 1;                 ///< Per attempt.
+  std::string runtime{};                       ///< See NodeHello::runtime.
+  std::string finetune_runtime{};              ///< See NodeHello::finetune_runtime.
+  std::vector<std::string> sandbox_missing{};  ///< See NodeHello::sandbox_missing.
+  std::uint32_t slots = 1;                     ///< The number of concurrent attempts.
+  int threads = 1;                             ///< Per attempt.
   std::chrono::milliseconds load_delay{3000};
   CacheOptions cache{};
   std::uint64_t sample_cache_bytes = std::uint64_t{128} << 20U;

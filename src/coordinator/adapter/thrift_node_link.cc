@@ -195,6 +195,11 @@ class ThriftNodeLink final : public NodeLink {
     if (!response.name.empty() && !is_valid_node_name(response.name)) {
       throw Error(ErrorCode::kUnreachable, "sent an invalid name");
     }
+    constexpr std::size_t kMechanismsMax = 8;
+    if (response.sandbox_missing.size() > kMechanismsMax ||
+        !std::ranges::all_of(response.sandbox_missing, is_valid_node_name)) {
+      throw Error(ErrorCode::kUnreachable, "sent an invalid description of its sandbox");
+    }
     hello_ = {.incarnation = response.incarnation,
               .kernel_id = response.kernel_id,
               .slots = wire::unsigned_from<std::uint32_t>(response.slots, "the number of slots"),
@@ -202,7 +207,8 @@ class ThriftNodeLink final : public NodeLink {
                   response.load_probability > 0 ? std::min(response.load_probability, 1.0) : 0,
               .name = response.name,
               .runtime = response.runtime,
-              .finetune_runtime = response.finetune_runtime};
+              .finetune_runtime = response.finetune_runtime,
+              .sandbox_missing = response.sandbox_missing};
   }
 
   void put_if_large(wire::Rows& rows) {

@@ -30,6 +30,7 @@ wire::NodeStatus report_node(const Scheduler& scheduler, NodeId id, TimePoint no
   report.name = node.hello.name;
   report.runtime = node.hello.runtime;
   report.finetune_runtime = node.hello.finetune_runtime;
+  report.sandbox_missing = node.hello.sandbox_missing;
   report.state = wire::to_wire(node.state);
   report.source = wire::to_wire(node.source);
   report.status_message = node.state == NodeState::kAlive ? fault : node.state_reason;

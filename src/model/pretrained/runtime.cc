@@ -2,6 +2,7 @@
 
 #include <poll.h>
 
+#include <algorithm>
 #include <array>
 #include <filesystem>
 #include <system_error>
@@ -16,12 +17,21 @@ namespace {
 struct Runtimes {
   std::string pretrained;
   std::string finetune;
+  std::vector<std::string> sandbox_missing{};
 };
 
 Runtimes probe_runtimes() try {
   const worker::Response hello =
       worker::WorkerProcess().call({.header = {{"op", "hello"}}, .timeout = kWorkerStartTimeout});
-  return {hello.text("runtime"), hello.text("finetune_runtime")};
+  Runtimes runtimes = {hello.text("runtime"), hello.text("finetune_runtime")};
+  if (const auto applied = hello.header.find("isolation"); applied != hello.header.end()) {
+    for (const char* const mechanism : {"landlock", "seccomp"}) {
+      if (std::count(applied->begin(), applied->end(), nlohmann::json(mechanism)) == 0) {
+        runtimes.sandbox_missing.emplace_back(mechanism);
+      }
+    }
+  }
+  return runtimes;
 } catch (const Error&) {
   return {};
 }
@@ -85,6 +95,10 @@ std::string importer_output(worker::Subprocess& importer,
 std::string pretrained_runtime() { return installed_runtimes().pretrained; }
 
 std::string finetune_runtime() { return installed_runtimes().finetune; }
+
+std::vector<std::string> missing_sandbox_mechanisms() {
+  return installed_runtimes().sandbox_missing;
+}
 
 void check_finetune_runtime() {
   require_input(!finetune_runtime().empty(),

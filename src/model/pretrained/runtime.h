@@ -16,6 +16,10 @@ namespace gradmill::model {
 /// Like pretrained_runtime(), for the libraries that train image networks: the extra `finetune`.
 [[nodiscard]] std::string finetune_runtime();
 
+/// Returns those of "landlock" and "seccomp" that workers cannot apply on this machine, or nothing
+/// if no worker starts.
+[[nodiscard]] std::vector<std::string> missing_sandbox_mechanisms();
+
 /// Throws Error(kInvalidInput) with the install command if finetune_runtime() is empty.
 void check_finetune_runtime();
 

@@ -147,6 +147,9 @@ export function NodesPage() {
                 {node.name || node.node}
                 {node.name && <small>{node.node}</small>}
                 {node.runtime && <small title={node.runtime}>runs pretrained models</small>}
+                {node.sandbox_missing.length > 0 && (
+                  <small class="warning">incomplete sandbox: no {node.sandbox_missing.join(" or ")}</small>
+                )}
               </>
             ),
             State: (node) => <Badge word={node.state} />,
