@@ -16,6 +16,7 @@ from PIL import Image
 from servers import wait_until
 
 import tiny_networks
+from worker_client import faulty_python
 
 PYTHON = str(BIN / "gradmill-python")
 COLOURS = ["blue"] * 4 + ["green"] * 4 + ["red"] * 4
@@ -225,9 +226,35 @@ def test_jobs_survive_crashed_and_hung_workers(workspace):
     os.kill(worker_of(workspace.nodes[0]), signal.SIGKILL)
     assert workspace.rows(command) == expected
     os.kill(worker_of(workspace.nodes[0]), signal.SIGSTOP)
-    first, *others = workspace.rows(command)
-    assert "time" in first["error"]
-    assert others == expected[1:]
+    assert workspace.rows(command) == expected
+
+
+def test_a_small_node_changes_no_result_and_a_poisonous_image_fails_alone(workspace):
+    root = workspace.directory
+    small, healthy = (faulty_python(root, kind) for kind in ("small", "healthy"))
+    Image.new("RGB", (4000, 3000), "red").save(root / "photos/red/large.jpg")
+    (root / "photos/red/poison.png").write_bytes(b"poison")
+    workspace.serve()
+    workspace.start_node(small)
+    assert "seccomp" in workspace.json("node list")[0]["sandbox_missing"]
+    assert "incomplete sandbox" in workspace.text("node list").stdout
+    job = f"{JOB} --data photos/red --batch-size 8"
+    assert "out of memory" in workspace.rows(job)[4]["error"]
+    train = "train photos --backbone image.safetensors --model head --epochs 1"
+    workspace.environment["GRADMILL_PYTHON"] = small
+    assert "out of memory" in workspace.text(f"{train} --local", code=1).stderr
+
+    workspace.start_node(healthy)
+    rows = workspace.rows(job)
+    assert column(rows, "label") == ["red"] * 5 + [""]
+    assert "crashed" in rows[5]["error"]
+    assert workspace.rows("predict colours photos/red") == rows
+    nodes = workspace.json("node list")
+    assert column(nodes, "failed") == [2, 1]
+    assert column(nodes, "status_message") == ["", ""]
+    report = workspace.json(train)
+    assert report["table"]["notes"][0]["message"].startswith("embeddings: 13 computed")
+    assert "worker_faults" in column(report["table"]["warnings"], "code")
 
 
 def test_job_resumes_after_a_restart_with_a_new_batch_size(workspace, monkeypatch):

@@ -2,6 +2,7 @@
 
 import io
 import json
+import resource
 import subprocess
 import sys
 from pathlib import Path
@@ -13,6 +14,7 @@ from PIL import ExifTags, Image
 
 import tiny_networks as tiny
 from gradmill._backbone import model_file
+from gradmill._errors import InvalidInputError, blame_input
 from gradmill.importer.__main__ import import_model
 from worker_client import Worker
 
@@ -54,6 +56,21 @@ def test_two_workers_agree_and_exit_with_their_parent(images, tmp_path):
         assert other.embed(RED).tobytes() == images.embed(RED).tobytes()
         other.channel.close()
         assert other.process.wait(60) == 0
+
+
+def test_a_lack_of_memory_is_not_blamed_on_the_input(tmp_path):
+    image = Image.new("RGB", (2000, 2000))
+    with Worker(tiny.image_model(tmp_path / "model")) as small:
+        pages = int(Path(f"/proc/{small.process.pid}/statm").read_text().split()[5])
+        # The pixels fit, but not the libraries' own buffers, which they report as corrupt data.
+        limit = pages * resource.getpagesize() + (22 << 20)
+        resource.prlimit(small.process.pid, resource.RLIMIT_DATA, (limit, limit))
+        for name in "JPEG", "WEBP":
+            file = io.BytesIO()
+            image.save(file, name, progressive=True, subsampling=0, method=0)
+            assert small.request("embed", file.getvalue()).header["kind"] == "memory"
+    with pytest.raises(InvalidInputError, match="more than 2 GiB"), blame_input("a bomb"):
+        bytearray(1 << 60)
 
 
 def test_without_the_extra():

@@ -4,6 +4,7 @@ import json
 import socket
 import subprocess
 import sys
+from pathlib import Path
 
 import numpy as np
 
@@ -47,6 +48,16 @@ class Worker:
         response = self.request(op, item)
         assert "error" not in response.header, response.header
         return np.frombuffer(response.payload, np.float32)
+
+
+def faulty_python(directory, kind):
+    """Return a GRADMILL_PYTHON that runs faulty_machine.py with the argument `kind`."""
+    tests = Path(__file__).parent
+    command = f'"{sys.executable}" -B "{tests}/faulty_machine.py" {kind}'
+    script = directory / f"{kind}-python"
+    script.write_text(f'#!/bin/sh\nPYTHONPATH="{tests.parent}" exec {command}\n')
+    script.chmod(0o755)
+    return str(script)
 
 
 def run_importer(*arguments, python=sys.executable):

@@ -4,7 +4,9 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 
 #include "base/blob.h"
 #include "base/blob_loader.h"
@@ -13,6 +15,15 @@
 namespace gradmill::job {
 
 using gradmill::BlobLoader;
+
+/// Lets an executor retry the items of a task that have a worker fault (protocol/worker_faults.h).
+/// Both functions are pure.
+struct ItemRetry {
+  /// Returns a worker fault in a verified output, if it has one.
+  std::function<std::optional<RowError>(std::string_view output)> find_fault{};
+  /// Combines two outputs with faults. An item keeps a fault only if it has one in both.
+  std::function<std::string(std::string_view earlier, std::string_view later)> merge{};
+};
 
 /// Running a task again gives the same output, so executors may retry and duplicate it.
 struct Task {
@@ -26,6 +37,7 @@ struct Task {
   /// If set, checks a node's final output and returns its defect, or an empty string if it is
   /// valid. Called like `prepare`.
   std::function<std::string(const TaskResult&)> verify{};
+  ItemRetry items{};  ///< Set if the task runs items in worker processes.
 };
 
 using TaskPtr = std::shared_ptr<const Task>;

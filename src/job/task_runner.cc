@@ -13,6 +13,7 @@
 #include "model/formats/shard_blob.h"
 #include "model/model.h"
 #include "model/pretrained/torch_trainer.h"
+#include "protocol/worker_faults.h"
 
 namespace gradmill::job {
 namespace {
@@ -67,6 +68,23 @@ std::string run_fit_round(const TaskInput& input,
   return output;
 }
 
+std::string run_inference(const TaskInput& input,
+                          const TaskResources& resources,
+                          const std::stop_token& stop) {
+  require_input(input.batch.has_value(), "the prediction task has no rows");
+  const bool is_training = input.operation == Operation::kEmbedWhole;
+  const ImageFit fit = is_training ? ImageFit::kWhole : ImageFit::kAsModel;
+  const std::shared_ptr<const model::Model> loaded =
+      input.operation == Operation::kPredict ? resources.model() : resources.model()->embedder(fit);
+  require_input(loaded != nullptr, "the model has no embeddings");
+  check_call(*input.batch, loaded->layout());
+  const Predictions predictions = loaded->predict(*input.batch, {.stop = stop});
+  if (is_training) {
+    throw_if_out_of_memory(find_worker_fault(predictions.view(loaded->layout())));
+  }
+  return packed(predictions);
+}
+
 RunResult run_unless_cancelled(const std::function<std::string()>& compute) {
   try {
     return {.result = {.output = unhashed_blob(compute())}};
@@ -96,20 +114,7 @@ RunResult TaskRunner::run(TaskKey key,
                           const TaskResources& resources,
                           const TaskControl& control) {
   if (input.is_inference()) {
-    if (!input.batch) {
-      throw invalid_input("the prediction task has no rows");
-    }
-    const ImageFit fit =
-        input.operation == Operation::kEmbedWhole ? ImageFit::kWhole : ImageFit::kAsModel;
-    const std::shared_ptr<const model::Model> loaded = input.operation == Operation::kPredict
-                                                           ? resources.model()
-                                                           : resources.model()->embedder(fit);
-    if (loaded == nullptr) {
-      throw invalid_input("the model has no embeddings");
-    }
-    check_call(*input.batch, loaded->layout());
-    return run_unless_cancelled(
-        [&] { return packed(loaded->predict(*input.batch, {.stop = control.stop})); });
+    return run_unless_cancelled([&] { return run_inference(input, resources, control.stop); });
   }
   if (input.operation == Operation::kStage) {
     return run_unless_cancelled([&] { return run_stage(input, threads_, control.stop); });

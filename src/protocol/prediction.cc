@@ -63,9 +63,11 @@ std::string_view row_error_text(RowError error) {
       "the pillow-heif package)",
       "the item is too large: the limits are 64 MiB and 100 megapixels, or 400 for JPEG",
       "the worker process crashed twice on this item",
-      "the worker process timed out on this item",
+      "the worker process timed out on this item; GRADMILL_ITEM_TIMEOUT sets the limit",
       "the pixel values are not finite, or too dark for 16-bit colour; convert the image to 8 "
-      "bits"};
+      "bits",
+      "the worker process ran out of memory; give the machine more memory, or use fewer slots or "
+      "threads"};
   return kTexts.at(static_cast<std::size_t>(error));
 }
 

@@ -20,16 +20,17 @@ enum class ElementType { kByte, kFloat, kItem };
 
 /// Why a row has no prediction.
 enum class RowError : std::uint8_t {
-  kOverflow,    ///< The output is not finite.
-  kIncomplete,  ///< A required value is missing.
-  kUnreadable,  ///< The item is empty, corrupt, truncated or in an unsupported format.
-  kTooLarge,    ///< The item has too many bytes or pixels.
-  kCrashed,     ///< The worker process died twice on this item.
-  kTimedOut,    ///< The worker process exceeded its time limit on this item.
-  kPixelRange,  ///< The image's values cannot be mapped to 8 bits.
+  kOverflow,     ///< The output is not finite.
+  kIncomplete,   ///< A required value is missing.
+  kUnreadable,   ///< The item is empty, corrupt, truncated or in an unsupported format.
+  kTooLarge,     ///< The item has too many bytes or pixels.
+  kCrashed,      ///< The worker process died twice on this item.
+  kTimedOut,     ///< The worker process exceeded its time limit twice on this item.
+  kPixelRange,   ///< The image's values cannot be mapped to 8 bits.
+  kOutOfMemory,  ///< The machine has too little memory for this item.
 };
 inline constexpr std::uint32_t kRowErrorCount =
-    static_cast<std::uint32_t>(RowError::kPixelRange) + 1;
+    static_cast<std::uint32_t>(RowError::kOutOfMemory) + 1;
 
 /// How an item was changed to fit a pretrained network.
 enum class RowWarning : std::uint8_t {

@@ -45,7 +45,7 @@ enum class Operation {
   kPredict,     ///< Predicts a batch of rows; the output is packed() predictions.
   kFitNetwork,  ///< Runs the serialised fit in `weights` (ml/network/task.h). Resumable.
   kEmbed,       ///< Like kPredict, but with the embeddings of the model's backbone.
-  kEmbedWhole,  ///< Like kEmbed, with ImageFit::kWhole.
+  kEmbedWhole,  ///< kEmbed for training: uses ImageFit::kWhole, and fails if memory runs out.
   kStage,       ///< Runs a named function of `weights` and the attachments; see job/stage.h.
 };
 

@@ -27,7 +27,8 @@ WorkerPool::Lease::Lease(WorkerPool& pool,
 
 WorkerPool::Lease::~Lease() {
   Entry& entry = held_.front();
-  const bool is_reusable = entry.process != nullptr && entry.process->is_usable();
+  const bool is_reusable =
+      entry.process != nullptr && entry.process->is_usable() && !entry.process->is_exhausted();
   const std::lock_guard lock(pool_.mutex_);
   if (is_reusable) {
     entry.expires_at = TimePoint::clock::now() + pool_.idle_timeout_;

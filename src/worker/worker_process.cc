@@ -46,6 +46,19 @@ ssize_t send_some(int socket, std::string_view bytes, int descriptor) {
   return ::sendmsg(socket, &message, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
+/// Classifies the result of Subprocess::finish(). The kernel's OOM killer sends SIGKILL, and
+/// Python, C++, Rust and the C library name a failed allocation before they exit.
+WorkerLost lost_by(const std::string& ending) {
+  for (const char* const sign :
+       {"signal 9", "MemoryError", "bad_alloc", "memory allocation", "allocate memory"}) {
+    if (ending.find(sign) != std::string::npos) {
+      return WorkerLost("ended with " + ending + " (probably out of memory)",
+                        WorkerLost::Cause::kMemory);
+    }
+  }
+  return WorkerLost("ended with " + ending);
+}
+
 }  // namespace
 
 std::string Response::text(const char* key) const {
@@ -81,17 +94,18 @@ Response WorkerProcess::call(const Request& request) {
 
   std::memcpy(&sizes, receive(sizeof sizes, request).data(), sizeof sizes);
   if (sizes.header > kFrameHeaderBytesMax || sizes.payload > kFramePayloadBytesMax) {
-    throw WorkerLost("sent an oversized frame", false);
+    throw WorkerLost("sent an oversized frame");
   }
   header = receive(sizes.header, request);
   Response response;
   try {
     response.header = formats::parse_strict_json(header, "the header");
   } catch (const Error&) {
-    throw WorkerLost("sent a malformed frame", false);
+    throw WorkerLost("sent a malformed frame");
   }
   response.payload = receive(sizes.payload, request);
   is_in_call_ = false;
+  is_exhausted_ = is_exhausted_ || response.is_out_of_memory();
   return response;
 }
 
@@ -108,14 +122,14 @@ void WorkerProcess::await(short events, const Request& request) {
         throw Error(ErrorCode::kCancelled, "the operation was cancelled");
       }
       throw WorkerLost(fmt::format("did not respond within {:g} s", to_seconds(request.timeout)),
-                       true);
+                       WorkerLost::Cause::kTimeout);
     }
   } while (!child_.poll(events, kStopCheckInterval));
 }
 
 std::size_t WorkerProcess::transferred(ssize_t result) {
   if (result == 0 || (result < 0 && errno != EAGAIN && errno != EINTR)) {
-    throw WorkerLost("ended with " + child_.finish(), false);
+    throw lost_by(child_.finish());
   }
   return result < 0 ? 0 : static_cast<std::size_t>(result);
 }

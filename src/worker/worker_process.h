@@ -35,6 +35,8 @@ struct Response {
 
   /// Returns a string in the header as one plain line, or "". A failure has "error" and "kind".
   [[nodiscard]] std::string text(const char* key) const;
+  /// Returns whether the request failed because the machine is short of memory.
+  [[nodiscard]] bool is_out_of_memory() const { return text("kind") == "memory"; }
   /// Throws the failure, if there is one: kInvalidInput for the kind "invalid", else kFailed.
   void check() const;
 };
@@ -42,12 +44,14 @@ struct Response {
 /// The worker has died, exceeded its time limit or violated the protocol.
 class WorkerLost final : public Error {
  public:
-  WorkerLost(const std::string& what, bool timed_out)
-      : Error(ErrorCode::kFailed, "the worker process " + what), timed_out_(timed_out) {}
-  [[nodiscard]] bool timed_out() const noexcept { return timed_out_; }
+  enum class Cause { kCrash, kTimeout, kMemory };
+
+  explicit WorkerLost(const std::string& what, Cause cause = Cause::kCrash)
+      : Error(ErrorCode::kFailed, "the worker process " + what), cause_(cause) {}
+  [[nodiscard]] Cause cause() const noexcept { return cause_; }
 
  private:
-  bool timed_out_;
+  Cause cause_;
 };
 
 /// Owns one worker, which also exits by itself if this process dies. Not thread-safe.
@@ -61,6 +65,8 @@ class WorkerProcess {
   [[nodiscard]] Response call(const Request& request);
   /// Returns whether the worker is alive and ready for a request.
   [[nodiscard]] bool is_usable();
+  /// Returns whether any request has run out of memory, so that a new worker may do better.
+  [[nodiscard]] bool is_exhausted() const noexcept { return is_exhausted_; }
 
  private:
   void await(short events, const Request& request);
@@ -72,6 +78,7 @@ class WorkerProcess {
   Subprocess child_;
   TimePoint deadline_{};
   bool is_in_call_ = false;
+  bool is_exhausted_ = false;
 };
 
 }  // namespace gradmill::worker

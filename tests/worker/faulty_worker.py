@@ -2,6 +2,7 @@
 """The real worker, with faults that the content of an item triggers."""
 
 import os
+import signal
 import time
 
 from gradmill.worker import __main__ as worker
@@ -16,8 +17,14 @@ def respond_with_faults(operations, request):
     if request.header["op"] not in ("classify", "embed"):
         return respond(operations, request)
     items = _items_of(request)
-    if b"crash" in items or (b"crash if armed" in items and b"arm" in seen) or items == [b"bad if alone"]:
+    if (
+        b"crash" in items
+        or (b"crash if armed" in items and b"arm" in seen)
+        or items == [b"bad if alone"]
+    ):
         os._exit(70)
+    if b"killed" in items:
+        signal.raise_signal(signal.SIGKILL)  # As by the OOM killer.
     if b"hang for ever and ever" in items:
         time.sleep(600)
     seen.update(items)

@@ -75,7 +75,7 @@ TEST(PretrainedModel, ClassifiesImagesAroundBadOnes) {
 }
 
 TEST(PretrainedModel, ConfinesWorkerFaultsToTheirItems) {
-  const program::ScopedVariable limit("GRADMILL_ITEM_TIMEOUT", "3");
+  const program::ScopedVariable limit("GRADMILL_ITEM_TIMEOUT", "1.5");
   const auto is_label = testing::AnyOf("NEGATIVE", "POSITIVE");
   EXPECT_THAT(classify(*served(tiny("text")),
                        {"good",
@@ -85,6 +85,7 @@ TEST(PretrainedModel, ConfinesWorkerFaultsToTheirItems) {
                         "hang for ever and ever",
                         "short",
                         "nan",
+                        "killed",
                         "bad"}),
               ElementsAre("POSITIVE",
                           row_error_text(RowError::kCrashed),
@@ -93,6 +94,7 @@ TEST(PretrainedModel, ConfinesWorkerFaultsToTheirItems) {
                           row_error_text(RowError::kTimedOut),
                           row_error_text(RowError::kCrashed),
                           row_error_text(RowError::kOverflow),
+                          row_error_text(RowError::kOutOfMemory),
                           "NEGATIVE"));
 }
 

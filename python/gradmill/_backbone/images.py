@@ -10,7 +10,7 @@ from typing import Self
 
 import numpy as np
 from numpy.typing import NDArray
-from PIL import AvifImagePlugin, Image, ImageOps, UnidentifiedImageError
+from PIL import AvifImagePlugin, Image, ImageFile, ImageOps, UnidentifiedImageError
 
 from gradmill._backbone import HEIF_PLUGINS
 from gradmill._backbone.bit_depth import is_deep_colour, reduce_depth
@@ -18,6 +18,8 @@ from gradmill._errors import InvalidInputError, blame_input
 
 _FORMATS = ["JPEG", "PNG", "GIF", "BMP", "WEBP", "TIFF", "AVIF"]
 _MAX_PIXELS = 100_000_000
+_DECODER_BYTES_PER_PIXEL = 12  # A bound on the buffers of a decoding library.
+_CORRUPT = "the image is corrupt"
 _TOO_LARGE = f"the image exceeds the limit of {_MAX_PIXELS // 1_000_000} megapixels"
 
 # Pillow refuses twice this number: the largest JPEG image that fits when its sides are halved.
@@ -97,7 +99,21 @@ def decode(
     if not item:
         raise InvalidInputError("the image file is empty")
     # Pillow warns about harmless defects of metadata, which would flood the parent's log.
-    with blame_input("the image is corrupt"), warnings.catch_warnings(action="ignore"):
+    with warnings.catch_warnings(action="ignore"):
+        image = _open(item, draft_size)
+        with blame_input(_CORRUPT, _DECODER_BYTES_PER_PIXEL * image.width * image.height):
+            deep_colour = is_deep_colour(image)
+            image.load()
+            ImageOps.exif_transpose(image, in_place=True)
+            reduced, warning = reduce_depth(image, deep_colour, rescale_depth)
+            return _to_rgb(reduced), warning
+
+
+def _open(item: bytes, draft_size: int | None) -> ImageFile.ImageFile:
+    """Read the header of an image file, and check its size."""
+    # libwebp allocates its buffers before it reveals the size.
+    pixels = _MAX_PIXELS if item[8:12] == b"WEBP" else 0
+    with blame_input(_CORRUPT, _DECODER_BYTES_PER_PIXEL * pixels):
         try:
             image = Image.open(io.BytesIO(item), formats=_FORMATS)
         except UnidentifiedImageError:
@@ -112,11 +128,7 @@ def decode(
             image.draft(None, (image.width // 2, image.height // 2))
         if image.width * image.height > _MAX_PIXELS:
             raise InvalidInputError(_TOO_LARGE, "too_large")
-        deep_colour = is_deep_colour(image)
-        image.load()
-        ImageOps.exif_transpose(image, in_place=True)
-        reduced, warning = reduce_depth(image, deep_colour, rescale_depth)
-        return _to_rgb(reduced), warning
+        return image
 
 
 def thumbnail(item: bytes, size: int) -> bytes:

@@ -17,6 +17,7 @@ std::string_view name_of(AttemptStatus status) {
                                         "connection_lost",
                                         "invalid_result",
                                         "node_error",
+                                        "worker_fault",
                                         "too_large",
                                         "unavailable",
                                         "input_lost"};

@@ -28,6 +28,7 @@ enum class AttemptStatus {
   kConnectionLost,
   kInvalidResult,
   kNodeError,
+  kWorkerFault,  ///< Like kDone, but some items have a worker fault; see job::ItemRetry.
   kTooLarge,     ///< The node is healthy, but too small for this job.
   kUnavailable,  ///< The coordinator lacked memory or could not reach its store.
   kInputLost,    ///< An input is missing from the store or corrupt, which fails the job.
@@ -39,7 +40,7 @@ enum class AttemptStatus {
 struct AttemptOutcome {
   AttemptStatus status = AttemptStatus::kDone;
   std::string message{};  ///< Explains a failure.
-  TaskResult result{};    ///< For kDone and kYielded; has passed job::check_result().
+  TaskResult result{};    ///< For kDone, kYielded and kWorkerFault; has passed check_result().
 };
 
 /// Run an attempt. Exactly one attempt_ended() must follow, even after a cancellation. The attempt

@@ -49,8 +49,9 @@ std::vector<NodeId> filter_nodes(const ClusterState& state,
 std::vector<NodeId> eligible_nodes(const ClusterState& state,
                                    const Run& run,
                                    const std::vector<NodeId>& live) {
-  if (const auto part = state.partition.find(run.job->number); part != state.partition.end()) {
-    // A job must not fail just because it was assigned nodes that do not work.
+  if (const auto part = state.partition.find(run.job->number);
+      part != state.partition.end() && run.partial_results.empty()) {
+    // A job or an item must not fail just because it was assigned nodes that do not work.
     std::vector<NodeId> assigned = filter_nodes(state, run, part->second);
     if (std::ranges::any_of(
             assigned, [&](NodeId node) { return state.nodes.at(node).consecutive_faults < 2; })) {

@@ -12,6 +12,7 @@
 #include "coordinator/scheduler/attempts.h"
 #include "coordinator/scheduler/job_lifecycle.h"
 #include "job/planted.h"
+#include "job/task_output.h"
 
 namespace gradmill::coordinator::sched {
 namespace {
@@ -187,6 +188,37 @@ bool fail_if_exhausted(ClusterState& state,
   return verdict.has_value();
 }
 
+/// Counts a failed attempt against its node and its task.
+void charge_failure(ClusterState& state,
+                    const AttemptContext& context,
+                    const AttemptOutcome& outcome) {
+  const auto& [run, task, node, attempt] = context;
+  report_failure(state, context, name_of(outcome.status), outcome.message);
+  state.nodes.open_breaker(node, outcome.message, state.now);
+  // Repeated copies on a faulty node must not use up the budget while a healthy node is at work.
+  if (task.attempts.empty() || !task.budget.covers({node.id})) {
+    task.budget.failures.push_back(node.id);
+  }
+}
+
+/// Keeps the items that have succeeded, because the next node may fail on others.
+void on_worker_fault(ClusterState& state, const AttemptContext& context, AttemptOutcome outcome) {
+  const auto& [run, task, node, attempt] = context;
+  on_accepted(state, context);
+  charge_failure(state, context, outcome);
+  const job::ItemRetry& items = task.definition->items;
+  PartialResult& partial = run.partial_results[task.key()];
+  Blob& output = outcome.result.output;
+  if (!partial.nodes.empty()) {
+    output = job::unhashed_blob(items.merge(*partial.result.output.bytes, *output.bytes));
+  }
+  partial.fault = items.find_fault(*output.bytes);
+  partial.result = std::move(outcome.result);
+  partial.nodes.push_back(node.id);
+  partial.elapsed = state.now - attempt.started_at;
+  state.filters_expire_at = state.now;  // The job may now leave its partition.
+}
+
 void handle_outcome(ClusterState& state, const AttemptContext& context, AttemptOutcome outcome) {
   const auto& [run, task, node, attempt] = context;
   retire_attempt(state, run, task, attempt, outcome.status == AttemptStatus::kDone);
@@ -222,11 +254,14 @@ void handle_outcome(ClusterState& state, const AttemptContext& context, AttemptO
       break;
     case AttemptStatus::kInvalidResult:
     case AttemptStatus::kNodeError:
-      report_failure(state, context, name_of(outcome.status), outcome.message);
-      state.nodes.open_breaker(node, outcome.message, state.now);
-      task.budget.failures.push_back(node.id);
-      fail_if_exhausted(
-          state, run, task, fmt::format("{}: {}", node.address.text(), outcome.message));
+      charge_failure(state, context, outcome);
+      if (!run.partial_results.contains(task.key())) {
+        fail_if_exhausted(
+            state, run, task, fmt::format("{}: {}", node.address.text(), outcome.message));
+      }
+      break;
+    case AttemptStatus::kWorkerFault:
+      on_worker_fault(state, context, std::move(outcome));
       break;
     case AttemptStatus::kTooLarge:
       report_failure(state, context, name_of(outcome.status), outcome.message);
@@ -248,6 +283,29 @@ bool accept_next_divergence(ClusterState& state, Run& run) {
       accept_divergence(state, run, task);
       return true;
     }
+  }
+  return false;
+}
+
+/// Accepts one partial result that needs no further attempt. Returns whether there was one.
+bool accept_next_partial_result(ClusterState& state, Run& run) {
+  std::erase_if(run.partial_results,
+                [&](const auto& entry) { return run.tasks.find(entry.first) == nullptr; });
+  for (auto& [key, partial] : run.partial_results) {
+    ScheduledTask& task = *run.tasks.find(key);
+    // A first attempt on another node may still succeed.
+    const bool is_pending = std::ranges::any_of(
+        task.attempts, [&](const LiveAttempt& live) { return !task.budget.covers({live.node}); });
+    if (partial.fault && (is_pending || !task.budget.confirms(*partial.fault, run.eligible))) {
+      continue;
+    }
+    for (const NodeId node : partial.nodes) {  // Bad items must not keep nodes from other work.
+      state.nodes.close_breaker(state.nodes.at(node));
+    }
+    const LiveAttempt last = {.node = partial.nodes.back(),
+                              .started_at = state.now - partial.elapsed};
+    on_done(state, {run, task, state.nodes.at(last.node), last}, std::move(partial.result));
+    return true;
   }
   return false;
 }
@@ -330,6 +388,14 @@ void accept_unconfirmable_divergences(ClusterState& state) {
   state.for_each_run([&](Run& run) {
     const JobEntry& job = *run.job;
     while (!job.transition && accept_next_divergence(state, run)) {
+    }
+  });
+}
+
+void accept_confirmed_worker_faults(ClusterState& state) {
+  state.for_each_run([&](Run& run) {
+    const JobEntry& job = *run.job;
+    while (state.run_of(job) != nullptr && accept_next_partial_result(state, run)) {
     }
   });
 }

@@ -21,4 +21,8 @@ void resolve_crash_suspects(ClusterState& state, const Member& node, bool crashe
 /// Accepts each reported divergence that no other eligible node could confirm.
 void accept_unconfirmable_divergences(ClusterState& state);
 
+/// Accepts each partial result that enough nodes have failed to complete. Its worker faults become
+/// the errors of their rows.
+void accept_confirmed_worker_faults(ClusterState& state);
+
 }  // namespace gradmill::coordinator::sched

@@ -30,6 +30,19 @@ std::vector<NodeId> RetryBudget::preferred(std::vector<NodeId> nodes) const {
   return nodes;
 }
 
+bool RetryBudget::covers(const std::vector<NodeId>& nodes) const {
+  return !nodes.empty() && std::ranges::all_of(nodes, [&](NodeId node) {
+    return node == diverged_on || std::ranges::count(failures, node) > 0;
+  });
+}
+
+bool RetryBudget::confirms(RowError fault, const std::vector<NodeId>& eligible) const {
+  // Many nodes can be equally small, whereas each further timeout costs minutes.
+  const std::set<NodeId> tried(failures.begin(), failures.end());
+  return covers(eligible) || failures.size() >= kIncidentsMax ||
+         (fault != RowError::kOutOfMemory && tried.size() >= kFailuresMax);
+}
+
 std::optional<EndReason> RetryBudget::verdict(const std::vector<NodeId>& eligible,
                                               const std::string& task,
                                               const std::string& latest) const {
@@ -42,12 +55,8 @@ std::optional<EndReason> RetryBudget::verdict(const std::vector<NodeId>& eligibl
                                  crashed.size(),
                                  latest)};
   }
-  const bool failed_everywhere =
-      !eligible.empty() && std::ranges::all_of(eligible, [&](NodeId node) {
-        return node == diverged_on || std::ranges::count(failures, node) > 0;
-      });
   const std::size_t incidents = failures.size() + crashes.size();
-  if ((failures.size() >= kFailuresMax && failed_everywhere) || incidents >= kIncidentsMax) {
+  if ((failures.size() >= kFailuresMax && covers(eligible)) || incidents >= kIncidentsMax) {
     return EndReason{
         "shard_failed",
         fmt::format("{} failed {} times, most recently on {}", task, incidents, latest)};

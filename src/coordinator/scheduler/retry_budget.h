@@ -23,6 +23,12 @@ struct RetryBudget {
   /// Returns those of `nodes` where the task has not diverged and has gone wrong least often.
   [[nodiscard]] std::vector<NodeId> preferred(std::vector<NodeId> nodes) const;
 
+  /// Returns whether the task has gone wrong on each of `nodes`, and there is at least one.
+  [[nodiscard]] bool covers(const std::vector<NodeId>& nodes) const;
+
+  /// Returns whether enough nodes have tried the items that still have the worker fault `fault`.
+  [[nodiscard]] bool confirms(RowError fault, const std::vector<NodeId>& eligible) const;
+
   /// Returns why the job must fail, if the budget is exhausted. `task` names the task, and `latest`
   /// describes the latest incident, starting with its node.
   [[nodiscard]] std::optional<EndReason> verdict(const std::vector<NodeId>& eligible,

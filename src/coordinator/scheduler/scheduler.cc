@@ -78,6 +78,7 @@ struct Scheduler::State : sched::ClusterState {
     check_nodes();
     update_eligible_nodes(*this);
     accept_unconfirmable_divergences(*this);
+    accept_confirmed_worker_faults(*this);
     advance_jobs(*this);
     update_eligible_nodes(*this);  // Runs may have started or ended.
     expire_reservations(*this);

@@ -26,6 +26,14 @@
 
 namespace gradmill::coordinator::sched {
 
+/// The combined output of a task's attempts, while some of its items still have a worker fault.
+struct PartialResult {
+  TaskResult result;
+  std::optional<RowError> fault;
+  std::vector<NodeId> nodes;  ///< Of those attempts, in order.
+  Duration elapsed{};         ///< Of the latest attempt.
+};
+
 /// One instance of a job's kind, from its start to a pause or the end.
 struct Run {
   RunId id = 0;
@@ -58,6 +66,7 @@ struct Run {
   /// The tasks in flight when contact with a node was lost, and whether it had confirmed each.
   std::map<NodeId, std::map<TaskKey, bool>> crash_suspects;
   std::set<TaskKey> diverged;  ///< The tasks whose divergence may still need confirmation.
+  std::map<TaskKey, PartialResult> partial_results;
 
   [[nodiscard]] bool is_eligible(NodeId node) const {
     return std::binary_search(eligible.begin(), eligible.end(), node);

@@ -55,7 +55,7 @@ class AttemptDriver {
           response = poll();
           break;
         case TaskState::kDone:
-          return {.status = AttemptStatus::kDone, .result = fetch_result(response)};
+          return outcome_with(fetch_result(response));
         case TaskState::kYielded:
           return {.status = AttemptStatus::kYielded, .result = fetch_result(response)};
         case TaskState::kFailed:
@@ -228,6 +228,17 @@ class AttemptDriver {
       throw AttemptError(AttemptStatus::kInvalidResult, defect);
     }
     return result;
+  }
+
+  [[nodiscard]] AttemptOutcome outcome_with(TaskResult result) const {
+    const std::optional<RowError> fault =
+        task_.items.find_fault ? task_.items.find_fault(*result.output.bytes) : std::nullopt;
+    if (!fault) {
+      return {.status = AttemptStatus::kDone, .result = std::move(result)};
+    }
+    // The scheduler reads these bytes under its lock, so they must not stay in the disk cache.
+    result.output.bytes = share_bytes(std::string(*result.output.bytes));
+    return {AttemptStatus::kWorkerFault, std::string(row_error_text(*fault)), std::move(result)};
   }
 
   /// Downloads the output unless it came inline. Returns whether it is intact.

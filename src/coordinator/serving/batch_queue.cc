@@ -32,7 +32,8 @@ RequestBatch BatchQueue::pop_batch(std::uint64_t rows_max) {
     batch.push_back(std::move(requests_.front()));
     requests_.pop_front();
   } while (!empty() && taken + front().rows.rows <= limit &&
-           bytes + call_bytes(front().rows, model.layout) <= kCallBytesMax);
+           bytes + call_bytes(front().rows, model.layout) <= kCallBytesMax &&
+           (front().failed_on.empty() || front().failed_on == batch.front()->failed_on));
   rows_ -= taken;
   return batch;
 }

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <list>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -47,6 +48,8 @@ struct QueuedRequest {
   TimePoint queued_at{};
   TimePoint sent_at{};
   std::vector<NodeId> failed_on;  ///< The node of each failed attempt.
+  /// The nodes whose workers failed on some rows. `predictions` then has the best result so far.
+  std::map<NodeId, RowError> worker_faults;
 
   /// Publishes the members below to the request's own thread, which waits on it.
   std::atomic<State> state = State::kWaiting;
@@ -71,7 +74,7 @@ class BatchQueue {
   void push_back(std::shared_ptr<QueuedRequest> request);
   void push_front(std::shared_ptr<QueuedRequest> request);
   /// Removes the oldest request, and its successors as far as `rows_max` and the size of a call
-  /// allow. The queue must not be empty.
+  /// allow. A retry joins only a request that avoids the same nodes. The queue must not be empty.
   [[nodiscard]] RequestBatch pop_batch(std::uint64_t rows_max);
   [[nodiscard]] RequestBatch pop_all();
 

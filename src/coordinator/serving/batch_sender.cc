@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/worker_faults.h"
+
 namespace gradmill::coordinator {
 namespace {
 
@@ -12,7 +14,7 @@ std::chrono::milliseconds compute_allowance(std::uint64_t rows, const ServedMode
   if (model.backbone) {
     // The node enforces these limits on its worker process, and heartbeats detect a dead node.
     constexpr std::chrono::seconds kLoadTimeout{120};
-    constexpr std::chrono::seconds kItemTimeout{60};
+    constexpr std::chrono::seconds kItemTimeout{2 * 60};  // A timeout is retried once.
     return kLoadTimeout + static_cast<std::int64_t>(rows) * kItemTimeout;
   }
   constexpr std::uint64_t kWeightBytesPerMillisecond = 500'000;  // Half the slowest kernel's rate.
@@ -42,7 +44,10 @@ BatchOutcome validate_response(Predictions predictions,
                                std::uint32_t rows,
                                const ServedModel& model) try {
   check_predictions(predictions.view(model.layout), rows, model);
-  return {CallResult::kSucceeded, std::make_shared<const Predictions>(std::move(predictions))};
+  const bool has_fault = model.backbone && find_worker_fault(predictions.view(model.layout));
+  return {.result = CallResult::kSucceeded,
+          .predictions = std::make_shared<const Predictions>(std::move(predictions)),
+          .has_worker_fault = has_fault};
 } catch (const Error& error) {
   return {.result = CallResult::kNodeFault, .message = error.what()};
 }

@@ -15,6 +15,7 @@ struct BatchOutcome {
   std::shared_ptr<const Predictions> predictions{};  ///< For kSucceeded; already validated.
   ErrorCode code = ErrorCode::kUnavailable;          ///< Otherwise: the error for the clients.
   std::string message{};
+  bool has_worker_fault = false;  ///< For kSucceeded; see protocol/worker_faults.h.
 };
 
 /// Predicts a non-empty batch on a node, and uploads the model first if the node lacks it.

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/worker_faults.h"
+
 namespace gradmill::coordinator {
 namespace {
 
@@ -22,6 +24,31 @@ void fail_request(QueuedRequest& request, ErrorCode code, const std::string& mes
 void fail_queue(BatchQueue& queue, ErrorCode code, const std::string& message) {
   for (const auto& request : queue.pop_all()) {
     fail_request(*request, code, message);
+  }
+}
+
+PredictionsView own_predictions(const QueuedRequest& request) {
+  return request.predictions->view(request.model->layout)
+      .part(request.first_row, request.rows.rows);
+}
+
+/// Gives each request its rows of a successful call, combined with those of its earlier attempts.
+void assign_predictions(const RequestBatch& batch, const BatchOutcome& outcome, TimePoint sent_at) {
+  std::size_t first_row = 0;
+  for (const auto& request : batch) {
+    request->sent_at = sent_at;
+    if (request->predictions == nullptr) {
+      request->predictions = outcome.predictions;
+      request->first_row = first_row;
+    } else {
+      Predictions merged = merge_attempts(
+          own_predictions(*request),
+          outcome.predictions->view(request->model->layout).part(first_row, request->rows.rows));
+      merged.compute_ns = outcome.predictions->compute_ns;
+      request->predictions = std::make_shared<const Predictions>(std::move(merged));
+      request->first_row = 0;
+    }
+    first_row += request->rows.rows;
   }
 }
 
@@ -77,6 +104,7 @@ void Batcher::run(const std::shared_ptr<QueuedRequest>& request) {
   if (request->predictions == nullptr) {
     throw Error(request->error_code, request->error);
   }
+  report_worker_faults(*request);
 }
 
 void Batcher::enqueue(const std::shared_ptr<QueuedRequest>& request) {
@@ -172,6 +200,9 @@ void Batcher::send(BatchCall call) {
     outcome = send_batch(call.requests, *call.lease.link, models_, options_.call_deadline);
   }
   report_health(call.lease, outcome);
+  if (outcome.result == CallResult::kSucceeded) {
+    assign_predictions(call.requests, outcome, sent_at);
+  }
 
   const TimePoint now = TimePoint::clock::now();
   Lock lock(mutex_);
@@ -179,13 +210,11 @@ void Batcher::send(BatchCall call) {
   if (outcome.result != CallResult::kSucceeded) {
     retry_or_fail(call, outcome, now);
     call.requests.clear();
+  } else if (outcome.has_worker_fault) {
+    retry_worker_faults(call, now);
   }
   dispatch(std::move(lock));  // The next batch starts before this one's threads wake up.
-  std::size_t first_row = 0;
   for (const auto& request : call.requests) {
-    request->sent_at = sent_at;
-    request->predictions = outcome.predictions;
-    request->first_row = std::exchange(first_row, first_row + request->rows.rows);
     finish_request(*request);
   }
 }
@@ -207,7 +236,8 @@ void Batcher::drop_disconnected(RequestBatch& batch, TimePoint now) const {
 
 void Batcher::report_health(const NodePool::Lease& lease, const BatchOutcome& outcome) {
   const bool is_fault = outcome.result == CallResult::kNodeFault;
-  const bool has_recovered = outcome.result == CallResult::kSucceeded && lease.is_probe;
+  const bool has_recovered =
+      outcome.result == CallResult::kSucceeded && !outcome.has_worker_fault && lease.is_probe;
   if (!report_health_ || !(is_fault || has_recovered)) {
     return;
   }
@@ -218,19 +248,49 @@ void Batcher::report_health(const NodePool::Lease& lease, const BatchOutcome& ou
                  is_fault ? std::optional("failed to predict: " + outcome.message) : std::nullopt);
 }
 
-void Batcher::retry_or_fail(const BatchCall& call, const BatchOutcome& outcome, TimePoint now) {
+// A fault counts only once another node has succeeded. Otherwise, a client could keep all circuit
+// breakers open by repeating one bad item.
+void Batcher::report_worker_faults(const QueuedRequest& request) const {
+  if (report_health_ && !request.worker_faults.empty() &&
+      !find_worker_fault(own_predictions(request))) {
+    for (const auto& [node, fault] : request.worker_faults) {
+      report_health_(node, "failed to predict: " + std::string(row_error_text(fault)));
+    }
+  }
+}
+
+bool Batcher::may_retry(const QueuedRequest& request, TimePoint now) const {
   constexpr std::size_t kCallsPerRequestMax = 5;
+  const std::size_t failures = request.failed_on.size();
+  return failures < kCallsPerRequestMax &&
+         (failures <= 1 || now - request.queued_at < options_.request_deadline);
+}
+
+void Batcher::retry_worker_faults(BatchCall& call, TimePoint now) {
+  for (auto entry = call.requests.rbegin(); entry != call.requests.rend(); ++entry) {
+    QueuedRequest& request = **entry;
+    if (const std::optional<RowError> fault = find_worker_fault(own_predictions(request))) {
+      request.worker_faults[call.lease.node] = *fault;
+      request.failed_on.push_back(call.lease.node);
+      if (may_retry(request, now) &&
+          nodes_.has_untried(call.lease.model, request.caller.nodes, request.failed_on)) {
+        queue_for(request).push_front(std::exchange(*entry, nullptr));
+      }
+    }
+  }
+  std::erase(call.requests, nullptr);
+}
+
+void Batcher::retry_or_fail(const BatchCall& call, const BatchOutcome& outcome, TimePoint now) {
   for (auto entry = call.requests.rbegin(); entry != call.requests.rend(); ++entry) {
     QueuedRequest& request = **entry;
     // A rejection costs no attempt, because that node is not asked for the model again.
     if (outcome.result == CallResult::kNodeFault) {
       request.failed_on.push_back(call.lease.node);
     }
-    const std::size_t failures = request.failed_on.size();
     if (outcome.result == CallResult::kAborted) {
       fail_request(request, outcome.code, outcome.message);
-    } else if (failures >= kCallsPerRequestMax ||
-               (failures > 1 && now - request.queued_at >= options_.request_deadline)) {
+    } else if (!may_retry(request, now)) {
       fail_request(request, outcome.code, "a compute node failed to predict: " + outcome.message);
     } else {
       queue_for(request).push_front(*entry);

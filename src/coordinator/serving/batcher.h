@@ -63,10 +63,15 @@ class Batcher {
   void send(BatchCall call);
   void drop_disconnected(RequestBatch& batch, TimePoint now) const;
   void report_health(const NodePool::Lease& lease, const BatchOutcome& outcome);
+  void report_worker_faults(const QueuedRequest& request) const;
   void run_timer();
 
   // These require the lock.
   [[nodiscard]] BatchQueue& queue_for(const QueuedRequest& request);
+  [[nodiscard]] bool may_retry(const QueuedRequest& request, TimePoint now) const;
+  /// Moves the requests with worker faults from `call` back to their queue, if another node can
+  /// try.
+  void retry_worker_faults(BatchCall& call, TimePoint now);
   void retry_or_fail(const BatchCall& call, const BatchOutcome& outcome, TimePoint now);
   /// Starts every batch that can start, releases the lock, and wakes the senders.
   void dispatch(Lock lock);

@@ -17,6 +17,13 @@ void NodePool::Member::disconnect() {
   idle_links.clear();
 }
 
+bool NodePool::Member::can_serve(const Digest& model,
+                                 const NodeFilter& filter,
+                                 bool needs_runtime) const {
+  return !rejected.contains(model) && !(needs_runtime && hello.runtime.empty()) &&
+         allows_node(filter, hello.name, address);
+}
+
 std::uint64_t NodePool::Member::rows_in_flight() const {
   std::uint64_t rows = 0;
   for (const auto& [link, call] : calls) {
@@ -83,9 +90,7 @@ std::optional<NodeId> NodePool::choose(const Digest& model,
   for (const auto& [id, member] : members_) {
     // A suspect node may only be slow, so a call in flight is worth waiting for.
     const bool is_alive = member.state == NodeState::kAlive;
-    if ((!is_alive && member.calls.empty()) || member.rejected.contains(model) ||
-        (needs_runtime && member.hello.runtime.empty()) ||
-        !allows_node(filter, member.hello.name, member.address)) {
+    if ((!is_alive && member.calls.empty()) || !member.can_serve(model, filter, needs_runtime)) {
       continue;
     }
     const std::tuple cost(!is_alive,
@@ -104,6 +109,15 @@ std::optional<NodeId> NodePool::choose(const Digest& model,
     throw no_node_error(model, filter, needs_runtime);
   }
   return is_full(members_.at(*best), model) ? std::nullopt : best;
+}
+
+bool NodePool::has_untried(const Digest& model,
+                           const NodeFilter& filter,
+                           std::span<const NodeId> tried) const {
+  return std::ranges::any_of(members_, [&](const auto& entry) {
+    return entry.second.state == NodeState::kAlive && entry.second.can_serve(model, filter, true) &&
+           std::ranges::count(tried, entry.first) == 0;
+  });
 }
 
 Error NodePool::no_node_error(const Digest& model,

@@ -58,6 +58,10 @@ class NodePool {
                                              std::span<const NodeId> avoided,
                                              TimePoint now,
                                              bool needs_runtime = false) const;
+  /// Returns whether a live node outside `tried` could run this pretrained model.
+  [[nodiscard]] bool has_untried(const Digest& model,
+                                 const NodeFilter& filter,
+                                 std::span<const NodeId> tried) const;
   [[nodiscard]] bool is_idle(NodeId node) const { return members_.at(node).calls.empty(); }
 
   /// Reserves a connection to the node that choose() has just returned, for about `rows` rows.
@@ -78,6 +82,9 @@ class NodePool {
 
   struct Member {
     void disconnect();
+    [[nodiscard]] bool can_serve(const Digest& model,
+                                 const NodeFilter& filter,
+                                 bool needs_runtime) const;
     [[nodiscard]] std::uint64_t rows_in_flight() const;
 
     Address address;

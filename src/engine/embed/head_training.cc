@@ -14,6 +14,7 @@
 #include "engine/encode/table_encoding.h"
 #include "engine/options/option_scope.h"
 #include "protocol/row_warnings.h"
+#include "protocol/worker_faults.h"
 
 namespace gradmill::engine {
 namespace {
@@ -55,21 +56,30 @@ void describe_embeddings(const ItemEmbeddings& embeddings, table::Schema& schema
 
 /// Counts the items without an embedding.
 struct FailedItems {
-  std::vector<std::string> names;
-  std::string example;
+  struct Group {
+    std::vector<std::string> names;
+    std::string example;
+
+    void warn(const char* code, const std::string& consequence, table::Schema& schema) const {
+      if (!names.empty()) {
+        schema.warnings.push_back(
+            {.code = code,
+             .message = fmt::format("{}: {}, {}", consequence, names.size(), example)});
+      }
+    }
+  };
+  Group unreadable;
+  Group faulty;  // Reported separately, because another machine might have processed them.
 
   void add(const std::string& name, RowError error) {
-    names.push_back(name);
-    if (names.size() == 1) {
-      example = fmt::format("e.g. {}: {}", name, row_error_text(error));
+    Group& group = is_worker_fault(error) ? faulty : unreadable;
+    group.names.push_back(name);
+    if (group.names.size() == 1) {
+      group.example = fmt::format("e.g. {}: {}", name, row_error_text(error));
     }
   }
-  void warn(const std::string& consequence, table::Schema& schema) const {
-    if (!names.empty()) {
-      schema.warnings.push_back(
-          {.code = "unreadable_items",
-           .message = fmt::format("{}: {}, {}", consequence, names.size(), example)});
-    }
+  [[nodiscard]] const std::string& example() const {
+    return (faulty.names.empty() ? unreadable : faulty).example;
   }
 };
 
@@ -152,13 +162,13 @@ TablePlan plan_image_table(const Manifest& manifest,
   data.files.training = {"the training images"};
   data.training = image_table(manifest.images, embeddings, 0, split, failed);
   require_input(data.training.rows() > 0,
-                "the backbone could not process any input, " + failed.example);
+                "the backbone could not process any input, " + failed.example());
   if (split < manifest.images.size()) {
     data.files.validation = {"the validation images"};
     data.validation =
         image_table(manifest.images, embeddings, split, manifest.images.size(), failed);
     require_input(data.validation->rows() > 0,
-                  "no validation image is readable, " + failed.example);
+                  "no validation image is readable, " + failed.example());
   }
   const auto embedding_of = [&](const std::string& key) {
     return embedding_at(embeddings, parse_digest(key).value_or(Digest()));
@@ -183,7 +193,11 @@ TablePlan plan_image_table(const Manifest& manifest,
          .message = fmt::format("images skipped for lack of a class folder: {}",
                                 manifest.unlabelled_images)});
   }
-  failed.warn("unreadable images (" + count_by_extension(failed.names) + ") skipped", job.schema);
+  failed.unreadable.warn(
+      "unreadable_items",
+      "unreadable images (" + count_by_extension(failed.unreadable.names) + ") skipped",
+      job.schema);
+  failed.faulty.warn("worker_faults", "images skipped after every attempt failed", job.schema);
   std::ranges::transform(
       manifest.warnings, std::back_inserter(job.schema.warnings), decode_diagnostic);
   warn_of_lost_classes(manifest, embeddings, job.schema);
@@ -222,7 +236,9 @@ TrainingJob make_text_training_job(DataSet data,
     embeddings.cached.erase(empty);
   }
   describe_embeddings(embeddings, job.schema);
-  failed.warn("texts treated as missing", job.schema);
+  failed.unreadable.warn("unreadable_items", "texts treated as missing", job.schema);
+  failed.faulty.warn(
+      "worker_faults", "texts treated as missing after every attempt failed", job.schema);
   return job;
 }
 

@@ -72,10 +72,11 @@ class ReplayingRunner final : public StageRunner {
       if (const auto found = outputs_.find(job::output_key({round, n})); found != outputs_.end()) {
         results.push_back(found->second);
       } else {
-        step_.tasks.push_back({{round, n},
-                               calls[n].input,
-                               std::max<std::uint64_t>(1, calls[n].rows),
-                               kStageOutputBytesMax});
+        step_.tasks.push_back({.key = {round, n},
+                               .input = calls[n].input,
+                               .rows = std::max<std::uint64_t>(1, calls[n].rows),
+                               .output_bytes_max = kStageOutputBytesMax,
+                               .items = calls[n].items});
       }
     }
     if (!step_.tasks.empty()) {

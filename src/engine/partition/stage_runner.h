@@ -15,6 +15,7 @@ namespace gradmill::engine {
 struct StageCall {
   TaskInput input;
   std::uint64_t rows = 1;  ///< See job::Task.
+  job::ItemRetry items{};  ///< See job::Task. The outputs end with their status byte.
 };
 
 /// Runs a stage and appends a status to its output, so that bad data is a result, not a fault.

@@ -12,6 +12,7 @@
 #include "model/formats/item_shard.h"
 #include "model/formats/shard_blob.h"
 #include "protocol/row_mark.h"
+#include "protocol/worker_faults.h"
 
 namespace gradmill::job {
 namespace {
@@ -107,6 +108,9 @@ Task batch_task(const std::shared_ptr<const JobSpecification>& specification,
   task.verify = [specification, rows = batch.rows](const TaskResult& result) {
     return predictions_defect(specification->prediction()->model, rows, *result.output.bytes);
   };
+  if (model.backbone) {
+    task.items = prediction_retry(model.layout);
+  }
   return task;
 }
 
@@ -133,6 +137,13 @@ MergedBatches merge_batches(const JobSpecification& specification,
   }
   merged.predictions = make_blob(packed(all));
   return merged;
+}
+
+ItemRetry prediction_retry(const PredictionLayout& layout) {
+  return {[layout](std::string_view output) { return find_worker_fault(unpacked(output, layout)); },
+          [layout](std::string_view earlier, std::string_view later) {
+            return packed(merge_attempts(unpacked(earlier, layout), unpacked(later, layout)));
+          }};
 }
 
 }  // namespace gradmill::job

@@ -59,4 +59,7 @@ struct MergedBatches {
                                           std::span<const Batch> batches,
                                           const BlobLoader& load);
 
+/// Returns Task::items for an output of packed() predictions.
+[[nodiscard]] ItemRetry prediction_retry(const PredictionLayout& layout);
+
 }  // namespace gradmill::job

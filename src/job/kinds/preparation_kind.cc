@@ -45,9 +45,11 @@ Task embedding_task(const SourcePlan& plan, const WorkPtr& work, std::uint32_t b
       .rows = rows,
       .output_bytes_max = rows * model.layout.row_bytes(),
       .prepare = gather,
-      .verify = [model, rows](const TaskResult& result) {
-        return predictions_defect(model, rows, *result.output.bytes);
-      }};
+      .verify =
+          [model, rows](const TaskResult& result) {
+            return predictions_defect(model, rows, *result.output.bytes);
+          },
+      .items = prediction_retry(model.layout)};
 }
 
 class PreparationKind final : public ReadingKind {

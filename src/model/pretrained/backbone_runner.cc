@@ -20,6 +20,8 @@
 namespace gradmill::model {
 namespace {
 
+using LossCause = worker::WorkerLost::Cause;
+
 constexpr int kWorkerAttempts = 2;
 constexpr std::size_t kBatchedTextBytesMax = 1024;  // Longer texts gain nothing from batching.
 constexpr std::size_t kGroupedTextsMax = 4096;      // Bounds the size and the time of one request.
@@ -49,7 +51,7 @@ std::unique_ptr<worker::WorkerProcess> start_loaded_worker(const SharedBytes& mo
         throw missing_runtime("this machine cannot run pretrained models");
       }
       const auto* const lost = dynamic_cast<const worker::WorkerLost*>(&error);
-      if (lost == nullptr || lost->timed_out() || attempt == kWorkerAttempts) {
+      if (lost == nullptr || lost->cause() == LossCause::kTimeout || attempt == kWorkerAttempts) {
         throw Error(error.code(),
                     fmt::format("cannot load the pretrained network: {}", error.what()));
       }
@@ -74,6 +76,10 @@ bool copy_if_valid(const char* bytes, BackboneOutput output, std::span<float> va
 /// Returns the item's error, if the response has one. Throws WorkerLost unless it otherwise has
 /// `bytes` of output.
 std::optional<RowError> item_error(const worker::Response& response, std::size_t bytes) {
+  if (response.is_out_of_memory()) {
+    log_worker_failure("the worker process ran out of memory");
+    return RowError::kOutOfMemory;
+  }
   if (response.text("kind") == "invalid") {
     const std::string reason = response.text("reason");
     return reason == "too_large"     ? RowError::kTooLarge
@@ -83,25 +89,26 @@ std::optional<RowError> item_error(const worker::Response& response, std::size_t
   }
   if (response.payload.size() != bytes) {
     const std::string error = response.text("error");
-    throw worker::WorkerLost(
-        error.empty() ? "sent an output of the wrong size" : "failed: " + error, false);
+    throw worker::WorkerLost(error.empty() ? "sent an output of the wrong size"
+                                           : "failed: " + error);
   }
   return std::nullopt;
 }
 
-/// Returns the result of `call` for one item. A worker that crashes on it gets a second attempt.
+/// Returns the result of `call` for one item. If the worker is lost, a new worker tries again.
 std::optional<RowError> with_second_attempt(const std::function<std::optional<RowError>()>& call) {
-  for (int attempt = 0; attempt < kWorkerAttempts; ++attempt) {
+  for (int attempt = 1;; ++attempt) {
     try {
       return call();
     } catch (const worker::WorkerLost& lost) {
       log_worker_failure(lost.what());
-      if (lost.timed_out()) {
-        return RowError::kTimedOut;
+      if (attempt == kWorkerAttempts) {
+        return lost.cause() == LossCause::kTimeout  ? RowError::kTimedOut
+               : lost.cause() == LossCause::kMemory ? RowError::kOutOfMemory
+                                                    : RowError::kCrashed;
       }
     }
   }
-  return RowError::kCrashed;
 }
 
 /// Validates a response and copies its payload to `values`.

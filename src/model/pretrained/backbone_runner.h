@@ -60,8 +60,8 @@ class BackboneRunner {
     Session(const BackboneRunner& runner, ImageFit fit, const std::stop_token& stop);
 
     /// Fills in the result of each item. Short texts run in batches if that is bit-identical. The
-    /// items of a failed batch run alone, where a crash is retried once. Throws Error if it is
-    /// cancelled or no worker can load the network.
+    /// items of a failed batch run alone, where a crash or a timeout is retried once. Throws Error
+    /// if it is cancelled or no worker can load the network.
     void run(BackboneOutput output, std::span<BackboneItem> items);
 
    private:

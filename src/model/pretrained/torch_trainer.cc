@@ -83,7 +83,7 @@ class TorchTrainer final : public ml::NetworkTrainer {
  private:
   static std::string floats(std::string payload, std::uint64_t count) {
     if (payload.size() != count * sizeof(float)) {
-      throw worker::WorkerLost("sent an output of the wrong size", false);
+      throw worker::WorkerLost("sent an output of the wrong size");
     }
     return payload;
   }
@@ -100,7 +100,7 @@ class TorchTrainer final : public ml::NetworkTrainer {
     try {
       worker::Response response = process_.call(
           {.header = header, .payload = payload, .timeout = kTrainingCallTimeout, .stop = stop_});
-      if (response.text("kind") == "memory") {
+      if (response.is_out_of_memory()) {
         throw Error(ErrorCode::kFailed, "a batch does not fit in memory; " + remedy);
       }
       response.check();

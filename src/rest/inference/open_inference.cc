@@ -92,14 +92,17 @@ std::vector<OutputTensor> outputs_wanted(const InferenceRequest& request,
   return wanted;
 }
 
-/// Throws Error(kInvalidInput) for the first row without a prediction.
+/// Throws for the first row without a prediction: kUnavailable if memory ran out, and otherwise
+/// kInvalidInput.
 void require_all_rows(const PredictionsView& predictions) {
   for (std::size_t row = 0; row < predictions.rows(); ++row) {
-    if (!predictions.at(row)) {
-      throw invalid_input(fmt::format(
-          "row {}: {}; request the 'error' output to get predictions for the other rows",
-          row + 1,
-          std::string(row_error_text(predictions.error_at(row).value()))));
+    if (const std::optional<RowError> error = predictions.error_at(row)) {
+      throw Error(
+          error == RowError::kOutOfMemory ? ErrorCode::kUnavailable : ErrorCode::kInvalidInput,
+          fmt::format(
+              "row {}: {}; request the 'error' output to get predictions for the other rows",
+              row + 1,
+              row_error_text(*error)));
     }
   }
 }

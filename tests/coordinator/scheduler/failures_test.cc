@@ -32,6 +32,64 @@ TEST_F(Retries, FailuresMustCoverEveryNode) {
   EXPECT_THAT(job("job").end.message, HasSubstr("task 0 failed 6 times"));
 }
 
+TEST_F(Retries, FailingCopiesDoNotUseUpTheBudget) {
+  start(2);
+  nodes_[0].outcome = AttemptStatus::kNodeError;
+  submit("job", {.tasks = 2});
+  run_for(50ms);
+  nodes_[1].slowdown = 3000;
+  finish("job");
+  EXPECT_EQ(job("job").state, JobState::kSucceeded);
+  EXPECT_GT(node(0).tally.failed, 16U);
+}
+
+class WorkerFaults : public SchedulerFixture {
+ protected:
+  /// Runs one task on nodes with these TestNode::items, in order, and counts its attempts. A node
+  /// without items fails the whole task.
+  std::size_t attempts_with(const std::vector<std::string>& items) {
+    start(static_cast<std::uint32_t>(items.size()), "round-robin");
+    for (std::size_t n = 0; n < items.size(); ++n) {
+      nodes_[n].outcome =
+          items[n].empty() ? AttemptStatus::kNodeError : AttemptStatus::kWorkerFault;
+      nodes_[n].items = items[n];
+    }
+    submit("job", {});
+    finish("job");
+    EXPECT_EQ(job("job").state, JobState::kSucceeded);
+    EXPECT_EQ(node(0).tally.failed, 1U);
+    EXPECT_EQ(node(0).consecutive_faults, 0U);
+    return all<StartAttempt>().size();
+  }
+};
+
+TEST_F(WorkerFaults, AreFinalOnASingleNode) { EXPECT_EQ(attempts_with({"m"}), 1U); }
+
+TEST_F(WorkerFaults, FourNodesConfirmACrash) { EXPECT_EQ(attempts_with({6, "c"}), 4U); }
+
+TEST_F(WorkerFaults, AllNodesConfirmALackOfMemory) { EXPECT_EQ(attempts_with({6, "cm"}), 6U); }
+
+TEST_F(WorkerFaults, AttemptsComplementEachOther) {
+  EXPECT_EQ(attempts_with({"c.", ".m", ".m"}), 2U);
+}
+
+TEST_F(WorkerFaults, BrokenNodesDoNotFailTheJob) {
+  EXPECT_EQ(attempts_with({"c", "", "", ""}), 4U);
+}
+
+TEST_F(WorkerFaults, AreRetriedOutsideThePartition) {
+  options_.scheduling = SchedulingMode::kLocal;
+  start(2);
+  nodes_[0].outcome = AttemptStatus::kWorkerFault;
+  nodes_[0].items = "m";
+  submit("a", {.tasks = 3});
+  submit("b", {.tasks = 3});
+  finish("a");
+  finish("b");
+  EXPECT_GT(node(0).tally.failed, 0U);
+  EXPECT_EQ(node(1).tally.tasks, 6U);
+}
+
 TEST_F(Retries, FourCrashesOnTwoNodesFailTheJob) {
   start(2);
   submit("job", {.task_time = 1h});

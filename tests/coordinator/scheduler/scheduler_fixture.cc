@@ -19,6 +19,21 @@
 namespace gradmill::coordinator {
 namespace {
 
+/// See TestNode::items.
+job::ItemRetry letter_items() {
+  return {[](std::string_view items) -> std::optional<RowError> {
+            const char worst = std::ranges::max(items);
+            return worst == '.'
+                       ? std::nullopt
+                       : std::optional(worst == 'm' ? RowError::kOutOfMemory : RowError::kCrashed);
+          },
+          [](std::string_view earlier, std::string_view later) {
+            std::string merged(earlier);
+            std::ranges::transform(earlier, later, merged.begin(), std::ranges::min);
+            return merged;
+          }};
+}
+
 class TestKind final : public job::Kind {
  public:
   TestKind(TestJob plan, job::Summary summary)
@@ -60,6 +75,7 @@ class TestKind final : public job::Kind {
       effects.tasks.push_back({{summary_.round + 1, shard}, {plan_.operation}, plan_.rows});
       effects.tasks.back().input.shard = {sha256(std::to_string(shard)), plan_.shard_bytes};
       effects.tasks.back().output_bytes_max = plan_.output_bytes_max;
+      effects.tasks.back().items = letter_items();
     }
   }
 
@@ -240,6 +256,9 @@ void SchedulerFixture::end_attempt_after(Duration delay, const TaskId& id, Attem
       const Duration done = done_before + (now_ - started_at) / nodes_[on].slowdown;
       AttemptOutcome outcome{status, "injected"};
       outcome.result.output.ref.bytes = static_cast<std::uint64_t>(done.count());
+      if (status == AttemptStatus::kWorkerFault) {
+        outcome.result.output = make_blob(nodes_[on].items);
+      }
       outcome.result.compute_seconds = to_seconds(now_ - started_at);
       perform(scheduler_->attempt_ended(on, id, std::move(outcome), now_));
     }

@@ -43,6 +43,9 @@ struct TestNode {
   bool confirms = true;  ///< Whether it reports attempts as running.
   int slowdown = 1;
   std::optional<AttemptStatus> outcome{};  ///< If set, each new attempt ends so after 1 ms.
+  /// The output for kWorkerFault. An item has succeeded ('.'), crashed ('c') or lacked memory
+  /// ('m').
+  std::string items{};
 };
 
 class SchedulerFixture : public testing::Test {

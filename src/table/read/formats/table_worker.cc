@@ -26,6 +26,11 @@ Error missing_library(TableWorker::Library library, const std::string& name) {
                   is_arrow ? " --extras parquet" : "")}};
 }
 
+Error conversion_out_of_memory() {
+  return {ErrorCode::kFailed,
+          "the worker process ran out of memory; give the machine more memory, or use CSV"};
+}
+
 worker::WorkerProcess start_table_process(TableWorker::Library library, const std::string& name) {
   try {
     return worker::WorkerProcess();
@@ -38,11 +43,19 @@ worker::WorkerProcess start_table_process(TableWorker::Library library, const st
 
 TableWorker::TableWorker(Library library, std::string name)
     : name_(std::move(name)), process_(start_table_process(library, name_)) {
+  const char* const module = library == Library::kArrow ? "pyarrow" : "python_calamine";
   try {
-    call({{"op", "require"},
-          {"module", library == Library::kArrow ? "pyarrow" : "python_calamine"}});
-  } catch (const Error&) {
-    throw missing_library(library, name_);
+    const worker::Response response = process_.call(
+        {.header = {{"op", "require"}, {"module", module}}, .timeout = kConversionStepTimeout});
+    if (response.is_out_of_memory()) {
+      throw with_context(name_, conversion_out_of_memory());
+    }
+    if (response.header.contains("error")) {
+      throw missing_library(library, name_);
+    }
+  } catch (const worker::WorkerLost& lost) {  // A Python without the package exits at once.
+    throw lost.cause() == worker::WorkerLost::Cause::kCrash ? missing_library(library, name_)
+                                                            : with_context(name_, lost);
   }
 }
 
@@ -69,10 +82,11 @@ worker::Response TableWorker::call(const nlohmann::json& request, int descriptor
                      .remedy = {.option = "sheet",
                                 .advice = "choose one with {}, or save it as a separate file"}});
     }
+    if (response.is_out_of_memory()) {
+      throw conversion_out_of_memory();
+    }
     response.check();
     return response;
-  } catch (const worker::WorkerLost& lost) {
-    throw invalid_input(name_ + ": is corrupt or too large: " + lost.what());
   } catch (const Error& error) {
     throw with_context(name_, error);
   }

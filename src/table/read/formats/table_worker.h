@@ -21,7 +21,8 @@ class TableWorker {
   /// Begins the conversion that `request` describes. The worker keeps `file` open.
   void start(const nlohmann::json& request, const Descriptor& file);
   /// Returns the next chunk, which is untrusted, or nullopt at the end. Throws Error(kInvalidInput)
-  /// if the file is invalid or exhausts the worker's memory or time.
+  /// if the file is invalid. A crash, a timeout or a lack of memory is an Error(kFailed), which a
+  /// cluster retries on another node.
   [[nodiscard]] std::optional<std::string> next();
 
  private:
