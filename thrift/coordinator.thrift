@@ -146,6 +146,10 @@ struct JobStatus {
                                                  // cancelled, no_capacity or shard_failed.
   7: string message,                             // Why the job ended, in human-readable form.
   8: string notice,                              // What is blocking a running job, if anything.
+  40: bool waits_for_nodes,                      // True if no live node can run the job's tasks;
+                                                 // `notice` explains why.
+  41: bool resumable,                            // True if the job has failed and can be resumed
+                                                 // from its finished work.
   9: i32 ahead,                                  // Number of jobs queued ahead of a pending job.
   10: optional PredictionStatus prediction,      // Set for prediction jobs, to which the round and
                                                  // weight fields do not apply.
@@ -458,6 +462,7 @@ struct CollectGarbageResponse {
   1: list<string> jobs,   // IDs of the removed jobs, oldest first.
   2: list<string> files,  // The removed blobs, as digests or object keys.
   3: i64 bytes,           // Total size of the removed files.
+  20: i64 released_jobs,  // Number of remaining failed jobs that can no longer be resumed.
   4: i64 more_jobs,       // Number of removed jobs that did not fit in `jobs`.
   5: i64 more_files,      // Number of removed files that did not fit in `files`.
   6: bool dry_run,        // True if this was a dry run and nothing was removed.

@@ -40,6 +40,9 @@ struct ClientOptions {
   /// Without TLS, treats every server but this account's running `gradmill up` as unreachable, so
   /// that a process that later takes its port receives no data.
   bool own_cluster_only = false;
+  /// Receives the reason, on the calling thread, whenever a call's job starts to wait for nodes. If
+  /// empty, the reason is written to standard error.
+  std::function<void(const std::string& message)> on_wait{};
 };
 
 /// The predictions of a registered model.
@@ -98,6 +101,7 @@ class Client {
   /// These three commands return once they have taken effect.
   void cancel_job(const std::string& id) const;
   void pause_job(const std::string& id) const;
+  /// Continues a paused or failed job from its finished work.
   void resume_job(const std::string& id) const;
   /// Deletes a job that has ended.
   void delete_job(const std::string& id) const;

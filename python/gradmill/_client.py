@@ -44,6 +44,7 @@ class Client(BaseClient):
 
     Calls raise ConnectionError within 5 seconds if no coordinator responds, PermissionError if the
     certificate's role is insufficient, and LookupError for an unknown job, model, node or file.
+    A call whose job has no node waits for one, and reports the reason on standard error.
 
     Parameters
     ----------
@@ -93,7 +94,7 @@ class Client(BaseClient):
         self._handle().pause_job(job_id)
 
     def resume_job(self, job_id: str) -> None:
-        """Resume a paused job."""
+        """Resume a paused or failed job from its finished work."""
         self._handle().resume_job(job_id)
 
     def delete_job(self, job_id: str) -> None:

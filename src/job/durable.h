@@ -137,7 +137,7 @@ struct Commit {
 /// The result of a job's commits.
 struct DurableState {
   Summary summary;
-  std::map<std::uint32_t, Entry> entries{};    ///< Deleted when the job ends.
+  std::map<std::uint32_t, Entry> entries{};    ///< Deleted once the job cannot resume.
   std::map<std::uint64_t, BlobRef> outputs{};  ///< Kept as long as the job is.
 
   void apply(const Commit& commit) {

@@ -273,7 +273,10 @@ void Coordinator::perform(const coordinator::Finalize& finalize) {
 }
 
 void Coordinator::perform(const coordinator::JobEnded& ended) {
-  require(cluster_.is_finished(ended.job), "durable_before_visible", ended.job);
+  // A later leader may already have resumed a failed job.
+  require(cluster_.is_finished(ended.job) || scheduler_.epoch() != cluster_.store.epoch,
+          "durable_before_visible",
+          ended.job);
 }
 
 void Coordinator::perform(const coordinator::Note& note) {

@@ -177,6 +177,22 @@ void pause_job(const Injection& fault) {
   fault.later([fault, next] { send_command(fault.cluster, fault.job, next); });
 }
 
+void resume_failed(Cluster& cluster, const std::string& id) {
+  cluster.leader().post({}, [&store = cluster.store, id](Scheduler& s, TimePoint now) {
+    if (!store.is_resumable(id) || s.epoch() != store.epoch) {
+      return Actions{};
+    }
+    return s.resume_failed(id, {store.jobs.at(id).durable.entries, store.jobs.at(id).rounds}, now);
+  });
+}
+
+void fail_and_resume(const Injection& fault) {
+  fault.post([fault](Scheduler& s, TimePoint now) {
+    return s.fail(fault.job, {"injected", ""}, now);
+  });
+  fault.later([fault] { resume_failed(fault.cluster, fault.job); });
+}
+
 void resize_batches(const Injection& fault) {
   fault.post([fault](Scheduler& s, TimePoint now) {
     const coordinator::Job* const job = s.find(fault.job);
@@ -220,21 +236,32 @@ constexpr auto kFaultKinds = std::to_array<FaultKind>({
      [](const Injection& fault) { fault.cluster.leader().freeze(fault.duration); }},
     {"stall store", stall_store},
     {"pause job", pause_job},
+    {"fail job", fail_and_resume},
     {"resize batches", resize_batches},
     {"switch mode", switch_mode},
     {"switch policy", switch_policy},
 });
 
-/// Undoes pauses and removals, whose reversal may have been lost in a crash, and awaits the jobs.
+/// Undoes pauses, failures and removals, whose reversal may have been lost, and awaits the jobs.
 void check_recovery(Cluster& cluster) {
   for (const Node& node : cluster.nodes) {
     readmit(cluster, node);
   }
   for (const auto& [id, job] : cluster.workloads) {
     send_command(cluster, id, JobCommand::kResume);
+    resume_failed(cluster, id);
+  }
+  cluster.world.run_for(1s);
+  if (cluster.world.random.chance(0.05)) {  // A reboot that outlasts the default capacity timeout.
+    for (Node& node : cluster.nodes) {
+      node.crash(75s);
+    }
   }
   for (const auto& [id, job] : cluster.workloads) {
     require(cluster.finishes_within(id, 10min), "jobs_end", id);
+    require(!cluster.store.is_resumable(id) || cluster.store.jobs.at(id).end.reason != "injected",
+            "failed_jobs_resume",
+            id);
   }
   cluster.world.run_for(1s);
   const Scheduler& scheduler = cluster.leader().scheduler();

@@ -84,7 +84,7 @@ void Monitor::stored(const coordinator::Record& record) {
   }
 }
 
-// No outage lasts as long as the capacity timeout, so no_capacity is never justified.
+// Jobs wait for absent nodes, and no node refuses for a minute, so no_capacity is never justified.
 bool Monitor::is_justified(const coordinator::StateChanged& failure) {
   constexpr int kRetryBudget = 4;
   const std::string& reason = failure.end.reason;
@@ -93,7 +93,7 @@ bool Monitor::is_justified(const coordinator::StateChanged& failure) {
     return std::any_of(
         tasks.begin(), tasks.end(), [](const auto& task) { return task.second >= kRetryBudget; });
   }
-  return reason == "diverged" || reason == kInvalidInputReason ||
+  return reason == "injected" || reason == "diverged" || reason == kInvalidInputReason ||
          (reason == "poison_shard" && crashes_ >= kRetryBudget);
 }
 
@@ -107,7 +107,7 @@ void Monitor::check_views(const coordinator::Scheduler& scheduler,
     const auto found = store.jobs.find(job->id);
     const coordinator::StoredJob& stored = found == store.jobs.end() ? unsaved : found->second;
     const bool is_at_rest =
-        has_ended(job->state) || (job->state == JobState::kPaused && !job->changing_state);
+        (has_ended(job->state) || job->state == JobState::kPaused) && !job->changing_state;
     require(job->durable.summary.round <= stored.durable.summary.round &&
                 job->durable.summary.rows_done <= stored.durable.summary.rows_done &&
                 job->durable.summary.items_done <= stored.durable.summary.items_done &&

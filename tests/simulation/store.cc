@@ -1,5 +1,7 @@
 #include "simulation/store.h"
 
+#include <algorithm>
+
 #include "base/overload.h"
 #include "simulation/world.h"
 
@@ -35,11 +37,14 @@ void Store::apply(const coordinator::Record& record) {
                  }
                },
                [&](const coordinator::StateChanged& change) {
-                 coordinator::StoredJob& job = active_job(change.job);
+                 const bool resumes =
+                     change.state == JobState::kPending && is_resumable(change.job);
+                 coordinator::StoredJob& job =
+                     resumes ? jobs.at(change.job) : active_job(change.job);
                  job.state = change.state;
                  job.end = change.end;
                  job.ended_ms = change.ended_ms;
-                 if (has_ended(job.state)) {
+                 if (has_ended(job.state) && !job.end.resumable) {
                    job.durable.entries.clear();
                  }
                },
@@ -56,10 +61,18 @@ void Store::apply(const coordinator::Record& record) {
       record);
 }
 
+bool Store::is_resumable(const std::string& job) const {
+  return std::ranges::count(retained, job) > 0 && jobs.at(job).end.resumable;
+}
+
 std::vector<coordinator::StoredJob> Store::load_jobs() const {
   std::vector<coordinator::StoredJob> loaded;
   for (const std::string& id : retained) {
-    loaded.push_back(jobs.at(id));
+    coordinator::StoredJob& job = loaded.emplace_back(jobs.at(id));
+    if (has_ended(job.state)) {
+      job.durable.entries.clear();
+      job.rounds.clear();
+    }
   }
   return loaded;
 }

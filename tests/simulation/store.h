@@ -21,6 +21,7 @@ struct Store {
   std::map<BlobRef, Blob> blobs;  ///< The inputs and the committed outputs.
 
   void apply(const coordinator::Record& record);
+  [[nodiscard]] bool is_resumable(const std::string& job) const;
   [[nodiscard]] std::vector<coordinator::StoredJob> load_jobs() const;
   [[nodiscard]] std::vector<coordinator::StoredNode> load_nodes() const;
 };

@@ -189,6 +189,30 @@ TEST(NoCapacity, NoNodeLeftFailsTheJobNamingTheNodes) {
   EXPECT_NE(result.err.find("refused"), std::string::npos) << result.err;
 }
 
+TEST(NoCapacity, AFailedJobResumesAfterARestartUntilGarbageIsCollected) {
+  Cluster::Options options;
+  options.load = {"0"};
+  options.coordinator_options = {"--capacity-timeout", "2s"};
+  Cluster cluster(options);
+  Process client(command("client", cluster.train_args(with(many_rounds(), {"--id", "job"}))));
+  ASSERT_TRUE(client.wait_for_output("round 1/", seconds(60))) << client.err();
+  cluster.node(0).signal(SIGKILL);
+  cluster.submit_endless_job("other");
+  ASSERT_EQ(client.wait(seconds(30)), 1);
+  EXPECT_NE(client.err().find("waiting, because no node"), std::string::npos) << client.err();
+  EXPECT_NE(client.err().find("job resume job"), std::string::npos) << client.err();
+  ASSERT_EQ(cluster.client({"job", "follow", "other"}).code, 1);
+
+  cluster.restart_node(0);
+  cluster.restart_coordinator();
+  ASSERT_EQ(cluster.client({"job", "resume", "job"}).code, 0);
+  EXPECT_EQ(cluster.ask({"gc"}).at("released_jobs"), 1);
+  EXPECT_EQ(cluster.ask({"job", "follow", "job"}).at("parameters_sha256"), kHashOfManyRounds);
+  const Ended refused = cluster.client({"job", "resume", "other"});
+  EXPECT_EQ(refused.code, 2);
+  EXPECT_NE(refused.err.find("gradmill gc"), std::string::npos) << refused.err;
+}
+
 TEST(NoCapacity, NodeThatAlwaysRefusesIsBypassed) {
   Cluster::Options options;
   options.load = {"1", "0"};

@@ -108,7 +108,7 @@ PredictionResult Client::embed(const std::string& reference,
         items.empty()
             ? Predictions()
             : client::run_embedding_job(
-                  link, engine::make_item_job(engine::borrow_items(items), plan), options_.nodes);
+                  link, engine::make_item_job(engine::borrow_items(items), plan), options_);
     return engine::to_prediction_result(embeddings.view(plan.model.layout));
   });
 }
@@ -133,7 +133,7 @@ std::string Client::job(const std::string& id) const {
 
 std::string Client::wait_for_job(const std::string& id) const {
   return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
-    return json_text_of(client::await_job_end(link, id, [](const wire::JobStatus&) {}));
+    return json_text_of(client::await_job_end(link, options_, id, [](const wire::JobStatus&) {}));
   });
 }
 

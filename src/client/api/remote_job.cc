@@ -1,9 +1,11 @@
 #include "client/api/remote_job.h"
 
+#include <iostream>
 #include <utility>
 
 #include <fmt/core.h>
 
+#include "base/plain_text.h"
 #include "client/api/session.h"
 #include "client/files/cluster_training.h"
 #include "client/link/lookups.h"
@@ -30,6 +32,15 @@ void try_cancel_job(ClientOptions options, const std::string& id) {
   }
 }
 
+void report_wait(const ClientOptions& options, const wire::JobStatus& status) {
+  const std::string message = plain_line("job " + status.job_id + ": " + status.notice);
+  if (options.on_wait) {
+    options.on_wait(message);
+  } else {
+    std::cerr << "gradmill: " + message + '\n';
+  }
+}
+
 }  // namespace
 
 void check_succeeded(const wire::JobStatus& status) {
@@ -44,9 +55,11 @@ void check_succeeded(const wire::JobStatus& status) {
 }
 
 wire::JobStatus await_job_end(CoordinatorClient& link,
+                              const ClientOptions& options,
                               const std::string& id,
                               const StatusCallback& on_status) {
   constexpr std::int32_t kStatusIntervalMs = 100;
+  std::string last_notice;
   for (std::int64_t revision = 0;;) {
     wire::JobStatus status = link.long_poll(
         &Service::followJob,
@@ -57,6 +70,9 @@ wire::JobStatus await_job_end(CoordinatorClient& link,
           request.gather_ms = kStatusIntervalMs;
         },
         [&](const auto& response) { return response.revision != revision; });
+    if (std::exchange(last_notice, status.notice) != status.notice && status.waits_for_nodes) {
+      report_wait(options, status);
+    }
     on_status(status);
     if (has_ended(status.state)) {
       return status;
@@ -92,7 +108,7 @@ RemoteResult run_remote_job(const ClientOptions& options,
       link.submit(wire::to_wire(id, job.specification, scheduling),
                   blob_source_of(job.specification, job.blobs, job.deferred_blobs),
                   "job " + id + " may have been accepted");
-      wire::JobStatus status = await_job_end(link, id, on_status);
+      wire::JobStatus status = await_job_end(link, options, id, on_status);
       check_succeeded(status);
       if (status.rounds == 1) {  // The task report of a single fit has the learning curve.
         status = link.call(&Service::followJob, [&](auto& request) {
@@ -120,15 +136,15 @@ RemoteResult run_remote_job(const ClientOptions& options,
 
 Predictions run_embedding_job(CoordinatorClient& link,
                               const engine::PredictionJob& job,
-                              const NodeFilter& nodes) {
+                              const ClientOptions& options) {
   wire::JobPredictionsRequest page;
   page.job_id = "embed-" + random_id(12);
   page.rows_max = kPredictionRowsMax;
   try {
-    link.submit(wire::to_wire(page.job_id, job.specification, {.nodes = nodes}),
+    link.submit(wire::to_wire(page.job_id, job.specification, {.nodes = options.nodes}),
                 blob_source_of(job.specification, job.blobs),
                 "job " + page.job_id + " may have been accepted");
-    check_succeeded(await_job_end(link, page.job_id, [](const wire::JobStatus&) {}));
+    check_succeeded(await_job_end(link, options, page.job_id, [](const wire::JobStatus&) {}));
   } catch (const Error&) {
     link.abandon_job(page.job_id);
     throw;

@@ -1,4 +1,4 @@
-// Runs and controls jobs without any output. The functions throw the errors of Session::run().
+// Runs and controls jobs for the public Client. The functions throw the errors of Session::run().
 #pragma once
 
 #include <functional>
@@ -11,14 +11,15 @@
 #include "engine/predict/prediction_job.h"
 #include "gradmill/client.h"
 #include "protocol/job_specification.h"
-#include "protocol/node_filter.h"
 
 namespace gradmill::client {
 
 using StatusCallback = std::function<void(const wire::JobStatus&)>;
 
-/// Polls until a job has ended, and returns its status with the reports of all rounds.
+/// Polls until a job has ended, and returns its status with the reports of all rounds. Calls
+/// ClientOptions::on_wait.
 [[nodiscard]] wire::JobStatus await_job_end(CoordinatorClient& link,
+                                            const ClientOptions& options,
                                             const std::string& id,
                                             const StatusCallback& on_status);
 
@@ -43,6 +44,6 @@ struct RemoteResult {
 /// Submits a job and collects its embeddings. Any error, such as an interruption, cancels the job.
 [[nodiscard]] Predictions run_embedding_job(CoordinatorClient& link,
                                             const engine::PredictionJob& job,
-                                            const NodeFilter& nodes);
+                                            const ClientOptions& options);
 
 }  // namespace gradmill::client

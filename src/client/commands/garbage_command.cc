@@ -41,6 +41,11 @@ int run(const CollectGarbageRequest& request, CoordinatorClient& link, const Con
     text += "and " + std::to_string(garbage.more_jobs) + " more jobs and " +
             std::to_string(garbage.more_files) + " more files\n";
   }
+  if (garbage.released_jobs > 0) {
+    text += std::to_string(garbage.released_jobs) +
+            (garbage.released_jobs == 1 ? " failed job " : " failed jobs ") +
+            (garbage.dry_run ? "could" : "can") + " no longer be resumed\n";
+  }
   text += garbage.dry_run ? "would delete " : "deleted ";
   text += std::to_string(std::ssize(garbage.jobs) + garbage.more_jobs) + " jobs and " +
           std::to_string(std::ssize(garbage.files) + garbage.more_files) + " files, " +

@@ -102,7 +102,7 @@ int run(const ControlJobRequest& request, CoordinatorClient& link, const Console
   }
   const bool cancelled =
       request.command == JobCommand::kCancel && job->state == wire::JobState::CANCELLED;
-  // The coordinator rejects resuming an ended job, so a resumed job that has ended ran on first.
+  // The coordinator rejects a job that it cannot resume, so one that has ended ran on first.
   if (has_ended(job->state) && !cancelled && request.command != JobCommand::kResume) {
     throw invalid_input("job " + id + " has already ended: " + wire::enum_name(job->state));
   }

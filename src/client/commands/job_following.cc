@@ -184,7 +184,10 @@ int show_result(const FollowedJob& job, Format format, const Console& console) {
                    ' ',
                    wire::enum_name(job.status.state),
                    ": ",
-                   job.status.message);
+                   job.status.message,
+                   job.status.resumable ? "; continue it with: " + program_name() + " job resume " +
+                                              job.status.job_id
+                                        : "");
   }
   // The line with the validation error is for scripts. On a terminal, it would repeat the summary.
   const bool is_repetition = console.is_out_terminal && console.columns > 0 &&

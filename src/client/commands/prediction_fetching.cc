@@ -91,6 +91,17 @@ engine::RowDetails fetch_row_details(const BlobRef& blob,
   return {};
 }
 
+/// Prints why a job waits for nodes, unless that is still `last_notice`.
+void report_missing_nodes(const std::string& job,
+                          std::string& last_notice,
+                          CoordinatorClient& link,
+                          const Console& console) {
+  const wire::JobStatus status = find_job(link, job).status;
+  if (std::exchange(last_notice, status.notice) != status.notice && status.waits_for_nodes) {
+    console.notify("job ", job, ": ", status.notice);
+  }
+}
+
 /// Streams all of the job's predictions to stdout or into `file`. Returns nullopt if the user
 /// interrupts.
 std::optional<Fetched> fetch(const wire::JobStatus& job,
@@ -122,6 +133,7 @@ std::optional<Fetched> fetch(const wire::JobStatus& job,
   options.is_for_terminal = console.is_out_terminal && request.output.empty();
   engine::PredictionWriter writer(
       names, std::move(options), prediction_sink(request.output, file, console));
+  std::string last_notice;
   for (bool ended = false; !ended;) {
     if (console.interrupted) {
       return std::nullopt;
@@ -140,6 +152,9 @@ std::optional<Fetched> fetch(const wire::JobStatus& job,
                   "cannot write the predictions: the pipe is closed or the disk is full");
     }
     ended = update.ended;
+    if (!ended && update.rows == 0) {
+      report_missing_nodes(job.job_id, last_notice, link, console);
+    }
   }
   // The job has measured the model's own decision.
   const std::optional<double> accuracy =

@@ -282,8 +282,9 @@ class TrainCommand {
     // Even with --no-wait, bad data is reported if the job starts at once.
     SubmittedJob submitted = submit_job(training);
     submitted.until = [this](const wire::JobStatus& status) {
-      return !is_preparing(status) || (!request_.wait && (status.stage != "reading" ||
-                                                          status.state != wire::JobState::RUNNING));
+      return !is_preparing(status) ||
+             (!request_.wait && (status.stage != "reading" || status.waits_for_nodes ||
+                                 status.state != wire::JobState::RUNNING));
     };
     const std::optional<FollowedJob> job = follow_submitted(link_, submitted, progress_, console_);
     if (!job) {

@@ -143,11 +143,22 @@ void Progress::show(const FollowedJob& job) {
     fraction_at_start_ = done_;
   }
   print_epochs(job);
+  print_wait(job.status);
   if (columns_ > 0) {
     draw(job);
     return;
   }
   log_lines(job);
+}
+
+void Progress::print_wait(const wire::JobStatus& status) {
+  const std::string wait = status.waits_for_nodes ? status.notice : "";
+  if (std::exchange(last_wait_, wait) != wait && !wait.empty()) {
+    if (std::exchange(drawn_, false)) {
+      to_ << program::RedrawnLine{""};
+    }
+    to_ << plain_line("job " + status.job_id + ": " + wait) << '\n' << std::flush;
+  }
 }
 
 void Progress::print_epochs(const FollowedJob& job) {
@@ -232,7 +243,7 @@ void Progress::log_lines(const FollowedJob& job) {
     update += line.empty() ? "" : line + '\n';
     last_state_ = std::move(line);
   }
-  if (!status.notice.empty() && status.notice != last_notice_) {
+  if (!status.waits_for_nodes && !status.notice.empty() && status.notice != last_notice_) {
     update += plain_line(status.notice) + '\n';
     last_notice_ = status.notice;
   }
@@ -272,15 +283,16 @@ std::string Progress::row_line(const wire::PredictionStatus& rows) const {
 void Progress::draw(const FollowedJob& job) {
   const wire::JobStatus& status = job.status;
   std::string line = state_text(status);
+  const std::string notice = status.waits_for_nodes ? "waiting for nodes" : status.notice;
   if (is_preparing(status)) {
-    line = (line.empty() ? status.stage + " the data" : line) +
-           (status.notice.empty() ? "" : ", " + status.notice);
+    line =
+        (line.empty() ? status.stage + " the data" : line) + (notice.empty() ? "" : ", " + notice);
   } else if (line.empty()) {
     line = status.__isset.prediction ? row_line(status.prediction) + time_left_text()
                                      : round_line(job);
     line = fit_bar_line(std::move(line), columns_ - 1);
-    if (!status.notice.empty()) {
-      line += ", " + status.notice;
+    if (!notice.empty()) {
+      line += ", " + notice;
     }
   }
   to_ << program::RedrawnLine{std::string(cut_to_columns(plain_line(line), columns_ - 1))}

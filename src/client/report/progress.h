@@ -35,6 +35,8 @@ class Progress {
  private:
   /// Prints a permanent line for each of the detailed_epochs() that is new.
   void print_epochs(const FollowedJob& job);
+  /// Prints in full why the job waits for nodes, which would not fit beside a bar.
+  void print_wait(const wire::JobStatus& status);
   void log_lines(const FollowedJob& job);
   void draw(const FollowedJob& job);
   /// Returns log lines for the validated rounds that have not been printed yet.
@@ -66,6 +68,7 @@ class Progress {
   double tenths_shown_ = 0;  // The last logged progress of a prediction job, in tenths.
   std::string last_state_;   // The last logged pending, paused or recovering message.
   std::string last_notice_;
+  std::string last_wait_;             // Empty unless the job waits for nodes.
   std::optional<TimePoint> started_;  // When the job was first seen running.
   TimePoint next_epoch_line_{};
   double fraction_at_start_ = 0;

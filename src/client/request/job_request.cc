@@ -104,7 +104,8 @@ std::optional<Request> parse_control(const Words& words) {
       : kCommand == JobCommand::kPause
           ? CommandLine(program_name() + " job pause",
                         "Pause a job and wait until all nodes have been notified.")
-          : CommandLine(program_name() + " job resume", "Resume a paused job.");
+          : CommandLine(program_name() + " job resume",
+                        "Resume a paused or failed job from its finished work.");
   return parse_job(line, words, request) ? std::optional<Request>(request) : std::nullopt;
 }
 
@@ -202,7 +203,11 @@ std::span<const Command> job_subcommands() {
       {"logs", "", "logs ID", "Show a job's event log", parse_logs},
       {"cancel", "", "cancel ID", "Cancel a job", parse_control<JobCommand::kCancel>},
       {"pause", "", "pause ID", "Pause a job", parse_control<JobCommand::kPause>},
-      {"resume", "", "resume ID", "Resume a paused job", parse_control<JobCommand::kResume>},
+      {"resume",
+       "",
+       "resume ID",
+       "Resume a paused or failed job",
+       parse_control<JobCommand::kResume>},
       {"set", "", "set ID --batch-size N", "Change a prediction job's batch size", parse_job_set},
       {"scheduling", "", "scheduling [MODE]", "Show or set the scheduling mode", parse_scheduling},
       {"output",

@@ -97,8 +97,9 @@ program::CommandLine command_line() {
       .values(ml::kKernelNames)
       .option("--capacity-timeout",
               "TIME",
-              "60s",
-              "fail a job if no node accepts any of its tasks for this long")
+              std::nullopt,
+              "fail a job if no node accepts any of its tasks for this long (default: wait for "
+              "absent nodes; 60s if nodes refuse or autoscaling fails)")
       .option("--heartbeat-interval", "TIME", "1s", "interval between node heartbeats")
       .option("--suspect-after", "TIME", "3s", "stop scheduling on a node that is silent this long")
       .option(
@@ -144,7 +145,9 @@ void read_detection(const program::Arguments& arguments, CoordinatorOptions& opt
 CoordinatorOptions read_options(const program::Arguments& arguments) {
   CoordinatorOptions options;
   options.scheduler.seed = arguments.integer("--seed", 0, UINT64_MAX);
-  options.scheduler.capacity_timeout = arguments.duration("--capacity-timeout");
+  if (arguments.given("--capacity-timeout")) {
+    options.scheduler.capacity_timeout = arguments.duration("--capacity-timeout");
+  }
   options.jobs_max = static_cast<std::uint32_t>(arguments.integer("--max-jobs", 1, kJobsMax));
   options.scheduler.running_jobs_max = arguments.integer("--max-running-jobs", 1, 1'000'000);
   options.cache = program::read_cache_options(arguments);

@@ -85,6 +85,9 @@ class JobStore {
   [[nodiscard]] virtual std::optional<Blob> read_blob(const BlobRef& ref, BlobCache* cache) = 0;
   /// Reads a stored blob into memory.
   [[nodiscard]] std::optional<Blob> blob(const BlobRef& ref) { return read_blob(ref, nullptr); }
+  /// Reads what a failed job needs to resume. Returns nullopt if an entry is corrupt and not
+  /// recomputable.
+  [[nodiscard]] virtual std::optional<SavedWork> saved_work(const std::string& job) = 0;
   /// Returns up to `limit` finished rounds after round `after`, optionally with per-task timings.
   [[nodiscard]] virtual std::vector<RoundReport> rounds(const std::string& job,
                                                         std::uint32_t after,

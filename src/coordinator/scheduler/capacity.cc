@@ -3,15 +3,39 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include <fmt/format.h>
 
 #include "coordinator/scheduler/job_lifecycle.h"
+#include "job/planted.h"
 
 namespace gradmill::coordinator::sched {
 namespace {
+
+constexpr Duration kDefaultCapacityTimeout = std::chrono::seconds(60);
+/// After a coordinator's start, every job waits briefly for the first heartbeats.
+constexpr Duration kWaitLogDelay = std::chrono::seconds(1);
+
+Duration capacity_timeout_of(const ClusterState& state) {
+  return state.options.capacity_timeout.value_or(kDefaultCapacityTimeout);
+}
+
+bool is_timeout_paused(const ClusterState& state, const Run& run) {
+  if (state.provisioning.expects_nodes) {
+    return true;
+  }
+  if (state.options.capacity_timeout || state.provisioning.is_failing() ||
+      planted("outage-fails-jobs")) {
+    return false;
+  }
+  // A node that is too small has refused the job, although it is no longer eligible.
+  return run.eligible.empty() && std::ranges::none_of(run.too_small, [&](const auto& entry) {
+           return state.nodes.at(entry.first).state == NodeState::kAlive;
+         });
+}
 
 /// Returns whether an attempt of any job, on a node eligible for `run`, satisfies `matches`.
 template <class Predicate>
@@ -45,9 +69,9 @@ bool has_timed_out(ClusterState& state, Run& run) {
     since = std::max(since, state.nodes.at(node).last_result_at.value_or(since));
   }
   run.stalled_since = since;
-  const TimePoint deadline = deadline_after(since, state.options.capacity_timeout);
+  const TimePoint deadline = deadline_after(since, capacity_timeout_of(state));
   // An attempt that started in time may still be uploading its inputs.
-  return !state.provisioning.expects_nodes && state.is_due(deadline) &&
+  return !is_timeout_paused(state, run) && state.is_due(deadline) &&
          !any_attempt_on_eligible(
              state, run, [&](const Attempt& attempt) { return attempt.started_at <= deadline; });
 }
@@ -95,20 +119,34 @@ void enforce_capacity_timeout(ClusterState& state) {
                *run.job,
                {"no_capacity",
                 fmt::format("no node accepted a task for {}: {}",
-                            describe_timeout(state.options.capacity_timeout),
+                            describe_timeout(capacity_timeout_of(state)),
                             describe_capacity(state, run))});
     }
   });
 }
 
-void discount_provisioning_time(ClusterState& state, Duration elapsed) {
-  if (state.provisioning.expects_nodes) {
-    state.for_each_run([&](Run& run) {
-      if (run.stalled_since) {
-        *run.stalled_since += elapsed;
-      }
-    });
-  }
+void discount_waiting_time(ClusterState& state, Duration elapsed) {
+  state.for_each_run([&](Run& run) {
+    if (run.stalled_since && is_timeout_paused(state, run)) {
+      *run.stalled_since += elapsed;
+    }
+  });
+}
+
+void report_waiting_jobs(ClusterState& state) {
+  state.for_each_run([&](Run& run) {
+    if (const bool waits = run.waits_for_nodes(); waits != run.log_wait_at.has_value()) {
+      run.log_wait_at = waits ? std::optional(state.now + kWaitLogDelay) : std::nullopt;
+      ++run.job->revision;
+    }
+    if (run.log_wait_at && state.is_due(*run.log_wait_at)) {
+      run.log_wait_at = kNever;
+      state.outbox.log(run.job->id,
+                       {.warning = true,
+                        .event = "waiting_for_nodes",
+                        .message = describe_capacity(state, run)});
+    }
+  });
 }
 
 std::string describe_missing_runtime(const Run& run, const Node& node) {
@@ -138,7 +176,8 @@ std::string describe_capacity(const ClusterState& state, const Run& run) {
       causes.push_back(fmt::format("{} {}", node->address.text(), describe_obstacle(run, *node)));
     }
   }
-  return causes.empty() ? "there are no nodes" : fmt::to_string(fmt::join(causes, "; "));
+  return causes.empty() ? "there are no nodes; start a compute node"
+                        : fmt::to_string(fmt::join(causes, "; "));
 }
 
 }  // namespace gradmill::coordinator::sched

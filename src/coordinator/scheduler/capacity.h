@@ -1,4 +1,4 @@
-// The capacity timeout, which fails a job that no node accepts (rule 6).
+// Jobs that no node accepts: they wait, or fail after the capacity timeout (rule 6).
 #pragma once
 
 #include <string>
@@ -11,8 +11,12 @@ namespace gradmill::coordinator::sched {
 /// other work is not a stall. Follows place_tasks().
 void enforce_capacity_timeout(ClusterState& state);
 
-/// Excludes the time since the previous event from all stalls if nodes were on their way.
-void discount_provisioning_time(ClusterState& state, Duration elapsed);
+/// Excludes the time since the previous event from the stalls of the jobs that were entitled to
+/// wait: for requested nodes or, without an explicit timeout, for absent nodes.
+void discount_waiting_time(ClusterState& state, Duration elapsed);
+
+/// Wakes a job's followers when it starts or stops waiting for nodes, and logs a lasting wait.
+void report_waiting_jobs(ClusterState& state);
 
 /// Explains for each node why it takes none of the run's tasks.
 [[nodiscard]] std::string describe_capacity(const ClusterState& state, const Run& run);

@@ -68,7 +68,7 @@ std::string blocking_notice(const ClusterState& state, const JobEntry& job, Time
   const Run* const run = find_run(state, job);
   if (run != nullptr && run->tasks.wants_slots() && run->tasks.attempts() == 0 &&
       usable_nodes(state, *run).empty()) {
-    return "no node can accept a task: " + describe_capacity(state, *run);
+    return "waiting, because no node can accept a task: " + describe_capacity(state, *run);
   }
   return "";
 }
@@ -220,6 +220,7 @@ JobActivity describe_activity(const ClusterState& state, const JobEntry& job, Ti
   if (run != nullptr) {
     activity.progress = run->kind->progress();
     activity.seconds_left = estimate_seconds_left(*run, now);
+    activity.waits_for_nodes = run->waits_for_nodes();
     activity.waiting = run->tasks.waiting().size();
     if (activity.notice.empty() && has_mixed_runtimes(state, *run)) {
       activity.notice =

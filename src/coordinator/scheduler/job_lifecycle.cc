@@ -130,6 +130,7 @@ void save_transition(ClusterState& state, JobEntry& job) {
 /// Stops the job's run and supersedes any earlier transition.
 void begin_transition(ClusterState& state, JobEntry& job, JobState to, const EndReason& why) {
   job.transition = Transition{to, why, has_ended(to) ? state.wall_ms(state.now) : 0};
+  job.transition->end.resumable = to == JobState::kFailed && !why.is_deterministic();
   job.changing_state = true;
   job.command.reset();
   ++job.revision;
@@ -243,6 +244,17 @@ void fail_job(ClusterState& state, JobEntry& job, const EndReason& why) {
   if (!job.is_end_decided() || (job.transition && !job.transition->ticket)) {
     begin_transition(state, job, JobState::kFailed, why);
   }
+}
+
+void resume_failed_job(ClusterState& state, JobEntry& job, SavedWork work) {
+  if (!job.stays_ended() || !job.end.resumable) {
+    return;
+  }
+  job.durable.entries = std::move(work.entries);
+  job.rounds = std::move(work.rounds);
+  job.result_taken = false;  // That was a partial result.
+  begin_transition(state, job, JobState::kPending, {});
+  job.command = JobCommand::kResume;
 }
 
 void resize_batches(ClusterState& state, JobEntry& job, std::uint32_t rows) {

@@ -14,6 +14,7 @@ void restore_jobs(ClusterState& state, std::vector<StoredJob> jobs);
 void submit_job(ClusterState& state, JobAdded submission);
 void control_job(ClusterState& state, JobEntry& job, JobCommand command);
 void fail_job(ClusterState& state, JobEntry& job, const EndReason& why);
+void resume_failed_job(ClusterState& state, JobEntry& job, SavedWork work);
 void resize_batches(ClusterState& state, JobEntry& job, std::uint32_t rows);
 void job_finalized(ClusterState& state, JobEntry& job, std::optional<job::Commit> last);
 void records_saved(ClusterState& state, std::uint64_t ticket);

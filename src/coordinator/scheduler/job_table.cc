@@ -33,6 +33,7 @@ void JobTable::set_state(JobEntry& job, JobState state) {
   Level& level = levels_[job.options.priority.level];
   level.admitted -= job.is_admitted() ? 1U : 0U;
   level.queued.erase(job.number);
+  ended_.erase({job.expiry_order, job.number});
   for (const auto& [number, queued] : level.queued) {
     ++queued->revision;
   }

@@ -40,7 +40,9 @@ struct JobEntry : Job {
   [[nodiscard]] bool is_end_decided() const {
     return has_ended(transition ? transition->to : state);
   }
-  [[nodiscard]] bool is_removable() const { return has_ended(state) && occupied_slots == 0; }
+  /// Returns whether the job has ended and is not being resumed.
+  [[nodiscard]] bool stays_ended() const { return has_ended(state) && !transition; }
+  [[nodiscard]] bool is_removable() const { return stays_ended() && occupied_slots == 0; }
   [[nodiscard]] bool has_unfetched_result() const {
     return !result_taken && (durable.summary.round > 0 || durable.summary.rows_done > 0);
   }

@@ -41,6 +41,13 @@ struct EndReason {
   /// A code, such as succeeded, cancelled, no_capacity, shard_failed, poison_shard or internal.
   std::string reason;
   std::string message;
+  /// The job has failed, but keeps all its data so that it can continue. Set by the scheduler.
+  bool resumable = false;
+
+  /// Returns whether this is a failure that follows from the job's data and options.
+  [[nodiscard]] bool is_deterministic() const {
+    return reason == kInvalidInputReason || reason == "diverged";
+  }
 
   /// Returns the message for everyone who may see jobs. A message about bad data may quote its
   /// cells.
@@ -75,7 +82,8 @@ struct ModelAdded {
   Blob file;
 };
 
-/// A job was paused, was resumed (kPending) or has ended. An end deletes its entries.
+/// A job was paused, was resumed (kPending) or has ended. An end deletes its entries, unless it
+/// is resumable.
 struct StateChanged {
   std::string job;
   JobState state = JobState::kPending;
@@ -89,6 +97,11 @@ struct StateChanged {
 
 /// A job's result was fetched, so the job is among the first to expire. May be lost in a crash.
 struct ResultTaken {
+  std::string job;
+};
+
+/// A failed job is no longer resumable, and keeps only what any other ended job keeps.
+struct JobReleased {
   std::string job;
 };
 
@@ -150,6 +163,7 @@ using Record = std::variant<JobAdded,
                             JobCommitted,
                             StateChanged,
                             ResultTaken,
+                            JobReleased,
                             JobRemoved,
                             JobLogged,
                             NodeAdded,
@@ -190,6 +204,12 @@ struct StoredJob {
   std::optional<QueryStatistics> statistics{};
   bool result_taken = false;
   Digest digest{};  ///< See JobAdded.
+};
+
+/// What a failed job needs in order to continue, but keeps only in the store.
+struct SavedWork {
+  std::map<std::uint32_t, job::Entry> entries{};
+  std::vector<RoundReport> rounds{};  ///< Without tasks.
 };
 
 /// A member as loaded from the store.

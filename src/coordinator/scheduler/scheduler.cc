@@ -37,7 +37,7 @@ struct Scheduler::State : sched::ClusterState {
   template <class Event>
   Actions handle(TimePoint time, const Event& event) {
     charge_slot_time(*this, time - now);
-    discount_provisioning_time(*this, time - now);
+    discount_waiting_time(*this, time - now);
     now = time;
     wakeup = sched::kNever;
     event();
@@ -87,6 +87,7 @@ struct Scheduler::State : sched::ClusterState {
     set_progress_baselines(*this);
     copy_stragglers(*this);
     enforce_capacity_timeout(*this);
+    report_waiting_jobs(*this);
   }
 
   void check_nodes() {
@@ -142,6 +143,21 @@ Actions Scheduler::fail(const std::string& id, const EndReason& why, TimePoint n
   return state_->handle_job(id, now, [&](JobEntry& job) { fail_job(*state_, job, why); });
 }
 
+Actions Scheduler::resume_failed(const std::string& id, SavedWork work, TimePoint now) {
+  return state_->handle_job(
+      id, now, [&](JobEntry& job) { resume_failed_job(*state_, job, std::move(work)); });
+}
+
+bool Scheduler::release(const std::string& id) {
+  JobEntry* const job = state_->jobs.find(id);
+  if (job == nullptr || !job->stays_ended() || !job->end.resumable) {
+    return false;
+  }
+  job->end.resumable = false;
+  ++job->revision;
+  return true;
+}
+
 Actions Scheduler::set_batch_rows(const std::string& id, std::uint32_t rows, TimePoint now) {
   return state_->handle_job(id, now, [&](JobEntry& job) { resize_batches(*state_, job, rows); });
 }
@@ -174,7 +190,7 @@ void Scheduler::remove(const std::string& id) {
 
 bool Scheduler::result_taken(const std::string& id) {
   JobEntry* const job = state_->jobs.find(id);
-  if (job == nullptr || !has_ended(job->state) || !job->has_unfetched_result()) {
+  if (job == nullptr || !job->stays_ended() || !job->has_unfetched_result()) {
     return false;
   }
   job->result_taken = true;

@@ -44,6 +44,12 @@ class Scheduler {
   [[nodiscard]] Actions control(const std::string& id, JobCommand command, TimePoint now);
   /// Fails a job, unless its end is already being saved. Also a valid response to Finalize.
   [[nodiscard]] Actions fail(const std::string& id, const EndReason& why, TimePoint now);
+  /// Queues a failed job again if it is resumable. `work` was read from the store after the
+  /// failure.
+  [[nodiscard]] Actions resume_failed(const std::string& id, SavedWork work, TimePoint now);
+  /// Makes a failure final, before the caller commits JobReleased or JobRemoved. Returns false if
+  /// the job is not resumable, or is being resumed.
+  bool release(const std::string& id);
   /// Sets the batch size of an unfinished batch job, whether or not it is running.
   [[nodiscard]] Actions set_batch_rows(const std::string& id, std::uint32_t rows, TimePoint now);
   [[nodiscard]] Actions computed(RunId run, const job::Continuation& continuation, TimePoint now);

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
 #include "base/time.h"
 #include "protocol/job_priority.h"
@@ -19,7 +20,9 @@ struct FailureDetection {
 };
 
 struct SchedulerOptions {
-  Duration capacity_timeout = std::chrono::seconds(60);
+  /// Fails a job that no node accepts for this long. If unset, a job waits for absent nodes, and
+  /// fails only after a minute of refusals or of autoscaling errors.
+  std::optional<Duration> capacity_timeout{};
   FailureDetection detection{};
   Duration lease = std::chrono::seconds(1);
   Duration checkpoint_interval = std::chrono::seconds(8);

@@ -54,6 +54,8 @@ struct Run {
   Backoff backoff;
   std::optional<TimePoint> postponed_until;  ///< How long the policy may wait for a faster node.
   std::optional<TimePoint> stalled_since;    ///< The start of the capacity timeout.
+  /// Set while waits_for_nodes(): when to log that, or kNever once it has been logged.
+  std::optional<TimePoint> log_wait_at;
 
   SpeedEstimate speed;
   std::vector<SpeedEstimate> node_speeds;  ///< By node; covers every node that has been eligible.
@@ -70,6 +72,10 @@ struct Run {
 
   [[nodiscard]] bool is_eligible(NodeId node) const {
     return std::binary_search(eligible.begin(), eligible.end(), node);
+  }
+  /// Returns whether the run has tasks, but no live node that could run them.
+  [[nodiscard]] bool waits_for_nodes() const {
+    return eligible.empty() && tasks.wants_slots() && tasks.attempts() == 0;
   }
   /// Returns whether the node lacks the libraries or the CPU type that the job needs.
   [[nodiscard]] bool lacks_runtime(const Node& node) const {

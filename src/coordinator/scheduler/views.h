@@ -47,6 +47,7 @@ struct JobActivity {
   std::vector<FitActivity> fits;          ///< Each is listed until a durable report includes it.
   double fraction = 0;                    ///< The completed part of its work, from 0 to 1.
   std::optional<double> seconds_left{};   ///< Set once a running job has made progress.
+  bool waits_for_nodes = false;           ///< No live node can run its tasks.
 };
 
 /// What a node does for a job, or why it does nothing. See NodeExplanation in the IDL.
@@ -73,6 +74,8 @@ struct Provisioning {
   bool expects_nodes = false;  ///< Nodes are on their way, which pauses the capacity timeout.
   std::string notice{};        ///< For jobs that have no node.
 
+  /// Returns whether a request was refused, or its nodes did not arrive in time.
+  [[nodiscard]] bool is_failing() const { return !expects_nodes && !notice.empty(); }
   bool operator==(const Provisioning&) const = default;
 };
 

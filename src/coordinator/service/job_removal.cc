@@ -25,6 +25,8 @@ void JobRemoval::remove(const std::string& id, const std::string& call) {
     if (!has_ended(job.state)) {
       throw invalid_input(fmt::format("job '{}' is {}; cancel it first", id, name_of(job.state)));
     }
+    require_input(!job.changing_state,
+                  fmt::format("job '{}' is being resumed; cancel it first", id));
     if (!scheduler_->is_removable(job)) {
       throw Error(ErrorCode::kUnavailable, fmt::format("a node has not yet released job '{}'", id));
     }
@@ -38,9 +40,15 @@ wire::CollectGarbageResponse JobRemoval::collect_garbage(bool dry_run,
                                                          const std::string& call) {
   std::vector<std::string> expired;
   std::vector<Candidate> candidates;
+  std::vector<std::string> resumable;
   {
     const std::unique_lock lock = scheduler_.lock_running();
     expired = scheduler_->expired_jobs(rule.value_or(retention_), TimePoint::clock::now());
+    for (const Job* const job : scheduler_->jobs()) {
+      if (job->end.resumable && std::ranges::count(expired, job->id) == 0) {
+        resumable.push_back(job->id);
+      }
+    }
     if (!calls_.accepted_at(call)) {
       calls_.check_not_pending(call);
       for (const std::string& id : expired) {
@@ -55,10 +63,13 @@ wire::CollectGarbageResponse JobRemoval::collect_garbage(bool dry_run,
   if (dry_run) {
     garbage = store_.list_garbage(expired);
     response.jobs = std::move(expired);
+    response.released_jobs = std::ssize(resumable);
   } else {
     try {
-      garbage =
-          collector_.collect_after([&] { remove_in_batches(candidates, call, response.jobs); });
+      garbage = collector_.collect_after([&] {
+        remove_in_batches(candidates, call, response.jobs);
+        response.released_jobs = release_jobs(resumable);
+      });
       response.unfinished = candidates.size() < expired.size();
     } catch (const Error& error) {
       if (response.jobs.empty()) {
@@ -98,6 +109,7 @@ std::vector<std::string> JobRemoval::remove_jobs(std::span<const Candidate> jobs
     for (const auto& [id, number] : jobs) {
       const Job* const job = scheduler_->find(id);
       if (job != nullptr && job->number == number && scheduler_->is_removable(*job)) {
+        scheduler_->release(id);  // It must not be resumed during the commit.
         removed.push_back(id);
         transaction.records.emplace_back(JobRemoved{id});
       }
@@ -106,6 +118,24 @@ std::vector<std::string> JobRemoval::remove_jobs(std::span<const Candidate> jobs
     return transaction;
   });
   return removed;
+}
+
+std::int64_t JobRemoval::release_jobs(const std::vector<std::string>& jobs) {
+  std::int64_t released = 0;
+  if (!jobs.empty()) {
+    calls_.transact({}, Journal::IfBlocked::kOvertake, [&] {
+      Journal::Transaction transaction{{}, [] {}};
+      const std::unique_lock lock = scheduler_.lock();
+      for (const std::string& id : jobs) {
+        if (scheduler_->release(id)) {
+          transaction.records.emplace_back(JobReleased{id});
+        }
+      }
+      released = std::ssize(transaction.records);
+      return transaction;
+    });
+  }
+  return released;
 }
 
 void JobRemoval::remove_from_scheduler(const std::vector<std::string>& jobs) {

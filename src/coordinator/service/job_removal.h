@@ -38,10 +38,10 @@ class JobRemoval {
   /// Deletes a job; its blobs are collected in the background. Throws Error(kNotFound), or
   /// Error(kInvalidInput) if the job has not finished.
   void remove(const std::string& job, const std::string& call = {});
-  /// Deletes the jobs that `rule` (by default the coordinator's own) does not retain, and then all
-  /// unreferenced blobs. If only part of that succeeds, the response is marked as unfinished. A
-  /// retried `call` deletes no further jobs, because they may have finished since the first
-  /// attempt.
+  /// Deletes the jobs that `rule` (by default the coordinator's own) does not retain, the saved
+  /// work of the other failed jobs, and then all unreferenced blobs. If only part of that succeeds,
+  /// the response is marked as unfinished. A retried `call` deletes no further jobs, because they
+  /// may have finished since the first attempt.
   [[nodiscard]] wire::CollectGarbageResponse collect_garbage(bool dry_run,
                                                              const std::optional<Retention>& rule,
                                                              const std::string& call = {});
@@ -59,6 +59,8 @@ class JobRemoval {
   void remove_in_batches(std::span<const Candidate> jobs,
                          std::string call,
                          std::vector<std::string>& removed);
+  /// Makes the failures of those `jobs` final that are still resumable, and counts them.
+  std::int64_t release_jobs(const std::vector<std::string>& jobs);
   void remove_from_scheduler(const std::vector<std::string>& jobs);
 
   SharedScheduler& scheduler_;

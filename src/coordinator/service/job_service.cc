@@ -42,6 +42,18 @@ std::map<std::string, std::string> canonical_addresses(const Scheduler& schedule
   return addresses;
 }
 
+void check_resumable(const Job& job) {
+  if (!job.end.resumable) {
+    throw invalid_input(fmt::format(
+        "job '{}' cannot be resumed: {}",
+        job.id,
+        job.end.is_deterministic()
+            ? "it would fail in the same way; change its data or options, and submit a new job"
+            : "its saved work is gone, as after gradmill gc or an upgrade; submit it again with a "
+              "new id"));
+  }
+}
+
 }  // namespace
 
 wire::JobStatus JobService::follow(const JobQuery& query, std::chrono::milliseconds wait) {
@@ -119,6 +131,8 @@ wire::ControlJobResponse JobService::control(const std::string& id,
       throw Error(ErrorCode::kNotFound,
                   fmt::format("job '{}' was deleted, and its id now belongs to another job", id));
     }
+  } else if (command == JobCommand::kResume && scheduler_.job_at(id).state == JobState::kFailed) {
+    resume_failed(lock, id, call);
   } else {
     if (const JobState state = scheduler_.job_at(id).state;
         command != JobCommand::kCancel && has_ended(state)) {
@@ -133,6 +147,38 @@ wire::ControlJobResponse JobService::control(const std::string& id,
   response.state = wire::to_wire(job.state);
   response.pending_command = pending_command(job);
   return response;
+}
+
+void JobService::resume_failed(SharedScheduler::Lock& lock,
+                               const std::string& id,
+                               const std::string& call) {
+  const auto version = [&] {
+    const Job& job = scheduler_.job_at(id);
+    return std::pair(job.number, job.revision);
+  };
+  // Another request may resume, release or replace the job while the lock is released.
+  while (scheduler_.job_at(id).state == JobState::kFailed &&
+         !scheduler_.job_at(id).changing_state) {
+    check_resumable(scheduler_.job_at(id));
+    const auto before = version();
+    lock.unlock();
+    std::optional<SavedWork> work = store_.saved_work(id);
+    lock.lock();
+    scheduler_.check_running();
+    if (version() != before) {
+      continue;
+    }
+    if (!work || work->rounds.size() != scheduler_.job_at(id).durable.summary.round) {
+      throw Error(ErrorCode::kFailed,
+                  fmt::format("job '{}' cannot be resumed: its checkpoint is missing or corrupt; "
+                              "submit it again with a new id",
+                              id));
+    }
+    job_recorders_.forget(id);
+    calls_.apply(
+        call, [&](TimePoint now) { return scheduler_->resume_failed(id, *std::move(work), now); });
+  }
+  calls_.store_key(call);
 }
 
 wire::JobSummary JobService::summary_of(const Job& job) {
@@ -179,14 +225,13 @@ std::vector<wire::JobSummary> JobService::list(std::uint32_t limit,
   return summaries;
 }
 
-std::vector<wire::JobSummary> JobService::list_beyond(
-    std::vector<std::pair<JobNumber, std::string>>& ended) {
+std::vector<wire::JobSummary> JobService::list_beyond(std::vector<EndedJob>& ended) {
   const auto known = std::exchange(ended, {});
   std::vector<wire::JobSummary> summaries;
   const std::unique_lock lock = scheduler_.lock();
   for (const Job* const job : scheduler_->jobs()) {
     if (has_ended(job->state)) {
-      ended.emplace_back(job->number, job->id);
+      ended.push_back({job->number, job->revision, {job->id, job->submitted_ms}});
     }
     if (!has_ended(job->state) || !std::binary_search(known.begin(), known.end(), ended.back())) {
       summaries.push_back(summary_of(*job));

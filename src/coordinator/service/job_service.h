@@ -30,6 +30,17 @@ struct JobCursor {
   std::int64_t submitted_ms = 0;
 };
 
+/// An ended job as a poller has seen it. Resuming the job changes its revision.
+struct EndedJob {
+  JobNumber number = 0;
+  std::uint64_t revision = 0;
+  JobCursor identity;
+
+  bool operator<(const EndedJob& other) const {
+    return std::pair(number, revision) < std::pair(other.number, other.revision);
+  }
+};
+
 /// Thread-safe. Methods that take a job id throw Error(kNotFound) for an unknown job. See
 /// DurableCalls for `call` and for the durability of changes.
 class JobService {
@@ -52,7 +63,8 @@ class JobService {
   /// Returns a job's status as soon as it is newer than `query.version`, or after `wait`.
   [[nodiscard]] wire::JobStatus follow(const JobQuery& query, std::chrono::milliseconds wait);
   /// Cancels, pauses or resumes a job. Returns once the command has taken effect, or after `wait`.
-  /// Pausing or resuming an ended job throws Error(kInvalidInput).
+  /// Pausing or resuming an ended job throws Error(kInvalidInput), unless it resumes a resumable
+  /// failure. That throws Error(kFailed) if the checkpoint is corrupt.
   wire::ControlJobResponse control(const std::string& job,
                                    JobCommand command,
                                    std::chrono::milliseconds wait,
@@ -62,8 +74,7 @@ class JobService {
                                                    const std::optional<JobCursor>& after = {});
   /// Returns the jobs that are not in `ended`, and then sets `ended` to all ended jobs. A poller
   /// thereby sees each ended job once.
-  [[nodiscard]] std::vector<wire::JobSummary> list_beyond(
-      std::vector<std::pair<JobNumber, std::string>>& ended);
+  [[nodiscard]] std::vector<wire::JobSummary> list_beyond(std::vector<EndedJob>& ended);
   /// Returns a job's status, specification and options.
   [[nodiscard]] wire::GetJobResponse details(const std::string& job);
   /// Returns the stored files that a job's data came from.
@@ -97,6 +108,8 @@ class JobService {
   [[nodiscard]] wire::JobStatisticsResponse statistics(const std::string& job);
 
  private:
+  /// Resumes a failed job. Releases `lock` while it reads the job's work from the store.
+  void resume_failed(SharedScheduler::Lock& lock, const std::string& id, const std::string& call);
   [[nodiscard]] wire::JobSummary summary_of(const Job& job);
   /// Returns the store's error if it blocks the job, and otherwise the scheduler's notice.
   [[nodiscard]] std::string notice_of(const Job& job, const JobActivity& activity);

@@ -181,6 +181,8 @@ wire::JobStatus report_status(const Job& job,
   report.pending_command = pending_command(job);
   report.ahead = static_cast<std::int32_t>(activity.ahead);
   report.progress = activity.fraction;
+  report.waits_for_nodes = activity.waits_for_nodes;
+  report.resumable = job.end.resumable;
   if (activity.progress) {
     report.round = static_cast<std::int32_t>(activity.progress->round);
     report.shards_done = static_cast<std::int32_t>(activity.progress->tasks_done);

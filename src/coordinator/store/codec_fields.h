@@ -255,6 +255,7 @@ void visit_fields(MaybeConst<JobProgress> auto& progress, const auto& field) {
   field("state", progress.state);
   field("reason", progress.end.reason);
   field("message", progress.end.message);
+  field("resumable", progress.end.resumable);
   field("ended_ms", progress.ended_ms);
   field("summary", progress.summary);
   field("nodes", progress.tallies);

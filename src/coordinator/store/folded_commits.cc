@@ -47,7 +47,8 @@ FoldedCommits fold_commits(std::span<const Record> records) {
       [&](const JobAdded& record) { fold_into(folded, record.job, record.initial); },
       [&](const JobCommitted& record) { fold_into(folded, record.job, record.commit); },
       [&](const StateChanged& record) {
-        if (has_ended(record.state) && folded.by_job.contains(record.job)) {
+        if (has_ended(record.state) && !record.end.resumable &&
+            folded.by_job.contains(record.job)) {
           folded.by_job.at(record.job).entries.clear();
         }
       },

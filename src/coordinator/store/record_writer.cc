@@ -40,7 +40,7 @@ class RecordWriter {
   /// The changes to one job, which are buffered to save round trips to the database.
   struct JobUpdate {
     JobProgress progress;
-    bool ends = false;
+    bool ends = false;  ///< For good: a resumable failure does not count.
     std::map<std::int64_t, std::string> rounds;
     std::map<std::int64_t, std::string> round_tasks;
     std::map<std::int64_t, std::string> events;
@@ -150,7 +150,13 @@ class RecordWriter {
     progress.ended_ms = record.ended_ms;
     progress.tallies = record.tallies;
     progress.statistics = record.statistics;
-    job.ends = has_ended(record.state);
+    progress.result_taken = progress.result_taken && has_ended(record.state);
+    job.ends = has_ended(record.state) && !record.end.resumable;
+  }
+
+  static void update(JobUpdate& job, const JobReleased& /*record*/) {
+    job.progress.end.resumable = false;
+    job.ends = true;
   }
 
   static void update(JobUpdate& job, const JobCommitted& record) {

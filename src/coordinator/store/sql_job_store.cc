@@ -43,6 +43,10 @@ class SqlJobStore final : public JobStore {
     return found && found->ref == ref ? found : std::nullopt;
   }
 
+  [[nodiscard]] std::optional<SavedWork> saved_work(const std::string& job) override {
+    return load_saved_work(backend_, job);
+  }
+
   [[nodiscard]] std::vector<RoundReport> rounds(const std::string& job,
                                                 std::uint32_t after,
                                                 std::uint32_t limit,

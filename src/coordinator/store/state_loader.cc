@@ -28,6 +28,18 @@ std::vector<T> load_table(SqlConnection& sql, const DocumentTable& table) {
   return values;
 }
 
+/// Reads a job's history and entries, without the bytes of their blobs.
+SavedWork read_work_rows(SqlConnection& sql, const std::string& job) {
+  SavedWork work;
+  for (const Document& row : schema::kEntries.range(sql, job)) {
+    work.entries[static_cast<std::uint32_t>(row.number)] = deserialize<job::Entry>(row.content);
+  }
+  for (const Document& row : schema::kRounds.range(sql, job)) {
+    work.rounds.push_back(deserialize<RoundReport>(row.content));
+  }
+  return work;
+}
+
 class StateLoader {
  public:
   explicit StateLoader(const Backend& backend) : backend_(backend) {}
@@ -39,11 +51,16 @@ class StateLoader {
     read_rows();
     adopt_kernel_id();
     for (StoredJob& job : state_.jobs) {
-      if (!read_entry_blobs(job.durable)) {
+      if (!read_entry_blobs(job.durable.entries)) {
         fail(job, "checkpoint_corrupt", "its checkpoint is missing or corrupt");
       }
     }
     return std::move(state_);
+  }
+
+  std::optional<SavedWork> load_work(const std::string& job) && {
+    SavedWork work = read_work_rows(*backend_.database->reader(), job);
+    return read_entry_blobs(work.entries) ? std::optional(std::move(work)) : std::nullopt;
   }
 
  private:
@@ -72,7 +89,7 @@ class StateLoader {
     }
     const bool is_upgrade = kernel_id_ == ml::kernel_id();  // Version 0.2 used only the kernel.
     for (StoredJob& job : state_.jobs) {
-      if (!is_upgrade && !has_ended(job.state)) {
+      if (!is_upgrade && (!has_ended(job.state) || job.end.resumable)) {
         fail(job,
              "kernel_changed",
              "the coordinator's kernel changed to " + current +
@@ -133,13 +150,9 @@ class StateLoader {
     if (has_ended(job.state)) {
       return job;
     }
-    for (const Document& row : schema::kEntries.range(sql, job.id)) {
-      job.durable.entries[static_cast<std::uint32_t>(row.number)] =
-          deserialize<job::Entry>(row.content);
-    }
-    for (const Document& row : schema::kRounds.range(sql, job.id)) {
-      job.rounds.push_back(deserialize<RoundReport>(row.content));
-    }
+    SavedWork work = read_work_rows(sql, job.id);
+    job.durable.entries = std::move(work.entries);
+    job.rounds = std::move(work.rounds);
     if (job.rounds.size() != progress.summary.round) {
       throw sql.name().corrupt("the history of job " + job.id + " is incomplete");
     }
@@ -147,10 +160,10 @@ class StateLoader {
   }
 
   /// Drops the corrupt entries that are recomputable. Returns false if another one is corrupt.
-  bool read_entry_blobs(job::DurableState& durable) {
-    for (auto& [key, entry] : std::exchange(durable.entries, {})) {
+  bool read_entry_blobs(std::map<std::uint32_t, job::Entry>& entries) {
+    for (auto& [key, entry] : std::exchange(entries, {})) {
       if (std::ranges::all_of(entry.blobs, [&](Blob& part) { return read_bytes(part); })) {
-        durable.entries[key] = std::move(entry);
+        entries[key] = std::move(entry);
       } else if (!entry.recomputable) {
         return false;
       }
@@ -199,6 +212,10 @@ void check_kernel(SqlConnection& sql) {
                                  ", but the coordinator was started with " + chosen_kernel_name(),
                              "start with --kernel " + *stored);
   }
+}
+
+std::optional<SavedWork> load_saved_work(const Backend& backend, const std::string& job) {
+  return StateLoader(backend).load_work(job);
 }
 
 StoredState load_stored_state(const Backend& backend, std::uint32_t keep_jobs) try {

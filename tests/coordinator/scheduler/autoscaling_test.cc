@@ -47,6 +47,7 @@ TEST_F(Autoscaling, DemandCountsQueuedAndRunningTasksButNotPausedJobs) {
 }
 
 TEST_F(Autoscaling, TheCapacityTimeoutPausesWhileNodesAreOnTheirWay) {
+  options_.capacity_timeout = 60s;
   start(0);
   submit("job", {});
   run_for(20s);
@@ -55,6 +56,14 @@ TEST_F(Autoscaling, TheCapacityTimeoutPausesWhileNodesAreOnTheirWay) {
   perform(scheduler_->set_provisioning({.notice = "quota exceeded"}, now_));
   EXPECT_NEAR(to_seconds(finish("job")), 40, 0.1);
   EXPECT_THAT(job("job").end.message, testing::HasSubstr("quota exceeded"));
+}
+
+TEST_F(Autoscaling, ErrorsFailAJobWithoutAnExplicitTimeout) {
+  start(0);
+  submit("job", {});
+  run_for(5min);
+  perform(scheduler_->set_provisioning({.notice = "quota exceeded"}, now_));
+  EXPECT_NEAR(to_seconds(finish("job")), 60, 0.1);
 }
 
 }  // namespace

@@ -97,6 +97,38 @@ TEST_F(CapacityTimeout, FailsTheJobAndNamesEachNode) {
               HasSubstr("node:2 has too little memory: injected; node:3 connection refused"));
 }
 
+TEST_F(CapacityTimeout, AJobWaitsForAbsentNodesAndReportsWhy) {
+  start(1);
+  kill(0);
+  submit("job", {});
+  submit("images", {.runs_backbone = true});
+  EXPECT_TRUE(scheduler_->activity(job("job"), now_).waits_for_nodes);
+  run_for(5min);
+  EXPECT_EQ(logged("waiting_for_nodes"), 2U);
+  restart(0);
+  run_for(5min);
+  EXPECT_EQ(job("job").state, JobState::kSucceeded);
+  EXPECT_THAT(scheduler_->activity(job("images"), now_).notice, HasSubstr("cannot run pretrained"));
+}
+
+TEST_F(CapacityTimeout, AFailedJobCanBeResumedUntilItIsReleased) {
+  start(1);
+  nodes_[0].outcome = AttemptStatus::kTooLarge;
+  submit("job", {});
+  submit("released", {});
+  run_for(62s);
+  EXPECT_TRUE(scheduler_->release("released"));
+  nodes_[0].outcome.reset();
+  perform(scheduler_->resume_failed("released", {}, now_));
+  perform(scheduler_->resume_failed("job", {}, now_));
+  EXPECT_FALSE(scheduler_->release("job"));
+  EXPECT_FALSE(scheduler_->is_removable(job("job")));
+  run_for(1s);
+  EXPECT_EQ(job("job").state, JobState::kSucceeded);
+  EXPECT_EQ(job("released").state, JobState::kFailed);
+  EXPECT_EQ(scheduler_->unfinished_jobs(), 0U);
+}
+
 TEST_F(CapacityTimeout, IgnoresWaitingForOtherJobs) {
   options_.capacity_timeout = 1s;
   start(1);

@@ -158,8 +158,15 @@ void MemoryStore::keep(const StateChanged& record) {
   job.ended_ms = record.ended_ms;
   job.tallies = record.tallies;
   job.statistics = record.statistics;
-  if (has_ended(job.state)) {
+  if (has_ended(job.state) && !job.end.resumable) {
     job.durable.entries.clear();
+  }
+}
+
+void MemoryStore::keep(const JobReleased& record) {
+  if (StoredJob* const job = find(record.job)) {
+    job->end.resumable = false;
+    job->durable.entries.clear();
   }
 }
 
@@ -233,6 +240,18 @@ std::optional<Blob> MemoryStore::read_blob(const BlobRef& ref, BlobCache* /*cach
     }
   }
   return std::nullopt;
+}
+
+std::optional<SavedWork> MemoryStore::saved_work(const std::string& job) {
+  SavedWork work = {.rounds = rounds(job, 0, UINT32_MAX, false)};
+  const std::lock_guard lock(mutex_);
+  work.entries = find(job)->durable.entries;
+  for (auto& [key, entry] : work.entries) {
+    for (Blob& part : entry.blobs) {
+      part = make_blob(std::string(*part.bytes));
+    }
+  }
+  return work;
 }
 
 std::vector<RoundReport> MemoryStore::rounds(const std::string& job,

@@ -72,6 +72,7 @@ class MemoryStore final : public JobStore {
   [[nodiscard]] BlobPin pin_blobs(std::span<const BlobRef> /*refs*/) override { return nullptr; }
   [[nodiscard]] std::vector<Digest> missing_blobs(std::span<const BlobRef> refs) override;
   [[nodiscard]] std::optional<Blob> read_blob(const BlobRef& ref, BlobCache* cache) override;
+  [[nodiscard]] std::optional<SavedWork> saved_work(const std::string& job) override;
   [[nodiscard]] std::vector<RoundReport> rounds(const std::string& job,
                                                 std::uint32_t after,
                                                 std::uint32_t limit,
@@ -90,6 +91,7 @@ class MemoryStore final : public JobStore {
   void keep(const JobCommitted& record);
   void keep(const ResultTaken& record);
   void keep(const StateChanged& record);
+  void keep(const JobReleased& record);
   void keep(const JobRemoved& record);
   void keep(const JobLogged& record);
   void keep(const NodeAdded& record);

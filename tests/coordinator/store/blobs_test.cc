@@ -114,6 +114,22 @@ TEST_P(StoreContract, ACorruptCheckpointFailsOnlyItsJob) {
   EXPECT_EQ(restart().jobs.at(0).ended_ms, state.jobs.at(0).ended_ms);
 }
 
+TEST_P(StoreContract, AFailedJobKeepsItsWorkUntilItIsReleased) {
+  commit({added("a"),
+          finished_large("a", 1),
+          StateChanged{"a", JobState::kFailed, {"no_capacity", "", true}, 1, {}}});
+  EXPECT_TRUE(restart().jobs.at(0).end.resumable);
+  jobs().collect_garbage();
+  const SavedWork work = jobs().saved_work("a").value();
+  EXPECT_THAT(work.rounds, SizeIs(1));
+  EXPECT_NE(work.entries.at(0).blobs.at(0).bytes, nullptr);
+  sandbox_.corrupt(large_blob(1));
+  EXPECT_FALSE(jobs().saved_work("a"));
+  commit({JobReleased{"a"}});
+  EXPECT_FALSE(restart().jobs.at(0).end.resumable);
+  EXPECT_TRUE(jobs().saved_work("a").value().entries.empty());
+}
+
 TEST_P(StoreContract, CorruptRowsAreNotServed) {
   commit(sample_history());
   leader_->store->accounts()->save("users");

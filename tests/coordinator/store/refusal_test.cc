@@ -30,12 +30,15 @@ TEST_P(StoreContract, RefusesAnotherKernel) {
 
 TEST_P(StoreContract, DoesNotResumeTheJobsOfAnotherKernelId) {
   commit({added("a"), finished("a", 1)});
+  commit({added("failed"),
+          StateChanged{"failed", JobState::kFailed, {"no_capacity", "", true}, 1, {}}});
   schema::kSettings.put(*sandbox_.connect(), {"kernel_id", 0, "another-instruction-set"});
   EXPECT_THAT(restart().jobs.at(0).end.message, HasSubstr("kernel changed"));
   commit({added("b")});
   const StoredState state = restart();
   EXPECT_EQ(state.jobs.at(0).state, JobState::kFailed);
-  EXPECT_EQ(state.jobs.at(1).state, JobState::kPending);
+  EXPECT_FALSE(state.jobs.at(1).end.resumable);
+  EXPECT_EQ(state.jobs.at(2).state, JobState::kPending);
 }
 
 TEST_P(StoreContract, RefusesAForeignDatabase) {

@@ -49,6 +49,7 @@ function Controls({ job }: Props) {
           Edit and retrain
         </a>
       )}
+      {job.resumable && <button onClick={() => command("resume")}>Resume</button>}
       {job.ended ? (
         <button onClick={() => confirm("Delete this job? Its model will be kept.") && remove()}>Delete</button>
       ) : (

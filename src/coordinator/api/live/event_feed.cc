@@ -151,13 +151,16 @@ void EventFeed::compare_jobs() {
   const auto ended_before = ended_jobs_;
   auto jobs = by(&wire::JobSummary::job_id, coordinator_.jobs().list_beyond(ended_jobs_));
   for (const auto& job : ended_before) {
-    if (!std::binary_search(ended_jobs_.begin(), ended_jobs_.end(), job)) {
-      publish("jobs", job.second, nullptr);
+    const auto changed = jobs.find(job.identity.job);
+    const bool still_exists =
+        changed != jobs.end() && changed->second.submitted == job.identity.submitted_ms;
+    if (!still_exists && !std::binary_search(ended_jobs_.begin(), ended_jobs_.end(), job)) {
+      publish("jobs", job.identity.job, nullptr);
     }
   }
   publish_changes("jobs", live_jobs_, std::move(jobs));
-  for (const auto& [number, id] : ended_jobs_) {
-    live_jobs_.erase(id);
+  for (const EndedJob& job : ended_jobs_) {
+    live_jobs_.erase(job.identity.job);
   }
 }
 

@@ -50,7 +50,7 @@ class EventFeed {
 
   Coordinator& coordinator_;
   // The previous snapshot, used only by the feed's thread.
-  std::vector<std::pair<JobNumber, std::string>> ended_jobs_;
+  std::vector<EndedJob> ended_jobs_;
   std::map<std::string, wire::JobSummary> live_jobs_;
   std::map<std::string, wire::NodeStatus> nodes_;
   std::map<std::string, wire::ModelSummary> models_;

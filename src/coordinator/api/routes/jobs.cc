@@ -81,7 +81,7 @@ Routes job_routes() {
             &control<JobCommand::kPause>),
       route("POST /api/v1/jobs/{job_id}:resume",
             "controlJob.resume",
-            "Resume a paused job.",
+            "Resume a paused or failed job from its finished work.",
             &control<JobCommand::kResume>),
       route("POST /api/v1/jobs/{job_id}:cancel",
             "controlJob.cancel",
