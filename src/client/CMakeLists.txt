@@ -4,7 +4,8 @@ gradmill_sources(gradmill_cli_commands
           commands/evaluate_command.cc commands/explain_command.cc commands/fault_commands.cc commands/file_commands.cc
           commands/garbage_command.cc commands/job_commands.cc
           commands/job_control.cc commands/job_following.cc commands/job_logs.cc commands/job_profile.cc
-          commands/job_reference.cc commands/job_scheduling.cc commands/local_job.cc commands/log_pipe.cc
+          commands/job_reference.cc commands/job_scheduling.cc commands/local_job.cc commands/local_node.cc
+          commands/log_pipe.cc
           commands/model_commands.cc commands/model_source.cc commands/node_commands.cc commands/predict_command.cc
           commands/prediction_fetching.cc commands/prediction_input.cc commands/prediction_job.cc
           commands/prediction_output.cc commands/query_commands.cc commands/stored_prediction.cc

@@ -1,6 +1,7 @@
 """One command for a cluster with its page."""
 
 import os
+import signal
 import socket
 import subprocess
 from unittest import mock
@@ -37,6 +38,28 @@ class Up(Case):
             servers = [up.address] + [node["node"] for node in self.ok("GET nodes")["nodes"] if node["state"] == "alive"]
             stop(up)
             eventually(lambda: all(map(is_closed, servers)))
+
+    def test_restarts_a_killed_node_with_backoff_and_rotates_its_log(self):
+        log = self.folder / "state/local-nodes/local-1.log"
+        log.parent.mkdir(parents=True)
+        log.write_text("x" * 1_000_000)
+        up = self.launch([BIN / "gradmill", "up", "--http", "0", "--port", "0", "--nodes", "1", "--state-dir", "state", "--no-open"],
+                         r"\nhttp://(\S+)\n")
+        self.port = int(up.address.split(":")[1])
+
+        def live_nodes():
+            return {node["incarnation"] for node in self.ok("GET nodes")["nodes"] if node["state"] == "alive"}
+
+        eventually(live_nodes)
+        for _ in range(2):
+            before = live_nodes()
+            os.kill(int(subprocess.check_output(["pgrep", "-P", str(up.pid), "compute_node"])), signal.SIGKILL)
+            eventually(lambda: live_nodes() - before)
+        self.assertEqual(len(self.ok("GET nodes")["nodes"]), 1)
+        self.assertEqual(self.train()["state"], "succeeded")
+        self.assertLess(log.stat().st_size, 10_000)
+        self.assertRegex(log.read_text(), r"(?s)signal 9.*in 0\.1 s.*listening on.*in 0\.2 s")
+        self.assertTrue(log.with_suffix(".log.1").exists())
 
     def test_node_names_work_wherever_addresses_do(self):
         self.start(nodes=0)

@@ -74,6 +74,7 @@ void ChildProcess::terminate() const { ::kill(id_, SIGTERM); }
 int ChildProcess::wait() {
   int status = 0;
   ::waitpid(std::exchange(id_, 0), &status, 0);
+  fatal_signal_ = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
   return WIFEXITED(status) ? WEXITSTATUS(status) : 1;
 }
 

@@ -32,9 +32,12 @@ class ChildProcess {
   void terminate() const;
   /// Waits for the child to exit and returns its exit code, or 1 if a signal killed it.
   int wait();
+  /// Returns the signal that killed the child, or 0. Call it after wait().
+  [[nodiscard]] int fatal_signal() const { return fatal_signal_; }
 
  private:
   pid_t id_ = 0;
+  int fatal_signal_ = 0;
 };
 
 /// Returns the path from which this program was loaded, even if the file has since been replaced.

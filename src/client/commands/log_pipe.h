@@ -17,8 +17,6 @@ class LogPipe {
 
   /// Hands over the write end. The caller must close it once the child has started.
   [[nodiscard]] Descriptor take_write_end() { return std::move(write_end_); }
-  /// Returns the descriptor to poll.
-  [[nodiscard]] int read_end() const { return read_end_.get(); }
   /// Waits for a line and returns it without its newline. Returns nullopt once the child has
   /// exited.
   [[nodiscard]] std::optional<std::string> next_line() const;

@@ -1,19 +1,21 @@
 #include "client/commands/up_command.h"
 
-#include <fcntl.h>
-
 #include <filesystem>
+#include <functional>
 #include <list>
+#include <mutex>
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
+#include "base/environment.h"
 #include "base/error.h"
 #include "base/processors.h"
 #include "base/program/arguments.h"
 #include "base/program/child_process.h"
 #include "base/program/thread_options.h"
 #include "client/commands/cluster_bootstrap.h"
+#include "client/commands/local_node.h"
 #include "client/commands/log_pipe.h"
 #include "client/login/own_cluster.h"
 #include "client/report/json_output.h"
@@ -69,34 +71,36 @@ std::vector<std::string> coordinator_arguments(const UpRequest& request,
   return words;
 }
 
-/// Starts the compute nodes and divides the cores among them. Their logs are discarded, because the
-/// coordinator logs their state changes.
-std::list<program::ChildProcess> start_nodes(int requested,
-                                             const std::string& coordinator,
-                                             const std::string& token) {
-  // The nodes inherit OMP_NUM_THREADS, so each slot occupies that many cores.
-  const int total_slots = std::max(1, usable_processors() / program::omp_num_threads().value_or(1));
-  const int count = requested > 0 ? requested : std::min(total_slots, 4);
-  const Descriptor discarded(::open("/dev/null", O_WRONLY | O_CLOEXEC));
-  std::list<program::ChildProcess> nodes;
-  for (int n = 0; n < count; ++n) {
-    const std::string slots = std::to_string(std::clamp((total_slots + n) / count, 1, 64));
-    nodes.emplace_back(std::vector<std::string>{program::sibling_executable("compute_node"),
-                                                "0",
-                                                "0",
-                                                "--name",
-                                                fmt::format("local-{}", n + 1),
-                                                "--slots",
-                                                slots,
-                                                "--join",
-                                                coordinator,
-                                                "--same-account-only",
-                                                "--enable-fault-injection"},
-                       discarded,
-                       std::vector{"GRADMILL_NODE_TOKEN=" + token});
+std::string local_nodes_directory(const UpRequest& request) {
+  if (!request.state_directory.empty()) {
+    return request.state_directory + "/local-nodes";
   }
-  return nodes;
+  const std::optional<std::string> home = xdg_directory("XDG_STATE_HOME", ".local/state");
+  require_input(home.has_value(),
+                "HOME is not set; specify the state directory with --state-dir DIR");
+  return *home + "/gradmill/local-nodes";
 }
+
+/// The supervised compute nodes.
+struct LocalNodes {
+  std::function<void(const std::string&)> report;  ///< See LocalNodeOptions.
+  std::list<LocalNode> running{};
+
+  /// Starts the nodes and divides the cores among them.
+  void start(const UpRequest& request, const std::string& coordinator, const std::string& token) {
+    // The nodes inherit OMP_NUM_THREADS, so each slot occupies that many cores.
+    const int slots = std::max(1, usable_processors() / program::omp_num_threads().value_or(1));
+    const int count = request.nodes > 0 ? request.nodes : std::min(slots, 4);
+    for (int n = 0; n < count; ++n) {
+      running.emplace_back(LocalNodeOptions{.name = fmt::format("local-{}", n + 1),
+                                            .slots = std::clamp((slots + n) / count, 1, 64),
+                                            .coordinator = coordinator,
+                                            .token = token,
+                                            .directory = local_nodes_directory(request),
+                                            .report = report});
+    }
+  }
+};
 
 void print_local_access(const Console& console,
                         Format format,
@@ -146,35 +150,36 @@ void print_secure_access(const Console& console,
                  "; press Ctrl-C to stop");
 }
 
-/// Finishes the start-up once the coordinator is listening, sets `record`, and returns the local
-/// nodes.
-std::list<program::ChildProcess> finish_cluster_start(
-    const UpRequest& request,
-    const std::optional<ClusterBootstrap>& bootstrap,
-    const std::string& listening,
-    std::string page,
-    std::optional<OwnClusterRecord>& record,
-    const Console& console) {
-  std::list<program::ChildProcess> nodes;
+/// What exists only once the coordinator is listening.
+struct StartedCluster {
+  LocalNodes nodes;
+  std::optional<OwnClusterRecord> record{};
+};
+
+void finish_cluster_start(const UpRequest& request,
+                          const std::optional<ClusterBootstrap>& bootstrap,
+                          const std::string& listening,
+                          std::string page,
+                          StartedCluster& cluster,
+                          const Console& console) {
   if (bootstrap) {
     const Address bound = parse_address(listening).value();
     const char* const loopback = bound.host == "::" ? "::1" : "127.0.0.1";
     const Address local = is_loopback(bound.host) ? bound : Address{loopback, bound.port};
     const Address advertised{request.host, bound.port};
     const ClusterAccess access = bootstrap->create_access(local, advertised);
-    nodes = start_nodes(request.nodes, local.text(), access.node_token);
+    cluster.nodes.start(request, local.text(), access.node_token);
     page = "https://" + host_in_url(request.host) + page.substr(page.rfind(':'));
-    record.emplace(OwnCluster{advertised.text(), true, request.state_directory});
+    cluster.record.emplace(OwnCluster{advertised.text(), true, request.state_directory});
     print_secure_access(console, request.format, page, advertised.text(), access);
   } else {
-    nodes = start_nodes(request.nodes, listening, "");
-    record.emplace(OwnCluster{listening, false, request.state_directory});
+    cluster.nodes.start(request, listening, "");
+    cluster.record.emplace(OwnCluster{listening, false, request.state_directory});
     print_local_access(console, request.format, page, listening);
   }
   if (request.opens_browser) {
     program::open_in_browser(page);
   }
-  return nodes;
 }
 
 }  // namespace
@@ -247,24 +252,32 @@ int run(const UpRequest& request, CoordinatorClient& /*link*/, const Console& co
   }
   program::ChildProcess coordinator(coordinator_arguments(request, bootstrap),
                                     log.take_write_end());
-  std::list<program::ChildProcess> nodes;
+  std::mutex console_mutex;
+  const auto report = [&](const std::string& message) {
+    const std::lock_guard lock(console_mutex);
+    console.notify(message);
+  };
+  StartedCluster cluster{{report}};
   {
     const std::stop_callback on_stop(console.stop, [&] { coordinator.terminate(); });
-    std::optional<OwnClusterRecord> record;
     std::string web_ui_url;
     while (const std::optional<std::string> line = log.next_line()) {
       if (bootstrap && line->starts_with("coordinator: the web UI rejects all requests")) {
         continue;  // The bootstrap is about to create the first user.
       }
+      const std::lock_guard lock(console_mutex);
       console.print_line(*line);
       const std::string last_word = line->substr(line->rfind(' ') + 1);
       if (line->starts_with("coordinator: web UI at ")) {
         web_ui_url = last_word;
       } else if (line->starts_with("coordinator: listening on ")) {
-        nodes = finish_cluster_start(request, bootstrap, last_word, web_ui_url, record, console);
+        finish_cluster_start(request, bootstrap, last_word, web_ui_url, cluster, console);
         bootstrap.reset();  // Deletes the admin token.
       }
     }
+  }
+  for (LocalNode& node : cluster.nodes.running) {
+    node.request_stop();  // They shut down in parallel.
   }
   return coordinator.wait();
 }

@@ -101,9 +101,10 @@ void StateDirectory::check_entries() const {
           "cannot be used: " + file + " in it is not a file (symbolic links are not followed)",
           "replace it");
     }
-    const bool is_expected = file == "lock" ? is_lock_file(entry.path())
-                                            : is_in_use || file == "gradmill.db" ||
-                                                  file == "blobs" || file == "lost+found";
+    const bool is_expected = file == "lock"
+                                 ? is_lock_file(entry.path())
+                                 : is_in_use || file == "gradmill.db" || file == "blobs" ||
+                                       file == "local-nodes" || file == "lost+found";
     if (!is_expected) {
       throw invalid_input(name_.text() + " contains files that gradmill did not write, such as " +
                           file + "; use a new or empty directory as --state-dir");
