@@ -177,6 +177,7 @@ struct JobStatus {
   28: optional common.Diagnostic quality_warning,                    // A warning that explains why the version was not
                                                  // promoted to champion automatically.
   21: i64 submitted (format = "time"),
+  60: string created_by,  // The user who submitted the job; empty without authentication.
   22: i64 ended (format = "time"),
   23: optional double seconds,                   // Time from `submitted` to `ended`.
   24: list<NodeReport> nodes,
@@ -237,6 +238,7 @@ struct JobSummary {
   13: optional string registered,
   14: i64 tasks,                         // Number of accepted task results.
   15: i64 submitted (format = "time"),
+  60: string created_by,  // The user who submitted the job; empty without authentication.
   16: i64 ended (format = "time"),
   17: optional double seconds,
   18: string reason,
@@ -523,6 +525,7 @@ struct ModelDetails {
   2: i64 version,                              // The model version, starting at 1.
   3: list<string> aliases,                     // The aliases that point to this version, sorted.
   4: i64 created (format = "time"),
+  60: string created_by,  // The user who trained or imported it; empty without authentication.
   5: optional double validation_error,         // The validation error at `round`.
   6: list<MemberGroup> member_groups,          // Empty for a pretrained model without a head.
   7: i32 outputs,                              // Number of classes or targets of the members.
@@ -578,6 +581,7 @@ struct ModelSummary {
   7: string optimizer,            // The training optimiser; empty if unknown.
   8: string job_id,               // The training job; empty for an imported model.
   9: i64 created (format = "time"),
+  60: string created_by,  // The user who trained or imported it; empty without authentication.
   10: map<string, double> metric,  // Name and value of the selection metric, if known.
   12: map<string, double> metrics,  // Validation metrics, without the per-class scores.
   14: optional i64 previous_champion,  // Of the champion: the version that a rollback restores.
@@ -776,14 +780,20 @@ enum CredentialRole { UNKNOWN = 0, VIEWER = 1, OPERATOR = 2, ADMIN = 3, NODE = 4
 
 /** A join token without its secret, or a certificate that was issued for a token. */
 struct Credential {
-  1: string name,  // token-ID, or the certificate's common name: ROLE-ID.
-  2: CredentialRole role,
+  1: string name,  // token-ID, or the certificate's common name, such as login-ID or node-ID.
+  2: CredentialRole role,  // With a `user`, that user's current role.
   3: string description,
   4: i64 created (format = "time"),
   5: i64 expires (format = "time"),
   6: bool revoked,
   7: string token,  // Certificates only. The name of the token that was presented.
-  8: string node    // Node certificates only. The host:port at which the node last joined.
+  8: string node,   // Node certificates only. The host:port at which the node last joined.
+  9: string user,   // The owner of a login or login token. Empty for nodes, and for logins from
+                    // version 0.2 or from the coordinator's admin token.
+  10: string user_id,     // Distinguishes users who have had the same name.
+  11: string created_by,  // The user who created the token, if any. The token can be used only
+                          // while that user is an admin.
+  12: string creator_id   // Like `user_id`, for `created_by`.
 }
 
 /** Exchanges a join token for a certificate. The caller needs no certificate. */
@@ -798,6 +808,9 @@ struct RenewCertificateRequest {
   1: string signing_request  // For the key of the caller's certificate.
 }
 
+/** Revokes the caller's own login. */
+struct LogOutRequest {}
+
 struct IssuedCertificate {
   1: Credential credential,
   2: string certificate,  // In PEM format.
@@ -805,7 +818,8 @@ struct IssuedCertificate {
 }
 
 struct CreateJoinTokenRequest {
-  1: CredentialRole role,  // Defaults to node.
+  4: string user,          // The user who logs in with the token. Omit it for a node token.
+  1: CredentialRole role,  // Optional. It must be the role of `user`, or else node.
   2: i64 seconds = 86400,  // How long the token can be used.
   3: string description    // Up to 128 printable characters.
 }
@@ -976,7 +990,7 @@ struct PredictResponse {
  */
 enum UserRole { UNKNOWN = 0, VIEWER = 1, OPERATOR = 2, ADMIN = 3 }
 
-/** A user account for the web UI and the HTTP API. */
+/** A person's account, for the web UI, the HTTP API and command-line logins. */
 struct User {
   1: string name,
   2: UserRole role,
@@ -1001,7 +1015,7 @@ struct ChangeUserRequest {
   4: common.CallId call_id      // Optional idempotency key.
 }
 
-/** Deletes a user and revokes the user's sessions and API tokens. */
+/** Deletes a user and revokes the user's sessions, tokens and logins. */
 struct DeleteUserRequest {
   1: string name,
   2: common.CallId call_id  // Optional idempotency key.
@@ -1116,6 +1130,10 @@ service CoordinatorService {
               3: common.NotFound missing, 4: common.Unavailable unavailable,
               5: common.NotAllowed refused),
   IssuedCertificate renewCertificate(1: RenewCertificateRequest request)
+      throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
+              3: common.NotFound missing, 4: common.Unavailable unavailable,
+              5: common.NotAllowed refused),
+  Credential logOut(1: LogOutRequest request)
       throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
               3: common.NotFound missing, 4: common.Unavailable unavailable,
               5: common.NotAllowed refused),

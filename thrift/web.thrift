@@ -591,10 +591,11 @@ struct TokenRequest {
   1: string token_id
 }
 
-/** An audit log entry, which records a successful or attempted change. */
+/** An audit log entry, which records a change or a refused call. */
 struct AuditEntry {
   1: i64 time (format = "time"),
   2: string user,     // The caller; empty if authentication was not required.
+  7: string credential,  // The caller's certificate or API token, if any.
   3: string address,  // The client's network address.
   4: string action,   // The operation name.
   5: string subject,  // The affected job, model, node or user.
@@ -603,6 +604,8 @@ struct AuditEntry {
 
 struct AuditPage {
   1: list<AuditEntry> entries,    // Sorted newest first.
+  3: i64 anonymous_refusals,      // Refused calls of unauthenticated peers since this coordinator
+                                  // became the leader.
   2: optional string next_cursor  // Cursor of the next page; null on the last page.
 }
 
@@ -611,7 +614,8 @@ struct StoredUser {
   1: coordinator.User user,
   2: string password_hash,  // An Argon2id hash in libsodium's string format.
   3: list<Token> tokens,
-  4: list<Token> sessions
+  4: list<Token> sessions,
+  5: string id  // Random, so that it differs if the name is reused. Empty if version 0.2 created it.
 }
 
 /**

@@ -72,7 +72,8 @@ void AutoTls::load_authority(Store& store) {
   }
 }
 
-std::unique_ptr<Enrollments> AutoTls::make_enrollments(CredentialStore& store) const {
+std::unique_ptr<Enrollments> AutoTls::make_enrollments(CredentialStore& store,
+                                                       const Accounts& accounts) const {
   if (!request_.auto_tls) {
     return nullptr;
   }
@@ -84,7 +85,7 @@ std::unique_ptr<Enrollments> AutoTls::make_enrollments(CredentialStore& store) c
     write_token_file(given.admin_token_file, token);
     options.tokens.push_back({token, wire::CredentialRole::ADMIN, "--admin-token-file"});
   }
-  return std::make_unique<Enrollments>(store, *authority_, std::move(options));
+  return std::make_unique<Enrollments>(store, accounts, *authority_, std::move(options));
 }
 
 void AutoTls::start(const pki::Authority& authority) {

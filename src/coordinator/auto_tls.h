@@ -26,8 +26,9 @@ class AutoTls {
   void load_authority(Store& store);
 
   /// Loads the leader's credentials and writes --admin-token-file. Call load_authority() first.
-  /// Returns null without --auto-tls. `store` must outlive the result.
-  [[nodiscard]] std::unique_ptr<Enrollments> make_enrollments(CredentialStore& store) const;
+  /// Returns null without --auto-tls. The arguments must outlive the result.
+  [[nodiscard]] std::unique_ptr<Enrollments> make_enrollments(CredentialStore& store,
+                                                              const Accounts& accounts) const;
 
  private:
   void start(const pki::Authority& authority);

@@ -122,8 +122,8 @@ struct Services {
         audit_store(store.audit()),
         file_store(store.files()),
         credential_store(store.credentials()),
-        enrollments(auto_tls.make_enrollments(*credential_store)),
         accounts(*account_store, request.http && !request.http->is_open_without_users),
+        enrollments(auto_tls.make_enrollments(*credential_store, accounts)),
         links(make_thrift_node_links({.coordinator = state.coordinator, .epoch = state.epoch},
                                      heartbeat_deadline(request.options.scheduler.detection),
                                      tls_to_nodes(protection, enrollments.get()))),
@@ -157,8 +157,8 @@ struct Services {
   const std::unique_ptr<AuditStore> audit_store;
   const std::unique_ptr<FileStore> file_store;
   const std::unique_ptr<CredentialStore> credential_store;
-  const std::unique_ptr<Enrollments> enrollments;  ///< Null without --auto-tls.
   Accounts accounts;
+  const std::unique_ptr<Enrollments> enrollments;  ///< Null without --auto-tls.
   AuditLog audit{*audit_store};
   const NodeLinkFactories links;
   Coordinator coordinator;

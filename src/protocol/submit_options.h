@@ -15,6 +15,7 @@ struct SubmitOptions {
   JobPriority priority{};
   std::vector<FileRef> inputs{};  ///< The stored files that the data came from.
   NodeFilter nodes{};
+  std::string created_by{};  ///< The authenticated submitter, which only the coordinator sets.
 };
 
 }  // namespace gradmill

@@ -108,7 +108,9 @@ bool is_read_only(const fuzz::DecodedReply& answer) {
 /// Without a valid token, a peer that has no certificate can do nothing but say hello.
 void check_unauthenticated(World& world, std::string_view input) {
   static fuzz::MemoryCredentialStore store;
-  static Enrollments enrollments(store, pki::Authority(pki::Authority::generate()), {});
+  static MemoryAccounts users;
+  static Enrollments enrollments(
+      store, users.accounts, pki::Authority(pki::Authority::generate()), {});
   CoordinatorParts parts = world.parts();
   parts.enrollments = &enrollments;
   const auto handlers = make_coordinator_handlers([&] { return parts; }, 2);

@@ -24,6 +24,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "coordinator/access/enrollments.h"
+#include "coordinator/service/memory_accounts.h"
 #include "fuzz/memory_credential_store.h"
 #include "fuzz/target.h"
 #include "net/rpc/openssl.h"
@@ -47,6 +48,16 @@ struct Keys {
 const Keys& keys() {
   static const Keys shared;
   return shared;
+}
+
+/// Each user is named after the value of its role. Loading them avoids hashing passwords.
+const Accounts& accounts_with_each_role() {
+  static MemoryAccounts store;
+  store.saved =
+      R"({"users": {"1": {"user": {"role": "viewer"}}, "2": {"user": {"role": "operator"}},
+                              "3": {"user": {"role": "admin"}}}})";
+  static const Accounts accounts(store);
+  return accounts;
 }
 
 /// XORs the DER encoding of `pem` with `edits`, which are pairs of an offset and a mask.
@@ -141,7 +152,9 @@ class History {
     }
   }
 
-  void restart() { enrollments_.emplace(store_, keys().authority, options_); }
+  void restart() {
+    enrollments_.emplace(store_, accounts_with_each_role(), keys().authority, options_);
+  }
 
   void enroll(std::string_view line) {
     const auto* const token = choose(tokens_, line);
@@ -177,6 +190,7 @@ class History {
   void create_token(std::string_view line) {
     wire::CreateJoinTokenRequest request;
     request.role = static_cast<CredentialRole::type>(take_byte(line) - '0');
+    request.user = request.role == CredentialRole::NODE ? "" : std::to_string(request.role);
     std::from_chars(line.data(), line.data() + line.size(), request.seconds);
     request.description = description_;
     const wire::NewJoinToken created = enrollments_->create_token(request);

@@ -22,9 +22,9 @@ class Account(Deployment):
         del self.environment["GRADMILL_COORDINATOR"]
         self.environment["XDG_CONFIG_HOME"] = str(self.directory / "config")
 
-    def gradmill(self, *arguments, code=0, **variables):
+    def gradmill(self, *arguments, code=0, stdin=None, **variables):
         """Returns the output of a command, or its error message if it is expected to fail."""
-        done = subprocess.run([*self.command, *map(str, arguments)], cwd=self.directory, text=True,
+        done = subprocess.run([*self.command, *map(str, arguments)], cwd=self.directory, text=True, input=stdin,
                               env={**self.environment, **variables}, capture_output=True, timeout=300)
         assert done.returncode == code, done.stderr
         assert not re.search(r"gm1\.[0-9a-f]{64}", done.stderr), "a token was logged"

@@ -17,8 +17,11 @@ class AutoTls(Case):
         standby = cluster.add_coordinator(*store, "--auto-tls")
         for addresses in (standby.address, cluster.addresses):  # The standby refers a joiner to the leader.
             cluster.client("login", addresses, "--token", token_file.read_text().strip(), at="")
-        node_token, login_token = (cluster.client("token", "create", "--role", role)["token"]
-                                   for role in ("node", "viewer"))
+        for user in ("ada", "bob"):
+            cluster.client("user", "add", user, stdin="a long password")
+        node_token, login_token, _ = (cluster.client("token", "create", *options)["token"]
+                                      for options in ([], ["--user", "ada"], ["--user", "bob"]))
+        cluster.client("user", "delete", "bob")
         cluster.add_node("1min", options=["--token", node_token])
 
         leader.kill()
@@ -28,6 +31,8 @@ class AutoTls(Case):
         self.assertEqual(cluster.nodes[0].process.wait(120), 5)
         cluster.add_node(options=["--token", node_token])
         self.assertEqual(result()["parameters_sha256"], expected_hash)
+
+        self.assertEqual([token["user"] for token in cluster.client("token", "list")["tokens"] if token["user"]], ["ada"])
 
         restored = ["--state-dir", cluster.directory / "restored"]
         cluster.client("backup", "state.backup", *store)

@@ -25,7 +25,8 @@ class Login(unittest.TestCase):
         return created["token"], created["credential"]["name"]
 
     def test_login_lasts_until_it_is_revoked_or_forgotten(self):
-        token, _ = self.new_token("--role", "viewer")
+        self.owner.gradmill("user", "add", "eve", stdin="a long password")
+        token, _ = self.new_token("--user", "eve")
         login = self.user.query("login", self.up.address, GRADMILL_TOKEN=token)
         wait_until(lambda: "local-1" in self.user.live_nodes(), "the local node")
         self.assertEqual(next(self.user.directory.rglob("*.key")).stat().st_mode & 0o777, 0o600)
@@ -41,6 +42,22 @@ class Login(unittest.TestCase):
         self.assertEqual(self.user.gradmill("logout"), "logged out\n")
         self.assertEqual(list(self.user.directory.rglob("*.key")), [])
         self.assertIn("run gradmill login", self.user.gradmill("job", "list", code=2))
+
+    def test_logout_and_a_new_login_revoke_the_old_login(self):
+        names = [self.user.query(*self.up.login)["name"] for _ in range(2)]
+        self.assertTrue(self.user.query("logout")["revoked"])
+        self.assertNotRegex(self.owner.gradmill("token", "list"), "|".join(names))
+
+    def test_jobs_and_models_keep_their_creator(self):
+        self.owner.gradmill("user", "add", "bob", "--role", "operator", stdin="a long password")
+        self.user.gradmill("login", self.up.address, "--token", self.new_token("--user", "bob")[0])
+        for account in (self.user, self.owner):  # The second submission refers to the same job.
+            account.gradmill(*training(1), "--id", "mine", "--model", "mine")
+        self.owner.gradmill("user", "delete", "bob")
+        self.assertIn("user was deleted", self.user.gradmill("job", "list", code=5))
+        for noun in ("job", "model"):
+            self.assertRegex(self.owner.gradmill(noun, "show", "mine"), r"created by: +bob")
+            self.assertIn(" bob", self.owner.gradmill(noun, "list"))
 
     def test_removed_node_is_locked_out_until_it_gets_a_new_token(self):
         join = ["join", self.up.address, "--name", "ada", *self.user.loopback_options()]
@@ -98,10 +115,17 @@ class Login(unittest.TestCase):
                 self.assertNotIn(secret, message)
         self.assertEqual(list(self.user.directory.rglob("*.key")), [])
 
-    def test_up_updates_its_own_login_when_the_host_changes(self):
-        self.user.up("127.0.0.2").stop()
+    def test_up_reuses_its_own_login_when_the_host_changes(self):
+        first = self.user.up("127.0.0.2")
+        (login,) = self.user.query("token", "list")["logins"]
+        first.stop()
         moved = self.user.up()
         self.assertIn(moved.address, self.user.gradmill("token", "create"))
+        after = self.user.query("token", "list")
+        self.assertEqual([(each["name"], each["user"]) for each in after["logins"]], [(login["name"], "admin")])
+        self.assertEqual([token["user"] for token in after["tokens"] if token["user"]], ["admin"])
+        moved.stop()
+        self.assertEqual(self.user.query("logout"), {"was_logged_in": True, "revoked": False})
 
     def test_up_keeps_a_login_to_another_cluster(self):
         self.user.gradmill(*self.up.login)

@@ -208,6 +208,7 @@ class Description(Case):
         self.kill(self.coordinator)
         self.start_with_auto_tls()
         name = self.call("createJoinToken", body={"role": "node"})["credential"]["name"]
+        self.call("createJoinToken", 404, {"user": "no"})
         self.call("listCredentials")
         self.call("revokeCredential", name=name)
         self.call("revokeCredential", 404, name="no")

@@ -10,7 +10,7 @@ import time
 import thriftpy2
 import thriftpy2.rpc
 import thriftpy2.transport
-from cluster import BIN, ROOT, Case, eventually
+from cluster import BIN, PASSWORD, ROOT, Case, eventually
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
@@ -58,6 +58,9 @@ class Enrollment(Case):
         return issued
 
     def token(self, role="node", **fields):
+        """A login token belongs to a user who is named after the role."""
+        if role != "node":
+            fields["user"] = self.ok("POST users", {"name": role, "password": PASSWORD, "role": role})["name"]
         return self.ok("POST join-tokens", {"role": role, **fields})
 
     def denied(self, words, error=idl.common.NotAllowed):
@@ -74,7 +77,7 @@ class Enrollment(Case):
 
         def allowed(holder):
             client, calls = self.rpc(holder), set()
-            for name in idl.CoordinatorService.thrift_services:
+            for name in sorted(idl.CoordinatorService.thrift_services, key=lambda name: name == "logOut"):
                 try:
                     getattr(client, name)(None)
                 except idl.common.NotAllowed:
@@ -157,6 +160,44 @@ class Enrollment(Case):
             self.enroll(token, key=lost.key)
         with self.denied("wrong or unknown"):
             self.enroll(file_token)
+
+    def test_a_login_follows_its_user(self):
+        self.start_with_auto_tls()
+        self.refused(400, "belongs to a user", "POST join-tokens", {"role": "admin"})
+        self.refused(400, "has the role admin", "POST join-tokens", {"user": "admin", "role": "viewer"})
+        token = self.token("viewer")["token"]
+        login = self.enroll(token)
+        connection = self.rpc(login)
+        with self.denied("'viewer' has the role viewer"):
+            connection.deleteUser(None)
+        self.ok("PATCH users/viewer", {"role": "admin"})
+        for_node, for_admin = (connection.createJoinToken(idl.CreateJoinTokenRequest(user=user)).token for user in ("", "admin"))
+        node = self.enroll(for_node, True)
+        with self.denied("another user's login"):
+            self.enroll(for_admin, key=login.key)
+        self.ok("PATCH users/viewer", {"role": "viewer"})
+        with self.denied("no longer an admin"):
+            self.enroll(for_admin)
+        self.refused(403, "role admin", "GET users", None, self.sign_in("viewer"))
+        with self.denied("requires a certificate"):
+            self.rpc().listJobs(None)
+
+        self.assertEqual(self.ok("GET audit")["anonymous_refusals"], 1 + 2)  # Enrolling is anonymous too.
+        self.ok("DELETE users/viewer")
+        self.ok("POST users", {"name": "viewer", "password": PASSWORD, "role": "admin"})
+        with self.denied("user was deleted"):
+            connection.renewCertificate(idl.RenewCertificateRequest(signing_request(login.key)))
+        self.assertEqual([(entry["user"], entry["action"]) for entry in self.ok("GET audit")["entries"]
+                          if entry["failure"] and entry["user"] != "admin"],
+                         [("viewer", action) for action in ("renewCertificate", "listUsers", "deleteUser")])
+        self.kill(self.coordinator)
+        self.start("--auto-tls", nodes=0)
+        for attempt in (lambda: self.rpc(login), lambda: self.enroll(token), lambda: self.enroll(for_node, True)):
+            with self.denied("was revoked"):
+                attempt()
+        self.rpc(node)
+        (unowned,) = self.ok("GET credentials")["logins"]
+        self.assertRegex(self.coordinator.log(), unowned["name"] + ".*has no owner")
 
     def test_nodes(self):
         self.start_with_auto_tls()

@@ -171,13 +171,14 @@ class SignInFlood(Case):
         self.start(nodes=0)
         self.admin = self.add_user("admin")
 
-    def test_unknown_names_cannot_hide_password_guesses_from_the_audit_log(self):
-        for n in range(201):
-            self.ask("POST session", {"name": f"nobody{n}", "password": "a wrong one"}, source=f"127.0.1.{1 + n // 15}")
+    def test_only_guesses_of_a_real_users_password_are_logged(self):
+        for n in range(3):
+            self.ask("POST session", {"name": f"nobody{n}", "password": "a wrong one"})
         self.ask("POST session", {"name": "admin", "password": "a wrong one"})
         self.ask("POST tokens", {"name": "a script"}, {"Authorization": "Basic " + base64.b64encode(b"admin:a wrong one").decode()})
-        last = self.ok("GET audit", None, self.admin)["entries"][:3]
-        self.assertEqual([entry["subject"] for entry in last], ["admin", "admin", "nobody199"])
+        last = self.ok("GET audit", None, self.admin)["entries"]
+        self.assertEqual([entry["subject"] for entry in last if entry["failure"]], ["admin", "admin"])
+        self.assertIn(b"gradmill_anonymous_refusals_total 5", self.ok("GET /metrics", None, self.admin))
 
 
 @unittest.skipUnless(os.geteuid() == 0, "switching to another account requires root")

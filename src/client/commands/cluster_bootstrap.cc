@@ -1,5 +1,6 @@
 #include "client/commands/cluster_bootstrap.h"
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 
@@ -16,10 +17,40 @@
 namespace gradmill::client {
 namespace {
 
-wire::NewJoinToken create_startup_token(CoordinatorClient& link, wire::CredentialRole::type role) {
+constexpr const char* kFirstUser = "admin";
+constexpr const char* kStartupTokenDescription = "gradmill up";
+
+/// Creates a login token for `user`, or a node token if `user` is empty.
+wire::NewJoinToken create_startup_token(CoordinatorClient& link, const std::string& user) {
   return link.call(&Service::createJoinToken, [&](auto& rpc_request) {
-    rpc_request.role = role;
-    rpc_request.description = "gradmill up";
+    rpc_request.user = user;
+    rpc_request.description = kStartupTokenDescription;
+  });
+}
+
+/// Keeps admin tokens from piling up in the logs of earlier starts.
+void revoke_earlier_login_tokens(CoordinatorClient& link) {
+  const wire::CredentialList all = link.call(&Service::listCredentials);
+  for (const wire::Credential& token : all.tokens) {
+    if (token.description == kStartupTokenDescription && token.role != wire::CredentialRole::NODE) {
+      link.call(&Service::revokeCredential,
+                [&](auto& rpc_request) { rpc_request.name = token.name; });
+    }
+  }
+}
+
+/// Returns the renewed login, or nullopt unless the cluster accepts it as an admin's.
+std::optional<pki::Enrolled> renew_admin_login(const Address& coordinator,
+                                               const TlsCredentials& login) try {
+  const pki::Enrolled renewed = pki::renew(coordinator, login);
+  return renewed.role == "admin" ? std::optional(renewed) : std::nullopt;
+} catch (const Error&) {
+  return std::nullopt;
+}
+
+bool is_first_user_an_admin(CoordinatorClient& link) {
+  return std::ranges::any_of(link.call(&Service::listUsers).users, [](const wire::User& user) {
+    return user.name == kFirstUser && user.role == wire::UserRole::ADMIN;
   });
 }
 
@@ -30,7 +61,7 @@ std::string create_first_user(CoordinatorClient& link) {
   }
   std::string password = pki::generate_join_token("").secret;
   link.call(&Service::addUser, [&](auto& rpc_request) {
-    rpc_request.name = "admin";
+    rpc_request.name = kFirstUser;
     rpc_request.role = wire::UserRole::ADMIN;
     rpc_request.password = password;
   });
@@ -56,18 +87,17 @@ ClusterBootstrap::~ClusterBootstrap() {
 ClusterAccess ClusterBootstrap::create_access(const Address& local,
                                               const Address& advertised) const {
   const std::string line = read_file(token_file(), 1024);
-  const pki::Enrolled admin = pki::enroll(local,
-                                          pki::parse_join_token(line.substr(0, line.find('\n'))),
-                                          pki::Purpose::kClient,
-                                          login_description());
+  const pki::JoinToken admin_token = pki::parse_join_token(line.substr(0, line.find('\n')));
+  const auto log_in = [&](const pki::JoinToken& token) {
+    return pki::enroll(local, token, pki::Purpose::kClient, login_description());
+  };
+  // The CA identifies this cluster even if --host or --port has changed since the last start.
+  const std::optional<TlsCredentials> saved = login_issued_by(admin_token.ca_fingerprint);
+  const std::optional<pki::Enrolled> reused =
+      saved ? renew_admin_login(local, *saved) : std::nullopt;
+  const pki::Enrolled admin = reused ? *reused : log_in(admin_token);
   const bool is_in_use = !chosen_login_address().empty() ||
                          (!login_address().empty() && find_own_cluster(login_address()));
-  // The CA identifies this cluster even if --host or --port has changed since the last start.
-  const bool logs_in =
-      !is_in_use || is_logged_in_to({advertised}) || login_ca() == admin.credentials.ca;
-  if (logs_in) {
-    save_login(advertised.text(), admin.credentials, SavedBy::kUp);
-  }
   pki::save_credentials(directory_, {admin.credentials, ""});
   const std::unique_ptr<CallChannel> channel =
       make_thrift_channel(local, pki::credential_files(directory_), {pki::kCoordinatorName});
@@ -75,11 +105,29 @@ ClusterAccess ClusterBootstrap::create_access(const Address& local,
   CoordinatorClient link(
       *channel, *timer, {.timeout = std::chrono::seconds(5), .notify = [](const std::string&) {}});
 
-  const wire::NewJoinToken for_nodes = create_startup_token(link, wire::CredentialRole::NODE);
+  const wire::NewJoinToken for_nodes = create_startup_token(link, "");
+  const std::string password = create_first_user(link);
+  revoke_earlier_login_tokens(link);
+  const std::string owner =
+      admin.user.empty() && is_first_user_an_admin(link) ? kFirstUser : admin.user;
+  const wire::NewJoinToken for_owner =
+      owner.empty() ? wire::NewJoinToken() : create_startup_token(link, owner);
+
+  // A login without an owner serves only to obtain a login that has one.
+  const bool logs_in = saved || !is_in_use || is_logged_in_to({advertised});
+  const bool keeps_admin = logs_in && admin.user == owner;
+  if (logs_in) {
+    const pki::Enrolled login =
+        keeps_admin ? admin : log_in(pki::parse_join_token(for_owner.token));
+    save_login(advertised.text(), login.credentials, SavedBy::kUp);
+  }
+  if (!keeps_admin) {
+    link.call(&Service::logOut);
+  }
   return {.node_token = for_nodes.token,
           .join_command = for_nodes.command,
-          .login_command = create_startup_token(link, wire::CredentialRole::ADMIN).command,
-          .password = create_first_user(link),
+          .login_command = for_owner.command,
+          .password = password,
           .is_logged_in = logs_in};
 }
 

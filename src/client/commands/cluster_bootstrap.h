@@ -11,7 +11,7 @@ namespace gradmill::client {
 struct ClusterAccess {
   std::string node_token;
   std::string join_command;
-  std::string login_command;
+  std::string login_command;  ///< Empty if this account's login has no owner.
   std::string password;       ///< Of the new web user `admin`; empty if users already existed.
   bool is_logged_in = false;  ///< False if this account keeps its login to another cluster.
 };
@@ -29,7 +29,8 @@ class ClusterBootstrap {
   [[nodiscard]] std::string token_file() const { return directory_ + "/admin-token"; }
 
   /// Creates tokens and the first user at the coordinator `local`, and logs this account in to the
-  /// same coordinator as `advertised`. Throws Error if a call fails.
+  /// same coordinator as `advertised`. Reuses the account's login if it is an admin's. Throws
+  /// Error if a call fails.
   [[nodiscard]] ClusterAccess create_access(const Address& local, const Address& advertised) const;
 
  private:

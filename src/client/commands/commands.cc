@@ -128,7 +128,7 @@ std::span<const Command> top_level_commands() {
        "login HOST:PORT --token TOKEN",
        "Use a cluster from this machine",
        parse_login},
-      {"logout", "", "logout", "Forget the login", parse_logout},
+      {"logout", "", "logout", "Revoke and delete the login", parse_logout},
       {"help", "", "help [COMMAND...]", "Show the options of a command", parse_help},
   });
   return commands;

@@ -95,7 +95,7 @@ Values stored_files(const program::Completion& completion, CoordinatorClient& li
 
 using Source = Values (*)(const program::Completion&, CoordinatorClient&);
 
-constexpr std::array<std::pair<std::string_view, Source>, 10> kSources = {{
+constexpr std::array<std::pair<std::string_view, Source>, 11> kSources = {{
     {"<credential>", credential_names},
     {"<id>", jobs},
     {"<model>", models},
@@ -106,6 +106,7 @@ constexpr std::array<std::pair<std::string_view, Source>, 10> kSources = {{
     {"<node>", nodes},
     {"--node", nodes},
     {"<user>", users},
+    {"--user", users},
 }};
 
 Source source_of(const program::Completion& completion) {

@@ -84,21 +84,44 @@ pki::Enrolled enroll_at_any(const std::vector<Address>& coordinators, const pki:
   throw Error(ErrorCode::kUnreachable, failures);
 }
 
+/// Returns false after a warning, because users must be able to leave a cluster that is gone.
+bool try_revoke_login(const Console& console) try {
+  revoke_login();
+  return true;
+} catch (const Error& error) {
+  console.print_line("warning: the old login could not be revoked (",
+                     error.what(),
+                     "); an admin can do that with gradmill token list and gradmill token revoke");
+  return false;
+}
+
 void log_in_with_token(const program::Arguments& given, const Console& console, Format format) {
   const std::vector<Address> coordinators = given.addresses(kClusterAddress);
   const std::string token = read_join_token(given);
   if (token.empty()) {
     throw invalid_input(
-        "--token is required; an admin can create one with: gradmill token create --role operator");
+        "--token is required; an admin can create one with: gradmill token create --user NAME");
   }
   const pki::Enrolled enrolled = enroll_at_any(coordinators, pki::parse_join_token(token));
   const std::string address = program::address_list(coordinators);
+  try_revoke_login(console);
   save_login(address, enrolled.credentials, SavedBy::kLogin);
   if (format == Format::kJson) {
     write_json(console.out,
-               {{"coordinator", address}, {"name", enrolled.name}, {"role", enrolled.role}});
+               {{"coordinator", address},
+                {"name", enrolled.name},
+                {"user", enrolled.user},
+                {"role", enrolled.role}});
   } else {
-    console.out << "logged in to " << address << " as " << enrolled.role << '\n';
+    console.out << "logged in to " << address << " as "
+                << (enrolled.user.empty() ? enrolled.role
+                                          : enrolled.user + " (" + enrolled.role + ')')
+                << '\n';
+  }
+  if (enrolled.user.empty()) {
+    console.notify(
+        "this login has no owner; for daily work, run gradmill user add NAME, and log in with "
+        "gradmill token create --user NAME");
   }
   if (environment_variable(kCoordinatorVariable).value_or(address) != address) {
     console.print_line("warning: ", kCoordinatorVariable, " overrides the login; unset it");
@@ -158,8 +181,9 @@ std::optional<Request> parse_login(const std::vector<std::string>& words) {
 }
 
 std::optional<Request> parse_logout(const std::vector<std::string>& words) {
-  program::CommandLine line(program_name() + " logout",
-                            "Delete the login and its key, so that commands run locally again.");
+  program::CommandLine line(
+      program_name() + " logout",
+      "Revoke the login and delete its key, so that commands run locally again.");
   add_format_option(line);
   const std::optional<program::Arguments> given = line.parse(words);
   if (!given) {
@@ -168,9 +192,10 @@ std::optional<Request> parse_logout(const std::vector<std::string>& words) {
   QueryRequest request;
   request.format = read_format(*given);
   request.execute = [](CoordinatorClient&, const Console& console, Format format) {
+    const bool revoked = try_revoke_login(console);
     const bool removed = remove_login();
     if (format == Format::kJson) {
-      write_json(console.out, {{"was_logged_in", removed}});
+      write_json(console.out, {{"was_logged_in", removed}, {"revoked", removed && revoked}});
     } else {
       console.out << (removed ? "logged out\n" : "not logged in\n");
     }

@@ -9,7 +9,7 @@ namespace gradmill::client {
 [[nodiscard]] std::optional<Request> parse_cluster_join(const std::vector<std::string>& words);
 /// Parses `gradmill login`, which exchanges a token for a certificate and remembers the cluster.
 [[nodiscard]] std::optional<Request> parse_login(const std::vector<std::string>& words);
-/// Parses `gradmill logout`, which deletes the login without contacting the cluster.
+/// Parses `gradmill logout`, which revokes and deletes the login.
 [[nodiscard]] std::optional<Request> parse_logout(const std::vector<std::string>& words);
 
 }  // namespace gradmill::client

@@ -137,12 +137,12 @@ void print_secure_access(const Console& console,
     if (!access.password.empty()) {
       console.out << "  user admin, password " << access.password << " (shown only once)\n";
     }
-    console.out << fmt::format(
-                       "To add a machine, run there:\n  {}\nTo use the cluster from another "
-                       "machine, as an admin:\n  {}\n\n",
-                       access.join_command,
-                       access.login_command)
-                << std::flush;
+    console.out << "To add a machine, run there:\n  " << access.join_command << '\n';
+    if (!access.login_command.empty()) {
+      console.out << "To use the cluster from another machine, as an admin:\n  "
+                  << access.login_command << '\n';
+    }
+    console.out << '\n' << std::flush;
   }
   console.notify("the tokens are valid for 24 hours; ",
                  access.is_logged_in ? "this account is logged in while the cluster runs"

@@ -1,9 +1,12 @@
 #include "client/commands/user_commands.h"
 
+#include <algorithm>
 #include <array>
 #include <vector>
 
+#include "base/error.h"
 #include "base/program/password_prompt.h"
+#include "client/commands/token_commands.h"
 #include "client/link/coordinator_client.h"
 #include "client/report/console.h"
 #include "client/report/formatting.h"
@@ -102,15 +105,35 @@ std::optional<Request> parse_user_password(const std::vector<std::string>& words
       });
 }
 
+wire::User delete_user(const program::Arguments& given,
+                       CoordinatorClient& link,
+                       const Console& console) {
+  wire::User deleted = link.call(&Service::deleteUser,
+                                 [&](auto& rpc_request) { rpc_request.name = given.text(kUser); });
+  try {
+    const wire::CredentialList remaining = link.call(&Service::listCredentials);
+    warn_of_unowned_logins(remaining.logins, console);
+    if (const auto count =
+            std::ranges::count(remaining.logins, deleted.name, &wire::Credential::created_by);
+        count > 0) {
+      console.notify("other users keep the logins that ",
+                     deleted.name,
+                     " gave them (",
+                     count,
+                     "); review them with gradmill token list");
+    }
+  } catch (const Error&) {
+    // The cluster issues no logins, or the caller was the deleted user.
+  }
+  return deleted;
+}
+
 std::optional<Request> parse_user_delete(const std::vector<std::string>& words) {
-  return parse_user_change(user_line("delete", "Delete a user and their sessions and tokens."),
-                           words,
-                           "deleted",
-                           [](auto& given, auto& link, auto& /*console*/) {
-                             return link.call(&Service::deleteUser, [&](auto& rpc_request) {
-                               rpc_request.name = given.text(kUser);
-                             });
-                           });
+  return parse_user_change(
+      user_line("delete", "Delete a user, and revoke their sessions, tokens and logins."),
+      words,
+      "deleted",
+      delete_user);
 }
 
 void list_users(CoordinatorClient& link, const Console& console, Format format) {
@@ -126,8 +149,7 @@ void list_users(CoordinatorClient& link, const Console& console, Format format) 
 }
 
 std::optional<Request> parse_user_list(const std::vector<std::string>& words) {
-  program::CommandLine line(program_name() + " user list",
-                            "List the users of the web UI and the HTTP API.");
+  program::CommandLine line(program_name() + " user list", "List the users and their roles.");
   QueryRequest request;
   request.execute = list_users;
   return parse_common(line, words, request) ? std::optional<Request>(request) : std::nullopt;

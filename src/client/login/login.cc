@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <sstream>
 
 #include "base/durable_file.h"
 #include "base/environment.h"
@@ -54,9 +55,11 @@ bool is_logged_in_to(const std::vector<Address>& coordinators) {
   });
 }
 
-std::string login_ca() {
+std::optional<TlsCredentials> login_issued_by(const std::string& ca_fingerprint) {
   const auto login = load_login();
-  return login ? login->credentials.ca : "";
+  return login && pki::inspect(login->credentials.ca).fingerprint == ca_fingerprint
+             ? std::optional(login->credentials)
+             : std::nullopt;
 }
 
 std::optional<TlsFiles> login_tls(const std::vector<Address>& coordinators) {
@@ -75,7 +78,8 @@ std::optional<TlsFiles> login_tls(const std::vector<Address>& coordinators) {
 void renew_login_if_due(const Address& coordinator) try {
   const auto login = load_login();
   if (login && wall_now_ms() >= pki::inspect(login->credentials.cert).renews_ms) {
-    pki::save_certificate(login_directory(), pki::renew(coordinator, login->credentials));
+    pki::save_certificate(login_directory(),
+                          pki::renew(coordinator, login->credentials).credentials.cert);
   }
 } catch (const Error&) {
   return;
@@ -93,6 +97,23 @@ void save_login(const std::string& address, const TlsCredentials& credentials, S
   } else {
     remove_saved_by_up_marker();
   }
+}
+
+void revoke_login() {
+  const auto login = load_login();
+  if (!login || wall_now_ms() >= pki::inspect(login->credentials.cert).expires_ms) {
+    return;
+  }
+  std::string failures;
+  std::istringstream addresses(login->origin);
+  for (std::string address; std::getline(addresses, address, ',');) {
+    try {
+      return pki::log_out(parse_address(address).value_or(Address()), login->credentials);
+    } catch (const Error& error) {
+      failures += (failures.empty() ? "" : "; ") + std::string(error.what());
+    }
+  }
+  throw Error(ErrorCode::kUnreachable, failures);
 }
 
 bool remove_login() {

@@ -22,8 +22,8 @@ namespace gradmill::client {
 /// Returns whether the login is for one of `coordinators`.
 [[nodiscard]] bool is_logged_in_to(const std::vector<Address>& coordinators);
 
-/// Returns the PEM certificate of the CA that issued the login, or "" if there is no login.
-[[nodiscard]] std::string login_ca();
+/// Returns the login's credentials if the CA with this fingerprint has issued them.
+[[nodiscard]] std::optional<TlsCredentials> login_issued_by(const std::string& ca_fingerprint);
 
 /// Returns the login's credentials if it is for one of `coordinators`. Throws Error(kNotAllowed) if
 /// they have expired.
@@ -41,6 +41,9 @@ enum class SavedBy { kLogin, kUp };
 
 /// Replaces the login. `address` is a comma-separated list of HOST:PORT.
 void save_login(const std::string& address, const TlsCredentials& credentials, SavedBy command);
+
+/// Revokes the login, if any, at its cluster. Throws Error if no coordinator confirms that.
+void revoke_login();
 
 /// Deletes the login and returns whether there was one.
 [[nodiscard]] bool remove_login();

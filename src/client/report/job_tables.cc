@@ -148,6 +148,7 @@ Properties properties_of(const wire::JobStatus& job) {
   add("message", job.message);
   add("notice", job.notice);
   add("submitted", time_or_empty(job.submitted));
+  add("created by", job.created_by);
   add("ended", time_or_empty(job.ended));
   if (job.__isset.prediction) {
     const wire::PredictionStatus& rows = job.prediction;
@@ -263,6 +264,7 @@ void write_jobs(std::ostream& to, const std::vector<wire::JobSummary>& jobs, For
                  {"EXACT"},
                  {"MODEL"},
                  {"SUBMITTED"},
+                 {"USER"},
                  {"ENDED"},
                  {"TIME", Table::Align::kRight},
                  {"QUERIES/S", Table::Align::kRight},
@@ -280,6 +282,7 @@ void write_jobs(std::ostream& to, const std::vector<wire::JobSummary>& jobs, For
                           "ROWS/S",
                           "KIND",
                           "TIME",
+                          "USER",
                           "MODEL"});
   for (const wire::JobSummary& job : jobs) {
     const bool predicts = job.__isset.prediction;
@@ -296,6 +299,7 @@ void write_jobs(std::ostream& to, const std::vector<wire::JobSummary>& jobs, For
                yes_or_no(job.exact),
                predicts ? model_text(job.prediction) : job.registered,
                time_or_empty(job.submitted),
+               job.created_by,
                time_or_empty(job.ended),
                job.__isset.seconds ? elapsed_text(job.seconds) : "",
                has_rate ? fmt::format("{:.1f}", job.queries_per_second) : "",

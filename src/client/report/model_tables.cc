@@ -168,6 +168,9 @@ Properties properties_of(const wire::ModelDetails& model) {
       {"model", model.version == 0 ? model.model : version_reference(model.model, model.version)},
       {"aliases", joined(model.aliases)},
       {"created", local_time_text(model.created)}};
+  if (!model.created_by.empty()) {
+    all.emplace_back("created by", model.created_by);
+  }
   if (model.__isset.backbone) {
     std::ranges::move(backbone_properties(model), std::back_inserter(all));
   }
@@ -332,8 +335,9 @@ void write_models(std::ostream& to, const std::vector<wire::ModelSummary>& model
                  {"TOPOLOGY"},
                  {"OPTIMIZER"},
                  {"JOB"},
-                 {"CREATED"}};
-  table.omit_if_too_wide({"OPTIMIZER", "TOPOLOGY", "JOB", "CREATED"});
+                 {"CREATED"},
+                 {"USER"}};
+  table.omit_if_too_wide({"OPTIMIZER", "TOPOLOGY", "JOB", "CREATED", "USER"});
   for (const wire::ModelSummary& model : models) {
     table.add({model.model,
                std::to_string(model.version),
@@ -345,7 +349,8 @@ void write_models(std::ostream& to, const std::vector<wire::ModelSummary>& model
                    model.topology,
                model.optimizer,
                model.job_id,
-               local_time_text(model.created)});
+               local_time_text(model.created),
+               model.created_by});
   }
   table.write(to);
 }

@@ -62,7 +62,8 @@ void NodeCertificate::renew_if_due(const std::vector<Address>& coordinators) {
   next_attempt_ms_ = now + std::min((validity_.expires_ms - now) / 10, kRenewalPauseMaxMs);
   try {
     TlsCredentials renewed = credentials_;
-    renewed.cert = pki::renew(coordinators[failures_ % coordinators.size()], credentials_);
+    renewed.cert =
+        pki::renew(coordinators[failures_ % coordinators.size()], credentials_).credentials.cert;
     install(renewed);
     if (!directory_.empty()) {
       pki::save_certificate(directory_, renewed.cert);

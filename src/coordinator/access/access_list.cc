@@ -38,6 +38,7 @@ constexpr auto kCalls = std::to_array<CallRule>({
     {"join", Right::kJoin, false},
     {"enroll", Right::kEnroll, false},
     {"renewCertificate", Right::kEnroll, false},
+    {"logOut", Right::kView, false},
     {"createJoinToken", Right::kAdminister},
     {"listCredentials", Right::kAdminister},
     {"revokeCredential", Right::kAdminister},

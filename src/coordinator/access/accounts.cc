@@ -44,7 +44,7 @@ Role role_or(Role given, Role fallback) {
   return given == Role::UNKNOWN ? fallback : given;
 }
 
-wire::StoredUser& user_in(wire::StoredAccounts& accounts, const std::string& name) {
+auto& user_in(auto& accounts, const std::string& name) {
   const auto found = accounts.users.find(name);
   if (found == accounts.users.end()) {
     throw Error(ErrorCode::kNotFound, "no such user: " + quoted_value(name, kNameOfUserBytesMax));
@@ -65,6 +65,9 @@ bool is_still_valid(const Principal& who, const wire::StoredAccounts& accounts) 
     return false;
   }
   const wire::StoredUser& account = found->second;
+  if (who.by_login) {
+    return who.user_id == account.id;
+  }
   const std::vector<wire::Token>& tokens = who.by_api_token ? account.tokens : account.sessions;
   return who.token_id.empty() ? who.password_hash == account.password_hash
                               : std::any_of(tokens.begin(), tokens.end(), [&](const auto& token) {
@@ -181,6 +184,17 @@ wire::User Accounts::commit_once(const RequestKey& asked,
   return change.answer;
 }
 
+UserRef Accounts::resolve(const std::string& name) const {
+  return {name, user_in(*state(), name).id};
+}
+
+Role Accounts::role_of(const UserRef& user) const {
+  const auto accounts = state();
+  const auto found = accounts->users.find(user.name);
+  return found != accounts->users.end() && found->second.id == user.id ? found->second.user.role
+                                                                       : Role::UNKNOWN;
+}
+
 std::vector<wire::User> Accounts::users() const {
   const auto accounts = state();
   std::vector<wire::User> all;
@@ -194,6 +208,7 @@ wire::User Accounts::add(const wire::AddUserRequest& request, const Principal& b
   check_user_name(request.name);
   wire::StoredUser added;
   added.password_hash = hash_password(request.password);
+  added.id = random_id(32);
   added.user.name = request.name;
   added.user.created = wall_now_ms();
   const RequestKey asked = {request.call_id, request.password, added.password_hash};
@@ -230,7 +245,7 @@ Principal Accounts::change_password(const Principal& owner, const std::string& p
   commit(owner, [&](wire::StoredAccounts& accounts) {
     set_password(user_in(accounts, owner.user), hash);
   });
-  return {.user = owner.user, .role = owner.role, .password_hash = hash};
+  return {.user = owner.user, .role = owner.role, .password_hash = hash, .user_id = owner.user_id};
 }
 
 wire::User Accounts::remove(const wire::DeleteUserRequest& request, const Principal& by) {
@@ -251,10 +266,12 @@ std::optional<Principal> Accounts::by_password(const std::string& name,
     return std::nullopt;
   }
   const auto accounts = state();  // The password may have been changed meanwhile.
-  return hash_in(*accounts) == hash
-             ? std::optional(Principal{
-                   .user = name, .role = accounts->users.at(name).user.role, .password_hash = hash})
-             : std::nullopt;
+  if (hash_in(*accounts) != hash) {
+    return std::nullopt;
+  }
+  const wire::StoredUser& account = accounts->users.at(name);
+  return Principal{
+      .user = name, .role = account.user.role, .password_hash = hash, .user_id = account.id};
 }
 
 std::optional<Claims> Accounts::claims_in(std::string_view secret) {
@@ -286,13 +303,17 @@ std::optional<Principal> Accounts::by_token(std::string_view secret) {
     return std::nullopt;
   }
   const wire::StoredUser& owner = accounts->users.at(claims->user);
+  Principal principal{
+      .user = claims->user, .role = owner.user.role, .token_id = claims->id, .user_id = owner.id};
   const auto is_it = [&](const wire::Token& token) { return token.token_id == claims->id; };
   if (const auto token = std::find_if(owner.tokens.begin(), owner.tokens.end(), is_it);
       token != owner.tokens.end()) {
-    return Principal{claims->user, std::min(token->role, owner.user.role), claims->id, true};
+    principal.role = std::min(token->role, owner.user.role);
+    principal.by_api_token = true;
+    return principal;
   }
   if (std::any_of(owner.sessions.begin(), owner.sessions.end(), is_it)) {
-    return Principal{claims->user, owner.user.role, claims->id};
+    return principal;
   }
   return std::nullopt;
 }

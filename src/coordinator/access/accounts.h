@@ -16,6 +16,12 @@
 
 namespace gradmill::coordinator {
 
+/// Refers to one user, and never to a later user of the same name.
+struct UserRef {
+  std::string name{};  ///< Empty for no user.
+  std::string id{};
+};
+
 /// An authenticated identity.
 struct Principal {
   std::string user{};  ///< Empty if anonymous.
@@ -23,6 +29,8 @@ struct Principal {
   std::string token_id{};       ///< The session or token; empty for password authentication.
   bool by_api_token = false;    ///< API tokens cannot create tokens, which would evade revocation.
   std::string password_hash{};  ///< The matching hash, for password authentication.
+  std::string user_id{};        ///< See UserRef.
+  bool by_login = false;        ///< Authenticated by a certificate from `gradmill login`.
 };
 
 /// Manages users and authenticates them. Thread-safe; readers never wait for the store or for
@@ -46,6 +54,10 @@ class Accounts {
   [[nodiscard]] bool has_user(const std::string& name) const {
     return state()->users.contains(name);
   }
+  /// Returns the user who has this name now.
+  [[nodiscard]] UserRef resolve(const std::string& name) const;
+  /// Returns the user's current role, or UNKNOWN if the user has been deleted.
+  [[nodiscard]] Role role_of(const UserRef& user) const;
   /// Returns the users, sorted by name.
   [[nodiscard]] std::vector<wire::User> users() const;
   wire::User add(const wire::AddUserRequest& request, const Principal& by = {});

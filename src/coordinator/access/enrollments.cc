@@ -8,6 +8,7 @@
 
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/event_log.h"
 #include "base/json_text.h"
 #include "base/plain_text.h"
 #include "base/utc_time.h"
@@ -33,8 +34,10 @@ std::string join_token_name(const std::string& secret) {
   return "token-" + sha256(secret).hex().substr(0, kCredentialHashDigits);
 }
 
-std::string certificate_name(CredentialRole::type role, const std::string& signing_request) {
-  return wire::enum_name(role) + '-' +
+/// A user's role can change, so it is not part of the name.
+std::string certificate_name(const wire::Credential& credential,
+                             const std::string& signing_request) {
+  return (credential.user.empty() ? wire::enum_name(credential.role) : "login") + '-' +
          pki::key_fingerprint(signing_request).substr(0, kCredentialHashDigits);
 }
 
@@ -54,6 +57,19 @@ Role user_role_of(const wire::Credential& credential) {
   }
 }
 
+CredentialRole::type credential_role_of(Role role) {
+  switch (role) {
+    case Role::VIEWER:
+      return CredentialRole::VIEWER;
+    case Role::OPERATOR:
+      return CredentialRole::OPERATOR;
+    case Role::ADMIN:
+      return CredentialRole::ADMIN;
+    default:
+      return CredentialRole::UNKNOWN;
+  }
+}
+
 wire::Credential new_credential(const std::string& name,
                                 CredentialRole::type role,
                                 const std::string& description) {
@@ -69,27 +85,33 @@ wire::Credential new_credential(const std::string& name,
   return credential;
 }
 
-void check_in_force(const wire::Credential& credential) {
-  if (!credential.revoked && wall_now_ms() < credential.expires) {
-    return;
-  }
-  throw credential_refusal(fmt::format(
-      "the {} {}{}{}",
-      is_join_token(credential) ? "token" : "certificate " + credential.name,
-      credential.revoked ? "was revoked" : "expired at " + utc_time_text(credential.expires),
-      credential.revoked && !credential.node.empty() ? " (the node was removed)" : "",
-      kNewTokenRemedy));
+void log_unowned_login(const wire::Credential& login) {
+  log_event({.level = LogLevel::kWarning,
+             .event = "unowned_login",
+             .message = fmt::format(
+                 "{} ({}, '{}') has no owner, so deleting a user does not revoke it; replace it "
+                 "with gradmill token create --user NAME, or run gradmill token revoke",
+                 login.name,
+                 wire::enum_name(login.role),
+                 login.description)});
 }
 
 }  // namespace
 
 Enrollments::Enrollments(CredentialStore& store,
+                         const Accounts& accounts,
                          pki::Authority authority,
                          EnrollmentOptions options)
-    : store_(store), authority_(std::move(authority)), options_(std::move(options)) {
+    : store_(store),
+      accounts_(accounts),
+      authority_(std::move(authority)),
+      options_(std::move(options)) {
   for (const std::string& text : store.load()) {
     const auto stored = wire::from_json<wire::Credential>(parse_ordered_json(text));
     credentials_.emplace(stored.name, stored);
+    if (stored.role != CredentialRole::NODE && stored.user.empty() && why_invalid(stored).empty()) {
+      log_unowned_login(stored);
+    }
   }
   for (const StaticToken& given : options_.tokens) {
     wire::Credential token =
@@ -105,17 +127,58 @@ std::optional<wire::Credential> Enrollments::find(const std::string& name) const
   return found == credentials_.end() ? std::nullopt : std::optional(found->second);
 }
 
+UserRef Enrollments::owner_of(const std::string& name) const {
+  const std::optional<wire::Credential> login = find(name);
+  return login ? UserRef{login->user, login->user_id} : UserRef();
+}
+
+std::string Enrollments::why_invalid(const wire::Credential& credential) const {
+  if (credential.revoked) {
+    return credential.node.empty() ? "was revoked" : "was revoked (the node was removed)";
+  }
+  if (!credential.user.empty() &&
+      accounts_.role_of({credential.user, credential.user_id}) == Role::UNKNOWN) {
+    return "was revoked (its user was deleted)";
+  }
+  // The creator has seen the secret, and could use it to come back as a node or as another user.
+  if (is_join_token(credential) && !credential.created_by.empty() &&
+      accounts_.role_of({credential.created_by, credential.creator_id}) != Role::ADMIN) {
+    return "was revoked (its creator is no longer an admin)";
+  }
+  return wall_now_ms() < credential.expires ? ""
+                                            : "expired at " + utc_time_text(credential.expires);
+}
+
+wire::Credential Enrollments::with_current_role(wire::Credential credential) const {
+  if (!credential.user.empty()) {
+    credential.role = credential_role_of(accounts_.role_of({credential.user, credential.user_id}));
+  }
+  return credential;
+}
+
+wire::Credential Enrollments::validated(const wire::Credential& credential) const {
+  // The role comes first, so that the check also sees a deletion that has left it UNKNOWN.
+  wire::Credential current = with_current_role(credential);
+  if (const std::string why = why_invalid(current); !why.empty()) {
+    throw credential_refusal(
+        fmt::format("the {} {}{}",
+                    is_join_token(current) ? "token" : "certificate " + current.name,
+                    why,
+                    kNewTokenRemedy));
+  }
+  return current;
+}
+
 wire::Credential Enrollments::valid_certificate(const std::string& name) const {
   if (name.empty()) {
     throw credential_refusal("this operation requires a certificate; run gradmill login");
   }
-  std::optional<wire::Credential> certificate = find(name);
+  const std::optional<wire::Credential> certificate = find(name);
   if (!certificate || is_join_token(*certificate)) {
     throw credential_refusal("this cluster has no record of the certificate " +
                              quoted_value(name, 64) + kNewTokenRemedy);
   }
-  check_in_force(*certificate);
-  return *std::move(certificate);
+  return validated(*certificate);
 }
 
 wire::Credential Enrollments::valid_token(const wire::EnrollRequest& request) const {
@@ -124,15 +187,15 @@ wire::Credential Enrollments::valid_token(const wire::EnrollRequest& request) co
   if (!token) {
     throw credential_refusal(std::string("the token is wrong or unknown") + kNewTokenRemedy);
   }
-  check_in_force(*token);
+  wire::Credential valid = validated(*token);
   if (request.is_node != (token->role == CredentialRole::NODE)) {
     throw credential_refusal(
         request.is_node ? "this is a login token, which cannot add a node; create a node token "
                           "with gradmill token create --role node"
                         : "this is a node token, which cannot log in; create a login token with "
-                          "gradmill token create --role operator");
+                          "gradmill token create --user NAME");
   }
-  return *token;
+  return valid;
 }
 
 void Enrollments::check(const std::string& name, Right right) const {
@@ -150,53 +213,69 @@ void Enrollments::check(const std::string& name, Right right) const {
                                       : "' is not a node; join with a node token"));
   }
   if (!is_node) {
-    check_role(name, user_role_of(certificate), right);
+    check_role(
+        certificate.user.empty() ? name : certificate.user, user_role_of(certificate), right);
   }
 }
 
 bool Enrollments::is_operator(const std::string& name) const {
   const std::optional<wire::Credential> certificate = find(name);
-  return certificate && user_role_of(*certificate) >= Role::OPERATOR;
+  return certificate && user_role_of(with_current_role(*certificate)) >= Role::OPERATOR;
 }
 
 wire::CredentialList Enrollments::list() const {
   std::vector<wire::Credential> valid;
-  const std::int64_t now = wall_now_ms();
   {
     const std::lock_guard lock(mutex_);
     for (const auto& [name, credential] : credentials_) {
-      if (!credential.revoked && now < credential.expires) {
-        valid.push_back(credential);
-      }
+      valid.push_back(credential);
     }
   }
+  std::erase_if(
+      valid, [&](const wire::Credential& credential) { return !why_invalid(credential).empty(); });
   std::ranges::sort(valid, std::greater(), &wire::Credential::created);
   wire::CredentialList lists;
   for (const wire::Credential& credential : valid) {
     auto& certificates = credential.role == CredentialRole::NODE ? lists.nodes : lists.logins;
     auto& target = is_join_token(credential) ? lists.tokens : certificates;
     if (target.size() < kListedCredentialsMax) {
-      target.push_back(credential);
+      target.push_back(with_current_role(credential));
     }
   }
   return lists;
 }
 
-wire::NewJoinToken Enrollments::create_token(const wire::CreateJoinTokenRequest& request) {
+wire::NewJoinToken Enrollments::create_token(const wire::CreateJoinTokenRequest& request,
+                                             const UserRef& creator) {
   if (request.role < CredentialRole::UNKNOWN || request.role > CredentialRole::NODE) {
     throw invalid_input("unknown role; expected node, viewer, operator or admin");
   }
   if (request.seconds < 1 || request.seconds > kJoinTokenLifetimeMax.count()) {
     throw invalid_input("a token's lifetime must be from 1 second to 10 years");
   }
-  const auto role = request.role == CredentialRole::UNKNOWN ? CredentialRole::NODE : request.role;
+  const bool is_login = !request.user.empty();
+  const UserRef owner = is_login ? accounts_.resolve(request.user) : UserRef();
+  const auto role = is_login ? credential_role_of(accounts_.role_of(owner)) : CredentialRole::NODE;
+  if (request.role != CredentialRole::UNKNOWN && request.role != role) {
+    throw invalid_input(
+        is_login
+            ? fmt::format("a login has the role of its user, and '{}' has the role {}; omit "
+                          "the role, or change it with gradmill user role",
+                          owner.name,
+                          wire::enum_name(role))
+            : "a login belongs to a user; name the user, as in gradmill token create --user NAME");
+  }
   const pki::JoinToken token = pki::generate_join_token(authority_.fingerprint());
   wire::NewJoinToken created;
   created.credential = new_credential(join_token_name(token.secret), role, request.description);
   created.credential.expires = created.credential.created + 1000 * request.seconds;
+  created.credential.user = owner.name;
+  created.credential.user_id = owner.id;
+  created.credential.created_by = creator.name;
+  created.credential.creator_id = creator.id;
   created.token = token.text();
   created.command = fmt::format("gradmill {} {} --token {}",
-                                role == CredentialRole::NODE ? "join" : "login",
+                                is_login ? "login" : "join",
                                 as_argument(options_.coordinator.text()),
                                 created.token);
   const std::lock_guard lock(commit_mutex_);
@@ -208,12 +287,20 @@ wire::IssuedCertificate Enrollments::enroll(const wire::EnrollRequest& request) 
   // The token comes first, so that an unauthenticated peer never reaches the ASN.1 parser.
   const std::lock_guard lock(commit_mutex_);
   const wire::Credential token = valid_token(request);
-  const std::string name = certificate_name(token.role, request.signing_request);
+  const std::string name = certificate_name(token, request.signing_request);
   if (credentials_.contains(name)) {
-    return issue(valid_certificate(name), request.signing_request);
+    const wire::Credential earlier = valid_certificate(name);
+    if (earlier.user != token.user) {
+      throw credential_refusal("this key belongs to another user's login; use a new key");
+    }
+    return issue(earlier, request.signing_request);
   }
   wire::Credential certificate = new_credential(name, token.role, request.description);
   certificate.token = token.name;
+  certificate.user = token.user;
+  certificate.user_id = token.user_id;
+  certificate.created_by = token.created_by;
+  certificate.creator_id = token.creator_id;
   return issue(certificate, request.signing_request);
 }
 
@@ -221,7 +308,7 @@ wire::IssuedCertificate Enrollments::renew(const std::string& name,
                                            const std::string& signing_request) {
   const std::lock_guard lock(commit_mutex_);
   const wire::Credential certificate = valid_certificate(name);
-  if (certificate_name(certificate.role, signing_request) != name) {
+  if (certificate_name(certificate, signing_request) != name) {
     throw credential_refusal("a certificate can be renewed only for its own key");
   }
   return issue(certificate, signing_request);

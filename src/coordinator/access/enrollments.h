@@ -12,6 +12,7 @@
 
 #include "base/address.h"
 #include "coordinator/access/access_list.h"
+#include "coordinator/access/accounts.h"
 #include "coordinator/ports/credential_store.h"
 #include "net/pki/certificates.h"
 #include "net/pki/join_token.h"
@@ -35,20 +36,30 @@ struct EnrollmentOptions {
 /// record here, so a revocation takes effect at once and needs no revocation list. A token's name
 /// is a hash of its secret, and a certificate's name is a hash of its key.
 ///
+/// Every check looks up a login's user, and a token's creator, in the accounts. So the one commit
+/// that deletes or demotes a user also applies to all of that user's credentials.
+///
 /// Thread-safe; readers never wait for the store. Changes are durable on return. Methods throw
 /// Error(kNotAllowed) for an unusable credential, Error(kInvalidInput) and the store's errors.
 class Enrollments final : public Authorizer {
  public:
-  /// `store` must outlive this object.
-  Enrollments(CredentialStore& store, pki::Authority authority, EnrollmentOptions options);
+  /// Logs the stored logins that have no owner. `store` and `accounts` must outlive this object.
+  Enrollments(CredentialStore& store,
+              const Accounts& accounts,
+              pki::Authority authority,
+              EnrollmentOptions options);
 
   /// An empty `name` is a peer without a certificate, which may only connect and enroll.
   void check(const std::string& name, Right right) const override;
   [[nodiscard]] bool is_operator(const std::string& name) const override;
 
+  /// Returns the user of a login, even if it is no longer valid.
+  [[nodiscard]] UserRef owner_of(const std::string& name) const;
   [[nodiscard]] const std::string& ca_certificate() const { return authority_.certificate(); }
   [[nodiscard]] wire::CredentialList list() const;
-  [[nodiscard]] wire::NewJoinToken create_token(const wire::CreateJoinTokenRequest& request);
+  /// Throws Error(kNotFound) for an unknown user.
+  [[nodiscard]] wire::NewJoinToken create_token(const wire::CreateJoinTokenRequest& request,
+                                                const UserRef& creator = {});
   /// Repeating a request yields another certificate with the same name.
   [[nodiscard]] wire::IssuedCertificate enroll(const wire::EnrollRequest& request);
   /// `name` must be the authenticated caller.
@@ -64,6 +75,12 @@ class Enrollments final : public Authorizer {
 
  private:
   [[nodiscard]] std::optional<wire::Credential> find(const std::string& name) const;
+  /// Returns why a credential cannot be used, such as "was revoked", or an empty string.
+  [[nodiscard]] std::string why_invalid(const wire::Credential& credential) const;
+  /// Returns the credential with its user's current role.
+  [[nodiscard]] wire::Credential with_current_role(wire::Credential credential) const;
+  /// Like with_current_role(), but throws if the credential cannot be used.
+  [[nodiscard]] wire::Credential validated(const wire::Credential& credential) const;
   [[nodiscard]] wire::Credential valid_token(const wire::EnrollRequest& request) const;
   [[nodiscard]] wire::Credential valid_certificate(const std::string& name) const;
   // These require commit_mutex_.
@@ -72,6 +89,7 @@ class Enrollments final : public Authorizer {
   void commit(const wire::Credential& credential);
 
   CredentialStore& store_;
+  const Accounts& accounts_;
   const pki::Authority authority_;
   const EnrollmentOptions options_;
   std::mutex commit_mutex_;   // Serialises changes.

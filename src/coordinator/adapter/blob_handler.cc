@@ -36,7 +36,7 @@ void BlobHandler::getBlob(wire::GetBlobResponse& response, const wire::GetBlobRe
     const BlobRef ref = wire::blob_from(request.blob, "the blob");
     // Viewers may download models and job results, but not training data.
     if (session_.caller().access != nullptr && !coordinator_.results().is_result(ref)) {
-      session_.allow(Right::kOperate);
+      session_.allow("getBlob", Right::kOperate);
     }
     // A request at the end offset confirms that the client has saved the whole blob.
     if (std::cmp_equal(request.offset, ref.bytes)) {

@@ -45,12 +45,16 @@ std::size_t skip_of(const Request& request) {
 
 /// A peer's identity and rights. Without `access`, it has all rights.
 struct Caller {
-  std::string name;
+  std::string name{};  ///< In its certificate.
   const Authorizer* access = nullptr;
-  std::optional<std::string> address;  ///< Unset if its actions are audited elsewhere.
-  std::function<bool()> has_left{};    ///< Detects a disconnect; empty without a connection.
+  std::optional<std::string> address{};  ///< Unset if its actions are audited elsewhere.
+  std::function<bool()> has_left{};      ///< Detects a disconnect; empty without a connection.
   /// Has no certificate, and is not the account that runs the coordinator.
   bool is_anonymous = false;
+  UserRef user{};  ///< The owner of its login, or the user of an HTTP request.
+
+  /// Returns the name for the audit log and for `created_by`; empty without authentication.
+  [[nodiscard]] const std::string& identity() const { return user.name.empty() ? name : user.name; }
 
   /// Returns the key for per-caller limits. Anonymous callers may share a host, so they are also
   /// distinguished by method.
@@ -78,8 +82,18 @@ class ClientSession {
   [[nodiscard]] PinnedUploads& uploads() { return uploads_; }
   [[nodiscard]] LongPoll long_poll(std::int32_t wait_ms) { return {waits_, wait_ms}; }
 
-  /// Throws wire::NotAllowed unless the caller has `right`.
-  void allow(Right right) const;
+  /// Audits the refusal of `action` and throws wire::NotAllowed, unless the caller has `right`.
+  void allow(std::string_view action, Right right) const;
+  /// Like wire::translate(), but audits a refusal.
+  template <class Function>
+  auto audit_refusal(std::string_view action, const Function& function) const {
+    try {
+      return wire::translate(function);
+    } catch (const wire::NotAllowed& refusal) {
+      record_refusal(action, refusal.message);
+      throw;
+    }
+  }
   /// Viewers submit no jobs, so their downloads do not mark a result as fetched.
   [[nodiscard]] bool may_own_results() const {
     return caller_.access == nullptr || caller_.access->is_operator(caller_.name);
@@ -87,6 +101,8 @@ class ClientSession {
 
   /// Audits a change, unless TLS is off and no user was ever created.
   void record_change(const char* action, const std::string& subject) const;
+  /// Audits that the caller has obtained a certificate.
+  void record_enrollment(const wire::Credential& certificate) const;
   /// Calls record_change() with the objects that `request` names.
   template <class Request>
   void audit(const char* action, const Request& request) const {
@@ -94,6 +110,9 @@ class ClientSession {
   }
 
  private:
+  [[nodiscard]] wire::AuditEntry audit_entry(std::string_view action) const;
+  void record_refusal(std::string_view action, const std::string& message) const;
+
   const CoordinatorParts parts_;
   WaitPlaces& waits_;
   const Caller caller_;

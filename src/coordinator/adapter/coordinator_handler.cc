@@ -34,7 +34,7 @@ class CoordinatorHandler final : public CheckedHandler,
   explicit CoordinatorHandler(std::unique_ptr<ClientSession> session)
       : BlobHandler(*session),
         ClusterHandler(*session),
-        EnrollmentHandler(session->parts().enrollments, session->caller().name),
+        EnrollmentHandler(*session),
         FileHandler(session->parts().files),
         JobHandler(*session),
         ModelHandler(*session),
@@ -48,7 +48,7 @@ class CoordinatorHandler final : public CheckedHandler,
     if (rule.right != Right::kConnect) {
       gate_.check();
     }
-    session_->allow(rule.right);
+    session_->allow(rule.method, rule.right);
   }
 
   void hello(wire::HelloResponse& response, const wire::HelloRequest& request) override {
@@ -85,6 +85,9 @@ class ProcessorFactory final : public apache::thrift::TProcessorFactory {
                   parse_address(connection.transport->getOrigin()).value_or(Address()).host,
                   rpc::disconnect_probe(connection),
                   access == nullptr && !rpc::is_same_account(connection)};
+    if (parts.enrollments != nullptr) {
+      caller.user = parts.enrollments->owner_of(caller.name);
+    }
     return make_checking_processor(
         std::make_shared<CoordinatorHandler>(
             std::make_unique<ClientSession>(parts, waits_, std::move(caller))),
@@ -108,9 +111,10 @@ std::shared_ptr<apache::thrift::TProcessorFactory> make_coordinator_handlers(
 }
 
 std::unique_ptr<wire::CoordinatorServiceIf> make_coordinator_service(const CoordinatorParts& parts,
-                                                                     WaitPlaces& waits) {
+                                                                     WaitPlaces& waits,
+                                                                     const UserRef& user) {
   return std::make_unique<CoordinatorHandler>(
-      std::make_unique<ClientSession>(parts, waits, Caller()));
+      std::make_unique<ClientSession>(parts, waits, Caller{.user = user}));
 }
 
 }  // namespace gradmill::coordinator

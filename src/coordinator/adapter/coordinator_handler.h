@@ -38,9 +38,9 @@ struct CoordinatorParts {
 using WaitPlaces = std::counting_semaphore<>;
 
 /// Creates a handler for the HTTP API, which does its own authorization and auditing. The handler
-/// is not thread-safe, and the arguments must outlive it.
+/// is not thread-safe, and acts for `user`. The other arguments must outlive it.
 [[nodiscard]] std::unique_ptr<wire::CoordinatorServiceIf> make_coordinator_service(
-    const CoordinatorParts& parts, WaitPlaces& waits);
+    const CoordinatorParts& parts, WaitPlaces& waits, const UserRef& user);
 
 /// Creates a handler per connection from the result of `parts`, which must outlive the handlers. No
 /// caller can occupy all `clients_max` connections, and long polls beyond a limit return at once.

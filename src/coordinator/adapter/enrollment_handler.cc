@@ -7,33 +7,38 @@ namespace gradmill::coordinator {
 
 void EnrollmentHandler::enroll(wire::IssuedCertificate& response,
                                const wire::EnrollRequest& request) {
-  response = wire::translate([&] { return require_enrollments(enrollments_).enroll(request); });
-  record_change("enroll", response.credential.name + ' ' + response.credential.token);
+  response = session_.audit_refusal("enroll", [&] { return enrollments().enroll(request); });
+  session_.record_enrollment(response.credential);
 }
 
 void EnrollmentHandler::renewCertificate(wire::IssuedCertificate& response,
                                          const wire::RenewCertificateRequest& request) {
-  response = wire::translate(
-      [&] { return require_enrollments(enrollments_).renew(peer_, request.signing_request); });
+  response = session_.audit_refusal("renewCertificate", [&] {
+    return enrollments().renew(session_.caller().name, request.signing_request);
+  });
+}
+
+void EnrollmentHandler::logOut(wire::Credential& response, const wire::LogOutRequest& /*request*/) {
+  response = wire::translate([&] { return enrollments().revoke(session_.caller().name); });
+  session_.record_change("logOut", response.name);
 }
 
 void EnrollmentHandler::createJoinToken(wire::NewJoinToken& response,
                                         const wire::CreateJoinTokenRequest& request) {
   response =
-      wire::translate([&] { return require_enrollments(enrollments_).create_token(request); });
-  record_change("createJoinToken", subject_of(response.credential));
+      wire::translate([&] { return enrollments().create_token(request, session_.caller().user); });
+  session_.record_change("createJoinToken", subject_of(response.credential));
 }
 
 void EnrollmentHandler::listCredentials(wire::CredentialList& response,
                                         const wire::ListCredentialsRequest& /*request*/) {
-  response = wire::translate([&] { return require_enrollments(enrollments_).list(); });
+  response = wire::translate([&] { return enrollments().list(); });
 }
 
 void EnrollmentHandler::revokeCredential(wire::Credential& response,
                                          const wire::RevokeCredentialRequest& request) {
-  response =
-      wire::translate([&] { return require_enrollments(enrollments_).revoke(request.name); });
-  record_change("revokeCredential", response.name);
+  response = wire::translate([&] { return enrollments().revoke(request.name); });
+  session_.record_change("revokeCredential", response.name);
 }
 
 }  // namespace gradmill::coordinator

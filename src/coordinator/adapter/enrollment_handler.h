@@ -1,25 +1,22 @@
 // The calls of CoordinatorService that manage join tokens and certificates.
 #pragma once
 
-#include <string>
-#include <utility>
-
 #include <wire/CoordinatorService.h>
 
-#include "coordinator/access/enrollments.h"
+#include "coordinator/adapter/client_session.h"
 
 namespace gradmill::coordinator {
 
 /// A base class of the coordinator's handler. thrift/coordinator.thrift documents the calls.
 class EnrollmentHandler : public virtual wire::CoordinatorServiceIf {
  public:
-  /// `enrollments` is null without --auto-tls. `peer` is the name in the caller's certificate.
-  EnrollmentHandler(Enrollments* enrollments, std::string peer)
-      : enrollments_(enrollments), peer_(std::move(peer)) {}
+  /// `session` must be valid during every call.
+  explicit EnrollmentHandler(ClientSession& session) : session_(session) {}
 
   void enroll(wire::IssuedCertificate& response, const wire::EnrollRequest& request) final;
   void renewCertificate(wire::IssuedCertificate& response,
                         const wire::RenewCertificateRequest& request) final;
+  void logOut(wire::Credential& response, const wire::LogOutRequest& request) final;
   void createJoinToken(wire::NewJoinToken& response,
                        const wire::CreateJoinTokenRequest& request) final;
   void listCredentials(wire::CredentialList& response,
@@ -28,11 +25,11 @@ class EnrollmentHandler : public virtual wire::CoordinatorServiceIf {
                         const wire::RevokeCredentialRequest& request) final;
 
  private:
-  /// Adds a successful change to the audit log.
-  virtual void record_change(const char* action, const std::string& subject) const = 0;
+  [[nodiscard]] Enrollments& enrollments() const {
+    return require_enrollments(session_.parts().enrollments);
+  }
 
-  Enrollments* const enrollments_;
-  const std::string peer_;
+  ClientSession& session_;
 };
 
 }  // namespace gradmill::coordinator

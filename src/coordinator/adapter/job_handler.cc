@@ -18,11 +18,10 @@ void JobHandler::submitJob(wire::SubmitJobResponse& response,
   const std::vector<Digest> missing = wire::translate([&] {
     const JobSpecification specification = decode_specification(request.specification);
     session_.uploads().job = coordinator_.blobs().pin(specification.blobs());
-    std::vector<Digest> digests =
-        coordinator_.submissions().submit(request.job_id,
-                                          specification,
-                                          wire::submit_options_from(request),
-                                          wire::call_from(request.call_id));
+    SubmitOptions options = wire::submit_options_from(request);
+    options.created_by = session_.caller().identity();
+    std::vector<Digest> digests = coordinator_.submissions().submit(
+        request.job_id, specification, options, wire::call_from(request.call_id));
     if (digests.empty()) {
       session_.uploads() = {};
       session_.audit("submitJob", request);

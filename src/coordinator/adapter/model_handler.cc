@@ -40,7 +40,8 @@ void ModelHandler::importModel(wire::ImportModelResponse& response,
     const BlobRef file = wire::blob_from(request.file, "the model file");
     const BlobPin pin = std::exchange(session_.uploads().latest, nullptr);
     return coordinator_.models()
-        .import_version(request.model, file, wire::call_from(request.call_id))
+        .import_version(
+            request.model, file, wire::call_from(request.call_id), session_.caller().identity())
         .version;
   });
   session_.audit("importModel", request);

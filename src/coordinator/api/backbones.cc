@@ -18,21 +18,24 @@ namespace gradmill::coordinator::web {
 wire::Preparation start_hub_import(Coordinator& coordinator,
                                    Preparations& imports,
                                    const std::string& source,
-                                   const std::string& name) {
-  return imports.start([&coordinator, source, name](const PreparationContext& context) {
+                                   const std::string& name,
+                                   const std::string& user) {
+  return imports.start([&coordinator, source, name, user](const PreparationContext& context) {
     context.report("importing " + source);
     const SharedBytes bytes = map_file(
         model::import_pretrained(source, "", {.stop = context.stop, .on_message = context.report}));
     context.report("registering " + name);
     const Blob file = {{sha256(*bytes), bytes->size()}, bytes};
     const BlobPin pin = coordinator.blobs().put(file);
-    return version_reference(name, coordinator.models().import_version(name, file.ref).version);
+    return version_reference(name,
+                             coordinator.models().import_version(name, file.ref, "", user).version);
   });
 }
 
 std::string resolve_backbone(Coordinator& coordinator,
                              Preparations& imports,
-                             const std::string& backbone) {
+                             const std::string& backbone,
+                             const std::string& user) {
   const std::string source = expand_short_name(backbone);
   if (!is_hub_source(source)) {
     return backbone;
@@ -41,8 +44,9 @@ std::string resolve_backbone(Coordinator& coordinator,
           wire::find_imported_backbone(coordinator.models().champions(), backbone, source)) {
     return *found;
   }
-  const wire::Preparation status = imports.wait(
-      start_hub_import(coordinator, imports, source, backbone_model_name(source)).preparation_id);
+  const wire::Preparation status =
+      imports.wait(start_hub_import(coordinator, imports, source, backbone_model_name(source), user)
+                       .preparation_id);
   require_input(status.state == wire::PreparationState::SUCCEEDED, status.message);
   return status.model;
 }

@@ -39,7 +39,7 @@ template <class Request>
 
 /// Reads the fields that training and prediction requests share.
 template <class Request>
-[[nodiscard]] Submission submission_of(const Request& request) {
+[[nodiscard]] Submission submission_of(const Request& request, const std::string& user) {
   Submission submission = {.id = request.job_id.empty() ? "job-" + random_id(8) : request.job_id,
                            .call_id = request.call_id.empty() ? random_id(32) : request.call_id,
                            .is_retryable = !request.job_id.empty()};
@@ -48,6 +48,7 @@ template <class Request>
   submission.options.priority = {request.priority,
                                  wire::unsigned_from<std::uint32_t>(request.weight, "'weight'")};
   submission.options.nodes = request.nodes;
+  submission.options.created_by = user;
   return submission;
 }
 

@@ -15,7 +15,9 @@ Right right_of(const rest::Operation& operation) {
 }
 
 void Call::serve(const std::function<void(Service&)>& call) const {
-  wire::untranslate("", [&] { call(*make_coordinator_service(backend, backend.waits)); });
+  wire::untranslate("", [&] {
+    call(*make_coordinator_service(backend, backend.waits, {principal.user, principal.user_id}));
+  });
 }
 
 std::string Call::read_change(std::uint64_t bytes_max) {

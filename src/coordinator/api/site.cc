@@ -59,7 +59,9 @@ class Site final : public http::Handler {
       http::Response response = route.run(call);
       response.headers.insert(response.headers.end(), call.headers.begin(), call.headers.end());
       response.held = std::move(permit);
-      audit(route, call, "");
+      if (route.changes) {
+        backend_.audit.add(audit_entry(route, call), right_of(route));
+      }
       return response;
     } catch (...) {
       const http::HttpError refusal = rest::current_http_error();
@@ -67,11 +69,7 @@ class Site final : public http::Handler {
         backend_.metrics.refused(*call.requested_model,
                                  refusal.status);  // The predictor counts other failures.
       }
-      // Unauthenticated peers must not flood the log. Only their wrong passwords, which are
-      // rate-limited, are audited.
-      if (call.principal.role != Role::UNKNOWN || refusal.what() == kWrongPassword) {
-        audit(route, call, refusal.what());
-      }
+      audit_failure(route, call, refusal);
       return error_response(request, refusal);
     }
   }
@@ -99,52 +97,36 @@ class Site final : public http::Handler {
     return permit;
   }
 
-  void audit(const Route& route, const Call& call, const std::string& failure) {
-    if (route.changes) {
-      wire::AuditEntry entry;
-      entry.user = call.principal.user;
-      entry.address = call.request().peer;
-      entry.action = route.name;
-      entry.subject = call.subject.empty() && !call.path_values.empty()
-                          ? call.path_values.front().second
-                          : call.subject;
-      entry.failure = failure;
-      const bool is_cheap = !failure.empty() || role_with(right_of(route)) <= Role::VIEWER;
-      if (!is_cheap || admit(entry)) {
-        backend_.audit.add(std::move(entry));
-      }
-    }
+  static wire::AuditEntry audit_entry(const Route& route, const Call& call) {
+    wire::AuditEntry entry;
+    entry.user = call.principal.user;
+    entry.credential = call.principal.by_api_token ? call.principal.token_id : "";
+    entry.address = call.request().peer;
+    entry.action = route.name;
+    entry.subject = call.subject.empty() && !call.path_values.empty()
+                        ? call.path_values.front().second
+                        : call.subject;
+    return entry;
   }
 
-  /// Rate-limits the audit entries for failures and for viewers' actions, so that they cannot evict
-  /// real changes. Marks the last entry that it admits in an hour.
-  bool admit(wire::AuditEntry& entry) {
-    constexpr int kInAnHour = 200;
-    // Attempts on unknown names must not hide attempts on a real user's password.
-    const std::string& meant = entry.subject.empty() ? entry.user : entry.subject;
-    const bool is_guess = entry.failure == kWrongPassword && backend_.accounts.has_user(meant);
-    const std::pair<std::string, std::string> kind =
-        is_guess ? std::pair(meant, entry.failure)
-                 : std::pair(entry.user, entry.failure.empty() ? entry.action : "");
-    const std::lock_guard lock(mutex_);
-    if (const TimePoint now = TimePoint::clock::now(); now >= hour_ends_) {
-      hour_ends_ = now + std::chrono::hours(1);
-      cheap_entries_.clear();
+  void audit_failure(const Route& route, const Call& call, const http::HttpError& error) {
+    const bool is_anonymous = call.principal.role == Role::UNKNOWN;
+    const bool is_refused = error.status == 401 || error.status == 403;
+    if (is_anonymous && (is_refused || error.status == 429)) {
+      backend_.audit.count_anonymous_refusal();
     }
-    const int count = ++cheap_entries_[kind];
-    if (count == kInAnHour) {
-      entry.action += " (further ones of this hour are left out)";
+    wire::AuditEntry entry = audit_entry(route, call);
+    entry.failure = error.what();
+    if (!is_anonymous && (route.changes || is_refused)) {
+      backend_.audit.add(std::move(entry), right_of(route));
+    } else if (entry.failure == kWrongPassword && backend_.accounts.has_user(call.subject)) {
+      backend_.audit.add_wrong_password(std::move(entry), call.subject);
     }
-    return count <= kInAnHour;
   }
 
   const rest::Router router_{rest::Operations(all_routes().begin(), all_routes().end())};
   Backend backend_;
   ByteBudget requests_;  // One unit per request in flight.
-  std::mutex mutex_;     // Guards the members below.
-  TimePoint hour_ends_{};
-  // By user and action. Wrong passwords count as one action, and other failures as another.
-  std::map<std::pair<std::string, std::string>, int> cheap_entries_;
 };
 
 }  // namespace

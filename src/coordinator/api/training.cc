@@ -37,9 +37,9 @@ engine::Resolvers coordinator_resolvers(Call& call, const NodeFilter& nodes) {
   resolvers.stored_chunk = [&files = backend.files](const BlobRef& chunk) {
     return files.read_chunk(chunk);
   };
-  resolvers.backbone = [&backend](const std::string& name) {
+  resolvers.backbone = [&backend, user = call.principal.user](const std::string& name) {
     return engine::registered_backbone(*backend.predictor.served(
-        resolve_backbone(backend.coordinator, backend.preparations, name)));
+        resolve_backbone(backend.coordinator, backend.preparations, name, user)));
   };
   resolvers.initial_model = [&backend](const std::string& name) {
     BlobRepository& blobs = backend.coordinator.blobs();
@@ -70,7 +70,7 @@ std::optional<wire::TableSchema> stored_schema(Coordinator& coordinator, const s
 
 wire::JobAccepted submit_training(Call& call, const wire::TrainDataRequest& request) {
   engine::TrainingOptions options = engine::parse_training_options(request.options);
-  Submission submission = submission_of(request);
+  Submission submission = submission_of(request, call.principal.user);
   if (options.budget.count() > 0) {
     options.slots =
         wire::usable_slots(call.backend.coordinator.membership().nodes(), submission.options.nodes);

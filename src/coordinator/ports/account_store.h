@@ -1,8 +1,10 @@
 // Durable storage for user accounts and the audit log.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace gradmill::coordinator {
 
@@ -17,14 +19,24 @@ class AccountStore {
   virtual void save(std::string_view text) = 0;
 };
 
-/// An append-only log. Thread-safe. Failures are reported as by JobStore.
+/// A line of the audit log.
+struct AuditLine {
+  std::int64_t number = 0;  ///< Grows with each line of any partition.
+  std::string text;
+};
+
+/// A log whose lines belong to partitions, which are trimmed separately. The main partition has an
+/// empty name. Thread-safe. Failures are reported as by JobStore.
 class AuditStore {
  public:
   virtual ~AuditStore() = default;
   /// Appends a line durably.
-  virtual void append(std::string_view line) = 0;
-  /// Returns the last few megabytes of lines, oldest first, each preceded by a newline.
-  [[nodiscard]] virtual std::string lines() = 0;
+  virtual void append(const std::string& partition, std::string_view line) = 0;
+  /// Deletes all but the newest `kept` lines of a partition. Trimming the main partition also
+  /// deletes the older lines of all others, so that unused partitions disappear.
+  virtual void trim(const std::string& partition, std::int64_t kept) = 0;
+  /// Returns up to `limit` lines whose numbers are below `before`, newest first.
+  [[nodiscard]] virtual std::vector<AuditLine> lines(std::int64_t before, std::int64_t limit) = 0;
 };
 
 }  // namespace gradmill::coordinator

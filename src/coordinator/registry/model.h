@@ -89,6 +89,7 @@ struct ModelVersion {
   std::optional<BackboneInfo> backbone{};
   bool has_scales = false;           ///< See PredictionLayout.
   std::uint32_t positive_class = 1;  ///< See ml::Decision.
+  std::string created_by{};          ///< The user who trained or imported it. Not in the file.
 
   friend bool operator==(const ModelVersion&, const ModelVersion&) = default;
 };

@@ -128,6 +128,7 @@ ModelAdded trained_version(const job::TrainingOutputs& outputs,
                            const SubmitOptions& options,
                            const Digest& job_digest) {
   ModelAdded added = version_of(options.model, model.file, model_blob(model.file));
+  added.version.created_by = options.created_by;
   ModelLineage& lineage = added.version.lineage;
   lineage.job = outputs.job;
   lineage.job_digest = job_digest;

@@ -57,6 +57,7 @@ wire::ModelSummary summary_of(const Model& model, const ModelVersion& version) {
   report.optimizer = optimizer == lineage.rule.end() ? "" : optimizer->second;
   report.job_id = lineage.job;
   report.created = version.created_ms;
+  report.created_by = version.created_by;
   return report;
 }
 
@@ -149,6 +150,7 @@ wire::ModelDetails report_model(const ModelRegistry& registry, std::string_view 
   report.version = version.version;
   report.aliases = aliases_at(model, version.version);
   report.created = version.created_ms;
+  report.created_by = version.created_by;
   report.objective = name_of(version.objective);
   report.standardized = version.standardized;
   report.labels = version.labels;

@@ -52,7 +52,8 @@ wire::ModelStatisticsResponse ModelService::statistics(std::string_view referenc
 
 ModelVersion ModelService::import_version(const std::string& model,
                                           const BlobRef& file,
-                                          const std::string& call) {
+                                          const std::string& call,
+                                          const std::string& user) {
   check_model_name(model);
   const std::optional<Blob> blob = blobs_.find(file);
   if (!blob) {
@@ -61,6 +62,7 @@ ModelVersion ModelService::import_version(const std::string& model,
   }
   const std::int64_t now = wall_now_ms();
   ModelAdded added = imported_version(model, *blob, now);
+  added.version.created_by = user;
   const BlobPin pin = blobs_.pin({&added.file.ref, 1});
   // Storing an uploaded file again would read and hash all of it once more.
   if (added.file.ref != file || !blobs_.missing({&file, 1}).empty()) {

@@ -60,7 +60,8 @@ class ModelService {
   /// Registers an uploaded model file, or returns the model's version that already has this file.
   ModelVersion import_version(const std::string& model,
                               const BlobRef& file,
-                              const std::string& call = {});
+                              const std::string& call = {},
+                              const std::string& user = {});
   /// Like resolve(), but returns null for an unknown version.
   [[nodiscard]] std::shared_ptr<const ModelVersion> find(std::string_view reference) const;
   /// Returns the version that a job registered, as NAME@VERSION, or an empty string.

@@ -71,6 +71,7 @@ Report report_job(const Job& job) {
   }
   report.shards = static_cast<std::int32_t>(job.definition.shard_rows.size());
   report.submitted = job.submitted_ms;
+  report.created_by = job.options.created_by;
   report.ended = job.ended_ms;
   if (job.ended_ms != 0) {
     report.__set_seconds(

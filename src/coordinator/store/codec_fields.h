@@ -151,6 +151,7 @@ void visit_fields(MaybeConst<JobAdded> auto& job, const auto& field) {
   field("model", job.options.model);
   field("inputs", job.options.inputs);
   field("nodes", job.options.nodes);
+  field("created_by", job.options.created_by);
 }
 
 void visit_fields(MaybeConst<StoredNode> auto& node, const auto& field) {
@@ -200,6 +201,7 @@ void visit_fields(MaybeConst<ModelVersion> auto& version, const auto& field) {
   field("positive_class", version.positive_class);
   field("lineage", version.lineage);
   field("created_ms", version.created_ms);
+  field("created_by", version.created_by);
   field("member_groups", version.members);
   field("has_encoder", version.has_encoder);
   field("backbone", version.backbone);

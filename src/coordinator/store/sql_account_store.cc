@@ -32,27 +32,41 @@ class SqlAuditStore final : public AuditStore {
  public:
   explicit SqlAuditStore(Database& database) : database_(database) {}
 
-  void append(std::string_view line) override {
+  void append(const std::string& partition, std::string_view line) override {
     const PooledConnection sql = database_.begin_write();
-    schema::kAudit.put(*sql, {"", last_line(*sql) + 1, std::string(line)});
+    const std::int64_t last = sql->query_row("SELECT max(number) FROM audit")[0].integer();
+    schema::kAudit.put(*sql, {partition, last + 1, std::string(line)});
     sql->commit();
   }
 
-  [[nodiscard]] std::string lines() override {
-    constexpr std::int64_t kLinesReturned = 50'000;
-    const PooledConnection sql = database_.reader();
-    std::string text;
-    for (const Document& row : schema::kAudit.range(*sql, "", last_line(*sql) - kLinesReturned)) {
-      text.append("\n").append(row.content);
+  void trim(const std::string& partition, std::int64_t kept) override {
+    const SqlRows excess = database_.reader()->query(
+        "SELECT number FROM audit WHERE name = $1 ORDER BY number DESC LIMIT 1 OFFSET $2",
+        {partition, kept});
+    if (excess.empty()) {
+      return;
     }
-    return text;
+    const std::int64_t last = excess[0][0].integer();
+    const PooledConnection sql = database_.begin_write();
+    if (partition.empty()) {
+      sql->query("DELETE FROM audit WHERE number <= $1", {last});
+    } else {
+      schema::kAudit.remove(*sql, partition, 0, last);
+    }
+    sql->commit();
+  }
+
+  [[nodiscard]] std::vector<AuditLine> lines(std::int64_t before, std::int64_t limit) override {
+    std::vector<AuditLine> found;
+    for (Document& row : schema::kAudit.select(*database_.reader(),
+                                               "WHERE number < $1 ORDER BY number DESC LIMIT $2",
+                                               {before, limit})) {
+      found.push_back({row.number, std::move(row.content)});
+    }
+    return found;
   }
 
  private:
-  static std::int64_t last_line(SqlConnection& sql) {
-    return sql.query_row("SELECT max(number) FROM audit WHERE name = ''")[0].integer();
-  }
-
   Database& database_;
 };
 

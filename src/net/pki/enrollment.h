@@ -1,6 +1,6 @@
-// Obtains and renews a certificate from a coordinator that runs with --auto-tls.
+// Obtains, renews and revokes a certificate from a coordinator that runs with --auto-tls.
 //
-// Both functions make one attempt of a few seconds, and follow a standby's referral once. Errors
+// All functions make one attempt of a few seconds, and follow a standby's referral once. Errors
 // start with the coordinator's address. kUnreachable and kUnavailable are worth a retry.
 // kNotAllowed (a bad token, a revoked certificate, an impostor) and kInvalidInput are permanent.
 #pragma once
@@ -22,6 +22,7 @@ struct Enrolled {
   TlsCredentials credentials;
   std::string name;  ///< The certificate's common name.
   std::string role;  ///< node, viewer, operator or admin.
+  std::string user;  ///< The owner of a login, if it has one.
 };
 
 /// Creates a key and has it certified. The secret is sent only to a coordinator of the token's CA.
@@ -33,8 +34,11 @@ struct Enrolled {
                               const std::shared_ptr<rpc::Interrupt>& interrupt = nullptr);
 
 /// Returns a new certificate for the same key and name. The old one stays valid until it expires.
-[[nodiscard]] std::string renew(const Address& coordinator,
-                                const TlsCredentials& credentials,
-                                const std::shared_ptr<rpc::Interrupt>& interrupt = nullptr);
+[[nodiscard]] Enrolled renew(const Address& coordinator,
+                             const TlsCredentials& credentials,
+                             const std::shared_ptr<rpc::Interrupt>& interrupt = nullptr);
+
+/// Revokes a login. Also succeeds if the coordinator already refuses it.
+void log_out(const Address& coordinator, const TlsCredentials& credentials);
 
 }  // namespace gradmill::pki

@@ -160,18 +160,21 @@ TEST(Accounts, RollBackAChangeWhoseAcknowledgementIsLost) {
   EXPECT_FALSE(Accounts(users).has_user("ada")) << "nor after a restart";
 }
 
-TEST(AuditLog, SkipsTruncatedLinesAndResistsInjection) {
+TEST(Accounts, DistinguishUsersOfTheSameName) {
   MemoryAccounts users;
-  wire::AuditEntry entry;
-  for (const std::string subject : {"first", "cut", "\n{\"time\":\"2030-01-01T00:00:00Z\"}\n"}) {
-    entry.subject = subject;
-    users.audit.add(entry);
-    users.log.resize(users.log.size() - (subject == "cut" ? 9 : 0));
-  }
-  const wire::AuditPage page = users.audit.page(10, "");
-  ASSERT_EQ(page.entries.size(), 2U);
-  EXPECT_EQ(page.entries.back().subject, "first");
-  EXPECT_FALSE(page.__isset.next_cursor);
+  users.saved = R"({"users": {"ada": {"user": {"name": "ada", "role": "admin"}}}})";  // From 0.2.
+  Accounts accounts(users);
+  const UserRef first = accounts.resolve("ada");
+  EXPECT_EQ(accounts.role_of(first), Role::ADMIN);
+  const Principal login{.user = "ada", .role = Role::ADMIN, .user_id = first.id, .by_login = true};
+  accounts.remove(deletion_of("ada"), login);
+  wire::AddUserRequest added;
+  added.name = "ada";
+  added.password = "long enough";
+  accounts.add(added);
+  EXPECT_EQ(accounts.role_of(first), Role::UNKNOWN);
+  EXPECT_THROW(accounts.remove(deletion_of("ada"), login), Error);
+  EXPECT_EQ(Accounts(users).role_of(accounts.resolve("ada")), Role::ADMIN);
 }
 
 }  // namespace

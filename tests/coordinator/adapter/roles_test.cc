@@ -62,7 +62,7 @@ const std::map<std::string, std::set<std::string>> kServed = {
       "getModel",      "getScheduling", "jobLogs",         "jobModel",         "jobPredictions",
       "jobStatistics", "listFaults",    "listFiles",       "listFileVersions", "listJobs",
       "listModels",    "listNodes",     "modelStatistics", "predict",          "servedModel",
-      "putRows"}},
+      "putRows",       "logOut"}},
     {"operator admin",
      {"addNode",       "collectGarbage", "commitFiles",  "controlJob",    "deleteFiles",
       "deleteJob",     "deleteModel",    "getFileChunk", "getFiles",      "importModel",

@@ -1,4 +1,4 @@
-// Users and an audit log that end with the process.
+// Users that end with the process, and an audit log that discards its entries.
 #pragma once
 
 #include "base/error.h"
@@ -18,13 +18,15 @@ struct MemoryAccounts final : AccountStore, AuditStore {
       throw Error(ErrorCode::kUnavailable, "the connection broke");
     }
   }
-  void append(std::string_view line) override { log.append("\n").append(line); }
-  std::string lines() override { return log; }
+  void append(const std::string& /*partition*/, std::string_view /*line*/) override {}
+  void trim(const std::string& /*partition*/, std::int64_t /*kept*/) override {}
+  std::vector<AuditLine> lines(std::int64_t /*before*/, std::int64_t /*limit*/) override {
+    return {};
+  }
 
   bool is_full = false;
   bool loses_acknowledgements = false;
   std::string saved;
-  std::string log;
   Accounts accounts{*this};
   AuditLog audit{*this};
 };

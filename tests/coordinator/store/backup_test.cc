@@ -13,7 +13,7 @@ namespace {
 TEST_P(StoreContract, ABackupRestoresIntoAnotherKindAndBack) {
   commit(sample_history());
   leader_->store->accounts()->save("users");
-  leader_->store->audit()->append("line");
+  leader_->store->audit()->append("", "line");
   const std::string table(kFileChunkBytesMax + 9, 't');
   const FileRef file = leader_->upload("ä.csv", table);
   jobs().collect_garbage();

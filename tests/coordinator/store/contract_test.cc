@@ -217,11 +217,32 @@ TEST_P(StoreContract, KeepsAccountsAndTheAuditLog) {
   EXPECT_EQ(leader_->store->accounts()->load(), "");
   for (const char* const text : {"007", "\xC3\xA4"}) {
     leader_->store->accounts()->save(text);
-    leader_->store->audit()->append(text);
+    leader_->store->audit()->append("", text);
   }
   restart();
   EXPECT_EQ(leader_->store->accounts()->load(), "\xC3\xA4");
-  EXPECT_EQ(leader_->store->audit()->lines(), "\n007\n\xC3\xA4");
+  EXPECT_THAT(leader_->describe(), HasSubstr("\n\xC3\xA4\n007"));
+}
+
+TEST_P(StoreContract, TrimsThePartitionsOfTheAuditLog) {
+  const auto audit = leader_->store->audit();
+  const auto newest = [&](std::int64_t before = INT64_MAX, std::int64_t limit = 10) {
+    std::string all;
+    for (const AuditLine& line : audit->lines(before, limit)) {
+      all += line.text;
+    }
+    return all;
+  };
+  int line = 0;
+  for (const char* const partition : {"bob", "", "eve", "eve", "", "eve"}) {
+    audit->append(partition, std::to_string(++line));
+  }
+  EXPECT_EQ(newest(6, 2), "54");
+  audit->trim("", 2);
+  audit->trim("eve", 1);
+  EXPECT_EQ(newest(), "6521");
+  audit->trim("", 1);
+  EXPECT_EQ(newest(), "65");
 }
 
 }  // namespace

@@ -187,7 +187,10 @@ std::string Leader::describe() const {
     text << serialize(node) << "\n";
   }
   text << name_of(state.scheduling) << state.calls.size() << state.keep_jobs
-       << store->accounts()->load() << store->audit()->lines();
+       << store->accounts()->load();
+  for (const AuditLine& line : store->audit()->lines(INT64_MAX, 1000)) {
+    text << '\n' << line.text;
+  }
   return text.str();
 }
 

@@ -62,7 +62,7 @@ TEST_P(SharedStore, ADeposedLeaderChangesNothing) {
       [&] { jobs().collect_garbage(); },
       [&] { std::ignore = jobs().put_blobs(std::array{large_blob(2)}); },
       [&] { leader_->store->accounts()->save("x"); },
-      [&] { leader_->store->audit()->append("x"); },
+      [&] { leader_->store->audit()->append("", "x"); },
       [&] { std::ignore = leader_->upload("empty", ""); },
       [&] { leader_->files->stage_chunk(make_blob("b")); },
       [&] {

@@ -70,6 +70,10 @@ std::string credential_metrics(Backend& backend) {
             {{"kind", kind}},
             static_cast<double>(expires) / 1000);
   }
+  all.add("anonymous_refusals_total",
+          "Refused calls of unauthenticated peers, on both ports.",
+          {},
+          static_cast<double>(backend.audit.anonymous_refusals()));
   return all.text();
 }
 

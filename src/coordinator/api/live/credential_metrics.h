@@ -1,4 +1,4 @@
-// Prometheus metrics about the expiry of credentials.
+// Prometheus metrics about expiring and missing credentials.
 #pragma once
 
 #include <string>
@@ -7,8 +7,8 @@
 
 namespace gradmill::coordinator::web {
 
-/// Returns the next expiry of each kind of credential, in text format 0.0.4. It names no
-/// credential, because viewers may read it. Thread-safe.
+/// Returns the next expiry of each kind of credential and the anonymous refusals, in text format
+/// 0.0.4. It names no credential, because viewers may read it. Thread-safe.
 [[nodiscard]] std::string credential_metrics(Backend& backend);
 
 }  // namespace gradmill::coordinator::web

@@ -22,8 +22,9 @@ Routes credential_routes() {
   return {
       route("POST /api/v1/join-tokens",
             "createJoinToken",
-            "Create a token with which a node joins or a client logs in. Requires --auto-tls.",
-            create_join_token),
+            "Create a token with which a node joins or a user logs in. Requires --auto-tls.",
+            create_join_token)
+          .failing(404),
       route("GET /api/v1/credentials",
             "listCredentials",
             "List join tokens, without their secrets, and issued certificates.",

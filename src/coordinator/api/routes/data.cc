@@ -138,7 +138,7 @@ wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& reque
   if (limit > 0 && !signature.takes_items()) {
     throw invalid_input("'limit' applies only to images and texts");
   }
-  Submission submission = submission_of(request);
+  Submission submission = submission_of(request, call.principal.user);
   call.subject = submission.id;
 
   const bool takes_images = model->item_columns.holds_images;

@@ -25,7 +25,8 @@ wire::Preparation start_import(Call& call, const wire::ImportPretrainedRequest& 
     done.model = *found;
     return done;
   }
-  return start_hub_import(call.backend.coordinator, call.backend.preparations, source, name);
+  return start_hub_import(
+      call.backend.coordinator, call.backend.preparations, source, name, call.principal.user);
 }
 
 wire::ImageTrainingCheck check_images(Call& call, const wire::Nothing& /*request*/) {

@@ -127,7 +127,7 @@ Routes user_routes() {
             change_user),
       route("DELETE /api/v1/users/{name}",
             "deleteUser",
-            "Delete a user and revoke the user's sessions and tokens.",
+            "Delete a user and revoke the user's sessions, tokens and logins.",
             delete_user),
       route("GET /api/v1/tokens",
             "listTokens",

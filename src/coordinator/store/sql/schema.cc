@@ -57,8 +57,11 @@ void migration_2(SqlConnection& sql) {
 /// Adds join tokens and issued certificates.
 void migration_3(SqlConnection& sql) { DocumentTable("credentials").create(sql); }
 
-/// Keeps version 0.2 away from the documents that upgrade_jobs() rewrites.
-void migration_4(SqlConnection& /*sql*/) {}
+/// Keeps version 0.2 away from the documents that upgrade_jobs() rewrites, and orders the
+/// audit log across its partitions.
+void migration_4(SqlConnection& sql) {
+  sql.query("CREATE INDEX IF NOT EXISTS audit_by_order ON audit (number)");
+}
 
 // Never change a released migration; append a new one.
 constexpr std::array kMigrations = {&migration_1, &migration_2, &migration_3, &migration_4};

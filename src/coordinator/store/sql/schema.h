@@ -25,7 +25,7 @@ inline constexpr DocumentTable kCalls("calls");             ///< Its hash, time:
 inline constexpr DocumentTable kSettings("settings");       ///< Setting: its value.
 inline constexpr DocumentTable kAccounts("accounts");       ///< Empty: all accounts.
 inline constexpr DocumentTable kCredentials("credentials");   ///< Its name: wire::Credential.
-inline constexpr DocumentTable kAudit("audit");               ///< Empty, line number: the line.
+inline constexpr DocumentTable kAudit("audit");               ///< Partition, line number: line.
 inline constexpr DocumentTable kFiles("files");               ///< File, version: FileVersion.
 inline constexpr DocumentTable kFileExtents("file_extents");  ///< File, version: its FileExtents.
 inline constexpr DocumentTable kFileNames("file_names");      ///< File: its last version number.
