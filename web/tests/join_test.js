@@ -24,4 +24,19 @@ describe("a cluster with join tokens", () => {
     await inspect("join");
     assert.deepEqual(problems, []);
   });
+
+  it("shows a login command for a user", async () => {
+    await follow("Users");
+    await page.getByText("Command-line logins").click();
+    await see("no owner");
+    await page.getByLabel("For user").fill("ada");
+    await press("Show login command");
+    const command = await page.locator("pre").textContent();
+    cluster.run(command.split(" ").slice(1));
+    await page.reload();
+    await page.getByText("Command-line logins").click();
+    await page.getByRole("row", { name: /^ada admin .*Revoke/ }).waitFor();
+    await inspect("logins");
+    assert.deepEqual(problems, []);
+  });
 });

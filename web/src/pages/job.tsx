@@ -321,6 +321,7 @@ export function JobPage({ id }: { id: string }) {
   return (
     <>
       <Title text={id}>{mayOperate && <Controls job={job} />}</Title>
+      {job.created_by && <p class="hint">Submitted by {job.created_by}</p>}
       <div class="row">
         <span role="status">
           <Badge word={job.state} />

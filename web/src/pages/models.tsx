@@ -27,8 +27,9 @@ const summarizeVersion = (summary: Summary): RunSummary => ({
   id: nameOf(summary),
   name: nameOf(summary),
   created: summary.created,
+  creator: summary.created_by,
   badges: summary.aliases,
-  keywords: [summary.job_id],
+  keywords: [summary.job_id, summary.created_by],
   facets: {},
   metric: summary.metric,
   metrics: summary.metrics,
@@ -249,6 +250,7 @@ export function ModelPage({ id }: { id: string }) {
           </button>
         )}
       </Title>
+      {data.created_by && <p class="hint">Created by {data.created_by}</p>}
       <ErrorMessage error={action.error} />
       <div class="pair" key={data.file_sha256}>
         <Quality model={data} />

@@ -1,7 +1,7 @@
-// Sign-in, user management, API tokens and the audit log.
+// Sign-in, user management, API tokens, logins and the audit log.
 import { useContext, useState } from "preact/hooks";
 import { api, unwrap, type Api } from "../api/client";
-import { Session, useAction, usePages } from "../api/hooks";
+import { Session, useAction, usePages, useQuery } from "../api/hooks";
 import { Card, Code, Collapsible, Form, Pager, Select, Table, Title, ErrorMessage } from "../parts/basics";
 import { date } from "../text";
 
@@ -82,7 +82,7 @@ function Users() {
             name !== user && (
               <button
                 onClick={() =>
-                  confirm(`Delete ${name} and revoke their sessions and tokens?`) &&
+                  confirm(`Delete ${name} and revoke their sessions, tokens and logins?`) &&
                   act(() => unwrap(api.DELETE("/api/v1/users/{name}", of(name))))
                 }
               >
@@ -168,6 +168,53 @@ function Tokens() {
   );
 }
 
+function Logins() {
+  const credentials = useQuery(() => unwrap(api.GET("/api/v1/credentials")), [], {});
+  const { act, error } = useAction();
+  const [created, setCreated] = useState<Api["NewJoinToken"]>();
+  const create = async (user: string) =>
+    setCreated(await unwrap(api.POST("/api/v1/join-tokens", { body: { user, description: "web UI" } })));
+  const revoke = (name: string) => unwrap(api.DELETE("/api/v1/credentials/{name}", { params: { path: { name } } }));
+  if (!credentials.data) return <ErrorMessage error={credentials.error} />;
+  return (
+    <>
+      <Table
+        name="Logins"
+        rows={credentials.data.logins}
+        id={(login) => login.name}
+        columns={{
+          User: (login) => login.user || "no owner",
+          Role: (login) => login.role,
+          Machine: (login) => login.description,
+          "Token from": (login) => login.created_by || "–",
+          Expires: (login) => date(login.expires),
+          "#Action": ({ name, description }) => (
+            <button onClick={() => confirm(`Revoke the login on ${description}?`) && act(() => revoke(name))}>
+              Revoke
+            </button>
+          ),
+        }}
+      />
+      <Form onSubmit={({ user }) => act(() => create(user))}>
+        <label>
+          For user
+          <input name="user" autocomplete="off" autocapitalize="none" required />
+        </label>
+        <button>Show login command</button>
+      </Form>
+      <ErrorMessage error={error} />
+      {created && (
+        <>
+          <Code text={created.command} />
+          <p class="hint">
+            Anyone who has this command can log in as {created.credential.user} until {date(created.credential.expires)}.
+          </p>
+        </>
+      )}
+    </>
+  );
+}
+
 function Password() {
   const { act, error } = useAction();
   const [isDone, setDone] = useState(false);
@@ -216,6 +263,7 @@ function Audit() {
         }}
       />
       <Pager {...pages} />
+      <p class="hint">Anonymous calls refused since the coordinator started: {pages.data?.anonymous_refusals}</p>
     </>
   );
 }
@@ -235,9 +283,14 @@ export function UsersPage() {
         </>
       )}
       {role === "admin" && (
-        <Collapsible title="Audit log">
-          <Audit />
-        </Collapsible>
+        <>
+          <Collapsible title="Command-line logins">
+            <Logins />
+          </Collapsible>
+          <Collapsible title="Audit log">
+            <Audit />
+          </Collapsible>
+        </>
       )}
     </>
   );

@@ -16,6 +16,8 @@ export interface RunSummary {
   /** The text and the target of the row's link. */
   name: string;
   created: string | null;
+  /** The user who made it; empty without authentication. */
+  creator: string;
   badges: (string | null)[];
   /** Further texts that a search matches. */
   keywords: (string | null)[];
@@ -174,7 +176,7 @@ export function RunList<Row>({ noun, part, rows, summarize, columns, empty }: Pr
   const page = Math.min(view.page, lastPage);
   const shown = matches.slice(page * PAGE_SIZE, (page + 1) * PAGE_SIZE);
   const select = (selected: string[]) => setView({ ...view, selected });
-  const nameCell = ({ id, name, created, badges }: RunSummary) => (
+  const nameCell = ({ id, name, created, creator, badges }: RunSummary) => (
     <div class="tick run">
       <input
         type="checkbox"
@@ -188,7 +190,10 @@ export function RunList<Row>({ noun, part, rows, summarize, columns, empty }: Pr
         {badges.map((word) => (
           <Badge word={word} />
         ))}
-        <small>{date(created)}</small>
+        <small>
+          {date(created)}
+          {creator && ` by ${creator}`}
+        </small>
       </div>
     </div>
   );
