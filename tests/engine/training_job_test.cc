@@ -331,11 +331,11 @@ TEST(TrainingJob, ReportsOutliersInLowCardinalityColumns) {
 }
 
 TEST(TrainingJob, WarnsAboutAValidationColumnInAnotherUnit) {
-  const std::string training = linear_regression_csv(200, 1000.5);
+  const std::string training = linear_regression_csv(200, 1000.500001);
   EXPECT_THAT(
-      lines_for(
-          job_of({training}, small_recipe(), linear_regression_csv(20, 1.25 + 1e-9)).schema.notes),
-      Contains(HasSubstr("'x': 20 of 20 values, e.g. 1.25, are far outside the training range")));
+      lines_for(job_of({training}, small_recipe(), linear_regression_csv(20, 1.25)).schema.notes),
+      Contains(HasSubstr("'x': 20 of 20 values, e.g. 1.25, are far outside the training range "
+                         "of 1000.5 to 1199.5;")));
   EXPECT_THAT(
       lines_for(job_of({training}, small_recipe(), linear_regression_csv(20, 1200.5)).schema.notes),
       testing::Not(Contains(HasSubstr("outside"))));

@@ -86,6 +86,7 @@ describe("images and texts in the web UI", () => {
     await page.getByLabel("Backbone for texts").selectOption({ label: "MiniLM (English)" });
     await see("--extras pretrained", page.getByRole("alert"));
     await follow("Choose another table");
+    cluster.client("file", "rm", (await cluster.call("files")).files[0].name);
     await cluster.startNode();
   });
 
