@@ -31,7 +31,7 @@ struct StoredState {
   SchedulingMode scheduling = SchedulingMode::kGlobal;
   std::uint32_t keep_jobs = 0;  ///< The largest --keep-jobs of any start; at least 1.
   std::vector<ModelVersion> models;
-  std::vector<ModelAliases> aliases;  ///< One entry per model.
+  std::vector<ModelAliases> aliases;  ///< One entry per model, including deleted models.
   std::vector<CallMade> calls;        ///< Idempotency keys of the last kCallsKept, oldest first.
 };
 

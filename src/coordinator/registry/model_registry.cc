@@ -1,6 +1,7 @@
 #include "coordinator/registry/model_registry.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
@@ -63,6 +64,7 @@ ModelRegistry::Model& ModelRegistry::edit(const std::string& name) {
   if (find(name) == nullptr) {
     const auto model = std::make_shared<Model>();
     model->name = name;
+    model->last = deleted_->contains(name) ? deleted_->at(name) : 0;
     place = models_.insert(place, model);
   } else if (place->use_count() > 1) {
     *place = std::make_shared<Model>(**place);
@@ -86,6 +88,10 @@ void ModelRegistry::put(Model& model, ModelVersion version) {
 
 void ModelRegistry::restore(ModelAliases aliases) {
   if (find(aliases.model) == nullptr) {
+    if (deleted_.use_count() > 1) {
+      deleted_ = std::make_shared<LastVersions>(*deleted_);
+    }
+    (*deleted_)[aliases.model] = aliases.last_version;
     return;
   }
   Model& model = edit(aliases.model);
@@ -242,9 +248,7 @@ std::optional<std::uint32_t> ModelRegistry::version_by(const std::string& model,
     return std::nullopt;
   }
   const auto version = found->by_job.find({job, ended_ms});
-  return version != found->by_job.end() && found->versions.contains(version->second)
-             ? std::optional(version->second)
-             : std::nullopt;
+  return version != found->by_job.end() ? std::optional(version->second) : std::nullopt;
 }
 
 AliasMove ModelRegistry::promote(std::string_view reference,
@@ -291,6 +295,23 @@ AliasMove ModelRegistry::roll_back(const std::string& name,
   return move;
 }
 
+std::vector<ModelRemoved> ModelRegistry::old_versions(std::uint32_t keep) const {
+  std::vector<ModelRemoved> old;
+  for (const auto& model : models_) {
+    std::set<std::uint32_t> aliased;
+    for (const auto& [alias, stations] : model->aliases) {
+      aliased.insert(stations.back());
+    }
+    std::size_t newer = model->versions.size();
+    for (const auto& [number, version] : model->versions) {
+      if (--newer >= keep && !aliased.contains(number)) {
+        old.push_back({model->name, number});
+      }
+    }
+  }
+  return old;
+}
+
 AliasMove ModelRegistry::remove_version(const std::string& name,
                                         std::uint32_t number,
                                         std::int64_t now_ms) {
@@ -312,6 +333,8 @@ AliasMove ModelRegistry::remove_version(const std::string& name,
         number,
         quoted_name(name)));
   }
+  const ModelVersion& removed = *model.versions.at(number);
+  model.by_job.erase({removed.lineage.job, removed.created_ms});
   model.versions.erase(number);
   for (auto& [alias, stations] : model.aliases) {
     std::erase(stations, number);
@@ -321,9 +344,11 @@ AliasMove ModelRegistry::remove_version(const std::string& name,
   return move;
 }
 
-void ModelRegistry::remove_model(const std::string& name) {
-  static_cast<void>(at(name));
+ModelAliases ModelRegistry::remove_model(const std::string& name) {
+  ModelAliases tombstone = {name, at(name).last, {}};
   models_.erase(position_of(name));
+  restore(tombstone);
+  return tombstone;
 }
 
 }  // namespace gradmill::coordinator

@@ -85,10 +85,13 @@ class ModelRegistry {
                       const std::string& alias,
                       std::uint32_t from,
                       std::int64_t now_ms);
+  /// Returns the versions that have no alias and are not among the newest `keep` of their model.
+  [[nodiscard]] std::vector<ModelRemoved> old_versions(std::uint32_t keep) const;
   /// Removes a version that has no alias, and returns the history entry.
   AliasMove remove_version(const std::string& model, std::uint32_t version, std::int64_t now_ms);
-  /// Removes the model and all of its versions.
-  void remove_model(const std::string& model);
+  /// Removes the model and all of its versions. A later model of this name continues its version
+  /// numbers; the result is the record that stores the last number.
+  ModelAliases remove_model(const std::string& model);
 
  private:
   /// Returns the position of the model, or its insertion point.
@@ -108,6 +111,9 @@ class ModelRegistry {
   static void put(Model& model, ModelVersion version);
 
   Models models_;
+  /// The last version number of each deleted model. Copy-on-write.
+  using LastVersions = std::map<std::string, std::uint32_t>;
+  std::shared_ptr<LastVersions> deleted_ = std::make_shared<LastVersions>();
 };
 
 }  // namespace gradmill::coordinator

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <set>
 #include <utility>
 
 #include "base/error.h"
@@ -168,10 +169,29 @@ void ModelService::delete_version(const std::string& model,
 void ModelService::delete_model(const std::string& model, const std::string& call) {
   change_({call, wall_now_ms()},
           [&](ModelRegistry& registry) -> std::vector<Record> {
-            registry.remove_model(model);
-            return {ModelRemoved{model}};
+            return {ModelRemoved{model}, registry.remove_model(model)};
           },
           {});
+}
+
+std::vector<ModelRemoved> ModelService::delete_old_versions(std::uint32_t keep) {
+  std::vector<ModelRemoved> old;
+  const std::int64_t now = wall_now_ms();
+  const auto remove = [&](ModelRegistry& registry) {
+    old = registry.old_versions(keep);
+    std::set<std::string> changed;
+    for (const ModelRemoved& version : old) {
+      registry.remove_version(version.model, version.version, now);
+      changed.insert(version.model);
+    }
+    std::vector<Record> records(old.begin(), old.end());
+    for (const std::string& model : changed) {
+      records.emplace_back(registry.aliases(model));
+    }
+    return records;
+  };
+  change_({"", now}, remove, {});
+  return old;
 }
 
 void ModelService::on_commit(std::span<const Record> records) {

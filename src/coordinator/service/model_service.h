@@ -49,8 +49,7 @@ class ModelService {
   [[nodiscard]] wire::ModelStatisticsResponse statistics(std::string_view reference) const;
   /// Returns the recorders to which model serving reports.
   [[nodiscard]] ModelRecorders& recorders() noexcept { return recorders_; }
-  /// Records a prediction job's batch, unless its version was deleted: the name and number may
-  /// belong to another model by now.
+  /// Records a prediction job's batch, unless its version was deleted.
   void count_batch(const ServedModel& model, const QueryTiming& timing, TimePoint now);
   /// Drops the statistics of the versions that the committed records deleted.
   void on_commit(std::span<const Record> records);
@@ -83,6 +82,12 @@ class ModelService {
                       std::uint32_t version,
                       const std::string& call = {});
   void delete_model(const std::string& model, const std::string& call = {});
+  /// See ModelRegistry::old_versions().
+  [[nodiscard]] std::vector<ModelRemoved> old_versions(std::uint32_t keep) const {
+    return models_.registry()->old_versions(keep);
+  }
+  /// Deletes old_versions() in one transaction, and returns them. `keep` is at least 1.
+  std::vector<ModelRemoved> delete_old_versions(std::uint32_t keep);
 
  private:
   const DurableRegistry& models_;

@@ -191,12 +191,27 @@ TEST_F(ModelRegistryTest, NeverReusesAVersionNumber) {
   EXPECT_EQ(again.resolve("letters").version, 1U);
 }
 
-TEST_F(ModelRegistryTest, ForgetsAModel) {
-  registry_.remove_model("letters");
+TEST_F(ModelRegistryTest, OldVersionsExcludeTheNewestAndTheAliased) {
+  ModelRegistry registry;
+  for (int n = 0; n < 5; ++n) {
+    add(registry, "letters", 0.1);
+  }
+  registry.promote("letters@3", "canary", true, 0);
+  ASSERT_EQ(registry.old_versions(2).size(), 1U);
+  EXPECT_EQ(registry.old_versions(2)[0].version, 2U);
+  EXPECT_EQ(registry.old_versions(1).size(), 2U);
+}
+
+TEST_F(ModelRegistryTest, ForgetsAModelButNotItsVersionNumbers) {
+  const std::uint32_t next = registry_.at("letters").last + 1;
+  ModelRegistry restored;
+  restored.restore(registry_.remove_model("letters"));
+  EXPECT_TRUE(restored.models().empty());
+  EXPECT_EQ(add(restored, "letters", 0.1), next);
   EXPECT_NE(refusal(ErrorCode::kNotFound, [&] { return registry_.resolve("letters").version; }),
             "");
   EXPECT_EQ(registry_.models().size(), 1U);
-  EXPECT_EQ(add(registry_, "letters", 0.1), 1U);
+  EXPECT_EQ(add(registry_, "letters", 0.1), next);
 }
 
 TEST_F(ModelRegistryTest, FindsAVersionByItsFile) {

@@ -165,7 +165,7 @@ TEST_F(PredictionJobs, DoNotCountTowardsANewModelOfTheSameName) {
   other[other.size() - sizeof(float)] ^= 1;
   const Blob file = make_blob(other);
   coordinator_->blobs().put(file);
-  ASSERT_EQ(coordinator_->models().import_version("letters", file.ref).version, 1U);
+  ASSERT_EQ(coordinator_->models().import_version("letters", file.ref).version, 2U);
   start_coordinator("load-balancing", {{"node", 1}});
   EXPECT_EQ(finish("p").state, wire::JobState::SUCCEEDED);
   EXPECT_EQ(coordinator_->models().statistics("letters").batches.queries, 0U);

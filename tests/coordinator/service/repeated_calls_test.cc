@@ -125,12 +125,12 @@ TEST_F(RepeatedCalls, DoNotDeleteANewModelWithTheSameName) {
   coordinator_->models().delete_model("m", "call");
   train("b", "m");
   coordinator_->models().delete_model("m", "call");
-  EXPECT_EQ(champion(), 1U);
+  EXPECT_EQ(champion(), 2U);
   restart();
   coordinator_->models().delete_model("m", "call");
-  EXPECT_EQ(champion(), 1U);
-  coordinator_->models().delete_version("m", 1, "call");
-  EXPECT_EQ(champion(), 1U);
+  EXPECT_EQ(champion(), 2U);
+  coordinator_->models().delete_version("m", 2, "call");
+  EXPECT_EQ(champion(), 2U);
 }
 
 TEST_F(RepeatedCalls, DoNotUndoLaterPromotions) {
