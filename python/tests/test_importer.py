@@ -1,6 +1,7 @@
 """Importing from disk, without PyTorch. test_real_models.py covers the hub and conversion."""
 
 import json
+import os
 import shutil
 import socket
 import sys
@@ -49,6 +50,16 @@ def test_only_a_cached_model_works_without_the_hub(tmp_path, monkeypatch):
         monkeypatch.setenv("GRADMILL_CACHE", str(tmp_path))
         assert run_importer("hf:owner/name")["path"] == str(cached)
         assert run_importer("hf:owner/name@other")["kind"] == "unavailable"
+
+
+def test_the_cache_evicts_its_least_recently_used_models(tmp_path, monkeypatch):
+    (cache := tmp_path / "models").mkdir()
+    for seconds, name in enumerate(["foreign", "a%2Fused", "a%2Fold", "a%2Fnew"]):
+        os.utime(path := tiny.text_model(cache / f"{name}.safetensors"), (seconds, seconds))
+    monkeypatch.setenv("GRADMILL_CACHE", str(tmp_path))
+    monkeypatch.setattr(importer, "CACHE_BYTES_MAX", 2 * path.stat().st_size)
+    importer.import_model("hf:a/used")
+    assert {path.stem for path in cache.iterdir()} == {"foreign", "a%2Fused", "a%2Fnew"}
 
 
 def test_identity_is_stable_and_covers_preprocessing(source, tmp_path):

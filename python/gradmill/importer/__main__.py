@@ -4,12 +4,13 @@ import argparse
 import hashlib
 import json
 import os
+import re
 import shutil
 import signal
 import sys
 import uuid
 from collections.abc import Iterator
-from contextlib import contextmanager, redirect_stdout
+from contextlib import contextmanager, redirect_stdout, suppress
 from pathlib import Path
 from typing import IO
 from urllib.parse import quote
@@ -18,6 +19,10 @@ from gradmill._backbone import model_file
 from gradmill._errors import InvalidInputError, UnavailableError, blame_input, error_response
 from gradmill._extras import has_extra, require_extra
 
+CACHE_BYTES_MAX = 4 << 30
+# The cache names a file after its digest or its quoted hub name. It never evicts other files.
+_CACHED_NAME = re.compile(r"([0-9a-f]{64}|.+%2F.+)\.safetensors")
+
 
 def import_model(source: str, output: Path | None = None, labels: list[str] | None = None) -> Path:
     """Import `source` and return the model file, which is in the cache unless `output` is given.
@@ -25,7 +30,10 @@ def import_model(source: str, output: Path | None = None, labels: list[str] | No
     A model from the hub is downloaded and converted only once. `labels` replaces its class names.
     """
     if not source.startswith("hf:") or labels is not None:
-        return _build_file(source, output, labels)
+        built = _build_file(source, output, labels)
+        if not output:
+            _trim_cache(built)
+        return built
     cached = _cache_path(quote(source.removeprefix("hf:"), safe="@"))
     if not cached.exists():
         _build_file(source, cached, None)
@@ -34,10 +42,23 @@ def import_model(source: str, output: Path | None = None, labels: list[str] | No
             _build_file(source, cached, None)
         except (InvalidInputError, UnavailableError) as error:
             print(f"warning: using the cached import of version 0.2 and its preprocessing: {error}")
+    _trim_cache(cached)
     if output:
         with cached.open("rb") as original, _replacing(output) as copy:
             shutil.copyfileobj(original, copy)
     return output or cached
+
+
+def _trim_cache(used: Path) -> None:
+    """Mark a cached file as used, and evict the least recently used others beyond the limit."""
+    with suppress(OSError):  # The cache may be read-only, or another process may be trimming it.
+        os.utime(used)
+        entries = [path for path in used.parent.iterdir() if _CACHED_NAME.fullmatch(path.name)]
+        total = 0
+        for path in sorted(entries, key=os.path.getmtime, reverse=True):
+            total += path.stat().st_size
+            if total > CACHE_BYTES_MAX and path != used:
+                path.unlink()
 
 
 def _is_outdated(path: Path) -> bool:

@@ -2,6 +2,7 @@
 
 #include <filesystem>
 
+#include "base/cache_directory.h"
 #include "base/disk_space.h"
 #include "base/durable_file.h"
 #include "base/mapped_file.h"
@@ -12,11 +13,14 @@
 namespace gradmill::client {
 namespace {
 
+constexpr std::uint64_t kBackboneCacheBytes = std::uint64_t{4} << 30U;
+
 SharedBytes fetch_backbone(CoordinatorClient& link, const BlobRef& ref) {
   const std::filesystem::path embeddings = engine::default_embedding_cache();
   const std::filesystem::path path = embeddings.parent_path() / "backbones" / ref.digest.hex();
   try {
     if (SharedBytes cached = map_file(path); sha256(*cached) == ref.digest) {
+      touch_cache_entry(path);
       return cached;
     }
   } catch (const Error&) {  // It is not cached yet.
@@ -28,6 +32,7 @@ SharedBytes fetch_backbone(CoordinatorClient& link, const BlobRef& ref) {
       if (has_space_for(path.parent_path().native(), ref.bytes)) {
         write_file_durably(path, {file.get(), 1});
       }
+      evict_cache_entries({path.parent_path()}, kBackboneCacheBytes);
     }
   } catch (const Error&) {  // An unwritable cache only costs another download.
   }

@@ -3,6 +3,7 @@
 #include <cstdlib>
 #include <cstring>
 
+#include "base/cache_directory.h"
 #include "base/disk_space.h"
 #include "base/durable_file.h"
 #include "base/error.h"
@@ -15,19 +16,6 @@ namespace {
 // The backbone's digest covers its own settings. Change this if training prepares items differently
 // under the same settings, or if the format of a segment changes.
 constexpr const char* kPreprocessingVersion = " preprocessing 2 ";
-
-/// Lists the entries that are named like a digest. The cache has not created any others.
-std::vector<std::filesystem::path> cache_entries(const std::filesystem::path& directory) {
-  std::vector<std::filesystem::path> paths;
-  std::error_code failure;
-  for (std::filesystem::directory_iterator entry(directory, failure), end; entry != end;
-       entry.increment(failure)) {
-    if (parse_digest(entry->path().filename().native())) {
-      paths.push_back(entry->path());
-    }
-  }
-  return paths;
-}
 
 }  // namespace
 
@@ -93,8 +81,8 @@ Embeddings EmbeddingCache::find(const std::set<Digest>& keys) const {
     try {
       const SharedBytes segment = map_file(path);
       Embeddings found = find_in_segment(*segment, keys, width_);
-      if (std::error_code failure; !found.empty() && path.filename() == sha256(*segment).hex()) {
-        std::filesystem::last_write_time(path, std::chrono::file_clock::now(), failure);
+      if (!found.empty() && path.filename() == sha256(*segment).hex()) {
+        touch_cache_entry(path);
         all.merge(found);
       }
     } catch (const Error&) {  // Another process may have evicted it.
@@ -121,27 +109,7 @@ void EmbeddingCache::add(Embeddings embeddings) const {
       throw Error(ErrorCode::kFailed, "its disk is nearly full; free some space");
     }
     write_file_durably(directory_ / segment.ref.digest.hex(), {segment.bytes.get(), 1});
-    evict();
-  }
-}
-
-void EmbeddingCache::evict() const {
-  std::error_code failure;
-  std::multimap<std::filesystem::file_time_type, std::filesystem::path, std::greater<>> segments;
-  for (const std::filesystem::path& backbone : cache_entries(options_.directory)) {
-    for (const std::filesystem::path& path : cache_entries(backbone)) {
-      segments.emplace(std::filesystem::last_write_time(path, failure), path);
-    }
-  }
-  std::uint64_t kept = 0;
-  for (const auto& [used_at, path] : segments) {
-    if (const std::uint64_t bytes = std::filesystem::file_size(path, failure); failure) {
-      continue;
-    } else if (kept + bytes > options_.bytes_max) {
-      std::filesystem::remove(path, failure);
-    } else {
-      kept += bytes;
-    }
+    evict_cache_entries(cache_entries(options_.directory), options_.bytes_max);
   }
 }
 

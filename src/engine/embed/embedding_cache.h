@@ -51,8 +51,6 @@ class EmbeddingCache {
   void add(Embeddings embeddings) const;
 
  private:
-  void evict() const;
-
   EmbeddingCacheOptions options_;
   std::filesystem::path directory_;  // Empty if the cache is disabled.
   std::uint32_t width_;
