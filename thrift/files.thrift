@@ -105,9 +105,9 @@ struct FilePage {
   2: optional string next_cursor  // Cursor of the next page; null on the last page.
 }
 
-/** Deletes all versions of each file, in one transaction. Unknown names are ignored. */
+/** Deletes files or single versions, in one transaction. Unknown names are ignored. */
 struct DeleteFilesRequest {
-  1: list<string> names,    // At most 1000.
+  1: list<string> names,    // NAME for all versions, or NAME@VERSION. At most 1000.
   2: common.CallId call_id  // Idempotency key, remembered for a day.
 }
 

@@ -75,6 +75,12 @@ struct FileChangeRequest {
   2: string call_id  // Optional idempotency key. Requests with the same key are applied once.
 }
 
+struct DeleteFileRequest {
+  1: string name,     // The file name. In a URL path, write each slash as %2F.
+  2: string call_id,  // Optional idempotency key. Requests with the same key are applied once.
+  3: i64 version      // The version to delete; 0 deletes all versions.
+}
+
 struct DataRequest {
   1: string data_id  // A stored file, as store:NAME or store:NAME@VERSION.
 }

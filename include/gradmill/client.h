@@ -151,7 +151,7 @@ class Client {
                                           const std::string& directory) const;
   /// Atomically replaces `path` with the stored file NAME or NAME@VERSION.
   void download_file(const std::string& reference, const std::string& path) const;
-  /// Deletes all versions of a file.
+  /// Deletes all versions of the file NAME, or only NAME@VERSION.
   void delete_file(const std::string& name) const;
 
  private:

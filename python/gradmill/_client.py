@@ -284,7 +284,7 @@ class Client(BaseClient):
         self._handle().download_file(reference, os.fspath(path))
 
     def delete_file(self, name: str) -> None:
-        """Delete all versions of a stored file."""
+        """Delete all versions of the stored file "NAME", or only "NAME@VERSION"."""
         self._handle().delete_file(name)
 
     def _predict(self, reference: str, X: Any) -> _core.ServedPredictions:

@@ -132,17 +132,17 @@ void file_get(const Arguments& given, CoordinatorClient& link, const Console& co
 }
 
 void file_rm(const Arguments& given, CoordinatorClient& link, const Console& console) {
-  const std::string name =
-      unversioned_name(parse_store_path(given.text(kStoredName)), "rm deletes all versions");
-  std::vector<std::string> names = {name};
+  const FileRef target = parse_store_path(given.text(kStoredName));
+  std::vector<std::string> names = {target.text()};
   if (given.flag("--recursive")) {
+    const std::string name = unversioned_name(target, "--recursive deletes all versions");
     for (const wire::FileInfo& file : list_files(link, {.prefix = name + '/'})) {
       names.push_back(file.name);
     }
   }
   const wire::DeleteFilesResponse deleted = delete_files(link, names);
   if (deleted.files == 0) {
-    throw no_such_file(link, name);
+    throw no_such_file(link, target.text());
   }
   write_deleted_files(console.out, deleted, read_format(given));
 }
@@ -213,8 +213,8 @@ std::optional<Request> parse_file_get(const Words& words) {
 }
 
 std::optional<Request> parse_file_rm(const Words& words) {
-  CommandLine line(program_name() + " file rm", "Delete a stored file with all its versions.");
-  line.positional(kStoredName, "name in the store")
+  CommandLine line(program_name() + " file rm", "Delete a stored file or one of its versions.");
+  line.positional(kStoredName, "NAME for all versions, or NAME@VERSION")
       .flag("--recursive", "delete all files in the directory <name>");
   return parse_file_action(line, words, file_rm);
 }
@@ -248,7 +248,7 @@ std::span<const Command> file_subcommands() {
       {"where", "", "where NAME[@V]", "Show which servers hold a file", parse_file_where},
       {"get", "", "get NAME[@V] LOCAL", "Download files", parse_file_get},
       {"put", "", "put LOCAL NAME", "Upload files as new versions", parse_file_put},
-      {"rm", "delete", "rm NAME", "Delete files", parse_file_rm},
+      {"rm", "delete", "rm NAME[@V]", "Delete files or a version", parse_file_rm},
   }};
   return commands;
 }

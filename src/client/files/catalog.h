@@ -30,7 +30,7 @@ struct FileFilter {
                                                              const std::string& name,
                                                              std::size_t limit = SIZE_MAX);
 
-/// Deletes all versions of each file, in transactions of kFilesPerCallMax files. Unknown names are
+/// Deletes each NAME or NAME@VERSION, in transactions of kFilesPerCallMax files. Unknown names are
 /// ignored.
 wire::DeleteFilesResponse delete_files(CoordinatorClient& link, std::span<const std::string> names);
 

@@ -86,9 +86,8 @@ void write_deleted_files(std::ostream& to,
   if (format == Format::kJson) {
     return write_json(to, wire::to_json(deleted));
   }
-  to << "deleted " << count_with_noun(deleted.files, "file") << " ("
-     << count_with_noun(deleted.versions, "version") << ", " << file_size_text(deleted.bytes)
-     << ")\n";
+  to << "deleted " << count_with_noun(deleted.versions, "version") << " of "
+     << count_with_noun(deleted.files, "file") << " (" << file_size_text(deleted.bytes) << ")\n";
 }
 
 void write_file_location(std::ostream& to, const wire::FileLocation& location, Format format) {

@@ -117,9 +117,10 @@ void FileHandler::deleteFiles(wire::DeleteFilesResponse& response,
   const std::vector<FileVersion> removed = wire::translate([&] {
     wire::check_file_count(request.names.size());
     std::vector<FileRef> files;
+    files.reserve(request.names.size());
     for (const std::string& name : request.names) {
-      check_file_name(name);
-      files.push_back({name});
+      // With the scheme in front, a name that itself starts with it stays intact.
+      files.push_back(parse_file_ref(std::string(kStoreScheme) + name));
     }
     return files_.remove(files, wire::call_from(request.call_id));
   });

@@ -186,6 +186,19 @@ export function FilePage({ name }: { name: string }) {
       await unwrap(api.DELETE("/api/v1/files/{name}", { params: { path: { name } } }));
       location.hash = link("files");
     });
+  const isOnlyVersion = pages.data.files.length === 1;
+  const removeVersion = (version: number) =>
+    confirm(`Permanently delete version ${version} of ${name}?`) &&
+    action.act(async () => {
+      await unwrap(api.DELETE("/api/v1/files/{name}", { params: { path: { name }, query: { version } } }));
+      setSelected(undefined);
+      if (isOnlyVersion) location.hash = link("files");
+    });
+  const deleteButton = ({ version }: FileInfo) => (
+    <button aria-label={`Delete version ${version}`} onClick={() => removeVersion(version)}>
+      Delete
+    </button>
+  );
   const locateButton = ({ version }: FileInfo) => (
     <button aria-pressed={version === located} onClick={() => setSelected(version)}>
       Show
@@ -214,6 +227,7 @@ export function FilePage({ name }: { name: string }) {
             ...COLUMNS,
             Location: mayOperate && locateButton,
             "#Actions": mayOperate && actionsOf,
+            "#Delete": mayOperate && deleteButton,
           }}
         />
         <Pager {...pages} />

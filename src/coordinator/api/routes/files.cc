@@ -29,13 +29,16 @@ http::Response get_stored_file(Call& call, const wire::FileRef& request) {
                                      }}};
 }
 
-wire::DeleteFilesResponse delete_stored_file(Call& call, const wire::FileChangeRequest& request) {
+wire::DeleteFilesResponse delete_stored_file(Call& call, const wire::DeleteFileRequest& request) {
+  check_file_name(request.name);
+  require_input(request.version >= 0, "'version' must not be negative");
+  const FileRef file = {request.name, request.version};
   wire::DeleteFilesRequest batch;
-  batch.names = {request.name};
+  batch.names = {file.text()};
   batch.call_id = request.call_id;
   wire::DeleteFilesResponse deleted = call.invoke(&Service::deleteFiles, batch);
   if (deleted.files == 0) {
-    throw no_such_file({request.name});
+    throw no_such_file(file);
   }
   return deleted;
 }
@@ -74,7 +77,7 @@ Routes file_routes() {
           .returning({kBytes}),
       route("DELETE /api/v1/files/{name}",
             "deleteFiles",
-            "Delete all versions of a file.",
+            "Delete a file, or one of its versions.",
             delete_stored_file),
       route("GET /api/v1/files/{name}/versions",
             "listFileVersions",
