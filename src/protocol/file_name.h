@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace gradmill {
 
@@ -40,5 +41,9 @@ void check_file_name(std::string_view name);
 [[nodiscard]] inline FileRef parse_store_path(std::string_view path) {
   return parse_file_ref(path.substr(0, path.size() - (path.ends_with('/') ? 1 : 0)));
 }
+
+/// Shortens a job's input files to kFilesPerCallMax. It keeps the leading files, and the least and
+/// the greatest name, so that garbage collection knows the range of the omitted names.
+[[nodiscard]] std::vector<FileRef> recorded_inputs(std::vector<FileRef> files);
 
 }  // namespace gradmill

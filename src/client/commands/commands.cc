@@ -340,6 +340,8 @@ int run(const Request& request, CoordinatorClient& link, const Console& console)
   const auto execute = [&](const Console& labelled, const std::vector<FileRef>& inputs) {
     if (auto* const training = std::get_if<TrainRequest>(&staged)) {
       training->stored_inputs = inputs;
+    } else if (auto* const embedding = std::get_if<EmbedRequest>(&staged)) {
+      embedding->stored_inputs = inputs;
     }
     code = std::visit([&](const auto& command) { return run(command, link, labelled); }, staged);
   };

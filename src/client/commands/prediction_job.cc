@@ -64,13 +64,11 @@ Submission prepare_file_prediction(const PredictFileRequest& request,
   std::optional<Submission> submission = partitioned_prediction(request, model, link);
   if (!submission) {
     std::string path = request.file;
-    with_staged_inputs({&path},
-                       link,
-                       console,
-                       [&](const Console& labelled, const std::vector<FileRef>& /*inputs*/) {
-                         submission = prepare_prediction(
-                             request, {path}, model, /*embeds=*/false, link, labelled);
-                       });
+    with_staged_inputs(
+        {&path}, link, console, [&](const Console& labelled, const std::vector<FileRef>& inputs) {
+          submission = prepare_prediction(request, {path}, model, /*embeds=*/false, link, labelled);
+          submission->options.inputs = recorded_inputs(inputs);
+        });
   }
   return std::move(submission).value();
 }
@@ -221,8 +219,9 @@ int run_embedding_job(const EmbedRequest& request,
   job.nodes = request.nodes;
   job.items = request.items;
   const ServedModel model = resolve_served_model(link, request.model, console);
-  const Submission submission =
+  Submission submission =
       prepare_prediction(job, request.paths, model, /*embeds=*/true, link, console);
+  submission.options.inputs = recorded_inputs(request.stored_inputs);
   submit(link, job.job, submission);
   return follow_and_save(job, submission, link, console);
 }

@@ -48,7 +48,9 @@ std::optional<Submission> partitioned_prediction(const PredictFileRequest& reque
   }
   std::string path = request.file;
   engine::FileContents stored;
+  std::vector<FileRef> inputs;
   for (auto& [name, file] : engine::open_stored_path(path, cluster_resolvers(link, {}))) {
+    inputs.push_back(file.version);
     stored[name] = std::move(file.content);
   }
   engine::PredictionSource source = {{},
@@ -70,7 +72,10 @@ std::optional<Submission> partitioned_prediction(const PredictFileRequest& reque
       source, {.model = model, .labelled = request.labelled});
   return Submission{std::move(job.specification),
                     std::move(job.blobs),
-                    {.model = request.model, .priority = request.priority, .nodes = request.nodes}};
+                    {.model = request.model,
+                     .priority = request.priority,
+                     .inputs = recorded_inputs(std::move(inputs)),
+                     .nodes = request.nodes}};
 }
 
 std::string save_prediction_file(const engine::PredictionFile& file,

@@ -258,9 +258,8 @@ class TrainCommand {
     SubmitOptions options = {model_of(request_), request_.priority, job.inputs, request_.nodes};
     std::ranges::copy(request_.stored_inputs, std::back_inserter(options.inputs));
     if (options.inputs.size() > kFilesPerCallMax) {
-      console_.print_line(
-          "warning: the lineage records only the first ", kFilesPerCallMax, " files");
-      options.inputs.resize(kFilesPerCallMax);
+      console_.print_line("warning: the lineage records only ", kFilesPerCallMax, " files");
+      options.inputs = recorded_inputs(std::move(options.inputs));
     }
     submit(link_,
            request_.job,

@@ -234,6 +234,7 @@ struct EmbedRequest : CommonRequest {
   std::string job;  ///< The ID of the job that runs a registered model.
   JobPriority priority;
   NodeFilter nodes;
+  std::vector<FileRef> stored_inputs;  ///< The versions that the `store:` inputs resolved to.
 };
 
 /// The arguments of `gradmill evaluate`, which measures and compares models on labelled data.

@@ -55,7 +55,8 @@ void check_item_count(std::size_t items) {
 
 engine::PredictionInput stored_images(FileStore& store,
                                       const std::string& folder,
-                                      std::size_t limit) {
+                                      std::size_t limit,
+                                      std::vector<FileRef>* versions) {
   if (!folder.ends_with('/')) {
     throw invalid_input(quoted_value(folder, 200) +
                         " is not a folder of images; expected store:PREFIX/");
@@ -82,6 +83,9 @@ engine::PredictionInput stored_images(FileStore& store,
       };
       items.push_back({file.name, engine::class_folder(relative), read});
       check_item_count(items.size());
+      if (versions != nullptr) {
+        versions->push_back(file.ref());
+      }
     }
   }
   if (items.empty()) {

@@ -13,10 +13,11 @@
 namespace gradmill::coordinator::web {
 
 /// Lists the images below `[store:]PREFIX/`, labelled by their folders. `store` must outlive the
-/// items. Throws Error(kNotFound) if there are none.
+/// items. Throws Error(kNotFound) if there are none. Appends their files to `versions`, if set.
 [[nodiscard]] engine::PredictionInput stored_images(FileStore& store,
                                                     const std::string& folder,
-                                                    std::size_t limit = 0);
+                                                    std::size_t limit = 0,
+                                                    std::vector<FileRef>* versions = nullptr);
 
 /// Reads a stored file like engine::read_texts(). The caller must hold a reservation.
 [[nodiscard]] engine::PredictionInput stored_texts(const Uploads& uploads,

@@ -89,7 +89,7 @@ wire::JobAccepted submit_training(Call& call, const wire::TrainDataRequest& requ
   if (options.init_from.starts_with(kStoreScheme)) {
     submission.options.inputs.push_back(call.backend.uploads.open(options.init_from).info.ref());
   }
-  submission.options.inputs.resize(std::min(submission.options.inputs.size(), kFilesPerCallMax));
+  submission.options.inputs = recorded_inputs(std::move(submission.options.inputs));
   submit_job(
       call.backend.coordinator, submission, job.specification, job.blobs, job.deferred_blobs);
   return accepted;

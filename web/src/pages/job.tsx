@@ -217,6 +217,11 @@ function Output({ job }: Props) {
             Download predictions
           </a>
           {hasTable && <span class="hint">A CSV copy of the input with a prediction added to each row.</span>}
+          {hasTable && (
+            <a download href={jobUrl(job, "output")}>
+              Without the input
+            </a>
+          )}
         </div>
       )}
       {showsItems && plan.labelled && (

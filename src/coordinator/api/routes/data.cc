@@ -147,8 +147,10 @@ wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& reque
   submission.reservation = &reservation;
   engine::PredictionJob job;
   if (takes_images) {
+    std::vector<FileRef> images;
     job = engine::make_prediction_job(
-        stored_images(call.backend.files, request.data_id, limit), signature, plan);
+        stored_images(call.backend.files, request.data_id, limit, &images), signature, plan);
+    submission.options.inputs = recorded_inputs(std::move(images));
   } else {
     submission.options.inputs = {file.info.ref()};
     engine::PredictionInput input =
