@@ -451,11 +451,13 @@ struct DeleteJobResponse {
   1: string job_id  // Copied from the request.
 }
 
-/** Applies the retention policy: removes expired jobs and unreferenced files. */
+/** Applies the retention policy: removes expired jobs, old versions and unreferenced blobs. */
 struct CollectGarbageRequest {
   1: bool dry_run,          // Report what would be removed without removing it.
   2: i32 keep_jobs = -1,    // Number of ended jobs to keep; -1 uses the coordinator's setting.
   3: i64 keep_for_ms = -1,  // Keep ended jobs younger than this; -1 uses the coordinator's setting.
+  5: i32 keep_versions,     // Keep this many newest versions of each model and stored file, and
+                            // all versions that have an alias; 0 keeps everything.
   4: common.CallId call_id  // Idempotency key. Once a call has removed jobs, retries remove only
                             // files.
 }
@@ -463,12 +465,15 @@ struct CollectGarbageRequest {
 struct CollectGarbageResponse {
   1: list<string> jobs,   // IDs of the removed jobs, oldest first.
   2: list<string> files,  // The removed blobs, as digests or object keys.
-  3: i64 bytes,           // Total size of the removed files.
+  3: i64 bytes,           // The space freed. A dry run does not count rewritten blobs.
   20: i64 released_jobs,  // Number of remaining failed jobs that can no longer be resumed.
   4: i64 more_jobs,       // Number of removed jobs that did not fit in `jobs`.
   5: i64 more_files,      // Number of removed files that did not fit in `files`.
   6: bool dry_run,        // True if this was a dry run and nothing was removed.
   7: i64 stored_bytes,    // Total size of the stored blobs before the collection.
+  9: list<string> versions,     // The removed versions, as MODEL@V or store:FILE@V.
+  10: i64 more_versions,        // Number of removed versions that did not fit in `versions`.
+  11: optional string problem,  // Why the collection is unfinished, if that is known.
   8: bool unfinished      // True if the collection timed out or a removal failed. Call again.
 }
 
@@ -885,6 +890,8 @@ struct CoordinatorStatus {
   3: string policy,          // Name of the scheduling policy.
   4: i64 epoch,              // How often a coordinator has become the leader of this cluster.
   5: i64 stored_bytes,       // Total size of the stored blobs.
+  20: map<string, i64> space,  // Bytes by kind: files, backbones, models, jobs and unreferenced,
+                               // which add up to `stored_bytes`, and database. Empty in an outage.
   6: map<string, i32> jobs,  // Number of jobs in each state.
   7: map<string, i32> nodes  // Number of nodes in each state.
 }

@@ -5,6 +5,7 @@ add_subdirectory(store)
 gradmill_sources(gradmill_coordinator_service
   SOURCES service/blob_repository.cc service/coordinator.cc service/coordinator_actions.cc
           service/coordinator_events.cc service/durable_calls.cc service/event_quota.cc service/fault_relay.cc
+          service/cleanup.cc
           service/file_report.cc service/file_stream.cc service/garbage_collector.cc service/job_computations.cc
           service/job_intake.cc service/job_predictions.cc service/job_removal.cc service/job_results.cc
           service/job_service.cc service/journal.cc service/membership.cc service/model_building.cc

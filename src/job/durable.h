@@ -138,7 +138,7 @@ struct Commit {
 struct DurableState {
   Summary summary;
   std::map<std::uint32_t, Entry> entries{};    ///< Deleted once the job cannot resume.
-  std::map<std::uint64_t, BlobRef> outputs{};  ///< Kept as long as the job is.
+  std::map<std::uint64_t, BlobRef> outputs{};  ///< An ended job keeps only the blobs of its result.
 
   void apply(const Commit& commit) {
     if (commit.successor) {

@@ -344,16 +344,19 @@ TEST_F(JobCommandsTest, DeletesAJob) {
 TEST_F(JobCommandsTest, GcListsDeletedItemsAndTotals) {
   link_.garbage.jobs = {"a", "b"};
   link_.garbage.files = {"f"};
+  link_.garbage.versions = {"m@1"};
   link_.garbage.bytes = 1234;
   link_.garbage.stored_bytes = 5'600'000;
   CollectGarbageRequest request;
   EXPECT_EQ(run(request), 0);
-  EXPECT_EQ(out_.str(), "job a\njob b\nfile f\ndeleted 2 jobs and 1 files, 1.2 kB of 5.6 MB\n");
+  EXPECT_EQ(out_.str(),
+            "job a\njob b\nversion m@1\ndeleted 2 jobs and 1 version, freeing 1.2 kB of 5.6 MB\n");
   EXPECT_EQ(link_.calls, std::vector<std::string>{"collect"});
   request.dry_run = true;
   request.rule = {.jobs = 3, .age = std::chrono::milliseconds(5)};
   EXPECT_EQ(run(request), 0);
-  EXPECT_TRUE(out_.str().ends_with("would delete 2 jobs and 1 files, 1.2 kB of 5.6 MB\n"));
+  EXPECT_TRUE(
+      out_.str().ends_with("would delete 2 jobs and 1 version, freeing 1.2 kB of 5.6 MB\n"));
   EXPECT_EQ(link_.calls, std::vector<std::string>{"collect dry 3 5"});
   request.format = Format::kJson;
   EXPECT_EQ(run(request), 0);
@@ -362,6 +365,8 @@ TEST_F(JobCommandsTest, GcListsDeletedItemsAndTotals) {
                             {"jobs", {"a", "b"}},
                             {"files", {"f"}},
                             {"bytes", 1234},
+                            {"versions", {"m@1"}},
+                            {"more_versions", 0},
                             {"more_jobs", 0},
                             {"more_files", 0},
                             {"stored_bytes", 5'600'000},

@@ -120,6 +120,7 @@ TEST_F(StatisticsCommands, CoordinatorStatusOmitsZeroCounts) {
   link_.coordinator_status.policy = "random";
   link_.coordinator_status.epoch = 3;
   link_.coordinator_status.stored_bytes = 1'500'000;
+  link_.coordinator_status.space = {{"files", 1'500'000}, {"jobs", 0}, {"database", 1200}};
   link_.coordinator_status.jobs = {{"failed", 0}, {"running", 2}, {"succeeded", 5}};
   link_.coordinator_status.nodes = {{"alive", 0}};
   EXPECT_EQ(run({"coordinator", "show"}), 0);
@@ -129,6 +130,7 @@ TEST_F(StatisticsCommands, CoordinatorStatusOmitsZeroCounts) {
             "policy:           random\n"
             "epoch:            3\n"
             "blob store size:  1.5 MB\n"
+            "space used:       database 1.2 kB, files 1.5 MB\n"
             "jobs:             2 running, 5 succeeded\n"
             "nodes:            -\n");
 }

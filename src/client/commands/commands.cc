@@ -115,7 +115,7 @@ std::span<const Command> top_level_commands() {
        "embed MODEL DATA --output FILE",
        "Compute embeddings of images or texts",
        parse_embed},
-      {"gc", "", "gc", "Delete old jobs (same as job gc)", parse_collect_garbage},
+      {"gc", "", "gc", "Delete old jobs, versions and unused data", parse_collect_garbage},
       {"backup", "", "backup FILE", "Back up a cluster's store", parse_backup},
       {"restore", "", "restore FILE", "Load a backup into an empty store", parse_restore},
       {"join",

@@ -213,6 +213,17 @@ std::string counts_text(const std::map<std::string, std::int32_t>& counts) {
   return text;
 }
 
+std::string space_text(const std::map<std::string, std::int64_t>& space) {
+  std::string text;
+  for (const auto& [kind, bytes] : space) {
+    if (bytes > 0) {
+      text +=
+          (text.empty() ? "" : ", ") + kind + ' ' + bytes_text(static_cast<std::uint64_t>(bytes));
+    }
+  }
+  return text;
+}
+
 Query show_coordinator(const Arguments& /*given*/) {
   return [](auto& link, auto& console, Format format) {
     const wire::CoordinatorStatus status = link.call(&Service::getCoordinator);
@@ -227,6 +238,7 @@ Query show_coordinator(const Arguments& /*given*/) {
          {"policy", status.policy},
          {"epoch", std::to_string(status.epoch)},
          {"blob store size", bytes_text(static_cast<std::uint64_t>(status.stored_bytes))},
+         {"space used", space_text(status.space)},
          {"jobs", counts_text(status.jobs)},
          {"nodes", counts_text(status.nodes)}});
   };

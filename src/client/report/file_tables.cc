@@ -18,10 +18,6 @@ std::string file_size_text(std::int64_t bytes) {
   return bytes_text(static_cast<std::uint64_t>(bytes));
 }
 
-std::string count_with_noun(std::int64_t count, const std::string& noun) {
-  return std::to_string(count) + ' ' + noun + (count == 1 ? "" : "s");
-}
-
 std::int64_t total_file_bytes(const std::vector<wire::FileInfo>& files) {
   std::int64_t bytes = 0;
   for (const wire::FileInfo& file : files) {

@@ -28,4 +28,9 @@ namespace gradmill::client {
 /// Formats a Unix time in milliseconds as YYYY-MM-DD HH:MM:SS in the local time zone.
 [[nodiscard]] std::string local_time_text(std::int64_t ms);
 
+/// Returns, for example, "1 file" or "2 files".
+[[nodiscard]] inline std::string count_with_noun(std::int64_t count, const std::string& noun) {
+  return std::to_string(count) + ' ' + noun + (count == 1 ? "" : "s");
+}
+
 }  // namespace gradmill::client

@@ -168,14 +168,22 @@ std::optional<Request> parse_job_delete(const Words& words) {
 
 std::optional<Request> parse_collect_garbage(const Words& words) {
   CollectGarbageRequest request;
-  CommandLine line(program_name() + " gc", "Delete old finished jobs and unreferenced files.");
+  CommandLine line(program_name() + " gc",
+                   "Delete old finished jobs, old versions and unused data.");
   line.flag("--dry-run", "show what would be deleted without deleting it")
       .option("--keep-jobs",
               "N",
               std::nullopt,
               "keep N finished jobs, preferring unfetched results, then recent jobs")
       .option("--keep-for", "TIME", std::nullopt, "keep jobs that finished within this time")
+      .option("--keep-versions",
+              "N",
+              std::nullopt,
+              "keep the N newest versions of each model and file, and all that have an alias")
       .epilogue(
+          "Finished jobs lose their copies of deleted files and model versions. A prediction job "
+          "whose\n"
+          "output repeats parts of a deleted file is deleted.\n"
           "--keep-jobs and --keep-for replace the coordinator's retention policy for this run.\n"
           "If all N kept jobs have unfetched results, N / 10 other jobs are kept as well.\n");
   const auto arguments = parse_common(line, words, request);
@@ -183,6 +191,10 @@ std::optional<Request> parse_collect_garbage(const Words& words) {
     return std::nullopt;
   }
   request.dry_run = arguments->flag("--dry-run");
+  if (arguments->given("--keep-versions")) {
+    request.keep_versions =
+        static_cast<std::int32_t>(arguments->integer("--keep-versions", 1, kCountMax));
+  }
   if (arguments->given("--keep-jobs") || arguments->given("--keep-for")) {
     Retention rule = {.jobs = 0};
     if (arguments->given("--keep-jobs")) {

@@ -158,7 +158,8 @@ struct DeleteJobRequest : CommonRequest {
 
 struct CollectGarbageRequest : CommonRequest {
   bool dry_run = false;
-  std::optional<Retention> rule;  ///< If set, overrides the coordinator's retention policy.
+  std::optional<Retention> rule;   ///< If set, overrides the coordinator's retention policy.
+  std::int32_t keep_versions = 0;  ///< Of each model and file; 0 keeps all.
 };
 
 /// The arguments of `gradmill model export`. `model` is a file, NAME, NAME@VERSION or NAME@ALIAS.

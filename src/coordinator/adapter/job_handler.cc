@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "coordinator/service/cleanup.h"
 #include "coordinator/service/status_report.h"
-#include "wire/garbage_convert.h"
 #include "wire/job_convert.h"
 #include "wire/prediction_convert.h"
 #include "wire/response_budget.h"
@@ -146,12 +146,11 @@ void JobHandler::deleteJob(wire::DeleteJobResponse& response,
 
 void JobHandler::collectGarbage(wire::CollectGarbageResponse& response,
                                 const wire::CollectGarbageRequest& request) {
-  response = wire::translate([&] {
-    return coordinator_.removal().collect_garbage(
-        request.dry_run, wire::retention_from(request), wire::call_from(request.call_id));
-  });
+  response =
+      wire::translate([&] { return clean_up(coordinator_, session_.parts().files, request); });
   wire::ResponseBudget budget;
   response.more_jobs = wire::shorten(response.jobs, budget);
+  response.more_versions = wire::shorten(response.versions, budget);
   response.more_files = wire::shorten(response.files, budget);
   if (!request.dry_run) {
     session_.audit("collectGarbage", request);

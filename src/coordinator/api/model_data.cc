@@ -45,8 +45,11 @@ ModelRows rows_of_shards(const Call& call,
   ModelRows rows;
   rows.reservation =
       std::make_unique<Uploads::Reservation>(call.backend.uploads, call.caller(), ref.bytes);
-  const Blob blob = call.backend.coordinator.blobs().get(ref);
-  const formats::ShardView shard = formats::view_shard(*blob.bytes);
+  const std::optional<Blob> blob = call.backend.coordinator.blobs().find(ref);
+  if (!blob) {
+    throw Error(ErrorCode::kNotFound, "the model's training data is no longer stored");
+  }
+  const formats::ShardView shard = formats::view_shard(*blob->bytes);
   const ml::Shard sample = formats::decode_rows(shard, 0, std::min(shard.rows, kSampledRowsMax), 1);
   rows.table = signature.decode_shards({&sample, 1});
   return rows;

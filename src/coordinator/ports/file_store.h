@@ -74,6 +74,11 @@ class FileStore {
   /// Deletes versions atomically, and returns those that existed. Version 0 selects all versions.
   virtual std::vector<FileVersion> remove(std::span<const FileRef> files,
                                           const std::string& call_id) = 0;
+  /// Returns the versions that are not among the newest `keep` of their file.
+  [[nodiscard]] virtual std::vector<FileRef> old_versions(std::uint32_t keep) = 0;
+  /// Rewrites the chunks that deleted files shared with remaining files. If one is corrupt, it
+  /// throws after rewriting the others.
+  virtual void repack() = 0;
 
   /// Looks up a version and pins its chunks. Throws Error(kNotFound).
   [[nodiscard]] virtual FileManifest open(const FileRef& file) = 0;

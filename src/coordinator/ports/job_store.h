@@ -47,6 +47,17 @@ struct StoreHealth {
   std::uint64_t failed_writes = 0;  ///< Of jobs, models and files, including refusals and retries.
 };
 
+/// What a dry run of garbage collection would delete.
+struct Deletions {
+  std::vector<std::string> jobs{};
+  bool checkpoints = false;  ///< Those of all failed jobs, which then cannot be resumed.
+  std::vector<ModelRemoved> models{};
+  std::vector<FileRef> files{};
+};
+
+/// Bytes by kind; see CoordinatorStatus::space in the IDL.
+using SpaceUsage = std::map<std::string, std::int64_t>;
+
 /// Protects blobs from garbage collection for as long as any copy of it exists.
 using BlobPin = std::shared_ptr<void>;
 
@@ -104,8 +115,20 @@ class JobStore {
 
   /// Deletes the blobs that are neither referenced nor pinned. May run concurrently with commits.
   virtual Garbage collect_garbage() = 0;
-  /// Returns the blobs that would be unreferenced if `jobs` were removed. Changes nothing.
-  [[nodiscard]] virtual Garbage list_garbage(std::span<const std::string> jobs) = 0;
+  /// Returns the blobs that would be unreferenced after `pending` and release_job_data(). Changes
+  /// nothing.
+  [[nodiscard]] virtual Garbage list_garbage(const Deletions& pending) = 0;
+  /// Makes finished jobs release the blobs that they no longer need, including their copies of
+  /// deleted files and model versions.
+  virtual void release_job_data() = 0;
+  /// Returns the finished prediction jobs whose output would repeat parts of a deleted file after
+  /// `pending`. Only deleting such a job removes that content.
+  [[nodiscard]] virtual std::vector<std::string> jobs_quoting_deleted_files(
+      const Deletions& pending) = 0;
+  /// Makes the model files that version 0.2 stored whole share their backbones.
+  virtual void share_backbones() = 0;
+  /// Returns the space in use by kind.
+  [[nodiscard]] virtual SpaceUsage space() = 0;
   /// Returns the total size of the stored blobs in bytes.
   [[nodiscard]] virtual std::uint64_t bytes() = 0;
 };

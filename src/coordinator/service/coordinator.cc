@@ -189,13 +189,17 @@ void Coordinator::set_policy(std::string_view name) {
   scheduler_.wake_clock();  // The tick places the waiting tasks.
 }
 
-std::uint64_t Coordinator::store_bytes() {
+void Coordinator::report_space(wire::CoordinatorStatus& status) {
   try {
-    calls_.check_store();  // Avoids waiting for a timeout.
-    return store_bytes_ = store_.bytes();
-  } catch (const Error&) {
-    return store_bytes_;
+    // Avoids waiting for a timeout. A store that is only full can still be read.
+    if (const auto failure = journal_.failure();
+        !failure || failure->code() != ErrorCode::kUnavailable) {
+      store_bytes_ = store_.bytes();
+      status.space = store_.space();
+    }
+  } catch (const Error&) {  // The rest of the status is still useful.
   }
+  status.stored_bytes = static_cast<std::int64_t>(store_bytes_);
 }
 
 StoreHealth Coordinator::store_health() {
@@ -209,7 +213,7 @@ StoreHealth Coordinator::store_health() {
 wire::CoordinatorStatus Coordinator::status() {
   wire::CoordinatorStatus status;
   status.version = GRADMILL_VERSION;
-  status.stored_bytes = static_cast<std::int64_t>(store_bytes());
+  report_space(status);
   for (const auto& [value, word] : wire::enumerator_names("JobState")) {
     status.jobs[word] = 0;
   }

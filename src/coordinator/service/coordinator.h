@@ -73,6 +73,7 @@ class Coordinator final : private NodeEvents {
 
   // The components that serve client requests.
   [[nodiscard]] BlobRepository& blobs() noexcept { return blobs_; }
+  [[nodiscard]] JobStore& store() noexcept { return store_; }
   [[nodiscard]] GarbageCollector& collector() noexcept { return collector_; }
   [[nodiscard]] Submissions& submissions() noexcept { return submissions_; }
   [[nodiscard]] JobService& jobs() noexcept { return jobs_; }
@@ -104,8 +105,8 @@ class Coordinator final : private NodeEvents {
   [[nodiscard]] Journal::Hooks journal_hooks();
   /// Runs on the journal's thread.
   void saved(std::uint64_t ticket);
-  /// Returns the size of the store, or its last known size during an outage.
-  [[nodiscard]] std::uint64_t store_bytes();
+  /// Adds the space that the store uses, or only its last known size during an outage.
+  void report_space(wire::CoordinatorStatus& status);
   /// See ModelService::Change.
   void change_models(const CallMade& call,
                      const ModelService::Edit& edit,

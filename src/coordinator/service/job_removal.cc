@@ -61,7 +61,6 @@ wire::CollectGarbageResponse JobRemoval::collect_garbage(bool dry_run,
   response.stored_bytes = static_cast<std::int64_t>(store_.bytes());
   Garbage garbage;
   if (dry_run) {
-    garbage = store_.list_garbage(expired);
     response.jobs = std::move(expired);
     response.released_jobs = std::ssize(resumable);
   } else {
@@ -83,8 +82,6 @@ wire::CollectGarbageResponse JobRemoval::collect_garbage(bool dry_run,
   }
   response.files = std::move(garbage.files);
   response.bytes = static_cast<std::int64_t>(garbage.bytes);
-  // The store's size does not include orphaned objects.
-  response.stored_bytes = std::max(response.stored_bytes, response.bytes);
   return response;
 }
 

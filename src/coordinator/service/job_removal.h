@@ -42,6 +42,7 @@ class JobRemoval {
   /// work of the other failed jobs, and then all unreferenced blobs. If only part of that succeeds,
   /// the response is marked as unfinished. A retried `call` deletes no further jobs, because they
   /// may have finished since the first attempt.
+  /// A dry run lists only the jobs.
   [[nodiscard]] wire::CollectGarbageResponse collect_garbage(bool dry_run,
                                                              const std::optional<Retention>& rule,
                                                              const std::string& call = {});

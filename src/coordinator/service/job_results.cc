@@ -49,6 +49,10 @@ wire::JobModelResponse JobResults::model(const std::string& id) {
   };
   if (!file) {
     file = publish(job::unevaluated_model(trained, std::bind_front(&BlobRepository::get, &blobs_)));
+  } else if (!durable_registry_.has_file(*file) && !blobs_.find(*file)) {
+    throw Error(ErrorCode::kNotFound,
+                "the model of job '" + id +
+                    "' is no longer stored; gc removes it once its version is deleted");
   }
   wire::JobModelResponse response;
   response.file = wire::to_wire(*file);

@@ -98,20 +98,24 @@ std::uint64_t checksum_tables(SqlConnection& sql) {
 }
 
 /// Returns the digest of each referenced blob that was not skipped, and whether a file uses it.
+/// Other blobs that are stored in parts are represented by those parts.
 SqlRows referenced_blobs(SqlConnection& backup) {
   return backup.query(
-      "SELECT content, max(instr(name, $1) = 1) FROM blob_refs"
-      " WHERE content NOT IN (SELECT content FROM gradmill_backup WHERE name = $2) GROUP BY "
-      "content",
+      "SELECT content, max(instr(name, $1) = 1) AS is_chunk FROM blob_refs AS ref"
+      " WHERE content NOT IN (SELECT content FROM gradmill_backup WHERE name = $2)"
+      " GROUP BY content HAVING is_chunk"
+      " OR NOT EXISTS (SELECT 1 FROM blob_refs WHERE name = 'part/' || ref.content)",
       {std::string(owner::kFile), std::string(kSkippedProperty)});
 }
 
-/// Returns the owners of the skipped blobs.
+/// Returns the owners of the skipped blobs, and of the model files that they are parts of.
 std::vector<SkippedItem> skipped_items(SqlConnection& backup) {
   std::set<SkippedItem> items;
   for (const SqlRow& row :
-       backup.query("SELECT name, number FROM blob_refs"
-                    " WHERE content IN (SELECT content FROM gradmill_backup WHERE name = $1)",
+       backup.query("WITH skipped AS (SELECT content FROM gradmill_backup WHERE name = $1)"
+                    " SELECT name, number FROM blob_refs WHERE instr(name, 'part/') <> 1"
+                    " AND (content IN skipped OR 'part/' || content IN"
+                    " (SELECT name FROM blob_refs WHERE content IN skipped))",
                     {std::string(kSkippedProperty)})) {
     const std::string text = row[0].string();
     const std::string prefix = text.substr(0, text.find('/') + 1);
@@ -210,6 +214,10 @@ BackupSummary dump_store(const Backend& source,
   snapshot->begin_read();
   const std::string epoch = snapshot->query_row("SELECT epoch FROM gradmill")[0].string();
   copy_tables(*snapshot, backup);
+  // Leaves out the parts of model files that await collection.
+  backup.query(
+      "DELETE FROM blob_refs WHERE instr(name, 'part/') = 1"
+      " AND substr(name, 6) NOT IN (SELECT content FROM blob_refs)");
   std::int64_t skipped = 0;
   BlobCache buffers({.memory_bytes = 4 * kBackupMemoryBytes});
   for (const SqlRow& row : referenced_blobs(backup)) {
@@ -277,6 +285,10 @@ void require_empty(SqlConnection& sql) {
 void restore_blobs(SqlConnection& backup, BlobCatalog& catalog) {
   constexpr std::uint64_t kBatchBytes = 32U << 20U;
   std::vector<Blob> batch;
+  const auto store_batch = [&] {
+    catalog.commit_whole(
+        batch, [](SqlConnection&) { return HexDigests(); }, Reserve::kLeave);
+  };
   std::uint64_t bytes = 0;
   for (const SqlRow& row : referenced_blobs(backup)) {
     if (row[1].integer() != 0) {
@@ -286,12 +298,12 @@ void restore_blobs(SqlConnection& backup, BlobCatalog& catalog) {
     batch.push_back(read_chunks(backup, row[0].string()));
     bytes += batch.back().ref.bytes;
     if (bytes >= kBatchBytes) {
-      static_cast<void>(catalog.put(batch));
+      store_batch();
       batch.clear();
       bytes = 0;
     }
   }
-  static_cast<void>(catalog.put(batch));
+  store_batch();
 }
 
 void restore_store(SqlConnection& backup, const Backend& target) {

@@ -9,6 +9,8 @@
 #include "base/event_log.h"
 #include "base/number.h"
 #include "base/random_id.h"
+#include "coordinator/store/blob_parts.h"
+#include "coordinator/store/blob_refs.h"
 #include "coordinator/store/codec.h"
 
 namespace gradmill::coordinator::storage {
@@ -180,7 +182,39 @@ std::optional<std::string> BlobCatalog::find_object(SqlConnection& sql, const Bl
   return object_key(entry);
 }
 
-void BlobCatalog::commit(std::span<const Blob> blobs, const Change& change, Reserve reserve) try {
+void BlobCatalog::commit(std::span<const Blob> blobs, const Change& change, Reserve reserve) {
+  const BlobPin pin = usage_->pin(blobs);
+  std::vector<Blob> stored;
+  std::vector<Blob> wholes;
+  std::map<std::string, std::vector<Blob>> parts_of;
+  for (const Blob& given : blobs) {
+    const std::string digest = given.ref.digest.hex();
+    if (given.bytes == nullptr || parts_of.contains(digest) || usage_->is_intact(digest)) {
+      continue;
+    }
+    const std::vector<Blob> parts = split_blob(given);
+    (parts.empty() ? stored : wholes).push_back(given);
+    for (const Blob& part : parts) {
+      usage_->mark_unverified(part.ref.digest.hex());  // A new model must not inherit corruption.
+      stored.push_back(part);
+      parts_of[digest].push_back(part);
+    }
+  }
+  std::vector<std::string> unused_keys;
+  const auto record_and_change = [&](SqlConnection& sql) {
+    for (const auto& [digest, parts] : parts_of) {
+      record_parts(sql, digest, parts, unused_keys);
+    }
+    return change(sql);
+  };
+  commit_whole(stored, record_and_change, reserve);
+  usage_->mark_intact(wholes);
+  delete_objects(unused_keys);
+}
+
+void BlobCatalog::commit_whole(std::span<const Blob> blobs,
+                               const Change& change,
+                               Reserve reserve) try {
   const BlobPin pin = usage_->pin(blobs);
   std::vector<Blob> small;
   std::vector<Blob> large;
@@ -288,8 +322,15 @@ std::vector<Digest> BlobCatalog::missing(std::span<const BlobRef> blobs) {
   // A write transaction waits for a deletion that began before the blobs were pinned.
   static_cast<void>(database_.begin_write());
   const PooledConnection sql = database_.reader();
+  const auto has_row = [&](const std::string& digest) {
+    return !sql->query("SELECT 1 FROM blobs WHERE digest = $1", {digest}).empty();
+  };
   for (const BlobRef& ref : unknown) {
-    if (sql->query("SELECT 1 FROM blobs WHERE digest = $1", {ref.digest.hex()}).empty()) {
+    if (has_row(ref.digest.hex())) {
+      continue;
+    }
+    if (const auto parts = find_parts(*sql, ref.digest.hex());
+        parts.empty() || !std::ranges::all_of(parts, has_row)) {
       digests.push_back(ref.digest);
     }
   }
@@ -298,7 +339,37 @@ std::vector<Digest> BlobCatalog::missing(std::span<const BlobRef> blobs) {
 
 std::optional<Blob> BlobCatalog::read(const std::string& digest, BlobCache* cache) {
   const SqlRows entry = find_entry(*database_.reader(), digest);
-  return load(digest, entry, cache);
+  const std::optional<Blob> found = load(digest, entry, cache);
+  return found ? found : join_parts(digest, cache);
+}
+
+std::optional<Blob> BlobCatalog::join_parts(const std::string& digest, BlobCache* cache) {
+  const std::vector<std::string> names = find_parts(*database_.reader(), digest);
+  if (names.empty()) {
+    return std::nullopt;
+  }
+  std::vector<Blob> parts;
+  std::uint64_t bytes = 0;
+  Sha256 hash;
+  for (const std::string& name : names) {
+    const SqlRows entry = find_entry(*database_.reader(), name);
+    if (const std::optional<Blob> part = load(name, entry, cache)) {
+      bytes += part->ref.bytes;
+      hash.add(*part->bytes);
+      parts.push_back(*part);
+    }
+  }
+  const BlobRef ref = {hash.finish(), bytes};
+  if (ref.digest.hex() != digest) {
+    usage_->mark_unverified(digest);
+    return std::nullopt;
+  }
+  BlobBuffer whole = cache != nullptr ? cache->allocate(bytes) : BlobBuffer();
+  whole.reserve(bytes);
+  for (const Blob& part : parts) {
+    whole.append(*part.bytes);
+  }
+  return Blob{ref, whole.finish()};
 }
 
 std::optional<Blob> BlobCatalog::read(SqlConnection& snapshot,
@@ -379,6 +450,16 @@ std::vector<blob::ObjectInfo> BlobCatalog::find_orphans() {
   return objects;
 }
 
+void BlobCatalog::release_unused_parts() {
+  const PooledConnection sql = database_.begin_write();
+  for (const std::string& digest : unreferenced_wholes(*sql)) {
+    if (usage_->claim_for_deletion(digest)) {
+      schema::kBlobRefs.remove(*sql, owner::kPart + digest);
+    }
+  }
+  sql->commit();
+}
+
 Garbage BlobCatalog::collect_garbage() {
   staged_.release_expired();
   // Orphans come first, because deleting them works even on a full disk.
@@ -389,6 +470,7 @@ Garbage BlobCatalog::collect_garbage() {
     }
     add_garbage(garbage, orphan.key, orphan.bytes);
   }
+  release_unused_parts();
   const SqlRows unreferenced = database_.reader()->query(
       "SELECT digest, bytes FROM blobs"
       " WHERE NOT EXISTS (SELECT 1 FROM blob_refs WHERE content = digest)");
@@ -412,7 +494,7 @@ Garbage BlobCatalog::collect_garbage() {
   return garbage;
 }
 
-Garbage BlobCatalog::list_garbage(const std::set<std::string>& ignored_owners) {
+Garbage BlobCatalog::list_garbage(const References& ignored) {
   Garbage garbage;
   for (const blob::ObjectInfo& orphan : find_orphans()) {
     add_garbage(garbage, orphan.key, orphan.bytes);
@@ -420,9 +502,17 @@ Garbage BlobCatalog::list_garbage(const std::set<std::string>& ignored_owners) {
   const PooledConnection sql = database_.reader();
   sql->begin_read();
   HexDigests referenced;
-  for (const SqlRow& row : sql->query("SELECT name, content FROM blob_refs")) {
-    if (!ignored_owners.contains(row[0].string())) {
-      referenced.insert(row[1].string());
+  std::multimap<std::string, std::string> parts;  // By the digest of their whole.
+  for (const SqlRow& row : sql->query("SELECT name, number, content FROM blob_refs")) {
+    if (const std::string name = row[0].string(); name.starts_with(owner::kPart)) {
+      parts.emplace(name.substr(name.find('/') + 1), row[2].string());
+    } else if (!ignored.contains({name, row[1].integer()})) {
+      referenced.insert(row[2].string());
+    }
+  }
+  for (const auto& [whole, part] : parts) {
+    if (referenced.contains(whole) || usage_->is_pinned(whole)) {
+      referenced.insert(part);
     }
   }
   for (const SqlRow& row : sql->query("SELECT digest, bytes FROM blobs")) {

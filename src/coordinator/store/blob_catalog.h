@@ -24,6 +24,8 @@ inline constexpr std::uint64_t kInlineBlobBytes = 256U << 10U;
 
 /// SHA-256 digests in hexadecimal, as the database stores them.
 using HexDigests = std::set<std::string>;
+/// Rows of the table `blob_refs`, as owner and number.
+using References = std::set<std::pair<std::string, std::int64_t>>;
 
 /// Maps digests to inline bytes or object keys, and deletes blobs that are neither referenced in
 /// the table `blob_refs` nor pinned. README.md explains why deletion is safe. Thread-safe.
@@ -51,24 +53,26 @@ class BlobCatalog {
   /// Stores blobs and commits `change`. Superseded blobs are deleted as soon as they are unused.
   /// Like every method that stores blobs, throws OutOfDiskSpace if they do not fit.
   void commit(std::span<const Blob> blobs, const Change& change, Reserve reserve = Reserve::kLeave);
+  /// Like commit(), but splits no blob (see blob_parts.h), and so adds no references of its own.
+  void commit_whole(std::span<const Blob> blobs, const Change& change, Reserve reserve);
   /// See JobStore.
   void check_space();
   [[nodiscard]] StoreHealth health() const { return {disks_->measure(), failed_writes_}; }
 
-  /// Returns the blobs that have no row. The caller must have pinned them.
+  /// Returns the blobs that are not stored. The caller must have pinned them.
   [[nodiscard]] std::vector<Digest> missing(std::span<const BlobRef> blobs);
   /// Reads and verifies a blob. Returns nullopt if it is unknown, missing or corrupt.
   /// An object is streamed into a buffer of `cache`, if there is one.
   [[nodiscard]] std::optional<Blob> read(const std::string& digest, BlobCache* cache = nullptr);
-  /// As above, but looks the blob up in the caller's snapshot.
+  /// As above, but looks the blob up in the caller's snapshot, and joins no parts.
   [[nodiscard]] std::optional<Blob> read(SqlConnection& snapshot,
                                          const std::string& digest,
                                          BlobCache* cache);
 
   /// Deletes unused blobs, and objects that a crash or a deposed leader left without a row.
   Garbage collect_garbage();
-  /// Returns the blobs that would be unused without the references of `ignored_owners`.
-  [[nodiscard]] Garbage list_garbage(const std::set<std::string>& ignored_owners);
+  /// Returns the blobs that would be unused without the references `ignored`.
+  [[nodiscard]] Garbage list_garbage(const References& ignored);
   [[nodiscard]] std::uint64_t total_bytes();
 
  private:
@@ -77,6 +81,10 @@ class BlobCatalog {
   [[nodiscard]] std::optional<Blob> load(const std::string& digest,
                                          const SqlRows& entry,
                                          BlobCache* cache = nullptr);
+  /// Joins the parts of a blob. Returns nullopt if it has none, or one is missing or corrupt.
+  [[nodiscard]] std::optional<Blob> join_parts(const std::string& digest, BlobCache* cache);
+  /// Releases the parts of the blobs that are neither referenced nor pinned.
+  void release_unused_parts();
   /// Stores blobs as objects, and then records their keys.
   void upload(std::span<const Blob> blobs, Reserve reserve);
   /// Counts the current exception as a failed write, and rethrows it.

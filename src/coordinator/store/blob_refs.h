@@ -11,8 +11,8 @@
 
 namespace gradmill::coordinator::storage {
 
-/// An owner of references is one of these prefixes, followed by a job id, model name or
-/// NAME@VERSION.
+/// An owner of references is one of these prefixes, followed by a job id, model name,
+/// NAME@VERSION, or the digest of a blob that is stored in parts.
 namespace owner {
 
 inline constexpr const char* kInput = "input/";
@@ -20,6 +20,7 @@ inline constexpr const char* kEntry = "entry/";
 inline constexpr const char* kOutput = "output/";
 inline constexpr const char* kModel = "model/";
 inline constexpr const char* kFile = "file/";
+inline constexpr const char* kPart = "part/";
 
 inline constexpr std::array kOfJobs = {kInput, kEntry, kOutput};
 

@@ -9,6 +9,7 @@
 #include "coordinator/store/blob_refs.h"
 #include "coordinator/store/codec.h"
 #include "coordinator/store/folded_commits.h"
+#include "coordinator/store/job_data.h"
 
 namespace gradmill::coordinator::storage {
 namespace {
@@ -94,6 +95,7 @@ class RecordWriter {
     if (job.ends) {
       schema::kEntries.remove(sql_, id);
       superseded_.merge(take_references(sql_, owner::kEntry + id));
+      superseded_.merge(release_working_data(sql_, id, job.progress.state));
     }
     schema::kProgress.put(sql_, {id, 0, serialize(job.progress)});
   }

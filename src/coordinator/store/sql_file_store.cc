@@ -6,10 +6,13 @@
 
 #include <spdlog/fmt/fmt.h>
 
+#include "base/lru_cache.h"
 #include "base/utc_time.h"
 #include "blob/seaweedfs.h"
 #include "coordinator/store/blob_refs.h"
+#include "coordinator/store/chunk_repacking.h"
 #include "coordinator/store/codec.h"
+#include "coordinator/store/job_data.h"
 #include "coordinator/store/sql_stores.h"
 
 namespace gradmill::coordinator::storage {
@@ -17,6 +20,8 @@ namespace {
 
 /// How long staged chunks and idempotency keys are kept.
 constexpr std::chrono::milliseconds kUploadGracePeriod = std::chrono::hours(24);
+/// How long a repacked chunk stays readable if a client may be using its old extents.
+constexpr std::chrono::milliseconds kReadGracePeriod = std::chrono::minutes(10);
 
 void check_manifest(const FileManifest& file) {
   check_file_name(file.info.name);
@@ -181,6 +186,36 @@ class SqlFileStore final : public FileStore {
     return removed;
   }
 
+  [[nodiscard]] std::vector<FileRef> old_versions(std::uint32_t keep) override {
+    const SqlRows rows = database_.reader()->query(
+        "SELECT name, number FROM (SELECT name, number,"
+        " row_number() OVER (PARTITION BY name ORDER BY number DESC) AS place FROM files) AS ranked"
+        " WHERE place > $1 ORDER BY name, number",
+        {keep});
+    std::vector<FileRef> old;
+    old.reserve(rows.size());
+    for (const SqlRow& row : rows) {
+      old.push_back({row[0].string(), row[1].integer()});
+    }
+    return old;
+  }
+
+  void repack() override {
+    const std::map<BlobRef, LiveRanges> chunks = find_sparse_chunks(*database_.reader());
+    bool is_complete = true;
+    for (const auto& [ref, live] : chunks) {
+      if (const std::optional<Blob> sparse = catalog_.read(ref.digest.hex())) {
+        replace_chunk(*sparse, live);
+      } else if (is_stored(ref)) {
+        is_complete = false;
+      }
+    }
+    if (!is_complete) {
+      throw Error(ErrorCode::kFailed,
+                  "a chunk with a deleted file is corrupt; delete its other files too");
+    }
+  }
+
   [[nodiscard]] FileManifest open(const FileRef& file) override {
     const PooledConnection sql = database_.reader();
     const std::vector<FileVersion> found = matching_versions(*sql, file, 1);
@@ -191,6 +226,12 @@ class SqlFileStore final : public FileStore {
     }
     FileManifest manifest{found[0], deserialize<std::vector<FileExtent>>(*extents)};
     manifest.pins = {catalog_.pin(distinct_chunks({&manifest, 1}))};
+    for (const FileExtent& extent : manifest.extents) {
+      if (extent.bytes < extent.chunk.bytes) {
+        opened_ms_.erase(extent.chunk);
+        opened_ms_.put(extent.chunk, std::make_shared<const std::int64_t>(wall_now_ms()), 1);
+      }
+    }
     return manifest;
   }
 
@@ -239,19 +280,35 @@ class SqlFileStore final : public FileStore {
   }
 
  private:
+  void replace_chunk(const Blob& sparse, const LiveRanges& live) {
+    const Blob packed = pack_chunk(sparse, live);
+    const BlobPin pin = put_chunk(packed);
+    catalog_.commit({}, [&](SqlConnection& sql) {
+      move_extents(sql, sparse.ref, live, packed.ref);
+      if (const auto opened_ms = opened_ms_.find(sparse.ref);
+          opened_ms != nullptr && wall_now_ms() - *opened_ms < kReadGracePeriod.count()) {
+        catalog_.staged().hold(sparse.ref, catalog_.pin({&sparse.ref, 1}), kReadGracePeriod);
+      }
+      return HexDigests{sparse.ref.digest.hex()};
+    });
+  }
+
   /// Keeps the rows of `file_names`, so that version numbers are never reused.
   static std::vector<FileVersion> delete_versions(SqlConnection& sql,
                                                   std::span<const FileRef> files,
                                                   HexDigests& released) {
     std::vector<FileVersion> removed;
+    std::set<std::string> names;
     for (const FileRef& file : files) {
       for (FileVersion& found : matching_versions(sql, file, DocumentTable::kUnbounded)) {
         schema::kFiles.remove(sql, found.name, found.version, found.version);
         schema::kFileExtents.remove(sql, found.name, found.version, found.version);
         released.merge(take_references(sql, owner::kFile + found.ref().text()));
+        names.insert(found.name);
         removed.push_back(std::move(found));
       }
     }
+    note_file_deletions(sql, names);
     return removed;
   }
 
@@ -271,6 +328,7 @@ class SqlFileStore final : public FileStore {
   BlobCatalog& catalog_;
   const std::filesystem::path directory_;  // Empty with S3.
   const StoreLocation location_;
+  LruCache<BlobRef, std::int64_t> opened_ms_{16'384};  // When each shared chunk was last opened.
 };
 
 }  // namespace

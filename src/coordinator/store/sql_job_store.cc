@@ -1,8 +1,12 @@
 // JobStore on SQL.
 #include <algorithm>
 
+#include <fmt/core.h>
+
+#include "coordinator/store/blob_parts.h"
 #include "coordinator/store/blob_refs.h"
 #include "coordinator/store/codec.h"
+#include "coordinator/store/job_data.h"
 #include "coordinator/store/record_writer.h"
 #include "coordinator/store/sql_stores.h"
 #include "coordinator/store/state_loader.h"
@@ -96,14 +100,55 @@ class SqlJobStore final : public JobStore {
 
   Garbage collect_garbage() override { return catalog_.collect_garbage(); }
 
-  [[nodiscard]] Garbage list_garbage(std::span<const std::string> jobs) override {
-    std::set<std::string> owners;
-    for (const std::string& job : jobs) {
-      for (const char* const prefix : owner::kOfJobs) {
-        owners.insert(prefix + job);
+  [[nodiscard]] Garbage list_garbage(const Deletions& pending) override {
+    const References lost = references_lost_by(*database_.reader(), pending);
+    return catalog_.list_garbage(lost);
+  }
+
+  void release_job_data() override { release_obsolete_data(database_); }
+
+  [[nodiscard]] std::vector<std::string> jobs_quoting_deleted_files(
+      const Deletions& pending) override {
+    return find_quoting_jobs(*database_.reader(), pending);
+  }
+
+  void share_backbones() override {
+    std::set<BlobRef> wholes;
+    {
+      const PooledConnection sql = database_.reader();
+      schema::kModels.scan(*sql, [&](const Document& row) {
+        const auto version = deserialize<ModelVersion>(row.content);
+        if (version.backbone && find_parts(*sql, version.file.digest.hex()).empty()) {
+          wholes.insert(version.file);
+        }
+      });
+    }
+    BlobCache buffers;
+    for (const BlobRef& ref : wholes) {
+      if (const std::optional<Blob> file = read_blob(ref, &buffers)) {
+        static_cast<void>(catalog_.put({&*file, 1}));
       }
     }
-    return catalog_.list_garbage(owners);
+  }
+
+  [[nodiscard]] SpaceUsage space() override {
+    const PooledConnection sql = database_.reader();
+    SpaceUsage used = {
+        {"files", 0}, {"backbones", 0}, {"models", 0}, {"jobs", 0}, {"unreferenced", 0}};
+    std::int64_t tables = sql->size_bytes();
+    for (const SqlRow& row : sql->query(fmt::format(
+             "SELECT CASE WHEN {0} AND substr(name, 1, 5) = 'file/') THEN 'files'"
+             " WHEN {0} AND substr(name, 1, 5) = 'part/' AND number > 0) THEN 'backbones'"
+             " WHEN {0} AND substr(name, 1, 5) IN ('part/', 'model')) THEN 'models'"
+             " WHEN {0}) THEN 'jobs' ELSE 'unreferenced' END, CAST(sum(bytes) AS BIGINT),"
+             " CAST(sum(CASE WHEN object_key IS NULL THEN bytes ELSE 0 END) AS BIGINT)"
+             " FROM blobs GROUP BY 1",
+             "EXISTS (SELECT 1 FROM blob_refs WHERE content = digest"))) {
+      used[row[0].string()] = row[1].integer();
+      tables -= row[2].integer();
+    }
+    used["database"] = std::max<std::int64_t>(tables, 0);  // PostgreSQL compresses inline blobs.
+    return used;
   }
 
   [[nodiscard]] std::uint64_t bytes() override { return catalog_.total_bytes(); }

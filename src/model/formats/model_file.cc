@@ -175,6 +175,17 @@ ModelFile parse_model(std::string_view bytes,
   throw not_a_model(name, error.what());
 }
 
+/// Returns whether `bytes` start like a model file with a backbone, without parsing the header.
+bool mentions_backbone(std::string_view bytes) {
+  if (bytes.size() <= kLengthBytes || bytes[kLengthBytes] != '{') {
+    return false;
+  }
+  std::uint64_t length = 0;
+  std::memcpy(&length, bytes.data(), sizeof length);
+  return length <= kHeaderBytesMax &&
+         bytes.substr(kLengthBytes, length).find(R"("backbone.graph")") != std::string_view::npos;
+}
+
 }  // namespace
 
 Error not_a_model(const std::string& name, const std::string& why) {
@@ -312,6 +323,21 @@ ModelFile decode_model(const SharedBytes& bytes,
     model.backbone->file = bytes;
   }
   return model;
+}
+
+std::vector<std::string_view> split_at_backbone(std::string_view bytes) try {
+  if (!mentions_backbone(bytes)) {
+    return {};
+  }
+  std::vector<std::string_view> parts =
+      data_section({.backbone = parse_model(bytes, "", {}).backbone});
+  if (parts.empty() || std::ranges::any_of(parts, mentions_backbone)) {
+    return {};
+  }
+  parts.insert(parts.begin(), std::string_view(bytes.data(), parts.front().data()));
+  return parts;
+} catch (const Error&) {
+  return {};
 }
 
 }  // namespace gradmill::formats

@@ -103,6 +103,10 @@ void attach_backbone(ModelFile& head,
                      const ModelFile& pretrained,
                      const std::vector<std::string>& text_columns);
 
+/// Splits a model file into consecutive parts: the header with any head, and then each tensor of
+/// the backbone. No part can be split again. Returns nothing for any other content.
+[[nodiscard]] std::vector<std::string_view> split_at_backbone(std::string_view bytes);
+
 /// Reverses attach_backbone().
 void detach_backbone(ModelFile& model);
 

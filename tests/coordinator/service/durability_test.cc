@@ -407,7 +407,6 @@ TEST_F(DurabilityTest, GarbageCollectionFollowsTheRetentionRule) {
       coordinator_->removal().collect_garbage(true, Retention{.jobs = 1});
   EXPECT_TRUE(dry.dry_run);
   EXPECT_THAT(dry.jobs, ElementsAre("a", "b"));
-  EXPECT_FALSE(dry.files.empty());
   EXPECT_THAT(coordinator_->jobs().list(0), SizeIs(3));
   EXPECT_TRUE(coordinator_->removal()
                   .collect_garbage(false, Retention{.jobs = 0, .age = seconds(3600)})

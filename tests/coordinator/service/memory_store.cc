@@ -306,12 +306,4 @@ std::uint64_t MemoryStore::bytes() {
   return 1'000'000;
 }
 
-Garbage MemoryStore::list_garbage(std::span<const std::string> jobs) {
-  Garbage garbage;
-  for (const std::string& job : jobs) {
-    garbage.files.push_back("jobs/" + job);
-  }
-  return garbage;
-}
-
 }  // namespace gradmill::coordinator

@@ -83,7 +83,14 @@ class MemoryStore final : public JobStore {
   [[nodiscard]] std::uint64_t before_last_events(const std::string& job,
                                                  std::uint32_t count) override;
   Garbage collect_garbage() override;
-  [[nodiscard]] Garbage list_garbage(std::span<const std::string> jobs) override;
+  [[nodiscard]] Garbage list_garbage(const Deletions& /*pending*/) override { return {}; }
+  void release_job_data() override {}
+  [[nodiscard]] std::vector<std::string> jobs_quoting_deleted_files(
+      const Deletions& /*pending*/) override {
+    return {};
+  }
+  void share_backbones() override {}
+  [[nodiscard]] SpaceUsage space() override { return {}; }
   [[nodiscard]] std::uint64_t bytes() override;
 
  private:

@@ -6,6 +6,7 @@ if(NOT only_threads)
                       files_test.cc lease_test.cc refusal_test.cc)
 endif()
 gradmill_test(coordinator_store_test unit SOURCES ${sources} LINK gradmill_coordinator gradmill_test_mounts)
+target_compile_definitions(coordinator_store_test PRIVATE GRADMILL_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 
 function(gradmill_store_test name filter)
   add_test(NAME ${configuration}.store.${name}

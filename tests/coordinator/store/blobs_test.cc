@@ -1,4 +1,6 @@
 // Garbage collection and corruption.
+#include "coordinator/store/backup.h"
+#include "coordinator/store/blob_parts.h"
 #include "coordinator/store/fixture.h"
 
 namespace gradmill::coordinator::storage {
@@ -27,8 +29,8 @@ TEST_P(StoreContract, ReplacingAnEntryKeepsTheBlobsOfOtherEntriesAndJobs) {
 TEST_P(StoreContract, ASharedBlobIsCollectedAfterItsLastReference) {
   const Blob shard = large_blob(1);
   commit({added_with("a", shard), added_with("b", shard)});
-  EXPECT_THAT(jobs().list_garbage(std::vector<std::string>{"a"}).files, IsEmpty());
-  const Garbage listed = jobs().list_garbage(std::vector<std::string>{"a", "b"});
+  EXPECT_THAT(jobs().list_garbage({.jobs = {"a"}}).files, IsEmpty());
+  const Garbage listed = jobs().list_garbage({.jobs = {"a", "b"}});
   EXPECT_EQ(listed.bytes, jobs().bytes());
   commit({JobRemoved{"a"}});
   EXPECT_THAT(jobs().collect_garbage().files, IsEmpty());
@@ -36,6 +38,69 @@ TEST_P(StoreContract, ASharedBlobIsCollectedAfterItsLastReference) {
   commit({JobRemoved{"b"}});
   EXPECT_EQ(jobs().collect_garbage().bytes, listed.bytes);
   EXPECT_THAT(sandbox_.object_keys(), IsEmpty());
+}
+
+/// Returns versions that differ only in one weight of their head.
+ModelAdded head_on_backbone(std::uint32_t version) {
+  std::string bytes =
+      file_content(GRADMILL_SOURCE_DIR "/tests/data/version-0.2/images-head.safetensors");
+  bytes[split_blob(make_blob(bytes)).at(0).ref.bytes - sizeof(float)] = static_cast<char>(version);
+  ModelAdded record = registered("heads", version);
+  record.file = make_blob(bytes);
+  record.version.file = record.file.ref;
+  record.version.backbone.emplace();
+  return record;
+}
+
+TEST_P(StoreContract, VersionsShareTheirBackboneUntilTheLastIsDeleted) {
+  const ModelAdded second = head_on_backbone(2);
+  const std::uint64_t head = split_blob(second.file).at(0).ref.bytes;
+  commit({head_on_backbone(1), second});
+  EXPECT_EQ(jobs().space().at("models"), 2 * head);
+  EXPECT_EQ(jobs().space().at("backbones"), second.file.ref.bytes - head);
+  EXPECT_GT(jobs().space().at("database"), 0);
+
+  const Sandbox copy(GetParam());
+  EXPECT_EQ(write_backup(sandbox_.location, copy.path("backup")).blob_bytes, jobs().bytes());
+  restore_backup(copy.path("backup"), copy.location);
+  EXPECT_TRUE(Leader(copy).has(second.file));
+
+  EXPECT_EQ(jobs().list_garbage({.models = {{"heads", 1}}}).bytes, head);
+  commit({ModelRemoved{"heads", 1}});
+  EXPECT_EQ(jobs().collect_garbage().bytes, head);
+  restart();
+  BlobPin pin = jobs().pin_blobs({&second.file.ref, 1});
+  commit({ModelRemoved{"heads"}});
+  jobs().collect_garbage();
+  EXPECT_THAT(jobs().missing_blobs({&second.file.ref, 1}), IsEmpty());
+  pin.reset();
+  jobs().collect_garbage();
+  EXPECT_EQ(jobs().bytes(), 0U);
+}
+
+TEST_P(StoreContract, ACorruptBackboneIsReportedAndRepairedByTheNextVersion) {
+  const ModelAdded first = head_on_backbone(1);
+  commit({first});
+  sandbox_.corrupt(split_blob(first.file).at(1));
+  EXPECT_FALSE(leader_->has(first.file));
+  EXPECT_THAT(
+      failure(ErrorCode::kFailed, [&] { write_backup(sandbox_.location, sandbox_.path("b")); }),
+      HasSubstr("heads@1"));
+  commit({head_on_backbone(2)});
+  EXPECT_TRUE(leader_->has(first.file));
+}
+
+TEST_P(StoreContract, AModelThatWasStoredWholeIsSplitOnRequest) {
+  ModelAdded old = head_on_backbone(1);
+  const Blob file = old.file;
+  std::ignore = leader_->files->put_chunk(file);  // A whole object, as version 0.2 wrote it.
+  old.file.bytes = nullptr;
+  commit({old});
+  EXPECT_EQ(jobs().space().at("backbones"), 0);
+  jobs().share_backbones();
+  EXPECT_GT(jobs().space().at("backbones"), 0);
+  EXPECT_EQ(jobs().bytes(), file.ref.bytes);
+  EXPECT_TRUE(leader_->has(file));
 }
 
 TEST_P(StoreContract, PinnedBlobsAreNotCollected) {

@@ -71,6 +71,50 @@ TEST_P(StoreContract, FileChangesAreAtomicAndIdempotentAcrossLeaders) {
   EXPECT_EQ(leader_->download({"b"}), "two");
 }
 
+TEST_P(StoreContract, RepackingRemovesADeletedFileFromASharedChunk) {
+  FileStore& files = *leader_->files;
+  const Blob chunk = make_blob("oneSECRETtwo");
+  const std::vector<FileManifest> packed = {{{"ä"}, {{chunk.ref, 9, 3}, {chunk.ref, 0, 3}}},
+                                            {{"b"}, {{chunk.ref, 3, 6}}},
+                                            {{"b"}, {{chunk.ref, 10, 1}}}};
+  files.stage_chunk(chunk);
+  std::ignore = files.commit(packed, "");
+  EXPECT_THAT(references_to(files.remove(files.old_versions(1), "")), ElementsAre("b@1"));
+  files.repack();
+  EXPECT_EQ(jobs().bytes(), 6U);
+  EXPECT_EQ(leader_->download({"ä"}), "twoone");
+
+  const BlobRef in_use = files.open({"b"}).extents.at(0).chunk;
+  files.remove(std::array{FileRef{"ä"}}, "");
+  files.repack();
+  jobs().collect_garbage();
+  EXPECT_EQ(*files.read_chunk(in_use).bytes, "onetwo") << "a download in progress continues";
+  EXPECT_EQ(jobs().space().at("files"), 1);
+  EXPECT_EQ(leader_->download({"b"}), "w");
+}
+
+TEST_P(StoreContract, OnlyFinishedJobsLoseTheDataOfADeletedFile) {
+  const FileRef first = leader_->upload("a", "");
+  const FileRef deleted = leader_->upload("b", "");
+  std::vector<FileRef> many(kFilesPerCallMax, first);
+  many.insert(many.end(), {deleted, leader_->upload("c", "")});
+  const std::vector<std::vector<FileRef>> inputs = {{deleted}, {first}, {deleted}, many};
+  for (std::uint32_t n = 0; n < inputs.size(); ++n) {
+    JobAdded job = added_with(std::to_string(n), large_blob(n));
+    job.options.inputs = recorded_inputs(inputs[n]);
+    job.submitted_ms = 1;
+    commit({job});
+  }
+  commit({ended("1"), ended("2"), ended("3")});
+  const Garbage expected = jobs().list_garbage({.files = {deleted}});
+  leader_->files->remove({&deleted, 1}, "");
+  jobs().release_job_data();
+  EXPECT_EQ(jobs().collect_garbage().bytes, expected.bytes);
+  for (std::uint32_t n = 0; n < inputs.size(); ++n) {
+    EXPECT_EQ(leader_->has(large_blob(n)), n < 2) << n;
+  }
+}
+
 TEST_P(StoreContract, FileCommitsAreValidated) {
   const Blob chunk = make_blob("onetwo");
   leader_->files->stage_chunk(chunk);

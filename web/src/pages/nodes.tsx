@@ -2,7 +2,19 @@
 import { useContext, useState } from "preact/hooks";
 import { api, unwrap, type Api } from "../api/client";
 import { Session, useAction, useQuery, useMayOperate, usePages } from "../api/hooks";
-import { Badge, Card, Code, Form, Pager, Select, Table, Title, ErrorMessage, Warning } from "../parts/basics";
+import {
+  Badge,
+  Card,
+  Code,
+  Form,
+  KeyValues,
+  Pager,
+  Select,
+  Table,
+  Title,
+  ErrorMessage,
+  Warning,
+} from "../parts/basics";
 import { Timeline } from "../parts/timeline";
 import { bytes, date, duration, link, number, percent } from "../text";
 
@@ -193,6 +205,11 @@ export function NodesPage() {
           </Form>
         )}
       </div>
+      {status && (
+        <Card title="Space used" hint="The command gradmill gc deletes old jobs, old versions and unused data.">
+          <KeyValues of={Object.fromEntries(Object.entries(status.space).map(([kind, size]) => [kind, bytes(size)]))} />
+        </Card>
+      )}
       {role === "admin" && <JoinCommand />}
       {mayOperate && nodes && (
         <Experiments

@@ -139,6 +139,12 @@ std::string ClusterMetrics::make_text(Coordinator& coordinator) {
           "Total size of the stored blobs in bytes.",
           {{"node", "coordinator"}},
           static_cast<double>(status.stored_bytes));
+  for (const auto& [kind, bytes] : status.space) {
+    all.add("store_space_bytes",
+            "Space that the store uses, by kind.",
+            {{"kind", kind}},
+            static_cast<double>(bytes));
+  }
   for (const auto& [state, count] : status.jobs) {
     all.add("jobs", "Number of jobs, by state.", {{"state", state}}, count);
   }

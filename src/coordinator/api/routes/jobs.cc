@@ -97,7 +97,7 @@ Routes job_routes() {
             &Service::deleteJob),
       route("POST /api/v1/jobs:collect",
             "collectGarbage",
-            "Delete expired jobs and unreferenced files.",
+            "Delete expired jobs, old versions and unreferenced data.",
             &Service::collectGarbage),
       route("GET /api/v1/timeline",
             "getTimeline",

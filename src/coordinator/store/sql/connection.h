@@ -92,6 +92,8 @@ class SqlConnection {
   [[nodiscard]] virtual std::string bytes_type() const = 0;
   /// Returns one row with the name of each table.
   [[nodiscard]] virtual SqlRows table_names() = 0;
+  /// Returns the space that the tables and indexes take, in bytes.
+  [[nodiscard]] virtual std::int64_t size_bytes() = 0;
 
   // Maintenance that an embedded database needs and a server does by itself.
 

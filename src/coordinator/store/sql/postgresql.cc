@@ -89,6 +89,13 @@ class PostgresqlConnection final : public SqlConnection {
 
   [[nodiscard]] std::string bytes_type() const override { return "BYTEA"; }
 
+  [[nodiscard]] std::int64_t size_bytes() override {
+    const SqlRow total = query_row(
+        "SELECT CAST(sum(pg_total_relation_size(relid)) AS BIGINT) FROM pg_stat_user_tables"
+        " WHERE schemaname = current_schema()");
+    return total[0].integer();
+  }
+
   [[nodiscard]] SqlRows table_names() override {
     return query("SELECT tablename FROM pg_tables WHERE schemaname = current_schema()");
   }

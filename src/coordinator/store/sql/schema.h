@@ -28,9 +28,10 @@ inline constexpr DocumentTable kCredentials("credentials");   ///< Its name: wir
 inline constexpr DocumentTable kAudit("audit");               ///< Partition, line number: line.
 inline constexpr DocumentTable kFiles("files");               ///< File, version: FileVersion.
 inline constexpr DocumentTable kFileExtents("file_extents");  ///< File, version: its FileExtents.
-inline constexpr DocumentTable kFileNames("file_names");      ///< File: its last version number.
-inline constexpr DocumentTable kFileCalls("file_calls");      ///< Key's hash, time: FileVersions.
-inline constexpr DocumentTable kBlobRefs("blob_refs");        ///< Owner, index: a blob's digest.
+/// File: its last version number. File, time of the last deletion of a version: nothing.
+inline constexpr DocumentTable kFileNames("file_names");
+inline constexpr DocumentTable kFileCalls("file_calls");  ///< Key's hash, time: FileVersions.
+inline constexpr DocumentTable kBlobRefs("blob_refs");    ///< Owner, index: a blob's digest.
 
 /// The tables that a backup copies.
 inline constexpr std::array kDocumentTables = {

@@ -67,6 +67,13 @@ class SqliteConnection final : public SqlConnection {
     return query("SELECT name FROM sqlite_schema WHERE type = 'table'");
   }
 
+  [[nodiscard]] std::int64_t size_bytes() override {
+    const auto pragma = [&](const std::string& key) {
+      return query_row("PRAGMA " + key)[0].integer();
+    };
+    return (pragma("page_count") - pragma("freelist_count")) * pragma("page_size");
+  }
+
   void initialize() override {
     run_script("PRAGMA auto_vacuum = INCREMENTAL; PRAGMA journal_mode = WAL");
   }

@@ -1,0 +1,55 @@
+"""Retraining costs only a head, and `gc` removes every copy of deleted data."""
+
+from safetensors.numpy import load_file
+
+from test_pretrained_cli import Workspace
+
+MARKER = b"a private photograph"
+
+
+def test_the_store_keeps_only_what_is_needed():
+    with Workspace() as cluster:
+        root = cluster.directory
+        cluster.serve()
+        cluster.start_node()
+        private, *others = sorted(root.glob("photos/*/*"))
+        private.write_bytes(private.read_bytes() + MARKER)
+        cluster.text("file put --recursive photos photos")
+
+        def train(seed):
+            options = f"--members 2 --hidden 4 --epochs 2 --seed {seed} --output {seed}.safetensors"
+            cluster.json(f"train store:photos/ --backbone image.safetensors --model m {options}")
+            space = cluster.json("coordinator show")["space"]
+            return space["backbones"] + space["models"] + space["jobs"]
+
+        def backup(name):
+            state = next(root.rglob("gradmill.db")).parent
+            cluster.text(f"backup {name} --state-dir {state}")
+            return (root / name).read_bytes()
+
+        def head_bytes(seed):
+            file = root / f"{seed}.safetensors"
+            return file.stat().st_size - load_file(file)["backbone.graph"].size
+
+        _, before, after = map(train, (1, 2, 3))
+        assert after - before == head_bytes(3)
+        cluster.text("model promote m@1 --force")
+
+        for _ in range(2):
+            cluster.text("file put data/train_1.txt nightly")
+        planned = cluster.json("gc --keep-versions 1 --dry-run")["versions"]
+        done = cluster.json("gc --keep-versions 1")
+        assert sorted(done["versions"]) == sorted(planned) == ["m@2", "store:nightly@1"]
+        assert done["bytes"] >= head_bytes(2)
+
+        cluster.text("job submit predict --model m@3 --data store:photos/ --id copy")
+        assert cluster.json("gc")["jobs"] == []
+        cluster.text(f"file rm {private.relative_to(root)}@1")
+        assert MARKER in backup("before")
+        assert cluster.json("gc")["jobs"] == ["copy"]
+        assert MARKER not in backup("after")
+        cluster.text("file get --recursive photos fetched")
+        fetched = sorted(root.glob("fetched/*/*"))
+        assert [file.read_bytes() for file in fetched] == [file.read_bytes() for file in others]
+        cluster.text("model export m@3 --output exported.safetensors")
+        assert (root / "exported.safetensors").read_bytes() == (root / "3.safetensors").read_bytes()

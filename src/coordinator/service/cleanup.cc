@@ -1,0 +1,124 @@
+#include "coordinator/service/cleanup.h"
+
+#include <algorithm>
+#include <functional>
+#include <iterator>
+
+#include "base/event_log.h"
+#include "protocol/model_name.h"
+#include "wire/garbage_convert.h"
+#include "wire/wire_convert.h"
+
+namespace gradmill::coordinator {
+namespace {
+
+/// The steps that follow the deletion of expired jobs.
+struct Cleanup {
+  Coordinator& coordinator;
+  JobStore& store;
+  FileStore& files;
+  std::uint32_t keep_versions;  ///< 0 keeps all.
+  wire::CollectGarbageResponse& response;
+
+  void preview() const {
+    Deletions pending = {.jobs = response.jobs, .checkpoints = true};
+    if (keep_versions > 0) {
+      pending.models = coordinator.models().old_versions(keep_versions);
+      pending.files = files.old_versions(keep_versions);
+    }
+    std::ranges::copy(store.jobs_quoting_deleted_files(pending), std::back_inserter(response.jobs));
+    pending.jobs = response.jobs;
+    report(pending.models);
+    report(pending.files);
+    report(store.list_garbage(pending));
+  }
+
+  void run() const {
+    if (keep_versions > 0) {
+      attempt([&] { delete_file_versions(); });
+    }
+    attempt([&] { report(coordinator.collector().collect_after([&] { release_blobs(); })); });
+    // These steps write before they delete, so they come last in case the disk was full.
+    attempt([&] { files.repack(); });
+    attempt([&] { store.share_backbones(); });
+    attempt([&] {  // Some steps free their space without a collection.
+      response.bytes = std::max(response.bytes,
+                                response.stored_bytes - static_cast<std::int64_t>(store.bytes()));
+    });
+    for (const std::string& name : response.files) {
+      if (const std::optional<Digest> digest = parse_digest(name)) {
+        coordinator.blobs().cache().erase(*digest);
+      }
+    }
+  }
+
+  void delete_file_versions() const {
+    const std::vector<FileRef> old = files.old_versions(keep_versions);
+    for (std::span<const FileRef> rest = old; !rest.empty();) {
+      const auto batch = rest.first(std::min(rest.size(), kFilesPerCallMax));
+      rest = rest.subspan(batch.size());
+      files.remove(batch, "");
+      report(batch);
+    }
+  }
+
+  void release_blobs() const {
+    if (keep_versions > 0) {
+      attempt([&] { report(coordinator.models().delete_old_versions(keep_versions)); });
+    }
+    for (const std::string& job : store.jobs_quoting_deleted_files({})) {
+      attempt([&] {
+        coordinator.removal().remove(job);
+        response.jobs.push_back(job);
+      });
+    }
+    store.release_job_data();
+  }
+
+  void attempt(const std::function<void()>& step) const try { step(); } catch (const Error& error) {
+    response.unfinished = true;
+    response.__set_problem(error.what());
+    log_event({.level = LogLevel::kWarning,
+               .event = "garbage_left",
+               .message = "garbage collection was incomplete: " + error.log_message()});
+  }
+
+  void report(std::span<const ModelRemoved> versions) const {
+    for (const ModelRemoved& removed : versions) {
+      response.versions.push_back(version_reference(removed.model, removed.version));
+    }
+  }
+
+  void report(std::span<const FileRef> versions) const {
+    for (const FileRef& removed : versions) {
+      response.versions.push_back(std::string(kStoreScheme) + removed.text());
+    }
+  }
+
+  void report(const Garbage& garbage) const {
+    std::ranges::copy(garbage.files, std::back_inserter(response.files));
+    response.bytes += static_cast<std::int64_t>(garbage.bytes);
+  }
+};
+
+}  // namespace
+
+wire::CollectGarbageResponse clean_up(Coordinator& coordinator,
+                                      FileStore& files,
+                                      const wire::CollectGarbageRequest& request) {
+  const auto keep =
+      wire::unsigned_from<std::uint32_t>(request.keep_versions, "the number of versions to keep");
+  wire::CollectGarbageResponse response = coordinator.removal().collect_garbage(
+      request.dry_run, wire::retention_from(request), wire::call_from(request.call_id));
+  const Cleanup cleanup = {coordinator, coordinator.store(), files, keep, response};
+  if (request.dry_run) {
+    cleanup.preview();
+  } else {
+    cleanup.run();
+  }
+  // The store's size does not include orphaned objects.
+  response.stored_bytes = std::max(response.stored_bytes, response.bytes);
+  return response;
+}
+
+}  // namespace gradmill::coordinator

@@ -1,0 +1,253 @@
+#include "coordinator/store/job_data.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+
+#include "base/utc_time.h"
+#include "coordinator/store/blob_refs.h"
+#include "coordinator/store/codec.h"
+
+namespace gradmill::coordinator::storage {
+namespace {
+
+/// What decides the needs of a finished job, besides its specification.
+struct JobFate {
+  bool has_model = false;  ///< It succeeded, and assembled a model file.
+  bool is_input_deleted = false;
+  bool is_version_deleted = false;
+};
+
+/// Returns whether a job's output repeats its input: names, texts or passed-through columns.
+bool quotes_input(const JobSpecification& specification) {
+  const PredictionPlan* const plan = specification.prediction();
+  return plan != nullptr && (plan->model.backbone || plan->row_details || plan->source);
+}
+
+bool trains_with_backbone(const JobSpecification& specification) {
+  return specification.training().table.backbone || specification.finetune_runtime() != nullptr;
+}
+
+std::vector<BlobRef> unneeded_inputs(const JobSpecification& specification, const JobFate& fate) {
+  if (specification.source() != nullptr) {
+    return specification.blobs();
+  }
+  if (const PredictionPlan* const plan = specification.prediction()) {
+    const bool is_unneeded =
+        plan->source || (fate.is_input_deleted && !quotes_input(specification));
+    return is_unneeded ? specification.shards : std::vector<BlobRef>();
+  }
+  // Promotions and example rows read the shards of a table, but never embeddings or pixels.
+  if (!specification.is_training() ||
+      !(fate.is_input_deleted || (fate.has_model && trains_with_backbone(specification)))) {
+    return {};
+  }
+  const TableOrigin& table = specification.training().table;
+  std::vector<BlobRef> inputs = specification.blobs();
+  std::erase_if(inputs, [&](const BlobRef& ref) {
+    return (ref == table.backbone && !fate.is_version_deleted) ||
+           (ref == table.schema && !fate.is_input_deleted);
+  });
+  return inputs;
+}
+
+bool needs_output(const JobSpecification& specification, const JobFate& fate, std::uint64_t key) {
+  if (!fate.has_model) {
+    return specification.source() == nullptr;
+  }
+  // The model file replaces the fits. A plain network's weights are also a result by themselves.
+  const bool is_result = key == job::kModelOutput || (specification.rounds() != nullptr &&
+                                                      !trains_with_backbone(specification));
+  return is_result && !fate.is_version_deleted;
+}
+
+/// A finished job, as one transaction sees it.
+struct FinishedJob {
+  FinishedJob(SqlConnection& sql, const std::string& id, JobState state)
+      : added(deserialize<JobAdded>(schema::kJobs.range(sql, id).at(0).content)),
+        model(schema::kOutputs.get(sql, id, job::kModelOutput)),
+        fate{.has_model = state == JobState::kSucceeded && model && specification().is_training()} {
+  }
+
+  [[nodiscard]] const JobSpecification& specification() const {
+    return *added.definition.specification;
+  }
+
+  [[nodiscard]] References unneeded_references(SqlConnection& sql) const {
+    HexDigests inputs;
+    for (const BlobRef& ref : unneeded_inputs(specification(), fate)) {
+      inputs.insert(ref.digest.hex());
+    }
+    References unneeded;
+    for (const Document& row : schema::kBlobRefs.range(sql, owner::kInput + added.job)) {
+      if (inputs.contains(row.content)) {
+        unneeded.emplace(row.name, row.number);
+      }
+    }
+    for (const Document& row : schema::kBlobRefs.range(sql, owner::kOutput + added.job)) {
+      if (!needs_output(specification(), fate, static_cast<std::uint64_t>(row.number))) {
+        unneeded.emplace(row.name, row.number);
+      }
+    }
+    return unneeded;
+  }
+
+  HexDigests release(SqlConnection& sql) const {
+    HexDigests released;
+    for (const auto& [name, number] : unneeded_references(sql)) {
+      released.merge(take_references(sql, name, number, number));
+    }
+    return released;
+  }
+
+  JobAdded added;
+  std::optional<std::string> model;  ///< The serialised BlobRef of its model file.
+  JobFate fate;
+};
+
+/// Finds out what has been deleted since a job ran, counting pending deletions as done.
+class DeletionCheck {
+ public:
+  DeletionCheck(SqlConnection& sql, const Deletions& pending)
+      : files_(pending.files.begin(), pending.files.end()),
+        includes_resumable_(pending.checkpoints) {
+    for (const SqlRow& row : sql.query("SELECT name, number FROM file_names WHERE number > 0")) {
+      deleted_ms_[row[0].string()] = row[1].integer();
+    }
+    for (const FileRef& file : files_) {
+      deleted_ms_[file.name] = DocumentTable::kUnbounded;
+    }
+    for (const ModelRemoved& version : pending.models) {
+      models_.emplace(owner::kModel + version.model, version.version);
+    }
+  }
+
+  /// Returns the references of the model versions that are about to be deleted.
+  [[nodiscard]] const References& models() const { return models_; }
+
+  /// Returns nullopt if the job does not exist or may still run.
+  [[nodiscard]] std::optional<FinishedJob> examine(SqlConnection& sql,
+                                                   const std::string& id) const {
+    const std::optional<std::string> text = schema::kProgress.get(sql, id);
+    const JobProgress progress = text ? deserialize<JobProgress>(*text) : JobProgress();
+    if (!has_ended(progress.state) || (progress.end.resumable && !includes_resumable_)) {
+      return std::nullopt;
+    }
+    FinishedJob found(sql, id, progress.state);
+    found.fate.is_input_deleted = is_input_deleted(sql, found.added);
+    // Registering a version marks the result as taken.
+    found.fate.is_version_deleted = found.fate.has_model && progress.result_taken &&
+                                    !found.added.options.model.empty() &&
+                                    !is_registered(sql, deserialize<BlobRef>(found.model.value()));
+    return found;
+  }
+
+ private:
+  bool is_input_deleted(SqlConnection& sql, const JobAdded& added) const {
+    const std::vector<FileRef>& inputs = added.options.inputs;
+    if (inputs.size() >= kFilesPerCallMax) {  // See recorded_inputs().
+      const auto range = std::minmax_element(inputs.begin(), inputs.end());
+      if (std::any_of(deleted_ms_.lower_bound(range.first->name),
+                      deleted_ms_.upper_bound(range.second->name),
+                      [&](const auto& entry) { return entry.second >= added.submitted_ms; })) {
+        return true;
+      }
+    }
+    return std::ranges::any_of(inputs, [&](const FileRef& file) {
+      return files_.contains(file) || !schema::kFiles.get(sql, file.name, file.version);
+    });
+  }
+
+  bool is_registered(SqlConnection& sql, const BlobRef& file) const {
+    return std::ranges::any_of(
+        schema::kBlobRefs.select(sql, "WHERE content = $1", {file.digest.hex()}),
+        [&](const Document& row) {
+          return row.name.starts_with(owner::kModel) && !models_.contains({row.name, row.number});
+        });
+  }
+
+  const std::set<FileRef> files_;
+  const bool includes_resumable_;
+  std::map<std::string, std::int64_t> deleted_ms_;  // The last deletion of each file's versions.
+  References models_;
+};
+
+SqlRows job_ids(SqlConnection& sql) { return sql.query("SELECT name FROM jobs ORDER BY number"); }
+
+}  // namespace
+
+HexDigests release_working_data(SqlConnection& sql, const std::string& job, JobState state) {
+  return FinishedJob(sql, job, state).release(sql);
+}
+
+void release_obsolete_data(Database& database) {
+  std::int64_t oldest_ms = wall_now_ms();
+  const DeletionCheck check(*database.reader(), {});
+  const SqlRows ids = job_ids(*database.reader());
+  for (const SqlRow& id : ids) {
+    const PooledConnection sql = database.begin_write();  // Running jobs commit in between.
+    if (const std::optional<FinishedJob> found = check.examine(*sql, id[0].string())) {
+      found->release(*sql);
+      sql->commit();
+    }
+  }
+  // A deletion concerns only the jobs that were submitted before it.
+  const PooledConnection sql = database.begin_write();
+  for (const Document& first : schema::kJobs.select(*sql, "ORDER BY number LIMIT 1", {})) {
+    oldest_ms = deserialize<JobAdded>(first.content).submitted_ms;
+  }
+  sql->query("DELETE FROM file_names WHERE number > 0 AND number < $1", {oldest_ms});
+  sql->commit();
+}
+
+std::vector<std::string> find_quoting_jobs(SqlConnection& sql, const Deletions& pending) {
+  sql.begin_read();
+  const DeletionCheck check(sql, pending);
+  std::vector<std::string> ids;
+  for (const SqlRow& id : job_ids(sql)) {
+    const std::optional<FinishedJob> found = check.examine(sql, id[0].string());
+    if (found && found->fate.is_input_deleted && quotes_input(found->specification()) &&
+        std::ranges::count(pending.jobs, found->added.job) == 0) {
+      ids.push_back(found->added.job);
+    }
+  }
+  return ids;
+}
+
+References references_lost_by(SqlConnection& sql, const Deletions& pending) {
+  sql.begin_read();
+  const DeletionCheck check(sql, pending);
+  References lost = check.models();
+  const auto lose_all = [&](const std::string& owner_name) {
+    for (const Document& row : schema::kBlobRefs.range(sql, owner_name)) {
+      lost.emplace(row.name, row.number);
+    }
+  };
+  for (const FileRef& file : pending.files) {
+    lose_all(owner::kFile + file.text());
+  }
+  for (const std::string& id : pending.jobs) {
+    for (const char* const prefix : owner::kOfJobs) {
+      lose_all(prefix + id);
+    }
+  }
+  for (const SqlRow& id : job_ids(sql)) {
+    if (const std::optional<FinishedJob> found = check.examine(sql, id[0].string())) {
+      lose_all(owner::kEntry + found->added.job);
+      lost.merge(found->unneeded_references(sql));
+    }
+  }
+  return lost;
+}
+
+void note_file_deletions(SqlConnection& sql, const std::set<std::string>& names) {
+  std::vector<Document> rows;
+  rows.reserve(names.size());
+  for (const std::string& name : names) {
+    schema::kFileNames.remove(sql, name, 1);
+    rows.push_back({name, wall_now_ms(), ""});
+  }
+  schema::kFileNames.put_all(sql, rows);
+}
+
+}  // namespace gradmill::coordinator::storage

@@ -1,0 +1,30 @@
+// Decides which blobs a finished job still needs.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "coordinator/store/blob_catalog.h"
+
+namespace gradmill::coordinator::storage {
+
+/// Removes the references to the working data of a job that has just ended for good, in a write
+/// transaction. Returns their digests.
+[[nodiscard]] HexDigests release_working_data(SqlConnection& sql,
+                                              const std::string& job,
+                                              JobState state);
+
+/// Implements JobStore::release_job_data().
+void release_obsolete_data(Database& database);
+
+/// Implements JobStore::jobs_quoting_deleted_files().
+[[nodiscard]] std::vector<std::string> find_quoting_jobs(SqlConnection& sql,
+                                                         const Deletions& pending);
+
+/// Returns the references that `pending` and then release_obsolete_data() would remove.
+[[nodiscard]] References references_lost_by(SqlConnection& sql, const Deletions& pending);
+
+/// Notes that a version of each file was deleted now, for jobs that record only a range of names.
+void note_file_deletions(SqlConnection& sql, const std::set<std::string>& names);
+
+}  // namespace gradmill::coordinator::storage
