@@ -83,6 +83,7 @@ nav:
       - reference/http-api.md
       - reference/access-control.md
       - reference/runtime.md
+      - reference/storage.md
       - reference/platforms.md
   - Design:
       - design/training.md
