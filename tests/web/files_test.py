@@ -35,7 +35,9 @@ class Files(Case):
         location = self.ok("GET files/e.csv/location")["location"]
         self.assertTrue((self.folder / "state/blobs").samefile(location))
         self.assertEqual([len(self.listing(f"files?server={server}&")) for server in (location, "other:1")], [3, 0])
-        self.assertEqual(self.ok("DELETE files/d%2Fa.csv"), {"files": 1, "versions": 2, "bytes": 6})
+        self.assertEqual(self.ok("DELETE files/d%2Fa.csv?version=2")["versions"], 1)
+        self.assertEqual(self.ask("DELETE files/d%2Fa.csv?version=2").status, 404)
+        self.assertEqual(self.ok("DELETE files/d%2Fa.csv"), {"files": 1, "versions": 1, "bytes": 3})
         self.refused(404, "no such stored file", "GET files/d%2Fa.csv?version=1")
         self.refused(404, "as %2F", "GET files/d/b.txt")
         self.refused(400, "'..'", "PUT files/..%2Fx", b"x")
