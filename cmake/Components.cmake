@@ -6,11 +6,23 @@
 
 set(GRADMILL_BATCH 0 CACHE STRING "Sources per translation unit; 0 is a whole component. Small batches shorten rebuilds")
 
+# These flags make g++ skip work that gains little outside inner loops: compiling std::move and the like as functions,
+# analysing pointers, inlining large functions, and marking the end of each object's lifetime.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 12)
+  set(GRADMILL_FAST_COMPILE_FLAGS -ffold-simple-inlines -fno-ipa-modref -fno-tree-pta -fno-inline-functions-called-once
+      -fno-lifetime-dse -fstack-reuse=none)
+endif()
+
 # A component is optimised according to how often its code runs. For g++, -O1 takes 0.7 of the time of -O2, and
 # -Og 0.55. These flags follow those of the build type.
 if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
   set(GRADMILL_WARM_FLAGS -O1 CACHE STRING "Flags for code that runs for each request or task")
   set(GRADMILL_COLD_FLAGS -Og CACHE STRING "Flags for code that runs for each command or job")
+  foreach(flags IN ITEMS GRADMILL_WARM_FLAGS GRADMILL_COLD_FLAGS)
+    if(${flags})  # Empty flags ask for full optimisation.
+      set(${flags} ${GRADMILL_FAST_COMPILE_FLAGS} ${${flags}})
+    endif()
+  endforeach()
 endif()
 
 # gradmill_compile_together(TARGET): makes TARGET a unity build.

@@ -65,3 +65,10 @@ elseif(compilers EQUAL 0)
 endif()
 set_property(GLOBAL PROPERTY JOB_POOLS compilers=${compilers})
 set(CMAKE_JOB_POOL_COMPILE compilers)
+
+# g++ spends up to a tenth of its time on garbage collection. Where memory allows, it lets its heap grow to twice this
+# size (in KiB) first. The generated code is the same.
+math(EXPR megabytes_per_compiler "${megabytes} / ${compilers}")
+if(megabytes_per_compiler GREATER 3500)
+  target_compile_options(gradmill_options INTERFACE $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1048576>)
+endif()

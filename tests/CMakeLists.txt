@@ -10,11 +10,7 @@ macro(gradmill_optimise_tests)
   set(CMAKE_CXX_FLAGS_RELEASE "-O1 -DNDEBUG")
   set(CMAKE_CXX_FLAGS_DEBUG "${optimised_debug_flags}")
 endmacro()
-
-# Reduce compile time: fold trivial calls such as std::move, and disable pointer analysis.
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 12)
-  add_compile_options(-ffold-simple-inlines -fno-ipa-modref -fno-tree-pta)
-endif()
+add_compile_options(${GRADMILL_FAST_COMPILE_FLAGS})
 
 # The interpreter of the virtual environment that scripts/support/install-python-packages creates.
 set(python "${PROJECT_SOURCE_DIR}/build/venv/bin/python")

@@ -15,7 +15,8 @@ import subprocess
 import sys
 
 # GCC's own options and precompiled header, which Clang cannot read, and a macro that clang-tidy takes for a subtraction.
-NOT_FOR_CLANG = re.compile(r" (--param=\S+|-fno-(ipa|tree)-\S+|-Winvalid-pch|-include \S+|-DNB_BACKEND_PYPI=\S+)")
+NOT_FOR_CLANG = re.compile(r" (--param=\S+|-fno-(inline|ipa|lifetime|tree)-\S+|-ffold-simple-inlines|-fstack-reuse=\S+"
+                           r"|-Winvalid-pch|-include \S+|-DNB_BACKEND_PYPI=\S+)")
 
 
 def sources_of(entry):
