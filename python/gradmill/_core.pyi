@@ -8,7 +8,7 @@ import numpy
 from numpy.typing import NDArray
 
 
-VERSION: str = '0.2.0'
+VERSION: str = '0.3.0'
 
 class Diagnostic:
     @property
@@ -661,6 +661,8 @@ class Client:
     def file_versions(self, arg: str, /) -> str: ...
 
     def upload_file(self, arg0: str, arg1: str, /) -> str: ...
+
+    def download_data(self, arg0: str, arg1: str, /) -> str: ...
 
     def download_file(self, arg0: str, arg1: str, /) -> None: ...
 

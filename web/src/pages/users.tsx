@@ -207,7 +207,8 @@ function Logins() {
         <>
           <Code text={created.command} />
           <p class="hint">
-            Anyone who has this command can log in as {created.credential.user} until {date(created.credential.expires)}.
+            Anyone who has this command can log in as {created.credential.user} until {date(created.credential.expires)}
+            .
           </p>
         </>
       )}
