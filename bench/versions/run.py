@@ -145,6 +145,8 @@ def main() -> None:
     parser.add_argument("--scale", type=float, default=1, metavar="X", help="factor for sizes and runs (default: 1)")
     parser.add_argument("--only", nargs="+", choices=parts, default=parts, metavar="PART", help=", ".join(parts))
     options = parser.parse_args()
+    if options.scale <= 0:
+        parser.error("--scale must be positive")
     if not (options.baseline / "gradmill").is_file():
         parser.error(f"{options.baseline} has no program gradmill; name the bin directory of a build")
     exit_on_signals()

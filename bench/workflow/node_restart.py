@@ -15,7 +15,7 @@ def recovery_seconds(programs: Path, uses_tls: bool) -> float:
     """Uses a new cluster, because `up` backs off from a node that dies repeatedly."""
     with Account(programs) as account:
         up = account.up() if uses_tls else account.up_without_tls()
-        job = [*training(1), "--node", "local-1"]
+        job = [*training(1), "--coordinator", up.address]
         account.gradmill(*job)
         os.kill(up.child("local-1"), signal.SIGKILL)
         return timed(account.gradmill, *job)
