@@ -8,7 +8,7 @@ from artifacts import CACHE, ROOT, cached
 from servers.process import run
 
 
-def unpack_xgboost(target):
+def unpack_libraries(target):
     """Downloads Debian's arm64 libraries, without changing the state of this machine's apt."""
     lists = target.parent / "lists"
     (lists / "partial").mkdir(parents=True)
@@ -16,7 +16,7 @@ def unpack_xgboost(target):
                 "Dir::State::status=/dev/null", f"Dir::Cache={target.parent}"]
     apt = ["apt-get", *(f"--option={setting}" for setting in settings)]
     run([*apt, "update"])
-    run([*apt, "download", "libxgboost0", "libdmlc0"], cwd=target.parent)
+    run([*apt, "download", "libxgboost0", "libdmlc0", "libutf8proc-dev"], cwd=target.parent)
     for package in target.parent.glob("*.deb"):
         run(["dpkg-deb", "--extract", package, target])
 
@@ -24,10 +24,10 @@ def unpack_xgboost(target):
 @pytest.mark.timeout(1800)
 def test_kernels_and_trees_give_the_results_of_x86():
     build = CACHE / "arm64"
-    xgboost = next(cached("arm64-xgboost", [], unpack_xgboost).rglob("libxgboost.so*"))
-    subprocess.run(["cmake", "-G", "Ninja", "-S", ROOT / "tests/ml/arm64", "-B", build, f"-DGRADMILL_XGBOOST={xgboost}"],
+    libraries = cached("arm64-libraries", [], unpack_libraries) / "usr/lib/aarch64-linux-gnu"
+    subprocess.run(["cmake", "-G", "Ninja", "-S", ROOT / "tests/ml/arm64", "-B", build, f"-DARM64_LIBRARIES={libraries}"],
                    check=True)
     subprocess.run(["cmake", "--build", build], check=True)
     # The Cortex-A72 implements only the base architecture, Armv8.0-A.
-    emulator = ["qemu-aarch64", "-cpu", "cortex-a72", "-L", "/usr/aarch64-linux-gnu", "-E", f"LD_LIBRARY_PATH={xgboost.parent}"]
+    emulator = ["qemu-aarch64", "-cpu", "cortex-a72", "-L", "/usr/aarch64-linux-gnu", "-E", f"LD_LIBRARY_PATH={libraries}"]
     subprocess.run([*emulator, build / "kernel_test"], check=True)

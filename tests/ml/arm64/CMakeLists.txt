@@ -1,6 +1,6 @@
 # Cross-compiles src/ml and its kernel tests for arm64; tests/deploy/arm64_test.py runs them under QEMU.
-# This is a separate project so that GRADMILL_XGBOOST is its only arm64 library: it compiles GoogleTest from source,
-# and uses the build machine's copies of the other dependencies as header-only libraries.
+# This is a separate project so that it needs only XGBoost and utf8proc, in the directory ARM64_LIBRARIES. It compiles
+# GoogleTest from source, and uses the build machine's copies of the other dependencies as header-only libraries.
 cmake_minimum_required(VERSION 3.25)
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)
@@ -21,13 +21,14 @@ include("${PROJECT_SOURCE_DIR}/cmake/OpenMPRuntime.cmake")
 include("${PROJECT_SOURCE_DIR}/cmake/Options.cmake")
 include("${PROJECT_SOURCE_DIR}/cmake/Components.cmake")
 
-set(base check.cc checksum.cc json_text.cc number_range.cc processors.cc)
+set(base check.cc checksum.cc diagnostic.cc json_text.cc number_range.cc plain_text.cc processors.cc)
 list(TRANSFORM base PREPEND "${PROJECT_SOURCE_DIR}/src/base/")
 gradmill_library(base HOT all)
-gradmill_sources(gradmill_base_all SOURCES ${base})
+gradmill_sources(gradmill_base_all SOURCES ${base} LINK "${ARM64_LIBRARIES}/libutf8proc.a")
 target_compile_definitions(gradmill_base_all PUBLIC FMT_HEADER_ONLY XXH_INLINE_ALL)
 
-gradmill_library(ml USES base HOT training fits trees boosting learners)
+set(GRADMILL_XGBOOST "${ARM64_LIBRARIES}/libxgboost.so.0")
+gradmill_library(ml USES base HOT training fits trees boosting WARM learners)
 add_subdirectory("${PROJECT_SOURCE_DIR}/src/ml" ml)
 
 # Emulated arithmetic is slow, so this omits the tests that sweep over large networks.
