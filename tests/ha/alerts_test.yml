@@ -18,7 +18,7 @@ tests:
       - {series: 'gradmill_nodes{state="alive"}', values: 1+0x60}
       - {series: 'gradmill_disk_size_bytes{instance="a"}', values: 1000+0x60}
       - {series: 'gradmill_disk_reserve_bytes{instance="a"}', values: 50+0x60}
-      - {series: 'gradmill_disk_available_bytes{instance="a"}', values: 151+0x19 149+0x19 49+0x20}
+      - {series: 'gradmill_disk_available_bytes{instance="a"}', values: 151+0x19 149+0x19 55+0x20}
       - {series: 'gradmill_store_write_failures_total{instance="a"}', values: 3+0x39 4+9x20}
       - {series: 'gradmill_credential_expiry_timestamp_seconds{instance="a"}', values: 607500+0x60}
     promql_expr_test:
@@ -44,10 +44,10 @@ tests:
       - {series: 'gradmill_node_up{instance="crashed"}', values: 1 0+0x30}
       - {series: 'gradmill_nodes{instance="scaled down", state="alive"}', values: 2 0+0x30}
       - {series: 'gradmill_autoscaler_desired_nodes{instance="scaled down"}', values: 2 0+0x30}
-      - {series: 'gradmill_jobs{instance="scaled down", state="succeeded"}', values: 1+0x30}
+      - {series: 'gradmill_jobs_waiting_for_nodes{instance="rebooted"}', values: 0 1 1 0+0x30}
       - {series: 'gradmill_nodes{instance="never started", state="alive"}', values: 0+0x30}
       - {series: 'gradmill_autoscaler_desired_nodes{instance="never started"}', values: 2+0x30}
-      - {series: 'gradmill_jobs{instance="never started", state="running"}', values: 1+0x30}
+      - {series: 'gradmill_jobs_waiting_for_nodes{instance="never started"}', values: 1+0x30}
     promql_expr_test:
       - {expr: *firing, eval_time: 2m}
       - expr: *firing

@@ -60,8 +60,8 @@ class FullDisk(unittest.TestCase):
         for rounds in (1, 2):
             user.gradmill(*training(rounds), "--model", "m")
         user.gradmill("fault", "set", "all", "--delay-ms", 60_000)  # Until the restart.
-        for job in ("kept", "cancelled"):
-            user.gradmill("job", "submit", "train", "--data", *training(30)[1:], "--id", job, "--model", "m", "--no-wait")
+        for job, rounds in (("kept", 30), ("cancelled", 1)):  # The second computes to its end on the full disk.
+            user.gradmill("job", "submit", "train", "--data", *training(rounds)[1:], "--id", job, "--model", "m", "--no-wait")
 
         up.stop()
         with contextlib.suppress(OSError), (disk / "other").open("wb") as other:
@@ -74,6 +74,7 @@ class FullDisk(unittest.TestCase):
         self.assertEqual(api.request("GET", "/readyz"), b"ok\n")
         self.assertTrue(api.post("/api/v1/predictions", {"model": "m@1", "rows": [[0.1, 0.2]]})["predictions"])
         self.check_metrics(api)
+        self.assertIn("MiB in reserve", user.gradmill("backup", "home/backup", code=1))
 
         for command in ("model delete m@2", "job cancel cancelled", "gc --keep-jobs 1", "file rm old"):
             user.gradmill(*command.split())

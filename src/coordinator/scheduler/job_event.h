@@ -21,4 +21,7 @@ struct JobEvent {
   std::string message{};
 };
 
+/// The event of a cancellation that arrives while another end of the job is being saved.
+inline constexpr const char* kLateCancellation = "cancelled_too_late";
+
 }  // namespace gradmill

@@ -224,7 +224,13 @@ void submit_job(ClusterState& state, JobAdded submission) {
 }
 
 void control_job(ClusterState& state, JobEntry& job, JobCommand command) {
-  if (job.is_end_decided()) {
+  // A success that is not being saved yet can be cancelled, because it may wait for disk space.
+  const bool cancels_transition = command == JobCommand::kCancel && job.transition;
+  if (job.is_end_decided() && (!cancels_transition || job.transition->ticket)) {
+    if (cancels_transition && std::exchange(job.command, command) != command) {
+      state.outbox.log(job.id,
+                       {.event = kLateCancellation, .message = "the job is already ending"});
+    }
     return;
   }
   const bool is_paused = (job.transition ? job.transition->to : job.state) == JobState::kPaused;

@@ -372,6 +372,7 @@ std::vector<const Node*> Scheduler::nodes() const {
 ClusterLoad Scheduler::load() const {
   ClusterLoad total;
   for (const auto& [number, run] : state_->runs) {
+    total.jobs_waiting_for_nodes += run.waits_for_nodes() ? 1U : 0U;
     total.demanded_slots += std::max<std::size_t>(1, run.tasks.size());
   }
   total.live_nodes = static_cast<std::uint32_t>(

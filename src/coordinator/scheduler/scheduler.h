@@ -39,7 +39,7 @@ class Scheduler {
                                 TimePoint now);
   /// Adds a job with an unused id. It may start before its record is durable.
   [[nodiscard]] Actions submit(JobAdded submission, TimePoint now);
-  /// Cancels, pauses or resumes a job, unless its end is already decided. A pause or cancellation
+  /// Cancels, pauses or resumes a job, unless its end is being saved. A pause or cancellation
   /// takes effect once it is durable and the job's attempts have ended.
   [[nodiscard]] Actions control(const std::string& id, JobCommand command, TimePoint now);
   /// Fails a job, unless its end is already being saved. Also a valid response to Finalize.

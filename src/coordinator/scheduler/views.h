@@ -66,6 +66,7 @@ struct ClusterLoad {
   /// The unfinished tasks of the running jobs. A job that is between rounds counts as one task.
   std::uint64_t demanded_slots = 0;
   std::uint32_t live_nodes = 0;
+  std::uint32_t jobs_waiting_for_nodes = 0;
 };
 
 /// The state of the autoscaler, if there is one.

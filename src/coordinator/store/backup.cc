@@ -141,8 +141,12 @@ BackupSummary summarize_backup(SqlConnection& backup) {
 
 /// The backup may be on the disk of the store.
 void require_backup_space(const DatabaseName& name, std::uint64_t bytes) {
-  if (!has_space_for(std::filesystem::absolute(name.location).parent_path().native(), bytes)) {
-    throw name.disk_full(ENOSPC);
+  const auto space = disk_space(std::filesystem::absolute(name.location).parent_path().native());
+  if (space && !space->fits(bytes)) {
+    throw name.error(ErrorCode::kFailed,
+                     "is out of disk space (gradmill keeps " +
+                         std::to_string(space->reserve() >> 20U) +
+                         " MiB in reserve): free some space, or write it to another disk");
   }
 }
 

@@ -259,7 +259,9 @@ void commit_records(BlobCatalog& catalog, std::span<const Record> records) {
   // A job must be cancelled before its data can be deleted, and records are committed in order.
   const bool cancels = std::ranges::any_of(records, [](const Record& record) {
     const auto* const change = std::get_if<StateChanged>(&record);
-    return change != nullptr && change->state == JobState::kCancelled;
+    const auto* const logged = std::get_if<JobLogged>(&record);
+    return (change != nullptr && change->state == JobState::kCancelled) ||
+           (logged != nullptr && logged->event.event == kLateCancellation);
   });
   if (!cancels && std::ranges::any_of(records, [](const Record& record) {
         return std::holds_alternative<JobCommitted>(record);

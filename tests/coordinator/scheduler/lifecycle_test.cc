@@ -40,12 +40,23 @@ TEST_F(Lifecycle, RoundsAndSuccessAreVisibleOnlyOnceDurable) {
   save_all();
   EXPECT_EQ(job("job").rounds.size(), 2U);
   EXPECT_EQ(all<Finalize>().size(), 1U);
-  control("job", JobCommand::kCancel);  // Too late.
   perform(scheduler_->finalized("job", now_));
+  control("job", JobCommand::kCancel);  // Too late.
+  EXPECT_EQ(all<Note>().back().event.event, kLateCancellation);
   EXPECT_EQ(job("job").state, JobState::kRunning);
   save_all();
   EXPECT_EQ(job("job").state, JobState::kSucceeded);
   EXPECT_EQ(all<JobEnded>().size(), 1U);
+}
+
+TEST_F(Lifecycle, AJobCanBeCancelledUntilItsSuccessIsBeingSaved) {
+  saves_ = false;
+  start(0);
+  submit("job", {.rounds = 0});
+  control("job", JobCommand::kCancel);
+  perform(scheduler_->finalized("job", now_));
+  save_all();
+  EXPECT_EQ(job("job").state, JobState::kCancelled);
 }
 
 TEST_F(Lifecycle, FinalizationMayFailTheJob) {

@@ -10,7 +10,7 @@ namespace {
 
 TEST(StoreDisk, WhenFullLosesNothingAndRecovers) {
   Sandbox sandbox;
-  const mounts::SmallFileSystem disk(sandbox.path("disk"), "8m");
+  const mounts::SmallFileSystem disk(sandbox.path("disk"), "32m");
   if (!disk.mounted()) {
     GTEST_SKIP() << "mounting is not permitted";
   }
@@ -19,12 +19,14 @@ TEST(StoreDisk, WhenFullLosesNothingAndRecovers) {
     const Leader leader(sandbox);
     leader.commit({added("a"), finished_large("a", 1)});
     disk.fill();
+    leader.jobs->collect_garbage();  // Like any transaction, it releases the ballast.
     for (const JobCommitted& round : {finished("a", 2), finished_large("a", 2)}) {
       EXPECT_THAT(failure(ErrorCode::kFailed, [&] { leader.commit({round}); }),
                   AllOf(HasSubstr("is out of disk space"), Not(HasSubstr(sandbox.path("")))));
     }
     EXPECT_TRUE(leader.has(large_blob(1)));
     EXPECT_THAT(leader.jobs->rounds("a", 0, 9, true), SizeIs(1));
+    leader.commit({finished("a", 2), JobLogged{"a", {.sequence = 1, .event = kLateCancellation}}});
     disk.free_up_space();
     leader.commit({finished("a", 2)});
   }

@@ -18,11 +18,12 @@ groups:
           summary: The {{ $labels.volume }} volume has less than 10 % left. Run gradmill gc, or enlarge it.
 
       - alert: GradmillDiskFull
-        expr: gradmill_disk_available_bytes < gradmill_disk_reserve_bytes
+        # Writes stop somewhat above the reserve.
+        expr: gradmill_disk_available_bytes < 1.25 * gradmill_disk_reserve_bytes
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: The {{ $labels.volume }} volume accepts no new data. Delete files, jobs or models.
+          summary: The {{ $labels.volume }} volume is full. Delete files, jobs or models.
 
       - alert: GradmillStoreWritesFailing
         expr: increase(gradmill_store_write_failures_total[10m]) > 0
@@ -49,13 +50,11 @@ groups:
           summary: Fewer nodes are alive than the autoscaler wants or, without it, than during the last day.
 
       - alert: GradmillJobsWaitForNodes
-        expr: |
-          gradmill_nodes{state="alive"} == 0
-            and ignoring (state) gradmill_jobs{state=~"pending|running|recovering"} > 0
+        expr: gradmill_jobs_waiting_for_nodes > 0
         for: 15m
         labels: {severity: critical}
         annotations:
-          summary: Jobs are waiting, but no node is alive. See gradmill node list.
+          summary: Jobs are waiting, but no live node can run them. See gradmill job list.
 
       - alert: GradmillCredentialExpiring
         expr: gradmill_credential_expiry_timestamp_seconds - time() < 7 * 86400

@@ -48,6 +48,21 @@ void add_store_health(rest::MetricFamilies& all, const StoreHealth& health) {
           static_cast<double>(health.failed_writes));
 }
 
+void add_demand(rest::MetricFamilies& all, const Membership& membership) {
+  const ClusterLoad load = membership.load();
+  all.add("jobs_waiting_for_nodes",
+          "Number of jobs that no live node can run.",
+          {},
+          load.jobs_waiting_for_nodes);
+  all.add("demanded_slots",
+          "Number of slots that the running jobs could use: their queued and running tasks.",
+          {},
+          static_cast<double>(load.demanded_slots));
+  if (const auto desired = membership.provisioning().desired_nodes) {
+    all.add("autoscaler_desired_nodes", "Number of nodes that the autoscaler wants.", {}, *desired);
+  }
+}
+
 }  // namespace
 
 void ClusterMetrics::attempt_ended(const TaskId& /*task*/,
@@ -152,13 +167,7 @@ std::string ClusterMetrics::make_text(Coordinator& coordinator) {
     all.add("nodes", "Number of nodes, by state.", {{"state", state}}, count);
   }
   add_store_health(all, coordinator.store_health());
-  all.add("demanded_slots",
-          "Number of slots that the running jobs could use: their queued and running tasks.",
-          {},
-          static_cast<double>(coordinator.membership().load().demanded_slots));
-  if (const auto desired = coordinator.membership().provisioning().desired_nodes) {
-    all.add("autoscaler_desired_nodes", "Number of nodes that the autoscaler wants.", {}, *desired);
-  }
+  add_demand(all, coordinator.membership());
   const std::vector<wire::NodeStatus> members = coordinator.membership().nodes();
   // Keep the counters of all addresses of a process, because the reported address may change.
   std::set<std::string> nodes;
