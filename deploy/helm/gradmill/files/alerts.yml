@@ -36,7 +36,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: The node {{ $labels.node }} does not respond. Restart it, or run gradmill node leave.
+          summary: The node {{ $labels.node }} does not respond. See gradmill node list.
 
       - alert: GradmillNodesMissing
         # This also covers nodes that shut down cleanly and did not come back.
@@ -60,4 +60,4 @@ groups:
         expr: gradmill_credential_expiry_timestamp_seconds - time() < 7 * 86400
         labels: {severity: warning}
         annotations:
-          summary: A credential of the kind {{ $labels.kind }} expires within a week. Replace or revoke it.
+          summary: A credential of the kind {{ $labels.kind }} expires within a week. See gradmill token list, or the Users page.
