@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdint>
+#include <map>
 #include <ostream>
 #include <set>
 #include <string>
@@ -230,13 +231,20 @@ ordered_json as_json(const JobSpecification& job) {
   return json;
 }
 
-/// Collects the distinct messages that explain why active jobs are blocked.
+/// Collects the distinct messages that explain why active jobs are blocked, with their jobs.
 std::set<std::string> notices_of(const std::vector<wire::JobSummary>& jobs) {
-  std::set<std::string> notices;
+  std::map<std::string, std::vector<std::string>> blocked;
   for (const wire::JobSummary& job : jobs) {
     if (!has_ended(job.state) && !job.message.empty()) {
-      notices.insert(job.message);
+      blocked[job.message].push_back(job.job_id);
     }
+  }
+  std::set<std::string> notices;
+  for (const auto& [message, ids] : blocked) {
+    notices.insert(fmt::format("job {}{}: {}",
+                               ids.front(),
+                               ids.size() == 1 ? "" : fmt::format(" and {} more", ids.size() - 1),
+                               message));
   }
   return notices;
 }

@@ -88,7 +88,7 @@ std::string describe_obstacle(const Run& run, const Member& node) {
   if (run.too_small.contains(node.id)) {
     return "has too little memory: " + run.too_small.at(node.id);
   }
-  if (run.lacks_runtime(node)) {
+  if (run.job->lacks_runtime(node)) {
     return describe_missing_runtime(run, node);
   }
   if (!run.is_eligible(node.id)) {
@@ -170,10 +170,20 @@ std::string describe_capacity(const ClusterState& state, const Run& run) {
   if (!notice.empty()) {
     causes.push_back(notice);
   }
+  for (const std::string& name : run.job->options.nodes) {
+    if (std::ranges::none_of(state.nodes.members(), [&](const Member* node) {
+          return allows_node({name}, node->hello.name, node->address);
+        })) {
+      causes.push_back("no node is named " + name);
+    }
+  }
   for (const Member* const node : state.nodes.members()) {
     // The nodes that the autoscaler has released would bury its notice.
     if (!node->foreign && (notice.empty() || node->state != NodeState::kLeft)) {
-      causes.push_back(fmt::format("{} {}", node->address.text(), describe_obstacle(run, *node)));
+      causes.push_back(fmt::format("{}{} {}",
+                                   node->hello.name.empty() ? "" : node->hello.name + " at ",
+                                   node->address.text(),
+                                   describe_obstacle(run, *node)));
     }
   }
   return causes.empty() ? "there are no nodes; start a compute node"

@@ -85,7 +85,7 @@ IdleReason why_ineligible(const ClusterState& state, const Run& run, const Membe
   if (run.too_small.contains(node.id)) {
     return {"refused", "it has too little memory: " + run.too_small.at(node.id)};
   }
-  if (run.lacks_runtime(node)) {
+  if (run.job->lacks_runtime(node)) {
     return {"filtered", "it " + describe_missing_runtime(run, node)};
   }
   if (!run.job->options.nodes.empty()) {

@@ -4,8 +4,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <exception>
+#include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -37,9 +39,19 @@ JobEntry& add_job(ClusterState& state, StoredJob stored) {
   return job;
 }
 
+/// Returns whether a live node passes the job's filter and has its runtime.
+bool has_live_node(const ClusterState& state, const JobEntry& job) {
+  return state.live_slots > 0 &&
+         std::ranges::any_of(state.nodes.members(), [&](const Member* node) {
+           return node->state == NodeState::kAlive && !job.lacks_runtime(*node) &&
+                  allows_node(job.options.nodes, node->hello.name, node->address);
+         });
+}
+
 /// Admits the next queued job, if there is capacity, and returns it.
 JobEntry* admit_next(ClusterState& state, JobState as) {
-  JobEntry* const job = state.jobs.next_to_admit(state.options.running_jobs_max);
+  JobEntry* const job = state.jobs.next_to_admit(state.options.running_jobs_max,
+                                                 std::bind_front(has_live_node, std::cref(state)));
   if (job != nullptr) {
     state.jobs.set_state(*job, as);
     state.unsettled.emplace(job->number, job);
@@ -196,6 +208,27 @@ void settle_jobs(ClusterState& state) {
       settle(state, job);
     }
   }
+}
+
+void admit_jobs(ClusterState& state) {
+  while (const JobEntry* const job = admit_next(state, JobState::kRunning)) {
+    state.outbox.log(job->id, {.event = "started"});
+    settle_jobs(state);
+  }
+}
+
+/// Returns a run that waits for absent nodes while a queued job could use its place, or null.
+Run* find_run_to_requeue(ClusterState& state) {
+  const auto can_run = std::bind_front(has_live_node, std::cref(state));
+  std::set<std::int32_t> searched;
+  for (auto& [number, run] : state.runs) {
+    const std::int32_t priority = run.job->options.priority.level;
+    if (run.has_waited(state.now) && !can_run(*run.job) && searched.insert(priority).second &&
+        state.jobs.first_queued(priority, can_run) != nullptr) {
+      return &run;
+    }
+  }
+  return nullptr;
 }
 
 }  // namespace
@@ -358,9 +391,14 @@ void advance_jobs(ClusterState& state) {
     }
   });
   settle_jobs(state);
-  while (const JobEntry* const job = admit_next(state, JobState::kRunning)) {
-    state.outbox.log(job->id, {.event = "started"});
-    settle_jobs(state);
+  admit_jobs(state);
+  while (Run* const run = find_run_to_requeue(state)) {
+    JobEntry& job = *run->job;
+    stop_run(state, *run);
+    state.jobs.set_state(job, JobState::kPending);  // A running job is already stored as pending.
+    state.outbox.log(job.id,
+                     {.event = "requeued", .message = "a job that has nodes takes its place"});
+    admit_jobs(state);
   }
 }
 

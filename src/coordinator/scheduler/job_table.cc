@@ -49,15 +49,25 @@ JobEntry* JobTable::find(const std::string& id) {
   return found == by_id_.end() ? nullptr : &found->second;
 }
 
-JobEntry* JobTable::next_to_admit(std::size_t limit) const {
+JobEntry* JobTable::next_to_admit(std::size_t limit, const Predicate& is_preferred) const {
   for (const auto& [priority, level] : levels_) {
     if (level.admitted >= limit) {
       continue;
     }
-    for (const auto& [number, job] : level.queued) {
-      if (!job->transition) {
-        return job;
-      }
+    if (JobEntry* const job = first_queued(priority, is_preferred)) {
+      return job;
+    }
+    if (JobEntry* const job = first_queued(priority, [](const JobEntry&) { return true; })) {
+      return job;
+    }
+  }
+  return nullptr;
+}
+
+JobEntry* JobTable::first_queued(std::int32_t priority, const Predicate& matches) const {
+  for (const auto& [number, job] : levels_.at(priority).queued) {
+    if (!job->transition && matches(*job)) {
+      return job;
     }
   }
   return nullptr;

@@ -43,6 +43,16 @@ struct JobEntry : Job {
   /// Returns whether the job has ended and is not being resumed.
   [[nodiscard]] bool stays_ended() const { return has_ended(state) && !transition; }
   [[nodiscard]] bool is_removable() const { return stays_ended() && occupied_slots == 0; }
+  /// Returns whether the node lacks the libraries or the CPU type that the job needs.
+  [[nodiscard]] bool lacks_runtime(const Node& node) const {
+    const JobSpecification& plan = *definition.specification;
+    if (const std::string* const runtime = plan.finetune_runtime()) {
+      return node.hello.finetune_runtime != *runtime;
+    }
+    return plan.runs_backbone() &&
+           (plan.source() != nullptr ? node.hello.runtime != plan.source()->runtime
+                                     : node.hello.runtime.empty());
+  }
   [[nodiscard]] bool has_unfetched_result() const {
     return !result_taken && (durable.summary.round > 0 || durable.summary.rows_done > 0);
   }
@@ -70,7 +80,10 @@ class JobTable {
   [[nodiscard]] std::size_t unfinished() const { return all_.size() - ended_.size(); }
 
   /// Returns the first queued job of a priority with fewer than `limit` admitted jobs, or null.
-  [[nodiscard]] JobEntry* next_to_admit(std::size_t limit) const;
+  /// Within a priority, preferred jobs come first.
+  [[nodiscard]] JobEntry* next_to_admit(std::size_t limit, const Predicate& is_preferred) const;
+  /// Returns the first queued job of a priority in use that `matches`, or null.
+  [[nodiscard]] JobEntry* first_queued(std::int32_t priority, const Predicate& matches) const;
   /// Counts the admitted and queued jobs of the same priority that precede a queued job.
   [[nodiscard]] std::size_t ahead_of(const Job& job) const;
 

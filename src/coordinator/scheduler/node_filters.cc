@@ -41,7 +41,7 @@ std::vector<NodeId> filter_nodes(const ClusterState& state,
     const Member& node = state.nodes.at(id);
     const bool allowed = allows_node(run.job->options.nodes, node.hello.name, node.address) ||
                          planted("node-filter-ignored");
-    return !allowed || run.lacks_runtime(node) || run.too_small.contains(id);
+    return !allowed || run.job->lacks_runtime(node) || run.too_small.contains(id);
   });
   return nodes;
 }

@@ -73,19 +73,13 @@ struct Run {
   [[nodiscard]] bool is_eligible(NodeId node) const {
     return std::binary_search(eligible.begin(), eligible.end(), node);
   }
+  /// Returns whether the run has been waiting for nodes for more than a moment.
+  [[nodiscard]] bool has_waited(TimePoint now) const {
+    return log_wait_at && (*log_wait_at == kNever || *log_wait_at <= now);
+  }
   /// Returns whether the run has tasks, but no live node that could run them.
   [[nodiscard]] bool waits_for_nodes() const {
     return eligible.empty() && tasks.wants_slots() && tasks.attempts() == 0;
-  }
-  /// Returns whether the node lacks the libraries or the CPU type that the job needs.
-  [[nodiscard]] bool lacks_runtime(const Node& node) const {
-    const JobSpecification& plan = *job->definition.specification;
-    if (const std::string* const runtime = plan.finetune_runtime()) {
-      return node.hello.finetune_runtime != *runtime;
-    }
-    return plan.runs_backbone() &&
-           (plan.source() != nullptr ? node.hello.runtime != plan.source()->runtime
-                                     : node.hello.runtime.empty());
   }
   /// Returns whether the node is eligible and neither backoff nor its breaker excludes it.
   [[nodiscard]] bool can_use(const Member& node, TimePoint now) const {

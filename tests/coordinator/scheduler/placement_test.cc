@@ -92,9 +92,9 @@ TEST_F(CapacityTimeout, FailsTheJobAndNamesEachNode) {
   submit("job", {});
   EXPECT_NEAR(to_seconds(finish("job")), 60, 0.01);
   EXPECT_EQ(job("job").end.reason, "no_capacity");
-  EXPECT_THAT(job("job").end.message, HasSubstr("for 60 s: node:1 refused"));
+  EXPECT_THAT(job("job").end.message, HasSubstr("for 60 s: n0 at node:1 refused"));
   EXPECT_THAT(job("job").end.message,
-              HasSubstr("node:2 has too little memory: injected; node:3 connection refused"));
+              HasSubstr("node:2 has too little memory: injected; n2 at node:3 connection refused"));
 }
 
 TEST_F(CapacityTimeout, AJobWaitsForAbsentNodesAndReportsWhy) {
@@ -109,6 +109,22 @@ TEST_F(CapacityTimeout, AJobWaitsForAbsentNodesAndReportsWhy) {
   run_for(5min);
   EXPECT_EQ(job("job").state, JobState::kSucceeded);
   EXPECT_THAT(scheduler_->activity(job("images"), now_).notice, HasSubstr("cannot run pretrained"));
+}
+
+TEST_F(CapacityTimeout, WaitingJobsDoNotBlockTheQueue) {
+  options_.running_jobs_max = 1;
+  start(2);
+  kill(1);
+  submit("first", {.nodes = {"n1", "gone"}});
+  submit("second", {.nodes = {"n1"}});
+  submit("job", {});
+  EXPECT_LT(finish("job"), 2s);
+  EXPECT_THAT(scheduler_->activity(job("first"), now_).notice, HasSubstr("no node is named gone"));
+  EXPECT_EQ(job("second").state, JobState::kPending);
+  restart(1);
+  finish("second");
+  EXPECT_EQ(job("first").state, JobState::kSucceeded);
+  EXPECT_EQ(logged("requeued"), 1U);
 }
 
 TEST_F(CapacityTimeout, AFailedJobCanBeResumedUntilItIsReleased) {
