@@ -83,7 +83,8 @@ std::unique_ptr<Enrollments> AutoTls::make_enrollments(CredentialStore& store,
   if (!given.admin_token_file.empty()) {
     const pki::JoinToken token = pki::generate_join_token(authority_->fingerprint());
     write_token_file(given.admin_token_file, token);
-    options.tokens.push_back({token, wire::CredentialRole::ADMIN, "--admin-token-file"});
+    options.tokens.push_back(
+        {token, wire::CredentialRole::ADMIN, "start-up token; ends with this coordinator"});
   }
   return std::make_unique<Enrollments>(store, accounts, *authority_, std::move(options));
 }

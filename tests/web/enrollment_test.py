@@ -183,6 +183,10 @@ class Enrollment(Case):
             self.rpc().listJobs(None)
 
         self.assertEqual(self.ok("GET audit")["anonymous_refusals"], 1 + 2)  # Enrolling is anonymous too.
+        self.ok("PATCH users/viewer", {"role": "admin"})
+        with self.denied("token was revoked"):
+            self.enroll(for_admin)
+        for_node = connection.createJoinToken(idl.CreateJoinTokenRequest()).token
         self.ok("DELETE users/viewer")
         self.ok("POST users", {"name": "viewer", "password": PASSWORD, "role": "admin"})
         with self.denied("user was deleted"):

@@ -135,6 +135,14 @@ class Users(Case):
         entries = [entry for entry in self.ok("GET audit?limit=1000", None, self.admin)["entries"] if entry["user"] == "viewer"]
         self.assertEqual([bool(entry["failure"]) for entry in entries], [True] * 200 + [False])  # The oldest entry is the sign-in.
         self.assertIn("left out", entries[0]["action"])
+        self.ask("DELETE users/admin", None, viewer)
+        self.assertEqual(self.ok("GET audit", None, self.admin)["entries"][0]["action"], "deleteUser")
+
+    def test_a_flood_of_changes_stays_out_of_the_shared_history(self):
+        for _ in range(205):
+            self.ok("PUT policy", {"policy": "random"}, self.admin)
+        self.ok("POST jobs:collect", None, self.admin)
+        self.assertEqual(self.sql("SELECT name FROM audit ORDER BY number DESC LIMIT 7"), [""] + ["changes/admin"] * 5 + [""])
 
     def test_a_request_that_is_held_back_does_not_outlive_its_user(self):
         cookie, body = self.add_user("operator")["Cookie"], b'{"policy": "random"}'

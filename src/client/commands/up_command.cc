@@ -144,6 +144,11 @@ void print_secure_access(const Console& console,
     }
     console.out << '\n' << std::flush;
   }
+  if (access.login_command.empty()) {
+    console.notify(
+        "no admin is named admin, so up acts without a user; for a personal login, run gradmill "
+        "token create --user NAME");
+  }
   console.notify("the tokens are valid for 24 hours; ",
                  access.is_logged_in ? "this account is logged in while the cluster runs"
                                      : "this account stays logged in to another cluster",
@@ -167,7 +172,8 @@ void finish_cluster_start(const UpRequest& request,
     const char* const loopback = bound.host == "::" ? "::1" : "127.0.0.1";
     const Address local = is_loopback(bound.host) ? bound : Address{loopback, bound.port};
     const Address advertised{request.host, bound.port};
-    const ClusterAccess access = bootstrap->create_access(local, advertised);
+    const ClusterAccess access =
+        bootstrap->create_access(local, advertised, local_nodes_directory(request));
     cluster.nodes.start(request, local.text(), access.node_token);
     page = "https://" + host_in_url(request.host) + page.substr(page.rfind(':'));
     cluster.record.emplace(OwnCluster{advertised.text(), true, request.state_directory});

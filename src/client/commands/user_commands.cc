@@ -1,6 +1,5 @@
 #include "client/commands/user_commands.h"
 
-#include <algorithm>
 #include <array>
 #include <vector>
 
@@ -80,14 +79,40 @@ std::optional<Request> parse_user_add(const std::vector<std::string>& words) {
   });
 }
 
+/// Lists the logins that `user` may still hold after losing a role.
+void report_remaining_logins(const std::string& user,
+                             CoordinatorClient& link,
+                             const Console& console) try {
+  const std::vector<wire::Credential> logins = link.call(&Service::listCredentials).logins;
+  warn_of_unowned_logins(logins, console);
+  for (const wire::Credential& login : logins) {
+    if (login.created_by == user && login.user != user) {
+      console.notify(login.name,
+                     " of ",
+                     login.user,
+                     " (",
+                     login.description,
+                     ") came from a token that ",
+                     user,
+                     " created, and stays valid");
+    }
+  }
+} catch (const Error&) {
+  return;  // The cluster issues no logins, or the caller is no longer an admin.
+}
+
 std::optional<Request> parse_user_role(const std::vector<std::string>& words) {
   program::CommandLine line = user_line("role", "Change a user's role immediately.");
   line.positional("<role>", kRolesHelp).values(kRoles);
-  return parse_user_change(line, words, "changed", [](auto& given, auto& link, auto& /*console*/) {
-    return link.call(&Service::changeUser, [&](auto& rpc_request) {
+  return parse_user_change(line, words, "changed", [](auto& given, auto& link, auto& console) {
+    wire::User changed = link.call(&Service::changeUser, [&](auto& rpc_request) {
       rpc_request.name = given.text(kUser);
       rpc_request.role = role_in(given, "<role>");
     });
+    if (changed.role != wire::UserRole::ADMIN) {
+      report_remaining_logins(changed.name, link, console);
+    }
+    return changed;
   });
 }
 
@@ -110,21 +135,9 @@ wire::User delete_user(const program::Arguments& given,
                        const Console& console) {
   wire::User deleted = link.call(&Service::deleteUser,
                                  [&](auto& rpc_request) { rpc_request.name = given.text(kUser); });
-  try {
-    const wire::CredentialList remaining = link.call(&Service::listCredentials);
-    warn_of_unowned_logins(remaining.logins, console);
-    if (const auto count =
-            std::ranges::count(remaining.logins, deleted.name, &wire::Credential::created_by);
-        count > 0) {
-      console.notify("other users keep the logins that ",
-                     deleted.name,
-                     " gave them (",
-                     count,
-                     "); review them with gradmill token list");
-    }
-  } catch (const Error&) {
-    // The cluster issues no logins, or the caller was the deleted user.
-  }
+  console.notify(
+      "the logins, sessions and API tokens of ", deleted.name, " are revoked; their jobs continue");
+  report_remaining_logins(deleted.name, link, console);
   return deleted;
 }
 

@@ -252,6 +252,8 @@ wire::User Accounts::remove(const wire::DeleteUserRequest& request, const Princi
   return commit_once({request.call_id}, by, [&](wire::StoredAccounts& accounts) {
     wire::User removed = user_in(accounts, request.name).user;
     accounts.users.erase(request.name);
+    require_input(by.user.empty() || !accounts.users.empty(),
+                  "deleting the last user would revoke your own login; add another admin first");
     return removed;
   });
 }

@@ -1,5 +1,7 @@
 #include "coordinator/access/audit_log.h"
 
+#include <algorithm>
+
 #include <nlohmann/json.hpp>
 
 #include "base/error.h"
@@ -11,14 +13,28 @@
 #include "wire/json.h"
 
 namespace gradmill::coordinator {
+namespace {
+
+constexpr std::int64_t kAuditChangesKept = 100'000;
+constexpr std::int64_t kAuditBulkChangesKept = 10'000;  // Per user.
+constexpr std::int64_t kAuditOthersKept = 1000;         // Per user and kind.
+constexpr std::int64_t kAuditEntriesPerHour = 200;
+// Admitted beyond that quota, so that repeating one action cannot hide another.
+constexpr std::int64_t kAuditEntriesPerAction = 10;
+constexpr std::int64_t kAuditTrimInterval = 100;
+
+}  // namespace
 
 void AuditLog::add(wire::AuditEntry entry, Right right) {
-  if (entry.failure.empty() && role_with(right) > Role::VIEWER) {
-    append("", std::move(entry));
+  const std::string user = plain_line(entry.user);
+  if (!entry.failure.empty()) {
+    append_limited("failed/" + user, std::move(entry));
+  } else if (role_with(right) <= Role::VIEWER) {
+    append_limited("account/" + user, std::move(entry));
+  } else if (take_quota("changes/" + user, entry.action) < 0) {
+    append("changes/" + user, kAuditBulkChangesKept, std::move(entry));
   } else {
-    const std::string partition =
-        (entry.failure.empty() ? "account/" : "failed/") + plain_line(entry.user);
-    append_limited(partition, std::move(entry));
+    append("", kAuditChangesKept, std::move(entry));
   }
 }
 
@@ -26,24 +42,28 @@ void AuditLog::add_wrong_password(wire::AuditEntry entry, const std::string& use
   append_limited("password/" + user, std::move(entry));
 }
 
-void AuditLog::append_limited(const std::string& partition, wire::AuditEntry entry) {
-  std::unique_lock lock(rate_mutex_);
+std::int64_t AuditLog::take_quota(const std::string& partition, const std::string& action) {
+  const std::lock_guard lock(rate_mutex_);
   if (const auto now = std::chrono::steady_clock::now(); now >= hour_ends_) {
     hour_ends_ = now + std::chrono::hours(1);
     entries_this_hour_.clear();
   }
-  const std::int64_t count =
-      ++entries_this_hour_[{partition, entry.failure.empty() ? entry.action : ""}];
-  lock.unlock();
-  if (count == kEntriesPerHour) {
+  const std::int64_t total = ++entries_this_hour_[{partition, ""}];
+  const std::int64_t of_action = ++entries_this_hour_[{partition, action}];
+  return std::max(kAuditEntriesPerHour - total, kAuditEntriesPerAction - of_action);
+}
+
+void AuditLog::append_limited(const std::string& partition, wire::AuditEntry entry) {
+  const std::int64_t remaining = take_quota(partition, entry.action);
+  if (remaining == 0) {
     entry.action += " (further ones of this hour are left out)";
   }
-  if (count <= kEntriesPerHour) {
-    append(partition, std::move(entry));
+  if (remaining >= 0) {
+    append(partition, kAuditOthersKept, std::move(entry));
   }
 }
 
-void AuditLog::append(const std::string& partition, wire::AuditEntry entry) {
+void AuditLog::append(const std::string& partition, std::int64_t kept, wire::AuditEntry entry) {
   for (std::string* const text : {&entry.user, &entry.subject, &entry.failure}) {
     *text = plain_line(plain_line(*text).substr(0, 200));
   }
@@ -52,8 +72,8 @@ void AuditLog::append(const std::string& partition, wire::AuditEntry entry) {
   const std::string line = wire::to_json(entry).dump();
   try {
     store_.append(partition, line);
-    if (appended_[partition]++ % kTrimInterval == 0) {
-      store_.trim(partition, partition.empty() ? kChangesKept : kKeptPerUser);
+    if (appended_[partition]++ % kAuditTrimInterval == 0) {
+      store_.trim(partition, kept);
     }
   } catch (const Error& error) {
     log_event({.level = LogLevel::kWarning,

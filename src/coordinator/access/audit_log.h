@@ -16,18 +16,14 @@
 
 namespace gradmill::coordinator {
 
-/// Stores one line of JSON per entry. Entries that need no privilege are rate-limited and kept in
-/// partitions per user, so that they evict neither changes nor other users' entries. Thread-safe.
+/// Stores one line of JSON per entry. Only changes within a user's hourly quota enter the main
+/// partition. All other entries go to partitions of that user, so that a flood evicts neither the
+/// history nor other users' entries. Thread-safe.
 ///
 /// If the store fails, an entry goes to the process log, so that users can still delete data on a
 /// full disk.
 class AuditLog {
  public:
-  static constexpr std::int64_t kChangesKept = 100'000;
-  static constexpr std::int64_t kKeptPerUser = 1000;  ///< In each of a user's partitions.
-  static constexpr int kEntriesPerHour = 200;         ///< The rate limit.
-  static constexpr int kTrimInterval = 100;  ///< A partition can exceed its limit by this much.
-
   /// `store` must outlive it.
   explicit AuditLog(AuditStore& store) : store_(store) {}
 
@@ -43,16 +39,19 @@ class AuditLog {
   [[nodiscard]] wire::AuditPage page(std::size_t limit, const std::string& cursor) const;
 
  private:
-  /// Appends within the rate limit, and marks the last entry that it admits in an hour.
+  /// Counts an entry, and returns how many more of its action fit in this hour's quota for
+  /// `partition`. The result is negative if the entry itself does not fit.
+  [[nodiscard]] std::int64_t take_quota(const std::string& partition, const std::string& action);
+  /// Drops the entry if it exceeds the quota.
   void append_limited(const std::string& partition, wire::AuditEntry entry);
-  void append(const std::string& partition, wire::AuditEntry entry);
+  void append(const std::string& partition, std::int64_t kept, wire::AuditEntry entry);
 
   AuditStore& store_;
   std::atomic<std::int64_t> anonymous_refusals_ = 0;
 
   std::mutex rate_mutex_;  // A leaf lock that guards the next two members.
   std::chrono::steady_clock::time_point hour_ends_{};
-  // By partition and, for successful calls, by action.
+  // By partition and action. The empty action has the partition's total.
   std::map<std::pair<std::string, std::string>, std::int64_t> entries_this_hour_;
 
   std::mutex mutex_;  // Serialises writes, and guards the members below.

@@ -27,6 +27,9 @@ constexpr std::chrono::seconds kJoinTokenLifetimeMax = std::chrono::days(3653);
 // Until its record is deleted, an expired token is reported as expired rather than as unknown.
 constexpr std::chrono::milliseconds kExpiredCredentialsKept = std::chrono::days(30);
 constexpr const char* kNewTokenRemedy = "; ask an admin for a new token (gradmill token create)";
+constexpr const char* kNewLoginRemedy =
+    "; ask an admin for a new token (gradmill token create --user NAME), or run gradmill logout to "
+    "work locally";
 
 Error credential_refusal(const std::string& why) { return {ErrorCode::kNotAllowed, why}; }
 
@@ -164,7 +167,7 @@ wire::Credential Enrollments::validated(const wire::Credential& credential) cons
         fmt::format("the {} {}{}",
                     is_join_token(current) ? "token" : "certificate " + current.name,
                     why,
-                    kNewTokenRemedy));
+                    current.role == CredentialRole::NODE ? kNewTokenRemedy : kNewLoginRemedy));
   }
   return current;
 }
@@ -341,6 +344,21 @@ wire::Credential Enrollments::revoke(const std::string& name) {
   credential->revoked = true;
   commit(*credential);
   return *credential;
+}
+
+void Enrollments::revoke_lapsed_tokens(const std::string& user) {
+  const std::lock_guard lock(commit_mutex_);
+  std::vector<wire::Credential> lapsed;
+  for (const auto& [name, token] : credentials_) {
+    if (is_join_token(token) && token.created_by == user && !token.revoked &&
+        wall_now_ms() < token.expires && !why_invalid(token).empty()) {
+      lapsed.push_back(token);
+    }
+  }
+  for (wire::Credential& token : lapsed) {
+    token.revoked = true;
+    commit(token);
+  }
 }
 
 void Enrollments::bind_node(const std::string& name, const Address& address) {

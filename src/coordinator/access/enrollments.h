@@ -68,6 +68,10 @@ class Enrollments final : public Authorizer {
   /// Idempotent. Throws Error(kNotFound) for an unknown name.
   wire::Credential revoke(const std::string& name);
 
+  /// Makes it permanent that the tokens of a former admin are invalid. Call it before changing the
+  /// role of `user`, because a promotion would otherwise revive them.
+  void revoke_lapsed_tokens(const std::string& user);
+
   /// Records the address at which the holder of a node certificate has joined.
   void bind_node(const std::string& name, const Address& address);
   /// Revokes the certificates that are bound to `address`.

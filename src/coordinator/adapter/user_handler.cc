@@ -20,8 +20,12 @@ void UserHandler::addUser(wire::User& response, const wire::AddUserRequest& requ
 }
 
 void UserHandler::changeUser(wire::User& response, const wire::ChangeUserRequest& request) {
-  response = session_.audit_refusal(
-      "changeUser", [&] { return accounts_.change(request, acting_admin(session_)); });
+  response = session_.audit_refusal("changeUser", [&] {
+    if (Enrollments* const enrollments = session_.parts().enrollments) {
+      enrollments->revoke_lapsed_tokens(request.name);
+    }
+    return accounts_.change(request, acting_admin(session_));
+  });
   session_.audit("changeUser", request);
 }
 

@@ -167,13 +167,14 @@ TEST(Accounts, DistinguishUsersOfTheSameName) {
   const UserRef first = accounts.resolve("ada");
   EXPECT_EQ(accounts.role_of(first), Role::ADMIN);
   const Principal login{.user = "ada", .role = Role::ADMIN, .user_id = first.id, .by_login = true};
-  accounts.remove(deletion_of("ada"), login);
+  EXPECT_THROW(accounts.remove(deletion_of("ada"), login), Error) << "a lockout";
+  accounts.remove(deletion_of("ada"));
   wire::AddUserRequest added;
   added.name = "ada";
   added.password = "long enough";
   accounts.add(added);
   EXPECT_EQ(accounts.role_of(first), Role::UNKNOWN);
-  EXPECT_THROW(accounts.remove(deletion_of("ada"), login), Error);
+  EXPECT_THROW(accounts.add(added, login), Error);
   EXPECT_EQ(Accounts(users).role_of(accounts.resolve("ada")), Role::ADMIN);
 }
 

@@ -60,6 +60,9 @@ wire::User add_user(Call& call, const wire::AddUserRequest& request) {
 }
 
 wire::User change_user(Call& call, const wire::ChangeUserRequest& request) {
+  if (call.backend.enrollments != nullptr) {
+    call.backend.enrollments->revoke_lapsed_tokens(request.name);
+  }
   return call.backend.accounts.change(request, call.principal);
 }
 
