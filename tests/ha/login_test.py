@@ -118,10 +118,13 @@ class Login(unittest.TestCase):
     def test_up_reuses_its_own_login_when_the_host_changes(self):
         first = self.user.up("127.0.0.2")
         (login,) = self.user.query("token", "list")["logins"]
+        wait_until(self.user.live_nodes, "the local node")
+        (old_node,) = self.user.query("token", "list")["nodes"]
         first.stop()
         moved = self.user.up()
         self.assertIn(moved.address, self.user.gradmill("token", "create"))
         after = self.user.query("token", "list")
+        self.assertNotIn(old_node["name"], [node["name"] for node in after["nodes"]])
         self.assertEqual([(each["name"], each["user"]) for each in after["logins"]], [(login["name"], "admin")])
         self.assertEqual([token["user"] for token in after["tokens"] if token["user"]], ["admin"])
         moved.stop()

@@ -50,10 +50,17 @@ class Up(Case):
         def live_nodes():
             return {node["incarnation"] for node in self.ok("GET nodes")["nodes"] if node["state"] == "alive"}
 
+        def node_pid():
+            return subprocess.run(["pgrep", "-P", str(up.pid), "compute_node"], capture_output=True).stdout
+
         eventually(live_nodes)
-        for _ in range(2):
+        for kills in (1, 2):
             before = live_nodes()
-            os.kill(int(subprocess.check_output(["pgrep", "-P", str(up.pid), "compute_node"])), signal.SIGKILL)
+            for _ in range(kills):  # The second signal usually arrives before the node listens.
+                exits = log.read_text().count("signal 9")
+                eventually(node_pid)
+                os.kill(int(node_pid()), signal.SIGKILL)
+                eventually(lambda: log.read_text().count("signal 9") > exits)
             eventually(lambda: live_nodes() - before)
         self.assertEqual(len(self.ok("GET nodes")["nodes"]), 1)
         self.assertEqual(self.train()["state"], "succeeded")

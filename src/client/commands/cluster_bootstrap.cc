@@ -39,6 +39,27 @@ void revoke_earlier_login_tokens(CoordinatorClient& link) {
   }
 }
 
+/// The local nodes enrol anew at each start, so their earlier certificates would pile up.
+void revoke_earlier_local_nodes(CoordinatorClient& link, const std::string& directory) {
+  const wire::CredentialList all = link.call(&Service::listCredentials);
+  std::error_code ignored;
+  for (const auto& entry : std::filesystem::directory_iterator(directory, ignored)) {
+    try {
+      const auto saved = entry.is_directory() ? pki::load_credentials(entry.path()) : std::nullopt;
+      // A certificate is named after the start of its key's fingerprint.
+      const std::string full_name =
+          saved ? "node-" + pki::key_fingerprint(pki::signing_request(saved->credentials.key)) : "";
+      for (const wire::Credential& node : all.nodes) {
+        if (full_name.starts_with(node.name)) {
+          link.call(&Service::revokeCredential,
+                    [&](auto& rpc_request) { rpc_request.name = node.name; });
+        }
+      }
+    } catch (const Error&) {  // The certificate then expires by itself.
+    }
+  }
+}
+
 /// Returns the renewed login, or nullopt unless the cluster accepts it as an admin's.
 std::optional<pki::Enrolled> renew_admin_login(const Address& coordinator,
                                                const TlsCredentials& login) try {
@@ -85,7 +106,8 @@ ClusterBootstrap::~ClusterBootstrap() {
 }
 
 ClusterAccess ClusterBootstrap::create_access(const Address& local,
-                                              const Address& advertised) const {
+                                              const Address& advertised,
+                                              const std::string& nodes_directory) const {
   const std::string line = read_file(token_file(), 1024);
   const pki::JoinToken admin_token = pki::parse_join_token(line.substr(0, line.find('\n')));
   const auto log_in = [&](const pki::JoinToken& token) {
@@ -108,6 +130,7 @@ ClusterAccess ClusterBootstrap::create_access(const Address& local,
   const wire::NewJoinToken for_nodes = create_startup_token(link, "");
   const std::string password = create_first_user(link);
   revoke_earlier_login_tokens(link);
+  revoke_earlier_local_nodes(link, nodes_directory);
   const std::string owner =
       admin.user.empty() && is_first_user_an_admin(link) ? kFirstUser : admin.user;
   const wire::NewJoinToken for_owner =

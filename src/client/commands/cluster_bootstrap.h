@@ -29,9 +29,11 @@ class ClusterBootstrap {
   [[nodiscard]] std::string token_file() const { return directory_ + "/admin-token"; }
 
   /// Creates tokens and the first user at the coordinator `local`, and logs this account in to the
-  /// same coordinator as `advertised`. Reuses the account's login if it is an admin's. Throws
-  /// Error if a call fails.
-  [[nodiscard]] ClusterAccess create_access(const Address& local, const Address& advertised) const;
+  /// same coordinator as `advertised`. Reuses the account's login if it is an admin's. Revokes the
+  /// certificates that earlier local nodes left in `nodes_directory`. Throws Error if a call fails.
+  [[nodiscard]] ClusterAccess create_access(const Address& local,
+                                            const Address& advertised,
+                                            const std::string& nodes_directory) const;
 
  private:
   std::string directory_;

@@ -95,9 +95,8 @@ void LocalNode::supervise(const std::stop_token& stop) {
 }
 
 int LocalNode::run_process(const std::stop_token& stop) try {
-  // The previous port keeps the node the same member. If it has been taken, the next try uses any.
-  std::vector<std::string> words = {program::sibling_executable("compute_node"),
-                                    std::exchange(port_, "0")};
+  // The previous port keeps the node the same member.
+  std::vector<std::string> words = {program::sibling_executable("compute_node"), port_};
   words.insert(words.end(), arguments_.begin(), arguments_.end());
   LogPipe log;
   program::ChildProcess node(
@@ -112,6 +111,9 @@ int LocalNode::run_process(const std::stop_token& stop) try {
     }
   }
   const int code = node.wait();
+  if (code == program::kUsage) {
+    port_ = "0";  // Another process may have taken it.
+  }
   append_to_node_log(log_path(),
                      node.fatal_signal() != 0
                          ? fmt::format("killed by signal {}", node.fatal_signal())
