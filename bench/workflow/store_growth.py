@@ -8,6 +8,7 @@ import numpy as np
 from account import Account
 from harness import BIN
 from PIL import Image
+from safetensors.numpy import load_file
 
 from bench.common.measurement import report
 
@@ -46,7 +47,7 @@ def main() -> None:
         account.gradmill("file", "put", images.resolve(), "images", "--recursive")
         account.gradmill("model", "import", options.backbone, "--model", "backbone")
         account.gradmill("model", "export", "backbone", "--output", "exported.safetensors")
-        backbone = (account.directory / "exported.safetensors").stat().st_size
+        backbone = load_file(account.directory / "exported.safetensors")["backbone.graph"].size
         heads, sizes = [], []
         for seed in range(options.heads + 1):
             model = account.directory / f"{seed}.safetensors"
