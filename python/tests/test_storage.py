@@ -1,5 +1,8 @@
 """Retraining costs only a head, and `gc` removes every copy of deleted data."""
 
+import contextlib
+import sqlite3
+
 from safetensors.numpy import load_file
 
 from test_pretrained_cli import Workspace
@@ -42,14 +45,27 @@ def test_the_store_keeps_only_what_is_needed():
         assert sorted(done["versions"]) == sorted(planned) == ["m@2", "store:nightly@1"]
         assert done["bytes"] >= head_bytes(2)
 
-        cluster.text("job submit predict --model m@3 --data store:photos/ --id copy")
-        assert cluster.json("gc")["jobs"] == []
-        cluster.text(f"file rm {private.relative_to(root)}@1")
+        cluster.text("job submit predict --model m@3 --data store:photos/ --id copy --no-wait")
+        cluster.text("job follow copy")
+        name = private.relative_to(root)
+        cluster.text(f"file put {others[0]} {name}")
+        spared = cluster.json("gc --keep-versions 1")
+        assert spared["jobs"] == spared["versions"] == [], "the predictions are unfetched"
+        cluster.text(f"file rm {name}@1")
         assert MARKER in backup("before")
         assert cluster.json("gc")["jobs"] == ["copy"]
         assert MARKER not in backup("after")
         cluster.text("file get --recursive photos fetched")
-        fetched = sorted(root.glob("fetched/*/*"))
+        fetched = sorted(root.glob("fetched/*/*"))[1:]
         assert [file.read_bytes() for file in fetched] == [file.read_bytes() for file in others]
         cluster.text("model export m@3 --output exported.safetensors")
         assert (root / "exported.safetensors").read_bytes() == (root / "3.safetensors").read_bytes()
+
+        cluster.text("model import image.safetensors --model base")
+        cluster.coordinators[0].stop()
+        with contextlib.closing(sqlite3.connect(next(root.rglob("gradmill.db")))) as database:
+            database.executescript("DELETE FROM blobs")
+        cluster.coordinators[0].start()
+        cluster.wait_for_nodes()
+        command = f"train photos --backbone base --coordinator {cluster.addresses}"
+        assert "base@1 is missing or corrupt" in cluster.run("gradmill", *command.split()).stderr

@@ -10,7 +10,6 @@
 #include "client/files/upload.h"
 #include "client/report/transfer_bar.h"
 #include "client/request/store_path.h"
-#include "engine/read/item_set.h"
 #include "model/exchange/model_format.h"
 
 namespace gradmill::client {
@@ -37,11 +36,7 @@ void with_staged_inputs(const std::vector<std::string*>& paths,
     *path = copy;
     labelled.path_labels.emplace_back(copy, store_path_of(input));
     for (const wire::FileInfo& file : files) {
-      // Images, and whatever else lies in class folders, are too many to record with a job.
-      const bool is_nested = file.name.find('/', input.name.size() + 1) != std::string::npos;
-      if (is_nested ? engine::is_text_table_name(file.name) : !engine::is_image_name(file.name)) {
-        inputs.push_back({file.name, file.version});
-      }
+      inputs.push_back({file.name, file.version});
     }
   }
   try {

@@ -37,9 +37,14 @@ std::vector<BlobRef> unneeded_inputs(const JobSpecification& specification, cons
         plan->source || (fate.is_input_deleted && !quotes_input(specification));
     return is_unneeded ? specification.shards : std::vector<BlobRef>();
   }
-  // Promotions and example rows read the shards of a table, but never embeddings or pixels.
-  if (!specification.is_training() ||
-      !(fate.is_input_deleted || (fate.has_model && trains_with_backbone(specification)))) {
+  if (!specification.is_training()) {
+    return {};
+  }
+  // Promotions and example rows read a table's shards, and a partial model may read embeddings.
+  // Nothing reads decoded images.
+  const bool is_unread = specification.finetune_runtime() != nullptr ||
+                         (fate.has_model && trains_with_backbone(specification));
+  if (!is_unread && !fate.is_input_deleted) {
     return {};
   }
   const TableOrigin& table = specification.training().table;
@@ -238,6 +243,26 @@ References references_lost_by(SqlConnection& sql, const Deletions& pending) {
     }
   }
   return lost;
+}
+
+void spare_quoted_versions(SqlConnection& sql, std::vector<FileRef>& versions) {
+  sql.begin_read();
+  schema::kJobs.scan(sql, [&](const Document& row) {
+    const auto added = deserialize<JobAdded>(row.content);
+    const auto progress =
+        deserialize<JobProgress>(schema::kProgress.get(sql, row.name).value_or(""));
+    const bool is_awaited = !has_ended(progress.state) ||
+                            (progress.state == JobState::kSucceeded && !progress.result_taken);
+    if (!is_awaited || !quotes_input(*added.definition.specification)) {
+      return;
+    }
+    const std::set<FileRef> inputs(added.options.inputs.begin(), added.options.inputs.end());
+    const bool is_range = added.options.inputs.size() >= kFilesPerCallMax;
+    std::erase_if(versions, [&](const FileRef& file) {
+      return is_range ? inputs.begin()->name <= file.name && file.name <= inputs.rbegin()->name
+                      : inputs.contains(file);
+    });
+  });
 }
 
 void note_file_deletions(SqlConnection& sql, const std::set<std::string>& names) {

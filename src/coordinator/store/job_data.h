@@ -24,6 +24,9 @@ void release_obsolete_data(Database& database);
 /// Returns the references that `pending` and then release_obsolete_data() would remove.
 [[nodiscard]] References references_lost_by(SqlConnection& sql, const Deletions& pending);
 
+/// Removes from `versions` those whose deletion would take unfetched predictions with it.
+void spare_quoted_versions(SqlConnection& sql, std::vector<FileRef>& versions);
+
 /// Notes that a version of each file was deleted now, for jobs that record only a range of names.
 void note_file_deletions(SqlConnection& sql, const std::set<std::string>& names);
 
