@@ -210,6 +210,8 @@ TEST_F(PredictionJobTest, AJobThatFailsWritesNoFile) {
 }
 
 TEST_F(PredictionJobTest, OutputStreamsHeaderAndOneLinePerRow) {
+  link_.details.status.waits_for_nodes = true;
+  link_.details.status.notice = "no node";
   link_.predicted = {predicted({0, 2}, false), predicted({}, false), predicted({1}, true)};
   EXPECT_EQ(run({"job", "output", "j"}), 0);
   EXPECT_EQ(out_.str(), "class label probability\n0 A 0.5\n2 C 0.5\n1 B 0.5\n");
@@ -217,9 +219,10 @@ TEST_F(PredictionJobTest, OutputStreamsHeaderAndOneLinePerRow) {
             (std::vector<std::string>{"job j",
                                       "predictions j 0 65536 1000",
                                       "predictions j 2 65536 1000",
+                                      "job j",
                                       "predictions j 2 65536 1000",
                                       "job j"}));
-  EXPECT_EQ(err_.str(), "accuracy 0.666667\n");
+  EXPECT_EQ(err_.str(), "gradmill: job j: no node\naccuracy 0.666667\n");
 }
 
 TEST_F(PredictionJobTest, JsonOutputMatchesPredictCommand) {
