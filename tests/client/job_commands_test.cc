@@ -367,6 +367,8 @@ TEST_F(JobCommandsTest, GcListsDeletedItemsAndTotals) {
                             {"bytes", 1234},
                             {"versions", {"m@1"}},
                             {"more_versions", 0},
+                            {"released_jobs", 0},
+                            {"problem", nullptr},
                             {"more_jobs", 0},
                             {"more_files", 0},
                             {"stored_bytes", 5'600'000},

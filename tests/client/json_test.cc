@@ -20,7 +20,9 @@ using nlohmann::json;
 
 /// Returns the names of the only fields that may be null.
 const std::set<std::string>& may_be_null() {
-  static const std::set<std::string> kNames = {"accuracy",
+  static const std::set<std::string> kNames = {"previous_champion",
+                                               "problem",
+                                               "accuracy",
                                                "backbone",
                                                "best_round",
                                                "confusion",

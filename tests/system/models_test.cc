@@ -127,7 +127,10 @@ TEST_F(Models, AreDeletedForGood) {
   ASSERT_EQ(cluster_.client({"model", "delete", "letters", "--yes"}).code, 0);
   cluster_.restart_coordinator();
   EXPECT_EQ(cluster_.ask({"model", "list"}).size(), 0U);
-  EXPECT_TRUE(eventually([&] { return cluster_.ask({"gc", "--dry-run"}).at("files").empty(); }));
+  ASSERT_EQ(cluster_.client({"gc"}).code, 0);
+  expect_refused({"job", "output", "two", "--output", directory_.path("x.safetensors")},
+                 6,
+                 "no longer stored");
 }
 
 TEST_F(Models, RejectInvalidRequests) {
