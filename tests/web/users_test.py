@@ -240,7 +240,8 @@ class OtherMachines(Case):
         self.client("user", "add", "ada", *tls("admin"), stdin=PASSWORD)
         self.assertIn("; Secure", self.ask("POST session", {"name": "ada", "password": PASSWORD}).headers["Set-Cookie"])
         entries = self.ok("GET audit", None, {**self.sign_in("ada"), "Host": "box.example"})["entries"]
-        self.assertEqual([entry["user"] for entry in entries[-2:]], ["admin", "operator"])
+        self.assertEqual([(entry["user"], bool(entry["failure"])) for entry in entries[-3:]],
+                         [("admin", False), ("operator", False), ("operator", True)])
         self.refused(403, "--http-hosts", "GET /", None, {"Host": "other.example"})
 
     def test_tls_closes_the_web_ui_on_loopback_too(self):

@@ -59,6 +59,7 @@ TEST_F(ModelReportTest, DescribesATrainedVersion) {
                             {"version", 1},
                             {"aliases", {"champion"}},
                             {"created", "1970-01-01T00:00:01.000Z"},
+                            {"created_by", ""},
                             {"validation_error", 0.25},
                             {"outputs", 2},
                             {"objective", "cross-entropy"},
