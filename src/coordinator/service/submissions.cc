@@ -152,6 +152,10 @@ std::vector<Digest> Submissions::submit(const std::string& id,
   calls_.check_store();
   blobs_.store().check_space();
   BlobPin pin = blobs_.pin(shared->stored_blobs());
+  if (const SourcePlan* const plan = specification.source(); plan != nullptr && plan->backbone) {
+    // The client has no copy of a registered backbone, so report its corruption by name.
+    static_cast<void>(durable_registry_.file(*plan->backbone));
+  }
   std::vector<Digest> missing = blobs_.missing(blobs);
   if (!missing.empty()) {
     return missing;

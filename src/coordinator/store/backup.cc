@@ -234,11 +234,11 @@ BackupSummary dump_store(const Backend& source,
     }
     kBackupManifest.put(backup, {kSkippedProperty, skipped++, digest});
     if (on_corrupt == OnCorrupt::kFail) {
-      const SkippedItem item = skipped_items(backup).at(0);
+      const SkippedItem item = skipped_items(backup).back();  // Models come last.
       throw Error(ErrorCode::kFailed,
                   "cannot back up the " + item.kind + " " + plain_line(item.name) +
-                      ": its data is missing or corrupt; upload it again, delete it, or use "
-                      "--skip-corrupt");
+                      ": its data is missing or corrupt; use --skip-corrupt to save the rest and "
+                      "list all damage");
     }
   }
   snapshot->commit();
