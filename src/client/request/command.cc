@@ -14,7 +14,7 @@ namespace gradmill::client {
 namespace {
 
 // Options without a value. Every other option consumes the next word unless it contains '='.
-constexpr std::array<std::string_view, 18> kFlags = {"--help",
+constexpr std::array<std::string_view, 19> kFlags = {"--help",
                                                      "--version",
                                                      "--no-wait",
                                                      "--no-open",
@@ -22,6 +22,7 @@ constexpr std::array<std::string_view, 18> kFlags = {"--help",
                                                      "--access-log",
                                                      "--no-input-monitoring",
                                                      "--insecure",
+                                                     "--skip-corrupt",
                                                      "--help-all",
                                                      "--dry-run",
                                                      "--follow",
