@@ -1,6 +1,7 @@
 """The real worker, whose decoder crashes on the item b"poison".
 
 With the argument ``small``, the machine has no libseccomp, and 16 MiB to spare for each request.
+With ``broken``, the decoder crashes on every item.
 """
 
 import os
@@ -16,7 +17,7 @@ respond = worker._respond
 
 
 def respond_with_faults(operations, request):
-    if request.payload == b"poison":
+    if request.payload == b"poison" or (request.payload and "broken" in sys.argv):
         os.abort()
     if IS_SMALL and request.header["op"] not in ("hello", "load", "require"):
         used = int(Path("/proc/self/statm").read_text().split()[5]) * resource.getpagesize()

@@ -243,6 +243,8 @@ def test_a_small_node_changes_no_result_and_a_poisonous_image_fails_alone(worksp
     train = "train photos --backbone image.safetensors --model head --epochs 1"
     workspace.environment["GRADMILL_PYTHON"] = small
     assert "out of memory" in workspace.text(f"{train} --local", code=1).stderr
+    workspace.environment["GRADMILL_PYTHON"] = faulty_python(root, "broken")
+    assert "trivial test input" in workspace.text("predict image photos/red/0.png", code=1).stderr
 
     workspace.start_node(healthy)
     rows = workspace.rows(job)

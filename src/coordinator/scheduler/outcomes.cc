@@ -287,6 +287,23 @@ bool accept_next_divergence(ClusterState& state, Run& run) {
   return false;
 }
 
+/// Returns the nodes that should try an item before it is blamed: the eligible nodes, and those
+/// that have only just gone, as for a reboot.
+std::vector<NodeId> confirming_nodes(ClusterState& state, const Run& run) {
+  constexpr Duration kAbsenceMax = std::chrono::minutes(2);
+  std::vector<NodeId> nodes = run.eligible;
+  for (const Member* const node : state.nodes.members()) {
+    const bool is_absent =
+        node->state != NodeState::kAlive && !node->removed && !node->duplicate_of;
+    if (is_absent && !run.job->lacks_runtime(*node) &&
+        allows_node(run.job->options.nodes, node->hello.name, node->address) &&
+        node->last_contact && !state.is_due(*node->last_contact + kAbsenceMax)) {
+      nodes.push_back(node->id);
+    }
+  }
+  return nodes;
+}
+
 /// Accepts one partial result that needs no further attempt. Returns whether there was one.
 bool accept_next_partial_result(ClusterState& state, Run& run) {
   std::erase_if(run.partial_results,
@@ -296,7 +313,11 @@ bool accept_next_partial_result(ClusterState& state, Run& run) {
     // A first attempt on another node may still succeed.
     const bool is_pending = std::ranges::any_of(
         task.attempts, [&](const LiveAttempt& live) { return !task.budget.covers({live.node}); });
-    if (partial.fault && (is_pending || !task.budget.confirms(*partial.fault, run.eligible))) {
+    if (partial.fault &&
+        (is_pending || !task.budget.confirms(*partial.fault, confirming_nodes(state, run)))) {
+      if (task.budget.covers(run.eligible)) {
+        run.stalled_since.reset();  // Waiting for an absent node is no lack of capacity.
+      }
       continue;
     }
     for (const NodeId node : partial.nodes) {  // Bad items must not keep nodes from other work.

@@ -36,6 +36,9 @@ std::vector<NodeView> candidates(const ClusterState& state,
                                  const Run& run,
                                  const ScheduledTask& task,
                                  bool may_wait) {
+  if (run.partial_results.contains(task.key()) && task.budget.covers(run.eligible)) {
+    return {};  // Only a node that is absent could add to its result.
+  }
   std::vector<NodeId> nodes = usable_nodes(state, run);
   for (const LiveAttempt& attempt : task.attempts) {
     std::erase(nodes, attempt.node);

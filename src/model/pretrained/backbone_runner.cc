@@ -26,6 +26,14 @@ constexpr int kWorkerAttempts = 2;
 constexpr std::size_t kBatchedTextBytesMax = 1024;  // Longer texts gain nothing from batching.
 constexpr std::size_t kGroupedTextsMax = 4096;      // Bounds the size and the time of one request.
 
+// Items that every healthy worker can process. The image is a PNG file of one black pixel.
+constexpr std::string_view kControlText = "a";
+constexpr std::string_view kControlImage(
+    "\x89\x50\x4e\x47\x0d\x0a\x1a\x0a\x00\x00\x00\x0d\x49\x48\x44\x52\x00\x00\x00\x01\x00\x00\x00"
+    "\x01\x08\x00\x00\x00\x00\x3a\x7e\x9b\x55\x00\x00\x00\x0a\x49\x44\x41\x54\x78\x9c\x63\x60\x00"
+    "\x00\x00\x02\x00\x01\x48\xaf\xa4\x71\x00\x00\x00\x00\x49\x45\x4e\x44\xae\x42\x60\x82",
+    67);
+
 const char* operation_name(BackboneOutput output) {
   return output == BackboneOutput::kEmbedding ? "embed" : "classify";
 }
@@ -95,20 +103,34 @@ std::optional<RowError> item_error(const worker::Response& response, std::size_t
   return std::nullopt;
 }
 
-/// Returns the result of `call` for one item. If the worker is lost, a new worker tries again.
-std::optional<RowError> with_second_attempt(const std::function<std::optional<RowError>()>& call) {
-  for (int attempt = 1;; ++attempt) {
+/// Returns the result of `call` for `item`. If the worker is lost, a new worker tries again. If
+/// that is lost too, `control` shows whether the machine can process anything. Throws
+/// Error(kFailed) if not.
+std::optional<RowError> with_second_attempt(
+    std::string_view item,
+    std::string_view control,
+    const std::function<std::optional<RowError>(std::string_view)>& call) {
+  LossCause cause = LossCause::kCrash;
+  for (int attempt = 0; attempt < kWorkerAttempts; ++attempt) {
     try {
-      return call();
+      return call(item);
     } catch (const worker::WorkerLost& lost) {
       log_worker_failure(lost.what());
-      if (attempt == kWorkerAttempts) {
-        return lost.cause() == LossCause::kTimeout  ? RowError::kTimedOut
-               : lost.cause() == LossCause::kMemory ? RowError::kOutOfMemory
-                                                    : RowError::kCrashed;
-      }
+      cause = lost.cause();
     }
   }
+  try {
+    if (cause == LossCause::kMemory || call(control) == RowError::kOutOfMemory) {
+      return RowError::kOutOfMemory;
+    }
+  } catch (const worker::WorkerLost& lost) {
+    throw Error(
+        ErrorCode::kFailed,
+        fmt::format(
+            "{}, even on a trivial test input; check the machine's load and its Python packages",
+            lost.what()));
+  }
+  return cause == LossCause::kTimeout ? RowError::kTimedOut : RowError::kCrashed;
 }
 
 /// Validates a response and copies its payload to `values`.
@@ -163,13 +185,14 @@ ResizedImage resize_image(std::string_view file, std::uint32_t side, const std::
   throw_if_stopped(stop);
   worker::WorkerPool::Lease lease(worker::WorkerPool::shared(), factory, stop);
   worker::Response response;
-  const std::optional<RowError> error = with_second_attempt([&] {
-    response = lease.process().call({.header = {{"op", "resize"}, {"size", side}},
-                                     .payload = file,
-                                     .timeout = item_timeout(),
-                                     .stop = stop});
-    return item_error(response, std::size_t{3} * side * side);
-  });
+  const std::optional<RowError> error =
+      with_second_attempt(file, kControlImage, [&](std::string_view item) {
+        response = lease.process().call({.header = {{"op", "resize"}, {"size", side}},
+                                         .payload = item,
+                                         .timeout = item_timeout(),
+                                         .stop = stop});
+        return item_error(response, std::size_t{3} * side * side);
+      });
   return {error ? "" : std::move(response.payload), error, read_warning(response)};
 }
 
@@ -262,9 +285,10 @@ worker::Response BackboneRunner::Session::call(nlohmann::json header, std::strin
 
 std::optional<RowError> BackboneRunner::Session::run_alone(BackboneOutput output,
                                                            BackboneItem& entry) {
-  return with_second_attempt([&] {
-    const worker::Response response = call(
-        {{"op", operation_name(output)}, {"whole", fit_ == ImageFit::kWhole}}, entry.item.bytes);
+  const std::string_view control = takes_texts_ ? kControlText : kControlImage;
+  return with_second_attempt(entry.item.bytes, control, [&](std::string_view item) {
+    const worker::Response response =
+        call({{"op", operation_name(output)}, {"whole", fit_ == ImageFit::kWhole}}, item);
     entry.warning = read_warning(response);
     return read_output(response, output, entry.values);
   });

@@ -36,7 +36,7 @@ struct ResizedImage {
 };
 
 /// Decodes an image file in a worker, and resizes it without a crop, as a network that gradmill has
-/// trained does. Throws Error(kCancelled), or Error(kFailed) if no worker starts. Thread-safe.
+/// trained does. Throws Error(kCancelled), or Error(kFailed) if no worker runs. Thread-safe.
 [[nodiscard]] ResizedImage resize_image(std::string_view file,
                                         std::uint32_t side,
                                         const std::stop_token& stop);
@@ -61,7 +61,7 @@ class BackboneRunner {
 
     /// Fills in the result of each item. Short texts run in batches if that is bit-identical. The
     /// items of a failed batch run alone, where a crash or a timeout is retried once. Throws Error
-    /// if it is cancelled or no worker can load the network.
+    /// if it is cancelled or no worker can run the network.
     void run(BackboneOutput output, std::span<BackboneItem> items);
 
    private:

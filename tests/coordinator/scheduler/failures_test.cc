@@ -77,6 +77,23 @@ TEST_F(WorkerFaults, BrokenNodesDoNotFailTheJob) {
   EXPECT_EQ(attempts_with({"c", "", "", ""}), 4U);
 }
 
+TEST_F(WorkerFaults, WaitTwoMinutesForAnAbsentNode) {
+  start(2);
+  nodes_[0].outcome = AttemptStatus::kWorkerFault;
+  nodes_[0].items = "c";
+  kill(1);
+  submit("reboot", {});
+  run_for(100s);
+  restart(1);
+  finish("reboot");
+  EXPECT_EQ(node(0).tally.failed, 1U);
+  EXPECT_EQ(node(1).tally.tasks, 1U);
+  kill(1);
+  submit("loss", {});
+  EXPECT_LT(finish("loss"), 121s);
+  EXPECT_EQ(job("loss").state, JobState::kSucceeded);
+}
+
 TEST_F(WorkerFaults, AreRetriedOutsideThePartition) {
   options_.scheduling = SchedulingMode::kLocal;
   start(2);
