@@ -27,6 +27,7 @@ void remove_thread_binding(int /*argc*/, char** /*argv*/, char** environment) {
   *kept = nullptr;
 }
 
-[[gnu::used, gnu::section(".preinit_array")]] const auto kBeforeLibraries = &remove_thread_binding;
+[[gnu::used, gnu::section(".preinit_array")]] constexpr auto kBeforeLibraries =
+    &remove_thread_binding;
 
 }  // namespace
