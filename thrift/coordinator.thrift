@@ -374,8 +374,10 @@ struct JobPredictionsRequest {
   2: i64 first_row,  // Zero-based index of the first row to return.
   3: i32 rows_max,   // Maximum number of rows, at least 1. Values above 65536 are clamped.
   4: i32 wait_ms,    // Maximum wait for output, at most 1000 ms. Ignored once the job has ended.
-  5: bool acknowledge  // With `first_row` at the end of the output, acknowledges that the caller
-                       // has saved every row. The job may then be garbage-collected early.
+  5: bool acknowledge,  // With `first_row` at the end of the output, acknowledges that the caller
+                        // has saved every row. The job may then be garbage-collected early.
+  6: optional files.FileRef saved_as  // With `acknowledge`, the stored file that has the rows. Once
+                                      // that version is deleted, garbage collection deletes the job.
 }
 
 struct JobPredictionsResponse {

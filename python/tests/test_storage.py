@@ -61,6 +61,15 @@ def test_the_store_keeps_only_what_is_needed():
         cluster.text("model export m@3 --output exported.safetensors")
         assert (root / "exported.safetensors").read_bytes() == (root / "3.safetensors").read_bytes()
 
+        (root / "confidential.png").write_bytes(others[0].read_bytes())
+        options = "--data confidential.png --id saved --output store:scores.csv"
+        cluster.text(f"job submit predict --model m@3 {options}")
+        assert cluster.json("gc")["jobs"] == []
+        cluster.text("file rm scores.csv")
+        assert b"confidential" in backup("with-output")
+        assert cluster.json("gc")["jobs"] == ["saved"]
+        assert b"confidential" not in backup("without-output")
+
         cluster.text("model import image.safetensors --model base")
         cluster.coordinators[0].stop()
         with contextlib.closing(sqlite3.connect(next(root.rglob("gradmill.db")))) as database:

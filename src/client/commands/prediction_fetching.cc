@@ -26,6 +26,7 @@
 #include "client/request/program_name.h"
 #include "engine/predict/class_decision.h"
 #include "wire/description.h"
+#include "wire/file_convert.h"
 #include "wire/job_convert.h"
 #include "wire/json.h"
 #include "wire/prediction_convert.h"
@@ -214,16 +215,20 @@ int show_incomplete(const std::string& id,
                                                    : exit_code_of(status.state);
 }
 
-/// Acknowledges that the predictions were written, so that the job can be garbage-collected early.
-/// Errors are ignored: the job is then simply retained for longer.
+/// Acknowledges that the predictions were written to `path`, so that the job can be
+/// garbage-collected early. Errors are ignored: the job is then simply retained for longer.
 void acknowledge_predictions(CoordinatorClient& link,
                              const std::string& job,
-                             std::uint64_t rows) try {
+                             std::uint64_t rows,
+                             const std::string& path) try {
   link.call(&Service::jobPredictions, [&](auto& rpc_request) {
     rpc_request.job_id = job;
     rpc_request.first_row = static_cast<std::int64_t>(rows);
     rpc_request.rows_max = 1;
     rpc_request.acknowledge = true;
+    if (is_store_path(path)) {
+      rpc_request.__set_saved_as(wire::to_wire(std::vector{parse_file_ref(path)}).front());
+    }
   });
 } catch (const Error&) {
   return;
@@ -251,7 +256,7 @@ int save_written_file(const JobOutputRequest& request,
         request.format, path, id, model, {rows, fetch_accuracy(id, link), file.errors}, console);
   }
   if (console.out.flush()) {
-    acknowledge_predictions(link, id, rows);
+    acknowledge_predictions(link, id, rows, path);
   }
   return program::kSucceeded;
 }
@@ -281,14 +286,15 @@ int write_predictions(const JobOutputRequest& request,
     console.notify("job ", id, " has no usable image or text");
     return program::kUsage;
   }
+  std::string path;
   if (names_file(request.output)) {
-    const std::string path = save_output(request.output, link, console, file);
+    path = save_output(request.output, link, console, file);
     show_saved(request.format, path, id, model, *fetched, console);
   } else if (fetched->accuracy) {
     console.err << fmt::format("accuracy {:.6f}\n", *fetched->accuracy) << std::flush;
   }
   if (console.out.flush()) {
-    acknowledge_predictions(link, id, fetched->rows);
+    acknowledge_predictions(link, id, fetched->rows, path);
   }
   return program::kSucceeded;
 }

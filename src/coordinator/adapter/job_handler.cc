@@ -4,6 +4,7 @@
 
 #include "coordinator/service/cleanup.h"
 #include "coordinator/service/status_report.h"
+#include "wire/file_convert.h"
 #include "wire/job_convert.h"
 #include "wire/prediction_convert.h"
 #include "wire/response_budget.h"
@@ -114,7 +115,9 @@ void JobHandler::jobPredictions(wire::JobPredictionsResponse& response,
         wire::rows_max_from(request.rows_max),
         session_.long_poll(request.wait_ms).time()));
     if (request.acknowledge && response.ended && session_.may_own_results()) {
-      coordinator_.results().note_taken(request.job_id);
+      coordinator_.results().note_taken(
+          request.job_id,
+          request.__isset.saved_as ? wire::file_ref_from(request.saved_as) : FileRef());
     }
   });
 }

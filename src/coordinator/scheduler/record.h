@@ -98,6 +98,7 @@ struct StateChanged {
 /// A job's result was fetched, so the job is among the first to expire. May be lost in a crash.
 struct ResultTaken {
   std::string job;
+  FileRef saved_as{};  ///< The stored file that has the result; its version is 0 if there is none.
 };
 
 /// A failed job is no longer resumable, and keeps only what any other ended job keeps.

@@ -101,18 +101,18 @@ void JobResults::note_taken(const BlobRef& ref) {
     }
   }
   if (owners.size() == 1) {  // Otherwise it is unknown whose result was fetched.
-    mark_fetched(owners.front());
+    mark_fetched({owners.front()});
   }
 }
 
-void JobResults::note_taken(const std::string& job) {
+void JobResults::note_taken(const std::string& job, const FileRef& saved_as) {
   const std::unique_lock lock = scheduler_.lock();
-  mark_fetched(job);
+  mark_fetched({job, saved_as});
 }
 
-void JobResults::mark_fetched(const std::string& job) {
-  if (scheduler_->result_taken(job)) {
-    journal_.add(0, ResultTaken{job});
+void JobResults::mark_fetched(const ResultTaken& taken) {
+  if (scheduler_->result_taken(taken.job) || taken.saved_as.version > 0) {
+    journal_.add(0, taken);
   }
 }
 

@@ -263,6 +263,7 @@ void visit_fields(MaybeConst<JobProgress> auto& progress, const auto& field) {
   field("nodes", progress.tallies);
   field("statistics", progress.statistics);
   field("result_taken", progress.result_taken);
+  field("saved_as", progress.saved_as);
 }
 
 }  // namespace storage

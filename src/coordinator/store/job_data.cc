@@ -15,6 +15,7 @@ namespace {
 struct JobFate {
   bool has_model = false;  ///< It succeeded, and assembled a model file.
   bool is_input_deleted = false;
+  bool is_output_deleted = false;  ///< The stored file to which its predictions were written.
   bool is_version_deleted = false;
 };
 
@@ -76,6 +77,10 @@ struct FinishedJob {
 
   [[nodiscard]] const JobSpecification& specification() const {
     return *added.definition.specification;
+  }
+
+  [[nodiscard]] bool quotes_deleted_file() const {
+    return fate.is_output_deleted || (fate.is_input_deleted && quotes_input(specification()));
   }
 
   [[nodiscard]] References unneeded_references(SqlConnection& sql) const {
@@ -140,6 +145,8 @@ class DeletionCheck {
     }
     FinishedJob found(sql, id, progress.state);
     found.fate.is_input_deleted = is_input_deleted(sql, found.added);
+    found.fate.is_output_deleted =
+        progress.saved_as.version > 0 && is_deleted(sql, progress.saved_as);
     // Registering a version marks the result as taken.
     found.fate.is_version_deleted = found.fate.has_model && progress.result_taken &&
                                     !found.added.options.model.empty() &&
@@ -148,6 +155,10 @@ class DeletionCheck {
   }
 
  private:
+  bool is_deleted(SqlConnection& sql, const FileRef& file) const {
+    return files_.contains(file) || !schema::kFiles.get(sql, file.name, file.version);
+  }
+
   bool is_input_deleted(SqlConnection& sql, const JobAdded& added) const {
     const std::vector<FileRef>& inputs = added.options.inputs;
     if (inputs.size() >= kFilesPerCallMax) {  // See recorded_inputs().
@@ -158,9 +169,7 @@ class DeletionCheck {
         return true;
       }
     }
-    return std::ranges::any_of(inputs, [&](const FileRef& file) {
-      return files_.contains(file) || !schema::kFiles.get(sql, file.name, file.version);
-    });
+    return std::ranges::any_of(inputs, [&](const FileRef& file) { return is_deleted(sql, file); });
   }
 
   bool is_registered(SqlConnection& sql, const BlobRef& file) const {
@@ -211,7 +220,7 @@ std::vector<std::string> find_quoting_jobs(SqlConnection& sql, const Deletions& 
   std::vector<std::string> ids;
   for (const SqlRow& id : job_ids(sql)) {
     const std::optional<FinishedJob> found = check.examine(sql, id[0].string());
-    if (found && found->fate.is_input_deleted && quotes_input(found->specification()) &&
+    if (found && found->quotes_deleted_file() &&
         std::ranges::count(pending.jobs, found->added.job) == 0) {
       ids.push_back(found->added.job);
     }

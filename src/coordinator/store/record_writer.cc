@@ -137,8 +137,11 @@ class RecordWriter {
 
   // Records that change an existing job.
 
-  static void update(JobUpdate& job, const ResultTaken& /*record*/) {
+  static void update(JobUpdate& job, const ResultTaken& record) {
     job.progress.result_taken = true;
+    if (record.saved_as.version > 0) {
+      job.progress.saved_as = record.saved_as;
+    }
   }
 
   static void update(JobUpdate& job, const JobLogged& record) {
