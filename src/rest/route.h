@@ -80,7 +80,8 @@ struct BasicRoute : Operation {
       : Operation(line, id, purpose), run(std::move(function)) {}
   /// Adopts a route whose handler needs only a base class of `Context`.
   template <class Base>
-  explicit BasicRoute(const BasicRoute<Base>& shared) : Operation(shared), run(shared.run) {}
+  explicit BasicRoute(const BasicRoute<Base>& shared)
+      : Operation(static_cast<const Operation&>(shared)), run(shared.run) {}
 
   /// Documents the fields of the request, which are those of an IDL struct.
   template <class Request>

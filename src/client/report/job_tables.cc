@@ -249,17 +249,7 @@ std::set<std::string> notices_of(const std::vector<wire::JobSummary>& jobs) {
   return notices;
 }
 
-}  // namespace
-
-void write_jobs(std::ostream& to, const std::vector<wire::JobSummary>& jobs, Format format) {
-  if (format == Format::kJson) {
-    auto list = ordered_json::array();
-    for (const wire::JobSummary& job : jobs) {
-      list.push_back(job_to_json(wire::to_json(job)));
-    }
-    write_json(to, list);
-    return;
-  }
+Table table_of_jobs(const std::vector<wire::JobSummary>& jobs) {
   Table table = {{"JOB"},
                  {"KIND"},
                  {"STATE"},
@@ -315,7 +305,21 @@ void write_jobs(std::ostream& to, const std::vector<wire::JobSummary>& jobs, For
                job.__isset.seconds_left ? time_text(std::max(1.0, job.seconds_left)) : "",
                job.reason});
   }
-  table.write(to);
+  return table;
+}
+
+}  // namespace
+
+void write_jobs(std::ostream& to, const std::vector<wire::JobSummary>& jobs, Format format) {
+  if (format == Format::kJson) {
+    auto list = ordered_json::array();
+    for (const wire::JobSummary& job : jobs) {
+      list.push_back(job_to_json(wire::to_json(job)));
+    }
+    write_json(to, list);
+    return;
+  }
+  table_of_jobs(jobs).write(to);
   if (!jobs.empty() && jobs.front().scheduling == wire::SchedulingMode::LOCAL) {
     to << "scheduling: local\n" << std::flush;
   }

@@ -59,7 +59,7 @@ std::optional<Request> parse_export(const Words& words) {
 /// Returns --model, which defaults to a short name unless that would overwrite another kind of
 /// file.
 std::string read_import_name(const Arguments& arguments, bool is_local) {
-  const std::string source = arguments.text("<file>");
+  std::string source = arguments.text("<file>");
   if (arguments.given("--model") || !is_short_name(source)) {
     require(arguments, "--model", "import");
     return read_model_name(arguments, "--model");

@@ -86,7 +86,7 @@ class ClientSession {
   void allow(std::string_view action, Right right) const;
   /// Like wire::translate(), but audits a refusal.
   template <class Function>
-  auto audit_refusal(std::string_view action, const Function& function) const {
+  [[nodiscard]] auto audit_refusal(std::string_view action, const Function& function) const {
     try {
       return wire::translate(function);
     } catch (const wire::NotAllowed& refusal) {

@@ -344,7 +344,7 @@ BackupSummary write_backup(const StoreLocation& location,
   const storage::Backend source = storage::open_backend(location, storage::OpenMode::kExisting);
   const storage::DatabaseName name{"the backup", path};
   const storage::PendingBackup file(name);
-  const BackupSummary summary = storage::dump_store(
+  BackupSummary summary = storage::dump_store(
       source, *storage::sqlite_connector(file.path(), name)(), check_cancelled, on_corrupt);
   file.publish();
   return summary;
