@@ -130,7 +130,7 @@ def test_pretrained(user, tmp_path, versions):
 
     user.install("pretrained", versions)
     assert not user.packages() & {"torch", "transformers"}
-    _, prediction, _ = user.run_example("README.md", "flowers/train")
+    _, prediction, _ = user.run_example("README.md", "tickets.csv")
     assert "dahlia" in prediction and "pagoda" not in prediction
     user.run("gradmill", "predict", "tickets", "new.csv", "--output", "teams.csv")
     assert (pd.read_csv(tmp_path / "teams.csv")["team"] == new_tickets["team"]).mean() > 0.9
