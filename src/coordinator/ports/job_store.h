@@ -123,7 +123,7 @@ class JobStore {
   virtual void release_job_data() = 0;
   /// Returns the finished prediction jobs whose output would repeat parts of a deleted file after
   /// `pending`. Only deleting such a job removes that content.
-  [[nodiscard]] virtual std::vector<std::string> jobs_quoting_deleted_files(
+  [[nodiscard]] virtual std::vector<std::string> jobs_with_deleted_content(
       const Deletions& pending) = 0;
   /// Makes the model files that version 0.2 stored whole share their backbones.
   virtual void share_backbones() = 0;

@@ -26,7 +26,7 @@ struct Cleanup {
       pending.models = coordinator.models().old_versions(keep_versions);
       pending.files = files.old_versions(keep_versions);
     }
-    std::ranges::copy(store.jobs_quoting_deleted_files(pending), std::back_inserter(response.jobs));
+    std::ranges::copy(store.jobs_with_deleted_content(pending), std::back_inserter(response.jobs));
     pending.jobs = response.jobs;
     report(pending.models);
     report(pending.files);
@@ -66,7 +66,7 @@ struct Cleanup {
     if (keep_versions > 0) {
       attempt([&] { report(coordinator.models().delete_old_versions(keep_versions)); });
     }
-    for (const std::string& job : store.jobs_quoting_deleted_files({})) {
+    for (const std::string& job : store.jobs_with_deleted_content({})) {
       attempt([&] {
         coordinator.removal().remove(job);
         response.jobs.push_back(job);

@@ -20,7 +20,7 @@ struct JobFate {
 };
 
 /// Returns whether a job's output repeats its input: names, texts or passed-through columns.
-bool quotes_input(const JobSpecification& specification) {
+bool copies_input(const JobSpecification& specification) {
   const PredictionPlan* const plan = specification.prediction();
   return plan != nullptr && (plan->model.backbone || plan->row_details || plan->source);
 }
@@ -35,7 +35,7 @@ std::vector<BlobRef> unneeded_inputs(const JobSpecification& specification, cons
   }
   if (const PredictionPlan* const plan = specification.prediction()) {
     const bool is_unneeded =
-        plan->source || (fate.is_input_deleted && !quotes_input(specification));
+        plan->source || (fate.is_input_deleted && !copies_input(specification));
     return is_unneeded ? specification.shards : std::vector<BlobRef>();
   }
   if (!specification.is_training()) {
@@ -79,8 +79,8 @@ struct FinishedJob {
     return *added.definition.specification;
   }
 
-  [[nodiscard]] bool quotes_deleted_file() const {
-    return fate.is_output_deleted || (fate.is_input_deleted && quotes_input(specification()));
+  [[nodiscard]] bool has_deleted_content() const {
+    return fate.is_output_deleted || (fate.is_input_deleted && copies_input(specification()));
   }
 
   [[nodiscard]] References unneeded_references(SqlConnection& sql) const {
@@ -214,13 +214,14 @@ void release_obsolete_data(Database& database) {
   sql->commit();
 }
 
-std::vector<std::string> find_quoting_jobs(SqlConnection& sql, const Deletions& pending) {
+std::vector<std::string> find_jobs_with_deleted_content(SqlConnection& sql,
+                                                        const Deletions& pending) {
   sql.begin_read();
   const DeletionCheck check(sql, pending);
   std::vector<std::string> ids;
   for (const SqlRow& id : job_ids(sql)) {
     const std::optional<FinishedJob> found = check.examine(sql, id[0].string());
-    if (found && found->quotes_deleted_file() &&
+    if (found && found->has_deleted_content() &&
         std::ranges::count(pending.jobs, found->added.job) == 0) {
       ids.push_back(found->added.job);
     }
@@ -254,7 +255,7 @@ References references_lost_by(SqlConnection& sql, const Deletions& pending) {
   return lost;
 }
 
-void spare_quoted_versions(SqlConnection& sql, std::vector<FileRef>& versions) {
+void spare_inputs_of_unfetched_jobs(SqlConnection& sql, std::vector<FileRef>& versions) {
   sql.begin_read();
   schema::kJobs.scan(sql, [&](const Document& row) {
     const auto added = deserialize<JobAdded>(row.content);
@@ -262,7 +263,7 @@ void spare_quoted_versions(SqlConnection& sql, std::vector<FileRef>& versions) {
         deserialize<JobProgress>(schema::kProgress.get(sql, row.name).value_or(""));
     const bool is_awaited = !has_ended(progress.state) ||
                             (progress.state == JobState::kSucceeded && !progress.result_taken);
-    if (!is_awaited || !quotes_input(*added.definition.specification)) {
+    if (!is_awaited || !copies_input(*added.definition.specification)) {
       return;
     }
     const std::set<FileRef> inputs(added.options.inputs.begin(), added.options.inputs.end());

@@ -17,15 +17,15 @@ namespace gradmill::coordinator::storage {
 /// Implements JobStore::release_job_data().
 void release_obsolete_data(Database& database);
 
-/// Implements JobStore::jobs_quoting_deleted_files().
-[[nodiscard]] std::vector<std::string> find_quoting_jobs(SqlConnection& sql,
-                                                         const Deletions& pending);
+/// Implements JobStore::jobs_with_deleted_content().
+[[nodiscard]] std::vector<std::string> find_jobs_with_deleted_content(SqlConnection& sql,
+                                                                      const Deletions& pending);
 
 /// Returns the references that `pending` and then release_obsolete_data() would remove.
 [[nodiscard]] References references_lost_by(SqlConnection& sql, const Deletions& pending);
 
 /// Removes from `versions` those whose deletion would take unfetched predictions with it.
-void spare_quoted_versions(SqlConnection& sql, std::vector<FileRef>& versions);
+void spare_inputs_of_unfetched_jobs(SqlConnection& sql, std::vector<FileRef>& versions);
 
 /// Notes that a version of each file was deleted now, for jobs that record only a range of names.
 void note_file_deletions(SqlConnection& sql, const std::set<std::string>& names);

@@ -197,7 +197,7 @@ class SqlFileStore final : public FileStore {
     for (const SqlRow& row : rows) {
       old.push_back({row[0].string(), row[1].integer()});
     }
-    spare_quoted_versions(*database_.reader(), old);
+    spare_inputs_of_unfetched_jobs(*database_.reader(), old);
     return old;
   }
 

@@ -107,9 +107,9 @@ class SqlJobStore final : public JobStore {
 
   void release_job_data() override { release_obsolete_data(database_); }
 
-  [[nodiscard]] std::vector<std::string> jobs_quoting_deleted_files(
+  [[nodiscard]] std::vector<std::string> jobs_with_deleted_content(
       const Deletions& pending) override {
-    return find_quoting_jobs(*database_.reader(), pending);
+    return find_jobs_with_deleted_content(*database_.reader(), pending);
   }
 
   void share_backbones() override {

@@ -85,7 +85,7 @@ class MemoryStore final : public JobStore {
   Garbage collect_garbage() override;
   [[nodiscard]] Garbage list_garbage(const Deletions& /*pending*/) override { return {}; }
   void release_job_data() override {}
-  [[nodiscard]] std::vector<std::string> jobs_quoting_deleted_files(
+  [[nodiscard]] std::vector<std::string> jobs_with_deleted_content(
       const Deletions& /*pending*/) override {
     return {};
   }
